@@ -24,7 +24,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { cycloneDxSerialNumber } from '../src/base/cyclonedx.ts'
-import { neededPackages, ROOT, UNUSED, VERSION } from './packages.ts'
+import { neededPackages, ROOT, UNUSED_FILE, VERSION } from './packages.ts'
 import { SBOM } from './sbom.ts'
 import { describeSystemLibraries } from './system-libraries.ts'
 
@@ -125,7 +125,7 @@ function copyPackages(to: string): string[] {
   const files = [...neededPackages(['esbuild']).keys()]
     .flatMap((path) => globSync(`${path}/**`, { cwd: ROOT, exclude: [`${path}/node_modules`] }))
     .filter((path) => statSync(join(ROOT, path)).isFile())
-    .filter((path) => !UNUSED.test(path))
+    .filter((path) => !UNUSED_FILE.test(path))
     .filter((path) => !path.endsWith('.node') || isForThisPlatform(path))
   for (const path of files) copyIntoImage(join(ROOT, path), join(to, path))
   return files.filter((path) => path.endsWith('.node')).map((path) => join(ROOT, path))

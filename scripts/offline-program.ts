@@ -18,7 +18,14 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { parsePackOutput, stageProgram } from '../src/cli/own-package.ts'
 import { JAVA_OUTPUT, NO_JDK } from './build-java.ts'
-import { type Locked, neededPackages, pinnedNodes, ROOT, UNUSED, VERSION } from './packages.ts'
+import {
+  type LockedPackage,
+  neededPackages,
+  pinnedNodes,
+  ROOT,
+  UNUSED_FILE,
+  VERSION,
+} from './packages.ts'
 
 /**
  * The `bin/aether` launcher script. It does not resolve a symlinked installation directory, so a
@@ -87,14 +94,14 @@ function assemble(platform: string, program: string, home: string): void {
   execFileSync('chmod', ['-R', 'u=rwX,go=rX', home])
 }
 
-function supportsPlatform(platform: string, { os, cpu }: Locked): boolean {
+function supportsPlatform(platform: string, { os, cpu }: LockedPackage): boolean {
   const [wantedOs = '', wantedCpu = ''] = platform.split('-')
   if (os !== undefined && !os.includes(wantedOs)) return false
   return cpu === undefined || cpu.includes(wantedCpu)
 }
 
 /** Copies a package into the program, omitting unused files and other platforms' binaries. */
-function copyPackage(path: string, locked: Locked, home: string, platform: string): void {
+function copyPackage(path: string, locked: LockedPackage, home: string, platform: string): void {
   const installed = join(ROOT, path)
   const from = existsSync(installed) ? installed : downloadPackage(path, locked, join(home, '..'))
   const files = globSync('**', { cwd: from, exclude: ['node_modules'], withFileTypes: true })
@@ -106,14 +113,15 @@ function copyPackage(path: string, locked: Locked, home: string, platform: strin
       os: prebuildPlatform,
       cpu: prebuildPlatform,
     })
-    if (!file.isFile() || isForOtherPlatform || UNUSED.test(`${path}/${relativePath}`)) continue
+    if (!file.isFile() || isForOtherPlatform || UNUSED_FILE.test(`${path}/${relativePath}`))
+      continue
     mkdirSync(dirname(join(home, path, relativePath)), { recursive: true })
     cpSync(join(from, relativePath), join(home, path, relativePath))
   }
 }
 
 /** Downloads a package with npm, verifies it against the lockfile, and returns its directory. */
-function downloadPackage(path: string, { version, integrity }: Locked, to: string): string {
+function downloadPackage(path: string, { version, integrity }: LockedPackage, to: string): string {
   const name = path.replace(/^.*node_modules\//, '')
   const flags = ['--json', '--prefer-offline', '--pack-destination', to]
   const output = execFileSync('npm', ['pack', `${name}@${version}`, ...flags], { encoding: 'utf8' })

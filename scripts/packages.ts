@@ -7,7 +7,7 @@ import { UNBUNDLED } from '../src/cli/own-package.ts'
 export const ROOT = fileURLToPath(new URL('..', import.meta.url))
 
 /** A package entry in the lockfile. */
-export type Locked = {
+export type LockedPackage = {
   readonly version: string
   readonly integrity?: string
   /** Supported operating systems. Absent if the package runs on all of them. */
@@ -17,27 +17,32 @@ export type Locked = {
   readonly optionalDependencies?: object
 }
 
-type Lockfile = { readonly version: string; readonly packages: Readonly<Record<string, Locked>> }
+type Lockfile = {
+  readonly version: string
+  readonly packages: Readonly<Record<string, LockedPackage>>
+}
 
 const lockfile = JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8')) as Lockfile
 
 export const VERSION = lockfile.version
 
 /** Matches package files that are never loaded at runtime. */
-export const UNUSED = /\.(d\.[cm]?ts|map|md)$|^node_modules\/classic-level\/deps\//
+export const UNUSED_FILE = /\.(d\.[cm]?ts|map|md)$|^node_modules\/classic-level\/deps\//
 
 /**
  * Returns the packages that are not bundled, with their transitive dependencies, keyed by their
  * path in `node_modules`.
  */
-export function neededPackages(without: readonly string[] = []): ReadonlyMap<string, Locked> {
-  const found = new Map<string, Locked>()
+export function neededPackages(
+  without: readonly string[] = [],
+): ReadonlyMap<string, LockedPackage> {
+  const found = new Map<string, LockedPackage>()
   for (const name of UNBUNDLED) if (!without.includes(name)) addWithDependencies(name, '', found)
   return found
 }
 
 /** Returns the packages that contain the pinned Node binary, keyed by supported server platform. */
-export function pinnedNodes(): ReadonlyMap<string, Locked & { readonly name: string }> {
+export function pinnedNodes(): ReadonlyMap<string, LockedPackage & { readonly name: string }> {
   const names = Object.keys(lockfile.packages['']?.optionalDependencies ?? {})
   const nodes = names
     .filter((name) => name.startsWith('node-') && !name.startsWith('node-win'))
@@ -54,7 +59,7 @@ export function pinnedNodes(): ReadonlyMap<string, Locked & { readonly name: str
  * Adds the package `name` and its transitive dependencies to `found`. The name is resolved in the
  * lockfile as Node would resolve it from the package at `from`.
  */
-function addWithDependencies(name: string, from: string, found: Map<string, Locked>): void {
+function addWithDependencies(name: string, from: string, found: Map<string, LockedPackage>): void {
   const path = join(from, 'node_modules', name)
   const locked = lockfile.packages[path]
   if (locked === undefined && from !== '') {

@@ -9,7 +9,7 @@ import { ROOT, VERSION } from './packages.ts'
 const JAVA_LIBRARY_VERSION = /(?<=<artifactId>aether-slice<\/artifactId>\s*<version>)[^<]+/g
 
 /** The files that contain a copy of the version, each with a pattern that matches it. */
-export const COPIES: Readonly<Record<string, RegExp>> = {
+export const VERSION_PATTERNS: Readonly<Record<string, RegExp>> = {
   Dockerfile: /(?<=image\.version=)\S+/g,
   'deploy/compose.yaml': /(?<=IMAGE:-aether:)[^}]+/g,
   'deploy/helm/Chart.yaml': /(?<=^(?:version|appVersion): ).+/gm,
@@ -19,7 +19,7 @@ export const COPIES: Readonly<Record<string, RegExp>> = {
 }
 
 if (import.meta.main) {
-  for (const [name, pattern] of Object.entries(COPIES)) {
+  for (const [name, pattern] of Object.entries(VERSION_PATTERNS)) {
     const path = join(ROOT, name)
     writeFileSync(path, readFileSync(path, 'utf8').replace(pattern, VERSION))
   }

@@ -4,8 +4,8 @@
 // biome-ignore-all assist: generated
 
 /**
- * What the author of a slice imports as `aether/slice`. It is plain JavaScript, since npm builds
- * nothing when it installs from Git.
+ * The entry point `aether/slice` for slice authors. It is plain JavaScript, because npm runs no
+ * build when it installs from Git.
  */
 export { HttpError } from './reply.js';
 export { route } from './route.js';
@@ -14,16 +14,17 @@ import type { Call, CallErrorKind, CallErrorOptions } from './index-types.js';
 import type { DefineBlueprintMethod, Method, MethodOptions, Schema } from './index-types.js';
 import type { Slice } from './index-types.js';
 /**
- * What a module exports as `slice`: the platform starts it, calls its methods, and stops it.
- * Returned unchanged.
+ * Defines the `slice` export of a module, which the platform starts, calls and stops. Returns its
+ * argument unchanged.
  * @template {Slice} const S
  * @param {S} slice
  * @returns {S}
  */
 export declare function defineSlice<const S extends Slice>(slice: S): S;
 /**
- * A method that other slices call. `schema` is of any library that knows Standard Schema (Zod,
- * Valibot, ArkType); input that it refuses never reaches `run`. What `run` returns is sent as JSON.
+ * Defines a method that other slices can call. `schema` comes from any Standard Schema library
+ * (Zod, Valibot, ArkType), and invalid input never reaches `run`. The result of `run` is sent as
+ * JSON.
  * @template Given, Checked, Output
  * @param {Schema<Given, Checked>} schema
  * @param {(input: Checked, call: Call) => Output | Promise<Output>} run
@@ -37,9 +38,10 @@ export declare function defineMethod<Given, Checked, Output>(schema: Schema<Give
  */
 export declare const defineBlueprintMethod: DefineBlueprintMethod;
 /**
- * A method of a service for its operators: `POST /api/v1/services/<service>/<name>`, or
- * `aether admin <service> <name>`. The node checks the caller's right and writes the audit entry.
- * Throw a `CallError` to refuse: `refused-input` is 400, `unknown` 404, `overloaded` 503.
+ * Defines a method that a service's operators call with `POST /api/v1/services/<service>/<name>` or
+ * `aether admin <service> <name>`. The node checks the caller's permission and writes the audit
+ * entry. To return an error, throw a `CallError`: `refused-input` becomes 400, `unknown` 404, and
+ * `overloaded` 503.
  * @template [Checked=undefined]
  * @param {AdminSpec<Checked>} spec
  * @param {(input: Checked, call: AdminCall) =>
@@ -48,8 +50,8 @@ export declare const defineBlueprintMethod: DefineBlueprintMethod;
  */
 export declare function defineAdminMethod<Checked = undefined>({ input, output, right, ...spec }: AdminSpec<Checked>, run: (input: Checked, call: AdminCall) => object | undefined | Promise<object | undefined>): AdminMethod;
 /**
- * Why a call has no result. Throw one in a method to tell the caller why; it learns nothing of
- * other errors.
+ * The error of a failed call. Throw it in a method to give the caller a reason. The details of
+ * other errors are hidden from the caller.
  */
 export declare class CallError extends Error {
     /** @override */
@@ -60,8 +62,8 @@ export declare class CallError extends Error {
      */
     readonly kind: CallErrorKind;
     /**
-     * The method that was called, as `inventory.reserve`; `context` for maps, caches and routes;
-     * undefined for an error of your own.
+     * The method that failed, such as `inventory.reserve`. It is `context` for maps, caches and
+     * routes, and undefined for an error that you throw yourself.
      * @readonly
      * @type {string | undefined}
      */
@@ -73,7 +75,7 @@ export declare class CallError extends Error {
      */
     constructor(kind: CallErrorKind, message: string, { method, ...options }?: CallErrorOptions);
     /**
-     * A slice contains this file, and so does the platform: each has a class of its own.
+     * Matches by name, because the slice and the platform each bundle their own copy of this class.
      * @override
      * @param {unknown} value
      */

@@ -6,7 +6,7 @@
 import type { FormatOption } from './messaging-types.js';
 import type { Queue, Stream, Topic } from './messaging-types.js';
 /**
- * Gives each message to one consumer.
+ * Returns a queue, which delivers each message to one consumer.
  * @template [Value=unknown]
  * @template [Reply=unknown]
  * @param {string} name
@@ -15,7 +15,7 @@ import type { Queue, Stream, Topic } from './messaging-types.js';
  */
 export declare function queue<Value = unknown, Reply = unknown>(name: string, { format }?: FormatOption): Queue<Value, Reply>;
 /**
- * Gives each message to every subscription.
+ * Returns a topic, which delivers each message to every subscription.
  * @template [Value=unknown]
  * @param {string} name
  * @param {FormatOption} [options]
@@ -23,7 +23,7 @@ export declare function queue<Value = unknown, Reply = unknown>(name: string, { 
  */
 export declare function topic<Value = unknown>(name: string, { format }?: FormatOption): Topic<Value>;
 /**
- * Keeps its messages in order, for consumer groups and for replay. It is a Kafka topic too.
+ * Returns a stream, an ordered log for consumer groups and replay. It is also a Kafka topic.
  * @template [Value=unknown]
  * @param {string} name
  * @param {FormatOption} [options]

@@ -6,11 +6,11 @@
 import type { PlacedProcess, Placement, ServiceView } from './feed.js';
 import type { Peer } from './placement-types.js';
 /**
- * The processes that hold a key, its owner first: `replicas` of them, or all of its row, which are
- * up to five. During a rebalance those that are to hold it next follow. A number is taken for the
- * key's hash, and is whole and not negative.
+ * Returns the processes that hold a key, owner first: the first `replicas` of its row, or all of
+ * them (up to five). During a rebalance, the future holders follow. A numeric key is used as the
+ * hash, and must be a non-negative integer.
  *
- * A single node has no placement (`view.isAlone`): its process holds every key.
+ * A single node has no placement (`view.isAlone`), and its process holds every key.
  * @param {Pick<Placement, 'members' | 'rows' | 'target'>} placement
  * @param {string | number} key
  * @param {number} [replicas]
@@ -18,7 +18,7 @@ import type { Peer } from './placement-types.js';
  */
 export declare function holdersOf({ members, rows, target }: Pick<Placement, 'members' | 'rows' | 'target'>, key: string | number, replicas?: number): PlacedProcess[];
 /**
- * How to reach a holder with `connectToPeer`; undefined when that process is gone.
+ * Returns a holder's address for `connectToPeer`, or undefined if that process is gone.
  * @param {Pick<ServiceView, 'members'>} view
  * @param {PlacedProcess} holder
  * @returns {Peer | undefined}

@@ -7,21 +7,21 @@ import type { ConnectionOptions } from 'node:tls';
 import type { TlsOptions } from 'node:tls';
 import type { PreSharedKey } from './pre-shared-key-types.js';
 /**
- * The key of one purpose says nothing about the secret, or about the key of another.
+ * Derives the key for one purpose. It reveals nothing about the secret or other purposes' keys.
  * @param {Uint8Array} secret
  * @param {string} purpose
  * @returns {PreSharedKey}
  */
 export declare function derivePreSharedKey(secret: Uint8Array, purpose: string): PreSharedKey;
 /**
- * For `tls.connect`. The handshake fails if the server shows a certificate instead.
+ * Returns options for `tls.connect`. The handshake fails if the server presents a certificate.
  * @param {PreSharedKey} key
  * @returns {ConnectionOptions}
  */
 export declare function preSharedClientOptions({ identity, key }: PreSharedKey): ConnectionOptions;
 /**
- * For `tls.createServer`, which must get no certificate: then whoever completes the handshake has
- * one of the keys. `acceptedKeys` is asked at each handshake.
+ * Returns options for `tls.createServer`. Do not add a certificate, so that only a client with one
+ * of the keys can complete the handshake. `acceptedKeys` is called on each handshake.
  * @param {() => readonly PreSharedKey[]} acceptedKeys
  * @returns {TlsOptions}
  */

@@ -3,7 +3,7 @@
 // biome-ignore-all lint: generated
 // biome-ignore-all assist: generated
 
-/** Refuses a request: `throw new HttpError(409, 'the order was sent already')`. */
+/** An error response to a request: `throw new HttpError(409, 'the order was sent already')`. */
 export declare class HttpError extends Error {
     /** @override */
     name: string;
@@ -19,7 +19,7 @@ export declare class HttpError extends Error {
      */
     constructor(status: number, message: string, options?: ErrorOptions);
     /**
-     * A slice contains this file, and so does the platform: each has a class of its own.
+     * Matches by name, because the slice and the platform each bundle their own copy of this class.
      * @override
      * @param {unknown} value
      */
@@ -31,7 +31,7 @@ export declare class HttpError extends Error {
  */
 export declare function responseOf(value: unknown): Response;
 /**
- * RFC 9457
+ * Returns a problem response in the format of RFC 9457.
  * @param {number} status
  * @param {string} detail
  * @param {{ headers?: Record<string, string>, kind?: string, errors?: object[] }} [options]
@@ -43,7 +43,7 @@ export declare function problem(status: number, detail: string, { headers, ...mo
     errors?: object[];
 }): Response;
 /**
- * Throws `cause` again when it is not meant for the client.
+ * Converts a handler's error to a response. Rethrows an error that is not meant for the client.
  * @param {unknown} cause
  * @returns {Response}
  */

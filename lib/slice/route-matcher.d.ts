@@ -5,22 +5,22 @@
 
 import type { Route } from './route-types.js';
 /**
- * Finds the route of a request as the router does: the most specific one, in whatever order they
- * were registered.
+ * Finds the most specific route for a request, regardless of registration order. It follows the
+ * same rules as the router.
  */
 export declare class RouteMatcher {
     /** @param {readonly Route[]} routes */
     constructor(routes: readonly Route[]);
     /**
-     * Undefined when there is no route for the request. Never rejects: `failed` is called with errors
-     * that are not for the client.
+     * Handles a request, or returns undefined if no route matches. Never rejects: errors that are not
+     * meant for the client are passed to `failed`.
      * @param {Request} request
      * @param {(cause: unknown, message: string) => void} failed
      * @returns {Promise<Response> | undefined}
      */
     answer(request: Request, failed: (cause: unknown, message: string) => void): Promise<Response> | undefined;
     /**
-     * For a request without a route.
+     * Returns the 404 or 405 response for a request that matches no route.
      * @param {Request} request
      * @returns {Response}
      */

@@ -7,8 +7,8 @@ import { RouteMatcher } from './route-matcher.js';
 import type { RouteKey } from './internal.js';
 import type { Route } from './route-types.js';
 /**
- * The routes of a running slice. `publish` takes the complete list to whoever sends requests, and
- * rejects when it is refused.
+ * The routes of a running slice. `publish` sends the complete list to the component that routes
+ * requests, and rejects if the list is not accepted.
  */
 export declare class RouteRegistry {
     matcher: RouteMatcher;
@@ -20,15 +20,15 @@ export declare class RouteRegistry {
     /** @param {readonly RouteKey[]} routes */
     unregister(...routes: readonly RouteKey[]): Promise<void>;
     /**
-     * When the slice has started. What it has registered by then is published as one list, since each
-     * list replaces the one before.
+     * Starts publishing. Call it once the slice has started. The routes registered so far are
+     * published together, since each list replaces the previous list.
      */
     begin(): Promise<void>;
-    /** Publishes the last list again, after the changes under way. */
+    /** Publishes the last list again, after the changes in progress. */
     repeat(): Promise<void>;
 }
 /**
- * Equal for routes that take the same requests: the names of parameters make no difference.
+ * Returns a key that is equal for routes that match the same requests. It ignores parameter names.
  * @param {RouteKey} route
  */
 export declare function keyOf({ method, host, path }: RouteKey): string;

@@ -5,9 +5,9 @@
 
 import type { RouteBuilders } from './route-types.js';
 /**
- * Answers requests from outside: `route.get('/api/orders/{orderId}', ({ params }) => …)`. In a path
- * `{name}` stands for any one part, and `/shop/*` is `/shop` with everything below it. Register
- * routes with `context.http.register`.
+ * Defines HTTP routes: `route.get('/api/orders/{orderId}', ({ params }) => …)`. In a path, `{name}`
+ * matches any one segment, and `/shop/*` matches `/shop` and everything below it. Register routes
+ * with `context.http.register`.
  * @type {RouteBuilders}
  */
 export declare const route: RouteBuilders;

@@ -6,28 +6,28 @@
 import type { ConnectOptions, LinksOptions, LinksView, PeerAddress } from './service-types.js';
 import type { PeerConnection } from './service-types.js';
 /**
- * The links to the processes of this service on the other nodes, at the addresses in their
- * statuses. Each has a heartbeat every second. After five seconds without an answer the cluster's
- * status names the link; after 15 its silent connections are closed, so that their users connect
- * again. The descriptor needs a table `[links]`.
+ * The links to this service's processes on other nodes, at the addresses in their statuses. Each
+ * link sends a heartbeat every second. After five seconds without a response, the cluster status
+ * reports the link. After 15 seconds, its silent connections are closed, so that their users
+ * reconnect. The descriptor needs a `[links]` table.
  */
 export declare class PeerLinks {
     /** @param {LinksOptions} [options] */
     constructor(options?: LinksOptions);
-    /** Whether a process takes part that may not be able to encrypt. */
+    /** Reports whether the cluster has a process that may not support encryption. */
     get allowsClear(): boolean;
     /**
-     * Call it with each view of the feed.
+     * Updates the peers. Call it with each view from the feed.
      * @param {LinksView} view
      */
     use(view: LinksView): void;
     /**
-     * As `connectToPeer`, and the link watches the connection.
+     * Connects like `connectToPeer`, and watches the connection for silence.
      * @param {PeerAddress} peer
      * @param {ConnectOptions} [options]
      * @returns {Promise<PeerConnection>}
      */
     connect(peer: PeerAddress, options?: ConnectOptions): Promise<PeerConnection>;
-    /** Ends the heartbeats and the reports. Connections stay open. */
+    /** Stops the heartbeats and the reports. Connections stay open. */
     close(): void;
 }

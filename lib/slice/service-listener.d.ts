@@ -7,38 +7,39 @@ import type { Socket } from 'node:net';
 import type { BoundListener } from './feed.js';
 import type { ListenerOptions, ListenerView } from './service-types.js';
 /**
- * Accepts clients with and without TLS, and the service's own processes, on one port. Clients speak
- * first, within a minute; a handshake may take ten seconds.
+ * Accepts TLS clients, plain clients and the service's own processes on one port. Clients must send
+ * first, within a minute. A handshake may take ten seconds.
  */
 export declare class ServiceListener {
     /**
-     * The random name of this process. Report it as `status.boot`, with the listener's address.
+     * The random id of this process. Report it as `status.boot`, along with the listener's address.
      * @readonly
      */
     readonly boot: string;
     /** @param {ListenerOptions} options */
     constructor(options: ListenerOptions);
     /**
-     * Call it with each view of the feed; it counts for new connections. With `subscribe = ["tls"]`
-     * clients get the certificate of the node's HTTP server, or else that of the cluster, and in a
-     * cluster with TLS peers need it too.
+     * Applies a view to new connections. Call it with each view from the feed. With `subscribe =
+     * ["tls"]`, clients get the node's HTTP certificate, or else the cluster certificate. In a
+     * cluster with TLS, peers need that subscription too.
      * @param {ListenerView} view
      */
     use(view: ListenerView): void;
     /**
-     * Resolves with the last port. Rejects with the system's reason and what to do.
+     * Listens on all addresses, and resolves with the last port. Rejects with the system error and
+     * advice on how to fix it.
      * @param {BoundListener['bind']} bind
      */
     listen(bind: BoundListener['bind']): Promise<number | undefined>;
     /**
-     * For a service whose port belongs to an HTTP server, instead of `listen`: takes the socket of a
-     * request that upgrades to `LINK_PROTOCOL`. That needs a view without the cluster's certificates.
+     * Accepts the socket of a request that upgrades to `LINK_PROTOCOL`. Use it instead of `listen` if
+     * an HTTP server owns the port. The view must not contain the cluster's certificates.
      * @param {Socket} socket
      */
     acceptUpgrade(socket: Socket): void;
     /**
-     * Stops listening at once. Cuts the connections that are still open after `graceMs`, or when
-     * `finished` settles before that, and resolves when none is left.
+     * Stops listening immediately. Destroys the remaining connections after `graceMs`, or earlier if
+     * `finished` settles. Resolves when all connections are closed.
      * @param {number} [graceMs]
      * @param {Promise<unknown>} [finished]
      */

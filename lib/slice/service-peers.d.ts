@@ -10,37 +10,37 @@ import type { PeerView } from './internal.js';
 import type { PreSharedKey } from './pre-shared-key-types.js';
 import type { ConnectOptions, LinksOptions, PeerAddress } from './service-types.js';
 import type { PeerConnection } from './service-types.js';
-/** With it a peer asks for the cluster's certificate. No host has this name. */
+/** The SNI name with which a peer requests the cluster certificate. No real host has this name. */
 export declare const PEER_SERVER_NAME = "peer.aether.invalid";
 /**
- * The value of the header `Upgrade` with which a peer begins.
+ * The value of the `Upgrade` header in a peer's first request.
  * @type {string}
  */
 export declare const LINK_PROTOCOL: string;
-/** Asks for TLS with a pre-shared key. It is HTTP, so that it can share a port with HTTP alone. */
+/** Requests TLS with a pre-shared key. It is valid HTTP, so it also works on an HTTP-only port. */
 export declare const KEY_HELLO: Buffer<ArrayBuffer>;
-/** Begins a connection that the service gets. */
+/** The first message of a connection that is handed to the service. */
 export declare const PEER_HELLO: Buffer<ArrayBuffer>;
-/** Begins a connection on which the listener sends everything back. */
+/** The first message of a heartbeat connection, on which the listener echoes everything. */
 export declare const ECHO_HELLO: Buffer<ArrayBuffer>;
-/** Many round trips over a slow link. */
+/** Handshake timeout, which allows many round trips over a slow link. */
 export declare const HANDSHAKE_TIMEOUT_MS = 10000;
-/** Probes after this much quiet keep a firewall from forgetting the connection. */
+/** Idle time before TCP keep-alive probes, which keep firewalls from dropping the connection. */
 export declare const KEEP_ALIVE_MS = 10000;
 /** @param {NonNullable<NodeTls['cluster']>} cluster */
 export declare function clusterContextOf(cluster: NonNullable<NodeTls['cluster']>): SecureContext | undefined;
 /**
- * Whether a process may take part that has no keys.
+ * Reports whether the cluster may have a process without keys, which cannot encrypt.
  * @param {PeerView} view
  */
 export declare function allowsClear({ links }: PeerView): boolean;
 /**
- * Connects to the `ServiceListener` of another process of this service, and proves the secret
- * without sending it. The connection is encrypted with the cluster's certificates if the view has
- * them, and else with the keys of its `links`. Nothing watches it; `PeerLinks` does.
+ * Connects to the `ServiceListener` of another process of this service, and authenticates without
+ * sending the secret. The connection is encrypted with the cluster's certificates if the view has
+ * them, and otherwise with the keys in its `links`. Use `PeerLinks` for a monitored connection.
  *
- * Rejects after ten seconds at the latest; the `cause` has the system's `code`, if there is one.
- * `signal` gives up the attempt, and has no effect on the connection afterwards.
+ * Rejects after at most ten seconds. The error's `cause` has the system's `code`, if there is one.
+ * `signal` aborts the attempt, and has no effect once the connection is established.
  * @param {Pick<ServiceView, 'tls' | 'peerSecret' | 'links'>} view
  * @param {PeerAddress} peer
  * @param {AbortSignal} [signal]
@@ -48,16 +48,18 @@ export declare function allowsClear({ links }: PeerView): boolean;
  */
 export declare function connectToPeer(view: Pick<ServiceView, 'tls' | 'peerSecret' | 'links'>, peer: PeerAddress, signal?: AbortSignal): Promise<PeerConnection>;
 /**
- * Encrypted, unless the peer cannot encrypt and the view allows that.
+ * Connects with encryption. Falls back to an unencrypted connection if the peer cannot encrypt and
+ * the view allows it.
  * @param {PeerView} view
  * @param {PeerAddress} peer
  * @param {ConnectOptions & { connectToOlder?: LinksOptions['connectToOlder'] }} options
  */
-export declare function connectInBestForm(view: PeerView, peer: PeerAddress, options: ConnectOptions & {
+export declare function connectWithFallback(view: PeerView, peer: PeerAddress, options: ConnectOptions & {
     connectToOlder?: LinksOptions['connectToOlder'];
 }): Promise<PeerConnection>;
 /**
- * With the certificates of the view, or else with its keys, or else in the clear.
+ * Makes one connection attempt: with the view's certificates, or else with its keys, or else
+ * unencrypted.
  * @param {PeerView} view
  * @param {PeerAddress} peer
  * @param {ConnectOptions & { hello?: Buffer }} options
@@ -67,19 +69,21 @@ export declare function connectOnce({ peerSecret, tls, links }: PeerView, peer: 
     hello?: Buffer;
 }): Promise<PeerConnection>;
 /**
- * The errors of OpenSSL have a short `reason`, and those for several addresses only a `code`.
+ * Returns a short reason for an error. OpenSSL errors have a `reason`, and errors from connecting
+ * to several addresses have only a `code`.
  * @param {unknown} error
  */
 export declare function reasonOf(error: unknown): string | undefined;
 /**
- * The listener's answer to `KEY_HELLO`.
+ * Sends the listener's response to `KEY_HELLO`.
  * @param {Socket} socket
  * @param {readonly PreSharedKey[]} keys
  */
 export declare function offerKeys(socket: Socket, keys: readonly PreSharedKey[]): void;
 /**
- * The listener's side, after the hello. `isBound`: the caller has shown a certificate or a key of
- * the cluster. Resolves with false when it has ended the socket.
+ * Runs the listener's side of the authentication, after the hello. `isBound` means that the caller
+ * presented a certificate or key of the cluster. Resolves with false if it rejected the caller and
+ * closed the socket.
  * @param {Socket} socket
  * @param {{ secret: string, boot: string, isBound: boolean }} listener
  */

@@ -3,7 +3,7 @@
 // biome-ignore-all lint: generated
 // biome-ignore-all assist: generated
 
-/** What the author of a service imports as `aether/slice/service`. */
+/** The entry point `aether/slice/service` for service authors. */
 export { PeerLinks } from './service-links.js';
 export { ServiceListener } from './service-listener.js';
 export { connectToPeer, LINK_PROTOCOL } from './service-peers.js';

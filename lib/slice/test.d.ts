@@ -6,9 +6,9 @@
 import type { Slice } from './index-types.js';
 import type { StandIn, StartedSlices } from './test-types.js';
 /**
- * Starts slices in this process, without a node, for unit tests: `await startSlices({
- * 'place-order': slice })`. They call each other by these names, as on a node. A plain object of
- * functions stands in for a slice that the test does not need.
+ * Starts slices in this process, without a node, for unit tests:
+ * `await startSlices({ 'place-order': slice })`. The slices call each other by these names, as on a
+ * node. A plain object of functions can be used as a stub for a slice.
  * @template {Record<string, Slice | StandIn>} const S
  * @param {S} slices
  * @param {{ readonly configuration?: { readonly [Name in keyof S]?: object } }} [options]

@@ -67,7 +67,10 @@ type Freshness = {
 const STALE_DAYS = 14
 
 /** Returns a warning if the loaded advisories may be out of date. */
-export function staleness({ failure, newestMs }: Freshness, nowMs: number): string | undefined {
+export function stalenessWarning(
+  { failure, newestMs }: Freshness,
+  nowMs: number,
+): string | undefined {
   if (failure !== undefined) return `The last download failed. ${failure.detail}`
   const days = Math.floor((nowMs - newestMs) / 86_400_000)
   return days < STALE_DAYS
@@ -76,7 +79,7 @@ export function staleness({ failure, newestMs }: Freshness, nowMs: number): stri
 }
 
 /** Abbreviates a list of `total` names, as in `a, b and 3 more`. */
-export function firstOf(names: readonly string[], shown = 3, total = names.length): string {
+export function abbreviateList(names: readonly string[], shown = 3, total = names.length): string {
   const first = names.slice(0, shown)
   return first.join(', ') + (total > first.length ? ` and ${total - first.length} more` : '')
 }
@@ -90,7 +93,7 @@ type Hosted = {
 /** Returns text such as `12 versions of g:a, g:b and 3 more`, or '' if there are no versions. */
 export function describeHosted({ artifacts, totalArtifacts, totalVersions }: Hosted): string {
   if (totalVersions === 0) return ''
-  return `${showCount(totalVersions, 'version')} of ${firstOf(artifacts, 2, totalArtifacts)}`
+  return `${showCount(totalVersions, 'version')} of ${abbreviateList(artifacts, 2, totalArtifacts)}`
 }
 
 /** Returns the canonical advisory id if the search query is one, otherwise undefined. */

@@ -53,7 +53,7 @@ export const Finding = z.object({
 export type Finding = Infer<typeof Finding>
 
 /** The status of the loaded advisory set. */
-export const SetStatus = z.object({
+export const AdvisorySetStatus = z.object({
   records: z.int(),
   /** Origin of the set: a URL, a file name or a bundle. */
   source: z.string(),
@@ -71,4 +71,4 @@ export const SetStatus = z.object({
   /** The error of the last download, if it failed. */
   failure: z.optional(z.object({ timeMs: z.number(), detail: z.string() })),
 })
-export type SetStatus = Infer<typeof SetStatus>
+export type AdvisorySetStatus = Infer<typeof AdvisorySetStatus>

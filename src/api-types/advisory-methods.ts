@@ -1,7 +1,7 @@
 /** The admin methods of `artifact-repo` for advisories, their updates and dismissals. */
 import * as z from 'zod/mini'
 import { adminSpec } from '../slice/index.ts'
-import { AdvisorySummary, Dismissal, Exemption, SetStatus } from './advisories.ts'
+import { AdvisorySetStatus, AdvisorySummary, Dismissal, Exemption } from './advisories.ts'
 import { JUSTIFICATIONS } from './advisories-text.ts'
 import type { Infer } from './endpoint.ts'
 import { REFUSABLE } from './repository-settings.ts'
@@ -11,15 +11,15 @@ const Texts = z.array(z.string())
 /** Coordinates or an advisory name. */
 const Name = z.string().check(z.trim(), z.minLength(1), z.maxLength(1_024))
 
-export const Updated = z.object({
-  advisories: SetStatus,
+export const AdvisoryUpdate = z.object({
+  advisories: AdvisorySetStatus,
   isChanged: z.boolean(),
   /** Number of records in the previous set. */
   previousRecords: z.optional(z.int()),
   /** Number of files in the export that were skipped because they do not follow OSV's schema. */
   unreadable: z.int(),
 })
-export type Updated = Infer<typeof Updated>
+export type AdvisoryUpdate = Infer<typeof AdvisoryUpdate>
 
 /** Accepts a new set even if it has fewer than half as many records as the current set. */
 const Force = z.optional(z.boolean())
@@ -36,7 +36,7 @@ export const downloadAdvisories = adminSpec({
     force: Force,
   }),
   usage: 'The url must start with http:// or https:// and point to a ZIP file of OSV records.',
-  output: Updated,
+  output: AdvisoryUpdate,
 })
 
 export const uploadAdvisories = adminSpec({
@@ -49,7 +49,7 @@ export const uploadAdvisories = adminSpec({
     name: z._default(z.string().check(z.maxLength(255)), 'all.zip'),
     force: Force,
   }),
-  output: Updated,
+  output: AdvisoryUpdate,
   aliases: [{ method: 'PUT', path: '/advisories' }],
 })
 
@@ -69,7 +69,7 @@ export const getAdvisoryStatus = adminSpec({
   readOnly: true,
   input: z.strictObject({}),
   output: z.object({
-    advisories: z.optional(SetStatus),
+    advisories: z.optional(AdvisorySetStatus),
     /** URL of the last download. Shown only to administrators. */
     url: z.optional(z.string()),
   }),
@@ -95,7 +95,10 @@ export const getAdvisory = adminSpec({
   right: 'read:somewhere',
   readOnly: true,
   input: z.strictObject({ name: Name }),
-  output: z.object({ records: z.array(AdvisoryDetails), advisories: z.optional(SetStatus) }),
+  output: z.object({
+    records: z.array(AdvisoryDetails),
+    advisories: z.optional(AdvisorySetStatus),
+  }),
 })
 
 export const dismissFinding = adminSpec({
@@ -149,10 +152,10 @@ export const getVex = adminSpec({
 })
 
 /** Limit on exemptions per request, so that they fit into one control state write. */
-export const EXEMPTIONS_AT_ONCE = 50
+export const EXEMPTIONS_PER_REQUEST_MAX = 50
 
 /** A list of versions, each as `g:a:v`. */
-const Components = z.array(Name).check(z.minLength(1), z.maxLength(EXEMPTIONS_AT_ONCE))
+const Components = z.array(Name).check(z.minLength(1), z.maxLength(EXEMPTIONS_PER_REQUEST_MAX))
 
 export const exemptVersions = adminSpec({
   name: 'exempt',
@@ -215,6 +218,6 @@ export const previewRefusal = adminSpec({
     versions: z.array(RefusedVersion),
     totalVersions: z.int(),
     users: Texts,
-    advisories: z.optional(SetStatus),
+    advisories: z.optional(AdvisorySetStatus),
   }),
 })

@@ -181,7 +181,7 @@ export const SliceChange = z.object({
 })
 export type SliceChange = Infer<typeof SliceChange>
 
-export const Applied = z.extend(Revision, {
+export const AppliedRevision = z.extend(Revision, {
   changes: z.optional(z.array(SliceChange)),
   superfluous: z.optional(Texts),
   /** The parsed tables of the blueprint file, with all defaults filled in. */
@@ -191,7 +191,7 @@ export const Applied = z.extend(Revision, {
   /** Warnings. */
   notes: z.optional(Texts),
 })
-export type Applied = Infer<typeof Applied>
+export type AppliedRevision = Infer<typeof AppliedRevision>
 
 export const LogLine = z.object({
   instance: z.string(),
@@ -232,7 +232,7 @@ export const applyBlueprint = endpoint({
   usage: 'The canary percentage must be a whole number from 1 to 100.',
   status: 202,
   otherStatuses: { 200: 'The dry run found no errors' },
-  response: Applied,
+  response: AppliedRevision,
 })
 
 export const getBlueprint = endpoint({

@@ -54,7 +54,7 @@ export const SearchHit = z.object({
 })
 export type SearchHit = Infer<typeof SearchHit>
 
-export const SearchAnswer = z.object({
+export const SearchResponse = z.object({
   /** How the query was interpreted. A `words` query also matches classes. */
   kind: z.enum(['words', 'coordinates', 'checksum', 'class']),
   /** The results, best match first. */
@@ -63,7 +63,7 @@ export const SearchAnswer = z.object({
   /** Whether indexing is in progress, so results may be incomplete. */
   isIndexing: z.boolean(),
 })
-export type SearchAnswer = Infer<typeof SearchAnswer>
+export type SearchResponse = Infer<typeof SearchResponse>
 
 /** Query length limit. It has room for a pasted `<dependency>` element with exclusions. */
 export const QUERY_LENGTH_MAX = 4_096
@@ -80,7 +80,7 @@ export const findArtifacts = adminSpec({
     hostedOnly: z.optional(z.boolean()),
     limit: paging(30, 200).limit,
   }),
-  output: SearchAnswer,
+  output: SearchResponse,
   aliases: [{ method: 'GET', path: '/search' }],
 })
 

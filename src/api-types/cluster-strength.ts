@@ -14,10 +14,10 @@ const BEHIND_SLOTS_MAX = 100
 /** The degradations that a caller accepts when it checks readiness. */
 export type Tolerance = {
   /** Reports whether the member may still be checking, fetching or missing chunks. */
-  readonly chunksOf: (member: Member) => boolean
+  readonly allowsMissingChunks: (member: Member) => boolean
   readonly underReplicated: number
   /** Whether under-replicated chunks are accepted. */
-  readonly lackingChunks: boolean
+  readonly allowsUnderReplicatedChunks: boolean
   /** Reports whether a service outage on a node is accepted. */
   readonly outage: (outage: ServiceOutage) => boolean
   /** Reports whether a failing link is accepted. */
@@ -27,9 +27,9 @@ export type Tolerance = {
 type ServiceOutage = NonNullable<ClusterStatus['serviceOutages']>[number]
 
 const NO_TOLERANCE: Tolerance = {
-  chunksOf: () => false,
+  allowsMissingChunks: () => false,
   underReplicated: 0,
-  lackingChunks: false,
+  allowsUnderReplicatedChunks: false,
   outage: () => false,
   link: () => false,
 }
@@ -49,8 +49,8 @@ export function describeCountAge({ copies }: ClusterStatus): string {
  * Returns why the cluster is not at full strength, or undefined if all data is fully replicated and
  * all services are available.
  */
-export function weakness(status: ClusterStatus): string | undefined {
-  const reason = unreadiness(status, NO_TOLERANCE)
+export function describeWeakness(status: ClusterStatus): string | undefined {
+  const reason = describeUnreadiness(status, NO_TOLERANCE)
   if (reason !== undefined) return reason
   const { copies, members, partitions } = status
   if (copies?.damagedRecords)
@@ -66,7 +66,10 @@ export function weakness(status: ClusterStatus): string | undefined {
  * Returns why it is unsafe to stop a node now, or undefined if any node may be stopped.
  * Degradations that `tolerance` accepts are ignored.
  */
-export function unreadiness(status: ClusterStatus, tolerance: Tolerance): string | undefined {
+export function describeUnreadiness(
+  status: ClusterStatus,
+  tolerance: Tolerance,
+): string | undefined {
   const { members, hasQuorum, partitions, self } = status
   if (members.length === 0) return `${self} does not have the member list yet`
   const stalled = members.find(({ isDiskStalled }) => isDiskStalled)
@@ -82,7 +85,7 @@ export function unreadiness(status: ClusterStatus, tolerance: Tolerance): string
   if (notUp === undefined && failing !== undefined) return describeFailingLink(failing)
   const membersToCheck = notUp === undefined ? members : [notUp]
   for (const { id } of membersToCheck) {
-    const reason = memberUnreadiness(status, id, tolerance)
+    const reason = describeMemberUnreadiness(status, id, tolerance)
     if (reason !== undefined) return reason
   }
   if (partitions === undefined) return 'the partitions are not assigned to members yet'
@@ -92,7 +95,7 @@ export function unreadiness(status: ClusterStatus, tolerance: Tolerance): string
   }
   const underReplicatedChunks =
     status.copies?.chunks.reduce((sum, { count }) => sum + count, 0) ?? 0
-  if (underReplicatedChunks > 0 && !tolerance.lackingChunks) {
+  if (underReplicatedChunks > 0 && !tolerance.allowsUnderReplicatedChunks) {
     return `${showCount(underReplicatedChunks, 'chunk is', 'chunks are')} under-replicated${describeCountAge(status)}`
   }
   const outage = status.serviceOutages?.find((each) => !tolerance.outage(each))
@@ -109,7 +112,7 @@ function describeUnavailable({ partitions, members }: ClusterStatus): string | u
 }
 
 /** Returns why a member has not caught up, or undefined if it has. */
-export function memberUnreadiness(
+export function describeMemberUnreadiness(
   { members, self }: ClusterStatus,
   id: string,
   tolerance: Tolerance,
@@ -128,7 +131,7 @@ export function memberUnreadiness(
   }
   if (replicasBehind > 0)
     return `${id} is still catching up on ${showCount(replicasBehind, 'partition')}`
-  if (tolerance.chunksOf(member)) return undefined
+  if (tolerance.allowsMissingChunks(member)) return undefined
   if (vitals.missingChunks > 0)
     return `${id} is missing ${showCount(vitals.missingChunks, 'chunk')}`
   return vitals.hasAllChunks ? undefined : `${id} is checking its chunks`

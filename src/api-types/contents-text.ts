@@ -1,13 +1,13 @@
 /** Display text for artifact contents, shared by the command line and the console. */
 import { showCount } from '../base/text.ts'
-import { firstOf, GAP_WEIGHTS, GAP_WORDS } from './advisories-text.ts'
+import { abbreviateList, GAP_WEIGHTS, GAP_WORDS } from './advisories-text.ts'
 import type {
   Affected,
   AffectedVersions,
   Contents,
   Coverage,
   Match,
-  PartlyKnown,
+  PartlyAnalysedVersion,
   RunningSlice,
 } from './contents.ts'
 
@@ -76,7 +76,7 @@ function describeIncomplete(coverage: Coverage, total: string): string {
 }
 
 /** Describes how many hosted versions were fully analysed. */
-export function describeKnown(
+export function describeAnalysed(
   { versions, notIndexed, incomplete }: Coverage,
   isIndexing: boolean,
 ): string {
@@ -89,20 +89,20 @@ export function describeKnown(
   return sentences.filter(Boolean).join(' ')
 }
 
-export function describeWorstDoubt({ doubt, totalDoubts }: PartlyKnown): string {
+export function describeWorstDoubt({ doubt, totalDoubts }: PartlyAnalysedVersion): string {
   return totalDoubts > 1 ? `${doubt} (and ${totalDoubts - 1} more)` : doubt
 }
 
 /** Returns text such as `1.4 (latest), 1.3, 1.2 and 37 more`. */
 export function describeVersions({ versions, totalVersions, latest }: AffectedVersions): string {
   const names = versions.map((it) => (it === latest ? `${it} (latest)` : it))
-  return firstOf(names, undefined, totalVersions)
+  return abbreviateList(names, undefined, totalVersions)
 }
 
 /** Returns text such as `2 on n1, n2 (canary)`. */
 export function describeInstances({ instances, role }: RunningSlice): string {
   const nodes = [...new Set(instances.map(({ node }) => node))].sort()
-  const where = nodes.length === 0 ? '' : ` on ${firstOf(nodes)}`
+  const where = nodes.length === 0 ? '' : ` on ${abbreviateList(nodes)}`
   return `${instances.length}${where}${ROLE_SUFFIXES[role]}`
 }
 

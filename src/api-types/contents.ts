@@ -3,7 +3,7 @@
  */
 import * as z from 'zod/mini'
 import { adminSpec } from '../slice/index.ts'
-import { AdvisorySummary, SetStatus } from './advisories.ts'
+import { AdvisorySetStatus, AdvisorySummary } from './advisories.ts'
 import { GAP_WEIGHTS } from './advisories-text.ts'
 import type { Infer } from './endpoint.ts'
 
@@ -195,7 +195,7 @@ export type SuspectClasses = Infer<typeof SuspectClasses>
 export const Affected = z.object({
   /** For an advisory query, the vulnerability's records. `advisories` describes their source. */
   records: z.optional(z.array(AdvisorySummary)),
-  advisories: z.optional(SetStatus),
+  advisories: z.optional(AdvisorySetStatus),
   running: z.array(z.extend(RunningSlice, { library: Match })),
   /** Other running slices that were only partly analysed, as `<blueprint>.<slice>`. */
   runningIncomplete: Texts,
@@ -233,7 +233,7 @@ export const getAffected = adminSpec({
 })
 
 /** A hosted version that was only partly analysed. */
-export const PartlyKnown = z.object({
+export const PartlyAnalysedVersion = z.object({
   /** The version, as `g:a:v`. */
   artifact: z.string(),
   repository: z.string(),
@@ -242,7 +242,7 @@ export const PartlyKnown = z.object({
   doubt: z.string(),
   totalDoubts: z.int(),
 })
-export type PartlyKnown = Infer<typeof PartlyKnown>
+export type PartlyAnalysedVersion = Infer<typeof PartlyAnalysedVersion>
 
 export const listGaps = adminSpec({
   name: 'gaps',
@@ -253,7 +253,11 @@ export const listGaps = adminSpec({
     repository: Text,
     limit: z._default(z.int().check(z.minimum(1), z.maximum(10_000)), 100),
   }),
-  output: z.object({ versions: z.array(PartlyKnown), coverage: Coverage, isIndexing: z.boolean() }),
+  output: z.object({
+    versions: z.array(PartlyAnalysedVersion),
+    coverage: Coverage,
+    isIndexing: z.boolean(),
+  }),
 })
 
 const VersionSelector = z.strictObject({ artifact: Name, version: Name, repository: Text })

@@ -23,7 +23,7 @@ export const ListedDirectory = z.object({
 export type ListedDirectory = Infer<typeof ListedDirectory>
 
 /** Returns a warning if a node that leaves the cluster holds application data directories. */
-export function warningOnLeaving(
+export function nodeRemovalWarning(
   node: string,
   directories: readonly Pick<ListedDirectory, 'id' | 'node'>[],
 ): string | undefined {

@@ -1,7 +1,7 @@
 /** The admin methods of `artifact-repo` that match advisories against the contents of versions. */
 import * as z from 'zod/mini'
 import { adminSpec } from '../slice/index.ts'
-import { AdvisorySummary, Finding, SetStatus, Severity } from './advisories.ts'
+import { AdvisorySetStatus, AdvisorySummary, Finding, Severity } from './advisories.ts'
 import { Coverage, GapWeight, Inventory, OwnOnly, RunningSlice } from './contents.ts'
 import type { Infer } from './endpoint.ts'
 
@@ -70,7 +70,7 @@ export const listFindings = adminSpec({
     /** Sentences that describe what was not checked. */
     doubts: Texts,
     coverage: z.optional(Coverage),
-    advisories: z.optional(SetStatus),
+    advisories: z.optional(AdvisorySetStatus),
   }),
 })
 
@@ -78,7 +78,7 @@ export const listFindings = adminSpec({
 export const LocatedFinding = z.extend(Finding, { where: z.string() })
 export type LocatedFinding = Infer<typeof LocatedFinding>
 
-export const Checked = z.object({
+export const AdvisoryCheck = z.object({
   /** The findings, worst first, including dismissed findings. */
   findings: z.array(LocatedFinding),
   /**
@@ -93,12 +93,12 @@ export const Checked = z.object({
   doubts: Texts,
   worstGap: z.optional(GapWeight),
 })
-export type Checked = Infer<typeof Checked>
+export type AdvisoryCheck = Infer<typeof AdvisoryCheck>
 
 /**
  * The result for one artifact. If `advisories` is absent, none are loaded and nothing was checked.
  */
-const CheckedArtifact = z.extend(Checked, { advisories: z.optional(SetStatus) })
+const CheckedArtifact = z.extend(AdvisoryCheck, { advisories: z.optional(AdvisorySetStatus) })
 
 export const checkVersion = adminSpec({
   name: 'check-version',
@@ -136,7 +136,7 @@ export const checkApplication = adminSpec({
   readOnly: true,
   input: z.strictObject({ blueprint: Name }),
   output: z.object({
-    slices: z.array(z.extend(RunningSlice, Checked.shape)),
-    advisories: z.optional(SetStatus),
+    slices: z.array(z.extend(RunningSlice, AdvisoryCheck.shape)),
+    advisories: z.optional(AdvisorySetStatus),
   }),
 })

@@ -4,7 +4,7 @@ import type { Repository } from './repositories.ts'
  * Returns the hosted and proxy repositories that a name resolves to: the transitive members of a
  * group, or the repository itself.
  */
-export function storesBehind(
+export function leafRepositories(
   all: readonly Pick<Repository, 'name' | 'members'>[],
   name: string,
 ): string[] {

@@ -2,7 +2,7 @@
 import type { ClusterStatus } from './cluster.ts'
 
 /** Reports whether a member is disconnected for no known reason, so starting it could help. */
-export function mayBeOff({
+export function mayBeStopped({
   isConnected,
   cause,
   conflict,

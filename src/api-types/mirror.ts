@@ -91,7 +91,7 @@ export const resetSite = adminSpec({
 })
 
 /** The changes that importing a bundle part would make on this server. */
-export const Examined = z.object({
+export const PartPreview = z.object({
   /** The files that the client must send, by their index in the manifest. */
   lacking: z.array(z.number()),
   /** Whether the client must also send the file list of the whole bundle. */
@@ -115,7 +115,7 @@ export const Examined = z.object({
   advisories: z.optional(z.enum(['lacking', 'present', 'outdated'])),
   signers: z.optional(Texts),
 })
-export type Examined = Infer<typeof Examined>
+export type PartPreview = Infer<typeof PartPreview>
 
 export const examinePart = adminSpec({
   name: 'examine-part',
@@ -124,7 +124,7 @@ export const examinePart = adminSpec({
   right: 'administer',
   streams: 'request',
   input: EmptyObject,
-  output: Examined,
+  output: PartPreview,
   aliases: [{ method: 'POST', path: '/mirror/parts' }],
 })
 

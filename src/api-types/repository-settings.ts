@@ -8,7 +8,7 @@ import {
   GROUP_IDS,
   type RepositoryType,
   type SettingDeclaration,
-  type Values,
+  type ValuesByType,
 } from './setting-declaration.ts'
 
 export {
@@ -338,7 +338,7 @@ type ValueOf<Declaration extends SettingDeclaration> = Declaration extends {
   readonly choices: readonly (infer Choice)[]
 }
   ? Choice
-  : Values[Declaration['type']]
+  : ValuesByType[Declaration['type']]
 
 export type SettingValues = { readonly [Name in SettingName]?: ValueOf<Declared[Name]> | undefined }
 

@@ -12,7 +12,7 @@ export type RepositoryType = keyof typeof REPOSITORY_TYPES
 /**
  * The validated value of each setting type. Sizes are bytes; durations stay text, such as `90d`.
  */
-export type Values = {
+export type ValuesByType = {
   switch: boolean
   integer: number
   size: number
@@ -33,7 +33,7 @@ export const SETTING_FEATURES = [
 ] as const
 
 export type SettingDeclaration = {
-  readonly type: keyof Values
+  readonly type: keyof ValuesByType
   /** The repository types that support the setting. */
   readonly of: readonly RepositoryType[]
   readonly requiredOf?: RepositoryType

@@ -1,7 +1,7 @@
 /** Text of upgrade advice, shared by the command line and the console. */
 import { showCount } from '../base/text.ts'
 import type { Finding } from './advisories.ts'
-import { firstOf } from './advisories-text.ts'
+import { abbreviateList } from './advisories-text.ts'
 import type { ListedFinding, ListedLibrary, Upgrade } from './findings.ts'
 
 /** Returns the `g:a` of `g:a:v`. */
@@ -29,7 +29,7 @@ export function upgradeSteps(upgrades: readonly Upgrade[]): UpgradeStep[] {
   const byTarget = Map.groupBy(upgrades, ({ to }) => to)
   return Array.from(byTarget, ([to, group]) => {
     const versions = group.map(({ component }) => component.split(':').slice(2).join(':'))
-    const from = firstOf(versions)
+    const from = abbreviateList(versions)
     const unfixed = group[0]?.unfixed ?? 0
     if (to === undefined) return { from, to, caveat: 'no fix is known' }
     const caveat = `${showCount(unfixed, 'advisory', 'advisories')} without a fix`

@@ -36,7 +36,7 @@ export type CreateOptions = {
   readonly signal?: AbortSignal
 }
 
-export type Created = Pruned & {
+export type CreatedBackup = Pruned & {
   readonly backup: Backup
   /** Bytes that this backup wrote to the directory. */
   readonly addedBytes: number
@@ -58,7 +58,7 @@ const RENEW_MS = 30_000
  * Creates a backup. Rejects with an AetherError, or with a system error if the directory is
  * unusable.
  */
-export async function createBackup(options: CreateOptions): Promise<Created> {
+export async function createBackup(options: CreateOptions): Promise<CreatedBackup> {
   const { source, directory, keyFile } = options
   if (await isInside(keyFile, directory.path)) {
     throw backupFailure(
@@ -68,7 +68,7 @@ export async function createBackup(options: CreateOptions): Promise<Created> {
   }
   const start = await source.begin()
   let lock: DirectoryLock | undefined
-  let created: Created | undefined
+  let created: CreatedBackup | undefined
   // Failed renewals are ignored here. Only the final renewal, before completion, must succeed.
   const renew = () => Promise.allSettled([source.renew(start.lease), lock?.refresh()])
   const timer = setInterval(renew, RENEW_MS).unref()
@@ -95,7 +95,7 @@ async function writeBackup(
   lock: DirectoryLock,
   { lease, origin, aetherVersion, createdMs, control, excluded, lastPartitions }: InitialState,
   options: CreateOptions,
-): Promise<Created> {
+): Promise<CreatedBackup> {
   const { source, keyFile, keep } = options
   const previous = await newestBackup(directory)
   // Without this check, backups of a new, empty server would cause the lost server's backups to be

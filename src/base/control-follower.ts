@@ -35,7 +35,7 @@ export class ControlFollower {
    * Retries a request until it succeeds or conflicts, even after an unknown outcome. Returns
    * undefined once the follower is closed.
    */
-  async answer<T, E extends { readonly kind: string }>(
+  async requestWithRetry<T, E extends { readonly kind: string }>(
     request: (control: ControlStore) => Promise<Result<T, E>>,
   ): Promise<Result<T, E> | undefined> {
     const { control, waitUntilAvailable, sleep } = this.#options

@@ -18,7 +18,7 @@ export type FileAccess = {
  * Suffix of a temporary file, whose name begins with the final name. A crash can leave such a file
  * behind.
  */
-export const UNFINISHED = '.part'
+export const UNFINISHED_SUFFIX = '.part'
 
 /**
  * Creates or replaces a file atomically. Readers find either the old or the new content, even after
@@ -94,7 +94,7 @@ export async function syncDirectory(path: string): Promise<void> {
 
 /** Returns a unique temporary path, so that concurrent writers never rename each other's file. */
 function temporaryPathFor(path: string): string {
-  return `${path}.${randomBytes(4).toString('hex')}${UNFINISHED}`
+  return `${path}.${randomBytes(4).toString('hex')}${UNFINISHED_SUFFIX}`
 }
 
 function withDescriptor(descriptor: number, use: (descriptor: number) => void): void {

@@ -133,7 +133,7 @@ let discardedBytes = 0
  * when a large file passes through new buffers, since V8 would accumulate about 100 MB before
  * freeing them.
  */
-export function discardedBuffer(sizeBytes: number): void {
+export function noteDiscardedBuffer(sizeBytes: number): void {
   discardedBytes += sizeBytes
   if (discardedBytes < DISCARDED_BYTES_MAX) return
   discardedBytes = 0

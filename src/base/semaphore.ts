@@ -15,7 +15,7 @@ export class Semaphore {
    * Runs `work` once a permit is free. Returns undefined without running it if the queue is full,
    * or if `cancelled` resolves first.
    */
-  async take<T>(work: () => Promise<T>, cancelled?: Promise<unknown>): Promise<T | undefined> {
+  async run<T>(work: () => Promise<T>, cancelled?: Promise<unknown>): Promise<T | undefined> {
     if (this.#runningCount < this.#permits) {
       this.#runningCount++
     } else {

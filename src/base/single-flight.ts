@@ -5,7 +5,7 @@
 export class SingleFlight<Value> {
   readonly #runs = new Map<string, Run<Value>>()
 
-  of(key: string, compute: () => Promise<Value>): Promise<Value> {
+  run(key: string, compute: () => Promise<Value>): Promise<Value> {
     const run = this.#runs.get(key)
     if (run === undefined) return this.#start(key, compute)
     const next = () => this.#start(key, compute)

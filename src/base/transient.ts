@@ -21,7 +21,7 @@ export function transientBytes(sizeBytes: number): Uint8Array {
  * used afterwards. Buffers left to the garbage collector count as external memory, and every 64 MB
  * of that triggers a full collection.
  */
-export function giveBack({ buffer, byteLength }: Uint8Array): void {
+export function freeBuffer({ buffer, byteLength }: Uint8Array): void {
   if (buffer instanceof ArrayBuffer && buffer.byteLength === byteLength) buffer.transfer(0)
 }
 

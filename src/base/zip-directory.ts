@@ -11,7 +11,7 @@ export type ZipEntry = {
   readonly method: 'stored' | 'deflated' | 'other'
 }
 
-export type DirectoryPlace = {
+export type DirectoryLocation = {
   readonly start: number
   readonly end: number
   /** Length of the data before the archive, such as the launch script of an executable jar. */
@@ -36,7 +36,10 @@ const ZIP_64_MARKER = 0xffffffff
  * Locates the central directory from `tail`, the last bytes of a file of `sizeBytes`. Returns
  * undefined if it is not a zip file.
  */
-export function locateDirectory(tail: Uint8Array, sizeBytes: number): DirectoryPlace | undefined {
+export function locateDirectory(
+  tail: Uint8Array,
+  sizeBytes: number,
+): DirectoryLocation | undefined {
   const view = viewOf(tail)
   const searchStart = Math.max(0, tail.length - TAIL_BYTES)
   for (let position = tail.length - END.bytes; position >= searchStart; position--) {

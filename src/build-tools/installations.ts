@@ -76,7 +76,7 @@ function homesOnPath(name: string, env: Variables): readonly string[] {
     .find((path) => sizeOf(path) !== undefined)
   if (program === undefined) return []
   const invocation = new RegExp(`"(/[^"\\n]+)/bin/${name}"|\\s(/\\S+)/bin/${name}\\s`, 'g')
-  const matches = [...scriptIn(program).matchAll(invocation)]
+  const matches = [...readScript(program).matchAll(invocation)]
   const invokedHomes = matches.flatMap(([, quoted, unquoted]) => quoted ?? unquoted ?? [])
   return [dirname(dirname(realpathSync(program))), ...invokedHomes]
 }
@@ -88,7 +88,7 @@ function homesOnPath(name: string, env: Variables): readonly string[] {
 const SCRIPT_BYTES_MAX = 16 * 1_024
 
 /** Returns the text of a script, or an empty string if the file is unreadable or too large. */
-export function scriptIn(program: string): string {
+export function readScript(program: string): string {
   try {
     const sizeBytes = sizeOf(program) ?? Infinity
     return sizeBytes <= SCRIPT_BYTES_MAX ? readFileSync(program, 'utf8') : ''

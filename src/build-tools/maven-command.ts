@@ -4,9 +4,9 @@ import { userInfo } from 'node:os'
 import { basename, dirname, join, resolve } from 'node:path'
 import { err, ok, type Result } from '../base/result.ts'
 import { type Failure, refused } from '../client/failure.ts'
-import { homeOf, scriptIn, type Variables } from './installations.ts'
+import { homeOf, readScript, type Variables } from './installations.ts'
 import {
-  afterRcFiles,
+  applyRcFiles,
   directoryWith,
   jvmOptions,
   type Launcher,
@@ -58,7 +58,7 @@ export async function readMavenCommand(
   const [program = '', ...rest] = words
   const isMaven = isMavenProgram(program)
   const args = isMaven ? rest : []
-  const afterRc = await afterRcFiles(shellEnv, cwd)
+  const afterRc = await applyRcFiles(shellEnv, cwd)
   if (!afterRc.ok) return afterRc
   const env = afterRc.value
   const launcher = await launcherOf(isMaven ? program : mavenInScript(words, cwd), env, cwd)
@@ -151,7 +151,7 @@ function mavenInScript(words: readonly string[], cwd: string): string {
  */
 function scriptTextOf(words: readonly string[], cwd: string): string {
   const files = words.slice(0, 2).map((word) => resolve(cwd, word))
-  return [words.join(' '), ...files.map(scriptIn)].join('\n').replace(/^\s*#.*|\\\r?\n/gm, ' ')
+  return [words.join(' '), ...files.map(readScript)].join('\n').replace(/^\s*#.*|\\\r?\n/gm, ' ')
 }
 
 function settingsNamedIn(args: readonly string[]): readonly string[] {

@@ -32,7 +32,7 @@ const PRINT_VARIABLES =
   'for file do . "$file" >&2 </dev/null; done; printf "%s\\0%s" "$MAVEN_OPTS" "$MAVEN_ARGS"'
 
 /** Sources Maven's rc files, which are shell scripts, and returns the resulting environment. */
-export async function afterRcFiles(
+export async function applyRcFiles(
   env: Variables,
   cwd: string,
 ): Promise<Result<Variables, Failure>> {

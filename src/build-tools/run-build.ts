@@ -76,7 +76,7 @@ export function isGradleSetting(name: string): boolean {
  * Creates a Gradle user home in which `script` runs after the user's init scripts. Entries of the
  * real user home that satisfy `isKept` are linked into it.
  */
-export async function gradleHomeIn(
+export async function createGradleHome(
   directory: string,
   env: Variables,
   script: string,

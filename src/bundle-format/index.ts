@@ -7,7 +7,6 @@ export {
   ADVISORIES,
   ANSWERS_BYTES_MAX,
   FORMAT_WITH_ADVISORIES,
-  type Listed,
   MANIFEST,
   MANIFEST_BYTES_MAX,
   type Manifest,
@@ -22,12 +21,13 @@ export {
   renderSet,
   SBOM,
   SET,
+  type SetEntry,
   SIGNATURE,
   SITE_NAME,
   type VersionList,
   type Withdrawn,
 } from './manifest.ts'
-export { type About, type Component, type Licence, purlOf, renderSbom } from './sbom.ts'
+export { type Component, type Licence, type PomMetadata, purlOf, renderSbom } from './sbom.ts'
 export {
   countersign,
   readPublicKey,

@@ -187,14 +187,14 @@ export function nameOf({ repository, path }: Pick<PartFile, 'repository' | 'path
   return `${repository}/${path}`
 }
 
-export type Listed = Pick<PartFile, 'repository' | 'path' | 'sha256'>
+export type SetEntry = Pick<PartFile, 'repository' | 'path' | 'sha256'>
 
 /** Formats a file list like `sha256sum`, so that `sha256sum -c` can verify unpacked parts. */
-export function renderSet(files: readonly Listed[]): string {
+export function renderSet(files: readonly SetEntry[]): string {
   return files.map((file) => `${file.sha256}  ${nameOf(file)}\n`).join('')
 }
 
-export function parseSet(list: string): readonly Listed[] {
+export function parseSet(list: string): readonly SetEntry[] {
   return list.split('\n').flatMap((line) => {
     const [, sha256, repository, path] = /^([0-9a-f]{64}) {2}([^/]+)\/(.+)$/.exec(line) ?? []
     if (sha256 === undefined || repository === undefined || path === undefined) return []

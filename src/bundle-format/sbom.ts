@@ -10,11 +10,11 @@ export type Component = {
   readonly classifier?: string | undefined
   readonly extension: string
   readonly file: PartFile
-  readonly about: About
+  readonly about: PomMetadata
 }
 
 /** Descriptive metadata from an artifact's POM or its parent POMs. */
-export type About = {
+export type PomMetadata = {
   readonly description?: string | undefined
   readonly licences: readonly Licence[]
 }

@@ -33,7 +33,7 @@ export class CacheMetrics {
   }
 
   /** Updates the metrics. Call it regularly with the reports of all caches. */
-  show(reports: readonly CacheReport[]): void {
+  update(reports: readonly CacheReport[]): void {
     const sums = new Map([...this.#labels].map((cache) => [cache, { entries: 0, sizeBytes: 0 }]))
     for (const report of reports) {
       const cache = this.#labelOf(wholeCacheOf(report.name))

@@ -38,7 +38,7 @@ export class Caches {
   readonly bytesMax: number
   readonly #memory: Memory
   readonly #journals: Journals | undefined
-  events: KeyEvents = { isHeard: () => false, publish: () => {} }
+  events: KeyEvents = { hasSubscribers: () => false, publish: () => {} }
   readonly registry = new SettingsRegistry()
   readonly undo = new UndoLog()
   readonly #byName = new Map<string, NamedCache>()

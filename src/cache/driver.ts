@@ -109,7 +109,7 @@ export const slice: Slice = {
       failure,
     })
     const metrics = new CacheMetrics(context.metrics)
-    const updateMetrics = () => metrics.show((group?.led() ?? caches.list()).map(reportOf))
+    const updateMetrics = () => metrics.update((group?.led() ?? caches.list()).map(reportOf))
     jobs.start({ name: 'metrics', intervalMs: METRICS_INTERVAL_MS, run: updateMetrics, failure })
   },
 

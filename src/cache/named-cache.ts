@@ -26,12 +26,12 @@ export type KeyEvent =
 
 /** Publishes key events to their subscribers. */
 export type KeyEvents = {
-  isHeard(cache: string, event: KeyEvent): boolean
+  hasSubscribers(cache: string, event: KeyEvent): boolean
   publish(cache: string, event: KeyEvent, key: Span): void
 }
 
 /** State that all caches of a process share. */
-export type Shared = { readonly events: KeyEvents; readonly undo: UndoLog }
+export type SharedCacheState = { readonly events: KeyEvents; readonly undo: UndoLog }
 
 /** A cache with a name. All writes go through this class; reads go directly to its engine. */
 export class NamedCache {
@@ -42,7 +42,7 @@ export class NamedCache {
   uses: readonly CacheUse[] = []
   readonly claims = new Claims()
   /** If true, the reply to the current request waits until all replicas have its changes. */
-  isUrgent = false
+  waitsForAllReplicas = false
   /** Sends the cache's changes to other processes. */
   changes: Changes | undefined
   /** Position of the last applied change: its epoch, and its sequence number within that epoch. */
@@ -56,11 +56,16 @@ export class NamedCache {
   onCopied: (() => void) | undefined
   /** The only connection from which a replica accepts changes: the last one to start a copy. */
   leader: object | undefined
-  readonly #shared: Shared
+  readonly #shared: SharedCacheState
   readonly #undo: UndoLog
   readonly #watchers = new Map<string, Set<Watcher>>()
 
-  constructor(name: string, settings: CacheSettings, engine: JournaledCache, shared: Shared) {
+  constructor(
+    name: string,
+    settings: CacheSettings,
+    engine: JournaledCache,
+    shared: SharedCacheState,
+  ) {
     this.name = name
     this.settings = settings
     this.engine = engine
@@ -166,7 +171,7 @@ export class NamedCache {
   /** Publishes a key event to its subscribers. */
   notify(event: KeyEvent, key: Span): void {
     const { events } = this.#shared
-    if (events.isHeard(this.name, event)) events.publish(this.name, event, key)
+    if (events.hasSubscribers(this.name, event)) events.publish(this.name, event, key)
   }
 
   /**
@@ -175,7 +180,7 @@ export class NamedCache {
   claim(claim: Claim, nowMs: number): void {
     this.claims.set(claim, nowMs)
     this.changes?.claim(claim)
-    this.isUrgent = this.changes !== undefined
+    this.waitsForAllReplicas = this.changes !== undefined
   }
 
   /** Returns the default expiry time for an entry that is written at `nowMs`. */
@@ -203,7 +208,7 @@ export class NamedCache {
 
   readonly #removed = (reason: Removal, entry: Entry): void => {
     const isUndoable = this.#undo.isRecording && reason === 'evicted'
-    const isKeyNeeded = isUndoable || this.#shared.events.isHeard(this.name, reason)
+    const isKeyNeeded = isUndoable || this.#shared.events.hasSubscribers(this.name, reason)
     if (this.changes === undefined && !isKeyNeeded) return
     const bytes = this.engine.keyOf(entry)
     const key = { bytes, start: 0, end: bytes.length }

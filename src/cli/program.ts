@@ -34,17 +34,23 @@ import { defineStorage } from './commands/storage/command.ts'
 import { defineVerify } from './commands/verify/command.ts'
 import { defineWebhook } from './commands/webhook/command.ts'
 import { defineCompletion } from './help/completion.ts'
-import { commandIn, defineHelp } from './help/help.ts'
-import { refuseUnknownCommand } from './help/unknown-command.ts'
+import { defineHelp, findCommand } from './help/help.ts'
+import { unknownCommandFailure } from './help/unknown-command.ts'
 import { collect } from './input/collect.ts'
 import { repositoryOption, withoutServer } from './input/global-options.ts'
 import { numberFlag } from './input/number-flag.ts'
-import { pathOf, warnOfUnusedOptions } from './input/unused-options.ts'
+import { commandPath, warnOfUnusedOptions } from './input/unused-options.ts'
 import { collectFiles } from './input/wildcards.ts'
-import { NeedsLinux, refuseNodesOn } from './input/windows.ts'
+import { NeedsLinux, rejectNodeCommandsOnWindows } from './input/windows.ts'
 import { warn } from './output/warn.ts'
-import { keptLogin, keptToken } from './session/kept-tokens.ts'
-import type { CliEnvironment, Outcome, Report, Session, StartFlags } from './session/session.ts'
+import { savedLogin, savedToken } from './session/kept-tokens.ts'
+import type {
+  CliEnvironment,
+  CommandOutcome,
+  Report,
+  Session,
+  StartFlags,
+} from './session/session.ts'
 
 /**
  * Runs one command line and returns its exit code. With `--json`, stdout receives one JSON document
@@ -69,12 +75,12 @@ export async function runCli(
     // No command was given, and Commander has already printed the help.
     if (error.code === 'commander.help') return 2
     const message = error.message.replace(/^error: /, '').replaceAll('\n', ' ')
-    const command = commandIn(program, args)
-    const name = command === program ? program.name() : `${program.name()} ${pathOf(command)}`
+    const command = findCommand(program, args)
+    const name = command === program ? program.name() : `${program.name()} ${commandPath(command)}`
     const next = `See ${name} --help.`
     const failure =
       error.code === 'commander.unknownCommand'
-        ? refuseUnknownCommand(command, next)
+        ? unknownCommandFailure(command, next)
         : badUsage(message, next)
     return print(err(failure), args.includes('--json'), environment)
   }
@@ -83,7 +89,7 @@ export async function runCli(
 
 type GlobalFlags = { server?: string; token?: string; repository?: string[]; json?: boolean }
 
-type Work = (session: Session) => Outcome
+type Work = (session: Session) => CommandOutcome
 
 /**
  * Defines all commands. Their code is loaded on demand, so that a node does not load the client.
@@ -152,7 +158,7 @@ export function defineProgram(environment: CliEnvironment, exit: (code: number) 
     })
   defineCompletion(program, (text) => environment.stdout.write(text))
   defineHelp(program)
-  refuseNodesOn(process.platform, program)
+  rejectNodeCommandsOnWindows(process.platform, program)
   warnOfUnusedOptions(program, (text) => warn({ environment }, text))
   return program
 }
@@ -295,7 +301,7 @@ async function openSession(
   if (!url.ok) return url
   // A secret written with an editor or `echo` ends with a line break.
   const explicitToken = flags.token ?? (env['AETHER_TOKEN']?.trim() || undefined)
-  const token = explicitToken ?? keptToken(url.value, env)
+  const token = explicitToken ?? savedToken(url.value, env)
   if (token !== undefined && !/^[\x21-\x7e]+$/.test(token)) {
     return err(badUsage('the token contains invalid characters'))
   }
@@ -310,9 +316,9 @@ async function openSession(
   if (explicitToken === undefined && token !== undefined) {
     // The saved token may be stale: a node with another data directory may have taken over the
     // address.
-    const probe = await server.ask('GET', '/api/v1/status')
+    const probe = await server.request('GET', '/api/v1/status')
     const isStale = !probe.ok && probe.error.statusCode === 401
-    if (isStale && token === keptLogin(url.value, env))
+    if (isStale && token === savedLogin(url.value, env))
       notice(`your sign-in is not accepted. ${probe.error.message}`)
     if (isStale) server = new Server(url.value, undefined, notice)
   }

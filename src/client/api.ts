@@ -35,7 +35,7 @@ export async function callApi<E extends Endpoint>(
   args: Arguments<E> = {},
 ): Promise<Result<Immutable<Parsed<E, 'response'>>, Failure>> {
   const body = args.body as object | undefined
-  const response = await server.ask(endpoint.method, targetOf(endpoint, args), body)
+  const response = await server.request(endpoint.method, targetOf(endpoint, args), body)
   return response.ok ? validateResponse(server, endpoint.response, response.value) : response
 }
 
@@ -62,7 +62,7 @@ export async function callWithProgress<Input extends z.ZodMiniType, Output exten
   onProgress: (event: AdminProgress) => void,
 ): Promise<Result<Immutable<z.output<Output>>, Failure>> {
   const { method, path, body } = requestOf(service, spec, input as Fields)
-  const response = await server.askWithProgress(method, path, body, onProgress)
+  const response = await server.requestWithProgress(method, path, body, onProgress)
   return response.ok ? validateResponse(server, spec.output, response.value) : response
 }
 
@@ -77,7 +77,7 @@ export async function callRepository<Input extends z.ZodMiniType, Output extends
   bytes?: Uint8Array,
 ): Promise<Result<Immutable<z.output<Output>>, Failure>> {
   const { method, path, body } = requestOf(ARTIFACT_REPO, spec, input as Fields)
-  const response = await server.ask(method, path, bytes ?? body)
+  const response = await server.request(method, path, bytes ?? body)
   return response.ok ? validateResponse(server, spec.output, response.value) : response
 }
 

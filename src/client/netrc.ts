@@ -6,7 +6,7 @@ import { join } from 'node:path'
  * Returns the `Authorization` header for a host, or undefined if there is no login. Like curl and
  * Git, reads `~/.netrc`, or the file named by NETRC.
  */
-export async function loginFor(
+export async function netrcAuthorization(
   host: string,
   env: Readonly<Record<string, string | undefined>>,
 ): Promise<string | undefined> {

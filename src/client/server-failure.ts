@@ -9,7 +9,7 @@ type ErrorResponse = Pick<Response, 'statusCode' | 'statusMessage' | 'body' | 'u
 /**
  * Converts an error response into a failure, with the server's message and advice if it sent any.
  */
-export function refusal(response: ErrorResponse, token: string | undefined): Failure {
+export function responseFailure(response: ErrorResponse, token: string | undefined): Failure {
   const { statusCode, statusMessage = '' } = response
   const problem = readProblem(response.body)
   const serverMessage = problem.detail ?? problem.title ?? (statusMessage || 'no reason given')

@@ -10,7 +10,7 @@ import { err, ok, type Result } from '../base/result.ts'
 import { encodePath } from '../maven/index.ts'
 import type { AdminProgress, HttpMethod } from '../slice/index.ts'
 import { type Failure, fileFailure } from './failure.ts'
-import { connectionFailure, refusal } from './server-failure.ts'
+import { connectionFailure, responseFailure } from './server-failure.ts'
 import { serverTransport } from './server-transport.ts'
 import { SmallUploads } from './small-uploads.ts'
 
@@ -211,12 +211,12 @@ export class Server {
 
   /** Uploads a file of any size. Uses `Expect: 100-continue`, so a rejected body is not sent. */
   async upload(url: string, upload: Upload): Promise<Result<void, Failure>> {
-    const response = await this.uploadForAnswer(url, upload)
+    const response = await this.uploadAndRead(url, upload)
     return response.ok ? ok(undefined) : response
   }
 
   /** Uploads a file like `upload`, and returns the response body. */
-  async uploadForAnswer(url: string, upload: Upload): Promise<Result<string, Failure>> {
+  async uploadAndRead(url: string, upload: Upload): Promise<Result<string, Failure>> {
     let body = new ExpectContinueBody(upload)
     const request = this.#client.put(url, {
       body: body.stream,
@@ -235,7 +235,7 @@ export class Server {
         ],
       },
     })
-    request.on('request', (attempt: ClientRequest) => body.awaitAgreement(attempt))
+    request.on('request', (attempt: ClientRequest) => body.waitForContinue(attempt))
     request.on('uploadProgress', ({ transferred }) => upload.onProgress(transferred))
     const settled = await this.#settle(request)
     return body.readError === undefined ? settled : err(fileFailure(upload.file, body.readError))
@@ -245,7 +245,7 @@ export class Server {
    * Sends an API request and returns the parsed JSON, or undefined if the response is not JSON.
    * `content` is sent as JSON unless it is a byte array. POST requests are not retried.
    */
-  async ask(
+  async request(
     method: HttpMethod,
     path: string,
     content?: object | Uint8Array,
@@ -265,7 +265,7 @@ export class Server {
   /**
    * Like `request`, for long-running calls. The server may stream progress events as JSON lines.
    */
-  async askWithProgress(
+  async requestWithProgress(
     method: HttpMethod,
     path: string,
     content: object | undefined,
@@ -292,7 +292,7 @@ export class Server {
           const { url, request } = response
           const statusCode = event.problem.status
           const body = JSON.stringify(event.problem)
-          return err(refusal({ url, request, statusCode, body }, this.token))
+          return err(responseFailure({ url, request, statusCode, body }, this.token))
         }
         onProgress(event.progress)
       }
@@ -314,7 +314,7 @@ export class Server {
 
   /** Converts a request error into a failure, with the token redacted. Rethrows other errors. */
   #failure(error: unknown): Failure {
-    if (error instanceof HTTPError) return refusal(error.response, this.token)
+    if (error instanceof HTTPError) return responseFailure(error.response, this.token)
     if (error instanceof RequestError) return connectionFailure(this.url, error)
     throw error
   }
@@ -333,7 +333,7 @@ class ExpectContinueBody {
     this.stream = Readable.from(this.#chunks(upload), { objectMode: false })
   }
 
-  awaitAgreement(attempt: ClientRequest): void {
+  waitForContinue(attempt: ClientRequest): void {
     const timer = setTimeout(this.#canSend.resolve, EXPECT_TIMEOUT_MS)
     attempt.once('continue', this.#canSend.resolve)
     attempt.once('close', () => clearTimeout(timer))

@@ -4,7 +4,7 @@ import { backOffMs } from '../base/back-off.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import type { Transport } from '../outbound/transport.ts'
 import type { Failure } from './failure.ts'
-import { connectionFailure, refusal } from './server-failure.ts'
+import { connectionFailure, responseFailure } from './server-failure.ts'
 import { serverTransport } from './server-transport.ts'
 
 /** Total attempts. With `BACK_OFF` they give a cluster time to fail over from a lost node. */
@@ -80,7 +80,7 @@ export class SmallUploads {
     const { statusCode, retryAfterS = 0 } = response
     if (statusCode === 200 || statusCode === 201) return { result: ok(statusCode === 201) }
     const request = { options: { method: 'PUT' } }
-    const result = err(refusal({ ...response, url, request }, this.#token))
+    const result = err(responseFailure({ ...response, url, request }, this.#token))
     const isRetryable = RETRYABLE_STATUSES.has(statusCode) && retryAfterS <= RETRY_AFTER_MAX_S
     return isRetryable ? { result, pauseMs: retryAfterS * 1_000 } : { result }
   }

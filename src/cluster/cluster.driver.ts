@@ -16,7 +16,7 @@ import { BlobCache, type Disk } from '../storage/index.ts'
 import type { ObjectStore } from '../storage/s3-client/index.ts'
 import { openStorage, type Storage } from '../storage/storage.disk.ts'
 import type { MissingStoreStatus } from './blob/offload/missing-store.driver.ts'
-import type { OffloadStatus, OutsideStore } from './blob/offload/offload.driver.ts'
+import type { ExternalStore, OffloadStatus } from './blob/offload/offload.driver.ts'
 import type { ConsensusMeter } from './control/consensus.driver.ts'
 import { type EncryptionKeys, Keyring } from './control/keyring.driver.ts'
 import { type DataTransfer, dataTransferOf } from './data-transfer.driver.ts'
@@ -55,7 +55,7 @@ export type ClusterOptions = {
         readonly store: ObjectStore
         readonly cacheBytesMax: number
         readonly isMovingBack: boolean
-        readonly requireOutside: OutsideStore['requireOutside']
+        readonly requireOutside: ExternalStore['requireOutside']
       }
     | undefined
   /** Settings for connecting to other nodes. Undefined for a node without a cluster. */
@@ -298,7 +298,7 @@ function watchReplicas(self: NodeId, member: ClusterMember, map: ReplicatedMap):
 async function openExternalStore(
   { space }: Storage,
   { directory, objectStorage, peering }: ClusterOptions,
-): Promise<OutsideStore | undefined> {
+): Promise<ExternalStore | undefined> {
   if (objectStorage === undefined) return undefined
   const { store, cacheBytesMax: bytesMax, isMovingBack, requireOutside } = objectStorage
   const cache = await ChunkCache.open({

@@ -6,7 +6,7 @@ import { createBlobStore } from './blob/blob-store.driver.ts'
 import { ChunkMaintenance } from './blob/chunk-maintenance.driver.ts'
 import { DeletionPause, PAUSE_SPACE } from './blob/deletion-pause.driver.ts'
 import { ChunkPlacement, MANIFEST_SPACE } from './blob/index.ts'
-import type { OutsideStore } from './blob/offload/offload.driver.ts'
+import type { ExternalStore } from './blob/offload/offload.driver.ts'
 import type { PartitionChunks } from './blob/repair/chunk-repair.driver.ts'
 import type { MemberChunks } from './blob/repair/replica-counter.driver.ts'
 import { BlobReplication } from './blob/replication/blob-replication.driver.ts'
@@ -22,7 +22,7 @@ export type NodeBlobsOptions = {
   readonly map: ReplicatedMap
   readonly chunks: ChunkStore
   readonly cache: BlobCache
-  readonly outside: OutsideStore | undefined
+  readonly outside: ExternalStore | undefined
   readonly clock: DeletionClock
   readonly jobs: Jobs
   readonly report: Report

@@ -13,7 +13,11 @@ import {
 import { INDEXED_KEY } from './blob/references/index-backfill.driver.ts'
 import { entriesIn, inspectReplica, PARTITIONS_MAX, salvageOperations } from './map/index.ts'
 import { isRefounding, openConsensusDirectory } from './membership/consensus-directory.driver.ts'
-import { beginRefounding, finishRefounding, noRoom } from './membership/refounding.driver.ts'
+import {
+  beginRefounding,
+  finishRefounding,
+  recoveryNoSpaceError,
+} from './membership/refounding.driver.ts'
 import {
   decodeTable,
   lostPartitions,
@@ -149,7 +153,7 @@ async function salvageReplicas({ engine }: Storage): Promise<void> {
     const replica = await inspectReplica(engine, partition)
     if (!replica.isPartial) continue
     const committed = await engine.commit(salvageOperations(partition, replica))
-    if (!committed.ok) throw noRoom()
+    if (!committed.ok) throw recoveryNoSpaceError()
   }
 }
 

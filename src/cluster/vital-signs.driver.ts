@@ -21,17 +21,17 @@ export class VitalSigns {
   /** Starts measuring, and resolves when the first result has been published. */
   async start(): Promise<void> {
     await this.#measure()
-    this.say()
+    this.publish()
     this.#timer = setInterval(() => {
       void this.#measure()
-      this.say()
+      this.publish()
     }, INTERVAL_MS)
     this.#timer.unref()
   }
 
   /** Publishes the current vitals immediately. */
-  say(): void {
-    const { isReady, health, say: publish } = this.#options
+  publish(): void {
+    const { isReady, health, publish } = this.#options
     const { replicas, chunks, records } = health()
     publish({
       boot: this.boot,
@@ -87,7 +87,7 @@ export type VitalSignsOptions = {
   readonly diskWaitMs: () => number
   readonly health: () => ReplicationHealth
   /** Sends the vitals to all nodes. */
-  readonly say: (vitals: Vitals) => void
+  readonly publish: (vitals: Vitals) => void
 }
 
 const INTERVAL_MS = 1_000

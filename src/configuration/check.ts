@@ -6,8 +6,8 @@ import * as z from 'zod/mini'
 import { addWebhook } from '../api-types/webhooks.ts'
 import { suggestNear } from '../base/nearest.ts'
 import { shellWord } from '../base/shell-word.ts'
-import { faultOfRepository } from '../maven/index.ts'
-import { faultOfGrant, faultOfTrustRule } from '../node/access/rule-faults.ts'
+import { validateRepository } from '../maven/index.ts'
+import { validateGrant, validateTrustRule } from '../node/access/rule-faults.ts'
 import {
   type RepositoryEntry,
   resolveSecret,
@@ -15,8 +15,8 @@ import {
   type ServerState,
   variableOf,
 } from './configuration.ts'
-import { type Call, type Change, type PlanOptions, unnamedIn } from './plan.ts'
-import { type ConfigurationFile, type FileFault, nameOf } from './read-file.ts'
+import { type Call, type Change, type PlanOptions, prunableNames } from './plan.ts'
+import { type ConfigurationFile, type FileFault, tableNameOf } from './read-file.ts'
 
 export type CheckOptions = PlanOptions & {
   /**
@@ -39,7 +39,7 @@ export class PlanCheck {
     this.#file = file
     this.#state = state
     this.#options = options
-    const removed = options.prune ? unnamedIn('repositories', file, state) : []
+    const removed = options.prune ? prunableNames('repositories', file, state) : []
     const kept = [...state.repositories].filter(([name]) => !removed.includes(name))
     const placeholders = file.namesIn('repositories').map((name) => [name, ANY_HOSTED] as const)
     this.#plannedRepositories = new Map([...kept, ...placeholders, ...file.repositories])
@@ -49,7 +49,7 @@ export class PlanCheck {
     const faults: FileFault[] = []
     const add = (section: Section, name: string, messages: readonly (string | undefined)[]) => {
       const path = this.#file.pathOf(section, name)
-      const location = path === undefined ? '--prune' : nameOf(path)
+      const location = path === undefined ? '--prune' : tableNameOf(path)
       for (const message of messages) {
         if (message) faults.push({ path: path ?? [], message: `${location}: ${message}` })
       }
@@ -60,7 +60,7 @@ export class PlanCheck {
     // Unchanged entries are checked too, because they may reference something that is removed.
     const { repositories, grants, trust } = this.#file
     for (const name of repositories.keys()) {
-      add('repositories', name, [faultOfRepository(name, this.#plannedRepositories)])
+      add('repositories', name, [validateRepository(name, this.#plannedRepositories)])
     }
     for (const [key, { subject, repository }] of grants) {
       const isKnown = this.#state.grants.has(key)
@@ -88,9 +88,9 @@ export class PlanCheck {
       case 'remove-repository':
         return [this.#checkRemovable(name)]
       case 'grant':
-        return [faultOfGrant(call.grant)]
+        return [validateGrant(call.grant)]
       case 'trust':
-        return [faultOfTrustRule(call.rule)]
+        return [validateTrustRule(call.rule)]
       case 'add-webhook': {
         const { url, repository } = call.webhook
         return [

@@ -1,6 +1,6 @@
 /** Describes the side effects of repository changes. Performs no I/O. */
 import type { Grant } from '../api-types/grants.ts'
-import { storesBehind } from '../api-types/group-members.ts'
+import { leafRepositories } from '../api-types/group-members.ts'
 import { showBytes } from '../base/quantity.ts'
 import { unreadMembers } from '../safeguards/unread-members.ts'
 import type { RepositoryEntry } from './configuration.ts'
@@ -77,7 +77,7 @@ export class RepositoryEffects {
   #describeJoin(name: string, { type }: RepositoryEntry): readonly string[] {
     const outerGroups = this.#after
       .filter((group) => group.name !== PUBLIC && group.members?.includes(PUBLIC))
-      .filter((group) => storesBehind(this.#after, group.name).includes(name))
+      .filter((group) => leafRepositories(this.#after, group.name).includes(name))
       .map((group) => ` and ${group.name}`)
     const position = type === 'hosted' ? 'before the proxies' : 'as the last member'
     const withNewMember = this.#before.map((each) =>

@@ -59,7 +59,7 @@ export function planChanges(
   state: ServerState,
   { prune, variables }: PlanOptions,
 ): readonly Change[] {
-  const prunable = (section: Section) => (prune ? unnamedIn(section, desired, state) : [])
+  const prunable = (section: Section) => (prune ? prunableNames(section, desired, state) : [])
   const removals = (section: Section, kind: 'unblock' | 'distrust' | 'remove-webhook') =>
     prunable(section).map((name) => removal(section, name, { kind }))
   const revocations = ({ ofAdmins }: { readonly ofAdmins: boolean }) =>
@@ -95,7 +95,11 @@ export function planChanges(
 }
 
 /** Returns the server's entries that are missing from the file, which `--prune` removes. */
-export function unnamedIn(section: Section, desired: Configuration, state: ServerState): string[] {
+export function prunableNames(
+  section: Section,
+  desired: Configuration,
+  state: ServerState,
+): string[] {
   const names = section === 'repositories' ? state.added : state[section].keys()
   return [...names].filter((name) => !desired[section].has(name))
 }

@@ -87,7 +87,7 @@ export class ConfigurationFile implements Configuration {
     }
     for (const { path, sentence } of findUnexpanded(table)) {
       if (!this.#isSecret(path))
-        this.warnings.push({ path, message: `${nameOf(path)}: ${sentence}` })
+        this.warnings.push({ path, message: `${tableNameOf(path)}: ${sentence}` })
     }
     if (this.#paths.size === 0 && this.faults.length === 0) {
       this.faults.push({
@@ -185,7 +185,7 @@ export class ConfigurationFile implements Configuration {
         .replace(/(:\/\/)[^/\s]*@/, '$1…@')
         .replace(/^: /, '')
       const subPath = (issue.path ?? []) as Path
-      this.faults.push({ path: [...path, ...subPath], message: `${nameOf(path)}: ${message}` })
+      this.faults.push({ path: [...path, ...subPath], message: `${tableNameOf(path)}: ${message}` })
     }
     return undefined
   }
@@ -197,7 +197,7 @@ export class ConfigurationFile implements Configuration {
   }
 
   #addFault(path: Path, message: string): void {
-    this.faults.push({ path, message: `${nameOf(path)}: ${message}` })
+    this.faults.push({ path, message: `${tableNameOf(path)}: ${message}` })
   }
 }
 
@@ -205,7 +205,7 @@ export class ConfigurationFile implements Configuration {
  * Returns the name of the TOML table that contains `path`, such as `repositories.central` or
  * `grants`.
  */
-export function nameOf([section, name]: Path): string {
+export function tableNameOf([section, name]: Path): string {
   const isNamed = name !== undefined && !isSameName(String(section), 'grants')
   return isNamed ? `${String(section)}.${String(name)}` : String(section)
 }

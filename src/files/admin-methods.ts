@@ -19,7 +19,7 @@ import type { OwnedBucket, PublicName } from './store/public-names.ts'
 import { chargedBytes } from './store/quota.ts'
 import { addUsage, type BucketUsage, NO_USAGE, readUsage } from './store/usage.ts'
 
-export type Administered = {
+export type RunningService = {
   readonly service: FileService
   /** Returns the URL at which clients reach this node. */
   endpoint(): string
@@ -33,7 +33,7 @@ const STOPPED = refuse('ServiceUnavailable', 'The purge was stopped. Run it agai
  * Defines the admin methods that `aether files` and the console call. `current` returns undefined
  * while the service is starting.
  */
-export function adminMethods(current: () => Administered | undefined): AdminMethod[] {
+export function adminMethods(current: () => RunningService | undefined): AdminMethod[] {
   return [
     defineAdminMethod(listBuckets, async () => {
       const service = current()?.service

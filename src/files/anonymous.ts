@@ -6,12 +6,12 @@ import type { Reply, ReplyHeaders } from './operations/call.ts'
 import { downloadReply } from './operations/downloads.ts'
 import { corsHeaders, VARY } from './protocol/cors.ts'
 import type { Request } from './protocol/request.ts'
-import { type Outcome, refuse } from './refusal.ts'
+import { refuse, type S3Result } from './refusal.ts'
 import type { BlueprintStore } from './store/blueprint-store.ts'
 import type { OwnedBucket, PublicNames } from './store/public-names.ts'
 import { isPublic } from './store/records.ts'
 
-export type Directory = {
+export type BucketDirectory = {
   readonly publicNames: PublicNames
   storeOf(blueprint: string): BlueprintStore
   /** Returns the blueprints that require the service. Only their buckets are served. */
@@ -37,9 +37,9 @@ const NOT_PUBLIC = refuse(
 
 /** Looks up the bucket that is published under `name`. */
 export async function publicBucket(
-  directory: Directory,
+  directory: BucketDirectory,
   name: string,
-): Promise<Outcome<OwnedBucket>> {
+): Promise<S3Result<OwnedBucket>> {
   const found = await directory.publicNames.find(name)
   if (!found.ok) return found
   if (found.value && directory.served().includes(found.value.blueprint)) return ok(found.value)
@@ -56,7 +56,7 @@ export async function publicDownload(
   request: Request,
   bucket: string,
   store: BlueprintStore,
-): Promise<Outcome<Reply>> {
+): Promise<S3Result<Reply>> {
   if ([...request.query.keys()].some((name) => name.startsWith('response-'))) {
     return refuse('InvalidRequest', 'Only a signed request can override response headers.')
   }
@@ -75,10 +75,10 @@ export async function publicDownload(
  * can read the response.
  */
 export async function preflight(
-  directory: Directory,
+  directory: BucketDirectory,
   request: Request,
   blueprint: string | undefined,
-): Promise<Outcome<Reply>> {
+): Promise<S3Result<Reply>> {
   const { bucket, headers } = request
   if (!headers.has('origin') || !headers.has('access-control-request-method')) {
     return refuse(
@@ -111,10 +111,10 @@ export async function preflight(
  * allows the request.
  */
 export async function crossOriginHeaders(
-  directory: Directory,
+  directory: BucketDirectory,
   { method, headers }: Request,
   { blueprint, bucket }: OwnedBucket,
-): Promise<Outcome<ReplyHeaders | undefined>> {
+): Promise<S3Result<ReplyHeaders | undefined>> {
   const settings = await directory.storeOf(blueprint).buckets.settings(bucket)
   if (!settings.ok) return settings.error.kind === 'NoSuchBucket' ? ok(undefined) : settings
   return ok(corsHeaders(settings.value.cors ?? [], method, headers))

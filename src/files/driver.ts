@@ -1,7 +1,7 @@
 import type { Slice } from 'aether/slice'
 import type { Jobs } from '../base/jobs.ts'
 import { serviceJobs } from '../slice/service/service-jobs.driver.ts'
-import { type Administered, adminMethods } from './admin-methods.ts'
+import { adminMethods, type RunningService } from './admin-methods.ts'
 import { FileService } from './file-service.ts'
 import { hostOf } from './host.driver.ts'
 import { S3Server } from './server.http.ts'
@@ -11,7 +11,7 @@ const CLEAN_UP_INTERVAL_MS = 15_000
 
 let server: S3Server | undefined
 let jobs: Jobs | undefined
-let running: Administered | undefined
+let running: RunningService | undefined
 
 /** Serves S3 on this node while any blueprint requires it. */
 export const slice: Slice = {

@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Download, Reply, ReplyHeaders } from './operations/call.ts'
 import type { RequestHead } from './protocol/request.ts'
 import { formatXml } from './protocol/xml.ts'
-import type { ErrorCode, Outcome, Refusal } from './refusal.ts'
+import type { ErrorCode, Refusal, S3Result } from './refusal.ts'
 
 const REPLY_STATUS: Readonly<Record<Reply['kind'], number>> = {
   ok: 200,
@@ -92,7 +92,7 @@ export class Exchange {
    * Sends the response, and adds `extraHeaders` even if it is an error. Resolves with the error
    * that was sent or that interrupted the download, if any.
    */
-  async send(outcome: Outcome<Reply>, extraHeaders?: ReplyHeaders): Promise<Refusal | undefined> {
+  async send(outcome: S3Result<Reply>, extraHeaders?: ReplyHeaders): Promise<Refusal | undefined> {
     this.#extraHeaders = extraHeaders
     if (!outcome.ok) return this.refuse(outcome.error)
     const { kind, headers, body } = outcome.value

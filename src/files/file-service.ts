@@ -18,7 +18,7 @@ import {
   verifyForm,
   verifySignature,
 } from './protocol/signature.ts'
-import type { Outcome } from './refusal.ts'
+import type { S3Result } from './refusal.ts'
 import { BlueprintStore, readOwners } from './store/blueprint-store.ts'
 import type { Expired } from './store/expiry.ts'
 import type { Host } from './store/host.ts'
@@ -32,13 +32,13 @@ export type BlueprintSettings = { readonly quota: number; readonly abortUploadsA
 export type Body = {
   /** Raw body bytes. The iterator may end early, but never throws. */
   readonly pieces: AsyncIterable<Uint8Array>
-  withForm(use: (form: Form) => Promise<Outcome<Reply>>): Promise<Outcome<Reply>>
+  withForm(use: (form: Form) => Promise<S3Result<Reply>>): Promise<S3Result<Reply>>
 }
 
-export type Answer = {
+export type HandledRequest = {
   /** S3 operation name. Empty if the request was rejected before it was routed. */
   readonly operation: string
-  readonly outcome: Outcome<Reply>
+  readonly outcome: S3Result<Reply>
   readonly corsHeaders?: ReplyHeaders | undefined
   /** Names of the `x-amz-` headers in a signed request that were ignored. */
   readonly unknownHeaders?: readonly string[]
@@ -65,7 +65,7 @@ export class FileService {
     this.#blueprints = blueprints
   }
 
-  async answer(head: RequestHead, body: Body): Promise<Answer> {
+  async handle(head: RequestHead, body: Body): Promise<HandledRequest> {
     const parsed = parseRequest(head, this.#domains)
     if (!parsed.ok) return { operation: '', outcome: parsed }
     const request = parsed.value
@@ -107,7 +107,7 @@ export class FileService {
   /**
    * Returns the sorted names of all blueprints that require the service or may still own buckets.
    */
-  async blueprints(): Promise<Outcome<readonly string[]>> {
+  async blueprints(): Promise<S3Result<readonly string[]>> {
     const owners = await readOwners(this.#host)
     if (!owners.ok) return owners
     return ok([...new Set([...this.served(), ...owners.value])].sort())
@@ -144,14 +144,14 @@ export class FileService {
   /**
    * Verifies a signature. During key rotation, the blueprint's previous secret is also accepted.
    */
-  #verify<T>(verify: (secretOf: SecretOf) => Outcome<T>): Outcome<T> {
+  #verify<T>(verify: (secretOf: SecretOf) => S3Result<T>): S3Result<T> {
     const verified = verify((key) => this.secretOf(key))
     if (verified.ok || verified.error.kind !== 'SignatureDoesNotMatch') return verified
     const withPrevious = verify((key) => ownValue(this.#blueprints, key)?.previousSecret)
     return withPrevious.ok ? withPrevious : verified
   }
 
-  async #handleSigned(original: Request, body: Body): Promise<Answer> {
+  async #handleSigned(original: Request, body: Body): Promise<HandledRequest> {
     const routed = route(original)
     if (!routed.ok) return { operation: '', outcome: routed }
     const { route: matched, request, unknownHeaders } = routed.value
@@ -169,7 +169,7 @@ export class FileService {
     return { operation, outcome, unknownHeaders }
   }
 
-  async #handleAnonymous(original: Request): Promise<Answer> {
+  async #handleAnonymous(original: Request): Promise<HandledRequest> {
     const routed = route(original)
     if (!routed.ok) return { operation: '', outcome: routed }
     const { route: matched, request } = routed.value
@@ -185,7 +185,7 @@ export class FileService {
     return { operation, outcome, corsHeaders }
   }
 
-  async #handleForm(request: Request, body: Body): Promise<Answer> {
+  async #handleForm(request: Request, body: Body): Promise<HandledRequest> {
     let corsHeaders: ReplyHeaders | undefined
     const outcome = await body.withForm(async (form) => {
       const blueprint = claimedFormKey(form.fields) ?? ''

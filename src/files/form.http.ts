@@ -3,7 +3,7 @@ import busboy from 'busboy'
 import { type FormPart, formParts } from '../base/form-parts.http.ts'
 import { ok } from '../base/result.ts'
 import type { Form, FormFile } from './protocol/form.ts'
-import { type Outcome, refuse } from './refusal.ts'
+import { refuse, type S3Result } from './refusal.ts'
 
 /** Size limit for form fields, which are read before authentication. S3 allows 20 KB. */
 const FIELDS_BYTES_MAX = 32 * 1_024
@@ -28,8 +28,8 @@ const FIELDS_TOO_LARGE = refuse(
 export async function withForm<Value>(
   contentType: string,
   body: AsyncIterable<Uint8Array>,
-  use: (form: Form) => Promise<Outcome<Value>>,
-): Promise<Outcome<Value>> {
+  use: (form: Form) => Promise<S3Result<Value>>,
+): Promise<S3Result<Value>> {
   const parser = parserFor(contentType)
   if (parser === undefined) return NO_FORM
   const pieces = body[Symbol.asyncIterator]()
@@ -63,7 +63,7 @@ function parserFor(contentType: string): busboy.Busboy | undefined {
   }
 }
 
-async function readUpToFile(parts: AsyncIterator<FormPart>): Promise<Outcome<Form>> {
+async function readUpToFile(parts: AsyncIterator<FormPart>): Promise<S3Result<Form>> {
   const fields = new Map<string, string>()
   let sizeBytes = 0
   for (let count = 0; count < PARTS_MAX; count++) {

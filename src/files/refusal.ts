@@ -53,24 +53,24 @@ export type ErrorCode =
 /** An S3 error. `detail` is the message shown to the user. */
 export type Refusal = { readonly kind: ErrorCode; readonly detail: string }
 
-export type Outcome<T = undefined> = Result<T, Refusal>
+export type S3Result<T = undefined> = Result<T, Refusal>
 
-export function refuse(kind: ErrorCode, detail: string): Outcome<never> {
+export function refuse(kind: ErrorCode, detail: string): S3Result<never> {
   return err({ kind, detail })
 }
 
 /** Converts a map or blob store failure to an S3 error, which is never "not found". */
-export function storeFailure(error: Unavailable | OutcomeUnknown | NoSpace): Outcome<never> {
+export function storeFailure(error: Unavailable | OutcomeUnknown | NoSpace): S3Result<never> {
   if (error.kind === 'no-space') return refuse('InsufficientStorage', 'The disks are full.')
   const state = error.kind === 'unavailable' ? 'is unavailable' : 'has not confirmed the write'
   return refuse('ServiceUnavailable', `The cluster ${state}: ${error.reason}. Try again.`)
 }
 
-export function notImplemented(what: string): Outcome<never> {
+export function notImplemented(what: string): S3Result<never> {
   return refuse('NotImplemented', `Aether does not implement ${what}.`)
 }
 
-export function noSuchBucket(bucket: string): Outcome<never> {
+export function noSuchBucket(bucket: string): S3Result<never> {
   const detail = `This blueprint has no bucket '${bucket}'. Create it: aws s3 mb s3://${shellWord(bucket)}`
   return refuse('NoSuchBucket', detail)
 }

@@ -80,7 +80,7 @@ export class S3Server {
       const { head } = exchange
       const pieces = exchange.body()
       const contentType = head.headers.get('content-type') ?? ''
-      const { operation, outcome, corsHeaders, unknownHeaders } = await this.#service.answer(head, {
+      const { operation, outcome, corsHeaders, unknownHeaders } = await this.#service.handle(head, {
         pieces,
         withForm: (use) => withForm(contentType, pieces, use),
       })

@@ -43,5 +43,5 @@ export {
 } from './proxy/classification.ts'
 export { resumedBody } from './proxy/resumed-body.ts'
 export { hasRules } from './repositories/cleanup-rules.ts'
-export { faultOfRepository, RepositorySchema } from './repositories/settings.ts'
+export { RepositorySchema, validateRepository } from './repositories/settings.ts'
 export { type CheckedFiles, checkSalvagedFiles, fileOfEntry } from './store/salvage.ts'

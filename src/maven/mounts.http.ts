@@ -7,7 +7,7 @@ import { sendBadge } from './http/badge.http.ts'
 import { ComponentHttp } from './http/component.http.ts'
 import { MavenHttp } from './http/http.ts'
 import { JarContentsHttp } from './http/jar-contents.http.ts'
-import { recorded } from './http/mirror-recorder.http.ts'
+import { withRecording } from './http/mirror-recorder.http.ts'
 import { OLD_PREFIXES, oldUrlHandler } from './http/old-urls.http.ts'
 import { refuse } from './http/problem.http.ts'
 import { StageHttp } from './http/stage.http.ts'
@@ -27,12 +27,12 @@ export function mountAll(core: Core, { catalog, mirror, caches }: Features): voi
   // A 0.2.0 node does not provide `rootUrlOf`.
   const rootUrlOf = context.rootUrlOf ?? (({ headers }) => `http://${headers.host}`)
   const maven = new MavenHttp({ ...core, archetypes })
-  const files = new StageHttp({ ...core, maven }, recorded(maven.handle, mirror)).handle
+  const files = new StageHttp({ ...core, maven }, withRecording(maven.handle, mirror)).handle
   const repository = new BuildCacheHttp({ caches, repositories, blobs }).before(files)
   const components = new ComponentHttp({ ...core, search, rootUrlOf })
   const nexus = oldUrlHandler(repositories, repository, components.handle)
   const contents = new JarContentsHttp({ ...core, jars, tickets: details.tickets })
-  const jarContents = readOnly((exchange) => contents.answer(exchange))
+  const jarContents = readOnly((exchange) => contents.handle(exchange))
   const badge = readOnly((exchange) => sendBadge(core, exchange))
   context.http.mount('/javadoc/', jarContents)
   context.http.mount('/sources/', jarContents)

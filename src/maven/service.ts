@@ -30,7 +30,7 @@ export type ServiceParts = {
  * An artifact's content, which is streamed on demand. Each buffer is valid only until the next
  * buffer is requested.
  */
-export type Resolved = {
+export type ResolvedArtifact = {
   readonly sizeBytes: number
   readonly sha256: Digest
   readonly bytes: AsyncIterable<Uint8Array>
@@ -79,7 +79,7 @@ export class ArtifactService {
     repository: string | undefined,
     coordinates: string,
     caller = PLATFORM,
-  ): Promise<Result<Resolved, Refusal>> {
+  ): Promise<Result<ResolvedArtifact, Refusal>> {
     const path = pathOf(coordinates)
     if (!path.ok) return path
     const { repositories, reader } = this.#parts

@@ -136,7 +136,7 @@ export class Namespace implements TopicOwner {
   }
 
   confirm(): Promise<Outcome<void>> {
-    return this.#flights.of('confirm', () => this.#catalog.confirm())
+    return this.#flights.run('confirm', () => this.#catalog.confirm())
   }
 
   admit(sizeBytes: number, quotaFactor: number): Outcome<void> {
@@ -234,7 +234,7 @@ export class Namespace implements TopicOwner {
 
   /** Deletes the logs and offsets of deleted topics. */
   sweep(): Promise<Outcome<void>> {
-    return this.#flights.of('sweep', async () => {
+    return this.#flights.run('sweep', async () => {
       for (const record of this.#deleted) {
         for (const name of logNamesOf(record)) {
           const deleted = await deleteLog(this.#stores, name)

@@ -12,7 +12,7 @@ import {
 import type { CompactionSettings } from './log/compaction.ts'
 import type { Retention } from './log/retention.ts'
 import { refuse } from './refusal.ts'
-import { HONOURED, RULES, WITHOUT_EFFECT } from './topic-rules.ts'
+import { RULES, SUPPORTED, WITHOUT_EFFECT } from './topic-rules.ts'
 
 /** Settings that were explicitly set on a topic. */
 export type TopicConfig = Readonly<Record<string, string>>
@@ -103,7 +103,7 @@ function checkValue(name: string, value: string): Outcome<string> {
   if (rule === undefined) {
     const hint =
       suggestion(name, [...RULES.keys()]) ||
-      `; valid settings: ${Object.keys(HONOURED).join(', ')}.`
+      `; valid settings: ${Object.keys(SUPPORTED).join(', ')}.`
     return refuse('invalid-config', `Unknown topic setting '${name}'${hint}`)
   }
   if (!rule.isValid(value)) return refuse('invalid-config', `${name} must be ${rule.expected}.`)

@@ -29,7 +29,7 @@ const TEXT: Rule = {
 }
 
 /** Settings that behave as Kafka documents them. */
-export const HONOURED: Readonly<Record<string, Rule>> = {
+export const SUPPORTED: Readonly<Record<string, Rule>> = {
   'cleanup.policy': {
     type: 'list',
     expected: '"delete", "compact", "compact,delete" or an empty string',
@@ -92,7 +92,7 @@ export const WITHOUT_EFFECT: Readonly<Record<string, Rule>> = {
 }
 
 export const RULES: ReadonlyMap<string, Rule> = new Map([
-  ...Object.entries(HONOURED),
+  ...Object.entries(SUPPORTED),
   ...Object.entries(WITHOUT_EFFECT),
 ])
 

@@ -2,7 +2,7 @@ import { err, ok, type Result } from '../base/result.ts'
 import { errorMessage } from '../base/text.ts'
 import type { Environment } from '../client/caller.ts'
 import { badUsage, type Failure, refused } from '../client/failure.ts'
-import { loginFor } from '../client/netrc.ts'
+import { netrcAuthorization } from '../client/netrc.ts'
 import { type Answer, RemoteServer, type RequestOptions } from './import/remote-server.ts'
 
 export const SIGN_IN =
@@ -42,7 +42,9 @@ export class OtherServer {
     // An address from the browser has a fragment, one from a POM a repository.
     const root = url.origin + url.pathname.replace(/(?:\/repository\/.*|\/*)$/, '/')
     if (user === undefined) {
-      return ok(new OtherServer(root, await loginFor(url.hostname, environment.env), environment))
+      return ok(
+        new OtherServer(root, await netrcAuthorization(url.hostname, environment.env), environment),
+      )
     }
     const question = `Password for ${user} at ${url.host}: `
     const password = await askSecret(question)

@@ -14,7 +14,7 @@ import {
 import { withEntry, withServer } from '../build-tools/maven-settings.ts'
 import {
   type BuildCommand,
-  gradleHomeIn,
+  createGradleHome,
   isGradleSetting,
   writeSecret,
 } from '../build-tools/run-build.ts'
@@ -74,7 +74,7 @@ export async function redirected(
     env: {
       ...env,
       ...(await sbtVariables(env, { ...recorded, id: MIRROR_ID }, directory)),
-      GRADLE_USER_HOME: await gradleHomeIn(directory, env, script, isGradleSetting),
+      GRADLE_USER_HOME: await createGradleHome(directory, env, script, isGradleSetting),
       // Maven 3.9 and later read it when a script starts them.
       MAVEN_ARGS: [...(isMaven ? [] : maven), ...withoutReplaced(usualFlags)].join(' '),
     },

@@ -1,7 +1,7 @@
 import type { AccessSettings } from './access/access-control.ts'
 import type { AnonymousAccess } from './access/policy.ts'
 import type { Config } from './config/config.ts'
-import { isForThisMachine } from './stop-delay.ts'
+import { isLocalOnly } from './stop-delay.ts'
 
 export function accessSettingsOf(config: Config): AccessSettings {
   const { anonymousRead, realm, signIn } = config
@@ -14,9 +14,9 @@ export function accessSettingsOf(config: Config): AccessSettings {
  * local, since others can reach it, for example through a reverse proxy.
  */
 export function anonymousAccess(config: Config): AnonymousAccess {
-  return isForThisMachine(config) && !config.requireTokens ? 'all' : accessFromElsewhere(config)
+  return isLocalOnly(config) && !config.requireTokens ? 'all' : remoteAnonymousAccess(config)
 }
 
-export function accessFromElsewhere({ anonymousRead }: Config): AnonymousAccess {
+export function remoteAnonymousAccess({ anonymousRead }: Config): AnonymousAccess {
   return anonymousRead ? 'read' : 'none'
 }

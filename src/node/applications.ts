@@ -13,7 +13,7 @@ import type { TokenStore } from './access/token-store.ts'
 import type { AdminService } from './api/admin/admin-routes.ts'
 import { artifactsOf, indexerReportOf, remotesOf, repositoryMethods } from './artifacts.ts'
 import type { Auditor } from './audit/auditor.ts'
-import { callsOf } from './calls.ts'
+import { createPlatformCalls } from './calls.ts'
 import type { Config } from './config/config.ts'
 import { publicHostOf } from './config/public-url.ts'
 import type { HttpServer } from './http/server.ts'
@@ -119,7 +119,7 @@ export function createApplications(
     audit: auditor,
     log: logger,
   })
-  const calls = callsOf(cluster, platform, loaded, connections)
+  const calls = createPlatformCalls(cluster, platform, loaded, connections)
   const admin = new ServiceAdmin({ platform, calls, connections, bundled })
   return {
     platform,

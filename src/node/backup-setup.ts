@@ -20,7 +20,7 @@ import { containsData } from './config/data-directory.ts'
 import { asOwner, makeOwnedDirectory, type Owner, ownerOf, ownUser } from './config/file-owner.ts'
 import { dataDirectoryOf, type LocalNode, settingsPathOf } from './config/systemd-unit.ts'
 import { enterUnit } from './config/unit-user.ts'
-import { isDenial, writeProblem } from './file-access.ts'
+import { isAccessDenied, writeProblem } from './file-access.ts'
 import { replaceContent } from './joining/settings-file.ts'
 
 export type BackupTarget = {
@@ -135,7 +135,7 @@ async function requireWritable(backups: BackupDirectory): Promise<void> {
     await backups.storage.touch(probe, 'aether backup setup', false)
     await backups.storage.remove(probe)
   } catch (cause) {
-    if (!isDenial(cause)) throw cause
+    if (!isAccessDenied(cause)) throw cause
     const problem = [backups.path, join(backups.path, PARTIAL)].map(writeProblem).find(Boolean)
     throw backupFailure(
       problem ?? `${ownUser()} cannot write to ${backups.path}`,
@@ -185,7 +185,7 @@ function writeSection(
     if (read !== undefined) replaceContent(config, text)
     else writeDurablySync(config, text, { mode: 0o600, owner: isRoot ? owner : undefined })
   } catch (cause) {
-    if (!isDenial(cause)) throw cause
+    if (!isAccessDenied(cause)) throw cause
     const next = `The destination and the key are ready. Add this to the file yourself:\n${section}`
     throw backupFailure(`${ownUser()} cannot write to ${config}`, next)
   }

@@ -9,7 +9,7 @@ import { RestartRequests, restartingNode } from './api/restart-requests.ts'
 import type { NodeBackups } from './backup/node-backups.ts'
 import type { AdminTokenFile } from './config/admin-token-file.ts'
 import type { HttpServer } from './http/server.ts'
-import { askForRestartCheck } from './restart-check.ts'
+import { requestRestartCheck } from './restart-check.ts'
 import { SliceVersions } from './slice-versions.ts'
 import type { LoadedSlices } from './slices.ts'
 import { Survivor } from './survivor.ts'
@@ -82,7 +82,7 @@ export class BringUp {
       boot,
       newRequestId,
       waitUntilAvailable,
-      check: (node) => askForRestartCheck(node, parts),
+      check: (node) => requestRestartCheck(node, parts),
     })
     parts.platform.statusReports.useRestarts(() =>
       restartingNode((key) => cluster.control.applied.get(key)),
@@ -90,7 +90,7 @@ export class BringUp {
     this.#versions = new SliceVersions({
       ...parts,
       self: cluster.members.status().self,
-      isRequested: () => this.restarts.isFulfilled(),
+      isRequested: () => this.restarts.wasRestartRequested(),
       isKnownByAll: () => cluster.isKnownByAll('instances'),
     })
   }
@@ -119,7 +119,7 @@ export class BringUp {
     await this.#waitUntil(() => (cluster.catchUpReason() ?? slices.notReadyReason()) === undefined)
     if (!this.#isStopped) await platform.open(() => this.#waitUntilAvailable())
     this.#isOutdated = false
-    await this.restarts.ready()
+    await this.restarts.markReady()
     // Create the token last: it is shown only once, and would be lost if a later step failed.
     const freshToken = await (newAdminToken ? this.#renewAdminToken() : this.#claimAdminToken())
     if (this.#isStopped) return new Promise(() => {})
@@ -147,7 +147,10 @@ export class BringUp {
     const opened = this.access.open().then(() => {
       isOpen = true
     })
-    await Promise.race([opened, this.#waitUntil(() => isOpen || this.#survivor.isDue())])
+    await Promise.race([
+      opened,
+      this.#waitUntil(() => isOpen || this.#survivor.shouldReadLocally()),
+    ])
     if (isOpen || this.#isStopped) return opened
     this.#isOutdated = true
     this.#slicesStart = this.#survivor.readLocally(async () => {

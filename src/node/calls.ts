@@ -6,7 +6,7 @@ import { PlatformCalls } from '../platform/calls/calls.driver.ts'
 import type { Platform } from '../platform/platform.driver.ts'
 import type { Target } from '../slice/calls/attempts.driver.ts'
 import type { CallFailure } from '../slice/calls/index.ts'
-import { type Outcome, unsent } from '../slice/calls/link.driver.ts'
+import { type CallOutcome, unsent } from '../slice/calls/link.driver.ts'
 import { grantHint } from '../slice/challenge.http.ts'
 import type { ServiceConnections } from '../slice/context/server/connections.http.ts'
 import type { Principal } from '../slice/index.ts'
@@ -17,7 +17,7 @@ import type { LoadedSlices } from './slices.ts'
  * Creates the dispatcher for method calls from this node's instances and administrators. Calls go
  * to other instances, to services, or to the repository inside the node.
  */
-export function callsOf(
+export function createPlatformCalls(
   cluster: Cluster,
   platform: Platform,
   { repository, bundled }: LoadedSlices,
@@ -54,7 +54,7 @@ export function callsOf(
 }
 
 function targetOf(
-  run: (method: string, input: string, waitMs: number) => Promise<Outcome>,
+  run: (method: string, input: string, waitMs: number) => Promise<CallOutcome>,
 ): Target {
   return {
     waiting: 0,
@@ -67,7 +67,7 @@ async function callRepository(
   method: string,
   body: string,
   caller: Principal,
-): Promise<Outcome> {
+): Promise<CallOutcome> {
   try {
     const input = JSON.parse(body || '{}')
     const response = await repositoryMethods(repository).answer({ method, input, caller })

@@ -4,11 +4,11 @@ import { statSync } from 'node:fs'
 import type { NodeDiagnostics } from '../api-types/diagnostics.ts'
 import { BackupKey, isInside } from '../backup/key.disk.ts'
 import { redact } from '../base/redaction.ts'
-import { isOpenToOthers } from './config/cluster-section.ts'
+import { isReadableByOthers } from './config/cluster-section.ts'
 import type { Config } from './config/config.ts'
 import { openFilesMax } from './http/connection-limit.ts'
 import { VERSION } from './program-version.ts'
-import { isForThisMachine } from './stop-delay.ts'
+import { isLocalOnly } from './stop-delay.ts'
 
 /**
  * Collects the diagnostics. `certificateEndsMs` is the expiry time of the current HTTPS
@@ -28,11 +28,11 @@ export async function diagnosticsOf(
     config.adminTokenFile?.path,
     ...(cluster?.keyFiles ?? []),
   ]
-  const isExposed = (file: string) => deviceOf(file) !== undefined && isOpenToOthers(file)
+  const isExposed = (file: string) => deviceOf(file) !== undefined && isReadableByOthers(file)
   return {
     version: VERSION,
     runtime: `Node ${process.version} on ${process.platform} ${process.arch}`,
-    isLocalOnly: isForThisMachine(config),
+    isLocalOnly: isLocalOnly(config),
 
     certificateEndsMs,
     clusterCertificateEndsMs: expiryMsOf(cluster?.tls?.certificate),

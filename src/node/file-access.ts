@@ -71,13 +71,13 @@ function firstAccessError(
     try {
       accessSync(path, mode)
     } catch (cause) {
-      if (isDenial(cause)) return cause as NodeJS.ErrnoException
+      if (isAccessDenied(cause)) return cause as NodeJS.ErrnoException
     }
   }
   return undefined
 }
 
-export function isDenial(error: unknown): boolean {
+export function isAccessDenied(error: unknown): boolean {
   return ['EACCES', 'EPERM', 'EROFS'].includes((error as NodeJS.ErrnoException)?.code ?? '')
 }
 

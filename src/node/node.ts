@@ -13,7 +13,7 @@ import type { Principal, RepositoryHost } from '../slice/index.ts'
 import { localDisk } from '../storage/disk.ts'
 import { Authenticator } from './access/authenticator.ts'
 import { Guard } from './access/guard.ts'
-import { accessFromElsewhere, accessSettingsOf, anonymousAccess } from './access-options.ts'
+import { accessSettingsOf, anonymousAccess, remoteAnonymousAccess } from './access-options.ts'
 import type { ApiParts } from './api/route-table.ts'
 import { createApplications } from './applications.ts'
 import { publicProxiesOf } from './artifacts.ts'
@@ -31,18 +31,22 @@ import { lazyHandler } from './http/lazy-handler.ts'
 import type { RequestLog } from './http/request-log.ts'
 import { HttpServer } from './http/server.ts'
 import { Invitations } from './joining/invitations.ts'
-import { showCertificates } from './metrics/certificate-metrics.ts'
-import { showClocks } from './metrics/clock-metrics.ts'
-import { consensusMeter, showCluster, syncMeter } from './metrics/cluster-metrics.ts'
-import { showInstances } from './metrics/instance-metrics.ts'
-import { showLinks } from './metrics/link-metrics.ts'
+import { registerCertificateMetrics } from './metrics/certificate-metrics.ts'
+import { registerClockMetrics } from './metrics/clock-metrics.ts'
+import { consensusMeter, registerClusterMetrics, syncMeter } from './metrics/cluster-metrics.ts'
+import { registerInstanceMetrics } from './metrics/instance-metrics.ts'
+import { registerLinkMetrics } from './metrics/link-metrics.ts'
 import { NodeMetrics } from './metrics/metrics.ts'
-import { showCopies, showReplication } from './metrics/replication-metrics.ts'
+import { registerCopyMetrics, registerReplicationMetrics } from './metrics/replication-metrics.ts'
 import { RouteMetrics } from './metrics/route-metrics.ts'
-import { showServices } from './metrics/service-metrics.ts'
+import { registerServiceMetrics } from './metrics/service-metrics.ts'
 import { SliceMetrics } from './metrics/slice-metrics.ts'
 import { publicUrlOf, urlOf } from './node-url.ts'
-import { objectStorageOf, showObjectStorage, storageReportOf } from './object-storage.ts'
+import {
+  openObjectStorage,
+  registerObjectStorageMetrics,
+  storageReportOf,
+} from './object-storage.ts'
 import { offerLocalAccess } from './offer-local-access.ts'
 import { VERSION } from './program-version.ts'
 import { reasonNotReady } from './readiness.ts'
@@ -52,7 +56,7 @@ import { checkRestart, type Restart } from './restart-check.ts'
 import { NodeServices } from './services/node-services.ts'
 import { slicePlatform } from './slice-platform.ts'
 import { LoadedSlices } from './slices.ts'
-import { isForThisMachine, stopDelaySeconds } from './stop-delay.ts'
+import { isLocalOnly, stopDelaySeconds } from './stop-delay.ts'
 import { type OperationParts, operationListener } from './ui/operation.ts'
 import type { PublicAddress } from './ui/shown-url.ts'
 import { rootUrlOf } from './ui/shown-url.ts'
@@ -145,7 +149,7 @@ export async function openNode(options: NodeOptions): Promise<AetherNode> {
   const report: Report = (level, message, detail) => logger[level](detail, message)
   const services = await NodeServices.open({
     config,
-    isLocal: isForThisMachine(config),
+    isLocal: isLocalOnly(config),
     bundled: loaded.bundled,
     report,
   })
@@ -155,7 +159,7 @@ export async function openNode(options: NodeOptions): Promise<AetherNode> {
   const cluster = await openCluster({
     directory: config.data,
     cacheBudget: cacheBudgetOf(config.cacheBytesMax),
-    objectStorage: await objectStorageOf(config.storage),
+    objectStorage: await openObjectStorage(config.storage),
     peering: config.cluster && { ...config.cluster, invitations },
     encryptionKeys: config.encryptionKeys,
     meter: consensusMeter(metrics.registry),
@@ -163,17 +167,17 @@ export async function openNode(options: NodeOptions): Promise<AetherNode> {
     report,
   })
   try {
-    showCluster(metrics.registry, {
+    registerClusterMetrics(metrics.registry, {
       status: () => cluster.members.status(),
       dropped: cluster.dropped,
       partitions: cluster.partitions,
     })
-    metrics.showJobs('node', () => cluster.jobs.statuses())
-    showCertificates(metrics.registry, () => services.certificateExpiries())
-    showClocks(metrics.registry, cluster.clockStatus)
-    showReplication(metrics.registry, () => cluster.health())
-    showCopies(metrics.registry, () => cluster.members.status())
-    showObjectStorage(metrics.registry, cluster)
+    metrics.setJobs('node', () => cluster.jobs.statuses())
+    registerCertificateMetrics(metrics.registry, () => services.certificateExpiries())
+    registerClockMetrics(metrics.registry, cluster.clockStatus)
+    registerReplicationMetrics(metrics.registry, () => cluster.health())
+    registerCopyMetrics(metrics.registry, () => cluster.members.status())
+    registerObjectStorageMetrics(metrics.registry, cluster)
     const auditor = auditorOf(cluster, newRequestId, logger)
     const tls = await openCertificates(config, report)
     return await assembleNode(
@@ -201,7 +205,7 @@ async function assembleNode(parts: NodeParts, options: NodeOptions): Promise<Aet
   const { cluster, metrics, loaded } = parts
   const { slices } = loaded
   const { config, logger, newAdminToken = false } = options
-  const authenticator = new Authenticator(anonymousAccess(config), accessFromElsewhere(config))
+  const authenticator = new Authenticator(anonymousAccess(config), remoteAnonymousAccess(config))
   const publicProxies = (reader?: Principal) => publicProxiesOf(loaded.repository, reader)
   const http = createHttpServer(options, parts.tls, {
     metrics,
@@ -245,9 +249,9 @@ async function assembleNode(parts: NodeParts, options: NodeOptions): Promise<Aet
   const applications = createApplications(parts, options, node)
   const { platform, calls, adminServices } = applications
   authenticator.useInstances(platform.credentials)
-  metrics.showJobs('services', () => platform.feed.jobs())
-  showServices(metrics.registry, () => platform.services.serving())
-  showLinks(metrics.registry, () => [
+  metrics.setJobs('services', () => platform.feed.jobs())
+  registerServiceMetrics(metrics.registry, () => platform.services.serving())
+  registerLinkMetrics(metrics.registry, () => [
     ...cluster.members.links(),
     ...platform.services.serving().flatMap(({ links }) => links),
   ])
@@ -274,7 +278,9 @@ async function assembleNode(parts: NodeParts, options: NodeOptions): Promise<Aet
     backups,
     slicePlatform: slicePlatform(parts, http, options, host),
   })
-  authenticator.doubtWhile(() => bringUp.isOutdated || cluster.unavailableReason() !== undefined)
+  authenticator.setOutdatedCheck(
+    () => bringUp.isOutdated || cluster.unavailableReason() !== undefined,
+  )
   const api: ApiParts = {
     ...backupParts,
     isReady,
@@ -306,7 +312,7 @@ async function assembleNode(parts: NodeParts, options: NodeOptions): Promise<Aet
       ({ createApi }) => createApi(api),
     ),
   )
-  http.showConsole(
+  http.setConsole(
     lazyHandler(
       () => import('./ui/console.ts'),
       ({ createConsole }) =>
@@ -408,17 +414,17 @@ function createBackups(
 
 /** Registers the metrics that the runner measures and the metrics that instances report. */
 function setUpInstanceMetrics(metrics: NodeMetrics, ownInstances: Platform['own']) {
-  showInstances(metrics.registry, ownInstances)
+  registerInstanceMetrics(metrics.registry, ownInstances)
   return {
-    sliceMetrics: metrics.show(new SliceMetrics(ownInstances)),
-    routeMetrics: metrics.show(new RouteMetrics(ownInstances)),
+    sliceMetrics: metrics.addTextSource(new SliceMetrics(ownInstances)),
+    routeMetrics: metrics.addTextSource(new RouteMetrics(ownInstances)),
   }
 }
 
 function createHttpServer(
   { config, logger, requestLog }: NodeOptions,
   tls: Certificates | undefined,
-  parts: Omit<OperationParts, 'knows' | 'pathPrefix'>,
+  parts: Omit<OperationParts, 'isKnownHost' | 'pathPrefix'>,
 ): HttpServer {
   const { metrics, authenticator } = parts
   const { pathPrefix } = config
@@ -441,7 +447,7 @@ function createHttpServer(
 /** Returns the addresses at which clients reach the node. */
 function publicAddressOf({ host, hosts, pathPrefix, publicUrl }: Config): PublicAddress {
   const guard = new Guard(host, hosts)
-  return { knows: (name) => guard.knows(name), pathPrefix, publicUrl, hosts }
+  return { isKnownHost: (name) => guard.isKnownHost(name), pathPrefix, publicUrl, hosts }
 }
 
 /** Binds the HTTP port, and then connects to the other nodes. */
@@ -472,7 +478,7 @@ function createVitalSigns(cluster: Cluster, config: Config, isReady: () => boole
     freeSpace: () => localDisk.freeSpace(config.data),
     diskWaitMs: () => cluster.disk.waitMs,
     health: () => cluster.health(),
-    say: (vitals) => cluster.setVitals(vitals),
+    publish: (vitals) => cluster.setVitals(vitals),
   })
 }
 
@@ -484,7 +490,7 @@ async function drain(
 ): Promise<void> {
   http.drain()
   platform.drain()
-  vitals.say()
+  vitals.publish()
   if (delaySeconds === 0) return
   logger.info({ delaySeconds }, STOP_DELAY_MESSAGE)
   await sleep(delaySeconds * 1_000)

@@ -9,7 +9,7 @@ import type { StorageSettings } from './config/storage-section.ts'
  * Opens the object store configured in `[storage]`, if any. The S3 client is loaded only when
  * needed.
  */
-export async function objectStorageOf(
+export async function openObjectStorage(
   settings: StorageSettings | undefined,
 ): Promise<ClusterOptions['objectStorage']> {
   if (settings === undefined) return undefined
@@ -35,7 +35,7 @@ export async function storageReportOf(cluster: Cluster): Promise<StorageReport> 
 /**
  * Registers the object storage metrics. They have values only if the node has or needs `[storage]`.
  */
-export function showObjectStorage(registry: Registry, cluster: Cluster): void {
+export function registerObjectStorageMetrics(registry: Registry, cluster: Cluster): void {
   new Gauge({
     name: 'aether_storage_failing',
     help: 'Whether writes, reads or deletes in the object store are failing (1 or 0).',

@@ -9,7 +9,7 @@ import { listProxyHosts } from '../outbound/proxy-selection.ts'
 import { RedirectGate } from '../outbound/redirect-gate.ts'
 import { LOOKUP_TIMEOUT_MS, Transport } from '../outbound/transport.ts'
 import { TUNNEL_DENIED } from '../outbound/tunnel-agent.ts'
-import type { Remote, RemoteAnswer, RemoteFailure, Remotes } from '../slice/index.ts'
+import type { Remote, RemoteFailure, RemoteResponse, Remotes } from '../slice/index.ts'
 
 /**
  * Connection limit per remote, enough for a build's 16 parallel downloads and their checksum files.
@@ -72,7 +72,7 @@ export class HttpRemotes implements Remotes {
     headers: Readonly<Record<string, string>> = {},
     method: 'GET' | 'HEAD' = 'GET',
     isRetry = false,
-  ): Promise<Result<RemoteAnswer, RemoteFailure>> {
+  ): Promise<Result<RemoteResponse, RemoteFailure>> {
     const authorization = await authorizationOf(remote)
     if (!authorization.ok) return authorization
     const connections = await this.#connectionsOf(remote)

@@ -6,7 +6,7 @@ import { waitForFeature } from '../platform/state/wait-for-feature.driver.ts'
 import type { IndexerReport, RepositoryHost } from '../slice/index.ts'
 import { type RightStores, rightsOn } from './access/repository-rights.ts'
 import type { TokenStore } from './access/token-store.ts'
-import { unanswered } from './api/api-refusal.ts'
+import { clusterFailure } from './api/api-refusal.ts'
 import { type PublicAddress, rootUrlOf } from './ui/shown-url.ts'
 
 type HostParts = {
@@ -29,13 +29,13 @@ export function repositoryHost({
     cluster: {
       supports: async (name) => isFeature(name) && waitForFeature(() => cluster.isKnownByAll(name)),
       upstreamReports: async () => {
-        const { told, silent } = await platform.askAll('remotes')
-        return { told: told.map(({ node, answer }) => ({ node, remotes: answer })), silent }
+        const { responses, silent } = await platform.askAll('remotes')
+        return { told: responses.map(({ node, answer }) => ({ node, remotes: answer })), silent }
       },
       indexerReports: async () => {
         const isKnown = cluster.isKnownByAll('search')
-        const { told, silent } = await platform.askAll<IndexerReport>('indexer', isKnown)
-        return { reports: told.map(({ answer }) => answer), hasSilentNodes: silent.length > 0 }
+        const { responses, silent } = await platform.askAll<IndexerReport>('indexer', isKnown)
+        return { reports: responses.map(({ answer }) => answer), hasSilentNodes: silent.length > 0 }
       },
       announceLocations: async (locations) => {
         if (cluster.isKnownByAll('artifact-locations')) await platform.announceLocations(locations)
@@ -73,8 +73,8 @@ function createRecordings(
   tokens: TokenStore,
   cluster: HostParts['cluster'],
 ): RepositoryHost['recordings'] {
-  const retryableError = (error: Parameters<typeof unanswered>[0]) =>
-    err(unanswered(error, 'Try again.').problem)
+  const retryableError = (error: Parameters<typeof clusterFailure>[0]) =>
+    err(clusterFailure(error, 'Try again.').problem)
   return {
     async createToken(name, site) {
       const expiresMs = cluster.isKnownByAll('access') ? Date.now() + RECORDING_MS_MAX : undefined

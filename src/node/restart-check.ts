@@ -11,7 +11,7 @@ import { err, ok, type Result } from '../base/result.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
 import { FEATURES, type Feature } from '../cluster/index.ts'
 import type { Platform } from '../platform/platform.driver.ts'
-import type { CheckOutcome } from './api/restart-requests.ts'
+import type { StartupCheckResult } from './api/restart-requests.ts'
 import type { Config } from './config/config.ts'
 import type { Flags, Variables } from './config/given.ts'
 import { VERSION } from './program-version.ts'
@@ -52,10 +52,10 @@ const RESPONSE_TIMEOUT_MS = CHECK_TIMEOUT_MS + 5_000
  * Asks `node` to run the check. Older releases do not support this request, so other nodes are left
  * unchecked until all members support it.
  */
-export async function askForRestartCheck(
+export async function requestRestartCheck(
   node: NodeId,
   { cluster, platform }: { readonly cluster: Cluster; readonly platform: Platform },
-): CheckOutcome {
+): StartupCheckResult {
   const isSelf = node === cluster.members.status().self
   if (!isSelf && !cluster.isKnownByAll('restart-check')) return ok({ isChecked: false })
   const response = await platform.ask<RestartCheck>(node, 'restart-check', RESPONSE_TIMEOUT_MS)

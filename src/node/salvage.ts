@@ -64,7 +64,7 @@ export async function salvageNode(
 }
 
 /** Returns the command that starts the copy of a diverged member alongside its cluster. */
-export function startOfDivergedCopy(directory: string): string {
+export function divergedCopyStartCommand(directory: string): string {
   const cluster = `AETHER_CLUSTER_NAME=${shellWord(SALVAGED_CLUSTER)} AETHER_CLUSTER_LISTEN=127.0.0.1:8190`
   return `${cluster} aether start --port 8180 --data ${shellWord(directory)}`
 }

@@ -4,7 +4,7 @@ import type { Logger } from 'pino'
 import type { Digest, NodeId } from '../base/ids.ts'
 import { errorMessage } from '../base/text.ts'
 import type { HostedSlice, SlicePlatform } from '../bootstrap/hosted-slice.driver.ts'
-import { type ServiceRecord, taken, takenBack } from '../platform/index.ts'
+import { type ServiceRecord, withNodeRolledBack, withNodeUpgraded } from '../platform/index.ts'
 import type { Platform } from '../platform/platform.driver.ts'
 import type { LoadedSlices } from './slices.ts'
 
@@ -40,7 +40,7 @@ export class SliceVersions {
    */
   async start(slice: HostedSlice, platform: SlicePlatform): Promise<void> {
     const { self, loaded, isAlone, isRequested, platform: nodePlatform } = this.#parts
-    if (isAlone && !loaded.isPinned) await nodePlatform.services.takeBuilds()
+    if (isAlone && !loaded.isPinned) await nodePlatform.services.adoptBundledBuilds()
     const record = loaded.isPinned ? undefined : await this.#readRecord(slice.name)
     if (record === undefined) {
       if (slice.state !== 'ACTIVE') await slice.start(platform)
@@ -91,7 +91,7 @@ export class SliceVersions {
   ): Promise<boolean> {
     const { self, loaded, log } = this.#parts
     const { name } = slice
-    const { good, trial } = loaded.recall(name)
+    const { good, trial } = loaded.readHistory(name)
     const count = trial?.digest === digest ? trial.count : 0
     try {
       if (count >= TRIALS_MAX) {
@@ -99,15 +99,15 @@ export class SliceVersions {
       }
       // Count the attempt first, because the version may crash the process or hang until it is
       // killed.
-      await loaded.remember(name, { good, trial: { digest, count: count + 1 } })
+      await loaded.writeHistory(name, { good, trial: { digest, count: count + 1 } })
       await this.#run(slice, digest, platform)
-      await this.#updateRecord(name, (record) => taken(record, self))
+      await this.#updateRecord(name, (record) => withNodeUpgraded(record, self))
       return true
     } catch (cause) {
       const reason = errorMessage(cause)
       log.error({ slice: name, reason }, ROLLED_BACK_MESSAGE)
-      await this.#updateRecord(name, (record) => takenBack(record, self, reason))
-      await loaded.remember(name, { good })
+      await this.#updateRecord(name, (record) => withNodeRolledBack(record, self, reason))
+      await loaded.writeHistory(name, { good })
       return false
     }
   }
@@ -127,9 +127,9 @@ export class SliceVersions {
 
   async #saveAsLastGood({ name, digest }: HostedSlice): Promise<void> {
     const { loaded } = this.#parts
-    const { good, trial } = loaded.recall(name)
+    const { good, trial } = loaded.readHistory(name)
     if (loaded.isPinned || (good === digest && trial === undefined)) return
-    await loaded.remember(name, { good: digest })
+    await loaded.writeHistory(name, { good: digest })
   }
 
   /**

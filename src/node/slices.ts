@@ -22,7 +22,7 @@ const INLINE_SLICES = [REPOSITORY_SERVICE]
  * A slice's version history on this node. It is stored locally, for use before the control state is
  * available.
  */
-export type SliceMemory = {
+export type SliceHistory = {
   /** Digest of the last jar that reached ACTIVE. */
   readonly good?: string | undefined
   /** A new jar that has not started successfully yet, and the number of attempts. */
@@ -89,7 +89,7 @@ export class LoadedSlices {
     for (const [name, configuration] of found.value) this.configurations.set(name, configuration)
   }
 
-  recall(name: string): SliceMemory {
+  readHistory(name: string): SliceHistory {
     try {
       return JSON.parse(readFileSync(this.#historyPath(name), 'utf8'))
     } catch {
@@ -98,7 +98,7 @@ export class LoadedSlices {
     }
   }
 
-  remember(name: string, history: SliceMemory): Promise<void> {
+  writeHistory(name: string, history: SliceHistory): Promise<void> {
     return writeDurably(this.#historyPath(name), JSON.stringify(history))
   }
 
@@ -107,7 +107,7 @@ export class LoadedSlices {
   }
 
   async #loadLast(slice: HostedSlice): Promise<void> {
-    const { good } = this.recall(slice.name)
+    const { good } = this.readHistory(slice.name)
     if (good === undefined || this.isPinned) return slice.load()
     await slice.load(join(this.#config.data, 'jars', `${good}.jar`)).catch(() => {})
     if (slice.digest !== good) await slice.load()

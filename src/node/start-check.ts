@@ -19,11 +19,11 @@ import type { Config } from './config/config.ts'
 import { ownUser } from './config/file-owner.ts'
 import { dataAccessError, isUnreadable, writeProblem } from './file-access.ts'
 import { Certificates } from './http/certificates.ts'
-import { objectStorageOf } from './object-storage.ts'
+import { openObjectStorage } from './object-storage.ts'
 import { VERSION } from './program-version.ts'
 import { NodeServices } from './services/node-services.ts'
 import { LoadedSlices } from './slices.ts'
-import { isForThisMachine } from './stop-delay.ts'
+import { isLocalOnly } from './stop-delay.ts'
 
 /**
  * The settings that tie a node to its data and its cluster. Secrets and keys appear as
@@ -68,7 +68,7 @@ export async function checkStart(config: Config, slices: string | undefined): Pr
     certificates.close()
   }
   checkClusterTls(config)
-  await objectStorageOf(config.storage)
+  await openObjectStorage(config.storage)
   const data = mkdtempSync(join(tmpdir(), 'aether-check-'))
   try {
     const { bundled } = await LoadedSlices.load(
@@ -76,7 +76,7 @@ export async function checkStart(config: Config, slices: string | undefined): Pr
       pino({ enabled: false }),
       slices,
     )
-    const isLocal = isForThisMachine(config)
+    const isLocal = isLocalOnly(config)
     const services = await NodeServices.open({ config, isLocal, bundled, report })
     await services.close()
   } finally {

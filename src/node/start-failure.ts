@@ -3,7 +3,7 @@ import { AetherError, type FaultCode } from '../base/fault.ts'
 import type { Config } from './config/config.ts'
 import type { Variables } from './config/given.ts'
 import { withDamageAdvice } from './damage-advice.ts'
-import { dataAccessError, isDenial } from './file-access.ts'
+import { dataAccessError, isAccessDenied } from './file-access.ts'
 
 /** Exit codes for a node failure and for invalid settings. */
 const EXIT_FAILED = 1
@@ -44,7 +44,7 @@ function isPermanent(cause: unknown): boolean {
     return PERMANENT_FAULTS.includes(cause.code) || isPermanent(cause.cause)
   }
   const code = (cause as NodeJS.ErrnoException | undefined)?.code ?? ''
-  return isDenial(cause) || PERMANENT_SYSTEM_ERRORS.includes(code)
+  return isAccessDenied(cause) || PERMANENT_SYSTEM_ERRORS.includes(code)
 }
 
 /**
@@ -52,7 +52,8 @@ function isPermanent(cause: unknown): boolean {
  * as a disk failure.
  */
 export function diagnose(cause: unknown, config: Config): unknown {
-  const isDiskError = cause instanceof AetherError ? cause.code === 'disk-failed' : isDenial(cause)
+  const isDiskError =
+    cause instanceof AetherError ? cause.code === 'disk-failed' : isAccessDenied(cause)
   const accessError = isDiskError ? dataAccessError(config.data) : undefined
   return accessError ?? withDamageAdvice(cause, config)
 }

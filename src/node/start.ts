@@ -20,7 +20,7 @@ import { RUNTIME_DIRECTORY } from './access/local-access.ts'
 import { type Config, readConfig } from './config/config.ts'
 import type { Flags } from './config/given.ts'
 import { withReachableListener } from './joining/addresses.ts'
-import { awaitsEnrollment, untilEnrolled } from './joining/await-enrollment.ts'
+import { awaitsEnrollment, waitUntilEnrolled } from './joining/await-enrollment.ts'
 import { localUrl } from './local-url.ts'
 import { type NodeLog, openLog } from './log.ts'
 import { type AetherNode, type NodeOptions, openNode } from './node.ts'
@@ -166,7 +166,7 @@ async function startOnceEnrolled(
   systemd: SystemdNotifier,
   options: StartOptions,
 ): Promise<number> {
-  const enrolled = untilEnrolled(config)
+  const enrolled = waitUntilEnrolled(config)
   const reason = notEnrolled(config.data)
   options.stderr.write(`aether: waiting, since ${explain(reason)}\n`)
   systemd.started(() => `Not ready: ${reason.message}`)

@@ -12,7 +12,7 @@ const DEFAULT_SECONDS = 7
  * ready. The default is 0 with a single member, since requests have nowhere else to go.
  */
 export function stopDelaySeconds(config: Config, memberCount: number): number {
-  const mayBeBalanced = memberCount > 1 && !isForThisMachine(config)
+  const mayBeBalanced = memberCount > 1 && !isLocalOnly(config)
   return config.stopDelaySeconds ?? (mayBeBalanced ? DEFAULT_SECONDS : 0)
 }
 
@@ -20,6 +20,6 @@ export function stopDelaySeconds(config: Config, memberCount: number): number {
  * Reports whether the node serves only this machine: it listens on loopback, and has no `hosts`
  * through which a proxy could reach it.
  */
-export function isForThisMachine({ host, hosts }: Pick<Config, 'host' | 'hosts'>): boolean {
+export function isLocalOnly({ host, hosts }: Pick<Config, 'host' | 'hosts'>): boolean {
   return isLoopback(host) && hosts.length === 0
 }

@@ -79,7 +79,7 @@ export async function stopLocalNode(
   const { pid } = node
   if (!node.isStopping && !interrupt(pid)) return err({ kind: 'not-permitted', pid })
   onWait()
-  const outcome = await untilEnded(node, () => readNode(data)?.stopMs)
+  const outcome = await waitForExit(node, () => readNode(data)?.stopMs)
   if (outcome === 'still-running') return err({ kind: outcome, pid })
   // The node may have been handling SIGTERM already, which leaves its instances running.
   await stopRunner(data)
@@ -109,7 +109,7 @@ function findDataDirectory({
  * exited. `announcedMs` returns the shutdown time that the node has announced, which extends the
  * timeout.
  */
-export async function untilEnded(
+export async function waitForExit(
   node: ProcessIdentity,
   announcedMs: () => number | undefined = () => undefined,
 ): Promise<'ended' | 'unknown' | 'still-running'> {

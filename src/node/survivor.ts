@@ -36,7 +36,7 @@ export class Survivor {
    * Reports whether to fall back to local reads: the node is a member of a cluster with data, and
    * has waited long enough for a quorum.
    */
-  isDue(): boolean {
+  shouldReadLocally(): boolean {
     if (performance.now() - this.#startMs < QUORUM_WAIT_MS) return false
     const { hasQuorum, partitions, members, self } = this.#cluster.members.status()
     return !hasQuorum && partitions !== undefined && members.some(({ id }) => id === self)

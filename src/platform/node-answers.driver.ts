@@ -12,7 +12,7 @@ export type AskAllOptions = {
 }
 
 export type NodeAnswers<Answer> = {
-  readonly told: readonly { readonly node: NodeId; readonly answer: Answer }[]
+  readonly responses: readonly { readonly node: NodeId; readonly answer: Answer }[]
   /** Nodes that are down, did not respond in time, or do not support the request. */
   readonly silent: readonly NodeId[]
 }
@@ -38,7 +38,7 @@ export async function askAll<Answer>(
   }))
   const answers = await Promise.all([local, ...remote])
   return {
-    told: answers.flatMap(({ node, answer }) => (answer === null ? [] : { node, answer })),
+    responses: answers.flatMap(({ node, answer }) => (answer === null ? [] : { node, answer })),
     silent: answers.flatMap(({ node, answer }) => (answer === null ? node : [])),
   }
 }

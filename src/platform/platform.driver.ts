@@ -431,7 +431,7 @@ export class Platform {
       ...this.state.records,
       isActive,
       hasFailed: (name) => this.services.lifecycleOf(name) === 'FAILED',
-      isLost: (node) => !this.statusReports.isReached(node),
+      isLost: (node) => !this.statusReports.isReachable(node),
       reports: this.statusReports.instances(),
       hosts: this.statusReports.hosts(),
       router: withHost(this.routes.url, this.#options.publicHost),
@@ -441,7 +441,7 @@ export class Platform {
   #handlePeerRequest(from: NodeId, request: PeerRequest): Promise<unknown> | undefined {
     switch (request.kind) {
       case 'report':
-        this.statusReports.heard(request.report)
+        this.statusReports.receive(request.report)
         return Promise.resolve(null)
       case 'greeting':
         this.statusReports.noteHeartbeat(from)
@@ -465,7 +465,7 @@ export class Platform {
       case 'delete-data':
         return this.#serviceParts.dataDeletion.deleteDirectories(request.blueprint)
       case 'log':
-        return this.logs.here(request.owner, request.lines, request.afterMs)
+        return this.logs.readLocal(request.owner, request.lines, request.afterMs)
       default:
         return undefined
     }

@@ -1,5 +1,5 @@
 import type { Grant } from '../api-types/grants.ts'
-import { storesBehind } from '../api-types/group-members.ts'
+import { leafRepositories } from '../api-types/group-members.ts'
 import type { Repository } from '../api-types/repositories.ts'
 import { shellWord } from '../base/shell-word.ts'
 
@@ -14,8 +14,8 @@ export function unreadMembers(
   { before, after }: { readonly before: Repositories; readonly after: Repositories },
   grants: readonly Grant[],
 ): readonly string[] {
-  const earlier = storesBehind(before, group)
-  const joined = storesBehind(after, group).filter((name) => !earlier.includes(name))
+  const earlier = leafRepositories(before, group)
+  const joined = leafRepositories(after, group).filter((name) => !earlier.includes(name))
   const whole = grants.filter(({ groupId }) => groupId === undefined)
   const bySubject = Map.groupBy(whole, ({ subject }) => subject)
   const reads = (subject: string, name: string) =>

@@ -22,7 +22,7 @@ export type NodeResponse = {
 }
 
 /** Sends a request to this instance's node, without retries. Rejects if there is no response. */
-export function askNode(
+export function requestNode(
   { url, token, agent }: OwnNode,
   { method, path, headers, body }: NodeRequest,
   signal: AbortSignal,
@@ -35,7 +35,7 @@ export function askNode(
       path,
       agent,
       signal,
-      ...ON_THIS_MACHINE,
+      ...LOOPBACK_TLS_OPTIONS,
       headers: {
         ...headers,
         Authorization: `Bearer ${token}`,
@@ -56,4 +56,4 @@ export function askNode(
  * clients use, not the local address that its instances connect to. The connection never leaves
  * this machine.
  */
-export const ON_THIS_MACHINE = { rejectUnauthorized: false }
+export const LOOPBACK_TLS_OPTIONS = { rejectUnauthorized: false }

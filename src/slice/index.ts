@@ -75,7 +75,7 @@ export {
   targetOf,
 } from './principal.ts'
 export type { Problem } from './problem.ts'
-export type { Remote, RemoteAnswer, RemoteFailure, Remotes } from './remotes.ts'
+export type { Remote, RemoteFailure, RemoteResponse, Remotes } from './remotes.ts'
 export type {
   AdvisoryQuery,
   ArtifactLocations,

@@ -11,7 +11,7 @@ export interface Remotes {
     remote: Remote,
     path: string,
     headers?: Readonly<Record<string, string>>,
-  ): Promise<Result<RemoteAnswer, RemoteFailure>>
+  ): Promise<Result<RemoteResponse, RemoteFailure>>
 }
 
 export type Remote = {
@@ -40,7 +40,7 @@ export type Remote = {
   readonly mayRedirect?: ((url: string) => boolean) | undefined
 }
 
-export type RemoteAnswer = {
+export type RemoteResponse = {
   readonly status: number
   /** The reason phrase of the status line. */
   readonly statusText?: string | undefined

@@ -3,7 +3,7 @@ import { type FileHandle, open } from 'node:fs/promises'
 import type { Readable } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
 import { fromRandomAccessReaderPromise, RandomAccessReader, type ZipFile } from 'yauzl'
-import { type DirectoryPlace, locateDirectory, TAIL_BYTES } from '../base/zip-directory.ts'
+import { type DirectoryLocation, locateDirectory, TAIL_BYTES } from '../base/zip-directory.ts'
 
 /**
  * Opens a zip file. Like Java, it accepts a prepended shell script, as in Spring Boot's "fully
@@ -27,7 +27,7 @@ export async function openZip(path: string): Promise<ZipFile> {
 const OPTIONS = { autoClose: false, lazyEntries: true }
 
 /** Stands in for the directory of a damaged file, whose error yauzl then reports. */
-const NO_DIRECTORY: DirectoryPlace = { start: 0, end: 0, prefix: 0 }
+const NO_DIRECTORY: DirectoryLocation = { start: 0, end: 0, prefix: 0 }
 
 /** The most of a directory that is read in one piece: about 150,000 entries. */
 const PIECE_BYTES_MAX = 16 * 1_024 * 1_024
@@ -42,11 +42,11 @@ const READS_PER_TURN = 500
 class ZipReader extends RandomAccessReader {
   readonly #path: string
   readonly #file: FileHandle
-  readonly #directory: DirectoryPlace
+  readonly #directory: DirectoryLocation
   #piece: { readonly start: number; readonly bytes: Buffer } = { start: 0, bytes: Buffer.alloc(0) }
   #readCount = 0
 
-  constructor(path: string, file: FileHandle, directory: DirectoryPlace) {
+  constructor(path: string, file: FileHandle, directory: DirectoryLocation) {
     super()
     this.#path = path
     this.#file = file

@@ -69,7 +69,7 @@ export class BlobCache {
   }
 
   /** Counts a read of an uncached blob, and reports whether the blob is worth caching. */
-  wantsRead(digest: Digest, sizeBytes: number): boolean {
+  shouldCache(digest: Digest, sizeBytes: number): boolean {
     if (!this.#fits(sizeBytes)) return false
     const isFull = this.#usedBytes + sizeBytes + ENTRY_OVERHEAD_BYTES > this.#capacityBytes
     const victim = isFull ? this.#victim() : undefined
@@ -107,7 +107,7 @@ export class BlobCache {
     else this.#entries.set(digest, { bytes: reserved, pinCount: 0 })
   }
 
-  giveUp(reserved: Uint8Array): void {
+  cancelReservation(reserved: Uint8Array): void {
     const charge = reserved.length + ENTRY_OVERHEAD_BYTES
     this.#reservedBytes -= charge
     this.#usedBytes -= charge

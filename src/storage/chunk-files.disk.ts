@@ -21,7 +21,7 @@ import { type Digest, isDigest } from '../base/ids.ts'
 import type { Corrupt, Missing } from '../base/port.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import { ChunkDamage } from './chunk-damage.disk.ts'
-import { type ChunkHome, FileStage } from './chunk-stage.disk.ts'
+import { FileStage, type StagingTarget } from './chunk-stage.disk.ts'
 import type {
   ChunkCondition,
   ChunkStage,
@@ -80,7 +80,7 @@ export async function openChunkFiles(options: ChunkFilesOptions): Promise<ChunkS
  */
 type Pin = { holders: number; isKept: boolean; readonly wasPresent: Promise<boolean> }
 
-class ChunkFiles implements ChunkStore, ChunkHome {
+class ChunkFiles implements ChunkStore, StagingTarget {
   readonly disk: Disk
   readonly space: SpaceGuard
   readonly failStop: FailStop

@@ -8,7 +8,7 @@ import { type Disk, type DiskFile, errorCode, isNoSpace } from './file-system.ts
 import type { SpaceGuard } from './free-space.ts'
 
 /** The store that staged chunks move into. */
-export interface ChunkHome {
+export interface StagingTarget {
   readonly disk: Disk
   readonly space: SpaceGuard
   readonly failStop: FailStop
@@ -41,7 +41,7 @@ type SealedChunk = { readonly path: string; readonly digest: Digest }
 
 /** An upload's chunks as files in the staging directory. */
 export class FileStage implements ChunkStage {
-  readonly #store: ChunkHome
+  readonly #store: StagingTarget
   readonly #mode: 'create' | 'create-uncached'
   #current: OpenChunk | undefined
   readonly #sealed: SealedChunk[] = []
@@ -51,7 +51,7 @@ export class FileStage implements ChunkStage {
   #isEnded = false
   readonly #end = Promise.withResolvers<void>()
 
-  constructor(store: ChunkHome, mode: 'create' | 'create-uncached') {
+  constructor(store: StagingTarget, mode: 'create' | 'create-uncached') {
     this.#store = store
     this.#mode = mode
   }

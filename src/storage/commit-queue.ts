@@ -15,7 +15,7 @@ export type WriteGroup<Operation> = (
   sizeBytes: number,
 ) => Promise<CommitResult>
 
-export type Sized = { readonly key: Uint8Array; readonly value?: Uint8Array }
+export type SizedOperation = { readonly key: Uint8Array; readonly value?: Uint8Array }
 
 type Commit<Operation> = {
   readonly operations: readonly Operation[]
@@ -28,7 +28,7 @@ type Commit<Operation> = {
  * Implements group commit: while one group is being written, later commits form the next group, in
  * order of arrival.
  */
-export class CommitQueue<Operation extends Sized> {
+export class CommitQueue<Operation extends SizedOperation> {
   readonly #writeGroup: WriteGroup<Operation>
   #waiting: Commit<Operation>[] = []
   #running: Promise<void> | undefined
@@ -87,7 +87,7 @@ export function takeGroup<T extends Groupable>(waiting: T[]): T[] {
 
 type Groupable = { readonly operations: readonly unknown[]; readonly sizeBytes: number }
 
-function sizeOf(operations: readonly Sized[]): number {
+function sizeOf(operations: readonly SizedOperation[]): number {
   let sum = 0
   for (const { key, value } of operations) sum += key.length + (value?.length ?? 0)
   return sum

@@ -1,6 +1,6 @@
 import type { Disk } from './file-system.ts'
 
-type Syncs = { readonly running: Promise<void>; following?: Promise<void> }
+type Syncs = { readonly running: Promise<void>; next?: Promise<void> }
 
 /**
  * Coalesces concurrent syncs of a directory: callers that arrive during a sync share the next sync.
@@ -18,8 +18,8 @@ export class DirectorySync {
     const syncs = this.#syncs.get(directory)
     if (syncs === undefined) return this.#start(directory)
     // No sync follows a failed sync, because it could report success for changes that were lost.
-    syncs.following ??= syncs.running.then(() => this.#start(directory))
-    return syncs.following
+    syncs.next ??= syncs.running.then(() => this.#start(directory))
+    return syncs.next
   }
 
   #start(directory: string): Promise<void> {
@@ -27,7 +27,7 @@ export class DirectorySync {
     const syncs: Syncs = { running }
     this.#syncs.set(directory, syncs)
     const finish = () => {
-      if (syncs.following === undefined) this.#syncs.delete(directory)
+      if (syncs.next === undefined) this.#syncs.delete(directory)
     }
     running.then(finish, finish)
     return running

@@ -22,8 +22,8 @@ export class DiskProgress {
     const durationMs = this.#nowMs - (this.#pending.get(syncId) ?? this.#nowMs)
     this.#pending.delete(syncId)
     if (durationMs === 0) return
-    const longer = this.#longest.filter((earlier) => earlier.tookMs > durationMs)
-    this.#longest = [...longer, { tookMs: durationMs, endedMs: this.#nowMs }]
+    const longer = this.#longest.filter((earlier) => earlier.durationMs > durationMs)
+    this.#longest = [...longer, { durationMs, endedMs: this.#nowMs }]
   }
 
   tick(elapsedMs: number): void {
@@ -34,11 +34,11 @@ export class DiskProgress {
   /** Longest duration of a sync that is still pending, or that completed within `RECENT_MS`. */
   get waitMs(): number {
     const [oldestMs = this.#nowMs] = this.#pending.values()
-    return Math.max(this.#nowMs - oldestMs, this.#longest[0]?.tookMs ?? 0)
+    return Math.max(this.#nowMs - oldestMs, this.#longest[0]?.durationMs ?? 0)
   }
 }
 
-type CompletedSync = { readonly tookMs: number; readonly endedMs: number }
+type CompletedSync = { readonly durationMs: number; readonly endedMs: number }
 
 /**
  * Sync duration at which a disk counts as stalled. Busy disks take up to a few seconds, and deploys

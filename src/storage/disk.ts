@@ -109,7 +109,7 @@ class LocalFile implements DiskFile {
     return filled
   }
 
-  readNow(into: Uint8Array, position: number): number {
+  readSync(into: Uint8Array, position: number): number {
     let filled = 0
     while (filled < into.length) {
       const length = into.length - filled

@@ -28,7 +28,10 @@ export type EngineRange = EngineBounds & {
 }
 
 /** Reports whether a scan has reached a limit, so that its range may have more entries. */
-export function isCut({ limit, bytesMax }: EngineRange, found: readonly EngineEntry[]): boolean {
+export function isTruncated(
+  { limit, bytesMax }: EngineRange,
+  found: readonly EngineEntry[],
+): boolean {
   return found.length >= limit || (bytesMax !== undefined && entriesBytes(found) > bytesMax)
 }
 

@@ -37,7 +37,7 @@ export interface DiskFile {
    * Reads like `read`, but blocks the event loop. Use it for a few kilobytes that are probably in
    * the page cache.
    */
-  readNow(into: Uint8Array, position: number): number
+  readSync(into: Uint8Array, position: number): number
   /** Returns the file size in bytes. */
   size(): Promise<number>
   /** Writes all of `bytes`, which must not change until the call resolves. */

@@ -50,7 +50,7 @@ export class SpaceGuard {
   }
 
   /** Sets the listener that is called whenever a write is rejected, so that it can free space. */
-  whenRefused(listener: () => void): void {
+  onNoSpace(listener: () => void): void {
     this.#noSpaceListener = listener
   }
 

@@ -20,7 +20,7 @@ export {
   type EngineRange,
   type EngineSnapshot,
   entriesBytes,
-  isCut,
+  isTruncated,
 } from './engine.ts'
 export { FailStop } from './fail-stop.ts'
 export type { Disk, TimeSync } from './file-system.ts'

@@ -42,7 +42,7 @@ export async function markChecked(directory: string): Promise<void> {
 }
 
 /** Discards a database whose first start was interrupted, so that LevelDB creates it again. */
-export function forgetUnfinished(directory: string): Promise<void> {
+export function discardUnfinished(directory: string): Promise<void> {
   return rm(`${directory}/${CURRENT}`)
 }
 

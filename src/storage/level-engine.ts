@@ -117,7 +117,7 @@ class LevelEngine implements Engine {
       move: (moves) => this.#queue.commit(moves),
       scansEnded: () => Promise.allSettled(this.#scans),
     })
-    space.whenRefused(() => this.#collector.refused())
+    space.onNoSpace(() => this.#collector.onWriteRejected())
     this.#idleTimer = clock?.every(IDLE_CHECK_MS, () => this.#collector.collectIfIdle())
   }
 
@@ -239,7 +239,7 @@ class LevelEngine implements Engine {
     } catch (error) {
       throw this.#failStop.fail(error)
     }
-    this.#collector.written()
+    this.#collector.onGroupWritten()
     return ok(undefined)
   }
 

@@ -10,13 +10,13 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Level } from 'level'
 import { compareBytes } from '../base/bytes.ts'
 import { AetherError } from '../base/fault.ts'
-import { discardedBuffer } from '../base/garbage-collector.process.ts'
+import { noteDiscardedBuffer } from '../base/garbage-collector.process.ts'
 import { Mutex } from '../base/mutex.ts'
 import { errorMessage } from '../base/text.ts'
 import type { EngineEntry, EngineOperation, EngineRange } from './engine.ts'
 import { errorCode, type TimeSync, UNTIMED } from './file-system.ts'
 import {
-  forgetUnfinished,
+  discardUnfinished,
   inspectDirectory,
   markChecked,
   newestLog,
@@ -74,7 +74,7 @@ export async function openLevelStore(directory: string, time = UNTIMED): Promise
     database = await openDatabase(directory).catch(async (error) => {
       // LevelDB 1.20 does not sync its first manifest, which a power loss can leave empty.
       if (!isUnfinished || errorCode(causeOf(error)) === 'LEVEL_LOCKED') throw error
-      await forgetUnfinished(directory)
+      await discardUnfinished(directory)
       return openDatabase(directory)
     })
     if (!isChecked) await repairMisplacedKeys(database)
@@ -274,7 +274,7 @@ async function readEntries(cursor: Cursor, limit: number): Promise<EngineEntry[]
   }
   const [first] = entries
   if (first && lastCount > RETAINED_ENTRIES_MAX) await dropLastStep(cursor, first.key)
-  discardedBuffer(sizeBytes)
+  noteDiscardedBuffer(sizeBytes)
   return entries
 }
 

@@ -19,7 +19,7 @@ import { crc32, sha256 } from '../base/hash.ts'
 export type LogEntry = { readonly slot: number; readonly bytes: Uint8Array }
 
 /** The position of a frame in the log, and the link to its predecessor. */
-export type FramePlace = {
+export type FramePosition = {
   /** The log's 16-byte id, chosen when the log was created. */
   readonly identity: Uint8Array
   readonly segment: number
@@ -32,7 +32,7 @@ export type FramePlace = {
   readonly previous: Uint8Array
 }
 
-export type FrameHeader = FramePlace & {
+export type FrameHeader = FramePosition & {
   readonly format: number
   readonly payloadBytes: number
   readonly payloadCrc: number
@@ -64,7 +64,7 @@ export const GENESIS_HASH = new Uint8Array(32)
  * Encodes a frame: the header, then each entry as slot (u64), length (u32) and bytes, then zero
  * padding. Numbers are big-endian.
  */
-export function encodeFrame(position: FramePlace, entries: readonly LogEntry[]): Uint8Array {
+export function encodeFrame(position: FramePosition, entries: readonly LogEntry[]): Uint8Array {
   let payloadBytes = 0
   for (const entry of entries) payloadBytes += ENTRY_OVERHEAD_BYTES + entry.bytes.length
   const frame = new Uint8Array(frameBytes(payloadBytes))

@@ -286,7 +286,7 @@ const SCAN_BYTES = 256 * 1_024
 const EMPTY = new Uint8Array()
 
 /** The `cause` of a `data-damaged` error that has a known position in the log. */
-export class DamagedPlace {
+export class DamageLocation {
   readonly segment: number
   readonly offset: number
 
@@ -307,6 +307,6 @@ function damageError(detail: string, location?: Damage): AetherError {
     `consensus log: ${detail}`,
     'A node must not vote with a damaged consensus log. The consensus log was left unchanged. ' +
       'If the other members form a majority, these steps are enough: remove this node from the cluster, move its data directory aside and add it as a new member.',
-    location && new DamagedPlace(location),
+    location && new DamageLocation(location),
   )
 }

@@ -26,7 +26,7 @@ import {
   ENTRY_OVERHEAD_BYTES,
   encodeFrame,
   FRAME_PAYLOAD_BYTES_MAX,
-  type FramePlace,
+  type FramePosition,
   frameHash,
   type LogEntry,
 } from './log-frame.ts'
@@ -37,7 +37,7 @@ export class LogWriter {
   readonly #slotMax = new Map<number, number>()
   readonly #slotMin = new Map<number, number>()
   readonly #torn: readonly number[]
-  #position: FramePlace
+  #position: FramePosition
   /** Whether the next frame starts a new segment, even if the current segment has room. */
   #mustRotate = false
   /** Size of the current segment file, including its preallocated zeros. */
@@ -154,7 +154,7 @@ export class LogWriter {
         appends: [],
         slotMin: Infinity,
         slotMax: -1,
-        extended: this.#fileBytes,
+        fileBytes: this.#fileBytes,
       }
     } else if (this.#queue.length > 0 || this.#mustRotate || this.#floor() > this.#position.floor) {
       this.#inFlight = this.#frameBatch(this.#takeQueue())
@@ -174,7 +174,7 @@ export class LogWriter {
     if (batch.next !== undefined) {
       if (batch.next.segment !== this.#position.segment) this.#mustRotate = false
       this.#position = batch.next
-      this.#fileBytes = batch.extended
+      this.#fileBytes = batch.fileBytes
       const highest = this.#slotMax.get(this.#position.segment) ?? -1
       this.#slotMax.set(this.#position.segment, Math.max(highest, batch.slotMax))
       this.#slotMin.set(this.#position.segment, Math.min(this.#currentSlotMin(), batch.slotMin))
@@ -217,7 +217,7 @@ export class LogWriter {
     entries: readonly LogEntry[] = appends.flatMap((append) => append.entries),
   ): DiskBatch {
     const rotates = this.#mustRotate || this.#position.offset >= this.#segmentBytes
-    const position: FramePlace = {
+    const position: FramePosition = {
       ...this.#position,
       segment: this.#position.segment + (rotates ? 1 : 0),
       offset: rotates ? 0 : this.#position.offset,
@@ -239,7 +239,7 @@ export class LogWriter {
       appends,
       slotMin: entries.reduce((min, entry) => Math.min(min, entry.slot), Infinity),
       slotMax: entries.reduce((max, entry) => Math.max(max, entry.slot), -1),
-      extended: fileBytes,
+      fileBytes,
       next: {
         ...position,
         offset: end,
@@ -334,9 +334,9 @@ type DiskBatch = {
   readonly slotMin: number
   readonly slotMax: number
   /** Size of the segment file after the actions. */
-  readonly extended: number
+  readonly fileBytes: number
   /** End of the log after the actions. Absent if they write no frame. */
-  readonly next?: FramePlace
+  readonly next?: FramePosition
 }
 
 /**

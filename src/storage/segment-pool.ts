@@ -25,11 +25,11 @@ export class SegmentPool {
   /**
    * Returns a buffer with arbitrary content. Pass it to `release` once nothing reads or writes it.
    */
-  take(): Uint8Array {
+  acquire(): Uint8Array {
     return this.#idle.pop() ?? pageMemory(this.#sizeBytes)
   }
 
-  give(buffer: Uint8Array): void {
+  release(buffer: Uint8Array): void {
     assert(buffer.length === this.#sizeBytes, 'a buffer of the wrong size was returned to the pool')
     if ((this.#idle.length + 1) * this.#sizeBytes <= IDLE_BYTES_MAX) this.#idle.push(buffer)
   }

@@ -126,7 +126,7 @@ export class ValueCollector {
   }
 
   /** Records a written group, and starts a collection if one is due. */
-  written(): void {
+  onGroupWritten(): void {
     this.#recentGroups++
     this.#mayHaveGarbage = true
     if (this.#stepDebt > 0) this.#stepDebt--
@@ -137,7 +137,7 @@ export class ValueCollector {
    * Records a write that was rejected for lack of space. It counts as a group, since a full disk
    * accepts none.
    */
-  refused(): void {
+  onWriteRejected(): void {
     if (this.#stepDebt > 0) this.#stepDebt--
     this.collectWhenDue({ isFull: true })
   }
@@ -148,7 +148,7 @@ export class ValueCollector {
     if (!this.#mayCollect) return
     if (!isFull && !values.needsCollection) return
     this.#collecting = this.#collect(async () => {
-      if (await this.#removeSparse()) values.collected()
+      if (await this.#removeSparse()) values.markCollected()
     })
   }
 
@@ -190,7 +190,7 @@ export class ValueCollector {
       await work()
     } catch (error) {
       // Damage is reported when the value is read, not here.
-      if (isDamage(error)) this.#parts.values.collected()
+      if (isDamage(error)) this.#parts.values.markCollected()
       else this.#parts.failStop.fail(error)
     } finally {
       this.#collecting = undefined

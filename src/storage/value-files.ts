@@ -107,8 +107,8 @@ export class ValueFiles {
     // Abandon the file if the sync fails, since its state is then unknown.
     this.#current = undefined
     await current.file.datasync()
-    if (!current.isNamed) await this.#disk.syncDirectory(this.#directory)
-    if (end < this.#fileBytes) this.#current = { ...current, end, isNamed: true }
+    if (!current.isNameDurable) await this.#disk.syncDirectory(this.#directory)
+    if (end < this.#fileBytes) this.#current = { ...current, end, isNameDurable: true }
     return pointers
   }
 
@@ -118,7 +118,7 @@ export class ValueFiles {
   read(pointer: ValuePointer): Uint8Array {
     const value = new Uint8Array(pointer.sizeBytes)
     try {
-      const count = this.#fileOf(pointer).readNow(value, pointer.position)
+      const count = this.#fileOf(pointer).readSync(value, pointer.position)
       return verifyValue(value, count, pointer)
     } catch (error) {
       throw toReadError(error, pointer)
@@ -192,7 +192,7 @@ export class ValueFiles {
   /**
    * Records that a collection has finished. The next is due when the number of files has doubled.
    */
-  collected(): void {
+  markCollected(): void {
     this.#keptCount = this.#files.size
   }
 
@@ -206,7 +206,7 @@ export class ValueFiles {
     const file = await this.#disk.open(path, 'create')
     this.#files.set(number, { file, path })
     this.#newestNumber = number
-    return { number, file, end: 0, isNamed: false }
+    return { number, file, end: 0, isNameDurable: false }
   }
 
   #concatenate(values: readonly Uint8Array[], sizeBytes: number): Uint8Array {
@@ -235,7 +235,7 @@ type ActiveFile = {
   readonly file: DiskFile
   readonly end: number
   /** Whether the file's directory entry is durable. */
-  readonly isNamed: boolean
+  readonly isNameDurable: boolean
 }
 
 function verifyValue(value: Uint8Array, count: number, pointer: ValuePointer): Uint8Array {

@@ -6,9 +6,9 @@ const pending = () => Promise.withResolvers<string>()
 test('turns are taken first come, first served, and refused when too many wait', async () => {
   const turns = new Semaphore(1, 1)
   const first = pending()
-  const taken = turns.take(() => first.promise)
-  const next = turns.take(async () => 'next')
-  expect(await turns.take(async () => 'third')).toBeUndefined()
+  const taken = turns.run(() => first.promise)
+  const next = turns.run(async () => 'next')
+  expect(await turns.run(async () => 'third')).toBeUndefined()
   first.resolve('first')
   expect([await taken, await next]).toEqual(['first', 'next'])
 })
@@ -16,9 +16,9 @@ test('turns are taken first come, first served, and refused when too many wait',
 test('who gives up waiting has no turn, and takes none from those behind', async () => {
   const turns = new Semaphore(1, 4)
   const [first, givenUp] = [pending(), pending()]
-  const taken = turns.take(() => first.promise)
-  const impatient = turns.take(async () => 'impatient', givenUp.promise)
-  const patient = turns.take(async () => 'patient')
+  const taken = turns.run(() => first.promise)
+  const impatient = turns.run(async () => 'impatient', givenUp.promise)
+  const patient = turns.run(async () => 'patient')
   givenUp.resolve('')
   expect(await impatient).toBeUndefined()
   first.resolve('first')
@@ -28,7 +28,7 @@ test('who gives up waiting has no turn, and takes none from those behind', async
 test('to give up when the turn has come changes nothing', async () => {
   const turns = new Semaphore(1, 4)
   const [first, givenUp] = [pending(), pending()]
-  const taken = turns.take(() => first.promise, givenUp.promise)
+  const taken = turns.run(() => first.promise, givenUp.promise)
   givenUp.resolve('')
   first.resolve('first')
   expect(await taken).toBe('first')

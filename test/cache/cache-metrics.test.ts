@@ -20,13 +20,13 @@ function shown() {
 
 test('hits only grow, and a cache that moves away has no entries here', () => {
   const { metrics, values } = shown()
-  metrics.show([report('shop/prices', 5, 10)])
-  metrics.show([report('shop/prices', 7, 12)])
+  metrics.update([report('shop/prices', 5, 10)])
+  metrics.update([report('shop/prices', 7, 12)])
   // With other settings it has begun anew.
-  metrics.show([report('shop/prices', 2, 3)])
+  metrics.update([report('shop/prices', 2, 3)])
   expect(values.get('cache_hits_total shop/prices')).toBe(9)
   expect(values.get('cache_entries shop/prices')).toBe(3)
-  metrics.show([])
+  metrics.update([])
   expect(values.get('cache_hits_total shop/prices')).toBe(9)
   expect(values.get('cache_entries shop/prices')).toBe(0)
 })
@@ -34,8 +34,8 @@ test('hits only grow, and a cache that moves away has no entries here', () => {
 test('a thousand caches take no more values than the node accepts, and none is left out', () => {
   const { metrics, values } = shown()
   const reports = Array.from({ length: 1_000 }, (_, at) => report(`shop/c${at}`, 1, 1))
-  metrics.show(reports)
-  metrics.show(reports)
+  metrics.update(reports)
+  metrics.update(reports)
   expect(values.size).toBe(1_000)
   const entries = [...values].flatMap(([name, value]) => (/^cache_entries/.test(name) ? value : []))
   expect(entries.reduce((sum, value) => sum + value, 0)).toBe(1_000)

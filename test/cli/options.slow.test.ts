@@ -1,7 +1,7 @@
 /** Walks all commands and their options: none is accepted and then silently ignored. */
 import { describe, expect, test } from 'vitest'
-import { asksServer, repositoriesOf } from '../../src/cli/input/global-options.ts'
-import { pathOf } from '../../src/cli/input/unused-options.ts'
+import { repositoryArity, usesServer } from '../../src/cli/input/global-options.ts'
+import { commandPath } from '../../src/cli/input/unused-options.ts'
 import { defineProgram } from '../../src/cli/program.ts'
 import { readSources } from '../system/house/source.ts'
 import { aether, problem, startServer, temporaryDirectory, writeJar } from './fixture.ts'
@@ -29,7 +29,7 @@ async function warningsOf(command, more: readonly string[]): Promise<string> {
   const mandatory = command.options
     .filter((it) => it.mandatory)
     .flatMap(({ long }) => [long, VALUES[long] ?? 'a'])
-  const args = [...pathOf(command).split(' '), ...mandatory, ...more, ...required]
+  const args = [...commandPath(command).split(' '), ...mandatory, ...more, ...required]
   await expect(program.parseAsync(args, { from: 'user' }), args.join(' ')).rejects.toBe(begun)
   return written
 }
@@ -37,7 +37,7 @@ async function warningsOf(command, more: readonly string[]): Promise<string> {
 test('no command declares an option that the global one of that name would swallow', () => {
   const global = PROGRAM.options.map(({ long }) => long).filter((long) => long !== '--repository')
   const hidden = COMMANDS.flatMap((command) =>
-    command.options.filter(({ long }) => global.includes(long)).map(() => pathOf(command)),
+    command.options.filter(({ long }) => global.includes(long)).map(() => commandPath(command)),
   )
   expect(hidden).toEqual([])
 })
@@ -47,24 +47,24 @@ test('the source reads each option that a command declares', () => {
     .map(({ text }) => text.replace(/\/\*.*?\*\/|\/\/.*?$|'(?:[^'\\\n]|\\.)*'/gms, ''))
     .join('\n')
   // These pass all their options on as a repository's settings, and the server refuses unknown ones.
-  const own = COMMANDS.filter((command) => !/^repo (add|set)$/.test(pathOf(command)))
+  const own = COMMANDS.filter((command) => !/^repo (add|set)$/.test(commandPath(command)))
   const unread = own.flatMap((command) =>
     command.options
       .filter((option) => !new RegExp(`\\b${option.attributeName()}\\b`).test(code))
-      .map(({ long }) => `${pathOf(command)} ${long}`),
+      .map(({ long }) => `${commandPath(command)} ${long}`),
   )
   expect(unread).toEqual([])
 })
 
 test('each command uses the global options, or warns of them', async () => {
   for (const command of COMMANDS) {
-    const name = pathOf(command)
+    const name = commandPath(command)
     const given = ['--repository', 'a', '--repository', 'b', '--server', 'http://a', '--token', 't']
     const expected = [
-      repositoriesOf(command) === 'none' && `--repository has no effect on aether ${name}`,
-      !asksServer(command) && `--server has no effect on aether ${name}`,
-      !asksServer(command) && `--token has no effect on aether ${name}`,
-      repositoriesOf(command) === 'one' &&
+      repositoryArity(command) === 'none' && `--repository has no effect on aether ${name}`,
+      !usesServer(command) && `--server has no effect on aether ${name}`,
+      !usesServer(command) && `--token has no effect on aether ${name}`,
+      repositoryArity(command) === 'one' &&
         `aether ${name} accepts --repository only once; the last value is used`,
     ]
     const lines = expected.filter(Boolean).map((text) => `aether: warning: ${text}\n`)
@@ -73,7 +73,7 @@ test('each command uses the global options, or warns of them', async () => {
 })
 
 test('an option that is given twice is collected, or gets a warning', async () => {
-  const named = (name) => COMMANDS.find((command) => pathOf(command) === name)
+  const named = (name) => COMMANDS.find((command) => commandPath(command) === name)
   const twice = (flag, first = 'a', second = 'b') => [flag, first, flag, second]
   expect(await warningsOf(named('webhook add'), twice('--event', 'deploy', 'delete'))).toContain(
     'accepts --event only once; the last value is used',

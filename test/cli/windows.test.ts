@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { expandWildcards } from '../../src/cli/input/wildcards.ts'
-import { NeedsLinux, refuseNodesOn } from '../../src/cli/input/windows.ts'
+import { NeedsLinux, rejectNodeCommandsOnWindows } from '../../src/cli/input/windows.ts'
 import { defineProgram } from '../../src/cli/program.ts'
 import { temporaryDirectory } from './fixture.ts'
 
@@ -10,7 +10,7 @@ const BEGUN = new Error('the action would begin')
 
 function runOnWindows(line: string) {
   const program = defineProgram({}, () => {})
-  refuseNodesOn('win32', program)
+  rejectNodeCommandsOnWindows('win32', program)
   program.hook('preAction', () => Promise.reject(BEGUN))
   return program.parseAsync(line.split(' '), { from: 'user' })
 }

@@ -77,7 +77,7 @@ test('the files of a form that is refused are not kept', async () => {
   expect(await upload.file('maven2.asset1', streamed(A))).toMatchObject({ ok: true })
   expect(await upload.store()).toMatchObject({ ok: false })
   expect(await isKept(A)).toBe(true)
-  await upload.end()
+  await upload.releaseUnstored()
   expect(await isKept(A)).toBe(false)
 })
 

@@ -62,9 +62,9 @@ const CLIENTS = {
   upstream: () => getUpstream(),
   webhook: () =>
     deliver({ url, secret: 'whsec_AAAA' }, { id: 'a', body: '{}' }, new AbortController().signal),
-  'CI token issuer': () => new IssuerKeys(url, { warn() {} }).including('a'),
+  'CI token issuer': () => new IssuerKeys(url, { warn() {} }).keysFor('a'),
   'OpenID Connect': () => OidcClient.discover({ issuer: url, clientId: 'a' }),
-  'command line': () => commandLine().ask('POST', '/a', {}),
+  'command line': () => commandLine().request('POST', '/a', {}),
   'backup download': () => download(commandLine(), `${url}/a`),
   S3: async () => {
     vi.stubEnv('AWS_ENDPOINT_URL_S3', url)

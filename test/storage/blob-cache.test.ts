@@ -43,7 +43,7 @@ test('never exceeds its capacity, and counts what is in it', () => {
           }
           if (kind === 'giveUp') {
             const memory = reserved.pop()
-            if (memory !== undefined) cache.giveUp(memory)
+            if (memory !== undefined) cache.cancelReservation(memory)
           }
           if (kind === 'pin' && cache.get(name(index)) !== undefined) {
             unpins.push(cache.pin(name(index)))
@@ -51,7 +51,7 @@ test('never exceeds its capacity, and counts what is in it', () => {
           if (kind === 'unpin') unpins.pop()?.()
           expect(cache.usedBytes).toBeLessThanOrEqual(20_000)
         }
-        for (const memory of reserved) cache.giveUp(memory)
+        for (const memory of reserved) cache.cancelReservation(memory)
         const indices = Array.from({ length: 21 }, (_, i) => i)
         const bytes = indices.map((index) => cache.get(name(index))?.length)
         const present = bytes.filter((length) => length !== undefined)
@@ -103,7 +103,7 @@ test('has no room for others while all that it holds is in use', () => {
 test('refuses blobs that are too large, and reservations beyond half of it', () => {
   const cache = new BlobCache(16 * 1_024 * 1_024)
   expect(cache.reserve(CACHED_BLOB_BYTES_MAX + 1)).toBeUndefined()
-  expect(cache.wantsRead(name(1), CACHED_BLOB_BYTES_MAX + 1)).toBe(false)
+  expect(cache.shouldCache(name(1), CACHED_BLOB_BYTES_MAX + 1)).toBe(false)
   expect(cache.reserve(CACHED_BLOB_BYTES_MAX)).toBeDefined()
   expect(cache.reserve(CACHED_BLOB_BYTES_MAX)).toBeUndefined()
   expect(new BlobCache(0).reserve(0)).toBeUndefined()
@@ -111,11 +111,11 @@ test('refuses blobs that are too large, and reservations beyond half of it', () 
 
 test('wants a blob at its second read and forgets old first reads', () => {
   const cache = new BlobCache(64 * 1_024 ** 2)
-  expect([1, 1].map((i) => cache.wantsRead(name(i), 10))).toEqual([false, true])
-  cache.wantsRead(name(0), 10)
-  for (let i = 1_000; i < 10_000; i++) cache.wantsRead(name(i), 10)
-  expect(cache.wantsRead(name(0), 10)).toBe(false)
-  expect(cache.wantsRead(name(9_999), 10)).toBe(true)
+  expect([1, 1].map((i) => cache.shouldCache(name(i), 10))).toEqual([false, true])
+  cache.shouldCache(name(0), 10)
+  for (let i = 1_000; i < 10_000; i++) cache.shouldCache(name(i), 10)
+  expect(cache.shouldCache(name(0), 10)).toBe(false)
+  expect(cache.shouldCache(name(9_999), 10)).toBe(true)
 })
 
 /** Reads as a download does. Returns how many blobs were cached, and how many were admitted. */
@@ -123,7 +123,7 @@ function download(cache: BlobCache, first: number, count: number) {
   const outcome = { hits: 0, admissions: 0 }
   for (let index = first; index < first + count; index++) {
     if (cache.get(name(index)) !== undefined) outcome.hits++
-    else if (cache.wantsRead(name(index), 1_000)) {
+    else if (cache.shouldCache(name(index), 1_000)) {
       put(cache, index, 1_000)
       outcome.admissions++
     }

@@ -6,7 +6,7 @@ import { afterEach, describe, expect, test } from 'vitest'
 import { utf8 } from '../../src/base/bytes.ts'
 import { AetherError } from '../../src/base/fault.ts'
 import { localDisk } from '../../src/storage/disk.ts'
-import { type Engine, isCut } from '../../src/storage/engine.ts'
+import { type Engine, isTruncated } from '../../src/storage/engine.ts'
 import { FailStop } from '../../src/storage/fail-stop.ts'
 import { SpaceGuard } from '../../src/storage/free-space.ts'
 import { openLevelStore } from '../../src/storage/level.disk.ts'
@@ -69,7 +69,7 @@ describe('the level engine', () => {
     const found = await engine.scan({ ...range, includesDamaged: true })
     await engine.close()
     expect(found.map(({ value }) => value.length)).toEqual([0, 20_000, 20_000])
-    expect(isCut(range, found)).toBe(true)
+    expect(isTruncated(range, found)).toBe(true)
   })
 
   test('refuses a directory that is in use', async () => {

@@ -13,7 +13,7 @@ export type InitScriptOptions = {
   /** URLs of the upstreams that `public` proxies, other than Maven Central. */
   readonly urls: readonly string[]
   /** Whether to also redirect all other remote repositories, except the plugin portal. */
-  readonly isForAll: boolean
+  readonly redirectsAll: boolean
 }
 
 /** First line of the script, by which `aether setup` recognizes its own file. */
@@ -42,12 +42,7 @@ def redirect = { repository ->
  * Returns an init script that points the repositories of all builds at `public`, if `public`
  * proxies them. The repositories keep their order and their filters.
  */
-export function gradleInitScript({
-  id,
-  baseUrl,
-  urls,
-  isForAll: redirectsAll,
-}: InitScriptOptions): string {
+export function gradleInitScript({ id, baseUrl, urls, redirectsAll }: InitScriptOptions): string {
   return `${INIT_SCRIPT_TITLE}
 def address = new URI(${urlLiteral(`${baseUrl}/repository/public`)})
 def proxied = [${[CENTRAL_URL, ...urls.map(urlLiteral)].join(', ')}]

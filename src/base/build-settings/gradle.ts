@@ -121,8 +121,8 @@ function userProperties(id: string, token: string): SetupSnippet {
 }
 
 function initScript({ id, baseUrl, mirrorOf, proxies }: BuildAccess): SetupSnippet {
-  const isForAll = mirrorOf === ALL_EXTERNAL
-  const text = gradleInitScript({ id, baseUrl, urls: proxies.urls, isForAll })
+  const redirectsAll = mirrorOf === ALL_EXTERNAL
+  const text = gradleInitScript({ id, baseUrl, urls: proxies.urls, redirectsAll })
   const purpose = 'to redirect mavenCentral() to this server'
   return { file: `~/.gradle/init.d/${id}.gradle`, purpose, text, kind: 'user' }
 }

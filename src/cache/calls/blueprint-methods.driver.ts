@@ -28,7 +28,7 @@ export function blueprintMethods(clients: () => LoopbackClients): Caching['metho
     command: string,
     { cache, key }: { readonly cache: string; readonly key: string },
     ...rest: readonly Argument[]
-  ) => clients().use(blueprint, cache, (router) => router.askFor(key, command, key, ...rest))
+  ) => clients().use(blueprint, cache, (router) => router.sendForKey(key, command, key, ...rest))
   return {
     get: defineBlueprintMethod(
       methodInput(KEY),
@@ -54,7 +54,7 @@ export function blueprintMethods(clients: () => LoopbackClients): Caching['metho
       async (input, call) => (await send(call, 'del', input)) === 1,
     ),
     clear: defineBlueprintMethod(methodInput({ cache: CacheName }), async ({ cache }, call) => {
-      await clients().use(call.blueprint, cache, (router) => router.askAll('flushdb'))
+      await clients().use(call.blueprint, cache, (router) => router.sendToAll('flushdb'))
     }),
   }
 }

@@ -28,7 +28,7 @@ export class CacheConnection {
   }
 
   /** Sends a request. Requests are sent in call order. Rejects if the cache cannot be opened. */
-  async ask(request: readonly Argument[]): Promise<ReplyValue> {
+  async send(request: readonly Argument[]): Promise<ReplyValue> {
     const connection = await this.#ensureOpen()
     return new Promise<ReplyValue>((resolve) => connection.request(request, resolve))
   }

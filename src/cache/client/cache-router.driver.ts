@@ -59,12 +59,12 @@ export class CacheRouter {
   }
 
   /** Sends a request for a single key. */
-  askFor(key: string, ...request: readonly Argument[]): Promise<ReplyValue> {
+  sendForKey(key: string, ...request: readonly Argument[]): Promise<ReplyValue> {
     return this.#withRerouting(() => this.#send(this.#connectionOf(key), request))
   }
 
   /** Groups the keys by partition, and sends the command to each partition with its keys. */
-  askForEach(command: string, keys: readonly string[]): Promise<readonly PartReply[]> {
+  sendForKeys(command: string, keys: readonly string[]): Promise<readonly PartReply[]> {
     return this.#withRerouting(() => {
       const parts = Map.groupBy(keys.keys(), (index) => this.#connectionOf(keys[index] as string))
       const replies = [...parts].map(async ([connection, indexes]) => {
@@ -76,7 +76,7 @@ export class CacheRouter {
   }
 
   /** Sends a command to every partition. */
-  askAll(command: string): Promise<readonly ReplyValue[]> {
+  sendToAll(command: string): Promise<readonly ReplyValue[]> {
     return this.#withRerouting(() =>
       Promise.all(this.#current.map((it) => this.#send(it, [command]))),
     )
@@ -94,7 +94,7 @@ export class CacheRouter {
     for (const connection of this.#current) {
       void connection.listen(listener, AbortSignal.any([signal]))
     }
-    const check = () => this.askFor('', 'exists', '').catch(() => {})
+    const check = () => this.sendForKey('', 'exists', '').catch(() => {})
     this.#timer = setInterval(check, CHECK_INTERVAL_MS).unref()
     void check()
   }
@@ -130,7 +130,7 @@ export class CacheRouter {
 
   async #send(connection: CacheConnection, request: readonly Argument[]): Promise<ReplyValue> {
     for (let attempt = 1; ; attempt++) {
-      const reply = await connection.ask(request)
+      const reply = await connection.send(request)
       if (!(reply instanceof ReplyError)) return reply
       const [code = ''] = reply.message.split(' ', 1)
       if (code === PARTITIONED || code === UNPARTITIONED) {

@@ -57,12 +57,12 @@ export class SliceCache<Value> implements Cache<Value> {
   }
 
   async clear(): Promise<void> {
-    await this.#router.askAll('flushdb')
+    await this.#router.sendToAll('flushdb')
   }
 
   async getMany(keys: readonly string[]): Promise<readonly (Value | undefined)[]> {
     const values = new Array<Value | undefined>(keys.length)
-    for (const { indexes, reply } of await this.#router.askForEach('mget', keys)) {
+    for (const { indexes, reply } of await this.#router.sendForKeys('mget', keys)) {
       const found = reply as readonly ReplyValue[]
       for (const [at, index] of indexes.entries()) values[index] = parseValue(found[at] ?? null)
     }
@@ -74,7 +74,7 @@ export class SliceCache<Value> implements Cache<Value> {
   }
 
   async deleteMany(keys: readonly string[]): Promise<number> {
-    const parts = await this.#router.askForEach('del', keys)
+    const parts = await this.#router.sendForKeys('del', keys)
     return parts.reduce((sum, { reply }) => sum + (reply as number), 0)
   }
 
@@ -91,7 +91,7 @@ export class SliceCache<Value> implements Cache<Value> {
     const expected = from === undefined ? '' : jsonOf(from)
     const expiry = expiryArgs(options)
     const request = ['eval', REPLACE_SCRIPT, 1, key, expected, jsonOf(to), ...expiry]
-    return (await this.#router.askFor(key, ...request)) === 1
+    return (await this.#router.sendForKey(key, ...request)) === 1
   }
 
   on(event: 'evict' | 'expire', listener: Listener): () => void {
@@ -108,7 +108,7 @@ export class SliceCache<Value> implements Cache<Value> {
   }
 
   async stats(): Promise<CacheStats> {
-    const replies = await this.#router.askAll('aether.stats')
+    const replies = await this.#router.sendToAll('aether.stats')
     return totalOf(replies.map((reply) => JSON.parse(textIn(reply) ?? '')))
   }
 
@@ -166,7 +166,7 @@ export class SliceCache<Value> implements Cache<Value> {
   }
 
   #send(command: string, key: string, ...args: readonly Argument[]): Promise<ReplyValue> {
-    return this.#router.askFor(key, command, key, ...args)
+    return this.#router.sendForKey(key, command, key, ...args)
   }
 
   get #listenerCount(): number {

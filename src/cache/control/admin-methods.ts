@@ -7,13 +7,13 @@ import {
 } from '../../api-types/caches.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { type AdminMethod, type AdminRefusal, defineAdminMethod } from '../../slice/index.ts'
-import type { CacheList, Found } from './administration.ts'
+import type { CacheList, CacheLookup } from './administration.ts'
 
 export type CacheAdministration = {
   readonly memory: { readonly usedBytes: number; readonly bytesMax: number }
   list(): Promise<CacheList>
-  stats(name: string): Promise<Found>
-  clear(name: string): Promise<Found>
+  stats(name: string): Promise<CacheLookup>
+  clear(name: string): Promise<CacheLookup>
   purge(blueprint: string): Promise<Result<Record<string, never>, AdminRefusal>>
 }
 

@@ -4,11 +4,11 @@ import type { Caches } from '../caches.ts'
 import type { Group } from '../replication/group.driver.ts'
 import {
   type CacheList,
-  type Found,
-  named,
+  type CacheLookup,
+  findCache,
+  mergePartitions,
   reportOf,
-  unanswered,
-  wholeCaches,
+  unresponsiveError,
 } from './administration.ts'
 
 /** Administrative operations on the caches of all nodes. */
@@ -34,11 +34,11 @@ export class Administration {
     // Without contact to a majority, this node counts as unresponsive too.
     const isIsolated = group !== undefined && !group.mayAnswer
     const isolatedSelf = isIsolated ? [group.self] : []
-    return { caches: wholeCaches(reports), silent: [...isolatedSelf, ...silent].sort() }
+    return { caches: mergePartitions(reports), silent: [...isolatedSelf, ...silent].sort() }
   }
 
-  async stats(name: string): Promise<Found> {
-    return named(await this.list(), name)
+  async stats(name: string): Promise<CacheLookup> {
+    return findCache(await this.list(), name)
   }
 
   /** Deletes the caches of a deleted blueprint in all processes. */
@@ -50,11 +50,13 @@ export class Administration {
     this.#caches.purge(blueprint)
     const { silent = [] } = (await this.#group()?.askAll('aether.purge', blueprint)) ?? {}
     if (silent.length === 0) return ok({})
-    return err(unanswered(silent, `some cache entries of ${blueprint} may not have been deleted`))
+    return err(
+      unresponsiveError(silent, `some cache entries of ${blueprint} may not have been deleted`),
+    )
   }
 
   /** Empties a cache on all nodes, and returns its report from before it was emptied. */
-  async clear(name: string): Promise<Found> {
+  async clear(name: string): Promise<CacheLookup> {
     const found = await this.stats(name)
     if (!found.ok) return found
     const group = this.#group()
@@ -65,6 +67,6 @@ export class Administration {
     }
     const { silent = [] } = (await group?.askAll('aether.empty', found.value.name)) ?? {}
     if (silent.length === 0) return found
-    return err(unanswered(silent, `'${name}' may still have entries`))
+    return err(unresponsiveError(silent, `'${name}' may still have entries`))
   }
 }

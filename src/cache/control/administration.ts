@@ -27,7 +27,7 @@ export type CacheList = {
   readonly silent: readonly string[]
 }
 
-export type Found = Result<CacheReport, AdminRefusal>
+export type CacheLookup = Result<CacheReport, AdminRefusal>
 
 export function reportOf({ name, engine, settings }: NamedCache): CacheReport {
   return {
@@ -40,7 +40,7 @@ export function reportOf({ name, engine, settings }: NamedCache): CacheReport {
 }
 
 /** Merges the reports of partitions into one report per cache, sorted by name. */
-export function wholeCaches(reports: readonly CacheReport[]): readonly CacheReport[] {
+export function mergePartitions(reports: readonly CacheReport[]): readonly CacheReport[] {
   const groups = Map.groupBy(reports, ({ name }) => wholeCacheOf(name))
   const all = [...groups].map(([name, parts]) => {
     return { name, ...totalOf(parts), settings: parts[0]?.settings ?? {} }
@@ -49,13 +49,13 @@ export function wholeCaches(reports: readonly CacheReport[]): readonly CacheRepo
 }
 
 /** Finds a cache by name. A short name such as `prices` is enough if it is unambiguous. */
-export function named({ caches, silent }: CacheList, name: string): Found {
+export function findCache({ caches, silent }: CacheList, name: string): CacheLookup {
   const found = caches.filter((it) => it.name === name || it.name.endsWith(`/${name}`))
   const [first, ...others] = found
   // An unresponsive node may lead the cache, some of its partitions, or a cache of the same name.
   const isCertain = first?.name === name && !first.settings['partitioned']
   if (silent.length > 0 && !isCertain) {
-    return err(unanswered(silent, `'${name}' may be stored there`))
+    return err(unresponsiveError(silent, `'${name}' may be stored there`))
   }
   if (first !== undefined && others.length === 0) return ok(first)
   if (others.length > 0) {
@@ -68,7 +68,7 @@ export function named({ caches, silent }: CacheList, name: string): Found {
   return err({ kind: 'not-found', detail: `there is no cache '${name}'; ${hint}` })
 }
 
-export function unanswered(silent: readonly string[], consequence: string): AdminRefusal {
+export function unresponsiveError(silent: readonly string[], consequence: string): AdminRefusal {
   const detail = `the caches on ${silent.join(', ')} did not respond, and ${consequence}`
   return { kind: 'unavailable', detail, next: 'aether cluster status' }
 }

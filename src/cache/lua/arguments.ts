@@ -20,7 +20,7 @@ function wrongType(run: Run, args: readonly Value[], index: number, expected: st
 export function anyArg(run: Run, args: readonly Value[], index: number): Value {
   if (index >= args.length) throw badArgument(run, index, 'value expected')
   const value = args[index]
-  if (typeof value === 'string') run.read(value)
+  if (typeof value === 'string') run.chargeRead(value)
   return value
 }
 

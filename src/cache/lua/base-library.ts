@@ -68,7 +68,7 @@ export const BASE: Readonly<Record<string, Value>> = {
     const first = integerArg(run, args, 1, 1)
     const last = args[2] === undefined ? table.length : integerArg(run, args, 2)
     const count = Math.max(0, last - first + 1)
-    if (count > UNPACKED_MAX) throw run.limit('too many results to unpack')
+    if (count > UNPACKED_MAX) throw run.limitFault('too many results to unpack')
     run.spend(count)
     return new MultiValue(Array.from({ length: count }, (_, at) => table.get(first + at)))
   },

@@ -38,7 +38,7 @@ export function metamethod(run: Run, value: Value, name: string): Value {
 
 export function metatableOf(run: Run, value: Value): Table | undefined {
   if (value instanceof Table) return value.metatable
-  return typeof value === 'string' ? run.texts : undefined
+  return typeof value === 'string' ? run.stringMetatable : undefined
 }
 
 /** Returns an error such as `attempt to index local 'a' (a nil value)`. */

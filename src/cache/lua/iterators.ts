@@ -5,11 +5,11 @@ import { MultiValue, type Native } from './values.ts'
 export const nextEntry: Native = (run, args) => {
   const table = tableArg(run, args, 0)
   const key = args[1]
-  if (typeof key === 'string') run.read(key)
-  const previous = key === undefined ? 0 : table.placeOf(key)
+  if (typeof key === 'string') run.chargeRead(key)
+  const previous = key === undefined ? 0 : table.positionOf(key)
   if (previous === undefined) throw run.fault("invalid key to 'next'", 0)
-  const position = table.nextPlace(previous)
-  const scanned = (position || table.places) - previous
+  const position = table.nextPosition(previous)
+  const scanned = (position || table.positionCount) - previous
   run.spend(scanned / POSITIONS_PER_STEP)
   return position === 0
     ? undefined

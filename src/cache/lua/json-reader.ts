@@ -97,7 +97,7 @@ export class JsonReader {
       text += this.#escapeSequence(expected) + (this.#match(UNESCAPED) ?? '')
     }
     this.#at++
-    this.#run.size(text.length)
+    this.#run.chargeString(text.length)
     return text
   }
 

@@ -35,7 +35,7 @@ export class JsonWriter {
   }
 
   #string(text: string): void {
-    this.#run.read(text)
+    this.#run.chargeRead(text)
     const isPlain = !NEEDS_ESCAPE.test(text)
     const content = isPlain ? text : text.replace(new RegExp(NEEDS_ESCAPE, 'g'), escapeChar)
     this.#put(`"${content}"`)
@@ -65,10 +65,14 @@ export class JsonWriter {
 
   /** Returns the table's length if it is written as an array, and otherwise 0. */
   #listLength(table: Table): number {
-    this.#run.spend(table.places)
+    this.#run.spend(table.positionCount)
     let length = 0
     let count = 0
-    for (let position = table.nextPlace(0); position > 0; position = table.nextPlace(position)) {
+    for (
+      let position = table.nextPosition(0);
+      position > 0;
+      position = table.nextPosition(position)
+    ) {
       const key = table.keyAt(position)
       if (typeof key !== 'number' || key < 1 || !Number.isInteger(key)) return 0
       length = Math.max(length, key)
@@ -91,8 +95,8 @@ export class JsonWriter {
 
   #object(table: Table, depth: number): void {
     this.#put('{')
-    const first = table.nextPlace(0)
-    for (let position = first; position > 0; position = table.nextPlace(position)) {
+    const first = table.nextPosition(0)
+    for (let position = first; position > 0; position = table.nextPosition(position)) {
       if (position !== first) this.#put(',')
       const key = table.keyAt(position)
       if (typeof key === 'number') this.#put(`"${this.#numberText(key)}"`)

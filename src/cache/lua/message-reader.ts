@@ -96,7 +96,7 @@ export class MessageReader {
   }
 
   #string(size: number): string {
-    this.#run.size(size)
+    this.#run.chargeString(size)
     return this.#take(size)
   }
 

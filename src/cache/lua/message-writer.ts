@@ -5,7 +5,7 @@ import type { Value } from './values.ts'
 /** Encodes a value as MessagePack, like `cmsgpack.pack`. The result has one character per byte. */
 export function packValue(run: Run, value: Value, depth = 0): string {
   if (typeof value === 'string') {
-    run.size(value.length)
+    run.chargeString(value.length)
     return `${packHeader(value.length, STRING_MARKERS)}${value}`
   }
   if (typeof value === 'number') {
@@ -15,10 +15,14 @@ export function packValue(run: Run, value: Value, depth = 0): string {
   // As in Redis, functions and tables that are nested too deeply are encoded as nil.
   if (!(value instanceof Table) || depth === DEPTH_MAX) return '\xc0'
   run.enter(TABLE_LEVELS)
-  run.spend(value.places)
+  run.spend(value.positionCount)
   const { count, isList } = shapeOf(value)
   let text = packHeader(count, isList ? LIST_MARKERS : MAP_MARKERS)
-  for (let position = value.nextPlace(0); position > 0; position = value.nextPlace(position)) {
+  for (
+    let position = value.nextPosition(0);
+    position > 0;
+    position = value.nextPosition(position)
+  ) {
     if (!isList) text = run.append(text, packValue(run, value.keyAt(position), depth + 1))
     text = run.append(text, packValue(run, value.valueAt(position), depth + 1))
   }
@@ -29,7 +33,11 @@ export function packValue(run: Run, value: Value, depth = 0): string {
 /** Counts a table's entries. The table is a list if its keys run from 1 without gaps. */
 function shapeOf(table: Table): { readonly count: number; readonly isList: boolean } {
   let count = 0
-  for (let position = table.nextPlace(0); position > 0; position = table.nextPlace(position)) {
+  for (
+    let position = table.nextPosition(0);
+    position > 0;
+    position = table.nextPosition(position)
+  ) {
     count++
   }
   return { count, isList: table.length === count }

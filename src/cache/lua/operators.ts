@@ -118,7 +118,7 @@ export function concatenate(run: Run, left: Value, right: Value, site: OperandSi
   const a = concatOperand(left)
   const b = concatOperand(right)
   if (a !== undefined && b !== undefined) {
-    run.size(a.length + b.length, site.line)
+    run.chargeString(a.length + b.length, site.line)
     return a + b
   }
   const callee = metamethod(run, left, '__concat') ?? metamethod(run, right, '__concat')
@@ -134,7 +134,7 @@ function concatOperand(value: Value): string | undefined {
 
 export function areEqual(run: Run, left: Value, right: Value): boolean {
   if (typeof left === 'string') {
-    run.read(left)
+    run.chargeRead(left)
     return left === right
   }
   if (left === right) return true
@@ -147,7 +147,7 @@ export function areEqual(run: Run, left: Value, right: Value): boolean {
 export function isLess(run: Run, left: Value, right: Value, line = 0): boolean {
   if (typeof left === 'number' && typeof right === 'number') return left < right
   if (typeof left === 'string' && typeof right === 'string') {
-    run.read(left)
+    run.chargeRead(left)
     return left < right
   }
   return isTrue(
@@ -158,7 +158,7 @@ export function isLess(run: Run, left: Value, right: Value, line = 0): boolean {
 export function isAtMost(run: Run, left: Value, right: Value, line = 0): boolean {
   if (typeof left === 'number' && typeof right === 'number') return left <= right
   if (typeof left === 'string' && typeof right === 'string') {
-    run.read(left)
+    run.chargeRead(left)
     return left <= right
   }
   const result = callComparison(run, '__le', left, right)

@@ -38,7 +38,7 @@ export class ReplyReader {
   }
 
   #text(size: number): string {
-    this.#run.size(size)
+    this.#run.chargeString(size)
     const start = this.#at
     this.#at += size + 2
     return textOfBytes(this.#bytes, start, start + size)

@@ -25,7 +25,7 @@ export type Guard = {
 export class Run {
   readonly globals: Table
   /** The metatable of all strings. */
-  readonly texts: Table
+  readonly stringMetatable: Table
   /** Site of the most recent call. */
   site = UNKNOWN_SITE
   /** Site from which the running function was called. */
@@ -53,7 +53,7 @@ export class Run {
     this.#guard = guard
     this.#stepsUntilCheck = guard === undefined ? UNGUARDED_STEPS_MAX : CHECK_STEPS
     this.globals = globals
-    this.texts = stringMetatable
+    this.stringMetatable = stringMetatable
   }
 
   /** Charges `steps` of work to the script, and checks the guard when a check is due. */
@@ -81,19 +81,20 @@ export class Run {
   }
 
   /** Charges for reading an entire string. Short strings are free. */
-  read(text: string): void {
+  chargeRead(text: string): void {
     if (text.length > FREE_READ_LENGTH_MAX) this.spend(text.length / BYTES_PER_STEP)
   }
 
   /** Charges for a string that is about to be created. Throws if it would be too long. */
-  size(length: number, line?: number): void {
-    if (length > STRING_LENGTH_MAX) throw this.limit('a string is too long', line)
+  chargeString(length: number, line?: number): void {
+    if (length > STRING_LENGTH_MAX) throw this.limitFault('a string is too long', line)
     this.spend(length / BYTES_PER_STEP)
   }
 
   /** Concatenates two strings, and charges only for the appended part. */
   append(text: string, suffix: string): string {
-    if (text.length + suffix.length > STRING_LENGTH_MAX) throw this.limit('a string is too long')
+    if (text.length + suffix.length > STRING_LENGTH_MAX)
+      throw this.limitFault('a string is too long')
     this.spend(1 + suffix.length / BYTES_PER_STEP)
     return text + suffix
   }
@@ -106,7 +107,7 @@ export class Run {
     this.#depth += levels
     if (this.#depth > DEPTH_MAX) {
       this.#depth -= levels
-      throw this.limit('stack overflow')
+      throw this.limitFault('stack overflow')
     }
   }
 
@@ -140,7 +141,7 @@ export class Run {
   }
 
   /** Returns an error like `fault`, for a limit that Redis does not have. */
-  limit(message: string, line = this.site.line): ScriptFault {
+  limitFault(message: string, line = this.site.line): ScriptFault {
     return new LimitFault(withLinePrefix(message, line), line || this.site.line)
   }
 }

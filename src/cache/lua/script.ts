@@ -7,12 +7,12 @@ import type { Table } from './table.ts'
 import { firstOf, type Value } from './values.ts'
 
 /** A compiled script, and the length of its source. */
-export type Script = { readonly code: Code; readonly letters: number }
+export type Script = { readonly code: Code; readonly sourceLength: number }
 
 /** Compiles a script. Throws a `ScriptFault` on a syntax error. */
 export function compileScript(source: string): Script {
   const body = parse(source.replace(SHEBANG, ''))
-  return { code: compile(body, LIBRARY), letters: source.length }
+  return { code: compile(body, LIBRARY), sourceLength: source.length }
 }
 
 /** Optional first line that names the script's language. */

@@ -121,7 +121,11 @@ function eachEntry(
   [declareKey, declareValue]: readonly Setter[],
   body: Execute,
 ): Completion {
-  for (let position = table.nextPlace(0); position > 0; position = table.nextPlace(position)) {
+  for (
+    let position = table.nextPosition(0);
+    position > 0;
+    position = table.nextPosition(position)
+  ) {
     declareKey?.(frame, table.keyAt(position))
     declareValue?.(frame, table.valueAt(position))
     const completion = body(frame)

@@ -30,18 +30,18 @@ export const STRING: Readonly<Record<string, Native>> = {
   len: (run, args) => textArg(run, args, 0).length,
   lower: (run, args) => {
     const text = textArg(run, args, 0)
-    run.size(text.length)
+    run.chargeString(text.length)
     return text.replace(/[A-Z]+/g, (chars) => chars.toLowerCase())
   },
   rep: (run, args) => {
     const text = textArg(run, args, 0)
     const count = Math.max(integerArg(run, args, 1), 0)
-    run.size(text.length * count)
+    run.chargeString(text.length * count)
     return text === '' ? '' : text.repeat(count)
   },
   reverse: (run, args) => {
     const text = textArg(run, args, 0)
-    run.size(text.length)
+    run.chargeString(text.length)
     return textOfBytes(bytesOfText(text).reverse())
   },
   sub: (run, args) => {
@@ -49,12 +49,12 @@ export const STRING: Readonly<Record<string, Native>> = {
     const first = absolutePosition(text, integerArg(run, args, 1))
     const last = absolutePosition(text, integerArg(run, args, 2, -1))
     const part = text.slice(Math.max(first, 1) - 1, Math.max(last, 0))
-    run.size(part.length)
+    run.chargeString(part.length)
     return part
   },
   upper: (run, args) => {
     const text = textArg(run, args, 0)
-    run.size(text.length)
+    run.chargeString(text.length)
     return text.replace(/[a-z]+/g, (chars) => chars.toUpperCase())
   },
 }

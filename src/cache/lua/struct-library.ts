@@ -34,7 +34,7 @@ export const STRUCT: Readonly<Record<string, Native>> = {
       at += paddingAt(at, field)
       const size = fieldSizeAt(run, text, at, field, values)
       if (at + size > text.length) throw badArgument(run, 1, 'data string too short')
-      run.size(size)
+      run.chargeString(size)
       if (field.option !== 'x') values.push(unpackField(text.slice(at, at + size), field))
       at += size + (field.option === 's' ? 1 : 0)
     }

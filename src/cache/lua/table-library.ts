@@ -38,9 +38,13 @@ export const TABLE: Readonly<Record<string, Native>> = {
   },
   maxn: (run, args) => {
     const table = tableArg(run, args, 0)
-    run.spend(table.places)
+    run.spend(table.positionCount)
     let max = 0
-    for (let position = table.nextPlace(0); position > 0; position = table.nextPlace(position)) {
+    for (
+      let position = table.nextPosition(0);
+      position > 0;
+      position = table.nextPosition(position)
+    ) {
       const key = table.keyAt(position)
       if (typeof key === 'number') max = Math.max(max, key)
     }

@@ -9,7 +9,7 @@ export function indexNode(object: Evaluate, key: Evaluate, site: OperandSite): E
   return (frame) => {
     const table = object(frame)
     const name = key(frame)
-    if (typeof name === 'string') frame.run.read(name)
+    if (typeof name === 'string') frame.run.chargeRead(name)
     return index(frame.run, table, name, site)
   }
 }
@@ -28,7 +28,7 @@ export function setIndexNode(
   return (frame) => {
     const table = object(frame)
     const name = key(frame)
-    if (typeof name === 'string') frame.run.read(name)
+    if (typeof name === 'string') frame.run.chargeRead(name)
     setIndex(frame.run, table, name, value(frame), site)
     return NEXT
   }

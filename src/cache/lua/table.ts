@@ -64,21 +64,21 @@ export class Table {
   }
 
   /** Number of iteration positions, including those of removed entries. Positions start at 1. */
-  get places(): number {
+  get positionCount(): number {
     return this.#list.length + (this.#entries?.values.length ?? 0)
   }
 
   /** Returns a key's iteration position, or undefined for an unknown key. */
-  placeOf(key: Value): number | undefined {
+  positionOf(key: Value): number | undefined {
     const isInList = typeof key === 'number' && key >= 1 && key <= this.#list.length
     if (isInList && Number.isInteger(key)) return key
-    const position = this.#entries?.placeOf(key) ?? -1
+    const position = this.#entries?.positionOf(key) ?? -1
     return position < 0 ? undefined : this.#list.length + position + 1
   }
 
   /** Returns the next position after `after` that has a value, or 0 if there is none. */
-  nextPlace(after: number): number {
-    const { places: positionCount } = this
+  nextPosition(after: number): number {
+    const { positionCount } = this
     for (let position = after + 1; position <= positionCount; position++) {
       if (this.valueAt(position) !== undefined) return position
     }
@@ -132,17 +132,17 @@ class Entries {
   /** Array length at which removed entries are dropped. */
   #capacity = LINEAR_SEARCH_MAX
 
-  placeOf(key: Value): number {
+  positionOf(key: Value): number {
     return this.#positions === undefined ? this.keys.indexOf(key) : (this.#positions.get(key) ?? -1)
   }
 
   get(key: Value): Value {
-    const position = this.placeOf(key)
+    const position = this.positionOf(key)
     return position < 0 ? undefined : this.values[position]
   }
 
   set(key: Value, value: Value): void {
-    const position = this.placeOf(key)
+    const position = this.positionOf(key)
     if (position >= 0) {
       this.values[position] = value
       return

@@ -32,7 +32,7 @@ export function allGlobalsNode(library: Table, line: number): Evaluate {
     if (existing !== undefined) return existing
     const all = new Table()
     for (const source of [library, run.globals]) {
-      for (let at = source.nextPlace(0); at > 0; at = source.nextPlace(at)) {
+      for (let at = source.nextPosition(0); at > 0; at = source.nextPosition(at)) {
         all.set(source.keyAt(at), source.valueAt(at))
       }
     }

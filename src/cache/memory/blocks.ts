@@ -67,7 +67,7 @@ export function wordsOf(arena: Arena, first: number): number {
 }
 
 /** Reports whether the allocation is a single block that fits `sizeBytes` with little waste. */
-export function isFitting(
+export function fitsInPlace(
   arena: Arena,
   first: number,
   headWords: number,

@@ -48,7 +48,7 @@ export class Content {
   }
 
   /** True if the cache never evicts: entries are removed only when they are deleted or expire. */
-  get isKept(): boolean {
+  get neverEvicts(): boolean {
     return this.#bounds.eviction === 'none'
   }
 
@@ -130,7 +130,7 @@ export class Content {
   }
 
   /** Evicts entries other than `kept` until the cache is within its bounds. */
-  keepBounds(kept: number): void {
+  enforceBounds(kept: number): void {
     const { entriesMax = Number.POSITIVE_INFINITY, bytesMax = Number.POSITIVE_INFINITY } =
       this.#bounds
     while (this.count > entriesMax || this.words * 4 > bytesMax) {
@@ -145,7 +145,7 @@ export class Content {
    * are evicted last if `sparesHigh` is true, and otherwise first.
    */
   evict(kept: number, sparesHigh: boolean): boolean {
-    if (this.isKept) return false
+    if (this.neverEvicts) return false
     const [low, normal, high] = this.#tiers
     const isLowFirst = low.words >= (low.words + normal.words) * LOW_SHARE_MIN
     const first = isLowFirst ? low : normal

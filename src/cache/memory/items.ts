@@ -1,7 +1,7 @@
 import { assert } from '../../base/assert.ts'
 import type { Entry, Item, Span } from '../engine.ts'
 import type { Arena } from './arena.ts'
-import { freeBlocks, isFitting, readFrom, wordsOf, writeInto } from './blocks.ts'
+import { fitsInPlace, freeBlocks, readFrom, wordsOf, writeInto } from './blocks.ts'
 import { VALUE_SIZE } from './entry.ts'
 import { ITEM_HEAD_WORDS, ITEM_KEY_SIZE, ITEM_VALUE_SIZE, ItemTree } from './item-tree.ts'
 
@@ -71,7 +71,10 @@ export class Items {
     const keySize = key.end - key.start
     const valueSize = value.end - value.start
     const existing = this.find(entry, key)
-    if (existing !== 0 && isFitting(this.#arena, existing, ITEM_HEAD_WORDS, keySize + valueSize)) {
+    if (
+      existing !== 0 &&
+      fitsInPlace(this.#arena, existing, ITEM_HEAD_WORDS, keySize + valueSize)
+    ) {
       this.#words[existing + ITEM_VALUE_SIZE] = valueSize
       writeInto(this.#arena, existing, ITEM_HEAD_WORDS, keySize, value)
       return 0

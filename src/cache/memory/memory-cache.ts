@@ -10,7 +10,7 @@ import type {
   Removal,
   Span,
 } from '../engine.ts'
-import { compareKey, isFitting, readFrom, wordsOf, writeInto } from './blocks.ts'
+import { compareKey, fitsInPlace, readFrom, wordsOf, writeInto } from './blocks.ts'
 import { Content } from './content.ts'
 import { CHAIN, EXPIRY, HASH, HEAD_WORDS, KEY, KEY_BYTES_MAX, OWNER, VALUE_SIZE } from './entry.ts'
 import { ITEM_HEAD_WORDS } from './item-tree.ts'
@@ -46,7 +46,7 @@ export class MemoryCache implements Engine {
   }
 
   get isFull(): boolean {
-    if (!this.#content.isKept) return false
+    if (!this.#content.neverEvicts) return false
     const { entriesMax = Number.POSITIVE_INFINITY, bytesMax = Number.POSITIVE_INFINITY } =
       this.#bounds
     return this.#memory.isFull || this.count >= entriesMax || this.sizeBytes >= bytesMax
@@ -67,7 +67,7 @@ export class MemoryCache implements Engine {
   configure(bounds: Bounds): void {
     this.#bounds = bounds
     this.#content.configure(bounds)
-    this.#content.keepBounds(0)
+    this.#content.enforceBounds(0)
   }
 
   find(key: Span): Entry {
@@ -125,7 +125,7 @@ export class MemoryCache implements Engine {
     const valueSize = value.end - value.start
     if (!this.canHold(keySize, valueSize)) return false
     if (this.#store(key, value, kind, expiryMs) === 0) return false
-    this.#content.keepBounds(0)
+    this.#content.enforceBounds(0)
     return true
   }
 
@@ -142,7 +142,7 @@ export class MemoryCache implements Engine {
     this.#content.grow(entry, -itemWords)
     this.#content.grow(renamed, itemWords)
     this.#content.remove(entry)
-    this.#content.keepBounds(renamed)
+    this.#content.enforceBounds(renamed)
     return true
   }
 
@@ -178,7 +178,7 @@ export class MemoryCache implements Engine {
     const addedBytes = count * (ITEM_HEAD_WORDS + SPARE_WORDS) * 4 + sizeBytes
     if (currentBytes + addedBytes > Math.min(memory.itemsBytesMax, bytesMax / 2)) return 'none'
     const unevictableBytes =
-      memory.keptBytes + (this.#content.isKept ? 0 : currentBytes) + addedBytes
+      memory.unevictableBytes + (this.#content.neverEvicts ? 0 : currentBytes) + addedBytes
     if (unevictableBytes > memory.bytesMax * UNEVICTABLE_SHARE_MAX) return 'none'
     return unevictableBytes > memory.bytesMax * UNFRAGMENTED_SHARE_MAX ? 'likely' : 'certain'
   }
@@ -193,7 +193,7 @@ export class MemoryCache implements Engine {
     const words = this.#memory.items.put(entry, key, value, allocate)
     if (words === undefined) return false
     this.#content.grow(entry, words)
-    this.#content.keepBounds(entry)
+    this.#content.enforceBounds(entry)
     return true
   }
 
@@ -224,7 +224,7 @@ export class MemoryCache implements Engine {
   }
 
   /** Called before an entry is evicted or expires. */
-  protected leave(reason: Removal, entry: Entry): void {
+  protected beforeRemoval(reason: Removal, entry: Entry): void {
     this.removed?.(reason, entry)
   }
 
@@ -237,7 +237,7 @@ export class MemoryCache implements Engine {
   readonly #removed = (reason: Removal, entry: Entry): void => {
     if (reason === 'evicted') this.#counts.evictions++
     else this.#counts.expirations++
-    this.leave(reason, entry)
+    this.beforeRemoval(reason, entry)
   }
 
   /**
@@ -254,7 +254,7 @@ export class MemoryCache implements Engine {
     const content = this.#content
     const priority = this.#hasPriorities ? priorityOf(key, valueSize, expiryMs) : NORMAL
     const hasSamePriority = existing !== 0 && content.priorityOf(existing) === priority
-    if (hasSamePriority && isFitting(arena, existing, HEAD_WORDS, size)) {
+    if (hasSamePriority && fitsInPlace(arena, existing, HEAD_WORDS, size)) {
       content.grow(existing, -items.drop(existing))
       this.#fill(existing, keySize, value, kind, expiryMs)
       content.used(existing)

@@ -55,17 +55,17 @@ export class Memory {
   }
 
   /** Memory used by the caches that never evict. */
-  get keptBytes(): number {
+  get unevictableBytes(): number {
     let words = 0
     for (const content of this.#contents) {
-      if (content?.isKept) words += content.words
+      if (content?.neverEvicts) words += content.words
     }
     return words * 4
   }
 
   /** True if the caches that never evict have used up their share of the memory. */
   get isFull(): boolean {
-    return this.keptBytes >= this.itemsBytesMax
+    return this.unevictableBytes >= this.itemsBytesMax
   }
 
   /** Accounts for a change in memory use by `words`, which may be negative. */
@@ -128,14 +128,14 @@ export class Memory {
     let unevictableWords = 0
     let highWords = 0
     for (const content of this.#contents) {
-      if (content?.isKept) unevictableWords += content.words
+      if (content?.neverEvicts) unevictableWords += content.words
       else highWords += content?.highWords ?? 0
     }
     const sparesHigh = highWords <= (this.arena.words.length - unevictableWords) * HIGH_SHARE_MAX
     let largest: Content | undefined
     let largestWords = 0
     for (const content of this.#contents) {
-      if (content === undefined || content.isKept) continue
+      if (content === undefined || content.neverEvicts) continue
       const words = sparesHigh ? content.words - content.highWords : content.words
       if (words <= largestWords) continue
       largest = content

@@ -54,9 +54,9 @@ export class JournaledCache extends MemoryCache {
     this.journal?.clear()
   }
 
-  protected override leave(why: Removal, entry: Entry): void {
+  protected override beforeRemoval(why: Removal, entry: Entry): void {
     this.journal?.delete(this.#keyOf(entry))
-    super.leave(why, entry)
+    super.beforeRemoval(why, entry)
   }
 
   #keyOf(entry: Entry): Span {

@@ -16,7 +16,7 @@ export function replyWith(run: Run, reply: Reply, value: Value): undefined {
 }
 
 function replyWithText(run: Run, reply: Reply, text: string): undefined {
-  run.size(text.length)
+  run.chargeString(text.length)
   reply.bulk(bytesOfText(text))
 }
 
@@ -31,7 +31,7 @@ function replyWithTable(run: Run, reply: Reply, table: Table): undefined {
   if (verbatim instanceof Table) {
     const [format, text] = [verbatim.get('format'), verbatim.get('string')]
     if (typeof format === 'string' && typeof text === 'string') {
-      run.size(text.length)
+      run.chargeString(text.length)
       return reply.verbatim(format, bytesOfText(text))
     }
   }
@@ -47,9 +47,9 @@ function replyWithTable(run: Run, reply: Reply, table: Table): undefined {
 
 /** The members of a set are the keys of its table. */
 function replyWithPairs(run: Run, reply: Reply, table: Table, kind: 'map' | 'set'): undefined {
-  run.spend(table.places)
+  run.spend(table.positionCount)
   const places: number[] = []
-  for (let place = table.nextPlace(0); place !== 0; place = table.nextPlace(place)) {
+  for (let place = table.nextPosition(0); place !== 0; place = table.nextPosition(place)) {
     places.push(place)
   }
   reply[kind](places.length)

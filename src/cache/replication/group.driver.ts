@@ -149,9 +149,9 @@ export class Group implements Locations {
 
   confirm(cache: NamedCache): Promise<boolean> | undefined {
     const copies = this.#led.get(cache.name)
-    const { isUrgent, settings } = cache
-    cache.isUrgent = false
-    if (isUrgent) return copies?.spread()
+    const { waitsForAllReplicas, settings } = cache
+    cache.waitsForAllReplicas = false
+    if (waitsForAllReplicas) return copies?.spread()
     const { writeQuorum = 1 } = settings
     return writeQuorum < 2 ? undefined : copies?.confirm(writeQuorum - 1)
   }

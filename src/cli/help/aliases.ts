@@ -1,6 +1,6 @@
 /** Command aliases that users know from other tools. */
 import type { Command } from 'commander'
-import { pathOf } from '../input/unused-options.ts'
+import { commandPath } from '../input/unused-options.ts'
 
 const TOP_LEVEL: Readonly<Record<string, readonly string[]>> = {
   start: ['serve'],
@@ -38,7 +38,7 @@ export function defineAliases(program: Command): void {
 function addAliases(parent: Command, aliases: Readonly<Record<string, readonly string[]>>): void {
   for (const command of parent.commands) {
     const available = (aliases[command.name()] ?? []).filter(
-      (alias) => !subcommandOf(parent, alias) && !MISLEADING.has(`${pathOf(parent)} ${alias}`),
+      (alias) => !subcommandOf(parent, alias) && !MISLEADING.has(`${commandPath(parent)} ${alias}`),
     )
     command.aliases(available)
   }

@@ -5,7 +5,7 @@
 
 import { Argument, type Command, type Option } from 'commander'
 import { withoutServer } from '../input/global-options.ts'
-import { commandIn, namesOf } from './help.ts'
+import { findCommand, namesOf } from './help.ts'
 
 const SCRIPTS = {
   bash: `_aether() {
@@ -62,7 +62,7 @@ export function defineCompletion(program: Command, write: (text: string) => void
 function candidates(program: Command, before: readonly string[], word: string): Candidate[] {
   // Arguments after `--` belong to another program.
   if (before.includes('--')) return []
-  const command = commandIn(program, before)
+  const command = findCommand(program, before)
   const help = command.createHelp()
   const inherited = program.options.filter(({ long }) => long !== '--repository')
   const options = [...help.visibleOptions(command), ...(command === program ? [] : inherited)]

@@ -53,7 +53,7 @@ function positionOf(command: Command): number {
 /** Returns a command's own examples, and the first example of each subcommand. */
 export function examplesOf(command: Command): readonly string[] {
   const byCommand = Map.groupBy(EXAMPLES, (example) =>
-    commandIn(rootOf(command), example.split(' ').slice(1, 3)),
+    findCommand(rootOf(command), example.split(' ').slice(1, 3)),
   )
   return [...byCommand].flatMap(([owner, examples]) => {
     if (owner === command) return examples
@@ -62,7 +62,7 @@ export function examplesOf(command: Command): readonly string[] {
 }
 
 /** Returns the deepest command that the arguments name, or the program if they name none. */
-export function commandIn(program: Command, args: readonly string[]): Command {
+export function findCommand(program: Command, args: readonly string[]): Command {
   return args.reduce(
     (command, arg) => command.commands.find((it) => namesOf(it).includes(arg)) ?? command,
     program,

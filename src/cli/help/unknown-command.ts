@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { ownValue } from '../../base/own-value.ts'
 import { badUsage, type Failure } from '../../client/failure.ts'
-import { pathOf } from '../input/unused-options.ts'
+import { commandPath } from '../input/unused-options.ts'
 import { subcommandOf } from './aliases.ts'
 import { namesOf } from './help.ts'
 
@@ -55,9 +55,9 @@ const SYNONYMS: Readonly<Record<string, readonly string[]>> = {
 const TYPO_LENGTH_MIN = 4
 
 /** Returns the usage error for an unknown subcommand, which is the first argument of `parent`. */
-export function refuseUnknownCommand(parent: Command, next: string): Failure {
+export function unknownCommandFailure(parent: Command, next: string): Failure {
   const [word = ''] = parent.args
-  const suggested = suggestCommands(word.toLowerCase(), parent).map(pathOf)
+  const suggested = suggestCommands(word.toLowerCase(), parent).map(commandPath)
   const suggestion = suggested.length === 0 ? '' : ` (Did you mean ${suggested.join(', ')}?)`
   return badUsage(`unknown command '${word}'${suggestion}`, next)
 }

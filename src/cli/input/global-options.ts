@@ -21,12 +21,12 @@ export function withoutServer(command: Command): Command {
   return command
 }
 
-export function asksServer(command: Command): boolean {
+export function usesServer(command: Command): boolean {
   return !WITHOUT_SERVER.has(command)
 }
 
 /** Returns how many `--repository` values the command accepts. */
-export function repositoriesOf(command: Command): 'none' | 'one' | 'several' {
+export function repositoryArity(command: Command): 'none' | 'one' | 'several' {
   const option = command.options.find(({ long }) => long === '--repository')
   if (option === undefined) return 'none'
   return option.parseArg === undefined ? 'one' : 'several'

@@ -5,9 +5,9 @@ import type { CliEnvironment } from '../session/session.ts'
 /**
  * Prompts for yes or no. The default is no, which is also the result if stdin is not a terminal.
  */
-export async function askYesNo(question: string, environment: CliEnvironment): Promise<boolean> {
+export async function promptYesNo(question: string, environment: CliEnvironment): Promise<boolean> {
   if (environment.stdin.isTTY !== true) return false
-  const answer = await askLine(`${question} [y/N] `, environment)
+  const answer = await promptLine(`${question} [y/N] `, environment)
   return /^y(es)?$/i.test(answer.trim())
 }
 
@@ -15,7 +15,7 @@ export async function askYesNo(question: string, environment: CliEnvironment): P
  * Reads one line from stdin, or returns an empty string at end of input. The prompt is shown only
  * on a terminal, and secret input is not echoed.
  */
-export async function askLine(
+export async function promptLine(
   question: string,
   environment: CliEnvironment,
   { isSecret = false } = {},
@@ -27,7 +27,7 @@ export async function askLine(
 /**
  * Prompts for several secrets with one reader. Separate `promptLine` calls would lose piped lines.
  */
-export function askSecrets(
+export function promptSecrets(
   questions: readonly string[],
   environment: CliEnvironment,
 ): Promise<readonly string[]> {

@@ -3,17 +3,17 @@
  * written for earlier releases may pass them.
  */
 import type { Command } from 'commander'
-import { asksServer, repositoriesOf } from './global-options.ts'
+import { repositoryArity, usesServer } from './global-options.ts'
 
 /** Installs the hook that prints the warnings. Call it after all commands are defined. */
 export function warnOfUnusedOptions(program: Command, warn: (text: string) => void): void {
   const repeated = new Set<string>()
   watchRepeated(program, repeated)
   program.hook('preAction', (_program, command) => {
-    const fullName = `${program.name()} ${pathOf(command)}`
+    const fullName = `${program.name()} ${commandPath(command)}`
     const { server, token, repository = [] } = program.opts()
-    const arity = repositoriesOf(command)
-    const isLocal = !asksServer(command)
+    const arity = repositoryArity(command)
+    const isLocal = !usesServer(command)
     if (arity === 'one' && new Set(repository).size > 1) repeated.add('--repository')
     if (arity === 'none' && repository.length > 0) {
       warn(`--repository has no effect on ${fullName}`)
@@ -26,9 +26,9 @@ export function warnOfUnusedOptions(program: Command, warn: (text: string) => vo
 }
 
 /** Returns a command's name with its parents but without the program name, such as `trash list`. */
-export function pathOf(command: Command): string {
+export function commandPath(command: Command): string {
   const { parent } = command
-  return parent?.parent ? `${pathOf(parent)} ${command.name()}` : command.name()
+  return parent?.parent ? `${commandPath(parent)} ${command.name()}` : command.name()
 }
 
 /**

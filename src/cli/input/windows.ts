@@ -1,7 +1,7 @@
 /** Limits Windows to client commands. A node needs Unix sockets, signals and directory `fsync`. */
 import type { Command } from 'commander'
 import { type Failure, refused } from '../../client/failure.ts'
-import { pathOf } from './unused-options.ts'
+import { commandPath } from './unused-options.ts'
 
 /** The commands that start a node or access its data directory. */
 const NODE_COMMANDS: ReadonlySet<string> = new Set([
@@ -23,9 +23,9 @@ export class NeedsLinux extends Error {
   )
 }
 
-export function refuseNodesOn(platform: NodeJS.Platform, program: Command): void {
+export function rejectNodeCommandsOnWindows(platform: NodeJS.Platform, program: Command): void {
   if (platform !== 'win32') return
   program.hook('preAction', (_program, command) => {
-    if (NODE_COMMANDS.has(pathOf(command))) throw new NeedsLinux()
+    if (NODE_COMMANDS.has(commandPath(command))) throw new NeedsLinux()
   })
 }

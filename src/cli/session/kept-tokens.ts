@@ -11,8 +11,8 @@ const TOKENS_FILE = 'tokens.json'
  * Returns the saved token for `server`: the user's sign-in token, or else the admin token of a
  * local node. Returns undefined if there is neither.
  */
-export function keptToken(server: string, env: Environment): string | undefined {
-  return keptLogin(server, env) ?? localToken(server) ?? find(addressOf(server), env)
+export function savedToken(server: string, env: Environment): string | undefined {
+  return savedLogin(server, env) ?? localToken(server) ?? find(addressOf(server), env)
 }
 
 /** Returns root's admin token for the systemd unit's node, if that node is `server`. */
@@ -21,29 +21,29 @@ function localToken(server: string): string | undefined {
   return access && addressOf(access.url) === addressOf(server) ? access.token : undefined
 }
 
-export function keptLogin(server: string, env: Environment): string | undefined {
+export function savedLogin(server: string, env: Environment): string | undefined {
   return find(`login ${addressOf(server)}`, env)
 }
 
 /**
  * Saves a node's admin token in a file that only this user can read. Throws on file system errors.
  */
-export function keepToken(server: string, token: string, env: Environment): void {
+export function saveToken(server: string, token: string, env: Environment): void {
   save(addressOf(server), token, env)
 }
 
 /** Saves a sign-in token, separately from the admin token. Passing undefined removes it. */
-export function keepLogin(server: string, token: string | undefined, env: Environment): void {
+export function saveLogin(server: string, token: string | undefined, env: Environment): void {
   save(`login ${addressOf(server)}`, token, env)
 }
 
 function find(key: string, env: Environment): string | undefined {
-  const file = userFile(TOKENS_FILE, env)
+  const file = userConfigPath(TOKENS_FILE, env)
   return file === undefined ? undefined : read(file)[key]
 }
 
 function save(key: string, token: string | undefined, env: Environment): void {
-  const file = userFile(TOKENS_FILE, env)
+  const file = userConfigPath(TOKENS_FILE, env)
   if (file === undefined) return
   const tokens = { ...read(file), [key]: token }
   mkdirSync(dirname(file), { recursive: true, mode: 0o700 })
@@ -55,7 +55,7 @@ function save(key: string, token: string | undefined, env: Environment): void {
  * folder. Follows https://specifications.freedesktop.org/basedir-spec, and uses `APPDATA` on
  * Windows.
  */
-export function userFile(name: string, env: Environment): string | undefined {
+export function userConfigPath(name: string, env: Environment): string | undefined {
   const home = env['HOME'] ? join(env['HOME'], '.config') : undefined
   const folder = env['XDG_CONFIG_HOME'] || env['APPDATA'] || home
   return folder ? join(folder, 'aether', name) : undefined

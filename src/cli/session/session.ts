@@ -43,4 +43,4 @@ export type Report = {
   readonly exitCode?: number
 }
 
-export type Outcome = Promise<Result<Report, Failure>>
+export type CommandOutcome = Promise<Result<Report, Failure>>

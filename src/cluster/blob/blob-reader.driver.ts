@@ -1,7 +1,7 @@
 import { assert } from '../../base/assert.ts'
 import type { Blob, BlobReader, ByteRange, Corrupt, Missing, Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { giveBack } from '../../base/transient.ts'
+import { freeBuffer } from '../../base/transient.ts'
 import { CHUNK_BYTES, type ChunkStore, SEGMENT_BYTES } from '../../storage/index.ts'
 import { COPY_BYTES, type DownloadMemory } from './download-memory.ts'
 import { CHUNKS_PER_PAGE, type ChunkEntry, decodeEntry, isIntact } from './manifest.ts'
@@ -116,7 +116,7 @@ export class ChunkReader implements BlobReader {
   }
 
   async #read(): Promise<Piece> {
-    if (this.#copiedPiece !== undefined) giveBack(this.#copiedPiece)
+    if (this.#copiedPiece !== undefined) freeBuffer(this.#copiedPiece)
     this.#copiedPiece = undefined
     if (this.#position >= this.#options.range.end) return ok(undefined)
     if (this.#objectChunk !== undefined) return ok(this.#nextPieceOf(this.#objectChunk))

@@ -218,7 +218,7 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
   }
 
   offerToCache(digest: Digest, bytes: Uint8Array): void {
-    if (!this.#cache.wantsRead(digest, bytes.length)) return
+    if (!this.#cache.shouldCache(digest, bytes.length)) return
     if (hash('sha256', bytes, 'hex') === digest) this.#addToCache(digest, bytes)
   }
 
@@ -237,7 +237,7 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
     if (!first.ok) return first
     const { blob, inline } = decodeFirstPage(digest, first.value)
     const resolvedRange = resolveRange(blob.sizeBytes, range)
-    const shouldCache = this.#cache.wantsRead(digest, blob.sizeBytes)
+    const shouldCache = this.#cache.shouldCache(digest, blob.sizeBytes)
     if (inline !== undefined) {
       if (shouldCache) this.#addToCache(digest, inline)
       return ok(memoryReader(inline, resolvedRange))
@@ -367,7 +367,7 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
       return filled
     } finally {
       if (isComplete) this.#cache.admit(blob.digest, memory)
-      else this.#cache.giveUp(memory)
+      else this.#cache.cancelReservation(memory)
     }
   }
 

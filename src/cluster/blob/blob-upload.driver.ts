@@ -61,7 +61,7 @@ export class BlobUpload {
 
   constructor(parts: UploadParts) {
     this.#parts = parts
-    this.#memory = parts.memory.take()
+    this.#memory = parts.memory.acquire()
   }
 
   /** Number of bytes received so far. */
@@ -127,7 +127,7 @@ export class BlobUpload {
    * other call is in progress.
    */
   async end(outcome: StageOutcome): Promise<void> {
-    this.#parts.memory.give(this.#memory)
+    this.#parts.memory.release(this.#memory)
     this.#keptChunk?.release()
     await this.stored.close()
     try {
@@ -152,7 +152,7 @@ export class BlobUpload {
     this.#bufferedBytes = 0
     if (this.#keptChunk !== undefined) {
       this.#keptChunk.add(this.#memory)
-      this.#memory = this.#parts.memory.take()
+      this.#memory = this.#parts.memory.acquire()
     }
     return this.#chunkBytes === CHUNK_BYTES ? this.#sealChunk() : written
   }

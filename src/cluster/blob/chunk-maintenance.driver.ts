@@ -12,7 +12,7 @@ import { MANIFEST_SPACE } from './manifest.ts'
 import { Manifests } from './manifests.driver.ts'
 import { MissingStore } from './offload/missing-store.driver.ts'
 import { ObjectScrubber } from './offload/object-scrubber.driver.ts'
-import { Offload, type OutsideStore } from './offload/offload.driver.ts'
+import { type ExternalStore, Offload } from './offload/offload.driver.ts'
 import { ChunkIndex } from './references/chunk-index.driver.ts'
 import { ChunkSweeper } from './references/chunk-sweeper.driver.ts'
 import { INDEXED_KEY, IndexBackfill } from './references/index-backfill.driver.ts'
@@ -32,7 +32,7 @@ export type ChunkMaintenanceOptions = {
   /** Replication of chunks between nodes. Absent on a single node. The caller closes it. */
   readonly replication: BlobReplication | undefined
   /** The object store. Absent without `[storage]`. `ChunkMaintenance.close` closes it. */
-  readonly outside?: OutsideStore | undefined
+  readonly outside?: ExternalStore | undefined
   /** Reports whether all members support the feature `chunk-references`. */
   readonly isEnabled: () => boolean
   /** Reports whether this node runs the cluster-wide tasks. */

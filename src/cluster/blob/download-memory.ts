@@ -8,7 +8,7 @@ const READ_SEGMENTS = 4
  * Maximum number of downloads with a dedicated buffer, 128 MiB in total. A busy node has fewer fast
  * downloads than this. A stalled client keeps its buffer, since it looks the same as a slow client.
  */
-export const OWN_MEMORY_MAX = 128
+export const DEDICATED_BUFFERS_MAX = 128
 
 /**
  * Buffer size of a download without a dedicated buffer. nginx uses the same size per connection.
@@ -35,15 +35,15 @@ export class DownloadMemory {
 
   /** Returns a dedicated buffer with uninitialized content, or undefined if all are in use. */
   take(): Uint8Array | undefined {
-    if (this.#dedicatedCount === OWN_MEMORY_MAX) return undefined
+    if (this.#dedicatedCount === DEDICATED_BUFFERS_MAX) return undefined
     this.#dedicatedCount++
-    return this.#dedicated.take()
+    return this.#dedicated.acquire()
   }
 
   /** Returns a dedicated buffer to the pool. The caller must not use it afterwards. */
   give(memory: Uint8Array): void {
     this.#dedicatedCount--
-    this.#dedicated.give(memory)
+    this.#dedicated.release(memory)
   }
 
   /**
@@ -55,7 +55,7 @@ export class DownloadMemory {
       return new Promise((resolve) => this.#waiting.push(resolve))
     }
     this.#sharedCount++
-    return this.#shared.take()
+    return this.#shared.acquire()
   }
 
   giveBack(segment: Uint8Array): void {
@@ -66,6 +66,6 @@ export class DownloadMemory {
       return
     }
     this.#sharedCount--
-    this.#shared.give(segment)
+    this.#shared.release(segment)
   }
 }

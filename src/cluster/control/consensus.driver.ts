@@ -285,7 +285,7 @@ export class Consensus {
    */
   #stopAfterRollback(): void {
     this.#isStopped = true
-    const { self, condemn: markRolledBack } = this.#options
+    const { self, markRolledBack } = this.#options
     const stop = (): void => this.#stop(rolledBack(self))
     this.#saving = Promise.all([this.#saving, markRolledBack().then(stop, stop)])
   }
@@ -329,7 +329,7 @@ export type ConsensusOptions = {
   /**
    * Durably records that this disk was rolled back. Called before the node stops for that reason.
    */
-  readonly condemn: () => Promise<void>
+  readonly markRolledBack: () => Promise<void>
 }
 
 /**

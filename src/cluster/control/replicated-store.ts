@@ -12,7 +12,7 @@ import type {
 } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { FEATURES, type Feature } from '../feature.ts'
-import type { Effect, Input, Outcome } from '../rabia/index.ts'
+import type { Effect, Input, RequestOutcome } from '../rabia/index.ts'
 import { assertCommand } from './command.ts'
 import { needsEncryption, type ValueCipher } from './encrypted-value.ts'
 import type { ControlMachine } from './machine.ts'
@@ -204,7 +204,7 @@ export class ReplicatedControlStore implements ControlStore {
     this.#reads.delete(id)
   }
 
-  #completeWrite({ client, seq }: Session, outcome: Outcome): void {
+  #completeWrite({ client, seq }: Session, outcome: RequestOutcome): void {
     const waiting = this.#writes.get(client)
     // The request has timed out, and its session is not reused.
     if (waiting?.seq !== seq) return

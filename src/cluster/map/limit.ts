@@ -20,7 +20,7 @@ export function assertKey(key: string): void {
 
 /** Throws if the write violates the limits of `MapSpace.write`, which is a bug in the caller. */
 export function assertWrite(write: MapWrite): void {
-  const violation = writeFault(write)
+  const violation = writeViolation(write)
   assert(violation === undefined, violation ?? '')
 }
 
@@ -35,7 +35,7 @@ export function isSpaceName(name: string): boolean {
 }
 
 /** Returns a description of the `MapSpace.write` limit that the write violates, if any. */
-export function writeFault(write: Omit<MapWrite, 'space'>): string | undefined {
+export function writeViolation(write: Omit<MapWrite, 'space'>): string | undefined {
   const { partitionKey, operations, requestId } = write
   if (!requestId.isWellFormed() || requestId === '') return 'the write has no valid request id'
   if (!fitsInBytes(requestId, REQUEST_ID_BYTES_MAX))

@@ -16,14 +16,14 @@ import {
 } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { compareWriteVersions, isSameVersion, VERSION_NONE } from '../../base/write-version.ts'
-import { type Engine, type EngineEntry, entriesBytes, isCut } from '../../storage/index.ts'
+import { type Engine, type EngineEntry, entriesBytes, isTruncated } from '../../storage/index.ts'
 import { decodeEntry, isTombstone } from './entry.ts'
 import { type EntryCache, RECORD_BYTES_MAX } from './entry-cache.ts'
 import type { ExportCall } from './export-call.ts'
 import type { ReplicaHost } from './host/replica-host.driver.ts'
 import { entryKey, entryName, keyAfter, prefixEnd, sortKeyOf } from './key.ts'
 import type { KeyLocation } from './key-location.ts'
-import type { MapAnswers, MapCall, MapRefusal, ScanRange } from './map-call.ts'
+import type { MapCall, MapRefusal, MapResponses, ScanRange } from './map-call.ts'
 import type { RecordRepair } from './repair/record-repair.driver.ts'
 import type { MapWrite, NotServing, Replica } from './replica/index.ts'
 import type { TombstonePurger } from './tombstone-purger.driver.ts'
@@ -43,7 +43,7 @@ export class LocalMap {
    * Reads an entry. A damaged entry is first repaired from other replicas. Rejects with
    * `data-damaged` if the repair fails.
    */
-  async get(location: KeyLocation, sortKey: string): LocalAnswer<'get'> {
+  async get(location: KeyLocation, sortKey: string): LocalResponse<'get'> {
     try {
       return await this.#get(location, sortKey)
     } catch (error) {
@@ -59,7 +59,7 @@ export class LocalMap {
   }
 
   /** Reads a page of entries. Damaged entries are handled as in `get`. */
-  async scan(location: KeyLocation, wanted: ScanRange): LocalAnswer<'scan'> {
+  async scan(location: KeyLocation, wanted: ScanRange): LocalResponse<'scan'> {
     try {
       return await this.#scan(location, wanted)
     } catch (error) {
@@ -70,7 +70,7 @@ export class LocalMap {
     }
   }
 
-  async #get(location: KeyLocation, sortKey: string): LocalAnswer<'get'> {
+  async #get(location: KeyLocation, sortKey: string): LocalResponse<'get'> {
     const opened = this.#parts.host.replica(location.partition)
     const replica = opened instanceof Promise ? await opened : opened
     const confirmed = this.#confirm(location, replica, sortKey)
@@ -82,7 +82,7 @@ export class LocalMap {
   async #scan(
     location: KeyLocation,
     { prefix, after, limit: wanted }: ScanRange,
-  ): LocalAnswer<'scan'> {
+  ): LocalResponse<'scan'> {
     const replica = await this.#parts.host.replica(location.partition)
     const range = scanRange(location.keys, prefix, after)
     // Read one extra entry to find out whether another page follows. Tombstones and keys count
@@ -100,7 +100,7 @@ export class LocalMap {
       const entries = found.flatMap((entry) => liveEntryOf(location.keys, entry))
       const valueBytes = entries.reduce((sum, { value }) => sum + value.length, 0)
       const isFull = entries.length > wanted || valueBytes > SCAN_BYTES_MAX
-      if (isFull || bounded === undefined || !isCut(bounded, found)) {
+      if (isFull || bounded === undefined || !isTruncated(bounded, found)) {
         const tombstones = found.filter(({ value }) => isTombstone(value)).map(({ key }) => key)
         this.#parts.purger.add(location.partition, tombstones)
         return ok(pageOf(entries, wanted, version))
@@ -110,7 +110,7 @@ export class LocalMap {
     }
   }
 
-  async version(location: KeyLocation): LocalAnswer<'version'> {
+  async version(location: KeyLocation): LocalResponse<'version'> {
     const replica = await this.#parts.host.replica(location.partition)
     const confirmed = this.#confirm(location, replica)
     const version = replica.versionOf(location.space, location.partitionKey)
@@ -118,7 +118,7 @@ export class LocalMap {
     return outcome.ok ? ok(version) : outcome
   }
 
-  async write(location: KeyLocation, write: MapWrite): LocalAnswer<'write'> {
+  async write(location: KeyLocation, write: MapWrite): LocalResponse<'write'> {
     const { host, cache, purger } = this.#parts
     const opened = host.replica(location.partition)
     const replica = opened instanceof Promise ? await opened : opened
@@ -141,7 +141,10 @@ export class LocalMap {
   }
 
   /** Executes another node's call on a local primary. */
-  perform(location: KeyLocation, call: Exclude<MapCall, ExportCall>): LocalAnswer<MapCall['kind']> {
+  perform(
+    location: KeyLocation,
+    call: Exclude<MapCall, ExportCall>,
+  ): LocalResponse<MapCall['kind']> {
     switch (call.kind) {
       case 'get':
         return this.get(location, call.sortKey)
@@ -281,7 +284,7 @@ export type LocalMapParts = {
   readonly isAlone: boolean
 }
 
-export type LocalAnswer<K extends MapCall['kind']> = Promise<Result<MapAnswers[K], MapRefusal>>
+export type LocalResponse<K extends MapCall['kind']> = Promise<Result<MapResponses[K], MapRefusal>>
 
 type Confirmed = Result<unknown, Unavailable | NotServing>
 

@@ -37,7 +37,7 @@ import {
   type ExportPage,
   PARTITION,
 } from './export-call.ts'
-import { isKey, isSpaceName, writeFault } from './limit.ts'
+import { isKey, isSpaceName, writeViolation } from './limit.ts'
 import { consistencyOf, partitionOf } from './partitioning.ts'
 import type { Forgotten, NotServing } from './replica/index.ts'
 import {
@@ -70,7 +70,7 @@ export type ScanRange = {
 }
 
 /** The response type for each kind of call. */
-export type MapAnswers = {
+export type MapResponses = {
   readonly get: Versioned | undefined
   readonly scan: Page
   readonly version: Version
@@ -104,9 +104,9 @@ export function decodeCall(bytes: Uint8Array): MapCall | undefined {
 }
 
 /** Encodes a response. The caller owns the returned bytes. */
-export function encodeAnswer<K extends MapCall['kind']>(
+export function encodeMapResponse<K extends MapCall['kind']>(
   kind: K,
-  response: Result<MapAnswers[K], MapRefusal>,
+  response: Result<MapResponses[K], MapRefusal>,
 ): Uint8Array {
   if (response.ok) return RESPONSES[kind].encode(response.value)
   const field = REFUSALS[response.error.kind] as Field<MapRefusal>
@@ -114,10 +114,10 @@ export function encodeAnswer<K extends MapCall['kind']>(
 }
 
 /** Decodes the response to a call of this kind, or returns undefined if it is malformed. */
-export function decodeAnswer<K extends MapCall['kind']>(
+export function decodeMapResponse<K extends MapCall['kind']>(
   kind: K,
   bytes: Uint8Array,
-): Result<MapAnswers[K], MapRefusal> | undefined {
+): Result<MapResponses[K], MapRefusal> | undefined {
   return tryDecode(() => {
     const success = RESPONSES[kind].decode(bytes)
     if (success !== undefined) return success
@@ -166,7 +166,7 @@ const CALLS: { readonly [K in ListKind]: Field<FieldsOf<K>> } = {
 
 const entry = record<Page['entries'][number]>({ sortKey: key, value, version })
 
-const RESPONSES: { readonly [K in MapCall['kind']]: ResponseCodec<MapAnswers[K]> } = {
+const RESPONSES: { readonly [K in MapCall['kind']]: ResponseCodec<MapResponses[K]> } = {
   get: responseCodec(maybe(versioned, undefined)),
   scan: responseCodec(record<Page>({ entries: list(entry), next: maybe(key, undefined), version })),
   version: responseCodec(version),
@@ -231,7 +231,7 @@ function checked<T>(field: Field<T>, isValid: (value: T) => boolean): Field<T> {
 /** Returns the write if it is valid, and throws otherwise. */
 function checkedWrite(write: WriteCall): WriteCall {
   const isValid =
-    isSpaceName(write.space) && matchesPartition(write) && writeFault(write) === undefined
+    isSpaceName(write.space) && matchesPartition(write) && writeViolation(write) === undefined
   if (!isValid) throw new MalformedError('the map write request is invalid or too large')
   return write
 }

@@ -29,15 +29,15 @@ import { FailoverWait, LOST, type PartitionRow } from '../partition/index.ts'
 import type { HostCluster } from './host-options.ts'
 import { entryPrefix } from './key.ts'
 import type { KeyLocation } from './key-location.ts'
-import type { LocalAnswer, LocalMap } from './local-map.driver.ts'
+import type { LocalMap, LocalResponse } from './local-map.driver.ts'
 import {
-  decodeAnswer,
   decodeCall,
-  encodeAnswer,
+  decodeMapResponse,
   encodeCall,
-  type MapAnswers,
+  encodeMapResponse,
   type MapCall,
   type MapRefusal,
+  type MapResponses,
 } from './map-call.ts'
 import type { PartitionExport } from './partition-export.driver.ts'
 import { rowNumberOf } from './partitioning.ts'
@@ -70,9 +70,9 @@ export class MapRouter {
   async route<K extends MapCall['kind']>(
     location: Destination,
     call: Extract<MapCall, { kind: K }>,
-    callLocally: () => LocalAnswer<K>,
-  ): Promise<Result<MapAnswers[K], RoutedRefusal>> {
-    return settled(await this.#route(location, call, callLocally, this.#newDeadline()))
+    callLocally: () => LocalResponse<K>,
+  ): Promise<Result<MapResponses[K], RoutedRefusal>> {
+    return toRoutedResult(await this.#route(location, call, callLocally, this.#newDeadline()))
   }
 
   /** Routes a write. See `MapSpace.write`. */
@@ -118,25 +118,29 @@ export class MapRouter {
    */
   async #respond(call: MapCall): Promise<Uint8Array> {
     const { exporter } = this.#options
-    if (call.kind === 'cursor') return encodeAnswer('cursor', await exporter.cursor(call.partition))
+    if (call.kind === 'cursor')
+      return encodeMapResponse('cursor', await exporter.cursor(call.partition))
     if (call.kind === 'partition-version') {
-      return encodeAnswer(call.kind, await exporter.version(call.partition))
+      return encodeMapResponse(call.kind, await exporter.version(call.partition))
     }
     if (call.kind === 'export') {
-      return encodeAnswer('export', await exporter.page(call.partition, call.query))
+      return encodeMapResponse('export', await exporter.page(call.partition, call.query))
     }
     const { space, partitionKey, partition, kind } = call
     const keys = entryPrefix(partition, space, partitionKey)
     const location = { space, partitionKey, partition, keys }
-    return encodeAnswer<MapCall['kind']>(kind, await this.#options.local.perform(location, call))
+    return encodeMapResponse<MapCall['kind']>(
+      kind,
+      await this.#options.local.perform(location, call),
+    )
   }
 
   async #route<K extends MapCall['kind']>(
     location: Destination,
     call: Extract<MapCall, { kind: K }>,
-    callLocally: () => LocalAnswer<K>,
+    callLocally: () => LocalResponse<K>,
     deadline: FailoverWait,
-  ): Promise<Result<MapAnswers[K], RoutedRefusal | Forgotten>> {
+  ): Promise<Result<MapResponses[K], RoutedRefusal | Forgotten>> {
     let refusal: Unavailable | OutcomeUnknown = TIMED_OUT
     let request: Uint8Array | undefined
     let previousRow: PartitionRow | undefined
@@ -150,7 +154,7 @@ export class MapRouter {
       if (row !== previousRow) misses = 0
       previousRow = row
       const to = row && nodeToTry(row, misses)
-      let outcome: Result<MapAnswers[K], MapRefusal>
+      let outcome: Result<MapResponses[K], MapRefusal>
       if (row === undefined || to === undefined) {
         outcome = NO_ROW
       } else if (to === this.#options.self) {
@@ -183,12 +187,12 @@ export class MapRouter {
     { location, row, to, remainingMs, late }: Attempt<K>,
     kind: K,
     request: Uint8Array,
-  ): Promise<Result<MapAnswers[K], MapRefusal>> {
-    const { promise, resolve } = Promise.withResolvers<Result<MapAnswers[K], MapRefusal>>()
+  ): Promise<Result<MapResponses[K], MapRefusal>> {
+    const { promise, resolve } = Promise.withResolvers<Result<MapResponses[K], MapRefusal>>()
     const giveUp = (reason: string) => resolve(err({ kind: 'outcome-unknown', reason }))
     const openCall: OpenCall = { location, row, giveUp }
     this.#openCalls.add(openCall)
-    const decode = (bytes: Uint8Array) => decodeAnswer(kind, bytes)
+    const decode = (bytes: Uint8Array) => decodeMapResponse(kind, bytes)
     const timer = setTimeout(() => giveUp(`${to} is not responding`), ATTEMPT_MS)
     void this.#calls.call(to, request, { timeoutMs: remainingMs, decode }).then((called) => {
       if (called.ok) {
@@ -275,7 +279,7 @@ type OpenCall = {
   giveUp(reason: string): void
 }
 
-type LateSuccess<K extends MapCall['kind']> = PromiseWithResolvers<Result<MapAnswers[K], never>>
+type LateSuccess<K extends MapCall['kind']> = PromiseWithResolvers<Result<MapResponses[K], never>>
 
 type Attempt<K extends MapCall['kind']> = Pick<OpenCall, 'location' | 'row'> & {
   readonly to: NodeId
@@ -311,7 +315,7 @@ function nodeToTry({ primary, replicas }: PartitionRow, misses: number): NodeId 
 }
 
 /** Converts the result of a call that will not be retried. Routing errors become `unavailable`. */
-export function settled<T>(outcome: Result<T, MapRefusal>): Result<T, RoutedRefusal> {
+export function toRoutedResult<T>(outcome: Result<T, MapRefusal>): Result<T, RoutedRefusal> {
   if (outcome.ok) return outcome
   const { error } = outcome
   switch (error.kind) {

@@ -3,8 +3,8 @@ import type { PartitionId, RequestId } from '../../base/ids.ts'
 import type { Version } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { ExportPage, ExportQuery, MapEntry } from './export-call.ts'
-import { isSpaceName, writeFault } from './limit.ts'
-import { type RoutedRefusal, settled } from './map-router.driver.ts'
+import { isSpaceName, writeViolation } from './limit.ts'
+import { type RoutedRefusal, toRoutedResult } from './map-router.driver.ts'
 import type { PartitionExport } from './partition-export.driver.ts'
 import { Space, type SpaceParts } from './space.driver.ts'
 
@@ -23,7 +23,7 @@ export class MapTransfer {
   async cursor(partition: PartitionId): Promise<Result<string, RoutedRefusal>> {
     const { router, exporter } = this.#parts
     const callLocally = () => exporter.cursor(partition)
-    if (router === undefined) return settled(await callLocally())
+    if (router === undefined) return toRoutedResult(await callLocally())
     return router.route<'cursor'>({ partition }, { kind: 'cursor', partition }, callLocally)
   }
 
@@ -31,7 +31,7 @@ export class MapTransfer {
   async version(partition: PartitionId): Promise<Result<Version, RoutedRefusal>> {
     const { router, exporter } = this.#parts
     const callLocally = () => exporter.version(partition)
-    if (router === undefined) return settled(await callLocally())
+    if (router === undefined) return toRoutedResult(await callLocally())
     const kind = 'partition-version'
     return router.route<typeof kind>({ partition }, { kind, partition }, callLocally)
   }
@@ -43,7 +43,7 @@ export class MapTransfer {
   ): Promise<Result<ExportPage | undefined, RoutedRefusal>> {
     const { router, exporter } = this.#parts
     const callLocally = () => exporter.page(partition, query)
-    if (router === undefined) return settled(await callLocally())
+    if (router === undefined) return toRoutedResult(await callLocally())
     return router.route<'export'>({ partition }, { kind: 'export', partition, query }, callLocally)
   }
 
@@ -59,7 +59,7 @@ export class MapTransfer {
     }))
     const requestId = `restore-${randomUUID()}` as RequestId
     const reason = isSpaceName(space)
-      ? writeFault({ partitionKey, operations, requestId })
+      ? writeViolation({ partitionKey, operations, requestId })
       : 'invalid space name'
     if (reason !== undefined) return err({ kind: 'invalid', reason })
     // Avoid `map.space`: it would fix the space's consistency before the space's owner has set it.

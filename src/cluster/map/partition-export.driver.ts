@@ -17,7 +17,12 @@ import { sha256 } from '../../base/hash.ts'
 import type { PartitionId } from '../../base/ids.ts'
 import type { Version } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { type Engine, type EngineEntry, type EngineSnapshot, isCut } from '../../storage/index.ts'
+import {
+  type Engine,
+  type EngineEntry,
+  type EngineSnapshot,
+  isTruncated,
+} from '../../storage/index.ts'
 import { decodeEntry } from './entry.ts'
 import {
   CURSOR_EMPTY,
@@ -247,7 +252,7 @@ export class PartitionExport {
       this.#release(id)
       return undefined
     }
-    const last = isCut(range, found) ? found.at(-1)?.key : undefined
+    const last = isTruncated(range, found) ? found.at(-1)?.key : undefined
     if (last === undefined) this.#release(id)
     const damaged = found
       .flatMap(({ key, value }) => (value.length === 0 ? keyOfDamaged(key) : []))

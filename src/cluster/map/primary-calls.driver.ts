@@ -35,7 +35,7 @@ export class PrimaryCalls {
       network,
       channel: RELAY_CHANNEL,
       serve: (_from, request) => this.#relay(request),
-      limits: { asked: RELAYED_MAX, served: RELAYED_MAX },
+      limits: { pending: RELAYED_MAX, served: RELAYED_MAX },
     })
   }
 

@@ -16,9 +16,9 @@ import type { EntryCache } from './entry-cache.ts'
 import { entryName } from './key.ts'
 import { type KeyLocation, locationOf } from './key-location.ts'
 import { assertKey, assertWrite } from './limit.ts'
-import type { LocalAnswer, LocalMap } from './local-map.driver.ts'
-import type { MapAnswers, MapCall, Target } from './map-call.ts'
-import { type MapRouter, type RoutedRefusal, settled } from './map-router.driver.ts'
+import type { LocalMap, LocalResponse } from './local-map.driver.ts'
+import type { MapCall, MapResponses, Target } from './map-call.ts'
+import { type MapRouter, type RoutedRefusal, toRoutedResult } from './map-router.driver.ts'
 import type { Consistency } from './quorum.ts'
 
 /** One space (namespace) of the map. Calls are routed to the primary of their partition. */
@@ -99,7 +99,7 @@ export class Space implements MapSpace {
     const { local, router } = this.#parts
     const location = this.#locationOf(partitionKey)
     if (router !== undefined) return await router.write(location, write)
-    return settled(await local.write(location, write))
+    return toRoutedResult(await local.write(location, write))
   }
 
   async #get(
@@ -110,7 +110,7 @@ export class Space implements MapSpace {
     assertKey(sortKey)
     const { local, router } = this.#parts
     const location = this.#locationOf(partitionKey)
-    if (router === undefined) return readResult(settled(await local.get(location, sortKey)))
+    if (router === undefined) return readResult(toRoutedResult(await local.get(location, sortKey)))
     const call = { kind: 'get', ...targetOf(location), sortKey } as const
     const found = readResult(await this.#route(location, call, () => local.get(location, sortKey)))
     if (!found.ok || found.value === undefined) return found
@@ -121,11 +121,11 @@ export class Space implements MapSpace {
   async #route<K extends MapCall['kind']>(
     location: KeyLocation,
     call: Extract<MapCall, { kind: K }>,
-    callLocally: () => LocalAnswer<K>,
-  ): Promise<Result<MapAnswers[K], RoutedRefusal>> {
+    callLocally: () => LocalResponse<K>,
+  ): Promise<Result<MapResponses[K], RoutedRefusal>> {
     const { router } = this.#parts
     return router === undefined
-      ? settled(await callLocally())
+      ? toRoutedResult(await callLocally())
       : router.route(location, call, callLocally)
   }
 

@@ -43,7 +43,7 @@ export function admission(hello: Hello, own: OwnView): Verdict {
  * take part again with this disk. A peer at an earlier epoch may have outdated information. A node
  * that does not know that it is a member is at epoch 0 (`ownEpoch`), and loses nothing by waiting.
  */
-export function isFinal(
+export function isPermanentRefusal(
   reason: RefusalReason,
   peerEpoch: number,
   epoch: number,

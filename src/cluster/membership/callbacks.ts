@@ -12,5 +12,7 @@ export type TransportCallbacks = Pick<
   | 'onDisconnected'
   | 'onRefused'
 > &
-  Required<Pick<TransportOptions, 'onUnreachable' | 'onMistrusted' | 'onDuplicate' | 'onDrain'>> &
-  Required<Pick<TransportOptions, 'onClear'>> & { readonly requiresTls: () => boolean }
+  Required<
+    Pick<TransportOptions, 'onUnreachable' | 'onUntrustedCertificate' | 'onDuplicate' | 'onDrain'>
+  > &
+  Required<Pick<TransportOptions, 'onUnencryptedPeer'>> & { readonly requiresTls: () => boolean }

@@ -119,7 +119,7 @@ export async function openConsensusDirectory(
     admit,
     meter: options.meter,
     keyring: options.keyring,
-    condemn: () => identity.condemn(),
+    markRolledBack: () => identity.markRolledBack(),
   })
   try {
     await ensureIdentity(options, identity, consensus)

@@ -1,6 +1,6 @@
 import type { NodeId } from '../../base/ids.ts'
 import type { Membership } from '../control/index.ts'
-import { unaware } from './departure.ts'
+import { votersUnawareOfRemoval } from './departure.ts'
 
 /**
  * Keeps a removed node running while other nodes may still need its messages to decide the slot of
@@ -52,7 +52,7 @@ export class Departure {
   #check(): void {
     if (this.#unaware === undefined || this.#timer !== undefined) return
     const { members, stays, leave } = this.#options
-    const remaining = unaware(members, this.#epochs)
+    const remaining = votersUnawareOfRemoval(members, this.#epochs)
     if (remaining.length === 0) this.#timer = setTimeout(leave, LINGER_MS)
     else if (remaining.join() !== this.#unaware.join()) stays(remaining)
     this.#unaware = remaining

@@ -12,7 +12,7 @@ import { votersOf } from './view.ts'
  * `committed` is the membership after that slot. `epochs` has the epoch at which each peer last
  * rejected this node.
  */
-export function unaware(
+export function votersUnawareOfRemoval(
   committed: MembershipSnapshot,
   epochs: ReadonlyMap<NodeId, number>,
 ): readonly NodeId[] {

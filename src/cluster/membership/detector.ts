@@ -57,13 +57,13 @@ export class Detector {
         this.#setMembers(input.members, input.voters)
         return []
       case 'heard':
-        this.#members.get(input.from)?.hearing.heard(this.#nowMs)
+        this.#members.get(input.from)?.hearing.recordMessage(this.#nowMs)
         return []
       case 'heartbeat':
         this.#receiveHeartbeat(input.from, input.heartbeat)
         return []
       case 'refused':
-        this.#members.get(input.peer)?.hearing.refused()
+        this.#members.get(input.peer)?.hearing.recordRefusal()
         return []
       case 'relieved': {
         const member = this.#members.get(input.member)
@@ -215,7 +215,7 @@ export class Detector {
   #receiveHeartbeat(from: NodeId, { hears, steady, ...rest }: Heartbeat): void {
     const member = this.#members.get(from)
     if (member === undefined) return
-    member.hearing.heard(this.#nowMs)
+    member.hearing.recordMessage(this.#nowMs)
     member.lastHeartbeat = {
       atMs: this.#nowMs,
       hears: new Set(hears),

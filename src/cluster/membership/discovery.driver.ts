@@ -77,8 +77,8 @@ async function findMember(options: DiscoveryOptions): Promise<NodeId | undefined
     onMessage: ignore,
     onConnected: ignore,
     onDisconnected: ignore,
-    onMistrusted: ignore,
-    onClear: ignore,
+    onUntrustedCertificate: ignore,
+    onUnencryptedPeer: ignore,
     onDuplicate: ignore,
     onDrain: ignore,
   })

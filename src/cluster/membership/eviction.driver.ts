@@ -6,7 +6,7 @@ import { drained, excluded, removed, rolledBack } from '../control/index.ts'
 import { TABLE_KEY } from '../partition/index.ts'
 import type { Report } from '../report.ts'
 import type { Admission, Hello, RefusalReason } from '../wire/index.ts'
-import { isFinal } from './admission.ts'
+import { isPermanentRefusal } from './admission.ts'
 import type { ConsensusDirectory } from './consensus-directory.driver.ts'
 import { Departure } from './departure.driver.ts'
 import type { Gate } from './gate.driver.ts'
@@ -76,7 +76,7 @@ export class Eviction {
     const reason = 'other-incarnation'
     if (sought === home.consensus.incarnation) {
       if (!admission.admit) void this.#checkEpoch(hello.epoch)
-    } else if (isFinal(reason, hello.epoch, gate.ownEpoch)) {
+    } else if (isPermanentRefusal(reason, hello.epoch, gate.ownEpoch)) {
       stop(excluded(self, reason, hello.node))
     }
   }
@@ -84,7 +84,7 @@ export class Eviction {
   /** Handles a rejection by a peer that is at `epoch`. */
   refusedBy(peer: NodeId, reason: RefusalReason, epoch: number): void {
     const { self, gate, isDraining, stop } = this.#options
-    if (isFinal(reason, epoch, gate.ownEpoch)) {
+    if (isPermanentRefusal(reason, epoch, gate.ownEpoch)) {
       this.#wasDraining = reason === 'removed' && isDraining()
       if (this.#wasDraining) this.#departure.confirm()
       else stop(excluded(self, reason, peer))
@@ -99,7 +99,7 @@ export class Eviction {
   stopRolledBack(delayMs = ROLLBACK_NOTICE_MS): void {
     const { self, home, stop } = this.#options
     const stopSoon = () => setTimeout(() => stop(rolledBack(self)), delayMs)
-    home.identity.condemn().then(stopSoon, stopSoon)
+    home.identity.markRolledBack().then(stopSoon, stopSoon)
   }
 
   close(): void {

@@ -3,7 +3,7 @@ import type { Membership } from '../control/index.ts'
 import type { Admission, Hello } from '../wire/index.ts'
 import { admission, type OwnView } from './admission.ts'
 import type { IdentityFile } from './identity.disk.ts'
-import { type Latest, ownEpoch } from './view.ts'
+import { ownEpoch, type PeerEpoch } from './view.ts'
 import { type Applicant, WaitingList } from './waiting-list.ts'
 
 /**
@@ -13,7 +13,7 @@ import { type Applicant, WaitingList } from './waiting-list.ts'
 export class Gate {
   readonly #options: GateOptions
   readonly #waiting = new WaitingList()
-  #latest: Latest | undefined
+  #latest: PeerEpoch | undefined
 
   constructor(options: GateOptions) {
     this.#options = options
@@ -34,7 +34,7 @@ export class Gate {
    * An unknown peer that has a later membership epoch than this node, if any. The two nodes do not
    * communicate until a known member has sent this node the later membership.
    */
-  get latest(): Latest | undefined {
+  get latest(): PeerEpoch | undefined {
     const { ownEpoch } = this
     const isBehind = ownEpoch > 0 && (this.#latest?.epoch ?? 0) > ownEpoch
     return isBehind ? this.#latest : undefined

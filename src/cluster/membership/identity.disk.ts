@@ -106,7 +106,7 @@ export class IdentityFile {
    * Marks this disk as rolled back, until the data directory is emptied. If the disk is full, the
    * next start has to detect the rollback again. Rejects with `disk-failed`.
    */
-  async condemn(): Promise<void> {
+  async markRolledBack(): Promise<void> {
     this.#isRolledBack = true
     await this.#save()
   }

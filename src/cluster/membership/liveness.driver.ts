@@ -6,7 +6,7 @@ import { ChangeSignal } from '../../base/change-signal.ts'
 import type { NodeId } from '../../base/ids.ts'
 import { isStarved, STALL_WINDOW_MS, type Stalls } from '../../base/stalls.ts'
 import { systemClock } from '../../base/system-clock.driver.ts'
-import type { Situation } from '../partition/directory.driver.ts'
+import type { MemberSituation } from '../partition/directory.driver.ts'
 import type { Report } from '../report.ts'
 import { type Duplicate, decodeHeartbeat, encodeHeartbeat, type Vitals } from '../wire/index.ts'
 import { Detector } from './detector.ts'
@@ -69,7 +69,7 @@ export class Liveness {
   }
 
   /** Returns the members' current conditions and progress, together with `voters`. */
-  situation(voters: readonly NodeId[]): Situation {
+  situation(voters: readonly NodeId[]): MemberSituation {
     const health = this.health()
     return { conditions: conditionsOf(health), progress: progressOf(health), voters }
   }

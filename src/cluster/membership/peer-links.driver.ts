@@ -81,7 +81,7 @@ export class PeerLinks {
   /** Returns the status of this node's link to a peer. A paused link does not count as failing. */
   linkTo(to: NodeId, address: string): NodeLink {
     const failure = this.causeOf(to) ?? this.#reachability.lastFailure(to)?.reason
-    const isEncrypted = !this.#transport?.isClear(to)
+    const isEncrypted = !this.#transport?.isUnencrypted(to)
     const from = this.#options.hello().node
     const link = { from, to, address, isEncrypted }
     if (failure !== undefined) return { ...link, state: 'failing', failure }
@@ -177,8 +177,8 @@ export class PeerLinks {
       onDisconnected: (peer, reason) => this.#disconnected(peer, reason),
       onDrain: (peer) => this.network.drained(peer),
       onUnreachable: (peer, reason, attempt) => this.#unreachable(peer, reason, attempt),
-      onMistrusted: (host, reason) => this.#reachability.mistrusted(host, reason),
-      onClear: (peer) => this.#reachability.refusedClear(peer),
+      onUntrustedCertificate: (host, reason) => this.#reachability.mistrusted(host, reason),
+      onUnencryptedPeer: (peer) => this.#reachability.rejectedUnencrypted(peer),
       onDuplicate: (node, host) => liveness.refusedDuplicate({ node, host }),
       onRefused: (peer, reason, epoch) => {
         this.#reachability.refused(peer, reason, epoch)

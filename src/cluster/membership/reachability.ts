@@ -88,7 +88,7 @@ export class Reachability {
   }
 
   /** Logs a rejected unencrypted peer. No limit is needed, because this requires the secret. */
-  refusedClear(peer: NodeId): void {
+  rejectedUnencrypted(peer: NodeId): void {
     if (this.#mistrusted.has(peer)) return
     this.#mistrusted.add(peer)
     this.#report('warn', UNENCRYPTED_MESSAGE, { peer })

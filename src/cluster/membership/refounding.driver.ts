@@ -68,9 +68,9 @@ export async function beginRefounding(
   const admit = (sizeBytes: number) => storage.space.admit(sizeBytes, 'records')
   const shared = { disk, failStop: storage.failStop, admit }
   const { file } = await SnapshotFile.open({ ...shared, path: `${directory}/snapshot` })
-  if (written.kind !== 'written') throw noRoom()
+  if (written.kind !== 'written') throw recoveryNoSpaceError()
   const saved = await file.save(genesis(machine).bytes)
-  if (!saved.ok) throw noRoom()
+  if (!saved.ok) throw recoveryNoSpaceError()
   // Keep the old hash, so that the old founders learn that they were removed and stop.
   const roster = old.identity.identity?.roster ?? seedPeersHash(new Map([[self, address]]))
   const identityFile = await IdentityFile.open({ ...shared, path: `${directory}/identity` })
@@ -87,7 +87,7 @@ export async function finishRefounding({ disk, directory }: DataDirectory): Prom
   await removeTree(`${directory}/consensus.old`)
 }
 
-export function noRoom(): AetherError {
+export function recoveryNoSpaceError(): AetherError {
   return new AetherError(
     'no-space',
     'not enough disk space for the state of the recovered cluster',

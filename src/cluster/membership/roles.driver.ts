@@ -1,7 +1,7 @@
 /** Runs this node's failure detector, and updates the partition table from its findings. */
 import type { NodeId, PartitionId } from '../../base/ids.ts'
 import type { ControlEntry, ControlStore } from '../../base/port.ts'
-import { PartitionDirectory, type Situation } from '../partition/directory.driver.ts'
+import { type MemberSituation, PartitionDirectory } from '../partition/directory.driver.ts'
 import { partitionSet } from '../partition/index.ts'
 import { Moves } from '../rebalance/index.ts'
 import type { Report } from '../report.ts'
@@ -143,7 +143,7 @@ export class Roles {
     return this.partitions.led
   }
 
-  #canHandOver({ conditions }: Situation): boolean {
+  #canHandOver({ conditions }: MemberSituation): boolean {
     const others = [...conditions].filter(([id]) => id !== this.#options.self)
     const canLead = others.some(([_, condition]) => condition !== 'leaving' && condition !== 'down')
     return canLead && this.#options.hasQuorum()

@@ -20,7 +20,7 @@ export class SilenceLimit {
     this.#lastMessageMs = nowMs
   }
 
-  heard(nowMs: number): void {
+  recordMessage(nowMs: number): void {
     const gapMs = this.silentMs(nowMs)
     if (gapMs > 0) this.#longestGapMs = Math.max(gapMs, this.#longestGapMs * DECAY)
     this.#lastMessageMs = nowMs
@@ -28,7 +28,7 @@ export class SilenceLimit {
   }
 
   /** Records a refused connection, which means that nothing listens on the peer's port. */
-  refused(): void {
+  recordRefusal(): void {
     this.#refusals++
   }
 

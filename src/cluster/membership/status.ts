@@ -31,7 +31,7 @@ import type { Applicant } from './waiting-list.ts'
  * Returns the cluster status as seen by this node. The platform reads `members` many times a
  * second, so the fields that iterate over all partitions are computed lazily.
  */
-export function clusterStatus(sources: Known): ClusterStatus {
+export function clusterStatus(sources: StatusSources): ClusterStatus {
   const { cluster, committed, observed, table } = sources
   return {
     cluster,
@@ -53,7 +53,7 @@ export function clusterStatus(sources: Known): ClusterStatus {
   }
 }
 
-export type Known = {
+export type StatusSources = {
   readonly cluster: string
   readonly committed: MembershipSnapshot
   readonly observed: Observations
@@ -68,7 +68,7 @@ export type Known = {
   readonly remainsOn: (id: NodeId) => readonly string[]
 }
 
-function memberStatuses(sources: Known): readonly MemberStatus[] {
+function memberStatuses(sources: StatusSources): readonly MemberStatus[] {
   const { committed, observed, health, table, moves, remainsOn } = sources
   const { self, connected } = observed
   const applied = appliedSlots(sources)
@@ -115,7 +115,7 @@ function memberStatuses(sources: Known): readonly MemberStatus[] {
  * Returns the last applied slot of each member. Heartbeats fill the gaps, because consensus
  * messages carry no progress between learners, and little from idle voters.
  */
-function appliedSlots({ observed, health }: Known): ReadonlyMap<NodeId, number> {
+function appliedSlots({ observed, health }: StatusSources): ReadonlyMap<NodeId, number> {
   const applied = new Map(observed.applied)
   for (const { id, state, vitals } of health) {
     if (state === 'down' || vitals?.slot === undefined) continue
@@ -194,7 +194,7 @@ function publicVitals({
   }
 }
 
-function partitionStatus(table: PartitionTable, sources: Known): PartitionStatus {
+function partitionStatus(table: PartitionTable, sources: StatusSources): PartitionStatus {
   const { committed, health } = sources
   const conditions = new Map(
     health.map(({ id, state }): [NodeId, MemberCondition] => [

@@ -5,7 +5,7 @@ import { quorum } from '../rabia/index.ts'
 import type { RefusalReason } from '../wire/index.ts'
 import { missingQuorum } from './change-rules.ts'
 import type { HistoryConflict } from './disk-clock.ts'
-import type { Latest, Observations } from './view.ts'
+import type { Observations, PeerEpoch } from './view.ts'
 
 /** Explains to the operator why this node cannot serve the control state. Undefined if it can. */
 export function unavailableReason(view: MemberView): string | undefined {
@@ -68,7 +68,7 @@ export type MemberView = Pick<Observations, 'self' | 'connected'> & {
   readonly stalled: string | undefined
   /** Voters that have not yet learned of this node's removal. Undefined unless it was removed. */
   readonly unaware: readonly NodeId[] | undefined
-  readonly latest: Latest | undefined
+  readonly latest: PeerEpoch | undefined
 }
 
 /**
@@ -77,7 +77,7 @@ export type MemberView = Pick<Observations, 'self' | 'connected'> & {
  */
 function explainOutdatedMembers(
   { self, committed }: MemberView,
-  { node, epoch }: Latest,
+  { node, epoch }: PeerEpoch,
   absent: readonly NodeId[],
 ): string {
   const problem = `this node has missed membership changes. Its member list is at version ${committed.epoch} and does not include ${node}. The list on ${node} is at version ${epoch}`

@@ -17,7 +17,7 @@ export type Observations = {
 }
 
 /** The data by which a node finds its own entry in the member list. */
-export type Self = {
+export type OwnIdentity = {
   readonly self: NodeId
   readonly incarnation: string
   /**
@@ -27,13 +27,13 @@ export type Self = {
 }
 
 /** A peer, and the membership epoch that it has reported. */
-export type Latest = { readonly node: NodeId; readonly epoch: number }
+export type PeerEpoch = { readonly node: NodeId; readonly epoch: number }
 
 /**
  * Returns the membership epoch that this node reports to its peers. It is 0 if the node has not
  * joined, or has not yet applied the change that added it.
  */
-export function ownEpoch(committed: MembershipSnapshot, own: Self): number {
+export function ownEpoch(committed: MembershipSnapshot, own: OwnIdentity): number {
   const member = committed.members.find(({ id }) => id === own.self)
   if (member === undefined) return 0
   const { incarnation } = member

@@ -135,7 +135,7 @@ export class PartitionDirectory {
    * Writes a new table if one is due. Call it every `ROLES_TICK_MS`. `canWrite` reports whether a
    * quorum of voters is reachable.
    */
-  tick(situation: Situation, canWrite: () => boolean): void {
+  tick(situation: MemberSituation, canWrite: () => boolean): void {
     this.#tableAgeTicks++
     if (this.#pauseTicks > 0) this.#pauseTicks--
     const { conditions, voters } = situation
@@ -173,7 +173,7 @@ export class PartitionDirectory {
     })
   }
 
-  #review(situation: Situation, rank: number): void {
+  #review(situation: MemberSituation, rank: number): void {
     const { conditions, progress, voters } = situation
     const zones = voters.map((id) => [id, this.#zoneOf(id)])
     const facts = [this.#revision, this.#mayRelieve, [...conditions], [...progress], zones]
@@ -197,7 +197,7 @@ export class PartitionDirectory {
    * Returns the next transition, `later` if it has to wait, or undefined if there is none. The
    * transition is computed lazily, because planning is slow and another voter may write it first.
    */
-  #nextTransition(situation: Situation): (() => Transition) | 'later' | undefined {
+  #nextTransition(situation: MemberSituation): (() => Transition) | 'later' | undefined {
     const { conditions, progress, voters } = situation
     const table = this.#table
     const members = voters.map((id) => this.#candidate(id))
@@ -305,7 +305,7 @@ export class PartitionDirectory {
   }
 }
 
-export type Situation = {
+export type MemberSituation = {
   readonly conditions: MemberConditions
   /** Progress that each node has reported. Nodes without a report have no entry. */
   readonly progress: ReadonlyMap<NodeId, Progress>

@@ -34,7 +34,7 @@ export class Agreement {
     this.#self = options.self
     this.#coin = options.coin
     this.#findBody = options.find
-    this.#waitsForAll = options.isPatient
+    this.#waitsForAll = options.waitsForAll
     this.#carriesBody = options.carriesBody
   }
 
@@ -54,7 +54,7 @@ export class Agreement {
   }
 
   /** Whether every other voter has sent a ballot in this slot. */
-  get hasHeardAll(): boolean {
+  get hasBallotsFromAll(): boolean {
     return this.#senders.size >= this.voterSet.members.length - 1
   }
 
@@ -105,7 +105,7 @@ export class Agreement {
   }
 
   /** Handles a member's ballots for this slot. */
-  hear(from: NodeId, message: Ballots): readonly AgreementEffect[] {
+  receive(from: NodeId, message: Ballots): readonly AgreementEffect[] {
     const { epoch, slot, batch, ballots } = message
     const isSameEpoch = epoch === this.voterSet.epoch
     if (batch && isSameEpoch) this.#bodies.set(batch.id, batch)
@@ -194,7 +194,7 @@ type AgreementOptions = {
   /** Looks up a batch body that arrived without a ballot. */
   readonly find: (id: BatchId) => Batch | undefined
   /** Whether to wait for the proposals of all voters, instead of a quorum (R17). */
-  readonly isPatient: boolean
+  readonly waitsForAll: boolean
   /** Whether the first transmission of a proposal includes the batch body, as repeats do. */
   readonly carriesBody: boolean
 }

@@ -15,7 +15,7 @@ import type { Snapshot } from './snapshot.ts'
  * Keeps the node's durable snapshot in memory to serve it to other nodes, and tracks the next
  * snapshot while it is being saved.
  */
-export class Archive {
+export class SnapshotArchive {
   #durable: Snapshot | undefined
   /** SHA-256 of the durable snapshot, computed lazily. */
   #sha256: string | undefined
@@ -31,24 +31,24 @@ export class Archive {
   }
 
   /** Whether no save is in progress. */
-  get isFree(): boolean {
+  get isIdle(): boolean {
     return this.#saving === undefined
   }
 
   /** Whether another node is fetching the durable snapshot. */
-  get isLent(): boolean {
+  get isBeingFetched(): boolean {
     return this.#fetchTicks > 0
   }
 
   /** Records `snapshot` as the durable snapshot. */
-  hold(snapshot: Snapshot): void {
+  setDurable(snapshot: Snapshot): void {
     this.#durable = snapshot
     this.#sha256 = undefined
   }
 
   /** Starts a save, and returns the effect that writes the snapshot to disk. */
   save(snapshot: Snapshot): Effect {
-    assert(this.isFree, 'another snapshot is already being saved')
+    assert(this.isIdle, 'another snapshot is already being saved')
     this.#saving = snapshot
     return { kind: 'save', snapshot }
   }
@@ -58,7 +58,7 @@ export class Archive {
     const snapshot = this.#saving
     if (snapshot?.slot !== slot) return undefined
     this.#saving = undefined
-    this.hold(snapshot)
+    this.setDurable(snapshot)
     return snapshot
   }
 
@@ -66,7 +66,7 @@ export class Archive {
    * Schedules a retry after a save failed for lack of disk space. The snapshot is kept for the
    * retry, because creating a new snapshot blocks the event loop.
    */
-  refuse(slot: SlotNumber): void {
+  saveFailed(slot: SlotNumber): void {
     if (this.#saving?.slot === slot) this.#retryTicks = RETRY_TICKS
   }
 
@@ -87,7 +87,7 @@ export class Archive {
   }
 
   /** Returns the requested chunk, or an offer if the request is for a different snapshot. */
-  answer({ slot, sha256, offset }: SnapshotFetch): SnapshotChunk | SnapshotOffer | undefined {
+  respond({ slot, sha256, offset }: SnapshotFetch): SnapshotChunk | SnapshotOffer | undefined {
     const offer = this.offer()
     if (!this.#durable || sha256 !== offer?.sha256 || slot !== offer.slot) return offer
     this.#fetchTicks = FETCH_TIMEOUT_TICKS

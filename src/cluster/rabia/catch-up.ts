@@ -12,7 +12,7 @@ export class CatchUp {
   #transfer: Transfer | undefined
 
   /** Whether a snapshot is being fetched, and its sender is still responding. */
-  get isUnderWay(): boolean {
+  get isInProgress(): boolean {
     return this.#transfer !== undefined && this.#transfer.idleTicks < STALLED_TICKS
   }
 
@@ -32,7 +32,7 @@ export class CatchUp {
    * Adds a chunk. Returns the next request, the complete snapshot, `damaged` if the checksum does
    * not match, or `stray` if the chunk was not expected.
    */
-  add(chunk: SnapshotChunk): Arrival {
+  add(chunk: SnapshotChunk): ChunkOutcome {
     const transfer = this.#transfer
     if (chunk.sha256 !== transfer?.offer.sha256 || chunk.offset !== transfer.filled) {
       return { kind: 'stray' }
@@ -60,12 +60,12 @@ export class CatchUp {
     if (transfer && transfer.offer.slot < slot) this.#transfer = undefined
     if (!transfer) return undefined
     transfer.idleTicks++
-    if (!this.isUnderWay || transfer.idleTicks % RETRY_TICKS !== 0) return undefined
+    if (!this.isInProgress || transfer.idleTicks % RETRY_TICKS !== 0) return undefined
     return { from: transfer.from, request: requestOf(transfer) }
   }
 }
 
-export type Arrival =
+export type ChunkOutcome =
   | { readonly kind: 'stray' }
   | { readonly kind: 'more'; readonly from: NodeId; readonly request: SnapshotFetch }
   | { readonly kind: 'damaged'; readonly from: NodeId }

@@ -2,7 +2,7 @@ import { assert } from '../../base/assert.ts'
 import type { NodeId } from '../../base/ids.ts'
 import { type Batch, type BatchId, batchId, type Request } from './batch.ts'
 import type { EffectList } from './effect-list.ts'
-import type { Outcome, Sessions } from './session.ts'
+import type { RequestOutcome, Sessions } from './session.ts'
 import type { SlotNumber } from './slot-number.ts'
 
 /**
@@ -91,14 +91,14 @@ export class ClientRequests {
   }
 
   /** Replies to the client if it is waiting for this request on this node. */
-  settle(request: Request, outcome: Outcome): void {
+  settle(request: Request, outcome: RequestOutcome): void {
     if (!this.#isWaiting(request)) return
     this.#waiting.delete(request.client)
     this.#units -= sizeOf(request)
     this.reply(request, outcome)
   }
 
-  reply({ client, seq }: Request, outcome: Outcome): void {
+  reply({ client, seq }: Request, outcome: RequestOutcome): void {
     this.#options.out.push({ kind: 'reply', client, seq, outcome })
   }
 

@@ -3,7 +3,7 @@ import type { Phase } from './ballot.ts'
 import type { BatchId, Request } from './batch.ts'
 import type { Message } from './message.ts'
 import type { LogRecord } from './record.ts'
-import type { Outcome } from './session.ts'
+import type { RequestOutcome } from './session.ts'
 import type { SlotNumber } from './slot-number.ts'
 import type { Snapshot } from './snapshot.ts'
 
@@ -78,7 +78,7 @@ export type Effect =
       readonly kind: 'reply'
       readonly client: string
       readonly seq: number
-      readonly outcome: Outcome
+      readonly outcome: RequestOutcome
     }
   | { readonly kind: 'readable'; readonly id: number }
   | { readonly kind: 'violation'; readonly from: NodeId; readonly reason: string }

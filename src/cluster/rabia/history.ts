@@ -69,7 +69,7 @@ export class History {
   /**
    * Returns a message with the decisions from slot `first` on. That slot must still be retained.
    */
-  answer(first: SlotNumber): Message {
+  decisionsFrom(first: SlotNumber): Message {
     return { kind: 'decided', first, decisions: this.#range(first), end: this.end }
   }
 

@@ -55,7 +55,7 @@ export class Journal {
   }
 
   /** Records that the disk had no space for `token`. The log also rejects all later writes. */
-  refuse(token: number): void {
+  writeFailed(token: number): void {
     if (this.#unconfirmed.some((persist) => persist.token >= token)) this.#full = 'refused'
   }
 }

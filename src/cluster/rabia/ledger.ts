@@ -3,7 +3,7 @@ import { sha256Hex } from '../../base/hash.ts'
 import type { Batch, Request } from './batch.ts'
 import { History } from './history.ts'
 import type { StateMachine } from './machine.ts'
-import type { Outcome } from './session.ts'
+import type { RequestOutcome } from './session.ts'
 import { Sessions } from './session.ts'
 import type { SlotNumber } from './slot-number.ts'
 import { decodeSnapshot, encodeSnapshot, type Snapshot } from './snapshot.ts'
@@ -115,4 +115,4 @@ export type LedgerLimits = {
   readonly decisionUnits: number
 }
 
-export type Settled = { readonly request: Request; readonly outcome: Outcome }
+export type Settled = { readonly request: Request; readonly outcome: RequestOutcome }

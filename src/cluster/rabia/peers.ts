@@ -15,12 +15,12 @@ export class Peers {
   }
 
   /** Sets the last slot that `node` has applied. It can decrease if the node has a new disk. */
-  hasApplied(node: NodeId, slot: SlotNumber): void {
+  setApplied(node: NodeId, slot: SlotNumber): void {
     setBounded(this.#applied, node, slot)
   }
 
   /** Records that `node` has applied at least `slot`. */
-  hasReached(node: NodeId, slot: SlotNumber): void {
+  raiseApplied(node: NodeId, slot: SlotNumber): void {
     if (slot > (this.#applied.get(node) ?? -1)) setBounded(this.#applied, node, slot)
   }
 
@@ -30,7 +30,7 @@ export class Peers {
   }
 
   /** Records the last ballot in the message, unless a later ballot from `node` is known. */
-  hear(node: NodeId, { slot, ballots }: Ballots): void {
+  recordBallots(node: NodeId, { slot, ballots }: Ballots): void {
     const ballot = ballots.at(-1)
     const last = this.#lastBallots.get(node)
     if (!ballot) return

@@ -19,12 +19,12 @@ import type { Ballots, Decided, Message, Witness } from './message.ts'
 import { LIMITS, type RabiaOptions, type RabiaStatus } from './options.ts'
 import { Peers } from './peers.ts'
 import { Reader } from './reader.ts'
-import type { Position } from './restored-disk-check.ts'
+import type { LogPosition } from './restored-disk-check.ts'
 import { RetransmissionTimer } from './retransmission-timer.ts'
 import { Sequencer } from './sequencer.ts'
 import type { SlotNumber } from './slot-number.ts'
 import type { Snapshot } from './snapshot.ts'
-import { Transfer } from './transfer.ts'
+import { SnapshotTransfer } from './transfer.ts'
 import { VotingRight } from './voting-right.ts'
 
 /**
@@ -41,7 +41,7 @@ export class Rabia {
   readonly #reader: Reader
   readonly #votingRight: VotingRight
   readonly #sequencer: Sequencer
-  readonly #transfer: Transfer
+  readonly #transfer: SnapshotTransfer
   /**
    * Ballots that cannot be handled yet: ballots for the next slot from members that are ahead, and
    * ballots for the current slot until `RestoredDiskCheck` is done.
@@ -56,7 +56,7 @@ export class Rabia {
     this.#clientRequests = new ClientRequests({ origin: self, boot, out: this.#out, limits })
     this.#reader = new Reader(boot, this.#out)
     this.#votingRight = new VotingRight(options, this.#ledger, this.#out)
-    this.#transfer = new Transfer(this.#ledger, limits, this.#out)
+    this.#transfer = new SnapshotTransfer(this.#ledger, limits, this.#out)
     this.#sequencer = new Sequencer({
       self,
       coin: commonCoin(cluster),
@@ -64,7 +64,7 @@ export class Rabia {
       out: this.#out,
       host: {
         mayVote: () => this.#votingRight.mayVote,
-        speaks: () => this.#votingRight.speak(),
+        castingBallot: () => this.#votingRight.ballotCast(),
         proposing: () => this.#seal(),
         applied: (batch, settled) => this.#applied(batch, settled),
         entered: () => this.#enterSlot(),
@@ -101,7 +101,7 @@ export class Rabia {
   #handle(input: Input): void {
     switch (input.kind) {
       case 'restore':
-        this.#transfer.hold(input.snapshot)
+        this.#transfer.setDurable(input.snapshot)
         this.#restore(input.snapshot)
         break
       case 'replay':
@@ -137,13 +137,13 @@ export class Rabia {
         this.#sequencer.persisted(input.token)
         break
       case 'no-space':
-        this.#sequencer.journal.refuse(input.token)
+        this.#sequencer.journal.writeFailed(input.token)
         break
       case 'saved':
         this.#saved(input.slot)
         break
       case 'not-saved':
-        this.#transfer.refused(input.slot)
+        this.#transfer.saveFailed(input.slot)
         break
     }
   }
@@ -161,11 +161,11 @@ export class Rabia {
       this.#seal()
       this.#repeatTo(peers)
     } else {
-      this.#reader.ask(peers)
+      this.#reader.queryMarks(peers)
     }
     // A non-voter has to poll for decisions.
     const shouldPoll = action === 'ask' || !this.#votingRight.isVoter
-    if (shouldPoll) this.#fetchDecisions(this.#retransmission.turn(peers))
+    if (shouldPoll) this.#fetchDecisions(this.#retransmission.nextPeer(peers))
   }
 
   #isBusy(): boolean {
@@ -182,14 +182,14 @@ export class Rabia {
       this.#out.send(peers, { kind: 'forward', batch })
     }
     this.#fetchDecisions(peers)
-    this.#votingRight.ask(peers)
-    this.#reader.ask(peers)
+    this.#votingRight.sendRecall(peers)
+    this.#reader.queryMarks(peers)
     this.#sequencer.propose()
   }
 
   /** Requests all decisions from the current slot on. */
   #fetchDecisions(peers: readonly NodeId[]): void {
-    if (this.#transfer.isUnderWay) return
+    if (this.#transfer.isInProgress) return
     this.#out.send(peers, { kind: 'fetch', slot: this.#ledger.slot })
   }
 
@@ -245,8 +245,8 @@ export class Rabia {
       if (this.#votingRight.isWaiting) return
       const round = this.#reader.begin(voterSet)
       if (round === undefined) return
-      this.#reader.answer(this.#options.self, round, this.#sequencer.mark)
-      this.#reader.ask(this.#out.peers)
+      this.#reader.recordMark(this.#options.self, round, this.#sequencer.mark)
+      this.#reader.queryMarks(this.#out.peers)
     }
   }
 
@@ -260,20 +260,20 @@ export class Rabia {
         this.#sequencer.propose()
         break
       case 'fetch':
-        this.#peers.hasApplied(from, message.slot - 1)
-        this.#transfer.answer(from, message.slot)
+        this.#peers.setApplied(from, message.slot - 1)
+        this.#transfer.serveDecisions(from, message.slot)
         this.#notePeerSlot(from, message.slot)
         break
       case 'decided':
-        this.#peers.hasReached(from, message.end - 1)
+        this.#peers.raiseApplied(from, message.end - 1)
         this.#receiveDecided(from, message)
         break
       case 'offer':
-        this.#peers.hasReached(from, message.slot)
+        this.#peers.raiseApplied(from, message.slot)
         this.#transfer.consider(from, message)
         break
       case 'snapshot-fetch':
-        this.#transfer.lend(from, message)
+        this.#transfer.serveChunk(from, message)
         break
       case 'snapshot-chunk':
         this.#transfer.add(message)
@@ -283,9 +283,9 @@ export class Rabia {
         this.#out.send([from], { kind: 'mark', round: message.round, slot: this.#sequencer.mark })
         break
       case 'mark':
-        this.#peers.hasReached(from, message.slot - 1)
+        this.#peers.raiseApplied(from, message.slot - 1)
         this.#notePeerSlot(from, message.slot)
-        this.#reader.answer(from, message.round, message.slot)
+        this.#reader.recordMark(from, message.round, message.slot)
         this.#advanceReads()
         break
       case 'recall':
@@ -301,15 +301,15 @@ export class Rabia {
     // Epochs only increase, so an older epoch is invalid in the current slot or a later slot.
     const { epoch } = this.#ledger.voterSet
     if (message.slot >= this.#ledger.slot && message.epoch < epoch) return
-    this.#peers.hear(from, message)
-    this.#peers.hasReached(from, message.slot - 1)
+    this.#peers.recordBallots(from, message)
+    this.#peers.raiseApplied(from, message.slot - 1)
     if (message.batch) this.#sequencer.learn(message.batch)
     const { slot, history } = this.#ledger
     if (message.slot < history.end) {
-      if (this.#sequencer.needsHelp(message)) this.#transfer.answer(from, message.slot)
+      if (this.#sequencer.needsDecisions(message)) this.#transfer.serveDecisions(from, message.slot)
       this.#sequencer.propose()
     } else if (message.slot === slot && this.#votingRight.mayVote) {
-      this.#sequencer.hear(from, message)
+      this.#sequencer.receive(from, message)
     } else {
       const isNeededSoon = this.#votingRight.isVoter && message.slot <= slot + 1
       const hasRoom = this.#earlyBallots.length < EARLY_BALLOTS_MAX
@@ -327,19 +327,19 @@ export class Rabia {
   }
 
   #receiveWitness(from: NodeId, witness: Witness): void {
-    this.#votingRight.hear(from, witness, this.#position())
+    this.#votingRight.receiveWitness(from, witness, this.#position())
     if (!this.#votingRight.mayVote) return
     this.#sequencer.propose()
     this.#advanceReads()
     this.#replayEarlyBallots()
   }
 
-  #position(): Position {
+  #position(): LogPosition {
     return { slot: this.#ledger.slot, own: this.#sequencer.ballots }
   }
 
   #notePeerSlot(from: NodeId, slot: SlotNumber): void {
-    if (this.#retransmission.hearOf(slot, this.#ledger.slot)) this.#fetchDecisions([from])
+    if (this.#retransmission.notePeerSlot(slot, this.#ledger.slot)) this.#fetchDecisions([from])
   }
 
   #applied(batch: Batch | undefined, settled: readonly Settled[]): void {
@@ -373,7 +373,7 @@ export class Rabia {
       this.#restore(snapshot)
       this.#clientRequests.settleKnown(this.#ledger.sessions)
       for (const batch of this.#clientRequests.open) this.#sequencer.queue.add(batch)
-      this.#fetchDecisions(this.#retransmission.turn(this.#out.peers))
+      this.#fetchDecisions(this.#retransmission.nextPeer(this.#out.peers))
       this.#enterSlot()
     }
     this.#transfer.trim(this.#appliedByQuorum())

@@ -29,7 +29,7 @@ export class Reader {
   }
 
   /** Sends or resends the mark query to `peers`, unless the round has enough responses. */
-  ask(peers: readonly NodeId[]): void {
+  queryMarks(peers: readonly NodeId[]): void {
     const round = this.#round
     if (round && round.target === undefined) {
       this.#out.send(peers, { kind: 'mark-query', round: round.name })
@@ -52,7 +52,7 @@ export class Reader {
   }
 
   /** Records `slot` as the mark that `from` has reported for the round `name`. */
-  answer(from: NodeId, name: string, slot: SlotNumber): void {
+  recordMark(from: NodeId, name: string, slot: SlotNumber): void {
     const round = this.#round
     if (!round || round.name !== name || round.target !== undefined) return
     const { members } = round.voterSet

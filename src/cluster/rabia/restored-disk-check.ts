@@ -14,7 +14,7 @@ export class RestoredDiskCheck {
   readonly #boot: string
   readonly #responded = new Set<NodeId>()
   /** A voter's log position at startup. It is cleared when the node casts a new ballot. */
-  #start: Position | undefined
+  #start: LogPosition | undefined
   #isRolledBack = false
 
   constructor(self: NodeId, boot: string) {
@@ -23,7 +23,7 @@ export class RestoredDiskCheck {
   }
 
   /** Records a voter's log position at startup. */
-  start(position: Position): void {
+  start(position: LogPosition): void {
     this.#start = { ...position, own: [...position.own] }
   }
 
@@ -31,7 +31,7 @@ export class RestoredDiskCheck {
    * Records that the node is casting a new ballot. From here on, peers may legitimately report
    * ballots that the log did not contain at startup.
    */
-  speak(): void {
+  ballotCast(): void {
     this.#start = undefined
   }
 
@@ -51,7 +51,7 @@ export class RestoredDiskCheck {
   /**
    * Checks a peer's response against the log, which is at `now`. False means the node must stop.
    */
-  hear(from: NodeId, { boot, slot, ballot }: Witness, now: Position): boolean {
+  receiveWitness(from: NodeId, { boot, slot, ballot }: Witness, now: LogPosition): boolean {
     if (boot !== this.#boot) return true
     if (ballot && !couldHaveCast(this.#start ?? now, slot, ballot)) this.#isRolledBack = true
     this.#responded.add(from)
@@ -59,16 +59,20 @@ export class RestoredDiskCheck {
   }
 
   /** Returns the `peers` that have not responded yet. */
-  unanswered(peers: readonly NodeId[]): readonly NodeId[] {
+  pendingPeers(peers: readonly NodeId[]): readonly NodeId[] {
     return peers.filter((node) => !this.#responded.has(node))
   }
 }
 
 /** A node's current slot, and its own ballots in that slot. */
-export type Position = { readonly slot: SlotNumber; readonly own: readonly Ballot[] }
+export type LogPosition = { readonly slot: SlotNumber; readonly own: readonly Ballot[] }
 
 /** Reports whether a node at this position could have cast `ballot` in `ballotSlot`. */
-function couldHaveCast({ slot, own }: Position, ballotSlot: SlotNumber, ballot: Ballot): boolean {
+function couldHaveCast(
+  { slot, own }: LogPosition,
+  ballotSlot: SlotNumber,
+  ballot: Ballot,
+): boolean {
   // The decisions of all earlier slots are durable before the first ballot of a slot.
   if (ballotSlot !== slot) return ballotSlot < slot
   const recorded = own[roundOf(ballot)]

@@ -30,7 +30,7 @@ export class RetransmissionTimer {
   }
 
   /** Returns the next peer to poll, in round-robin order. */
-  turn(peers: readonly NodeId[]): readonly NodeId[] {
+  nextPeer(peers: readonly NodeId[]): readonly NodeId[] {
     const index = Math.floor(this.#ticks / IDLE_TICKS) % peers.length
     return peers.slice(index, index + 1)
   }
@@ -44,7 +44,7 @@ export class RetransmissionTimer {
    * Records that a peer has reached `slot`, and reports whether a replica at slot `own` should
    * immediately request decisions from it. Returns true at most once per tick.
    */
-  hearOf(slot: SlotNumber, own: SlotNumber): boolean {
+  notePeerSlot(slot: SlotNumber, own: SlotNumber): boolean {
     this.reached(slot)
     // A peer in the next slot does not indicate a gap, because that slot's first ballots can
     // overtake the current slot's last ballots.

@@ -111,9 +111,9 @@ export class Sequencer {
   }
 
   /** Handles a member's ballots for the current slot. */
-  hear(from: NodeId, message: Ballots): void {
+  receive(from: NodeId, message: Ballots): void {
     this.#join()
-    this.#perform(this.#agreement.hear(from, message))
+    this.#perform(this.#agreement.receive(from, message))
   }
 
   /** Applies a peer's decisions that continue this node's log. Reports whether there were any. */
@@ -141,7 +141,7 @@ export class Sequencer {
   }
 
   /** Reports whether the sender of these ballots for an earlier slot still needs decisions. */
-  needsHelp(message: Ballots): boolean {
+  needsDecisions(message: Ballots): boolean {
     if (message.repeats || message.slot < this.#options.ledger.slot - 1) return true
     return message.ballots.some((ballot) => ballot.phase > this.#votedPhase)
   }
@@ -186,7 +186,7 @@ export class Sequencer {
           const persist = this.journal.write()
           this.#ballotToken = persist.token
           out.push(persist)
-          host.speaks()
+          host.castingBallot()
           break
         }
         case 'send':
@@ -222,7 +222,7 @@ export class Sequencer {
     if (batch) this.queue.remove(batch.id)
     this.#forfeitsInRow = batch ? 0 : this.#forfeitsInRow + 1
     this.#votedPhase = this.#agreement.votedPhase
-    this.#waitsForAll = this.#agreement.hasHeardAll
+    this.#waitsForAll = this.#agreement.hasBallotsFromAll
     this.#ballotToken = undefined
     this.#agreement = this.#nextAgreement()
     host.applied(batch, settled)
@@ -244,7 +244,7 @@ export class Sequencer {
       number,
       voterSet,
       find,
-      isPatient: this.#waitsForAll,
+      waitsForAll: this.#waitsForAll,
       carriesBody: this.#forfeitsInRow > 0,
     })
   }
@@ -263,7 +263,7 @@ export type SequencerHost = {
   /** Reports whether this node may cast a ballot in the current slot. */
   mayVote(): boolean
   /** Called when this node starts to persist a new ballot. */
-  speaks(): void
+  castingBallot(): void
   /** Called when this node's proposal is durable, just before it is sent. */
   proposing(): void
   /** Called with the outcomes of an applied slot. The ledger is at the next slot. */

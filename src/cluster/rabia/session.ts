@@ -129,7 +129,7 @@ type Session = {
 
 type Position = { readonly stamp: SlotNumber; readonly slot: SlotNumber }
 
-type KnownOutcome = Exclude<Outcome, { kind: 'busy' }>
+type KnownOutcome = Exclude<RequestOutcome, { kind: 'busy' }>
 
 type Executed = KnownOutcome | Extract<Applied, { kind: 'stalled' }>
 
@@ -149,7 +149,7 @@ function knownOutcome(session: Session, seq: number): KnownOutcome | undefined {
  * - `superseded`: the client has since sent a request with a higher number. This attempt changed
  *   nothing.
  */
-export type Outcome =
+export type RequestOutcome =
   | { readonly kind: 'applied'; readonly result: string }
   | { readonly kind: 'busy'; readonly reason: string }
   | { readonly kind: 'expired' }

@@ -1,5 +1,5 @@
 import type { NodeId } from '../../base/ids.ts'
-import { Archive } from './archive.ts'
+import { SnapshotArchive } from './archive.ts'
 import type { Batch } from './batch.ts'
 import { CatchUp } from './catch-up.ts'
 import type { EffectList } from './effect-list.ts'
@@ -14,11 +14,11 @@ import { isReadable, type Snapshot, snapshotOf } from './snapshot.ts'
  * to nodes that need decisions that have been dropped. A snapshot from another node is saved
  * locally before it replaces the state.
  */
-export class Transfer {
+export class SnapshotTransfer {
   readonly #ledger: Ledger
   readonly #limits: LedgerLimits
   readonly #out: EffectList
-  readonly #archive = new Archive()
+  readonly #archive = new SnapshotArchive()
   readonly #catchUp = new CatchUp()
   /** A complete snapshot from another node that is waiting to be saved. */
   #received: Snapshot | undefined
@@ -44,13 +44,13 @@ export class Transfer {
    * Whether another node's snapshot is being fetched or saved. There is no need to request
    * decisions during that time.
    */
-  get isUnderWay(): boolean {
-    return this.#catchUp.isUnderWay || this.#received !== undefined
+  get isInProgress(): boolean {
+    return this.#catchUp.isInProgress || this.#received !== undefined
   }
 
   /** Records the snapshot that the node has on its disk at startup. */
-  hold(snapshot: Snapshot): void {
-    this.#archive.hold(snapshot)
+  setDurable(snapshot: Snapshot): void {
+    this.#archive.setDurable(snapshot)
   }
 
   /** Counts an applied slot towards the next snapshot. */
@@ -64,30 +64,30 @@ export class Transfer {
     const { decisions, decisionUnits } = this.#limits
     // Snapshot at half the history limits. While a peer is fetching the current snapshot, wait for
     // the full limits, so that a slow reader can finish.
-    const factor = this.#archive.isLent ? 1 : 2
+    const factor = this.#archive.isBeingFetched ? 1 : 2
     if (this.#slots * factor < decisions && this.#units * factor < decisionUnits) return
     this.takeSnapshot()
   }
 
   /** Takes a snapshot, unless another snapshot is being saved or the ledger has stalled. */
   takeSnapshot(): void {
-    if (!this.#archive.isFree || this.#received || this.#ledger.stalled !== undefined) return
+    if (!this.#archive.isIdle || this.#received || this.#ledger.stalled !== undefined) return
     this.#out.push(this.#archive.save(this.#ledger.snapshot()))
     this.#slots = 0
     this.#units = 0
   }
 
   /** Sends decisions or a snapshot offer to a node that needs slot `first`, if it is decided. */
-  answer(from: NodeId, first: SlotNumber): void {
+  serveDecisions(from: NodeId, first: SlotNumber): void {
     const { history } = this.#ledger
     if (first >= history.end) return
-    const message = first < history.first ? this.#archive.offer() : history.answer(first)
+    const message = first < history.first ? this.#archive.offer() : history.decisionsFrom(first)
     if (message) this.#out.send([from], message)
   }
 
   /** Responds to a node that is fetching a snapshot. */
-  lend(from: NodeId, request: SnapshotFetch): void {
-    const message = this.#archive.answer(request)
+  serveChunk(from: NodeId, request: SnapshotFetch): void {
+    const message = this.#archive.respond(request)
     if (message) this.#out.send([from], message)
   }
 
@@ -138,8 +138,8 @@ export class Transfer {
   }
 
   /** Schedules a retry after a save failed for lack of disk space. */
-  refused(slot: SlotNumber): void {
-    this.#archive.refuse(slot)
+  saveFailed(slot: SlotNumber): void {
+    this.#archive.saveFailed(slot)
   }
 
   /** Advances the timers. `agreed` is the last slot that n − f members have applied. */
@@ -175,6 +175,6 @@ export class Transfer {
   #saveReceived(): void {
     if (!this.#received) return
     if (this.#received.slot < this.#ledger.slot) this.#received = undefined
-    else if (this.#archive.isFree) this.#out.push(this.#archive.save(this.#received))
+    else if (this.#archive.isIdle) this.#out.push(this.#archive.save(this.#received))
   }
 }

@@ -3,7 +3,7 @@ import type { EffectList } from './effect-list.ts'
 import type { Ledger } from './ledger.ts'
 import type { Witness } from './message.ts'
 import type { RabiaOptions } from './options.ts'
-import { type Position, RestoredDiskCheck } from './restored-disk-check.ts'
+import { type LogPosition, RestoredDiskCheck } from './restored-disk-check.ts'
 import type { VoterSet } from './voter-set.ts'
 
 /** Tracks whether this node may vote in the current slot, and which peers it broadcasts to. */
@@ -48,14 +48,14 @@ export class VotingRight {
   }
 
   /** Starts the disk check after log replay has brought the node to `position`. */
-  start(position: Position): void {
+  start(position: LogPosition): void {
     this.#hasStarted = true
     if (this.#isVoter) this.#diskCheck.start(position)
   }
 
   /** Records that the node is casting a new ballot. */
-  speak(): void {
-    this.#diskCheck.speak()
+  ballotCast(): void {
+    this.#diskCheck.ballotCast()
   }
 
   /** Updates the voter status and the peers after the ledger has advanced. */
@@ -69,21 +69,21 @@ export class VotingRight {
     // also uses its contacts.
     const nodes = this.#isVoter ? voterSet.members : [...voterSet.members, ...contacts]
     this.#out.peers = [...new Set(nodes)].filter((node) => node !== self)
-    if (this.#hasStarted) this.ask(this.#out.peers)
+    if (this.#hasStarted) this.sendRecall(this.#out.peers)
   }
 
   /** Sends `recall` to the `peers` that have not responded to the disk check yet (R15). */
-  ask(peers: readonly NodeId[]): void {
+  sendRecall(peers: readonly NodeId[]): void {
     if (!this.#isVoter) return
     const { boot } = this.#options
-    this.#out.send(this.#diskCheck.unanswered(peers), { kind: 'recall', boot })
+    this.#out.send(this.#diskCheck.pendingPeers(peers), { kind: 'recall', boot })
   }
 
   /** Handles a response to `recall`. `position` is the node's current log position. */
-  hear(from: NodeId, witness: Witness, position: Position): void {
+  receiveWitness(from: NodeId, witness: Witness, position: LogPosition): void {
     // A stalled node has not replayed its whole log, and another incarnation has a different log.
     if (this.#ledger.stalled !== undefined || !this.#isVoter) return
-    if (this.#diskCheck.hear(from, witness, position)) return
+    if (this.#diskCheck.receiveWitness(from, witness, position)) return
     this.#out.push({ kind: 'fatal', reason: 'rolled-back' })
   }
 }

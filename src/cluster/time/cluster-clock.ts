@@ -62,8 +62,8 @@ export class ClusterClock implements DeletionClock {
   }
 
   /** Records the wall clock time from a heartbeat of `peer`. */
-  hear(peer: NodeId, clockMs: number): void {
-    this.#peers.hear(peer, clockMs, this.#options.monotonic.nowMs())
+  recordPeerClock(peer: NodeId, clockMs: number): void {
+    this.#peers.record(peer, clockMs, this.#options.monotonic.nowMs())
     if (this.reachedMs() === 0) this.advance(0)
   }
 

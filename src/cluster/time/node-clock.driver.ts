@@ -49,7 +49,8 @@ export class NodeClock {
       monotonic: systemClock,
       guard: saved?.guard,
     })
-    member.roles.liveness.onClock = (peer, clockMs) => this.deletionClock.hear(peer, clockMs)
+    member.roles.liveness.onClock = (peer, clockMs) =>
+      this.deletionClock.recordPeerClock(peer, clockMs)
   }
 
   start(): void {

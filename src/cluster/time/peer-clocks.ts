@@ -18,7 +18,7 @@ const REPORT_AGE_MAX_MS = 60_000
 export class PeerClocks {
   readonly #reports = new Map<NodeId, Reports>()
 
-  hear(peer: NodeId, clockMs: number, nowMs: number): void {
+  record(peer: NodeId, clockMs: number, nowMs: number): void {
     const reports = this.#recent(peer, nowMs)
     if (this.#reports.get(peer)?.lastClockMs === clockMs) return
     const offsetsMs = [...(reports?.offsetsMs ?? []), clockMs - nowMs].slice(-REPORTS_KEPT)

@@ -10,10 +10,10 @@ import { LocalCheck, type LocalCheckOptions } from './local-check.driver.ts'
 import type { MemberCheck, Unreadable, Verifier } from './verifier.ts'
 import {
   type CallName,
-  decodeAnswer,
   decodeRequest,
-  encodeAnswer,
+  decodeResponse,
   encodeRequest,
+  encodeResponse,
   type Input,
   type Output,
 } from './verify-call.ts'
@@ -72,7 +72,7 @@ export class ClusterVerifier implements Verifier {
         const request = decodeRequest(bytes)
         if (request === undefined) return undefined
         const { name, input } = request
-        return this.#handle(name, input).then((output) => encodeAnswer(name, output))
+        return this.#handle(name, input).then((output) => encodeResponse(name, output))
       },
     })
   }
@@ -154,7 +154,7 @@ export class ClusterVerifier implements Verifier {
       const response = this.#handle(name, input).catch(() => undefined)
       return Promise.race([response, timedOut]).finally(() => clearTimeout(timer))
     }
-    const decode = (bytes: Uint8Array) => decodeAnswer(name, bytes)
+    const decode = (bytes: Uint8Array) => decodeResponse(name, bytes)
     const response = await this.#calls.call(node, encodeRequest(name, input), { timeoutMs, decode })
     return response.ok ? response.value : undefined
   }

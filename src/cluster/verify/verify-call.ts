@@ -97,12 +97,12 @@ export function decodeRequest(bytes: Uint8Array) {
   })
 }
 
-export function encodeAnswer<N extends CallName>(name: N, output: Output<N>): Uint8Array {
+export function encodeResponse<N extends CallName>(name: N, output: Output<N>): Uint8Array {
   return utf8(JSON.stringify(CALLS[name].output.pack(output)))
 }
 
 /** Decodes a response, or returns undefined if it is malformed. */
-export function decodeAnswer<N extends CallName>(
+export function decodeResponse<N extends CallName>(
   name: N,
   bytes: Uint8Array,
 ): Output<N> | undefined {

@@ -41,7 +41,7 @@ export class Acceptor {
     this.#options = options
     // A silent connection is closed one tick after `SILENT_TICKS_MAX`, so wait longer than that.
     this.#claims = new Claims((SILENT_TICKS_MAX + 2) * options.limits.pingMs)
-    const { tls, onMistrusted, invitations } = options.transport
+    const { tls, onUntrustedCertificate, invitations } = options.transport
     this.#secretTls = new SecretTlsServer(options.transport, {
       onNode: (socket) => this.#greet(withTls(socket)),
       onInvited: (socket, invitation) => {
@@ -53,7 +53,7 @@ export class Acceptor {
       tls,
       (socket) => this.#trackPending(socket),
       (bound) => this.#greet(bound),
-      (host, reason) => onMistrusted?.(host, reason),
+      (host, reason) => onUntrustedCertificate?.(host, reason),
     )
   }
 
@@ -160,13 +160,13 @@ export class Acceptor {
       onTls: offersTls ? (raw) => this.#secretTls.accept(raw) : undefined,
       onPiece: (piece) => {
         const introduction =
-          inbound === undefined ? handshake.meet(piece) : err('malformed' as const)
+          inbound === undefined ? handshake.verifyIntroduction(piece) : err('malformed' as const)
         if (!introduction.ok) {
           return this.#failHandshake({ connection, key, fault: introduction.error })
         }
         const { hello } = introduction.value
         if (!isEncrypted && transport.requiresTls?.()) {
-          transport.onClear?.(hello.node)
+          transport.onUnencryptedPeer?.(hello.node)
           return this.#failHandshake({ connection, key, fault: 'refused' })
         }
         const host = socket.remoteAddress ?? ''

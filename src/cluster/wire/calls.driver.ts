@@ -65,8 +65,9 @@ export class Calls {
     const { number, frame, bytes } = request instanceof Uint8Array ? this.#copy(request) : request
     const { length } = bytes
     assert(length <= CALL_BYTES_MAX, 'the request exceeds the maximum message size')
-    const exceedsBytes = load.asked.size > 0 && load.askedBytes + length > this.#limits.askedBytes
-    const isFull = load.asked.size >= this.#limits.asked || exceedsBytes
+    const exceedsBytes =
+      load.pending.size > 0 && load.pendingBytes + length > this.#limits.pendingBytes
+    const isFull = load.pending.size >= this.#limits.pending || exceedsBytes
     if (isFull) return notSent(`too many requests to ${to} are pending`)
     const { network, channel, clock = systemClock } = this.#options
     if (!network.send(to, channel, frame)) {
@@ -74,13 +75,13 @@ export class Calls {
         network.isConnected(to) ? `too much data is queued for ${to}` : `${to} cannot be reached`,
       )
     }
-    load.askedBytes += length
+    load.pendingBytes += length
     const { promise, resolve } = Promise.withResolvers<Result<T, CallFailure>>()
     const timer = clock.after(timeoutMs, () => finish(noResponse(`${to} is not responding`)))
     const finish = (result: Result<T, CallFailure>) => {
       timer.cancel()
-      load.asked.delete(number)
-      load.askedBytes -= length
+      load.pending.delete(number)
+      load.pendingBytes -= length
       this.#dropIfIdle(to, load)
       resolve(result)
     }
@@ -89,7 +90,7 @@ export class Calls {
       finish(decoded === undefined ? noResponse(`${to} sent an invalid response`) : ok(decoded))
       return decoded !== undefined
     }
-    load.asked.set(number, { complete, fail: (failure) => finish(err(failure)) })
+    load.pending.set(number, { complete, fail: (failure) => finish(err(failure)) })
     return promise
   }
 
@@ -114,7 +115,7 @@ export class Calls {
     if (kind === REQUEST) return this.#isClosed || this.#serve(from, number, bytes)
     if (kind !== RESPONSE && bytes.length > 0) return false
     // The call is undefined if the response arrives late.
-    const call = this.#peers.get(from)?.asked.get(number)
+    const call = this.#peers.get(from)?.pending.get(number)
     switch (kind) {
       case RESPONSE:
         return call?.complete(bytes) ?? true
@@ -186,7 +187,7 @@ export class Calls {
   }
 
   #fail(peer: NodeId, reason: string): void {
-    const { asked: pending = [] } = this.#peers.get(peer) ?? {}
+    const { pending = [] } = this.#peers.get(peer) ?? {}
     for (const [, { fail }] of [...pending]) fail({ kind: 'no-answer', reason })
   }
 
@@ -194,8 +195,8 @@ export class Calls {
     const known = this.#peers.get(peer)
     if (known !== undefined) return known
     const load: PeerLoad = {
-      asked: new Map(),
-      askedBytes: 0,
+      pending: new Map(),
+      pendingBytes: 0,
       served: 0,
       servedBytes: 0,
       unsent: [],
@@ -205,7 +206,7 @@ export class Calls {
   }
 
   #dropIfIdle(peer: NodeId, load: PeerLoad): void {
-    if (load.asked.size === 0 && load.served === 0) this.#peers.delete(peer)
+    if (load.pending.size === 0 && load.served === 0) this.#peers.delete(peer)
   }
 }
 
@@ -250,8 +251,8 @@ export type CallFailure = { readonly kind: 'not-sent' | 'no-answer'; readonly re
 /** Limits for the calls with one peer. A single request is always accepted, however large. */
 export type CallLimits = {
   /** Maximum outgoing requests that are waiting for a response. */
-  readonly asked: number
-  readonly askedBytes: number
+  readonly pending: number
+  readonly pendingBytes: number
   /**
    * Maximum incoming requests that are being handled, or whose response is not sent yet. Further
    * requests are rejected.
@@ -271,8 +272,8 @@ const CALL_BYTES_MAX = PAYLOAD_BYTES_MAX - HEAD_BYTES
  * peers they use about 100 MiB at most.
  */
 const DEFAULT_LIMITS: CallLimits = {
-  asked: 1_024,
-  askedBytes: 16 * 1_024 * 1_024,
+  pending: 1_024,
+  pendingBytes: 16 * 1_024 * 1_024,
   served: 1_024,
   servedBytes: 16 * 1_024 * 1_024,
 }
@@ -292,8 +293,8 @@ type PendingCall = {
 
 type PeerLoad = {
   /** Outgoing calls that are waiting for a response, by call number. */
-  readonly asked: Map<number, PendingCall>
-  askedBytes: number
+  readonly pending: Map<number, PendingCall>
+  pendingBytes: number
   served: number
   servedBytes: number
   /** Responses that the network has not accepted yet. */

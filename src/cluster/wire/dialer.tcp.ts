@@ -65,7 +65,7 @@ export class Dialer {
     return this.#incarnation !== undefined
   }
 
-  get isClear(): boolean {
+  get isUnencrypted(): boolean {
     return this.isConnected && !this.#isEncrypted
   }
 
@@ -76,7 +76,8 @@ export class Dialer {
   update(peer: Peer): void {
     const hasMoved = peer.address !== this.#peer.address
     this.#peer = peer
-    const isOtherIncarnation = this.#incarnation !== undefined && !isSame(peer, this.#incarnation)
+    const isOtherIncarnation =
+      this.#incarnation !== undefined && !matchesIncarnation(peer, this.#incarnation)
     // The dialer may have found the peer at its new address before that address was committed.
     const isAtOldAddress = hasMoved && peer.address !== this.#address
     if (isAtOldAddress || isOtherIncarnation) this.#connection?.end('the membership has changed')
@@ -84,7 +85,7 @@ export class Dialer {
   }
 
   /** Dials immediately, because the peer has connected from `host` and advertised `address`. */
-  returned(address: string, host: string): void {
+  peerDialedIn(address: string, host: string): void {
     const advertised = parseAddress(address)
     const isHostName = advertised !== undefined && isIP(advertised.host) === 0
     this.#advertisedAddress = address
@@ -243,7 +244,7 @@ export class Dialer {
   #decided(connection: Connection, hello: Hello, decision: Admission): void {
     const { transport } = this.#options
     if (connection.hasEnded) return
-    if (!decision.admit || !isSame(this.#peer, hello.incarnation)) {
+    if (!decision.admit || !matchesIncarnation(this.#peer, hello.incarnation)) {
       transport.counts.refused++
       const reason = decision.admit ? 'other-incarnation' : decision.reason
       connection.end(`this node rejected it: ${reason}`)
@@ -359,6 +360,6 @@ export type DialerOptions = {
 }
 
 /** Reports whether `incarnation` matches the peer's committed incarnation, if it has one. */
-export function isSame(peer: Peer, incarnation: string): boolean {
+export function matchesIncarnation(peer: Peer, incarnation: string): boolean {
   return peer.incarnation === undefined || peer.incarnation === incarnation
 }

@@ -81,7 +81,7 @@ export class AcceptingHandshake {
     return greetingOf(this.#options.nonce)
   }
 
-  meet(introduction: Uint8Array): Result<Introduction, HandshakeFault> {
+  verifyIntroduction(introduction: Uint8Array): Result<Introduction, HandshakeFault> {
     if (introduction[0] !== PROTOCOL_VERSION) return err('malformed')
     for (const secret of this.#secrets) {
       const body = provenBody(secret, DIALER_PROOF, this.#transcript, introduction)

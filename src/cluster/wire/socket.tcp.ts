@@ -31,14 +31,14 @@ export function dialWith(tls: TransportTls | undefined): Dial {
 
 /**
  * Creates a server that reports each connection twice: to `onRaw` when it is accepted, and to
- * `onReady` after the TLS handshake, or immediately if there are no certificates. `onMistrusted` is
+ * `onReady` after the TLS handshake, or immediately if there are no certificates. `onUntrustedCertificate` is
  * called with the reason when a client's certificate is rejected.
  */
 export function serverWith(
   tls: TransportTls | undefined,
   onRaw: (socket: Socket) => void,
   onReady: (socket: BoundSocket) => void,
-  onMistrusted: (host: string, reason: string) => void,
+  onUntrustedCertificate: (host: string, reason: string) => void,
 ): Server {
   if (tls === undefined) {
     const server = createServer()
@@ -55,7 +55,7 @@ export function serverWith(
   server.on('tlsClientError', (_cause, { authorizationError, remoteAddress = '' }) => {
     // `authorizationError` is the error code, although Node's types declare it as an Error.
     const reason = certificateFault(`${authorizationError}`)
-    if (reason !== undefined) onMistrusted(remoteAddress, reason)
+    if (reason !== undefined) onUntrustedCertificate(remoteAddress, reason)
   })
   return server.on('connection', onRaw).on('secureConnection', (socket) => onReady(withTls(socket)))
 }

@@ -1,5 +1,5 @@
 import { concat } from '../../base/bytes.ts'
-import { giveBack, transientBytes } from '../../base/transient.ts'
+import { freeBuffer, transientBytes } from '../../base/transient.ts'
 
 /** Size of the big-endian length prefix of each piece. */
 export const LENGTH_BYTES = 4
@@ -75,7 +75,7 @@ export class Splitter {
       if (this.#start < chunk.length) break
       this.#chunks.shift()
       this.#start = 0
-      giveBack(chunk)
+      freeBuffer(chunk)
     }
     this.#bytes -= piece.length
     return piece

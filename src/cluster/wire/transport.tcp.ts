@@ -1,7 +1,7 @@
 import { assert } from '../../base/assert.ts'
 import type { NodeId } from '../../base/ids.ts'
 import { Acceptor } from './acceptor.tcp.ts'
-import { Dialer, isSame } from './dialer.tcp.ts'
+import { Dialer, matchesIncarnation } from './dialer.tcp.ts'
 import { PAYLOAD_BYTES_MAX } from './frame.ts'
 import { type Dial, dialWith } from './socket.tcp.ts'
 import {
@@ -41,7 +41,7 @@ export class TcpTransport implements Transport {
       transport: options,
       limits: this.#limits,
       confirm: (hello) => this.#checkMembership(hello),
-      onAdmitted: ({ node, address }, host) => this.#dialers.get(node)?.returned(address, host),
+      onAdmitted: ({ node, address }, host) => this.#dialers.get(node)?.peerDialedIn(address, host),
     })
     this.#ticker = setInterval(() => this.#tick(), this.#limits.pingMs)
   }
@@ -107,8 +107,8 @@ export class TcpTransport implements Transport {
     return this.#dialers.get(peer)?.isConnected ?? false
   }
 
-  isClear(peer: NodeId): boolean {
-    return this.#dialers.get(peer)?.isClear ?? false
+  isUnencrypted(peer: NodeId): boolean {
+    return this.#dialers.get(peer)?.isUnencrypted ?? false
   }
 
   #createDialer(peer: Peer): Dialer {
@@ -123,7 +123,7 @@ export class TcpTransport implements Transport {
   #checkMembership({ node, incarnation }: Hello): Admission {
     const peer = this.#peers.get(node)
     if (peer === undefined) return { admit: false, reason: 'not-a-member' }
-    return isSame(peer, incarnation)
+    return matchesIncarnation(peer, incarnation)
       ? { admit: true }
       : { admit: false, reason: 'other-incarnation' }
   }

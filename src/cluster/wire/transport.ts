@@ -31,7 +31,7 @@ export interface Transport {
   /** Reports whether the outgoing connection to `peer` is up. */
   isConnected(peer: NodeId): boolean
   /** Reports whether the outgoing connection to `peer` is up and unencrypted. */
-  isClear(peer: NodeId): boolean
+  isUnencrypted(peer: NodeId): boolean
 }
 
 /** Settings and callbacks of a transport. Callbacks are called one at a time and must not throw. */
@@ -92,9 +92,9 @@ export type TransportOptions = {
    * Called each time a client at `host` connects with an untrusted certificate. `reason` is text
    * for the operator.
    */
-  onMistrusted?(host: string, reason: string): void
+  onUntrustedCertificate?(host: string, reason: string): void
   /** Called each time `peer`, which knows the secret, is rejected because it dialed without TLS. */
-  onClear?(peer: NodeId): void
+  onUnencryptedPeer?(peer: NodeId): void
   /**
    * Called each time a second process of `peer`, at `host`, is rejected because the first process
    * still responds.

@@ -1,6 +1,6 @@
 /** Shows where a library is used: running applications, hosted artifacts and recent downloads. */
 import { Link } from 'wouter-preact'
-import { firstOf } from '../../api-types/advisories-text.ts'
+import { abbreviateList } from '../../api-types/advisories-text.ts'
 import type {
   Affected as AffectedResponse,
   AffectedVersions,
@@ -111,7 +111,7 @@ function Suspects({ response }: { readonly response: AffectedResponse }) {
 
 const SUSPECT_COLUMNS: readonly Column<SuspectClasses>[] = [
   { title: 'In', cell: ({ holder }) => <span class="anywhere">{holder}</span> },
-  { title: 'Versions', cell: ({ versions }) => firstOf(versions) },
+  { title: 'Versions', cell: ({ versions }) => abbreviateList(versions) },
   { title: 'Repository', cell: ({ repository }) => repository ?? '(running)' },
   { title: 'Package', cell: (it) => <span class="anywhere">{it.package}</span> },
   { title: 'Where', cell: ({ chain }) => <span class="faint anywhere">{chain.join(' → ')}</span> },

@@ -1,5 +1,5 @@
 /** Lists the applications and artifacts that depend on versions about to be deleted. */
-import { firstOf } from '../../api-types/advisories-text.ts'
+import { abbreviateList } from '../../api-types/advisories-text.ts'
 import type { listDependents } from '../../api-types/catalog.ts'
 import type { getAffected } from '../../api-types/contents.ts'
 import { showCount } from '../../base/text.ts'
@@ -99,7 +99,7 @@ async function dependentsOf(
     }
   }
   const isPartial = affected.isIndexing || affected.isLimited || affected.coverage.notIndexed > 0
-  const hostedNames = [...hosted].map(([name, kept]) => `${name} ${firstOf([...kept])}`)
+  const hostedNames = [...hosted].map(([name, kept]) => `${name} ${abbreviateList([...kept])}`)
   return {
     names: [...running, ...hostedNames],
     isComplete: !isPartial && affected.next === undefined && declared.next === undefined,

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
 import { Link } from 'wouter-preact'
 import { advisoryIdIn } from '../../api-types/advisories-text.ts'
-import type { findArtifacts, SearchAnswer } from '../../api-types/catalog.ts'
+import type { findArtifacts, SearchResponse } from '../../api-types/catalog.ts'
 import { callRepository } from '../api/client.ts'
 import { useLoad } from '../api/use-load.ts'
 import { Button } from '../components/button.tsx'
@@ -101,13 +101,13 @@ const QUERY_KIND_SUFFIXES = {
   class: ' by class name',
 }
 
-function summaryOf({ hits, hasMore, kind }: SearchAnswer, q: string): string {
+function summaryOf({ hits, hasMore, kind }: SearchResponse, q: string): string {
   if (q === '') return 'The most recently updated artifacts'
   const prefix = hasMore ? 'More than ' : ''
   return `${prefix}${showCount(hits.length, 'artifact')} found${QUERY_KIND_SUFFIXES[kind]}`
 }
 
-function NoHits({ kind }: Pick<SearchAnswer, 'kind'>) {
+function NoHits({ kind }: Pick<SearchResponse, 'kind'>) {
   if (kind === 'checksum') return <Empty title="No files match this checksum" />
   return (
     <Empty title="Nothing found">

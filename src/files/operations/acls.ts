@@ -5,7 +5,7 @@ import {
   isPublicByPolicy,
   requirePrivateBucket,
 } from '../protocol/acl.ts'
-import { type Outcome, refuse } from '../refusal.ts'
+import { refuse, type S3Result } from '../refusal.ts'
 import { isPublic, withPublic } from '../store/records.ts'
 import { type Call, type Operation, ownerOf, readXml, xmlReply } from './call.ts'
 
@@ -38,7 +38,7 @@ export const putObjectAcl: Operation = async (call) => {
   return changed.ok ? ok({ kind: 'ok' }) : changed
 }
 
-async function requestsPublicAcl(call: Call): Promise<Outcome<boolean>> {
+async function requestsPublicAcl(call: Call): Promise<S3Result<boolean>> {
   const { headers } = call.request
   const document = await readXml(call, ROOT)
   if (!document.ok) return document

@@ -9,7 +9,7 @@ import { USER_METADATA_PREFIX } from '../protocol/metadata.ts'
 import { type Headers, headerValueOf, type Request } from '../protocol/request.ts'
 import { SIGNATURE_PARAMETERS } from '../protocol/signature.ts'
 import { V2_HEADERS, V2_PARAMETERS } from '../protocol/signature-v2.ts'
-import { notImplemented, type Outcome, refuse } from '../refusal.ts'
+import { notImplemented, refuse, type S3Result } from '../refusal.ts'
 
 export type HeaderRules = {
   /** Operation name, as in the S3 API reference. */
@@ -83,7 +83,7 @@ const SIGNIFICANT_NAMES = [
 const EMPTY_CRC32 = 'AAAAAA=='
 
 /** Rejects unsupported headers that matter, and returns the names of unknown, ignored headers. */
-export function checkHeaders(rules: HeaderRules, headers: Headers): Outcome<readonly string[]> {
+export function checkHeaders(rules: HeaderRules, headers: Headers): S3Result<readonly string[]> {
   const unknown: string[] = []
   for (const [name, value] of headers) {
     if (!name.startsWith('x-amz-') || name.startsWith(USER_METADATA_PREFIX)) continue
@@ -101,7 +101,7 @@ export function checkHeaders(rules: HeaderRules, headers: Headers): Outcome<read
  * Removes the signature parameters from a presigned URL's query, and turns the query parameters
  * that stand for headers into headers.
  */
-export function withQueryHeaders(request: Request): Outcome<Request> {
+export function withQueryHeaders(request: Request): S3Result<Request> {
   const isV2 = request.query.has('AWSAccessKeyId')
   const isMoved = (name: string) => {
     if (/^x-amz-/i.test(name)) return true
@@ -122,7 +122,7 @@ export function withQueryHeaders(request: Request): Outcome<Request> {
 }
 
 /** Validates a query parameter or form field that stands for a header, and adds it to `headers`. */
-export function addHeader(headers: Map<string, string>, name: string, text: string): Outcome {
+export function addHeader(headers: Map<string, string>, name: string, text: string): S3Result {
   const value = headerValueOf(text)
   if (value === undefined || !/^[\w!#$%&'*+.^`|~-]+$/.test(name)) {
     return refuse('InvalidArgument', `${name} is not a valid header.`)

@@ -10,7 +10,7 @@ import {
 import { unquote } from '../protocol/conditions.ts'
 import type { Headers } from '../protocol/request.ts'
 import { childrenOf, childText, malformedXml, type XmlElement } from '../protocol/xml.ts'
-import { type Outcome, refuse } from '../refusal.ts'
+import { refuse, type S3Result } from '../refusal.ts'
 import type { PartRecord, UploadRecord } from '../store/records.ts'
 import type { Assembly } from '../store/uploads.ts'
 
@@ -26,7 +26,7 @@ export function assemble(
   document: XmlElement,
   upload: UploadRecord,
   stored: readonly PartRecord[],
-): Outcome<Assembly> {
+): S3Result<Assembly> {
   const listed = listedParts(document, stored)
   if (!listed.ok) return listed
   const parts = listed.value
@@ -56,7 +56,7 @@ export function listedEtag(document: XmlElement): string | undefined {
   return etags.every((etag) => /^[0-9a-f]{32}$/.test(etag)) ? multipartEtag(etags) : undefined
 }
 
-function listedParts(document: XmlElement, stored: readonly PartRecord[]): Outcome<PartRecord[]> {
+function listedParts(document: XmlElement, stored: readonly PartRecord[]): S3Result<PartRecord[]> {
   const byNumber = new Map(stored.map((part) => [part.number, part]))
   const parts: PartRecord[] = []
   for (const element of childrenOf(document, 'Part')) {
@@ -94,7 +94,7 @@ function checksumOf(
   headers: Headers,
   { checksumMethod }: UploadRecord,
   parts: readonly PartRecord[],
-): Outcome<Checksum | undefined> {
+): S3Result<Checksum | undefined> {
   const sentAlgorithm = ALGORITHMS.find((each) => headers.has(checksumHeader(each)))
   const sentMethod = sentAlgorithm && ({ algorithm: sentAlgorithm, type: 'FULL_OBJECT' } as const)
   const method = checksumMethod ?? sentMethod

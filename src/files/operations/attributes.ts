@@ -1,7 +1,7 @@
 import { ok } from '../../base/result.ts'
 import { checkRead, httpDate, PRECONDITION_FAILED } from '../protocol/conditions.ts'
 import type { XmlFields } from '../protocol/xml.ts'
-import { type Outcome, refuse } from '../refusal.ts'
+import { refuse, type S3Result } from '../refusal.ts'
 import { type Layout, PARTS } from '../store/records.ts'
 import { type Call, checksumField, type Operation, xmlReply } from './call.ts'
 import { PAGE_SIZE_MAX } from './listings.ts'
@@ -46,7 +46,7 @@ async function partFields(
   { request, store }: Call,
   uploadId: string,
   layout: Layout,
-): Promise<Outcome<XmlFields>> {
+): Promise<S3Result<XmlFields>> {
   const maxText = request.headers.get('x-amz-max-parts') ?? `${PAGE_SIZE_MAX}`
   const markerText = request.headers.get('x-amz-part-number-marker') ?? '0'
   if (!/^\d+$/.test(maxText) || !/^\d+$/.test(markerText)) {

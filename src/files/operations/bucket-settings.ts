@@ -4,7 +4,7 @@ import { corsFields, parseCors } from '../protocol/cors.ts'
 import { lifecycleFields, parseLifecycle } from '../protocol/lifecycle.ts'
 import { BUCKET_TAGS_MAX, parseTags, tagFields } from '../protocol/tags.ts'
 import { malformedXml, type XmlElement, type XmlFields } from '../protocol/xml.ts'
-import { type ErrorCode, type Outcome, refuse } from '../refusal.ts'
+import { type ErrorCode, refuse, type S3Result } from '../refusal.ts'
 import type { BucketSettings } from '../store/records.ts'
 import { NO_CONTENT, type Operation, readXml, xmlReply } from './call.ts'
 
@@ -16,7 +16,7 @@ type Setting<Name extends keyof BucketSettings> = {
   readonly missingCode: ErrorCode
   /** Reply kind for a successful PUT. */
   readonly putReply: 'ok' | 'no-content'
-  parse(document: XmlElement): Outcome<BucketSettings[Name]>
+  parse(document: XmlElement): S3Result<BucketSettings[Name]>
   fields(value: NonNullable<BucketSettings[Name]>): XmlFields
 }
 

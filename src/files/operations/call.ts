@@ -3,7 +3,7 @@ import type { Checksum } from '../protocol/checksum.ts'
 import type { Payload, PayloadOptions } from '../protocol/payload.ts'
 import type { Request } from '../protocol/request.ts'
 import { formatXml, parseXml, type XmlElement, type XmlFields } from '../protocol/xml.ts'
-import type { Outcome } from '../refusal.ts'
+import type { S3Result } from '../refusal.ts'
 import type { BlueprintStore } from '../store/blueprint-store.ts'
 import { readWhole } from '../store/source.ts'
 
@@ -12,7 +12,7 @@ export type Call = {
   readonly request: Request
   readonly store: BlueprintStore
   /** Opens the request body. A client that expects `100 Continue` gets it on the first read. */
-  payload(options: PayloadOptions): Outcome<Payload>
+  payload(options: PayloadOptions): S3Result<Payload>
 }
 
 export type ReplyHeaders = Readonly<Record<string, string>>
@@ -24,7 +24,7 @@ export type Receiver = {
   send(piece: Uint8Array): Promise<boolean>
 }
 
-export type Download = (receiver: Receiver) => Promise<Outcome>
+export type Download = (receiver: Receiver) => Promise<S3Result>
 
 export type Reply = {
   readonly kind: 'ok' | 'created' | 'no-content' | 'partial' | 'see-other' | 'not-modified'
@@ -32,7 +32,7 @@ export type Reply = {
   readonly body?: Uint8Array | Download
 }
 
-export type Operation = (call: Call) => Promise<Outcome<Reply>>
+export type Operation = (call: Call) => Promise<S3Result<Reply>>
 
 /**
  * Maximum XML body size: enough for 10,000 parts with checksums, or 1,000 keys of maximum length.
@@ -42,13 +42,13 @@ const XML_BYTES_MAX = 4 * 1_024 ** 2
 /** XML body size that any connection may buffer. Larger bodies wait for a transfer slot. */
 const SMALL_XML_BYTES_MAX = 16 * 1_024
 
-export const NO_CONTENT: Outcome<Reply> = ok({ kind: 'no-content' })
+export const NO_CONTENT: S3Result<Reply> = ok({ kind: 'no-content' })
 
 export function xmlReply(
   root: string,
   content: XmlFields | string,
   extraHeaders: ReplyHeaders = {},
-): Outcome<Reply> {
+): S3Result<Reply> {
   const headers = { ...extraHeaders, 'content-type': 'application/xml' }
   return ok({ kind: 'ok', headers, body: formatXml(root, content) })
 }
@@ -58,7 +58,7 @@ export async function readXml(
   call: Call,
   root: string,
   ignoresChecksum = false,
-): Promise<Outcome<XmlElement | undefined>> {
+): Promise<S3Result<XmlElement | undefined>> {
   const payload = call.payload({ bytesMax: XML_BYTES_MAX, needsSize: false, ignoresChecksum })
   if (!payload.ok) return payload
   const read = () => readWhole(payload.value)

@@ -4,7 +4,7 @@ import { type Checksum, checksumHeader } from '../protocol/checksum.ts'
 import { checkRead, httpDate, PRECONDITION_FAILED, rangeOf } from '../protocol/conditions.ts'
 import { overridesOf } from '../protocol/metadata.ts'
 import { type Request, readCount } from '../protocol/request.ts'
-import { type Outcome, refuse } from '../refusal.ts'
+import { refuse, type S3Result } from '../refusal.ts'
 import type { BlueprintStore } from '../store/blueprint-store.ts'
 import { type OpenObject, readObject, withGrace } from '../store/object-reader.ts'
 import type { Download, Operation, Receiver, Reply, ReplyHeaders } from './call.ts'
@@ -28,7 +28,7 @@ export function downloadReply(
   request: Request,
   store: BlueprintStore,
   object: OpenObject,
-): Outcome<Reply> {
+): S3Result<Reply> {
   const head = headOf(request, object)
   if (!head.ok) return head
   const { range, ...reply } = head.value
@@ -43,7 +43,7 @@ export function checksumHeaders(checksum: Checksum | undefined): ReplyHeaders {
 }
 
 /** Builds the response without its body, and determines the byte range to send. */
-function headOf(request: Request, object: OpenObject): Outcome<Reply & { range?: ByteRange }> {
+function headOf(request: Request, object: OpenObject): S3Result<Reply & { range?: ByteRange }> {
   const { record } = object
   const overrides = overridesOf(request)
   if (!overrides.ok) return overrides
@@ -79,7 +79,7 @@ function headOf(request: Request, object: OpenObject): Outcome<Reply & { range?:
 }
 
 /** Returns the byte range of the requested part. A non-multipart object has only part 1. */
-function rangeOfPart(request: Request, { record, layout }: OpenObject): Outcome<ByteRange> {
+function rangeOfPart(request: Request, { record, layout }: OpenObject): S3Result<ByteRange> {
   if (request.headers.has('range')) {
     return refuse('InvalidRequest', 'Specify either a range or a part number, not both.')
   }

@@ -14,9 +14,9 @@ import {
 import { SIGNATURE_PARAMETERS, UNSIGNED_PAYLOAD } from '../protocol/signature.ts'
 import { OBJECT_TAGS_MAX, parseTags } from '../protocol/tags.ts'
 import { parseXml } from '../protocol/xml.ts'
-import { type Outcome, refuse } from '../refusal.ts'
+import { refuse, type S3Result } from '../refusal.ts'
 import type { BlueprintStore } from '../store/blueprint-store.ts'
-import type { Description } from '../store/records.ts'
+import type { ObjectDescription } from '../store/records.ts'
 import type { Source } from '../store/source.ts'
 import { addHeader, checkHeaders, type HeaderRules } from './amz-headers.ts'
 import { type Reply, xmlReply } from './call.ts'
@@ -31,7 +31,7 @@ export async function postObject(
   request: Request,
   form: Form,
   store: BlueprintStore,
-): Promise<Outcome<Reply>> {
+): Promise<S3Result<Reply>> {
   const { bucket } = request
   const key = (form.fields.get('key') ?? '').replace(FILE_NAME_VARIABLE, () => form.file.name)
   if (key === '') return refuse('InvalidArgument', 'The form needs a key field before the file.')
@@ -51,7 +51,7 @@ export async function postObject(
 }
 
 /** Converts form fields into the headers of an equivalent PutObject request. */
-function headersOf(fields: FormFields): Outcome<ReadonlyMap<string, string>> {
+function headersOf(fields: FormFields): S3Result<ReadonlyMap<string, string>> {
   const headers = new Map<string, string>()
   for (const [field, text] of fields) {
     const name = field === 'acl' ? 'x-amz-acl' : field
@@ -67,7 +67,7 @@ function headersOf(fields: FormFields): Outcome<ReadonlyMap<string, string>> {
 function descriptionOfForm(
   fields: FormFields,
   headers: ReadonlyMap<string, string>,
-): Outcome<Description> {
+): S3Result<ObjectDescription> {
   const description = descriptionOf(headers)
   const tagging = fields.get('tagging')
   if (!description.ok || !tagging) return description
@@ -85,7 +85,7 @@ function sourceOf(
   { file }: Form,
   headers: ReadonlyMap<string, string>,
   sizes: SizeRange,
-): Outcome<Source> {
+): S3Result<Source> {
   const requestBytes = Number(request.headers.get('content-length'))
   if (Number.isNaN(requestBytes)) {
     return refuse(
@@ -117,7 +117,7 @@ function replyTo(
   fields: FormFields,
   key: string,
   stored: ReturnType<typeof storedHeaders>,
-): Outcome<Reply> {
+): S3Result<Reply> {
   const redirect = fields.get('success_action_redirect') ?? fields.get('redirect') ?? ''
   const [, page, fragment = ''] = /^(https?:\/\/[!"$-~]+)(#[!-~]*)?$/.exec(redirect) ?? []
   if (page !== undefined) {

@@ -9,7 +9,7 @@ import {
   readCount,
 } from '../protocol/request.ts'
 import type { XmlFields } from '../protocol/xml.ts'
-import { type Outcome, refuse } from '../refusal.ts'
+import { refuse, type S3Result } from '../refusal.ts'
 import { type Listing, type ListingQuery, list } from '../store/listing.ts'
 import type { Row } from '../store/partition.ts'
 import { OBJECTS, type ObjectRecord, UPLOADS } from '../store/records.ts'
@@ -133,7 +133,7 @@ async function parametersOf(
   { request, store }: Call,
   after: string,
   countName: string,
-): Promise<Outcome<ListingParameters>> {
+): Promise<S3Result<ListingParameters>> {
   const count = readCount(request, countName, PAGE_SIZE_MAX)
   if (!count.ok) return count
   const prefix = request.query.get('prefix') ?? ''

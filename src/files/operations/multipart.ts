@@ -3,7 +3,7 @@ import { ALGORITHMS, type ChecksumMethod, checksumHeader, isCrc } from '../proto
 import { copyRangeOf } from '../protocol/conditions.ts'
 import { type Headers, type Request, readCount } from '../protocol/request.ts'
 import { malformedXml } from '../protocol/xml.ts'
-import { NO_SUCH_UPLOAD, notImplemented, type Outcome, refuse } from '../refusal.ts'
+import { NO_SUCH_UPLOAD, notImplemented, refuse, type S3Result } from '../refusal.ts'
 import { PARTS, partKey, type UploadName } from '../store/records.ts'
 import { assemble, listedEtag } from './assembly.ts'
 import {
@@ -150,7 +150,7 @@ export const listParts: Operation = async (call) => {
   })
 }
 
-function uploadNameOf({ bucket, key, query }: Request): Outcome<UploadName> {
+function uploadNameOf({ bucket, key, query }: Request): S3Result<UploadName> {
   const id = query.get('uploadId') ?? ''
   return /^[0-9a-f]{32}$/.test(id) ? ok({ bucket, key, id }) : NO_SUCH_UPLOAD
 }
@@ -172,7 +172,7 @@ async function findPart(call: Call) {
   return ok({ name: { ...found.value.name, number: number.value }, upload: found.value.upload })
 }
 
-function checksumMethodOf(headers: Headers): Outcome<ChecksumMethod | undefined> {
+function checksumMethodOf(headers: Headers): S3Result<ChecksumMethod | undefined> {
   const name = headers.get('x-amz-checksum-algorithm')?.toUpperCase()
   if (name === undefined) return ok(undefined)
   const algorithm = ALGORITHMS.find((each) => each === name)

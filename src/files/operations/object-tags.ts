@@ -1,7 +1,7 @@
 import { ok } from '../../base/result.ts'
 import { OBJECT_TAGS_MAX, parseTags, type Tags, tagFields } from '../protocol/tags.ts'
 import { malformedXml } from '../protocol/xml.ts'
-import type { Outcome } from '../refusal.ts'
+import type { S3Result } from '../refusal.ts'
 import { type Call, NO_CONTENT, type Operation, readXml, xmlReply } from './call.ts'
 
 export const getObjectTagging: Operation = async ({ request, store }) => {
@@ -24,6 +24,6 @@ export const deleteObjectTagging: Operation = async (call) => {
   return deleted.ok ? NO_CONTENT : deleted
 }
 
-function setTags({ request, store }: Call, tags: Tags | undefined): Promise<Outcome> {
+function setTags({ request, store }: Call, tags: Tags | undefined): Promise<S3Result> {
   return store.objects.update(request, (record) => ({ ...record, tags }))
 }

@@ -1,6 +1,6 @@
 import { ok } from '../../base/result.ts'
 import { isPublicByHeader } from '../protocol/acl.ts'
-import { checkRead, checkWrite, matches, PRECONDITION_FAILED } from '../protocol/conditions.ts'
+import { checkRead, checkWrite, matchesEtag, PRECONDITION_FAILED } from '../protocol/conditions.ts'
 import { metadataOf } from '../protocol/metadata.ts'
 import {
   type Headers,
@@ -11,9 +11,9 @@ import {
 } from '../protocol/request.ts'
 import { tagsOfHeader } from '../protocol/tags.ts'
 import { childrenOf, childText, malformedXml, type XmlElement } from '../protocol/xml.ts'
-import { notImplemented, type Outcome, refuse } from '../refusal.ts'
+import { notImplemented, refuse, type S3Result } from '../refusal.ts'
 import type { Precondition } from '../store/objects.ts'
-import type { Description, ObjectName, ObjectRecord } from '../store/records.ts'
+import type { ObjectDescription, ObjectName, ObjectRecord } from '../store/records.ts'
 import {
   type Call,
   checksumField,
@@ -43,7 +43,7 @@ export const putObject: Operation = async (call) => {
 }
 
 /** Reads an object's metadata, tags and ACL from the headers of an upload. */
-export function descriptionOf(headers: Headers): Outcome<Description> {
+export function descriptionOf(headers: Headers): S3Result<ObjectDescription> {
   const metadata = metadataOf(headers)
   if (!metadata.ok) return metadata
   const tags = tagsOfHeader(headers)
@@ -135,7 +135,7 @@ export function preconditionOf({ request }: Call): Precondition {
   return (current) => checkWrite(request.headers, current)
 }
 
-export function copySourceOf(headers: Headers): Outcome<ObjectName> {
+export function copySourceOf(headers: Headers): S3Result<ObjectName> {
   const [path, query] = splitOnce(headers.get('x-amz-copy-source') ?? '', '?')
   if (query !== '' && query !== 'versionId=null') return notImplemented('object versioning')
   // The JavaScript SDK leaves encoding to its users, so the header may contain raw UTF-8.
@@ -145,12 +145,12 @@ export function copySourceOf(headers: Headers): Outcome<ObjectName> {
   return refuse('InvalidArgument', 'x-amz-copy-source must be <bucket>/<key>, percent-encoded.')
 }
 
-export function checkCopySource(headers: Headers, source: ObjectRecord): Outcome {
+export function checkCopySource(headers: Headers, source: ObjectRecord): S3Result {
   const condition = checkRead(headers, source, 'x-amz-copy-source-')
   return condition === 'proceed' ? ok(undefined) : PRECONDITION_FAILED
 }
 
-async function deleteListed({ request, store }: Call, object: XmlElement): Promise<Outcome> {
+async function deleteListed({ request, store }: Call, object: XmlElement): Promise<S3Result> {
   const key = childText(object, 'Key') ?? ''
   if (isKeyTooLong(key)) return KEY_TOO_LONG
   if ((childText(object, 'VersionId') || 'null') !== 'null') {
@@ -162,6 +162,6 @@ async function deleteListed({ request, store }: Call, object: XmlElement): Promi
   if (unsupported !== undefined) return notImplemented(`the condition <${unsupported.name}>`)
   const etag = childText(object, 'ETag') ?? '*'
   return store.objects.delete({ bucket: request.bucket, key }, (current) =>
-    matches(etag, current?.etag ?? '') ? ok(undefined) : PRECONDITION_FAILED,
+    matchesEtag(etag, current?.etag ?? '') ? ok(undefined) : PRECONDITION_FAILED,
   )
 }

@@ -5,7 +5,7 @@
 import { ok } from '../../base/result.ts'
 import { OVERRIDES } from '../protocol/metadata.ts'
 import type { Request } from '../protocol/request.ts'
-import { notImplemented, type Outcome } from '../refusal.ts'
+import { notImplemented, type S3Result } from '../refusal.ts'
 import * as acls from './acls.ts'
 import { checkHeaders, type HeaderRules, withQueryHeaders } from './amz-headers.ts'
 import { getObjectAttributes } from './attributes.ts'
@@ -172,7 +172,7 @@ export type Routed = {
   readonly unknownHeaders: readonly string[]
 }
 
-export function route(original: Request): Outcome<Routed> {
+export function route(original: Request): S3Result<Routed> {
   const hoisted = withQueryHeaders(original)
   if (!hoisted.ok) return hoisted
   const request = hoisted.value

@@ -1,6 +1,6 @@
 /** S3 ACLs. A blueprint owns everything in its buckets, and may make objects publicly readable. */
 import { ok } from '../../base/result.ts'
-import { notImplemented, type Outcome } from '../refusal.ts'
+import { notImplemented, type S3Result } from '../refusal.ts'
 import type { Headers } from './request.ts'
 import {
   childrenOf,
@@ -17,7 +17,7 @@ const PRIVATE_ACLS = ['', 'private', 'bucket-owner-read', 'bucket-owner-full-con
 const ALL_USERS = 'http://acs.amazonaws.com/groups/global/AllUsers'
 
 /** Reports whether `x-amz-acl` is `public-read`. Rejects any other ACL that is not private. */
-export function isPublicByHeader(headers: Headers): Outcome<boolean> {
+export function isPublicByHeader(headers: Headers): S3Result<boolean> {
   const acl = headers.get('x-amz-acl') ?? ''
   if (acl === 'public-read' || PRIVATE_ACLS.includes(acl)) return ok(acl === 'public-read')
   return notImplemented(`the ACL ${acl}. Only private and public-read are supported`)
@@ -27,7 +27,7 @@ export function isPublicByHeader(headers: Headers): Outcome<boolean> {
  * Reports whether an `<AccessControlPolicy>` grants public read access. Rejects all other grants
  * except the owner's, which is required.
  */
-export function isPublicByPolicy(document: XmlElement, owner: string): Outcome<boolean> {
+export function isPublicByPolicy(document: XmlElement, owner: string): S3Result<boolean> {
   const [list] = childrenOf(document, 'AccessControlList')
   if (list === undefined) return malformedXml('<AccessControlList> is missing')
   let isPublic = false
@@ -49,7 +49,7 @@ export function isPublicByPolicy(document: XmlElement, owner: string): Outcome<b
 }
 
 /** Rejects a public bucket ACL, which in S3 lets anyone list the bucket. */
-export function requirePrivateBucket(isPublic: Outcome<boolean>): Outcome {
+export function requirePrivateBucket(isPublic: S3Result<boolean>): S3Result {
   if (!isPublic.ok) return isPublic
   if (!isPublic.value) return ok(undefined)
   return notImplemented(

@@ -9,7 +9,7 @@
  */
 import { createHash } from 'node:crypto'
 import { ok } from '../../base/result.ts'
-import { type Outcome, refuse } from '../refusal.ts'
+import { refuse, type S3Result } from '../refusal.ts'
 import { splitOnce } from './request.ts'
 import { type SignatureChain, WRONG_SIGNATURE } from './signature.ts'
 
@@ -45,7 +45,7 @@ export class AwsChunkedDecoder {
    * Decodes `bytes`, and returns the payload data as views of it. Must not be called after an
    * error.
    */
-  push(bytes: Uint8Array): Outcome<Uint8Array[]> {
+  push(bytes: Uint8Array): S3Result<Uint8Array[]> {
     const data: Uint8Array[] = []
     for (let at = 0; at < bytes.length; ) {
       if (this.#state === 'data') {
@@ -73,7 +73,7 @@ export class AwsChunkedDecoder {
   /**
    * Checks that the body was complete and all signatures match, and returns the trailer headers.
    */
-  end(): Outcome<ReadonlyMap<string, string>> {
+  end(): S3Result<ReadonlyMap<string, string>> {
     if (this.#state !== 'trailer' || this.#line !== '') return MALFORMED
     const fields = this.#trailer.filter((line) => line !== '').map((line) => splitOnce(line, ':'))
     const trailer = new Map(fields.map(([name, value]) => [name.toLowerCase(), value.trim()]))
@@ -84,7 +84,7 @@ export class AwsChunkedDecoder {
     return this.#chain.acceptsTrailer(signed, signature) ? ok(trailer) : WRONG_SIGNATURE
   }
 
-  #parseLine(line: string): Outcome {
+  #parseLine(line: string): S3Result {
     if (this.#state === 'trailer') {
       this.#trailer.push(line)
       return this.#trailer.length > TRAILER_LINES_MAX ? MALFORMED : ok(undefined)
@@ -102,7 +102,7 @@ export class AwsChunkedDecoder {
     return this.#remainingBytes === 0 ? this.#checkChunk() : ok(undefined)
   }
 
-  #checkChunk(): Outcome {
+  #checkChunk(): S3Result {
     if (this.#chain === undefined) return ok(undefined)
     const sha256 = this.#hash.digest('hex')
     this.#hash = createHash('sha256')

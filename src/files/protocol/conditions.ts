@@ -1,7 +1,7 @@
 /** Conditional requests and ranges (RFC 9110, sections 13 and 14), as S3 implements them. */
 import type { ByteRange } from '../../base/port.ts'
 import { ok } from '../../base/result.ts'
-import { NO_SUCH_KEY, type Outcome, refuse } from '../refusal.ts'
+import { NO_SUCH_KEY, refuse, type S3Result } from '../refusal.ts'
 import type { Headers } from './request.ts'
 
 type Validators = { readonly etag: string; readonly modifiedMs: number }
@@ -26,27 +26,27 @@ export function checkRead(
   const dateOf = (name: string) => Date.parse(headers.get(prefix + name) ?? '')
   const lastModifiedMs = modifiedMs - (modifiedMs % 1_000)
   const hasFailed =
-    match === undefined ? lastModifiedMs > dateOf('if-unmodified-since') : !matches(match, etag)
+    match === undefined ? lastModifiedMs > dateOf('if-unmodified-since') : !matchesEtag(match, etag)
   if (hasFailed) return 'failed'
   const isUnchanged =
     noneMatch === undefined
       ? lastModifiedMs <= dateOf('if-modified-since')
-      : matches(noneMatch, etag)
+      : matchesEtag(noneMatch, etag)
   return isUnchanged ? 'not-modified' : 'proceed'
 }
 
 /** Evaluates a write's `If-Match` and `If-None-Match` against the object that it would replace. */
-export function checkWrite(headers: Headers, current: Validators | undefined): Outcome {
+export function checkWrite(headers: Headers, current: Validators | undefined): S3Result {
   const match = headers.get('if-match')
   const noneMatch = headers.get('if-none-match')
   if (current === undefined) return match === undefined ? ok(undefined) : NO_SUCH_KEY
-  if (match !== undefined && !matches(match, current.etag)) return PRECONDITION_FAILED
-  if (noneMatch !== undefined && matches(noneMatch, current.etag)) return PRECONDITION_FAILED
+  if (match !== undefined && !matchesEtag(match, current.etag)) return PRECONDITION_FAILED
+  if (noneMatch !== undefined && matchesEtag(noneMatch, current.etag)) return PRECONDITION_FAILED
   return ok(undefined)
 }
 
 /** Reports whether a list of quoted or unquoted ETags contains `etag` or `*`. */
-export function matches(list: string, etag: string): boolean {
+export function matchesEtag(list: string, etag: string): boolean {
   return list.split(',').some((each) => each.trim() === '*' || unquote(each) === etag)
 }
 
@@ -61,7 +61,7 @@ export function unquote(etag: string): string {
 export function rangeOf(
   headers: Headers,
   { sizeBytes, etag, modifiedMs }: Validators & { readonly sizeBytes: number },
-): Outcome<ByteRange | undefined> {
+): S3Result<ByteRange | undefined> {
   const [, first = '', last = ''] = /^bytes=(\d*)-(\d*)$/.exec(headers.get('range') ?? '') ?? []
   const isBackwards = first !== '' && last !== '' && Number(last) < Number(first)
   const ifRange = headers.get('if-range')
@@ -75,7 +75,7 @@ export function rangeOf(
 }
 
 /** Parses `x-amz-copy-source-range`, which must specify both ends and lie within the source. */
-export function copyRangeOf(headers: Headers, sizeBytes: number): Outcome<ByteRange> {
+export function copyRangeOf(headers: Headers, sizeBytes: number): S3Result<ByteRange> {
   const header = headers.get('x-amz-copy-source-range')
   if (header === undefined) return ok({ start: 0, end: sizeBytes })
   const [, first, last] = /^bytes=(\d+)-(\d+)$/.exec(header) ?? []
@@ -88,6 +88,6 @@ export function httpDate(ms: number): string {
   return new Date(ms).toUTCString()
 }
 
-function invalidRange(sizeBytes: number): Outcome<never> {
+function invalidRange(sizeBytes: number): S3Result<never> {
   return refuse('InvalidRange', `The range is not within the object's ${sizeBytes} bytes.`)
 }

@@ -1,6 +1,6 @@
 /** Bucket CORS rules: their XML form, and the response headers that they produce. */
 import { ok } from '../../base/result.ts'
-import { type Outcome, refuse } from '../refusal.ts'
+import { refuse, type S3Result } from '../refusal.ts'
 import type { Headers } from './request.ts'
 import { childrenOf, childText, malformedXml, type XmlElement, type XmlFields } from './xml.ts'
 
@@ -23,7 +23,7 @@ const HEADER_NAME = /^[\w!#$%&'*+.^`|~-]+$/
 /** Value of `Vary`, which keeps caches from serving one origin's response to another origin. */
 export const VARY = 'Origin, Access-Control-Request-Headers, Access-Control-Request-Method'
 
-export function parseCors(document: XmlElement): Outcome<readonly CorsRule[]> {
+export function parseCors(document: XmlElement): S3Result<readonly CorsRule[]> {
   const elements = childrenOf(document, 'CORSRule')
   if (elements.length === 0 || elements.length > RULES_MAX) {
     return malformedXml(`it must have 1 to ${RULES_MAX} <CORSRule>`)
@@ -91,7 +91,7 @@ export function corsHeaders(
   }
 }
 
-function parseRule(element: XmlElement): Outcome<CorsRule> {
+function parseRule(element: XmlElement): S3Result<CorsRule> {
   const textsOf = (name: string) => childrenOf(element, name).map(({ text }) => text.trim())
   const origins = textsOf('AllowedOrigin')
   const methods = textsOf('AllowedMethod')

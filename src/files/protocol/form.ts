@@ -1,7 +1,7 @@
 /** Browser upload forms and their policies. See "POST Policy" in the S3 API reference. */
 import { text } from '../../base/bytes.ts'
 import { ok } from '../../base/result.ts'
-import { type Outcome, refuse } from '../refusal.ts'
+import { refuse, type S3Result } from '../refusal.ts'
 
 /** Form fields by lower-case name. */
 export type FormFields = ReadonlyMap<string, string>
@@ -34,7 +34,7 @@ const EXEMPT_FIELD =
  * Checks `fields`, which must include `bucket`, against the form's policy. Each field must have at
  * least one condition, and meet all of them. Returns the allowed file sizes.
  */
-export function checkPolicy(fields: FormFields, nowMs: number): Outcome<SizeRange> {
+export function checkPolicy(fields: FormFields, nowMs: number): S3Result<SizeRange> {
   const policy = parsePolicy(fields.get('policy') ?? '')
   if (!policy.ok) return policy
   const { expiresMs, conditions, bytesMin, bytesMax } = policy.value
@@ -57,7 +57,7 @@ function isMet({ field, value, isPrefix }: FieldCondition, actual: string): bool
   return values.every((each) => each.startsWith(value))
 }
 
-function parsePolicy(encoded: string): Outcome<Policy> {
+function parsePolicy(encoded: string): S3Result<Policy> {
   let document: { readonly expiration?: unknown; readonly conditions?: unknown } | null
   try {
     document = JSON.parse(text(Uint8Array.fromBase64(encoded)))
@@ -115,10 +115,10 @@ function isField(value: unknown): value is string {
   return typeof value === 'string' && value.startsWith('$')
 }
 
-function invalid(reason: string): Outcome<never> {
+function invalid(reason: string): S3Result<never> {
   return refuse('InvalidPolicyDocument', `The policy is not valid: ${reason}.`)
 }
 
-function denied(reason: string): Outcome<never> {
+function denied(reason: string): S3Result<never> {
   return refuse('AccessDenied', `Invalid according to Policy: ${reason}`)
 }

@@ -1,6 +1,6 @@
 /** Bucket lifecycle rules, which expire objects and incomplete uploads by key prefix. */
 import { ok } from '../../base/result.ts'
-import { notImplemented, type Outcome, refuse } from '../refusal.ts'
+import { notImplemented, refuse, type S3Result } from '../refusal.ts'
 import { isKeyTooLong, KEY_TOO_LONG } from './request.ts'
 import { childrenOf, childText, malformedXml, type XmlElement, type XmlFields } from './xml.ts'
 
@@ -33,7 +33,7 @@ const SUPPORTED_CHILDREN: ReadonlyMap<string, readonly string[]> = new Map([
   ['AbortIncompleteMultipartUpload', ['DaysAfterInitiation']],
 ])
 
-export function parseLifecycle(document: XmlElement): Outcome<readonly LifecycleRule[]> {
+export function parseLifecycle(document: XmlElement): S3Result<readonly LifecycleRule[]> {
   const elements = childrenOf(document, 'Rule')
   if (elements.length === 0 || elements.length > RULES_MAX) {
     return malformedXml(`it must have 1 to ${RULES_MAX} <Rule>`)
@@ -80,7 +80,7 @@ function midnightAfter(startMs: number, days = Number.POSITIVE_INFINITY): number
   return (Math.floor(startMs / DAY_MS) + days + 1) * DAY_MS
 }
 
-function parseRule(rule: XmlElement, defaultId: string): Outcome<LifecycleRule> {
+function parseRule(rule: XmlElement, defaultId: string): S3Result<LifecycleRule> {
   const supported = checkChildren(rule)
   if (!supported.ok) return supported
   const status = childText(rule, 'Status')?.trim()
@@ -127,7 +127,7 @@ function parseRule(rule: XmlElement, defaultId: string): Outcome<LifecycleRule> 
   })
 }
 
-function checkChildren(element: XmlElement): Outcome {
+function checkChildren(element: XmlElement): S3Result {
   const seen = new Set<string>()
   for (const child of element.children) {
     const { name } = child
@@ -152,6 +152,6 @@ function isInvalidDayCount(days: number | undefined): boolean {
   return days !== undefined && (Number.isNaN(days) || days < 1)
 }
 
-function invalid(detail: string): Outcome<never> {
+function invalid(detail: string): S3Result<never> {
   return refuse('InvalidArgument', detail)
 }

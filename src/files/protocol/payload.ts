@@ -1,6 +1,6 @@
 import { bytesOfHex } from '../../base/bytes.ts'
 import { ok } from '../../base/result.ts'
-import { notImplemented, type Outcome, refuse } from '../refusal.ts'
+import { notImplemented, refuse, type S3Result } from '../refusal.ts'
 import { AwsChunkedDecoder } from './aws-chunked.ts'
 import { ALGORITHMS, type Algorithm, checksumHeader, Digester, type Digests } from './checksum.ts'
 import type { Headers } from './request.ts'
@@ -47,7 +47,7 @@ export class Payload {
   readonly #raw: AsyncIterable<Uint8Array>
   readonly #decoder: AwsChunkedDecoder | undefined
   readonly #expected: Expected
-  #verdict: Outcome<Digests> = WRONG_SIZE
+  #verdict: S3Result<Digests> = WRONG_SIZE
 
   /** Validates the headers, without reading the body. `raw` may end early, but must not throw. */
   static open(
@@ -55,7 +55,7 @@ export class Payload {
     { payloadHash, chain }: Pick<Signed, 'payloadHash' | 'chain'>,
     raw: AsyncIterable<Uint8Array>,
     options: PayloadOptions,
-  ): Outcome<Payload> {
+  ): S3Result<Payload> {
     const expected = expectationOf(headers, payloadHash, options)
     if (!expected.ok) return expected
     const isSigned = STREAMING.get(payloadHash)
@@ -113,11 +113,11 @@ export class Payload {
     if (isComplete) this.#verdict = this.#check(digester.finish())
   }
 
-  verify(): Outcome<Digests> {
+  verify(): S3Result<Digests> {
     return this.#verdict
   }
 
-  #check(digests: Digests): Outcome<Digests> {
+  #check(digests: Digests): S3Result<Digests> {
     const { sha256, md5, algorithm, hasTrailer } = this.#expected
     const trailer = this.#decoder?.end()
     if (trailer?.ok === false) return trailer
@@ -143,7 +143,7 @@ function expectationOf(
   headers: Headers,
   payloadHash: string,
   options: PayloadOptions,
-): Outcome<Expected> {
+): S3Result<Expected> {
   const { bytesMax, needsSize } = options
   const isStreaming = STREAMING.has(payloadHash)
   const sha256 = /^[0-9a-f]{64}$/i.test(payloadHash) ? payloadHash.toLowerCase() : undefined
@@ -179,7 +179,7 @@ function expectationOf(
 function checksumOf(
   headers: Headers,
   required: Algorithm | undefined,
-): Outcome<Pick<Expected, 'algorithm' | 'checksum' | 'hasTrailer'>> {
+): S3Result<Pick<Expected, 'algorithm' | 'checksum' | 'hasTrailer'>> {
   const trailer = headers.get('x-amz-trailer')?.toLowerCase()
   const inTrailer = ALGORITHMS.find((each) => checksumHeader(each) === trailer)
   if (trailer !== undefined && inTrailer === undefined)

@@ -4,7 +4,7 @@
  */
 import { utf8 } from '../../base/bytes.ts'
 import { ok } from '../../base/result.ts'
-import { type Outcome, refuse } from '../refusal.ts'
+import { refuse, type S3Result } from '../refusal.ts'
 
 /** Headers by lower-case name. Values have one character per byte, as in Node. */
 export type Headers = ReadonlyMap<string, string>
@@ -42,7 +42,7 @@ const INVALID_URI = refuse('InvalidURI', 'The URL is not percent-encoded UTF-8.'
  * Parses a request. The bucket is the subdomain if the host ends in one of `domains`, and otherwise
  * the first path segment.
  */
-export function parseRequest(head: RequestHead, domains: readonly string[]): Outcome<Request> {
+export function parseRequest(head: RequestHead, domains: readonly string[]): S3Result<Request> {
   const { method, target, headers } = head
   if (!/^\/[\x21-\x7e]*$/.test(target)) return INVALID_URI
   const [path, search] = splitOnce(target, '?')
@@ -69,7 +69,7 @@ export function parseRequest(head: RequestHead, domains: readonly string[]): Out
 }
 
 /** Parses a percent-encoded `bucket/key`. */
-export function parseName(encoded: string): Outcome<{ bucket: string; key: string }> {
+export function parseName(encoded: string): S3Result<{ bucket: string; key: string }> {
   const decoded = percentDecode(encoded)
   if (decoded === undefined) return INVALID_URI
   const [bucket, key] = splitOnce(decoded, '/')
@@ -102,7 +102,7 @@ export const KEY_TOO_LONG = refuse(
 )
 
 /** Reads a query parameter as a whole number. Returns `fallback` if it is missing or empty. */
-export function readCount(request: Request, name: string, fallback: number): Outcome<number> {
+export function readCount(request: Request, name: string, fallback: number): S3Result<number> {
   const digits = request.query.get(name) ?? ''
   if (digits === '') return ok(fallback)
   if (/^\d{1,15}$/.test(digits)) return ok(Number(digits))

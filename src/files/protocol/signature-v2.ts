@@ -6,7 +6,7 @@
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import { utf8 } from '../../base/bytes.ts'
 import { ok } from '../../base/result.ts'
-import { type Outcome, refuse } from '../refusal.ts'
+import { refuse, type S3Result } from '../refusal.ts'
 import { OVERRIDES } from './metadata.ts'
 import { bytesOfHeader, headerValueOf, type Request } from './request.ts'
 
@@ -44,7 +44,7 @@ const WRONG_SIGNATURE = refuse(
  * Verifies a SigV2 presigned URL. The URL's `x-amz-` parameters must already be in
  * `request.headers`.
  */
-export function checkPresignedV2(request: Request, secret: string, nowMs: number): Outcome {
+export function checkPresignedV2(request: Request, secret: string, nowMs: number): S3Result {
   const { method, query, headers, bucket, key } = request
   const expires = query.get('Expires') ?? ''
   if (!/^\d+$/.test(expires) || !query.has('Signature')) {
@@ -66,12 +66,12 @@ export function checkPresignedV2(request: Request, secret: string, nowMs: number
   const paths = bucket !== '' && key === '' ? [`/${bucket}`, `/${bucket}/`] : [request.fullPath]
   const isSignedWith = (path: string) => {
     const signed = bytesOfHeader([...lines, path + search].join('\n'))
-    return isSignatureV2(query.get('Signature') ?? '', secret, signed)
+    return isValidSignatureV2(query.get('Signature') ?? '', secret, signed)
   }
   return search !== undefined && paths.some(isSignedWith) ? ok(undefined) : WRONG_SIGNATURE
 }
 
-export function isSignatureV2(signature: string, secret: string, signed: Uint8Array): boolean {
+export function isValidSignatureV2(signature: string, secret: string, signed: Uint8Array): boolean {
   if (!/^[A-Za-z0-9+/]{27}=$/.test(signature)) return false
   const expected = createHmac('sha1', utf8(secret)).update(signed).digest()
   return timingSafeEqual(Uint8Array.fromBase64(signature), expected)

@@ -7,7 +7,7 @@ import { utf8 } from '../../base/bytes.ts'
 import { hmacSha256, sha256Hex } from '../../base/hash.ts'
 import { memoize } from '../../base/memoize.ts'
 import { ok } from '../../base/result.ts'
-import { type Outcome, refuse } from '../refusal.ts'
+import { refuse, type S3Result } from '../refusal.ts'
 import type { FormFields } from './form.ts'
 import {
   bytesOfHeader,
@@ -17,7 +17,7 @@ import {
   type Request,
   splitOnce,
 } from './request.ts'
-import { checkPresignedV2, isSignatureV2 } from './signature-v2.ts'
+import { checkPresignedV2, isValidSignatureV2 } from './signature-v2.ts'
 
 const ALGORITHM = 'AWS4-HMAC-SHA256'
 
@@ -81,7 +81,7 @@ export function claimedFormKey(fields: FormFields): string | undefined {
 }
 
 /** Verifies the SigV4 or SigV2 signature of a form's policy, and returns the access key. */
-export function verifyForm(fields: FormFields, secretOf: SecretOf): Outcome<string> {
+export function verifyForm(fields: FormFields, secretOf: SecretOf): S3Result<string> {
   const accessKeyId = claimedFormKey(fields)
   if (accessKeyId === undefined) return UNSIGNED_FORM
   const credential = fields.get('x-amz-credential')
@@ -96,7 +96,7 @@ export function verifyForm(fields: FormFields, secretOf: SecretOf): Outcome<stri
   const secret = secretOf(accessKeyId)
   if (secret === undefined) return UNKNOWN_KEY
   if (credential === undefined) {
-    return isSignatureV2(signature, secret, utf8(policy)) ? ok(accessKeyId) : WRONG_SIGNATURE
+    return isValidSignatureV2(signature, secret, utf8(policy)) ? ok(accessKeyId) : WRONG_SIGNATURE
   }
   const [, scope] = splitOnce(credential, '/')
   if (fields.get('x-amz-algorithm') !== ALGORITHM || !SCOPE.test(scope)) {
@@ -115,7 +115,7 @@ export function verifySignature(
   secretOf: SecretOf,
   nowMs: number,
   headers = request.headers,
-): Outcome<Signed> {
+): S3Result<Signed> {
   const accessKeyId = request.query.get('AWSAccessKeyId')
   if (accessKeyId === undefined) return verifyV4(request, secretOf, nowMs)
   const secret = secretOf(accessKeyId)
@@ -124,7 +124,7 @@ export function verifySignature(
   return checked.ok ? ok({ accessKeyId, payloadHash: UNSIGNED_PAYLOAD }) : checked
 }
 
-function verifyV4(request: Request, secretOf: SecretOf, nowMs: number): Outcome<Signed> {
+function verifyV4(request: Request, secretOf: SecretOf, nowMs: number): S3Result<Signed> {
   const isPresigned = request.query.has('X-Amz-Algorithm')
   const claim = isPresigned ? claimOfQuery(request, nowMs) : claimOfHeader(request, nowMs)
   if (!claim.ok) return claim
@@ -208,7 +208,7 @@ export const MUST_BE_SIGNED = refuse(
   'This request must be signed. To see the S3 access keys, run aether files key.',
 )
 
-function claimOfHeader({ headers }: Request, nowMs: number): Outcome<Claim> {
+function claimOfHeader({ headers }: Request, nowMs: number): S3Result<Claim> {
   const authorization = headers.get('authorization')
   if (authorization === undefined) return MUST_BE_SIGNED
   const [algorithm, rest] = splitOnce(authorization, ' ')
@@ -236,7 +236,7 @@ function claimOfHeader({ headers }: Request, nowMs: number): Outcome<Claim> {
   return ok({ credential, signedHeaders, signature, time, payloadHash })
 }
 
-function claimOfQuery({ query, headers }: Request, nowMs: number): Outcome<Claim> {
+function claimOfQuery({ query, headers }: Request, nowMs: number): S3Result<Claim> {
   const [algorithm, credential, time = '', expires = '', signedHeaders, signature] =
     SIGNATURE_PARAMETERS.map((name) => query.get(name))
   if (algorithm !== ALGORITHM) return UNSUPPORTED_VERSION

@@ -1,6 +1,6 @@
 /** Object tags and bucket tags. */
 import { ok } from '../../base/result.ts'
-import { type Outcome, refuse } from '../refusal.ts'
+import { refuse, type S3Result } from '../refusal.ts'
 import { type Headers, percentDecode, splitOnce } from './request.ts'
 import { childrenOf, childText, malformedXml, type XmlElement, type XmlFields } from './xml.ts'
 
@@ -16,7 +16,7 @@ const VALUE_LENGTH_MAX = 256
 /**
  * Parses `x-amz-tagging`, which is formatted like a query string. Returns undefined for no tags.
  */
-export function tagsOfHeader(headers: Headers): Outcome<Tags | undefined> {
+export function tagsOfHeader(headers: Headers): S3Result<Tags | undefined> {
   const tags: [string, string][] = []
   for (const pair of headers.get('x-amz-tagging')?.split('&') ?? []) {
     if (pair === '') continue
@@ -30,7 +30,7 @@ export function tagsOfHeader(headers: Headers): Outcome<Tags | undefined> {
 }
 
 /** Parses a `<Tagging>` document. Returns undefined for no tags. */
-export function parseTags(document: XmlElement, countMax: number): Outcome<Tags | undefined> {
+export function parseTags(document: XmlElement, countMax: number): S3Result<Tags | undefined> {
   const [set] = childrenOf(document, 'TagSet')
   if (set === undefined) return malformedXml('<TagSet> is missing')
   const tags = childrenOf(set, 'Tag').map((tag) => {
@@ -43,7 +43,7 @@ export function tagFields(tags: Tags = []): XmlFields {
   return { TagSet: { Tag: tags.map(([Key, Value]) => ({ Key, Value })) } }
 }
 
-function checkTags(tags: Tags, countMax: number): Outcome<Tags | undefined> {
+function checkTags(tags: Tags, countMax: number): S3Result<Tags | undefined> {
   if (tags.length > countMax) return refuse('InvalidTag', `At most ${countMax} tags are allowed.`)
   if (new Map(tags).size < tags.length) return refuse('InvalidTag', 'Two tags have the same key.')
   const isValid = tags.every(([key, value]) => {

@@ -2,7 +2,7 @@
 import sax from 'sax'
 import { text, utf8 } from '../../base/bytes.ts'
 import { ok } from '../../base/result.ts'
-import { type Outcome, refuse } from '../refusal.ts'
+import { refuse, type S3Result } from '../refusal.ts'
 
 /** Child elements by name. An array repeats the element, and undefined omits it. */
 export type XmlFields = { readonly [name: string]: XmlValue | readonly XmlValue[] }
@@ -35,7 +35,7 @@ export function formatXml(root: string, content: XmlFields | string): Uint8Array
 }
 
 /** Parses a document whose root element must be `root`. Rejects document type declarations. */
-export function parseXml(bytes: Uint8Array, root: string): Outcome<XmlElement> {
+export function parseXml(bytes: Uint8Array, root: string): S3Result<XmlElement> {
   const document: XmlElement = { name: '', text: '', children: [] }
   const open = [document]
   let count = 0
@@ -79,7 +79,7 @@ export function childText(element: XmlElement, name: string): string | undefined
   return element.children.find((child) => child.name === name)?.text
 }
 
-export function malformedXml(reason: string): Outcome<never> {
+export function malformedXml(reason: string): S3Result<never> {
   return refuse('MalformedXML', `The XML of the request is not valid: ${reason}`)
 }
 

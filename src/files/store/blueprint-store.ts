@@ -1,6 +1,6 @@
 import { ok } from '../../base/result.ts'
 import { scanAll } from '../../base/scan.ts'
-import { type Outcome, storeFailure } from '../refusal.ts'
+import { type S3Result, storeFailure } from '../refusal.ts'
 import { Buckets } from './buckets.ts'
 import { abortAbandoned, collectGarbage } from './collector.ts'
 import { Expiry } from './expiry.ts'
@@ -44,7 +44,7 @@ export class BlueprintStore {
    * Creates a bucket. Registers the blueprint as an owner first, so that its buckets can still be
    * found after the blueprint is deleted.
    */
-  async createBucket(name: string, location?: string): Promise<Outcome> {
+  async createBucket(name: string, location?: string): Promise<S3Result> {
     const recorded = await this.#recordOwner('put')
     return recorded.ok ? this.buckets.create(name, location) : recorded
   }
@@ -52,14 +52,14 @@ export class BlueprintStore {
   /**
    * Aborts uploads that have been idle for `uploadExpiryMs`, and collects the garbage that is due.
    */
-  async cleanUp(uploadExpiryMs: number): Promise<Outcome<unknown>> {
+  async cleanUp(uploadExpiryMs: number): Promise<S3Result<unknown>> {
     const nowMs = this.partition.host.deletionClock.reachedMs()
     const aborted = await abortAbandoned(this.partition, this.uploads, nowMs - uploadExpiryMs)
     return aborted.ok ? collectGarbage(this.partition, nowMs) : aborted
   }
 
   /** Deletes all of the blueprint's data. After an error, calling it again resumes the deletion. */
-  async purge(mayDelete: MayDelete): Promise<Outcome> {
+  async purge(mayDelete: MayDelete): Promise<S3Result> {
     const emptied = await this.partition.forEachPage(OBJECTS, '', (rows) => {
       const deletes = rows.map(({ key }) => {
         const slash = key.indexOf('/')
@@ -83,7 +83,7 @@ export class BlueprintStore {
     return allowed.ok ? this.#recordOwner('delete') : allowed
   }
 
-  async #recordOwner(kind: 'put' | 'delete'): Promise<Outcome> {
+  async #recordOwner(kind: 'put' | 'delete'): Promise<S3Result> {
     const { host, blueprint: sortKey } = this.partition
     const operation =
       kind === 'put' ? { kind, sortKey, value: Uint8Array.of(1) } : { kind, sortKey }
@@ -95,7 +95,7 @@ export class BlueprintStore {
 }
 
 /** Returns the blueprints that may have buckets, whether or not they still require the service. */
-export async function readOwners(host: Host): Promise<Outcome<readonly string[]>> {
+export async function readOwners(host: Host): Promise<S3Result<readonly string[]>> {
   const entries = await scanAll(host.map.space(OWNERS), OWNERS)
   return entries.ok ? ok(entries.value.map(({ sortKey }) => sortKey)) : storeFailure(entries.error)
 }

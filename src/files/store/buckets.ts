@@ -1,8 +1,8 @@
 import { VALUE_BYTES_MAX } from '../../base/port.ts'
 import { ok } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
-import { noSuchBucket, type Outcome, refuse } from '../refusal.ts'
-import { ALWAYS, allDone, type MayDelete, type Partition } from './partition.ts'
+import { noSuchBucket, refuse, type S3Result } from '../refusal.ts'
+import { ALWAYS_ALLOWED, allDone, type MayDelete, type Partition } from './partition.ts'
 import {
   BUCKETS,
   type BucketRecord,
@@ -34,13 +34,13 @@ export class Buckets {
     this.#uploads = uploads
   }
 
-  async get(name: string): Promise<Outcome<BucketRecord>> {
+  async get(name: string): Promise<S3Result<BucketRecord>> {
     const found = await this.#partition.get(BUCKETS, name)
     if (!found.ok) return found
     return found.value === undefined ? noSuchBucket(name) : ok(found.value)
   }
 
-  async settings(name: string): Promise<Outcome<BucketSettings>> {
+  async settings(name: string): Promise<S3Result<BucketSettings>> {
     const bucket = await this.get(name)
     if (!bucket.ok) return bucket
     const found = await this.#partition.get(SETTINGS, bucket.value.id)
@@ -52,7 +52,7 @@ export class Buckets {
     name: string,
     setting: Setting,
     value: BucketSettings[Setting],
-  ): Promise<Outcome> {
+  ): Promise<S3Result> {
     return this.#partition.transact([BUCKETS.prefix + name], async (transaction) => {
       const bucket = await transaction.get(BUCKETS, name)
       if (bucket === undefined) return noSuchBucket(name)
@@ -67,7 +67,7 @@ export class Buckets {
   }
 
   /** Creates a bucket. Succeeds if the bucket already exists. */
-  async create(name: string, location?: string): Promise<Outcome> {
+  async create(name: string, location?: string): Promise<S3Result> {
     const { host, blueprint } = this.#partition
     const all = await this.#partition.all(BUCKETS)
     if (!all.ok) return all
@@ -87,7 +87,7 @@ export class Buckets {
   }
 
   /** Deletes a bucket that has no objects, and aborts its uploads. */
-  async delete(name: string, mayDelete = ALWAYS): Promise<Outcome> {
+  async delete(name: string, mayDelete = ALWAYS_ALLOWED): Promise<S3Result> {
     const deletion = this.#partition.host.newId()
     const hasNoObjects = await this.#requireNoRows(OBJECTS, name)
     if (!hasNoObjects.ok) return hasNoObjects
@@ -124,7 +124,7 @@ export class Buckets {
     })
   }
 
-  #abortUploads(bucket: string, mayDelete: MayDelete): Promise<Outcome> {
+  #abortUploads(bucket: string, mayDelete: MayDelete): Promise<S3Result> {
     return this.#partition.forEachPage(UPLOADS, `${bucket}/`, (rows) => {
       const aborts = rows.map(async ({ value: { key, id } }) => {
         const allowed = mayDelete()
@@ -137,14 +137,14 @@ export class Buckets {
     })
   }
 
-  async #requireNoRows<Value>(table: Table<Value>, name: string): Promise<Outcome> {
+  async #requireNoRows<Value>(table: Table<Value>, name: string): Promise<S3Result> {
     const page = await this.#partition.page(table, `${name}/`, { limit: 1 })
     if (!page.ok) return page
     return page.value.rows.length === 0 ? ok(undefined) : notEmpty(name)
   }
 }
 
-function notEmpty(name: string): Outcome<never> {
+function notEmpty(name: string): S3Result<never> {
   const detail = `The bucket is not empty. To delete it with all its objects: aws s3 rb --force s3://${shellWord(name)}`
   return refuse('BucketNotEmpty', detail)
 }

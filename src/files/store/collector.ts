@@ -1,9 +1,9 @@
 /** Garbage collection. Every step is idempotent, and safe to run on two nodes concurrently. */
 import { concurrently } from '../../base/concurrently.ts'
 import { ok } from '../../base/result.ts'
-import { type Outcome, storeFailure } from '../refusal.ts'
-import { giveUpBlob, removeUse } from './contents.ts'
-import { ALWAYS, type Partition, type Row } from './partition.ts'
+import { type S3Result, storeFailure } from '../refusal.ts'
+import { abandonBlob, removeUse } from './contents.ts'
+import { ALWAYS_ALLOWED, type Partition, type Row } from './partition.ts'
 import { GARBAGE, type GarbageRecord, PARTS, UPLOADS } from './records.ts'
 import type { Uploads } from './uploads.ts'
 
@@ -14,8 +14,8 @@ const CONCURRENCY = 16
 export async function collectGarbage(
   partition: Partition,
   untilMs: number,
-  mayDelete = ALWAYS,
-): Promise<Outcome<number>> {
+  mayDelete = ALWAYS_ALLOWED,
+): Promise<S3Result<number>> {
   let count = 0
   const collected = await partition.forEachPage(GARBAGE, '', (rows) => {
     const due = rows.filter(({ value }) => value.dueMs <= untilMs)
@@ -33,7 +33,7 @@ export function abortAbandoned(
   partition: Partition,
   uploads: Uploads,
   idleSinceMs: number,
-): Promise<Outcome> {
+): Promise<S3Result> {
   return partition.forEachPage(UPLOADS, '', (rows) => {
     const idle = rows.filter(({ value }) => value.activeMs <= idleSinceMs)
     return forEachRow(idle, async ({ key, value }) => {
@@ -49,14 +49,14 @@ export function abortAbandoned(
   })
 }
 
-async function collect(partition: Partition, id: string, untilMs: number): Promise<Outcome> {
+async function collect(partition: Partition, id: string, untilMs: number): Promise<S3Result> {
   // Reread the entry: a download may have extended its deadline, or a write may have claimed it.
   const found = await partition.get(GARBAGE, id)
   if (!found.ok) return found
   const garbage = found.value
   if (garbage === undefined || garbage.dueMs > untilMs) return ok(undefined)
   if (garbage.kind === 'pending') {
-    const abandoned = await giveUpBlob(partition, id)
+    const abandoned = await abandonBlob(partition, id)
     return abandoned.ok ? collect(partition, id, untilMs) : abandoned
   }
   const removed = await remove(partition, garbage)
@@ -67,7 +67,7 @@ async function collect(partition: Partition, id: string, untilMs: number): Promi
   })
 }
 
-async function remove(partition: Partition, garbage: GarbageRecord): Promise<Outcome> {
+async function remove(partition: Partition, garbage: GarbageRecord): Promise<S3Result> {
   if (garbage.kind !== 'parts') {
     const released = await partition.host.blobs.release(garbage.blob.digest, garbage.blob.reference)
     return released.ok ? ok(undefined) : storeFailure(released.error)
@@ -79,7 +79,7 @@ async function remove(partition: Partition, garbage: GarbageRecord): Promise<Out
   })
 }
 
-function removePart(partition: Partition, key: string): Promise<Outcome> {
+function removePart(partition: Partition, key: string): Promise<S3Result> {
   return partition.transact([PARTS.prefix + key], async (transaction) => {
     const part = await transaction.get(PARTS, key)
     for (const { id } of part?.segments ?? []) {
@@ -95,9 +95,9 @@ function removePart(partition: Partition, key: string): Promise<Outcome> {
  */
 export async function forEachRow<Value>(
   rows: readonly Row<Value>[],
-  work: (row: Row<Value>) => Promise<Outcome>,
-): Promise<Outcome> {
-  let failure: Outcome | undefined
+  work: (row: Row<Value>) => Promise<S3Result>,
+): Promise<S3Result> {
+  let failure: S3Result | undefined
   await concurrently(rows, CONCURRENCY, async (row) => {
     const outcome = failure ?? (await work(row))
     if (!outcome.ok) failure = outcome

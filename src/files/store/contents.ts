@@ -10,7 +10,7 @@
 import type { Digest } from '../../base/ids.ts'
 import type { PutRefusal } from '../../base/port.ts'
 import { ok } from '../../base/result.ts'
-import { NO_SUCH_KEY, type Outcome, refuse, storeFailure } from '../refusal.ts'
+import { NO_SUCH_KEY, refuse, type S3Result, storeFailure } from '../refusal.ts'
 import type { Partition } from './partition.ts'
 import { CONTENTS, type Content, GARBAGE, INLINE } from './records.ts'
 import type { Source } from './source.ts'
@@ -28,11 +28,14 @@ export const GRACE_MS = 30_000
 export type PendingBlob = { readonly id: string; readonly digest: Digest }
 
 /** Stores the source as a pending blob, which is collected unless `claimBlob` is called in time. */
-export async function putBlob(partition: Partition, source: Source): Promise<Outcome<PendingBlob>> {
+export async function putBlob(
+  partition: Partition,
+  source: Source,
+): Promise<S3Result<PendingBlob>> {
   const { host } = partition
   const id = host.newId()
   const reference = host.blobs.newReference()
-  let recorded: Outcome | undefined
+  let recorded: S3Result | undefined
   async function* pieces() {
     yield* source.pieces()
     const verified = source.verify()
@@ -59,7 +62,7 @@ export async function putBlob(partition: Partition, source: Source): Promise<Out
 }
 
 /** Turns a pending blob into content with a use count of 1. */
-export async function takeBlob(transaction: Transaction, id: string): Promise<Outcome> {
+export async function claimBlob(transaction: Transaction, id: string): Promise<S3Result> {
   const pending = await transaction.get(GARBAGE, id)
   if (pending?.kind !== 'pending') {
     return refuse('ServiceUnavailable', 'Timed out while storing the upload. Try again.')
@@ -73,7 +76,7 @@ export async function takeBlob(transaction: Transaction, id: string): Promise<Ou
  * Marks a pending blob for immediate collection, after which it cannot be claimed. Does nothing if
  * the blob has already been claimed.
  */
-export function giveUpBlob(partition: Partition, id: string): Promise<Outcome> {
+export function abandonBlob(partition: Partition, id: string): Promise<S3Result> {
   return partition.transact([GARBAGE.prefix + id], async (transaction) => {
     const pending = await transaction.get(GARBAGE, id)
     if (pending?.kind === 'pending') {
@@ -84,13 +87,13 @@ export function giveUpBlob(partition: Partition, id: string): Promise<Outcome> {
 }
 
 /** Calls `abandonBlob` without waiting for the result. */
-export function giveUpBlobInBackground(partition: Partition, id: string): void {
-  giveUpBlob(partition, id).catch(() => {
+export function abandonBlobInBackground(partition: Partition, id: string): void {
+  abandonBlob(partition, id).catch(() => {
     // The collector abandons the blob after `PENDING_MS` anyway.
   })
 }
 
-export async function addUse(transaction: Transaction, id: string): Promise<Outcome> {
+export async function addUse(transaction: Transaction, id: string): Promise<S3Result> {
   const content = await transaction.get(CONTENTS, id)
   if (content === undefined) return NO_SUCH_KEY
   transaction.put(CONTENTS, id, { ...content, uses: content.uses + 1 })
@@ -125,7 +128,7 @@ export async function removeContent(
 }
 
 /** Keeps removed content for another `GRACE_MS`. Does nothing if the content is still in use. */
-export async function extendGrace(partition: Partition, id: string): Promise<Outcome> {
+export async function extendGrace(partition: Partition, id: string): Promise<S3Result> {
   const found = await partition.get(GARBAGE, id)
   if (!found.ok) return found
   if (found.value === undefined) return ok(undefined)
@@ -137,7 +140,7 @@ export async function extendGrace(partition: Partition, id: string): Promise<Out
   })
 }
 
-function putFailure(error: PutRefusal): Outcome<never> {
+function putFailure(error: PutRefusal): S3Result<never> {
   switch (error.kind) {
     case 'unavailable':
     case 'outcome-unknown':

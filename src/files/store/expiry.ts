@@ -6,7 +6,7 @@ import {
   objectExpiryMs,
   uploadExpiryMs,
 } from '../protocol/lifecycle.ts'
-import type { Outcome } from '../refusal.ts'
+import type { S3Result } from '../refusal.ts'
 import type { Buckets } from './buckets.ts'
 import { forEachRow } from './collector.ts'
 import type { Objects } from './objects.ts'
@@ -40,7 +40,7 @@ export class Expiry {
    * Deletes expired objects and uploads. Calls `report` for each bucket in which something was
    * removed, even if an error follows.
    */
-  async run(report: (expired: Expired) => void): Promise<Outcome> {
+  async run(report: (expired: Expired) => void): Promise<S3Result> {
     const { partition } = this.#parts
     const reachedMs = partition.host.deletionClock.reachedMs()
     const fingerprints = new Map<string, string>()
@@ -72,7 +72,7 @@ export class Expiry {
     return ok(undefined)
   }
 
-  async #expire(expired: Expired, reachedMs: number): Promise<Outcome> {
+  async #expire(expired: Expired, reachedMs: number): Promise<S3Result> {
     const rules = await this.#rulesOf(expired.bucket)
     if (!rules.ok) return rules
     const objectRules = rules.value.filter(({ days, dateMs }) => (days ?? dateMs) !== undefined)
@@ -87,7 +87,7 @@ export class Expiry {
    * Deletes the expired objects under `prefix`. Rereads the rules for each page, so that removing a
    * wrong rule stops the deletion.
    */
-  #deleteObjects(expired: Expired, prefix: string, reachedMs: number): Promise<Outcome> {
+  #deleteObjects(expired: Expired, prefix: string, reachedMs: number): Promise<S3Result> {
     const { partition, objects } = this.#parts
     const { bucket } = expired
     return partition.forEachPage(OBJECTS, `${bucket}/${prefix}`, async (rows) => {
@@ -110,7 +110,7 @@ export class Expiry {
     })
   }
 
-  #abortUploads(expired: Expired, reachedMs: number): Promise<Outcome> {
+  #abortUploads(expired: Expired, reachedMs: number): Promise<S3Result> {
     const { partition, uploads } = this.#parts
     const { bucket } = expired
     return partition.forEachPage(UPLOADS, `${bucket}/`, async (rows) => {
@@ -129,7 +129,7 @@ export class Expiry {
     })
   }
 
-  async #rulesOf(bucket: string): Promise<Outcome<readonly LifecycleRule[]>> {
+  async #rulesOf(bucket: string): Promise<S3Result<readonly LifecycleRule[]>> {
     const settings = await this.#parts.buckets.settings(bucket)
     if (!settings.ok) return settings
     return ok(settings.value.lifecycle?.filter(({ isEnabled }) => isEnabled) ?? [])

@@ -3,17 +3,17 @@ import { backOffMs } from '../../base/back-off.ts'
 import type { MapOperation, MapSpace, Unavailable } from '../../base/port.ts'
 import { ok } from '../../base/result.ts'
 import { retryOnConflict } from '../../base/retry-on-conflict.ts'
-import { type Outcome, refuse, storeFailure } from '../refusal.ts'
+import { refuse, type S3Result, storeFailure } from '../refusal.ts'
 import type { Host } from './host.ts'
 import { Transaction } from './transaction.ts'
 
 /** Body of a transaction. It may run several times, so it must have no other side effects. */
-export type Work<Value> = (transaction: Transaction) => Promise<Outcome<Value>>
+export type Work<Value> = (transaction: Transaction) => Promise<S3Result<Value>>
 
 type Queued = {
   readonly expectedReads: readonly string[]
   readonly work: Work<unknown>
-  resolve(outcome: Outcome<unknown>): void
+  resolve(outcome: S3Result<unknown>): void
   reject(cause: unknown): void
 }
 
@@ -59,7 +59,7 @@ export class GroupCommit {
    * whole group. After `ServiceUnavailable`, the transaction may have committed or may still
    * commit. After any other error, it has not committed.
    */
-  run<Value>(expectedReads: readonly string[], work: Work<Value>): Promise<Outcome<Value>> {
+  run<Value>(expectedReads: readonly string[], work: Work<Value>): Promise<S3Result<Value>> {
     if (this.#queue.length >= QUEUE_LENGTH_MAX) return Promise.resolve(BUSY)
     return new Promise((resolve, reject) => {
       this.#queue.push({ expectedReads, work, resolve: resolve as Queued['resolve'], reject })
@@ -89,7 +89,7 @@ export class GroupCommit {
   }
 
   /** Commits as many leading transactions as fit into one write, and returns their outcomes. */
-  async #commit(group: readonly Queued[]): Promise<Outcome<Outcome<unknown>[]>> {
+  async #commit(group: readonly Queued[]): Promise<S3Result<S3Result<unknown>[]>> {
     return retryOnConflict(BUSY, async (conflicts) => {
       const prepared = await this.#prepare(group)
       if (!prepared.ok) return prepared
@@ -118,13 +118,13 @@ export class GroupCommit {
     await Promise.all(group.flatMap(({ expectedReads }) => expectedReads.map(readOnce)))
 
     let combined = new Transaction(read)
-    const outcomes: Outcome<unknown>[] = []
+    const outcomes: S3Result<unknown>[] = []
     for (const { work } of group) {
       const transaction = new Transaction(read, combined)
       const outcome = await work(transaction)
       if (failure !== undefined) return storeFailure(failure)
       if (!outcome.ok) transaction.rollBack()
-      if (!transaction.fits) break
+      if (!transaction.fitsInOneWrite) break
       combined = transaction
       outcomes.push(outcome)
     }
@@ -132,7 +132,7 @@ export class GroupCommit {
     return ok({ operations: combined.operations(), outcomes })
   }
 
-  async #write(operations: readonly MapOperation[]): Promise<Outcome | 'conflict'> {
+  async #write(operations: readonly MapOperation[]): Promise<S3Result | 'conflict'> {
     if (operations.length === 0) return ok(undefined)
     const options = { requestId: this.#host.newRequestId() }
     const write = () => this.#space.write(this.#partitionKey, operations, options)

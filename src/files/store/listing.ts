@@ -1,6 +1,6 @@
 import { SCAN_LIMIT_MAX } from '../../base/port.ts'
 import { ok } from '../../base/result.ts'
-import type { Outcome } from '../refusal.ts'
+import type { S3Result } from '../refusal.ts'
 import type { Partition, Row } from './partition.ts'
 import type { Table } from './records.ts'
 
@@ -43,7 +43,7 @@ export async function list<Value>(
   table: Table<Value>,
   query: ListingQuery,
   keyOf = (row: Row<Value>) => row.key,
-): Promise<Outcome<Listing<Value>>> {
+): Promise<S3Result<Listing<Value>>> {
   const { bucket, prefix, countMax } = query
   const rows: Row<Value>[] = []
   const commonPrefixes: string[] = []

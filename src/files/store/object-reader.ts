@@ -1,6 +1,6 @@
 import type { ByteRange, Corrupt, Missing, Unavailable } from '../../base/port.ts'
 import { ok } from '../../base/result.ts'
-import { type Outcome, refuse, storeFailure } from '../refusal.ts'
+import { refuse, type S3Result, storeFailure } from '../refusal.ts'
 import { extendGrace, GRACE_MS } from './contents.ts'
 import type { Partition } from './partition.ts'
 import { type Layout, type ObjectRecord, PARTS, partKey, type Segment } from './records.ts'
@@ -45,7 +45,7 @@ export async function* readObject(
   partition: Partition,
   object: OpenObject,
   range: ByteRange,
-): AsyncGenerator<Outcome<Uint8Array>> {
+): AsyncGenerator<S3Result<Uint8Array>> {
   if (object.bytes !== undefined) {
     yield ok(object.bytes.subarray(range.start, range.end))
     return
@@ -64,7 +64,7 @@ export async function* segmentsOf(
   partition: Partition,
   { record: { content }, layout = [] }: OpenObject,
   range: ByteRange,
-): AsyncGenerator<Outcome<Segment>> {
+): AsyncGenerator<S3Result<Segment>> {
   if (content.kind === 'blob') {
     yield ok({ id: content.id, digest: content.digest, start: range.start, end: range.end })
     return
@@ -90,7 +90,7 @@ export async function* segmentsOf(
 async function* readSegment(
   { host }: Partition,
   { digest, start, end }: Segment,
-): AsyncGenerator<Outcome<Uint8Array>> {
+): AsyncGenerator<S3Result<Uint8Array>> {
   const opened = await host.blobs.get(digest, { start, end })
   if (!opened.ok) return yield readFailure(opened.error)
   try {
@@ -105,7 +105,7 @@ async function* readSegment(
   }
 }
 
-function readFailure(error: Missing | Corrupt | Unavailable): Outcome<never> {
+function readFailure(error: Missing | Corrupt | Unavailable): S3Result<never> {
   if (error.kind === 'unavailable') return storeFailure(error)
   if (error.kind === 'missing') return GONE
   return refuse('InternalError', `The object is damaged: ${error.reason}. Run aether verify.`)

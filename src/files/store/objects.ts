@@ -1,7 +1,7 @@
 import { ok } from '../../base/result.ts'
 import { retryOnConflict } from '../../base/retry-on-conflict.ts'
-import { NO_SUCH_KEY, noSuchBucket, type Outcome, refuse } from '../refusal.ts'
-import { addUse, giveUpBlobInBackground, putBlob, removeContent, takeBlob } from './contents.ts'
+import { NO_SUCH_KEY, noSuchBucket, refuse, type S3Result } from '../refusal.ts'
+import { abandonBlobInBackground, addUse, claimBlob, putBlob, removeContent } from './contents.ts'
 import type { OpenObject } from './object-reader.ts'
 import type { Partition } from './partition.ts'
 import type { Quota } from './quota.ts'
@@ -9,9 +9,9 @@ import {
   BUCKETS,
   CONTENTS,
   type Content,
-  type Description,
   INLINE,
   OBJECTS,
+  type ObjectDescription,
   type ObjectName,
   type ObjectRecord,
   objectKey,
@@ -23,13 +23,13 @@ import type { Transfers } from './transfers.ts'
 import { countChange } from './usage.ts'
 
 /** Check, atomic with a write, that decides whether it may replace or delete the current object. */
-export type Precondition = (current: ObjectRecord | undefined) => Outcome
+export type Precondition = (current: ObjectRecord | undefined) => S3Result
 
-export type PutOptions = Description & { readonly precondition: Precondition }
+export type PutOptions = ObjectDescription & { readonly precondition: Precondition }
 
 export type CopyOptions = {
   /** Returns the copy's metadata, tags and ACL, or rejects the source object. */
-  readonly derive: (source: ObjectRecord) => Outcome<Description>
+  readonly derive: (source: ObjectRecord) => S3Result<ObjectDescription>
   readonly precondition: Precondition
 }
 
@@ -51,13 +51,13 @@ export class Objects {
     this.#transfers = transfers
   }
 
-  async head(name: ObjectName): Promise<Outcome<ObjectRecord>> {
+  async head(name: ObjectName): Promise<S3Result<ObjectRecord>> {
     const found = await this.#find(name)
     if (!found.ok) return found
     return found.value === undefined ? NO_SUCH_KEY : ok(found.value)
   }
 
-  async open(name: ObjectName): Promise<Outcome<OpenObject>> {
+  async open(name: ObjectName): Promise<S3Result<OpenObject>> {
     const contended = refuse(
       'SlowDown',
       'The object is being replaced faster than it can be read. Try again.',
@@ -83,8 +83,8 @@ export class Objects {
   }
 
   /** Stores an object. Does not read a large source if the write is already known to fail. */
-  put(name: ObjectName, source: Source, options: PutOptions): Promise<Outcome<ObjectRecord>> {
-    return this.#quota.within(
+  put(name: ObjectName, source: Source, options: PutOptions): Promise<S3Result<ObjectRecord>> {
+    return this.#quota.withReservation(
       source.sizeBytes,
       () => this.#sizeOf(name),
       () =>
@@ -99,7 +99,7 @@ export class Objects {
     from: ObjectName,
     to: ObjectName,
     { derive, precondition }: CopyOptions,
-  ): Promise<Outcome<ObjectRecord>> {
+  ): Promise<S3Result<ObjectRecord>> {
     const found = await this.head(from)
     if (!found.ok) return found
     const { host } = this.#partition
@@ -118,7 +118,7 @@ export class Objects {
       )
       return this.replace(transaction, to, record, precondition)
     }
-    return this.#quota.within(
+    return this.#quota.withReservation(
       found.value.sizeBytes,
       () => this.#sizeOf(to),
       () => this.#partition.transact([...readsOf(from), ...readsOf(to)], work),
@@ -126,7 +126,7 @@ export class Objects {
   }
 
   /** Updates an object's tags or ACL, which leaves its content and modification time unchanged. */
-  update(name: ObjectName, change: (current: ObjectRecord) => ObjectRecord): Promise<Outcome> {
+  update(name: ObjectName, change: (current: ObjectRecord) => ObjectRecord): Promise<S3Result> {
     return this.#partition.transact(readsOf(name), async (transaction) => {
       const current = await transaction.get(OBJECTS, objectKey(name))
       if (current !== undefined) {
@@ -139,7 +139,7 @@ export class Objects {
   }
 
   /** Deletes an object. Succeeds if the object does not exist. */
-  delete(name: ObjectName, precondition?: Precondition): Promise<Outcome> {
+  delete(name: ObjectName, precondition?: Precondition): Promise<S3Result> {
     const { host } = this.#partition
     return this.#partition.transact(readsOf(name), async (transaction) => {
       const current = await transaction.get(OBJECTS, objectKey(name))
@@ -165,7 +165,7 @@ export class Objects {
     name: ObjectName,
     record: ObjectRecord,
     precondition: Precondition,
-  ): Promise<Outcome<ObjectRecord>> {
+  ): Promise<S3Result<ObjectRecord>> {
     const { host } = this.#partition
     const current = await transaction.get(OBJECTS, objectKey(name))
     const counted = await countChange(transaction, host.node, name.bucket, {
@@ -200,10 +200,10 @@ export class Objects {
     if (!blob.ok) return blob
     const content = { kind: 'blob', ...blob.value } as const
     const stored = await this.#partition.transact(readsOf(name), async (transaction) => {
-      const claimed = await takeBlob(transaction, content.id)
+      const claimed = await claimBlob(transaction, content.id)
       return claimed.ok ? this.#store(transaction, name, source, content, options) : claimed
     })
-    if (!stored.ok) giveUpBlobInBackground(this.#partition, content.id)
+    if (!stored.ok) abandonBlobInBackground(this.#partition, content.id)
     return stored
   }
 
@@ -213,7 +213,7 @@ export class Objects {
     source: Source,
     content: Content,
     options: PutOptions,
-  ): Promise<Outcome<ObjectRecord>> {
+  ): Promise<S3Result<ObjectRecord>> {
     const digests = source.verify()
     if (!digests.ok) return digests
     const { sizeBytes, md5: etag, checksum } = digests.value
@@ -223,7 +223,7 @@ export class Objects {
   }
 
   /** Looks up an object. Returns undefined if it is missing, and fails if the bucket is missing. */
-  async #find(name: ObjectName): Promise<Outcome<ObjectRecord | undefined>> {
+  async #find(name: ObjectName): Promise<S3Result<ObjectRecord | undefined>> {
     const found = await this.#partition.get(OBJECTS, objectKey(name))
     if (!found.ok || found.value !== undefined) return found
     const bucket = await this.#partition.get(BUCKETS, name.bucket)
@@ -231,7 +231,7 @@ export class Objects {
     return bucket.value === undefined ? noSuchBucket(name.bucket) : found
   }
 
-  async #sizeOf(name: ObjectName): Promise<Outcome<number | undefined>> {
+  async #sizeOf(name: ObjectName): Promise<S3Result<number | undefined>> {
     const found = await this.#find(name)
     return found.ok ? ok(found.value?.sizeBytes) : found
   }
@@ -249,7 +249,7 @@ async function shareContent(
   transaction: Transaction,
   content: Content,
   newId: string,
-): Promise<Outcome<Content>> {
+): Promise<S3Result<Content>> {
   if (content.kind !== 'inline') {
     const added = await addUse(transaction, content.id)
     return added.ok ? ok(content) : added

@@ -1,6 +1,6 @@
 import type { MapSpace, ScanOptions } from '../../base/port.ts'
 import { ok } from '../../base/result.ts'
-import { type Outcome, storeFailure } from '../refusal.ts'
+import { type S3Result, storeFailure } from '../refusal.ts'
 import { GroupCommit, type Work } from './group-commit.ts'
 import type { Host } from './host.ts'
 import type { Table } from './records.ts'
@@ -11,9 +11,9 @@ export type Row<Value> = { readonly key: string; readonly value: Value }
 export type Rows<Value> = { readonly rows: readonly Row<Value>[]; readonly hasMore: boolean }
 
 /** Check that runs before each step of a deletion. An error stops the deletion. */
-export type MayDelete = () => Outcome
+export type MayDelete = () => S3Result
 
-export const ALWAYS: MayDelete = () => ok(undefined)
+export const ALWAYS_ALLOWED: MayDelete = () => ok(undefined)
 
 /** The map entries of one blueprint. Reads are linearizable. */
 export class Partition {
@@ -29,7 +29,7 @@ export class Partition {
     this.#commits = new GroupCommit(this.#space, blueprint, host)
   }
 
-  async get<Value>(table: Table<Value>, key: string): Promise<Outcome<Value | undefined>> {
+  async get<Value>(table: Table<Value>, key: string): Promise<S3Result<Value | undefined>> {
     const found = await this.#space.get(this.blueprint, table.prefix + key)
     if (!found.ok) return storeFailure(found.error)
     return ok(found.value && table.decode(found.value.value))
@@ -40,7 +40,7 @@ export class Partition {
     table: Table<Value>,
     prefix: string,
     options: ScanOptions = {},
-  ): Promise<Outcome<Rows<Value>>> {
+  ): Promise<S3Result<Rows<Value>>> {
     const { after } = options
     const range = after === undefined ? options : { ...options, after: table.prefix + after }
     const page = await this.#space.scan(this.blueprint, table.prefix + prefix, range)
@@ -57,8 +57,8 @@ export class Partition {
   async forEachPage<Value>(
     table: Table<Value>,
     prefix: string,
-    visit: (rows: readonly Row<Value>[]) => Promise<Outcome<unknown>> | Outcome<unknown>,
-  ): Promise<Outcome> {
+    visit: (rows: readonly Row<Value>[]) => Promise<S3Result<unknown>> | S3Result<unknown>,
+  ): Promise<S3Result> {
     for (let options: ScanOptions = {}; ; ) {
       const page = await this.page(table, prefix, options)
       if (!page.ok) return page
@@ -74,7 +74,7 @@ export class Partition {
    * Returns all rows whose keys start with `prefix`. Use it only for bounded data: buckets, usage
    * counters, and the parts of one upload.
    */
-  async all<Value>(table: Table<Value>, prefix = ''): Promise<Outcome<readonly Row<Value>[]>> {
+  async all<Value>(table: Table<Value>, prefix = ''): Promise<S3Result<readonly Row<Value>[]>> {
     const all: Row<Value>[] = []
     const read = await this.forEachPage(table, prefix, (rows) => {
       all.push(...rows)
@@ -84,13 +84,13 @@ export class Partition {
   }
 
   /** Runs `work` as a transaction. See `GroupCommit.run`. */
-  transact<Value>(expectedReads: readonly string[], work: Work<Value>): Promise<Outcome<Value>> {
+  transact<Value>(expectedReads: readonly string[], work: Work<Value>): Promise<S3Result<Value>> {
     return this.#commits.run(expectedReads, work)
   }
 }
 
 /** Waits for all promises, and returns the first error, if any. */
-export async function allDone(work: readonly Promise<Outcome<unknown>>[]): Promise<Outcome> {
+export async function allDone(work: readonly Promise<S3Result<unknown>>[]): Promise<S3Result> {
   const outcomes = await Promise.all(work)
   return outcomes.find((outcome) => !outcome.ok) ?? ok(undefined)
 }

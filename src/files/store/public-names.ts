@@ -2,7 +2,7 @@ import { text, utf8 } from '../../base/bytes.ts'
 import type { MapOperation, Versioned } from '../../base/port.ts'
 import { ok } from '../../base/result.ts'
 import { scanAll } from '../../base/scan.ts'
-import { type Outcome, refuse, storeFailure } from '../refusal.ts'
+import { refuse, type S3Result, storeFailure } from '../refusal.ts'
 import type { BlueprintStore } from './blueprint-store.ts'
 import type { Host } from './host.ts'
 import { BUCKETS } from './records.ts'
@@ -30,13 +30,13 @@ export class PublicNames {
     this.#storeOf = storeOf
   }
 
-  async find(name: string): Promise<Outcome<OwnedBucket | undefined>> {
+  async find(name: string): Promise<S3Result<OwnedBucket | undefined>> {
     const found = await this.#host.map.space(NAMES).get(NAMES, name)
     return found.ok ? this.#bucketOf(found.value) : storeFailure(found.error)
   }
 
   /** Returns all public names in ascending order. */
-  async list(): Promise<Outcome<readonly PublicName[]>> {
+  async list(): Promise<S3Result<readonly PublicName[]>> {
     const entries = await scanAll(this.#host.map.space(NAMES), NAMES)
     if (!entries.ok) return storeFailure(entries.error)
     const names: PublicName[] = []
@@ -49,7 +49,7 @@ export class PublicNames {
   }
 
   /** Publishes a bucket under `name`. Succeeds if the bucket already has that name. */
-  async add({ name, blueprint, bucket }: PublicName): Promise<Outcome> {
+  async add({ name, blueprint, bucket }: PublicName): Promise<S3Result> {
     const found = await this.#storeOf(blueprint).buckets.get(bucket)
     if (!found.ok) return found
     const entry = await this.#host.map.space(NAMES).get(NAMES, name)
@@ -72,11 +72,11 @@ export class PublicNames {
     })
   }
 
-  remove(name: string): Promise<Outcome> {
+  remove(name: string): Promise<S3Result> {
     return this.#write({ kind: 'delete', sortKey: name })
   }
 
-  async #bucketOf(entry: Versioned | undefined): Promise<Outcome<OwnedBucket | undefined>> {
+  async #bucketOf(entry: Versioned | undefined): Promise<S3Result<OwnedBucket | undefined>> {
     if (entry === undefined) return ok(undefined)
     const { blueprint, bucket, bucketId }: NameRecord = JSON.parse(text(entry.value))
     const found = await this.#storeOf(blueprint).partition.get(BUCKETS, bucket)
@@ -84,7 +84,7 @@ export class PublicNames {
     return ok(found.value?.id === bucketId ? { blueprint, bucket } : undefined)
   }
 
-  async #write(operation: MapOperation): Promise<Outcome> {
+  async #write(operation: MapOperation): Promise<S3Result> {
     const options = { requestId: this.#host.newRequestId() }
     const written = await this.#host.map.space(NAMES).write(NAMES, [operation], options)
     if (written.ok) return ok(undefined)

@@ -1,6 +1,6 @@
 import { showBytes } from '../../base/quantity.ts'
 import { ok } from '../../base/result.ts'
-import { type Outcome, refuse } from '../refusal.ts'
+import { refuse, type S3Result } from '../refusal.ts'
 import type { Partition } from './partition.ts'
 import type { Usage } from './records.ts'
 import { addUsage, NO_USAGE, readUsage } from './usage.ts'
@@ -32,7 +32,7 @@ export class Quota {
   /** Bytes that this node has stored since the last refresh. */
   #storedBytes = 0
   #refreshedMs = Number.NEGATIVE_INFINITY
-  #refreshing: Promise<Outcome> | undefined
+  #refreshing: Promise<S3Result> | undefined
 
   constructor(partition: Partition) {
     this.#partition = partition
@@ -42,11 +42,11 @@ export class Quota {
    * Runs `store` if the quota has room for `sizeBytes`. If it has not, calls `replacedBytes` and
    * checks only the growth, so that objects in a full bucket can still be overwritten.
    */
-  async within<Value>(
+  async withReservation<Value>(
     sizeBytes: number,
-    replacedBytes: () => Promise<Outcome<number | undefined>>,
-    store: () => Promise<Outcome<Value>>,
-  ): Promise<Outcome<Value>> {
+    replacedBytes: () => Promise<S3Result<number | undefined>>,
+    store: () => Promise<S3Result<Value>>,
+  ): Promise<S3Result<Value>> {
     const isStale = Math.abs(this.#partition.host.nowMs() - this.#refreshedMs) > USAGE_AGE_MS_MAX
     if (isStale || !this.#hasRoom(sizeBytes)) {
       this.#refreshing ??= this.#refresh().finally(() => {
@@ -80,7 +80,7 @@ export class Quota {
     return this.#usedBytes + this.#storedBytes + this.#reservedBytes
   }
 
-  async #refresh(): Promise<Outcome> {
+  async #refresh(): Promise<S3Result> {
     const includedBytes = this.#storedBytes
     const buckets = await readUsage(this.#partition)
     if (!buckets.ok) return buckets
@@ -90,7 +90,7 @@ export class Quota {
     return ok(undefined)
   }
 
-  #exceeded(sizeBytes: number): Outcome<never> {
+  #exceeded(sizeBytes: number): S3Result<never> {
     const [total, limit, size] = [this.#totalBytes, this.limitBytes, sizeBytes].map(showBytes)
     return refuse(
       'QuotaExceeded',

@@ -49,7 +49,7 @@ export type Usage = {
 export type Metadata = Readonly<Record<string, string>>
 
 /** Attributes that a client supplies when it stores an object. */
-export type Description = {
+export type ObjectDescription = {
   readonly metadata: Metadata
   readonly tags?: Tags | undefined
   /** Set if the ACL is `public-read`. */
@@ -85,7 +85,7 @@ export function withPublic(record: ObjectRecord, makePublic: boolean): ObjectRec
 export function objectRecord(
   { sizeBytes, etag, checksum }: Pick<ObjectRecord, 'sizeBytes' | 'etag' | 'checksum'>,
   content: Content,
-  { metadata, tags, isPublic }: Description,
+  { metadata, tags, isPublic }: ObjectDescription,
   modifiedMs: number,
 ): ObjectRecord {
   const publicMs = isPublic && modifiedMs
@@ -117,7 +117,7 @@ export type Segment = {
   readonly end: number
 }
 
-export type UploadRecord = Description & {
+export type UploadRecord = ObjectDescription & {
   readonly id: string
   readonly key: string
   readonly createdMs: number

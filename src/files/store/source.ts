@@ -1,6 +1,6 @@
 import { ok } from '../../base/result.ts'
 import type { Digests } from '../protocol/checksum.ts'
-import type { Outcome } from '../refusal.ts'
+import type { S3Result } from '../refusal.ts'
 
 /** A stream of bytes to store. It can be read only once. */
 export type Source = {
@@ -16,13 +16,13 @@ export type Source = {
    * Returns the digests if the bytes were complete and intact. Call it after the last piece, any
    * number of times.
    */
-  verify(): Outcome<Digests>
+  verify(): S3Result<Digests>
 }
 
 /** Reads a source into memory. Use it only for sources that are known to be small. */
 export async function readWhole(
   source: Pick<Source, 'pieces' | 'verify'>,
-): Promise<Outcome<Uint8Array>> {
+): Promise<S3Result<Uint8Array>> {
   // Copy into one growing buffer instead of collecting pieces, which may be one byte each.
   let buffer = new Uint8Array(0)
   let sizeBytes = 0

@@ -52,7 +52,7 @@ export class Transaction {
   }
 
   /** Whether the transaction fits into one map write. */
-  get fits(): boolean {
+  get fitsInOneWrite(): boolean {
     let count = this.#seen.size
     let sizeBytes = 0
     for (const [sortKey, value] of this.#changes) {

@@ -1,5 +1,5 @@
 import { Semaphore } from '../../base/semaphore.ts'
-import { type Outcome, refuse } from '../refusal.ts'
+import { refuse, type S3Result } from '../refusal.ts'
 
 /** Concurrent upload limit, equal to the number that the node accepts from one service. */
 const UPLOADS_MAX = 64
@@ -29,19 +29,19 @@ export class Transfers {
   readonly #downloads = new Semaphore(DOWNLOADS_MAX, WAITING_MAX)
   readonly #documents = new Semaphore(DOCUMENTS_MAX, WAITING_MAX)
 
-  async upload<Value>(work: () => Promise<Outcome<Value>>): Promise<Outcome<Value>> {
-    return (await this.#uploads.take(work)) ?? BUSY
+  async upload<Value>(work: () => Promise<S3Result<Value>>): Promise<S3Result<Value>> {
+    return (await this.#uploads.run(work)) ?? BUSY
   }
 
-  async document<Value>(work: () => Promise<Outcome<Value>>): Promise<Outcome<Value>> {
-    return (await this.#documents.take(work)) ?? BUSY
+  async document<Value>(work: () => Promise<S3Result<Value>>): Promise<S3Result<Value>> {
+    return (await this.#documents.run(work)) ?? BUSY
   }
 
   /**
    * Runs `work` in a download slot. `work` may wait for an upload slot, but an upload must never
    * wait for a download slot.
    */
-  async download<Value>(work: () => Promise<Outcome<Value>>): Promise<Outcome<Value>> {
-    return (await this.#downloads.take(work)) ?? BUSY
+  async download<Value>(work: () => Promise<S3Result<Value>>): Promise<S3Result<Value>> {
+    return (await this.#downloads.run(work)) ?? BUSY
   }
 }

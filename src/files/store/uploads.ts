@@ -1,8 +1,8 @@
 import type { ByteRange } from '../../base/port.ts'
 import { ok } from '../../base/result.ts'
 import { type ChecksumMethod, Digester, type Digests } from '../protocol/checksum.ts'
-import { NO_SUCH_UPLOAD, noSuchBucket, type Outcome, refuse } from '../refusal.ts'
-import { addUse, giveUpBlobInBackground, putBlob, removeUse, takeBlob } from './contents.ts'
+import { NO_SUCH_UPLOAD, noSuchBucket, refuse, type S3Result } from '../refusal.ts'
+import { abandonBlobInBackground, addUse, claimBlob, putBlob, removeUse } from './contents.ts'
 import { GONE, type OpenObject, readObject, segmentsOf, withGrace } from './object-reader.ts'
 import type { Objects, Precondition } from './objects.ts'
 import type { Partition } from './partition.ts'
@@ -10,8 +10,8 @@ import type { Quota } from './quota.ts'
 import {
   BUCKETS,
   CONTENTS,
-  type Description,
   GARBAGE,
+  type ObjectDescription,
   type ObjectName,
   type ObjectRecord,
   objectRecord,
@@ -36,7 +36,7 @@ export type Assembly = Pick<ObjectRecord, 'etag' | 'checksum'> & {
   readonly parts: readonly PartRecord[]
 }
 
-export type Assemble = (upload: UploadRecord, stored: readonly PartRecord[]) => Outcome<Assembly>
+export type Assemble = (upload: UploadRecord, stored: readonly PartRecord[]) => S3Result<Assembly>
 
 /** Segment limit per part. Replacing a part takes three write operations per segment. */
 const SEGMENTS_MAX = 16
@@ -58,9 +58,9 @@ export class Uploads {
   /** Starts a multipart upload, and resolves with its id. */
   create(
     { bucket, key }: ObjectName,
-    description: Description,
+    description: ObjectDescription,
     checksumMethod: ChecksumMethod | undefined,
-  ): Promise<Outcome<string>> {
+  ): Promise<S3Result<string>> {
     const { host } = this.#partition
     const id = host.newId()
     const createdMs = host.deletionClock.stampMs()
@@ -72,10 +72,10 @@ export class Uploads {
       return counted.ok ? ok(id) : counted
     }
     const replacesNothing = async () => ok(undefined)
-    return this.#quota.within(0, replacesNothing, () => this.#partition.transact([], work))
+    return this.#quota.withReservation(0, replacesNothing, () => this.#partition.transact([], work))
   }
 
-  async get(name: UploadName): Promise<Outcome<UploadRecord>> {
+  async get(name: UploadName): Promise<S3Result<UploadRecord>> {
     const found = await this.#partition.get(UPLOADS, uploadKey(name))
     if (!found.ok) return found
     if (found.value !== undefined) return ok(found.value)
@@ -84,7 +84,7 @@ export class Uploads {
     return bucket.value === undefined ? noSuchBucket(name.bucket) : NO_SUCH_UPLOAD
   }
 
-  putPart(name: PartName, source: Source): Promise<Outcome<PartRecord>> {
+  putPart(name: PartName, source: Source): Promise<S3Result<PartRecord>> {
     return this.#withinQuota(name, source.sizeBytes, () => this.#putBlob(name, source))
   }
 
@@ -98,7 +98,7 @@ export class Uploads {
     { checksumMethod }: UploadRecord,
     object: OpenObject,
     range: ByteRange,
-  ): Promise<Outcome<PartRecord>> {
+  ): Promise<S3Result<PartRecord>> {
     const segments: Segment[] = []
     for await (const segment of segmentsOf(this.#partition, object, range)) {
       if (!segment.ok) return segment
@@ -127,7 +127,7 @@ export class Uploads {
     assemble: Assemble,
     precondition: Precondition,
     listedEtag: string | undefined,
-  ): Promise<Outcome<ObjectRecord>> {
+  ): Promise<S3Result<ObjectRecord>> {
     const completed = await this.#complete(name, assemble, precondition)
     if (completed.ok || completed.error.kind === 'NoSuchBucket') return completed
     const object = await this.#objects.head(name)
@@ -137,7 +137,7 @@ export class Uploads {
   }
 
   /** Aborts an upload. Does nothing if a part was stored after `idleSinceMs`. */
-  abort(name: UploadName, idleSinceMs = Number.POSITIVE_INFINITY): Promise<Outcome> {
+  abort(name: UploadName, idleSinceMs = Number.POSITIVE_INFINITY): Promise<S3Result> {
     return this.#partition.transact([UPLOADS.prefix + uploadKey(name)], async (transaction) => {
       const upload = await transaction.get(UPLOADS, uploadKey(name))
       if (upload === undefined) return NO_SUCH_UPLOAD
@@ -191,26 +191,26 @@ export class Uploads {
     transaction: Transaction,
     name: UploadName,
     upload: UploadRecord,
-  ): Promise<Outcome> {
+  ): Promise<S3Result> {
     transaction.delete(UPLOADS, uploadKey(name))
     const change = { uploads: -1, uploadBytes: -upload.sizeBytes }
     return countChange(transaction, this.#partition.host.node, name.bucket, change)
   }
 
-  #withinQuota(name: PartName, sizeBytes: number, store: () => Promise<Outcome<PartRecord>>) {
+  #withinQuota(name: PartName, sizeBytes: number, store: () => Promise<S3Result<PartRecord>>) {
     const replacedBytes = async () => {
       const part = await this.#partition.get(PARTS, partKey(name.id, name.number))
       return part.ok ? ok(part.value?.sizeBytes) : part
     }
-    return this.#quota.within(sizeBytes, replacedBytes, store)
+    return this.#quota.withReservation(sizeBytes, replacedBytes, store)
   }
 
-  async #putBlob(name: PartName, source: Source): Promise<Outcome<PartRecord>> {
+  async #putBlob(name: PartName, source: Source): Promise<S3Result<PartRecord>> {
     const blob = await this.#transfers.upload(() => putBlob(this.#partition, source))
     if (!blob.ok) return blob
     const segment = { ...blob.value, start: 0, end: source.sizeBytes }
-    const stored = await this.#store(name, source, [segment], takeBlob)
-    if (!stored.ok) giveUpBlobInBackground(this.#partition, segment.id)
+    const stored = await this.#store(name, source, [segment], claimBlob)
+    if (!stored.ok) abandonBlobInBackground(this.#partition, segment.id)
     return stored
   }
 
@@ -221,8 +221,8 @@ export class Uploads {
     name: PartName,
     source: Source,
     segments: readonly Segment[],
-    use: (transaction: Transaction, id: string) => Promise<Outcome>,
-  ): Promise<Outcome<PartRecord>> {
+    use: (transaction: Transaction, id: string) => Promise<S3Result>,
+  ): Promise<S3Result<PartRecord>> {
     const digests = source.verify()
     if (!digests.ok) return digests
     const { host } = this.#partition
@@ -258,18 +258,18 @@ export class Uploads {
 /**
  * Increments a segment's use count. Fails if the content was removed after the source was opened.
  */
-async function shareSegment(transaction: Transaction, id: string): Promise<Outcome> {
+async function shareSegment(transaction: Transaction, id: string): Promise<S3Result> {
   const added = await addUse(transaction, id)
   return added.ok ? added : GONE
 }
 
 function sourceOf(
-  pieces: AsyncIterable<Outcome<Uint8Array>>,
+  pieces: AsyncIterable<S3Result<Uint8Array>>,
   sizeBytes: number,
   method: ChecksumMethod | undefined,
 ): Source {
   const digester = new Digester(method?.algorithm)
-  let verdict: Outcome<Digests> | undefined
+  let verdict: S3Result<Digests> | undefined
   return {
     sizeBytes,
     async *pieces() {

@@ -3,7 +3,7 @@
  * the write, so the totals are exact and nodes never conflict over a counter.
  */
 import { ok } from '../../base/result.ts'
-import { noSuchBucket, type Outcome } from '../refusal.ts'
+import { noSuchBucket, type S3Result } from '../refusal.ts'
 import type { Partition } from './partition.ts'
 import { BUCKETS, USAGE, type Usage } from './records.ts'
 import type { Transaction } from './transaction.ts'
@@ -21,7 +21,7 @@ export async function countChange(
   node: string,
   name: string,
   change: Partial<Usage>,
-): Promise<Outcome> {
+): Promise<S3Result> {
   const bucket = await transaction.get(BUCKETS, name)
   if (bucket === undefined) return noSuchBucket(name)
   if (bucket.deletion !== undefined) {
@@ -34,7 +34,7 @@ export async function countChange(
 }
 
 /** Returns the usage of all buckets, sorted by name. */
-export async function readUsage(partition: Partition): Promise<Outcome<readonly BucketUsage[]>> {
+export async function readUsage(partition: Partition): Promise<S3Result<readonly BucketUsage[]>> {
   const [buckets, counters] = await Promise.all([partition.all(BUCKETS), partition.all(USAGE)])
   if (!buckets.ok) return buckets
   if (!counters.ok) return counters

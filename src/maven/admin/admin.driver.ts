@@ -9,7 +9,7 @@ import { keyMethods, siteMethods } from './mirror-methods.ts'
 import { partMethods } from './part-methods.ts'
 import type { AdminParts } from './parts.ts'
 import { artifactMethods, repositoryMethods } from './repository-methods.ts'
-import { showUpstreams } from './upstream-metrics.ts'
+import { registerUpstreamMetrics } from './upstream-metrics.ts'
 
 /**
  * The admin methods for repositories, upstreams, bundles and migrations. They may be called only
@@ -41,7 +41,7 @@ export class RepositoryAdmin {
           .toString(),
     })
     this.#parts = { context, backend, keys }
-    showUpstreams(context.metrics, async () => {
+    registerUpstreamMetrics(context.metrics, async () => {
       const upstreams = await this.#parts?.backend.remotes()
       return upstreams?.ok ? upstreams.value : []
     })

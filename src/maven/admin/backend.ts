@@ -2,7 +2,7 @@ import type { SearchResult } from '../../api-types/repositories.ts'
 import { ok, type Result } from '../../base/result.ts'
 import type { Frame, Manifest } from '../../bundle-format/index.ts'
 import type { Principal, Slice } from '../../slice/index.ts'
-import type { Mirror, Sending } from '../bundles/index.ts'
+import type { FrameContents, Mirror } from '../bundles/index.ts'
 import { invalid, type Refusal } from '../model/refusal.ts'
 import {
   type ArtifactSources,
@@ -34,7 +34,7 @@ type SettingsRequest = { name: string; settings: Readonly<Record<string, unknown
 type ExplainRequest = { repository: string; artifact: string; caller?: Principal }
 type SiteRequest = { site: string }
 type PartRequest = { manifest: Manifest }
-type ImportRequest = PartRequest & Sending & { frame: Frame }
+type ImportRequest = PartRequest & FrameContents & { frame: Frame }
 
 /**
  * Creates the operations behind the admin methods. Their names and inputs match the slice methods
@@ -71,7 +71,7 @@ export function createBackend(parts: BackendParts) {
         ? sources.explain(repository, artifact)
         : sources.explainTo(caller, repository, artifact),
     async refresh({ artifact }: { artifact: string }) {
-      const artifactDirectory = await sources.outdate(artifact)
+      const artifactDirectory = await sources.expireMetadata(artifact)
       return artifactDirectory.ok ? registry.refresh(artifactDirectory.value) : artifactDirectory
     },
     mirrorSites: () => mirror.list(),
@@ -87,7 +87,7 @@ export function createBackend(parts: BackendParts) {
     mirrorSent: ({ manifest }: PartRequest) => mirror.export.confirm(manifest),
     mirrorExamine: ({ manifest }: PartRequest) => mirror.import.examine(manifest),
     mirrorTake: ({ manifest, frame, ...sent }: ImportRequest) =>
-      mirror.import.take(manifest, sent, frame),
+      mirror.import.importFrom(manifest, sent, frame),
     mirrorMissing: () => mirror.missing(),
     mirrorChecksum: ({ repository, path }: { repository: string; path: string }) =>
       mirror.checksum(repository, path),

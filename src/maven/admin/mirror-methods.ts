@@ -4,7 +4,7 @@ import { readPublicKey } from '../../bundle-format/index.ts'
 import { type AdminMethod, defineAdminMethod } from '../../slice/index.ts'
 import { recordingName } from '../bundles/index.ts'
 import { NO_CLUSTER_KEYS } from './bundle-keys.ts'
-import { type AdminParts, explained, MIXED_CLUSTER } from './parts.ts'
+import { type AdminParts, MIXED_CLUSTER, withNextStep } from './parts.ts'
 
 /**
  * Defines the admin methods that manage air-gapped sites and record the files their builds need.
@@ -13,7 +13,7 @@ export function siteMethods(parts: () => AdminParts): AdminMethod[] {
   return [
     defineAdminMethod(api.listSites, async () => {
       const sites = await parts().backend.mirrorSites()
-      return sites.ok ? ok({ sites: sites.value }) : explained(sites)
+      return sites.ok ? ok({ sites: sites.value }) : withNextStep(sites)
     }),
 
     defineAdminMethod(api.startRecording, async ({ site }) => {
@@ -21,7 +21,7 @@ export function siteMethods(parts: () => AdminParts): AdminMethod[] {
       // An older node would serve the build without recording its files.
       if (!(await context.cluster.supports('mirrors'))) return MIXED_CLUSTER
       const opened = await backend.mirrorOpen({ site })
-      if (!opened.ok) return explained(opened)
+      if (!opened.ok) return withNextStep(opened)
       const name = recordingName(site, context.clock.nowMs())
       const token = await context.recordings.createToken(name, site)
       return token.ok ? ok({ name, site, token: token.value }) : token
@@ -36,12 +36,12 @@ export function siteMethods(parts: () => AdminParts): AdminMethod[] {
 
     defineAdminMethod(api.resetSite, async (input) => {
       const reset = await parts().backend.mirrorAgain(input)
-      return reset.ok ? ok({}) : explained(reset)
+      return reset.ok ? ok({}) : withNextStep(reset)
     }),
 
     defineAdminMethod(api.listMissing, async () => {
       const sites = await parts().backend.mirrorMissing()
-      return sites.ok ? ok({ sites: sites.value }) : explained(sites)
+      return sites.ok ? ok({ sites: sites.value }) : withNextStep(sites)
     }),
   ]
 }

@@ -18,7 +18,7 @@ import {
   defineAdminMethod,
 } from '../../slice/index.ts'
 import type { BundleKeys } from './bundle-keys.ts'
-import { type AdminParts, explained } from './parts.ts'
+import { type AdminParts, withNextStep } from './parts.ts'
 
 /**
  * First line of a request that carries a bundle part. `allowUntrusted` accepts the part regardless
@@ -46,7 +46,7 @@ export function partMethods(parts: () => AdminParts): AdminMethod[] {
       const key = await parts().keys.signingKey()
       if (!key.ok) return key
       const next = await parts().backend.mirrorNext(input)
-      if (!next.ok) return explained(next)
+      if (!next.ok) return withNextStep(next)
       if (next.value === undefined) return ok({ isComplete: true } as const)
       const { bytes, sizeBytes, ...documents } = next.value
       const signature = key.value && signManifest(utf8(documents.manifest), key.value)
@@ -59,7 +59,7 @@ export function partMethods(parts: () => AdminParts): AdminMethod[] {
       if (!part.ok) return part
       const { manifest } = part.value
       const confirmed = await parts().backend.mirrorSent({ manifest })
-      if (!confirmed.ok) return explained(confirmed)
+      if (!confirmed.ok) return withNextStep(confirmed)
       await call.audit(`part for site ${manifest.site}`)
       return ok({})
     }),
@@ -69,7 +69,7 @@ export function partMethods(parts: () => AdminParts): AdminMethod[] {
       if (!part.ok) return part
       const { manifest, signers } = part.value
       const examined = await parts().backend.mirrorExamine({ manifest })
-      return examined.ok ? ok({ ...examined.value, signers }) : explained(examined)
+      return examined.ok ? ok({ ...examined.value, signers }) : withNextStep(examined)
     }),
 
     defineAdminMethod(api.importPart, async (_, call) => {
@@ -84,7 +84,7 @@ export function partMethods(parts: () => AdminParts): AdminMethod[] {
         frame,
       })
       await frame.close()
-      if (!imported.ok) return explained(imported)
+      if (!imported.ok) return withNextStep(imported)
       const detail = hasAdvisories ? `${manifest.advisories?.records} advisories` : undefined
       await call.audit(`part for site ${manifest.site}`, { detail })
       return ok({})

@@ -17,7 +17,7 @@ type BackendError = { readonly kind: string; readonly detail: string; readonly n
 /**
  * Converts a backend result to an admin result, and adds a suggested next step where one is needed.
  */
-export function explained<T>(result: Result<T, BackendError>): Result<T, AdminRefusal> {
+export function withNextStep<T>(result: Result<T, BackendError>): Result<T, AdminRefusal> {
   if (result.ok) return result
   const { kind, detail, next = SEE_REPOSITORIES } = result.error
   switch (kind) {

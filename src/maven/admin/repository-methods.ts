@@ -4,8 +4,8 @@ import { SETTING_FEATURES } from '../../api-types/setting-declaration.ts'
 import { ok } from '../../base/result.ts'
 import { type AdminMethod, defineAdminMethod, isSameName } from '../../slice/index.ts'
 import { type Amount, addAmounts, describeAmount, NOTHING } from '../store/entry-move.ts'
-import { type AdminParts, explained, MIXED_CLUSTER } from './parts.ts'
-import { errorsFor, summarise } from './upstream-summary.ts'
+import { type AdminParts, MIXED_CLUSTER, withNextStep } from './parts.ts'
+import { errorsFor, summariseUpstreams } from './upstream-summary.ts'
 
 /**
  * Defines the admin methods that list and change repositories. A repository that is declared in a
@@ -16,29 +16,29 @@ export function repositoryMethods(parts: () => AdminParts): AdminMethod[] {
   return [
     defineAdminMethod(api.listRepositories, async () => {
       const listed = await parts().backend.repositories()
-      return listed.ok ? ok({ repositories: listed.value }) : explained(listed)
+      return listed.ok ? ok({ repositories: listed.value }) : withNextStep(listed)
     }),
 
     defineAdminMethod(api.addRepository, async ({ name, ...settings }) => {
       const hasOnlyUrl = Object.keys(settings).every((key) => key === 'url')
       const feature = hasOnlyUrl ? 'repositories' : requiredFeature(settings)
       if (!(await supports(feature))) return MIXED_CLUSTER
-      return explained(await parts().backend.addRepository({ name, settings }))
+      return withNextStep(await parts().backend.addRepository({ name, settings }))
     }),
 
     defineAdminMethod(api.changeRepository, async (change) => {
       if (!(await supports(requiredFeature(change.settings)))) return MIXED_CLUSTER
-      return explained(await parts().backend.changeRepository(change))
+      return withNextStep(await parts().backend.changeRepository(change))
     }),
 
     defineAdminMethod(api.previewRepository, async (input) => {
       const previewed = await parts().backend.previewRepository(input)
-      return previewed.ok ? ok({ warnings: previewed.value }) : explained(previewed)
+      return previewed.ok ? ok({ warnings: previewed.value }) : withNextStep(previewed)
     }),
 
     defineAdminMethod(api.removeRepository, async (input) => {
       const removed = await parts().backend.removeRepository(input)
-      if (!removed.ok) return explained(removed)
+      if (!removed.ok) return withNextStep(removed)
       // A jar of release 0.2.0 returns no value.
       const { value: warnings = [] } = removed
       return ok({ ...input, ...(warnings.length > 0 && { warnings }) })
@@ -55,23 +55,23 @@ export function repositoryMethods(parts: () => AdminParts): AdminMethod[] {
       if (total.files > 0) {
         await audit(`repository ${input.name}`, { detail: describeAmount(total) })
       }
-      return evicted.ok ? ok(total) : explained(evicted)
+      return evicted.ok ? ok(total) : withNextStep(evicted)
     }),
 
     defineAdminMethod(api.testUpstream, async (input) =>
-      explained(await parts().backend.testUpstream(input)),
+      withNextStep(await parts().backend.testUpstream(input)),
     ),
 
     defineAdminMethod(api.resetUpstream, async (input) => {
       if (!(await supports('upstream-reset'))) return MIXED_CLUSTER
       const reset = await parts().backend.resetUpstream(input)
-      return reset.ok ? ok(input) : explained(reset)
+      return reset.ok ? ok(input) : withNextStep(reset)
     }),
 
     defineAdminMethod(api.setOffline, async (input, { audit }) => {
       if (!(await supports('repository-settings'))) return MIXED_CLUSTER
       const switched = await parts().backend.switchRemotes(input)
-      if (!switched.ok) return explained(switched)
+      if (!switched.ok) return withNextStep(switched)
       await audit('repository *', { action: input.offline ? 'disconnect' : 'connect' })
       return ok(input)
     }),
@@ -82,7 +82,7 @@ export function repositoryMethods(parts: () => AdminParts): AdminMethod[] {
 export function artifactMethods(parts: () => AdminParts): AdminMethod[] {
   return [
     defineAdminMethod(api.searchArtifacts, async ({ text }, { principal }) =>
-      explained(await parts().backend.search({ text, caller: principal })),
+      withNextStep(await parts().backend.search({ text, caller: principal })),
     ),
 
     defineAdminMethod(api.explainArtifact, async ({ withErrors, ...input }, { principal }) => {
@@ -90,7 +90,7 @@ export function artifactMethods(parts: () => AdminParts): AdminMethod[] {
       const hasLimitedAccess = !principal.may('read', { groupId, artifactId })
       const request = hasLimitedAccess ? { ...input, caller: principal } : input
       const source = await parts().backend.explain(request)
-      if (!source.ok) return explained(source)
+      if (!source.ok) return withNextStep(source)
       if (!withErrors || source.value.asked.length === 0) return source
       const reports = await parts().context.cluster.upstreamReports()
       const errors = errorsFor(reports, source.value, principal.may('administer'))
@@ -101,18 +101,18 @@ export function artifactMethods(parts: () => AdminParts): AdminMethod[] {
       const { backend, context } = parts()
       if (!(await context.cluster.supports('repository-settings'))) return MIXED_CLUSTER
       const refreshed = await backend.refresh(input)
-      return refreshed.ok ? ok(input) : explained(refreshed)
+      return refreshed.ok ? ok(input) : withNextStep(refreshed)
     }),
 
     defineAdminMethod(api.listUpstreams, async (_, { principal }) => {
       const { cluster, clock } = parts().context
       const reports = await cluster.upstreamReports()
-      return ok(summarise(reports, clock.nowMs(), principal.may('administer')))
+      return ok(summariseUpstreams(reports, clock.nowMs(), principal.may('administer')))
     }),
 
     defineAdminMethod(api.getUpstreamChecksum, async (file) => {
       const found = await parts().backend.mirrorChecksum(file)
-      return found.ok ? ok({ sha1: found.value ?? null }) : explained(found)
+      return found.ok ? ok({ sha1: found.value ?? null }) : withNextStep(found)
     }),
   ]
 }

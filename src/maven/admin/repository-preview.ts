@@ -2,7 +2,7 @@ import { ownValue } from '../../base/own-value.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import type { Repositories } from '../repositories/repository.ts'
-import { checkAdded, complete } from '../repositories/settings.ts'
+import { checkAdded, withDefaultSettings } from '../repositories/settings.ts'
 import { warningsOn } from '../repositories/warnings.ts'
 import { checkLeftovers, type LeftoverParts } from './leftovers.ts'
 
@@ -24,7 +24,7 @@ export async function previewRepository(
   const all = parts.repositories.settings
   const validated = settings && checkAdded(name, settings, all)
   if (validated && !validated.ok) return err(refusal('invalid', validated.error))
-  const after = validated && complete(validated.value)
+  const after = validated && withDefaultSettings(validated.value)
   const leftovers = await checkLeftovers(parts, { name, before: ownValue(all, name), after })
   if (!leftovers.ok) return leftovers
   const settingsWarnings = after ? warningsOn(after) : []

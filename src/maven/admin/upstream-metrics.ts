@@ -37,7 +37,7 @@ const GAUGES: readonly Gauge[] = [
 ]
 
 /** Registers this node's upstream metrics. */
-export function showUpstreams(
+export function registerUpstreamMetrics(
   metrics: Metrics,
   upstreams: () => Promise<readonly UpstreamStatus[]>,
 ): void {

@@ -25,7 +25,7 @@ const ERRORS_MAX = 10
 const RECENT_MS = 10 * 60_000
 
 /** Merges the nodes' reports into one summary per upstream, sorted by name. */
-export function summarise(
+export function summariseUpstreams(
   { told, silent }: UpstreamReports,
   nowMs: number,
   isAdministrator = false,

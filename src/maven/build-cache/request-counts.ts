@@ -6,9 +6,9 @@ import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { JsonEntry } from '../store/json-entry.ts'
 import type { ArtifactStore } from '../store/store.ts'
 
-export type Outcome = 'hit' | 'miss' | 'stored' | 'discarded'
+export type CacheRequestOutcome = 'hit' | 'miss' | 'stored' | 'discarded'
 
-type Counts = Readonly<Record<Outcome, number>>
+type Counts = Readonly<Record<CacheRequestOutcome, number>>
 
 const NONE: Counts = { hit: 0, miss: 0, stored: 0, discarded: 0 }
 
@@ -25,7 +25,7 @@ const COUNTS = 'counts'
 export class RequestCounts {
   readonly #store: ArtifactStore
   readonly #space: MapSpace
-  readonly #countMetric: (labels: { repository: string; outcome: Outcome }) => void
+  readonly #countMetric: (labels: { repository: string; outcome: CacheRequestOutcome }) => void
   readonly #unwritten = new Map<string, Counts>()
   #flushing: Promise<void> | undefined
 
@@ -43,7 +43,7 @@ export class RequestCounts {
     return this.#unwritten.size > 0
   }
 
-  count(cache: string, outcome: Outcome): void {
+  count(cache: string, outcome: CacheRequestOutcome): void {
     this.#countMetric({ repository: cache, outcome })
     this.#add(cache, { ...NONE, [outcome]: 1 })
   }

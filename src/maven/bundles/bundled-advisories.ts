@@ -77,7 +77,7 @@ export class BundledAdvisories {
    * Imports the advisories, which are the next file of the frame. The update is forced, because the
    * exporting server has already checked the set's size.
    */
-  async take(manifest: Manifest, frame: Frame): Promise<Result<unknown, Refusal>> {
+  async importFrom(manifest: Manifest, frame: Frame): Promise<Result<unknown, Refusal>> {
     const state = await this.examine(manifest)
     if (!state.ok || manifest.advisories === undefined) return state
     const { sha256, sizeBytes, checkedMs } = manifest.advisories

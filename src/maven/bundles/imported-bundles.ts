@@ -3,10 +3,10 @@ import type { BlobReference, Digest, RequestId } from '../../base/ids.ts'
 import type { BlobStore, DistributedMap, MapSpace } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import {
-  type Listed,
   type Manifest,
   nameOf,
   parseSet,
+  type SetEntry,
   type Withdrawn,
 } from '../../bundle-format/index.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
@@ -93,13 +93,13 @@ export class ImportedBundles {
   }
 
   /** Returns the newest file list of each site, by site name. */
-  async sets(): Promise<Result<ReadonlyMap<string, readonly Listed[]>, Refusal>> {
+  async sets(): Promise<Result<ReadonlyMap<string, readonly SetEntry[]>, Refusal>> {
     const sets = new Map<string, ImportedSet>()
     const read = await eachEntry(this.#space, SETS, (site, value) =>
       sets.set(site, JSON.parse(text(value)) as ImportedSet),
     )
     if (!read.ok) return read
-    const lists = new Map<string, readonly Listed[]>()
+    const lists = new Map<string, readonly SetEntry[]>()
     for (const [site, { list, sha256 }] of sets) {
       const bytes =
         list === undefined

@@ -3,5 +3,5 @@
  * parts.
  */
 export { Mirror } from './mirror.ts'
-export type { Sending } from './part-import.ts'
+export type { FrameContents } from './part-import.ts'
 export { recordingName } from './site-store.ts'

@@ -44,7 +44,7 @@ export class MetadataImport {
    * Merges the part's metadata into its repositories. It only adds, so the order of parts does not
    * matter.
    */
-  async take({ plugins, versions: lists = [] }: Manifest): Promise<Result<void, Refusal>> {
+  async importFrom({ plugins, versions: lists = [] }: Manifest): Promise<Result<void, Refusal>> {
     const listed = lists.map(({ repository, path, versions }) => {
       return { repository, directory: path, metadata: { ...EMPTY, versions } }
     })

@@ -3,7 +3,7 @@
  * network.
  */
 import { ok, type Result } from '../../base/result.ts'
-import { type Listed, nameOf } from '../../bundle-format/index.ts'
+import { nameOf, type SetEntry } from '../../bundle-format/index.ts'
 import type { InlineContext } from '../../slice/index.ts'
 import type { AdvisoryStore } from '../advisories/osv/advisory-store.ts'
 import type { SetUpdate } from '../advisories/osv/set-update.ts'
@@ -59,10 +59,10 @@ export type SiteSummary = {
  * The number of files that a site should have according to the imported parts, and the files that
  * are missing on this server.
  */
-export type Missing = {
+export type MissingSiteFiles = {
   readonly site: string
   readonly files: number
-  readonly missing: readonly Listed[]
+  readonly missing: readonly SetEntry[]
 }
 
 /**
@@ -127,19 +127,19 @@ export class Mirror {
     return ok(sites)
   }
 
-  async missing(): Promise<Result<readonly Missing[], Refusal>> {
+  async missing(): Promise<Result<readonly MissingSiteFiles[], Refusal>> {
     const sets = await this.#importedBundles.sets()
     const withdrawals = await this.#importedBundles.withdrawals()
     if (!sets.ok) return sets
     if (!withdrawals.ok) return withdrawals
     const { store } = this.#parts
-    const found: Missing[] = []
+    const found: MissingSiteFiles[] = []
     for (const [site, files] of sets.value) {
-      const missing: Listed[] = []
+      const missing: SetEntry[] = []
       for (const file of files) {
         const { repository, path, sha256 } = file
         const place = recordKeyOf(repository, parseLayout(path))
-        const local = store.known(place)
+        const local = store.peekFile(place)
         const stored = local === undefined ? await store.file(place) : ok(local)
         if (!stored.ok) return stored
         if (stored.value?.record.sums.sha256 === sha256) continue

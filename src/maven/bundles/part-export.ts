@@ -169,7 +169,7 @@ export class PartExport {
       sent.set(nameOf(file), { sha256: file.sha256, round, isWithdrawn: true })
     }
     for (const file of files) sent.set(nameOf(file), { sha256: file.sha256, round })
-    const noted = await this.#parts.sites.send(site, sent)
+    const noted = await this.#parts.sites.markSent(site, sent)
     if (!noted.ok) return noted
     if (manifest.absent !== undefined) return this.#parts.answers.noteSent(site, round, manifest)
     // An older host node drops the manifest fields that it does not know, so compute them again.

@@ -20,7 +20,7 @@ import type { AdvisoriesState, BundledAdvisories } from './bundled-advisories.ts
 import type { ImportedBundles } from './imported-bundles.ts'
 import type { MetadataImport } from './metadata-import.ts'
 import { type NeededRepositories, neededRepositories } from './needed-repositories.ts'
-import { type SharedClaimsParts, takeShares } from './shared-claims.ts'
+import { importShares, type SharedClaimsParts } from './shared-claims.ts'
 import type { WithdrawalImport } from './withdrawal-import.ts'
 
 type PartImportParts = SharedClaimsParts & {
@@ -41,7 +41,7 @@ type PartImportParts = SharedClaimsParts & {
 }
 
 /** The changes that importing a part would make on this server. */
-export type Examined = NeededRepositories & {
+export type ExaminedPart = NeededRepositories & {
   /** The files that the client must send, as indexes into the manifest's file list. */
   readonly lacking: readonly number[]
   /** True if the client must also send the site's file list (the set). */
@@ -60,7 +60,7 @@ export type Examined = NeededRepositories & {
  * The contents of a frame: optionally the set and the advisories, followed by the files with these
  * manifest indexes.
  */
-export type Sending = {
+export type FrameContents = {
   readonly files: readonly number[]
   readonly hasSet: boolean
   readonly hasAdvisories?: boolean
@@ -86,7 +86,7 @@ export class PartImport {
     this.#parts = parts
   }
 
-  async examine(manifest: Manifest): Promise<Result<Examined, Refusal>> {
+  async examine(manifest: Manifest): Promise<Result<ExaminedPart, Refusal>> {
     const { importedBundles } = this.#parts
     const newestMs = await importedBundles.newestMs(manifest.site)
     if (!newestMs.ok) return newestMs
@@ -141,7 +141,11 @@ export class PartImport {
    * Stores the files in frame order, each as soon as it is complete and its digest matches. A
    * rejected file is skipped, and the next `examine` reports the reason.
    */
-  async take(manifest: Manifest, contents: Sending, frame: Frame): Promise<Result<void, Refusal>> {
+  async importFrom(
+    manifest: Manifest,
+    contents: FrameContents,
+    frame: Frame,
+  ): Promise<Result<void, Refusal>> {
     const inFlight = new Set<Promise<void>>()
     try {
       const result = await this.#importFiles(manifest, contents, frame, inFlight)
@@ -156,7 +160,7 @@ export class PartImport {
 
   async #importFiles(
     manifest: Manifest,
-    contents: Sending,
+    contents: FrameContents,
     frame: Frame,
     inFlight: Set<Promise<void>>,
   ): Promise<Result<void, Refusal>> {
@@ -168,11 +172,11 @@ export class PartImport {
     }
     // Apply withdrawals first, because the part may contain new content for the same paths.
     const actor = serverActor('withdrawal', BUNDLE_PUBLISHER + manifest.site)
-    const withdrawn = await this.#parts.withdrawals.take(manifest, actor)
+    const withdrawn = await this.#parts.withdrawals.importFrom(manifest, actor)
     if (!withdrawn.ok) return withdrawn
     const keepsDates = await this.#parts.keepsHistory()
     if (contents.hasAdvisories) {
-      const result = await this.#parts.advisories.take(manifest, frame)
+      const result = await this.#parts.advisories.importFrom(manifest, frame)
       if (!result.ok) return result
     }
     for (const index of contents.files) {
@@ -184,7 +188,7 @@ export class PartImport {
         if (!stored.ok && !PER_FILE_ERRORS.has(stored.error.kind)) failure = stored.error
       })
       inFlight.add(write)
-      await Promise.race([body.isRead, write])
+      await Promise.race([body.consumed, write])
       if (inFlight.size >= WRITES_MAX) await Promise.race(inFlight)
     }
     await Promise.all(inFlight)
@@ -193,12 +197,12 @@ export class PartImport {
 
   /** Imports the rest of the manifest: metadata, recorded 404s and shared claims. */
   async #finish(manifest: Manifest): Promise<Result<void, Refusal>> {
-    const listed = await this.#parts.metadata.take(manifest)
+    const listed = await this.#parts.metadata.importFrom(manifest)
     if (!listed.ok) return listed
     const declared = await declareAbsent(this.#parts.store, manifest.absent ?? [])
     if (!declared.ok) return declared
     await this.#parts.outbox.confirm()
-    return takeShares(this.#parts, manifest.versions ?? [], BUNDLE_PUBLISHER + manifest.site)
+    return importShares(this.#parts, manifest.versions ?? [], BUNDLE_PUBLISHER + manifest.site)
   }
 
   /**
@@ -235,7 +239,7 @@ export class PartImport {
     if (isPathFreed) return ok(undefined)
     const place = recordKeyOf(file.repository, layout)
     // Fast path for a repeated import: most of the part's files are already known locally.
-    const known = store.known(place)
+    const known = store.peekFile(place)
     if (known?.record.sums.sha256 === file.sha256) return ok(known)
     const existing = await store.file(place)
     if (!existing.ok || existing.value === undefined) return existing
@@ -313,7 +317,7 @@ function refuse(
 type Body = {
   readonly bytes: AsyncIterableIterator<Uint8Array, undefined>
   /** Resolves when the body has been consumed, and the frame's next file can be read. */
-  readonly isRead: Promise<void>
+  readonly consumed: Promise<void>
 }
 
 /**
@@ -325,7 +329,7 @@ async function nextBody(frame: Frame, sizeBytes: number): Promise<Body> {
   if (sizeBytes <= INLINE_BODY_BYTES_MAX) {
     const pieces: Uint8Array[] = []
     for await (const piece of bytes) pieces.push(piece.slice())
-    return { bytes: streamOf(pieces), isRead: Promise.resolve() }
+    return { bytes: streamOf(pieces), consumed: Promise.resolve() }
   }
   const { promise, resolve } = Promise.withResolvers<void>()
   async function* watched(): AsyncGenerator<Uint8Array, undefined> {
@@ -335,5 +339,5 @@ async function nextBody(frame: Frame, sizeBytes: number): Promise<Body> {
       resolve()
     }
   }
-  return { bytes: watched(), isRead: promise }
+  return { bytes: watched(), consumed: promise }
 }

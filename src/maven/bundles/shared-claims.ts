@@ -43,7 +43,7 @@ export async function markShared(
  * Shares the marked artifacts with their proxies. Online proxies are skipped, so that a bundle
  * never exposes a claimed artifact to an upstream.
  */
-export async function takeShares(
+export async function importShares(
   parts: SharedClaimsParts,
   lists: readonly VersionList[],
   by: string,

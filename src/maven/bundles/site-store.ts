@@ -147,7 +147,7 @@ export class SiteStore {
   }
 
   /** Records that these files have been exported to the site. */
-  send(site: string, files: ReadonlyMap<string, Sent>): Promise<Result<void, Refusal>> {
+  markSent(site: string, files: ReadonlyMap<string, Sent>): Promise<Result<void, Refusal>> {
     const operations = [...files].map(([name, sent]) => {
       return { kind: 'put', sortKey: SENT + name, value: utf8(JSON.stringify(sent)) } as const
     })

@@ -6,7 +6,7 @@ import { parseChecksumFile } from '../model/checksum.ts'
 import { parseLayout } from '../model/layout.ts'
 import { checkPath, encodePath } from '../model/path.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
-import { classify, isBelow, reasonNotToAsk } from '../proxy/index.ts'
+import { classify, isBelow, reasonNotToRequest } from '../proxy/index.ts'
 import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
 
 export type UpstreamChecksumParts = {
@@ -36,7 +36,7 @@ export async function upstreamChecksum(
   if (proxy.type !== 'proxy' || layout?.kind !== 'artifact') {
     return err(refusal('invalid', 'Specify a proxy repository and the path of an artifact file.'))
   }
-  if (isBelow(privateGroups, layout) || reasonNotToAsk(proxy, layout)) return ok(undefined)
+  if (isBelow(privateGroups, layout) || reasonNotToRequest(proxy, layout)) return ok(undefined)
   if (proxy.offline) return err(refusal('unavailable', `'${proxy.name}' is offline.`))
   const pieces: Uint8Array[] = []
   const hasSum = await streamFile(remotes, proxy, `${path}.sha1`, CHECKSUM_BYTES_MAX, (piece) => {

@@ -43,7 +43,7 @@ export class WithdrawalImport {
     return local.ok ? ok(local.value.map(({ name }) => name)) : local
   }
 
-  async take(manifest: Manifest, actor: Actor<'withdrawal'>): Promise<Result<void, Refusal>> {
+  async importFrom(manifest: Manifest, actor: Actor<'withdrawal'>): Promise<Result<void, Refusal>> {
     const { store, remover, importedBundles } = this.#parts
     const pending = await this.#pendingWithdrawals(manifest)
     if (!pending.ok) return pending

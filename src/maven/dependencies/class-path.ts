@@ -69,7 +69,7 @@ export async function resolveClassPath(
 }
 
 /** Returns ` (needed by a → b)`, or an empty string for a direct dependency. */
-export function describeWay(neededBy: readonly string[]): string {
+export function describeNeededBy(neededBy: readonly string[]): string {
   return neededBy.length === 0 ? '' : ` (needed by ${neededBy.join(' → ')})`
 }
 
@@ -80,17 +80,19 @@ export function faultIn({ nodes, winner }: Conflict): string | undefined {
   const ancestors = ancestorNames(winner)
   const name = formatCoordinates(fileOf(dependency))
   if (!isValidGav(dependency) || name.includes('${') || !parseCoordinates(name).ok) {
-    return describeInvalid(name) + describeWay(ancestors)
+    return describeInvalid(name) + describeNeededBy(ancestors)
   }
   if (descriptor.fault === undefined || !needsPom(winner)) return undefined
   const isNamed = descriptor.fault.includes(formatGav(dependency))
-  return descriptor.fault + describeWay(isNamed ? ancestors : [...ancestors, formatGav(dependency)])
+  return (
+    descriptor.fault + describeNeededBy(isNamed ? ancestors : [...ancestors, formatGav(dependency)])
+  )
 }
 
 function describeRanges(nodes: readonly TreeNode[]): string {
   const { groupId, artifactId } = nodes[0]?.dependency ?? {}
   const ranges = nodes.flatMap((node) =>
-    node.range ? node.range + describeWay(ancestorNames(node)) : [],
+    node.range ? node.range + describeNeededBy(ancestorNames(node)) : [],
   )
   return `no available version of ${groupId}:${artifactId} matches ${ranges.join(' and ')}`
 }

@@ -5,7 +5,7 @@ import { parseVersionRange } from '../model/version-range.ts'
 import { Budget, OverBudget } from './budget.ts'
 import { type DeclaredPom, type Licence, type Profile, parseDeclaredPom } from './declared-pom.ts'
 import { type Dependency, managementKey } from './dependency.ts'
-import { completed, withParent, withProfiles, withSections } from './inheritance.ts'
+import { mergeByKey, withParent, withProfiles, withSections } from './inheritance.ts'
 import { Interpolation } from './interpolation.ts'
 import { describeInvalid, isValidGav, type PomSource } from './pom-source.ts'
 import type { SystemProperties } from './profile-activation.ts'
@@ -174,7 +174,7 @@ export class EffectivePoms {
     const managed =
       imports.length === 0
         ? declared
-        : completed(
+        : mergeByKey(
             declared.filter((each) => !isImport(each)),
             imported,
           )

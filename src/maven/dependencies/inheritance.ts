@@ -39,8 +39,9 @@ export function withParent(child: DeclaredPom, parent: DeclaredPom): DeclaredPom
     appendsToScmUrl: child.appendsToScmUrl ?? parent.appendsToScmUrl,
     licences: child.licences.length > 0 ? child.licences : parent.licences,
     properties: new Map([...parent.properties, ...child.properties]),
-    dependencies: completed(child.dependencies, parent.dependencies),
-    managed: parent.managed.length === 0 ? child.managed : completed(child.managed, parent.managed),
+    dependencies: mergeByKey(child.dependencies, parent.dependencies),
+    managed:
+      parent.managed.length === 0 ? child.managed : mergeByKey(child.managed, parent.managed),
     plugins: [...child.plugins, ...parent.plugins],
     profiles: [...child.profiles, ...parent.profiles],
   }
@@ -50,7 +51,7 @@ export function withParent(child: DeclaredPom, parent: DeclaredPom): DeclaredPom
  * Returns `own`, followed by the entries of `others` whose key is not in `own`. If `own` repeats a
  * key, its last entry wins.
  */
-export function completed<Each extends Keyed>(
+export function mergeByKey<Each extends Keyed>(
   own: readonly Each[],
   others: readonly Each[],
 ): readonly Each[] {

@@ -1,4 +1,4 @@
-import type { About, Licence } from '../../bundle-format/index.ts'
+import type { Licence, PomMetadata } from '../../bundle-format/index.ts'
 import { POM_BYTES_MAX } from '../model/pom.ts'
 import { spdxOf } from '../model/spdx.ts'
 import { childrenOf, parseXml, textOf } from '../model/xml.ts'
@@ -8,7 +8,7 @@ const PARENTS_MAX = 20
 
 type Gav = { readonly groupId: string; readonly artifactId: string; readonly version: string }
 
-type PomInfo = About & { readonly parent: Gav | undefined }
+type PomInfo = PomMetadata & { readonly parent: Gav | undefined }
 
 /**
  * Reads an artifact's description and licences from its POMs. Licences are often declared only in a
@@ -23,7 +23,7 @@ export class PomAbout {
     this.#pomOf = pomOf
   }
 
-  async of(gav: Gav): Promise<About> {
+  async of(gav: Gav): Promise<PomMetadata> {
     const own = await this.#about(gav)
     let read = own
     for (let depth = 0; depth < PARENTS_MAX && read?.licences.length === 0; depth++) {

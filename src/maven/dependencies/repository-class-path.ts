@@ -20,7 +20,7 @@ import { bytesOf, pieces } from '../store/content.ts'
 import type { FoundFile } from '../store/found-file.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
-import { describeWay, resolveClassPath } from './class-path.ts'
+import { describeNeededBy, resolveClassPath } from './class-path.ts'
 import { isEmptyPom } from './declared-pom.ts'
 import { GradleMetadata } from './gradle-metadata.ts'
 import { type JarSource, listedClassPath } from './listed-class-path.ts'
@@ -60,7 +60,7 @@ export async function classPathOf(
     }
     const jars = resolved.value.jars.map(({ file, neededBy }) => ({
       artifact: formatCoordinates(file),
-      open: () => source.open(file, describeWay(neededBy)),
+      open: () => source.open(file, describeNeededBy(neededBy)),
     }))
     const files = resolved.value.jars.map(({ file }) => file)
     const gradleWarnings = gradle.warningsOf(project.value, files, query.embeddedPom !== undefined)
@@ -89,7 +89,7 @@ class RepositorySource implements JarSource {
 
   async pom(gav: Gav): Promise<Uint8Array | Withheld | undefined> {
     if (formatGav(gav) !== formatGav(this.#project)) {
-      return this.#readSlots.take(() => this.#read(gav, this.#repositoryFor(gav)))
+      return this.#readSlots.run(() => this.#read(gav, this.#repositoryFor(gav)))
     }
     const deployed = await this.#read(gav, this.#parts.repositories.allHosted())
     return isEmptyPom(deployed) ? (this.#query.embeddedPom ?? deployed) : deployed
@@ -108,7 +108,7 @@ class RepositorySource implements JarSource {
   }
 
   async has(file: Coordinates): Promise<boolean> {
-    const found = await this.#readSlots.take(() => this.#find(file, this.#repositoryFor(file)))
+    const found = await this.#readSlots.run(() => this.#find(file, this.#repositoryFor(file)))
     const isMissing = found?.ok === false && found.error.kind === 'not-found'
     return !isMissing
   }

@@ -94,7 +94,7 @@ export class Resolver {
     version: string,
   ): Promise<Result<readonly VersionFile[], Refusal>> {
     const isServed = ({ layout, stored }: VersionFile) =>
-      this.#parts.policy.stopOnCopy(layout, stored.record) === undefined
+      this.#parts.policy.restrictionOnCopy(layout, stored.record) === undefined
     for (const members of this.#order) {
       const reads = members.map(({ name: repository }) =>
         readNamedFiles(this.#parts, { repository, artifactDirectory }, version),

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http'
-import { giveBack } from '../../base/transient.ts'
+import { freeBuffer } from '../../base/transient.ts'
 
 /**
  * Returns an iterator over a request body. Each piece is valid only until the next call to `next`,
@@ -38,7 +38,7 @@ class Body implements AsyncIterableIterator<Uint8Array, undefined> {
   }
 
   next(): Promise<Step> {
-    if (this.#current !== undefined) giveBack(this.#current)
+    if (this.#current !== undefined) freeBuffer(this.#current)
     this.#current = this.#pieces.shift()
     if (this.#current !== undefined) return Promise.resolve({ done: false, value: this.#current })
     if (this.#end === 'reached') return Promise.resolve(DONE)

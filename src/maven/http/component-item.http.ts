@@ -7,7 +7,7 @@ import { checkPath } from '../model/path.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { scopeOf } from '../policy/access/scope.ts'
 import { checkDelete } from '../policy/access/writable.ts'
-import { filesWith, type RepositoryFile } from '../read/repository-files.ts'
+import { filesStoredUnder, type RepositoryFile } from '../read/repository-files.ts'
 import { findDeletable } from '../write/trash/delete-target.ts'
 import { type ComponentListParts, type ItemKind, refuseAsNexus } from './component-list.http.ts'
 import { type DeleteRequestParts, removeOptionsOf } from './delete.http.ts'
@@ -26,7 +26,7 @@ const NO_SUCH_ITEM = refusal('not-found', 'No item has this ID. It may have been
  * Returns or deletes the item with this id. Sends the response, or returns an error for the caller
  * to send.
  */
-export async function answerItem(
+export async function handleItem(
   parts: ComponentItemParts,
   exchange: Exchange,
   kind: ItemKind,
@@ -81,7 +81,7 @@ async function filesOfItem(
   }
   const files: RepositoryFile[] = []
   const key = { repository, artifactDirectory, version }
-  for await (const found of filesWith(parts, scope.value, key)) {
+  for await (const found of filesStoredUnder(parts, scope.value, key)) {
     if (!found.ok) return found
     if (isWanted(found.value)) files.push(found.value)
   }

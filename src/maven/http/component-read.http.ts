@@ -3,12 +3,12 @@ import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
 import { repositoryNameFor } from '../model/repository-name.ts'
 import { visibleRepositories } from '../policy/access/readable.ts'
 import { UNINDEXED } from '../policy/access/scope.ts'
-import { answerItem, type ComponentItemParts } from './component-item.http.ts'
+import { type ComponentItemParts, handleItem } from './component-item.http.ts'
 import { listAsNexus } from './component-list.http.ts'
 import { type NexusSearchParts, searchAsNexus } from './component-search.http.ts'
 import { sendJson } from './nexus-items.http.ts'
 
-export type ReadParts = NexusSearchParts & ComponentItemParts
+export type NexusReadParts = NexusSearchParts & ComponentItemParts
 
 const TARGET = /^(?:https?:\/\/[^/]*)?\/service\/rest\/v1\/([\w./-]+)(?:\?(.*))?$/i
 
@@ -20,8 +20,8 @@ const REPOSITORY = /^repositories\/([\w.-]+)\/?$/
  * Handles the read and delete endpoints of Nexus's REST API. Returns undefined for any other
  * request.
  */
-export function readOfNexus(
-  parts: ReadParts,
+export function handleNexusRead(
+  parts: NexusReadParts,
   exchange: Exchange,
 ): Promise<Refusal | undefined> | undefined {
   const { method, url = '' } = exchange.request
@@ -29,7 +29,7 @@ export function readOfNexus(
   const isReading = method === 'GET' || method === 'HEAD'
   const [, kind, id] = ITEM.exec(path) ?? []
   if (id !== undefined && (isReading || method === 'DELETE')) {
-    return answerItem(parts, exchange, kind === 'assets' ? 'assets' : 'components', id)
+    return handleItem(parts, exchange, kind === 'assets' ? 'assets' : 'components', id)
   }
   if (!isReading) return undefined
   const [, name] = REPOSITORY.exec(path) ?? []
@@ -58,7 +58,7 @@ export function readOfNexus(
 
 /** Sends the repositories that the principal can see, or only the repository called `name`. */
 function sendRepositories(
-  { repositories, rootUrlOf }: ReadParts,
+  { repositories, rootUrlOf }: NexusReadParts,
   exchange: Exchange,
   name?: string,
 ): Refusal | undefined {

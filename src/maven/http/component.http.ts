@@ -6,13 +6,13 @@ import { type Exchange, maySomewhere } from '../../slice/index.ts'
 import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
 import { repositoryNameFor } from '../model/repository-name.ts'
 import type { UploadRouterParts } from '../stages/upload-router.ts'
-import { notConditional, preconditionOf } from '../store/precondition.ts'
+import { preconditionOf, preconditionUnsupported } from '../store/precondition.ts'
 import { announcedSums, CheckedBody } from '../write/deploy/announced-sums.ts'
 import { type ComponentParts, ComponentUpload } from '../write/deploy/component-upload.ts'
 import { interrupted } from '../write/deploy/request-body.ts'
 import { bodyOf } from './body.http.ts'
 import { clientAddressOf } from './client-address.http.ts'
-import { type ReadParts, readOfNexus } from './component-read.http.ts'
+import { handleNexusRead, type NexusReadParts } from './component-read.http.ts'
 import { findFormTarget } from './form-target.http.ts'
 import { refuse } from './problem.http.ts'
 import { isStaging, refuseStaging } from './staging.http.ts'
@@ -44,16 +44,16 @@ const COMPONENTS = /^(?:https?:\/\/[^/]*)?\/service\/rest\/v1\/components(?:\?(.
  * /service/rest/v1/components?repository=<name>`, and the read and delete endpoints.
  */
 export class ComponentHttp {
-  readonly #parts: ComponentParts & ReadParts & UploadRouterParts
+  readonly #parts: ComponentParts & NexusReadParts & UploadRouterParts
   #activeForms = 0
 
-  constructor(parts: ComponentParts & ReadParts & UploadRouterParts) {
+  constructor(parts: ComponentParts & NexusReadParts & UploadRouterParts) {
     this.#parts = parts
   }
 
   readonly handle = async (exchange: Exchange): Promise<void> => {
     if (isStaging(exchange)) return refuseStaging(exchange)
-    const read = readOfNexus(this.#parts, exchange)
+    const read = handleNexusRead(this.#parts, exchange)
     if (read !== undefined) {
       const denial = await read
       if (denial !== undefined) refuse(exchange, denial)
@@ -76,7 +76,7 @@ export class ComponentHttp {
     const destination = await findFormTarget(this.#parts, exchange, repositoryNameFor(name))
     if (!destination.ok) return destination
     if (others.length > 0) return err(refusal('invalid', ONE_REPOSITORY))
-    if (preconditionOf(request.headers) !== undefined) return err(notConditional())
+    if (preconditionOf(request.headers) !== undefined) return err(preconditionUnsupported())
     const sums = announcedSums(request.headers)
     if (!sums.ok) return sums
     const form = formOf(request)
@@ -96,7 +96,7 @@ export class ComponentHttp {
       if (!read.ok) return err(body.refusal ?? read.error)
       return await upload.store()
     } finally {
-      await upload.end()
+      await upload.releaseUnstored()
       this.#activeForms -= 1
     }
   }

@@ -29,7 +29,7 @@ const NOT_EXACT =
  * Moves a file or directory to the trash. Sends the response, or returns an error for the caller to
  * send.
  */
-export async function answerDelete(
+export async function handleDelete(
   parts: DeleteRequestParts,
   exchange: Exchange,
   { repository: name, path, isResolved }: RequestPath,

@@ -43,7 +43,7 @@ export class DirectoryHttp {
     const render = () => this.#render(repository.value, path, principal)
     // Concurrent requests share one rendering only if their principals can read everything.
     const listed = await (principal.may('read')
-      ? this.#listings.of(`${name}/${path}`, render)
+      ? this.#listings.run(`${name}/${path}`, render)
       : render())
     if (!listed.ok) return listed.error
     if (listed.value === undefined) {

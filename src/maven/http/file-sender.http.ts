@@ -12,7 +12,7 @@ import { sendBytes, sendCached, sendFile } from './response.http.ts'
  * The result of sending a response: undefined if it was written synchronously, otherwise a promise
  * of an optional error.
  */
-export type Sent = Promise<Refusal | undefined> | undefined
+export type SendResult = Promise<Refusal | undefined> | undefined
 
 /** Cached checksum responses, about 1 KB each. Enough for the files of a few dozen projects. */
 const CHECKSUM_RESPONSES_MAX = 4_096
@@ -34,7 +34,7 @@ export class FileSender {
   }
 
   /** Sends a stored file. `path` is the requested path, which may differ from the stored path. */
-  file(exchange: Exchange, found: FoundFile, path: string): Sent {
+  file(exchange: Exchange, found: FoundFile, path: string): SendResult {
     const { inline, sums } = found.stored.record
     const { blobs } = this.#store
     const head = this.#headOf(found, path)
@@ -64,7 +64,7 @@ export class FileSender {
   }
 
   #localBody({ place, stored }: FoundFile): Uint8Array | undefined {
-    const bytes = this.#store.knownBody(place, stored)
+    const bytes = this.#store.peekBody(place, stored)
     if (bytes !== undefined) this.#store.blobs.offerToCache?.(stored.record.sums.sha256, bytes)
     return bytes
   }

@@ -18,7 +18,7 @@ import {
 } from '../policy/access/readable.ts'
 import { findWritable } from '../policy/access/writable.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
-import { type CacheImport, hasPassed, seenVia, viaOf } from '../proxy/index.ts'
+import { type CacheImport, hasPassed, viaOf, withVia } from '../proxy/index.ts'
 import { isVisibleDirectory } from '../read/listing.ts'
 import type { Reader } from '../read/reader.ts'
 import type { HostedRepository, Repository } from '../repositories/repository.ts'
@@ -27,7 +27,7 @@ import type { FactSource } from '../store/facts.ts'
 import { preconditionOf } from '../store/precondition.ts'
 import type { Tree } from '../store/tree.ts'
 import { type AnnouncedSums, announcedSums, CheckedBody } from '../write/deploy/announced-sums.ts'
-import { knownBody, SEND_THE_FILE } from '../write/deploy/checksum-deploy.ts'
+import { findBodyByChecksum, SEND_THE_FILE } from '../write/deploy/checksum-deploy.ts'
 import type { Deployer } from '../write/deploy/deployer.ts'
 import { announcedHistory } from '../write/deploy/history-headers.ts'
 import type { Stored, UploadRequest } from '../write/deploy/upload.ts'
@@ -36,10 +36,10 @@ import { describeUpload, isArtifactoryRequest } from './artifactory.http.ts'
 import { bodyOf } from './body.http.ts'
 import { importCopy, isCacheImport } from './cache-import.http.ts'
 import { clientAddressOf } from './client-address.http.ts'
-import { answerDelete, type DeleteRequestParts } from './delete.http.ts'
+import { type DeleteRequestParts, handleDelete } from './delete.http.ts'
 import { DirectoryHttp, redirectToListing } from './directory.http.ts'
 import { useOf } from './download-count.http.ts'
-import { FileSender, type Sent } from './file-sender.http.ts'
+import { FileSender, type SendResult } from './file-sender.http.ts'
 import { arrivingHead, generatedHead } from './head.http.ts'
 import { refuse } from './problem.http.ts'
 import { isConditional, sendArriving, sendBytes } from './response.http.ts'
@@ -99,7 +99,7 @@ export class MavenHttp {
    * Fast path: sends a locally stored release file or its checksum. Returns `NOT_LOCAL` for
    * everything else, including errors, which `#dispatch` then handles.
    */
-  #trySendLocal(exchange: Exchange): Sent | typeof NOT_LOCAL {
+  #trySendLocal(exchange: Exchange): SendResult | typeof NOT_LOCAL {
     const { request, principal } = exchange
     const { repositories, reader } = this.#parts
     if (!isReading(request)) return NOT_LOCAL
@@ -112,10 +112,10 @@ export class MavenHttp {
     const repository = findReadableForFile(repositories, principal, name, file)
     if (!repository.ok) return NOT_LOCAL
     if (layout.kind !== 'checksum') {
-      const found = reader.fileAtHand(repository.value, file, useOf(exchange))
+      const found = reader.cachedFile(repository.value, file, useOf(exchange))
       return found === undefined ? NOT_LOCAL : this.#sender.file(exchange, found, path)
     }
-    const sum = reader.fileAtHand(repository.value, file)?.stored.record.sums[layout.algorithm]
+    const sum = reader.cachedFile(repository.value, file)?.stored.record.sums[layout.algorithm]
     return sum === undefined ? NOT_LOCAL : this.#sender.checksum(exchange, sum)
   }
 
@@ -136,7 +136,7 @@ export class MavenHttp {
       case 'DELETE':
         if (target.hasQuery) return refusal('invalid', NO_QUERY)
         if (request.method === 'PUT') return this.#write(exchange, target)
-        return answerDelete(this.#parts, exchange, target)
+        return handleDelete(this.#parts, exchange, target)
       default:
         exchange.refuse(
           {
@@ -176,7 +176,7 @@ export class MavenHttp {
       sendBytes(exchange, generatedHead('text/plain', prefixes), prefixes)
       return undefined
     }
-    const repository = via === undefined ? found.value : seenVia(found.value, via)
+    const repository = via === undefined ? found.value : withVia(found.value, via)
     const failure = isArchetypeCatalog(layout)
       ? await this.#readCatalog(exchange, target, repository, layout)
       : await this.#readFile(exchange, target, repository, layout)
@@ -310,7 +310,7 @@ export class MavenHttp {
     const { request, principal } = exchange
     const isByChecksum = request.headers['x-checksum-deploy'] === 'true'
     const known = isByChecksum
-      ? await knownBody(this.#parts.store.blobs, sums, principal)
+      ? await findBodyByChecksum(this.#parts.store.blobs, sums, principal)
       : undefined
     if (known?.ok === false) return known
     const upload = await this.#parts.deployer.begin({

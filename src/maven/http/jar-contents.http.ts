@@ -62,7 +62,7 @@ export class JarContentsHttp {
    * Sends a jar entry, or returns an error for the caller to send. The jar is read like any other
    * file, so blocks apply and proxies fetch it.
    */
-  async answer(exchange: Exchange): Promise<Refusal | undefined> {
+  async handle(exchange: Exchange): Promise<Refusal | undefined> {
     const { principal, request } = exchange
     const { tickets, repositories, store } = this.#parts
     const target = parseTarget(request.url ?? '')

@@ -16,7 +16,7 @@ type ErrorResponse = Parameters<Exchange['refuse']>
  * response is sent, so the site's list has every file that the build relies on. Other requests pass
  * through unchanged.
  */
-export function recorded(handler: HttpHandler, mirror: Mirror): HttpHandler {
+export function withRecording(handler: HttpHandler, mirror: Mirror): HttpHandler {
   return (exchange) => {
     const { records } = exchange.principal
     const requested = records === undefined ? undefined : requestedIn(exchange)

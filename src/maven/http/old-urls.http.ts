@@ -24,7 +24,7 @@ const REWRITES: readonly (readonly [RegExp, string])[] = [
 ]
 
 /** Rewrites a legacy request target to Aether's form. Other targets are returned unchanged. */
-export function ownTarget(target: string): string {
+export function rewriteTarget(target: string): string {
   const [authority = ''] = AUTHORITY.exec(target) ?? []
   let path = target.slice(authority.length)
   for (const [pattern, replacement] of REWRITES) path = path.replace(pattern, replacement)
@@ -45,7 +45,7 @@ export function oldUrlHandler(
     const oldPath = (request.url ?? '').replace(AUTHORITY, '')
     const rejected = acceptArtifactoryRequest(exchange, oldPath, repositories)
     if (rejected !== undefined) return refuse(exchange, rejected)
-    request.url = ownTarget(request.url ?? '')
+    request.url = rewriteTarget(request.url ?? '')
     const path = request.url.replace(AUTHORITY, '')
     if (path.startsWith('/repository/')) return repository(exchange)
     if (path.startsWith('/service/')) return service(exchange)

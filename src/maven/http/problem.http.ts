@@ -37,7 +37,7 @@ const STATUS: Readonly<Record<RefusalKind, { readonly status: number; readonly t
  * repositories nor deploy an artifact without metadata, and after a 412 it would not restart the
  * download.
  */
-export const NOT_A_FAILURE = { 'Content-Type': 'application/json' }
+export const NON_FATAL_HEADERS = { 'Content-Type': 'application/json' }
 
 /** Sends the error response for a `Refusal`. */
 export function refuse(exchange: Exchange, error: Refusal): void {
@@ -45,7 +45,7 @@ export function refuse(exchange: Exchange, error: Refusal): void {
   const { problem, headers } =
     error.kind === 'forbidden' ? forbiddenProblem(exchange.principal, error) : problemOf(error)
   const isReadMiss = error.kind === 'not-found' && (method === 'GET' || method === 'HEAD')
-  exchange.refuse(problem, isReadMiss ? NOT_A_FAILURE : headers)
+  exchange.refuse(problem, isReadMiss ? NON_FATAL_HEADERS : headers)
 }
 
 /**

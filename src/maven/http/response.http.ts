@@ -8,7 +8,7 @@ import type { Refusal } from '../model/refusal.ts'
 import type { SharedBody } from '../proxy/index.ts'
 import { readRefusal } from '../store/content.ts'
 import type { Head } from './head.http.ts'
-import { NOT_A_FAILURE } from './problem.http.ts'
+import { NON_FATAL_HEADERS } from './problem.http.ts'
 
 /** Sends a body from memory, honouring conditional and range requests. */
 export function sendBytes(exchange: Exchange, head: Head, bytes: Uint8Array): void {
@@ -232,7 +232,7 @@ function respondWithoutBody(exchange: Exchange, head: Head, decision: Decision):
           title: 'Precondition failed',
           detail: 'The file does not match If-Match or If-Unmodified-Since.',
         },
-        NOT_A_FAILURE,
+        NON_FATAL_HEADERS,
       )
       return true
     case 'unsatisfiable':
@@ -242,7 +242,7 @@ function respondWithoutBody(exchange: Exchange, head: Head, decision: Decision):
           title: 'Range not satisfiable',
           detail: `The file has ${head.validators.sizeBytes} bytes.`,
         },
-        { ...NOT_A_FAILURE, 'Content-Range': `bytes */${head.validators.sizeBytes}` },
+        { ...NON_FATAL_HEADERS, 'Content-Range': `bytes */${head.validators.sizeBytes}` },
       )
       return true
     case 'part':

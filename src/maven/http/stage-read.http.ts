@@ -14,8 +14,8 @@ import {
   type Repositories,
   type Repository,
 } from '../repositories/repository.ts'
-import { isUnderWay, type StageRecord, stageRepository } from '../repositories/stage-store.ts'
-import { inStage, notOpen } from '../stages/stage-access.ts'
+import { isActiveStage, type StageRecord, stageRepository } from '../repositories/stage-store.ts'
+import { describeClosedStage, withStagePermissions } from '../stages/stage-access.ts'
 import type { FactSource } from '../store/facts.ts'
 import { recordKeyOf } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
@@ -51,7 +51,7 @@ export class StageReadHttp {
     const { id, repository } = stage
     if (!mayUseFile(exchange.principal, 'read', repository, layout))
       return forbidden({ action: 'read', repository, groupId: groupIdOfFile(layout) })
-    if (!isUnderWay(stage)) return stageClosedError(stage)
+    if (!isActiveStage(stage)) return stageClosedError(stage)
     if (isDirectory || path === '') {
       const detail = `A stage has no directory listings. See: aether stage show ${shellWord(id)}`
       return refusal('not-found', detail)
@@ -71,7 +71,7 @@ export class StageReadHttp {
     passOn: () => Handled,
   ): Handled {
     const { principal } = exchange
-    if (!isUnderWay(stage)) return stageClosedError(stage)
+    if (!isActiveStage(stage)) return stageClosedError(stage)
     if (target.isDirectory || target.path === '') return passOn()
     const layout = parseLayout(target.path)
     if (!mayUseFile(principal, 'read', stage.repository, layout)) return passOn()
@@ -121,7 +121,7 @@ export class StageReadHttp {
     layout: LayoutPath,
   ): Handled {
     const { store, reader } = this.#parts
-    const principal = inStage(exchange.principal, staged)
+    const principal = withStagePermissions(exchange.principal, staged)
     const visible = await withoutHiddenMetadata(store, principal, source, layout)
     if (!visible.ok) return visible.error
     if (layout.kind === 'checksum') {
@@ -143,5 +143,8 @@ export class StageReadHttp {
 }
 
 function stageClosedError(stage: StageRecord): Refusal {
-  return { ...refusal('not-found', `The ${notOpen(stage)}.`), summary: notOpen(stage) }
+  return {
+    ...refusal('not-found', `The ${describeClosedStage(stage)}.`),
+    summary: describeClosedStage(stage),
+  }
 }

@@ -10,7 +10,7 @@ import type { Selector } from '../model/selector.ts'
 import { artifactAt } from '../policy/access/group-id.ts'
 import { artifactDirectoryOf } from '../policy/access/scope.ts'
 import { accountOf } from '../repositories/repository.ts'
-import { type StageStore, stagesUnderWay } from '../repositories/stage-store.ts'
+import { activeStages, type StageStore } from '../repositories/stage-store.ts'
 import { allDirectoriesIn } from '../store/read-ahead.ts'
 import type { Stream } from '../store/walk.ts'
 import { wholeVersionsIn } from '../store/whole-versions.ts'
@@ -27,7 +27,7 @@ export async function warnOfStagedNeeds(
   principal: Principal,
   { repository, selectors }: DeleteTarget,
 ): Promise<Result<readonly string[], Refusal>> {
-  const stages = repository.type === 'hosted' ? await stagesUnderWay(parts) : ok([])
+  const stages = repository.type === 'hosted' ? await activeStages(parts) : ok([])
   if (!stages.ok) return stages
   const stored = new StoredNeeds(parts).addStages(stages.value)
   const isDeleted = (need: Need) => selectors.some((selector) => selects(selector, need))

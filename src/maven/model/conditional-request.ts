@@ -39,14 +39,14 @@ const FULL: Decision = { kind: 'full' }
 export function decide(conditions: RequestConditions, validators: Validators): Decision {
   const { ifMatch, ifNoneMatch, ifModifiedSince, ifUnmodifiedSince } = conditions
   if (ifMatch !== undefined) {
-    if (!namesEtag(ifMatch, validators.etag, 'strongly')) return { kind: 'precondition-failed' }
+    if (!matchesEtag(ifMatch, validators.etag, 'strongly')) return { kind: 'precondition-failed' }
   } else if (ifUnmodifiedSince !== undefined) {
     const sinceMs = Date.parse(ifUnmodifiedSince)
     if (toSeconds(validators.modifiedMs) > toSeconds(sinceMs))
       return { kind: 'precondition-failed' }
   }
   if (ifNoneMatch !== undefined) {
-    if (namesEtag(ifNoneMatch, validators.etag, 'weakly')) return { kind: 'not-modified' }
+    if (matchesEtag(ifNoneMatch, validators.etag, 'weakly')) return { kind: 'not-modified' }
   } else if (ifModifiedSince !== undefined) {
     if (matchesDate(ifModifiedSince, validators)) return { kind: 'not-modified' }
   }
@@ -92,7 +92,11 @@ function matchesDate(date: string, { isDated, modifiedMs }: Validators): boolean
  * Reports whether an ETag list, or `*`, matches `etag`. Weak ETags match only in a weak comparison
  * (§8.8.3.2).
  */
-export function namesEtag(list: string, etag: string, comparison: 'strongly' | 'weakly'): boolean {
+export function matchesEtag(
+  list: string,
+  etag: string,
+  comparison: 'strongly' | 'weakly',
+): boolean {
   if (list.trim() === '*') return true
   return list.split(',').some((entry) => {
     const tag = entry.trim()

@@ -78,7 +78,7 @@ export class DownloadPolicy {
     if (!member?.ok || member.value.type !== 'proxy') return SERVED
     const standsInFor = record.origin?.standsInFor
     const proxy = standsInFor === undefined ? member.value : { ...member.value, standsInFor }
-    const restriction = this.stopOnCopy(layout, record)
+    const restriction = this.restrictionOnCopy(layout, record)
     if (restriction !== undefined) {
       const detail = `${layout.path} is not served: ${restriction.reason}.`
       return { kind: 'refused', refusal: { kind: 'withheld', detail } }
@@ -131,7 +131,7 @@ export class DownloadPolicy {
 
   /** Reports whether these checksums suffice for a decision. An arriving file may not have all. */
   canDecide(sums: Partial<Sums>): boolean {
-    return this.#parts.blocks.canClear(sums)
+    return this.#parts.blocks.canRuleOut(sums)
   }
 
   /** Checks only blocks, which apply to every repository, to uploads, and before any lookup. */
@@ -146,7 +146,7 @@ export class DownloadPolicy {
 
   /** Reports whether listings include a stored file. */
   isShown({ layout, record }: JudgedFile & { readonly record: FileRecord }): boolean {
-    if (this.stopOnCopy(layout, record) !== undefined) return false
+    if (this.restrictionOnCopy(layout, record) !== undefined) return false
     return !isQuarantined(record) && this.blockOnFile(layout, record.sums) === undefined
   }
 
@@ -154,7 +154,7 @@ export class DownloadPolicy {
    * Returns the reason if `private_groups` or `exclusive` forbids serving a cached copy. Readers
    * then continue with the next member.
    */
-  stopOnCopy({ artifactDirectory }: LayoutPath, record: CopyRecord): Blocked {
+  restrictionOnCopy({ artifactDirectory }: LayoutPath, record: CopyRecord): Blocked {
     if (!isFetched(record)) return undefined
     const target = coveringGroup(this.#parts.privateGroups, artifactDirectory)
     if (target !== undefined) {
@@ -199,7 +199,7 @@ export class DownloadPolicy {
     readFiles: () => Promise<Result<readonly FileFact[], Refusal>>,
   ): Promise<Result<Metadata, Refusal>> {
     const { blocks } = this.#parts
-    if (!blocks.mayConcern(artifactDirectory)) return ok(metadata)
+    if (!blocks.mayAffect(artifactDirectory)) return ok(metadata)
     const files = blocks.hasChecksums ? await readFiles() : ok([])
     if (!files.ok) return files
     const byVersion = Map.groupBy(files.value, ({ baseVersion }) => baseVersion)
@@ -209,7 +209,7 @@ export class DownloadPolicy {
   }
 
   hasBlockedBuild(artifactDirectory: string, { files }: ArtifactFacts): boolean {
-    if (!this.#parts.blocks.mayConcern(artifactDirectory)) return false
+    if (!this.#parts.blocks.mayAffect(artifactDirectory)) return false
     return files.some((file) => this.blockOnVersion(artifactDirectory, file.fileVersion, [file]))
   }
 
@@ -218,7 +218,7 @@ export class DownloadPolicy {
    * build. A file kind that only blocked builds have is kept, so that clients see why it is denied.
    */
   listedBuilds(artifactDirectory: string, facts: ArtifactFacts): ArtifactFacts {
-    if (!this.#parts.blocks.mayConcern(artifactDirectory)) return facts
+    if (!this.#parts.blocks.mayAffect(artifactDirectory)) return facts
     const builds = Map.groupBy(facts.files, ({ fileVersion }) => fileVersion)
     const served = new Set(
       [...builds].flatMap(([build, buildFiles]) =>

@@ -1,7 +1,7 @@
 import { ok, type Result } from '../../base/result.ts'
 import type { Refusal } from '../model/refusal.ts'
 import type { Repositories } from '../repositories/repository.ts'
-import { isUnderWay, type StageStore } from '../repositories/stage-store.ts'
+import { isActiveStage, type StageStore } from '../repositories/stage-store.ts'
 import {
   type MinVersion,
   minVersionOf,
@@ -23,7 +23,7 @@ export async function neededVersion(
   const stages = await stageStore.all()
   if (!stages.ok) return stages
   const forStages = stages.value
-    .filter(isUnderWay)
+    .filter(isActiveStage)
     .map(({ isRun }) => (isRun ? WITH_STAGE_RUNS : WITH_STAGES))
   const blocks = await blockStore.list()
   if (!blocks.ok) return blocks

@@ -44,7 +44,7 @@ export class Fetch<Outcome> {
 
   /** The file, from its verification until its record is written. */
   get verified(): ArrivingFile | undefined {
-    return this.#file?.body.sums && this.#file.body.isWhole ? this.#file : undefined
+    return this.#file?.body.sums && this.#file.body.isReadableFromStart ? this.#file : undefined
   }
 
   /** Hands the arriving file to the waiting clients. Each attempt may call this. */

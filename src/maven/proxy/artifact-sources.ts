@@ -149,7 +149,7 @@ export class ArtifactSources {
       const stored = await this.#parts.store.file(place)
       if (!stored.ok) return stored
       if (stored.value === undefined) continue
-      const restriction = policy.stopOnCopy(layout, stored.value.record)
+      const restriction = policy.restrictionOnCopy(layout, stored.value.record)
       if (restriction !== undefined) {
         restrictedCopyMessage = `The copy in ${member.name} is not served: ${restriction.reason}.`
         continue
@@ -217,7 +217,7 @@ export class ArtifactSources {
    * Expires the cached metadata of an artifact (`groupId:artifactId`), so that the next request
    * revalidates it with the upstreams. Returns the artifact's directory.
    */
-  async outdate(artifact: string): Promise<Result<string, Refusal>> {
+  async expireMetadata(artifact: string): Promise<Result<string, Refusal>> {
     const layout = layoutOf(`${artifact}:1`)
     if (!layout.ok) return layout
     const { artifactDirectory } = layout.value

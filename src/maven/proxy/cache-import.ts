@@ -142,7 +142,7 @@ export class CacheImport {
       ...origin,
     }
     const restriction =
-      existing.value && this.#parts.policy.stopOnCopy(layout, existing.value.record)
+      existing.value && this.#parts.policy.restrictionOnCopy(layout, existing.value.record)
     return ok({
       proxy,
       layout,

@@ -1,10 +1,10 @@
 /** The only place that decides what an upstream's response means. */
-import type { RemoteAnswer } from '../../slice/index.ts'
+import type { RemoteResponse } from '../../slice/index.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 
 export type Classification = 'found' | 'not-found' | 'denied' | 'rate-limited' | 'failed'
 
-export type ResponseHead = Pick<RemoteAnswer, 'status' | 'headers' | 'redirectedTo'> & {
+export type ResponseHead = Pick<RemoteResponse, 'status' | 'headers' | 'redirectedTo'> & {
   /** The upstream's error message, as plain text. */
   readonly explanation?: string | undefined
 }

@@ -40,7 +40,7 @@ type EncodedBody = {
 type Parts = { readonly store: ArtifactStore; readonly decompress: Decompress }
 
 /** Returns either the original or the decompressed body, and releases the other. */
-export async function fileIn(
+export async function extractFile(
   parts: Parts,
   encoded: EncodedBody,
 ): Promise<Result<Content, Refusal>> {

@@ -1,7 +1,7 @@
 import { streamOf } from '../../base/bytes.ts'
 import type { PartialBlob } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import type { RemoteAnswer } from '../../slice/index.ts'
+import type { RemoteResponse } from '../../slice/index.ts'
 import { METADATA_BYTES_MAX } from '../model/metadata/metadata-hint.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import type { RecordKey } from '../store/partition-key.ts'
@@ -11,7 +11,7 @@ import type { Admission } from '../write/admission.ts'
 import { type BodyLimits, type Content, receiveBody } from '../write/deploy/request-body.ts'
 import { serverActor } from '../write/entry-points.ts'
 import type { ArrivingFile } from './arriving-file.ts'
-import { type Decompress, type Encoding, encodingOf, fileIn } from './content-encoding.ts'
+import { type Decompress, type Encoding, encodingOf, extractFile } from './content-encoding.ts'
 import {
   algorithmsOf,
   areDifferent,
@@ -27,20 +27,20 @@ import {
 } from './long-build-lists.ts'
 import type { ProxyStorage } from './proxy-storage.ts'
 import { SharedBody } from './shared-body.ts'
-import type { Fault, Taken } from './upstream.ts'
+import type { Fault, ReceiveResult } from './upstream.ts'
 import {
   type Expectation,
   expectationOf,
+  knownSums,
   overrideOf,
   type Requested,
-  sumsAtOnce,
   verify,
 } from './verification.ts'
 
 /** The state of a download whose body has begun to arrive. */
 type Download = {
   readonly arriving: Arriving
-  readonly answer: RemoteAnswer
+  readonly answer: RemoteResponse
   readonly expectation: Promise<Result<Expectation, Fault>>
   /** The checksums of an earlier, evicted copy of the file. */
   readonly earlierSums: ExpectedSums
@@ -91,12 +91,12 @@ export class DownloadReceiver {
     this.#parts = parts
   }
 
-  async take(arriving: Arriving, answer: RemoteAnswer): Promise<Taken> {
+  async take(arriving: Arriving, answer: RemoteResponse): Promise<ReceiveResult> {
     const { headers, body, discard } = answer
     const { store, storage, uploadBytesMax } = this.#parts
     const isMetadata = arriving.layout.kind === 'metadata'
-    const evicted = overrideOf(arriving) ? ok({}) : await storage.evicted(arriving.place)
-    if (!evicted.ok || areDifferent(sumsAtOnce(arriving, answer), evicted.value)) {
+    const evicted = overrideOf(arriving) ? ok({}) : await storage.evictedSums(arriving.place)
+    if (!evicted.ok || areDifferent(knownSums(arriving, answer), evicted.value)) {
       discard()
       return err({
         by: 'us',
@@ -129,7 +129,11 @@ export class DownloadReceiver {
     return this.#storeEncoded(download, content.value, encoding)
   }
 
-  async #storeEncoded(download: Download, body: Content, encoding: Encoding): Promise<Taken> {
+  async #storeEncoded(
+    download: Download,
+    body: Content,
+    encoding: Encoding,
+  ): Promise<ReceiveResult> {
     const expected = await download.expectation
     if (!expected.ok) {
       await this.#parts.store.release(body)
@@ -138,7 +142,7 @@ export class DownloadReceiver {
     const { path } = download.arriving.layout
     const { maxBytes } = download.limits
     const encoded = { path, encoding, body, expected: expected.value.sums, maxBytes }
-    const file = await fileIn(this.#parts, encoded)
+    const file = await extractFile(this.#parts, encoded)
     if (file.ok) return this.#storeReceived(download, file.value)
     if (file.error.kind !== 'interrupted') return err(faultOf(file.error))
     return err({
@@ -148,12 +152,12 @@ export class DownloadReceiver {
   }
 
   /** Stores a fully received file. A long build list is first verified, then shortened. */
-  async #storeReceived(download: Download, content: Content): Promise<Taken> {
+  async #storeReceived(download: Download, content: Content): Promise<ReceiveResult> {
     const { arriving, answer } = download
     const isLong = isBuildList(arriving.layout) && content.sizeBytes > SHORT_BUILD_LIST_BYTES_MAX
     if (!isLong) return this.#verifyAndRecord(download, content)
     const { store, sleep } = this.#parts
-    const mismatch = checksumMismatch(content.sums, sumsAtOnce(arriving, answer))
+    const mismatch = checksumMismatch(content.sums, knownSums(arriving, answer))
     const bytes = mismatch
       ? err<Fault>({ by: 'file', reason: mismatch })
       : await shortenBuildList(store.blobs, content.source, sleep)
@@ -169,22 +173,25 @@ export class DownloadReceiver {
   }
 
   /** Stores a body while clients read it. They still receive the file if the disk is full. */
-  async #receiveShared(download: Download, sizeBytes: number): Promise<Taken> {
+  async #receiveShared(download: Download, sizeBytes: number): Promise<ReceiveResult> {
     const { arriving, answer, expectation, limits } = download
     const { store } = this.#parts
     const body = this.#share(answer.body, sizeBytes)
     const { path } = arriving.layout
     const begin = (first: Uint8Array) => {
       if (isErrorPage(path, first)) return
-      offer(download, body, sumsAtOnce(arriving, answer))
+      offer(download, body, knownSums(arriving, answer))
     }
     this.#sharedBodyCount += 1
     try {
       const begun = (stored: PartialBlob) => {
-        body.storedIn(stored)
+        body.setPartialBlob(stored)
         void this.#verifyEarly(download, body, stored)
       }
-      const content = await receiveBody(body.taken(begin), store.blobs, { ...limits, begun })
+      const content = await receiveBody(body.streamForStorage(begin), store.blobs, {
+        ...limits,
+        begun,
+      })
       const result = content.ok
         ? await this.#verifyAndRecord(download, content.value, body)
         : err(faultOf(content.error))
@@ -196,7 +203,7 @@ export class DownloadReceiver {
           return result
         }
       }
-      if (result.ok) body.recorded()
+      if (result.ok) body.markRecorded()
       else {
         body.fail('the file could not be fetched')
         arriving.fail()
@@ -228,7 +235,11 @@ export class DownloadReceiver {
   }
 
   /** Verifies the received content, and writes its record. */
-  async #verifyAndRecord(download: Download, content: Content, body?: SharedBody): Promise<Taken> {
+  async #verifyAndRecord(
+    download: Download,
+    content: Content,
+    body?: SharedBody,
+  ): Promise<ReceiveResult> {
     const { arriving, expectation, earlierSums } = download
     const { headers } = download.answer
     const expected = await expectation
@@ -263,7 +274,7 @@ export class DownloadReceiver {
     download: Download,
     content: Content,
     { origin, verified }: Pick<FileRecord, 'verified'> & { origin: Omit<Origin, 'checkedMs'> },
-  ): Promise<Taken> {
+  ): Promise<ReceiveResult> {
     const { timeMs } = download
     const { proxy, layout, existing } = download.arriving
     const { sizeBytes, sums, source, reference } = content
@@ -291,7 +302,7 @@ export class DownloadReceiver {
     offer(download, SharedBody.of(source.bytes, sums, this.#parts.store.blobs), sums)
   }
 
-  #handleRecordError(download: Download, content: Content, refusal: Refusal): Taken {
+  #handleRecordError(download: Download, content: Content, refusal: Refusal): ReceiveResult {
     const { arriving } = download
     if (refusal.kind === 'no-space' && content.source.kind === 'inline') {
       arriving.passedOn(content.sums)

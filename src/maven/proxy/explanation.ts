@@ -2,7 +2,7 @@
 import { concat } from '../../base/bytes.ts'
 import { parseJsonObject } from '../../base/json.ts'
 import { decodeUserText } from '../../base/user-text.ts'
-import type { RemoteAnswer } from '../../slice/index.ts'
+import type { RemoteResponse } from '../../slice/index.ts'
 
 /** Read limit for an error body. It leaves room for the styles before an error page's text. */
 const BODY_BYTES_MAX = 16 * 1_024
@@ -15,7 +15,7 @@ const LENGTH_MAX = 300
 
 /** Consumes the body of an error response, and returns its explanation. */
 export async function readExplanation(
-  response: RemoteAnswer,
+  response: RemoteResponse,
   sleep: (ms: number) => Promise<void>,
 ): Promise<string | undefined> {
   const reading = startOf(response.body, BODY_BYTES_MAX).catch(() => undefined)

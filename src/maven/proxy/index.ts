@@ -2,7 +2,7 @@
  * Proxy repositories: selecting upstreams, interpreting their responses, and caching their files.
  */
 
-export { isBelow, reasonNotToAsk } from '../repositories/upstream-policy.ts'
+export { isBelow, reasonNotToRequest } from '../repositories/upstream-policy.ts'
 export type { ArrivingFile } from './arriving-file.ts'
 export { ArtifactSources } from './artifact-sources.ts'
 export { CacheImport } from './cache-import.ts'
@@ -11,4 +11,4 @@ export { type ConnectionTestParts, testConnection } from './connection-test.ts'
 export { declareAbsent } from './offline-answers.ts'
 export { ProxyCache } from './proxy-cache.ts'
 export type { SharedBody } from './shared-body.ts'
-export { hasPassed, seenVia, viaOf } from './via.ts'
+export { hasPassed, viaOf, withVia } from './via.ts'

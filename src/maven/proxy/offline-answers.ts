@@ -8,7 +8,7 @@ import { SnapshotBuilds } from '../model/metadata/snapshot-builds.ts'
 import { POM_BYTES_MAX, parsePom } from '../model/pom.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
-import { reasonNotToAsk } from '../repositories/upstream-policy.ts'
+import { reasonNotToRequest } from '../repositories/upstream-policy.ts'
 import { bytesOf } from '../store/content.ts'
 import type { FactSource } from '../store/facts.ts'
 import {
@@ -66,7 +66,7 @@ export class OfflineAnswers {
     layout: ArtifactPath | OtherPath,
   ): Promise<Refusal | undefined> {
     for (const proxy of proxies) {
-      if (!proxy.offline || reasonNotToAsk(proxy, layout) !== undefined) continue
+      if (!proxy.offline || reasonNotToRequest(proxy, layout) !== undefined) continue
       const has = await this.has(proxy, layout)
       if (!has.ok) return has.error
     }

@@ -12,7 +12,7 @@ import { targetAt, targetsCovering } from '../policy/claims/claim-target.ts'
 import type { Claims, FoundClaim } from '../policy/claims/claims.ts'
 import { coveringGroup } from '../policy/private-groups.ts'
 import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
-import { exclusiveElsewhere, isBelow, reasonNotToAsk } from '../repositories/upstream-policy.ts'
+import { exclusiveElsewhere, isBelow, reasonNotToRequest } from '../repositories/upstream-policy.ts'
 import type { FactSource } from '../store/facts.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
@@ -201,7 +201,7 @@ function exclusionBySettings(
 ): Omit<Spared, 'proxy'> | undefined {
   const exclusive = exclusiveElsewhere(proxy, layout)
   if (exclusive === undefined) {
-    const reason = reasonNotToAsk(proxy, layout)
+    const reason = reasonNotToRequest(proxy, layout)
     return reason === undefined ? undefined : { reason }
   }
   return {

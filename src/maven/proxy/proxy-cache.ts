@@ -84,12 +84,12 @@ export class ProxyCache {
     for (const proxy of proxiesOf(repository)) {
       const verified = this.#copies.verified(proxy, layout)
       if (verified === undefined) continue
-      this.#report.missed(proxy.name)
+      this.#report.recordMiss(proxy.name)
       return ok(verified)
     }
     return this.#search(repository, layout, async (proxy) => {
       const opened = await this.#copies.open(proxy, layout)
-      if (opened.ok && opened.value.kind === 'arriving') this.#report.missed(proxy.name)
+      if (opened.ok && opened.value.kind === 'arriving') this.#report.recordMiss(proxy.name)
       return opened
     })
   }
@@ -118,7 +118,7 @@ export class ProxyCache {
    */
   async fetchForAge(proxy: ProxyRepository, pom: ArtifactPath): Promise<ProxyRepository> {
     const { store, repositories } = this.#parts
-    if (store.known(placeOf(proxy, pom)) !== undefined) return proxy
+    if (store.peekFile(placeOf(proxy, pom)) !== undefined) return proxy
     for (const each of repositories.proxies()) {
       const copy = await store.file(placeOf(each, pom))
       if (copy.ok && copy.value?.record.origin?.standsInFor?.includes(proxy.name)) return each
@@ -134,7 +134,7 @@ export class ProxyCache {
 
   /** Records that a client was served a file. It is cheap enough to call for every file. */
   served(found: FoundFile): void {
-    this.#report.served(found)
+    this.#report.recordServed(found)
   }
 
   /** Returns the status of all proxy repositories, sorted by name. */
@@ -151,8 +151,8 @@ export class ProxyCache {
   }
 
   /** Reports whether this node is fetching or recording the file. */
-  isUnderWay(repository: Repository, layout: ArtifactPath | OtherPath): boolean {
-    return proxiesOf(repository).some((proxy) => this.#copies.isUnderWay(proxy, layout))
+  isInFlight(repository: Repository, layout: ArtifactPath | OtherPath): boolean {
+    return proxiesOf(repository).some((proxy) => this.#copies.isInFlight(proxy, layout))
   }
 
   /** Returns the checksums of a file that was fetched but could not be stored. */
@@ -177,7 +177,7 @@ export class ProxyCache {
     repository: Repository,
     layout: MetadataPath,
   ): Promise<Result<readonly Metadata[], Refusal>> {
-    return this.#lists.ofUpstreams(proxiesOf(repository), layout)
+    return this.#lists.listUpstreams(proxiesOf(repository), layout)
   }
 
   /** Returns metadata with only the cached versions, without querying any upstream. */
@@ -185,7 +185,7 @@ export class ProxyCache {
     repository: Repository,
     layout: MetadataPath,
   ): Promise<Result<readonly Metadata[], Refusal>> {
-    return this.#lists.ofCopies(proxiesOf(repository), layout)
+    return this.#lists.listCached(proxiesOf(repository), layout)
   }
 
   /** Returns the builds of a `-SNAPSHOT` version that the upstreams list. */

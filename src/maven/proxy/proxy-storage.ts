@@ -106,7 +106,7 @@ export class ProxyStorage {
   }
 
   /** Returns the checksums that a file had when it was evicted, or none if it never was. */
-  async evicted({ partitionKey, path }: RecordKey): Promise<Result<ExpectedSums, Refusal>> {
+  async evictedSums({ partitionKey, path }: RecordKey): Promise<Result<ExpectedSums, Refusal>> {
     const found = await this.#parts.store.artifacts.get(partitionKey, evictedKey(path))
     if (!found.ok) return err(storeRefusal(found.error))
     if (found.value === undefined) return ok({})
@@ -123,7 +123,7 @@ export class ProxyStorage {
   }
 
   async #run(): Promise<JobResult> {
-    let failure = await this.note()
+    let failure = await this.flush()
     const nowMs = this.#parts.store.nowMs()
     const wasCheckedRecently = Math.abs(nowMs - this.#checkedMs) < POLL_INTERVAL_MS / 2
     if (this.#isClosed || wasCheckedRecently) return failure
@@ -136,7 +136,7 @@ export class ProxyStorage {
   }
 
   /** Writes the queued last-use times and usage changes, and evicts files if over the limit. */
-  async note(): Promise<JobResult> {
+  async flush(): Promise<JobResult> {
     const { store } = this.#parts
     let failure: JobResult
     for (const [key, place] of this.#pendingUses) {
@@ -249,7 +249,9 @@ export class ProxyStorage {
       version: undefined,
       path,
       entries: [{ sortKey: path, value: encodeRecord(record), version }],
-      further: isImmutable(layout) ? [{ kind: 'put', sortKey: evictedKey(path), value: sums }] : [],
+      extraOperations: isImmutable(layout)
+        ? [{ kind: 'put', sortKey: evictedKey(path), value: sums }]
+        : [],
     })
     return removed.ok && removed.value.files > 0
   }

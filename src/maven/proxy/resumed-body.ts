@@ -1,5 +1,5 @@
 import type { Result } from '../../base/result.ts'
-import type { RemoteAnswer } from '../../slice/index.ts'
+import type { RemoteResponse } from '../../slice/index.ts'
 
 /** Maximum number of resumptions. A connection that breaks more often has a persistent problem. */
 const RESUMES_MAX = 5
@@ -9,8 +9,8 @@ const RESUMES_MAX = 5
  * condition that the file is unchanged.
  */
 export async function* resumedBody(
-  response: RemoteAnswer,
-  get: (headers: Readonly<Record<string, string>>) => Promise<Result<RemoteAnswer, unknown>>,
+  response: RemoteResponse,
+  get: (headers: Readonly<Record<string, string>>) => Promise<Result<RemoteResponse, unknown>>,
 ): AsyncGenerator<Uint8Array> {
   const validator = validatorOf(response)
   let { body } = response
@@ -41,7 +41,7 @@ export async function* resumedBody(
  * Returns the value for `If-Range`. A weak ETag is skipped, because it does not prove that the
  * bytes are the same (RFC 9110, 13.1.5).
  */
-function validatorOf({ headers }: RemoteAnswer): string | undefined {
+function validatorOf({ headers }: RemoteResponse): string | undefined {
   const { etag, 'last-modified': lastModified } = headers
   return etag?.startsWith('"') ? etag : lastModified
 }

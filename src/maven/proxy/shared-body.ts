@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { streamOf } from '../../base/bytes.ts'
 import type { Digest } from '../../base/ids.ts'
 import type { BlobStore, ByteRange, PartialBlob } from '../../base/port.ts'
-import { giveBack } from '../../base/transient.ts'
+import { freeBuffer } from '../../base/transient.ts'
 import { pieces } from '../store/content.ts'
 import type { Sums } from '../store/record.ts'
 
@@ -68,7 +68,7 @@ export class SharedBody {
    * Returns the byte stream for the caller that stores the body. That caller may stop early, which
    * leaves the source open until `close`. `onFirstBytes` is called with the first piece.
    */
-  taken(onFirstBytes: (first: Uint8Array) => void): AsyncIterable<Uint8Array> {
+  streamForStorage(onFirstBytes: (first: Uint8Array) => void): AsyncIterable<Uint8Array> {
     const next = async (): Promise<IteratorResult<Uint8Array>> => {
       const step = await this.#source.next()
       if (step.done) return step
@@ -92,12 +92,12 @@ export class SharedBody {
   }
 
   /** Sets the partial blob to which the bytes are being written. */
-  readonly storedIn = (stored: PartialBlob): void => {
+  readonly setPartialBlob = (stored: PartialBlob): void => {
     this.#stored = stored
   }
 
   /** Whether the body can be read from its start. Always true unless it could not be stored. */
-  get isWhole(): boolean {
+  get isReadableFromStart(): boolean {
     return this.#isAvailableFrom(0)
   }
 
@@ -124,7 +124,7 @@ export class SharedBody {
   }
 
   /** Marks the blob as permanent, so that the memory is freed as soon as there are no readers. */
-  recorded(): void {
+  markRecorded(): void {
     this.#isRecorded = true
     this.#freeIfUnread()
   }
@@ -226,7 +226,7 @@ export class SharedBody {
 
   #freeIfUnread(): void {
     if (!this.#isRecorded || this.#readers.size > 0) return
-    for (const { bytes } of this.#window.splice(0)) giveBack(bytes)
+    for (const { bytes } of this.#window.splice(0)) freeBuffer(bytes)
   }
 
   #isAvailableFrom(at: number): boolean {
@@ -282,5 +282,5 @@ export class SharedBody {
  * collector would let a lot of it accumulate.
  */
 function freeIfUnused({ bytes, refCount, isEvicted }: Piece): void {
-  if (isEvicted && refCount === 0) giveBack(bytes)
+  if (isEvicted && refCount === 0) freeBuffer(bytes)
 }

@@ -1,6 +1,6 @@
 import type { Clock } from '../../base/clock.ts'
 import { Semaphore } from '../../base/semaphore.ts'
-import type { RemoteAnswer, RemoteFailure, Remotes } from '../../slice/index.ts'
+import type { RemoteFailure, RemoteResponse, Remotes } from '../../slice/index.ts'
 import { type RedirectTarget, redirectTarget } from '../repositories/redirect-target.ts'
 import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
 import {
@@ -37,7 +37,7 @@ export type Redirect = RedirectTarget & { readonly url: string }
 type Routed = { readonly redirect?: Redirect | undefined }
 
 /** A successful response. It occupies a connection until the caller reads or discards the body. */
-export type Found = Routed & { readonly kind: 'found'; readonly response: RemoteAnswer }
+export type Found = Routed & { readonly kind: 'found'; readonly response: RemoteResponse }
 
 export type Rejected = Routed & {
   readonly kind: Exclude<Classification, 'found'>
@@ -101,11 +101,11 @@ export class UpstreamClient {
       }
       const exchange = await this.#send(path, headers)
       // A redirect shows that this upstream works, even if the redirect's target fails.
-      if (showsOutage(exchange) && !exchange.redirect) {
+      if (indicatesOutage(exchange) && !exchange.redirect) {
         const isDenied = exchange.kind === 'no-response' && exchange.cause === 'denied'
         health.fail(ticket, clock.nowMs(), { isDenied })
       } else {
-        health.respond()
+        health.recordResponse()
       }
       return exchange
     })
@@ -136,7 +136,7 @@ export class UpstreamClient {
     this.#pending += 1
     const timeout = this.#pending > REQUESTS_MAX ? this.#parts.sleep(QUEUE_MS_MAX) : undefined
     void this.#queue
-      .take(occupySlot, timeout)
+      .run(occupySlot, timeout)
       .then(() => resolve(BUSY), reject)
       .finally(() => {
         this.#pending -= 1
@@ -164,7 +164,7 @@ export class UpstreamClient {
     const answer = sent.value
     // Nodes before 0.6.0 follow redirects without calling `mayRedirect`.
     if (answer.redirectedTo && !route.redirect) mayRedirect(answer.redirectedTo)
-    route.admission?.breaker.respond()
+    route.admission?.breaker.recordResponse()
     if (route.stop === undefined) return this.#classify(answer, path, headers, route.redirect)
     answer.discard()
     return route.stop
@@ -188,7 +188,7 @@ export class UpstreamClient {
   }
 
   async #classify(
-    answer: RemoteAnswer,
+    answer: RemoteResponse,
     path: string,
     headers: RequestHeaders,
     redirect: Redirect | undefined,
@@ -204,7 +204,9 @@ export class UpstreamClient {
     }
     if (kind === 'rate-limited') {
       const isDenied = !allowsSkipping(answer)
-      healthOf(proxy).rest(clock.nowMs(), retryAfterMsOf(answer, clock.nowMs()), { isDenied })
+      healthOf(proxy).pauseForRateLimit(clock.nowMs(), retryAfterMsOf(answer, clock.nowMs()), {
+        isDenied,
+      })
     }
     const response = { ...answer, explanation: await readExplanation(answer, sleep) }
     return { kind: classify(response, context), response, redirect }
@@ -217,12 +219,12 @@ export class UpstreamClient {
   }
 }
 
-export function showsOutage(exchange: Exchange): boolean {
+export function indicatesOutage(exchange: Exchange): boolean {
   if (exchange.kind === 'no-response') return true
   return exchange.kind === 'failed' && isOutage(exchange.response)
 }
 
-function withEndCallback(answer: RemoteAnswer, onEnd: () => void): RemoteAnswer {
+function withEndCallback(answer: RemoteResponse, onEnd: () => void): RemoteResponse {
   let hasEnded = false
   const end = () => {
     hasEnded = true

@@ -92,7 +92,7 @@ export class UpstreamCopies {
       const fetch = this.#sharedFetch(proxy, path)
       const begun = await fetch.begun()
       if (begun.kind === 'ended') return fetchOutcomeOf(await fetch.ended)
-      if (begun.body.isWhole) return ok(begun)
+      if (begun.body.isReadableFromStart) return ok(begun)
       await fetch.ended
     }
   }
@@ -107,7 +107,7 @@ export class UpstreamCopies {
   }
 
   /** Reports whether this node is fetching or recording the file. */
-  isUnderWay(proxy: ProxyRepository, path: UpstreamPath): boolean {
+  isInFlight(proxy: ProxyRepository, path: UpstreamPath): boolean {
     return this.#inFlight.size > 0 && this.#inFlight.has(fetchKeyOf(proxy, path))
   }
 
@@ -117,7 +117,7 @@ export class UpstreamCopies {
     if (!isSkippable(proxy)) return false
     if (!this.upstreamOf(proxy).health.isPausedByFailure(nowMs)) return false
     const isKnownMiss = this.#negativeCache.countMiss(keyOf(proxy, path), nowMs) > 0
-    return !isKnownMiss && !this.isUnderWay(proxy, path)
+    return !isKnownMiss && !this.isInFlight(proxy, path)
   }
 
   /** Reports whether a group would skip the upstream, based on its latest response to this node. */
@@ -152,7 +152,11 @@ export class UpstreamCopies {
    * Removes the files of these versions from the negative cache, because the upstream's metadata
    * shows that the versions exist.
    */
-  expect(proxy: ProxyRepository, artifactDirectory: string, versions: readonly string[]): void {
+  forgetMissingVersions(
+    proxy: ProxyRepository,
+    artifactDirectory: string,
+    versions: readonly string[],
+  ): void {
     this.#negativeCache.forgetBelow(
       new Set(versions.map((version) => `${upstreamKeyOf(proxy)}/${artifactDirectory}/${version}`)),
     )

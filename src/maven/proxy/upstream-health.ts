@@ -97,7 +97,7 @@ export class UpstreamHealth {
   }
 
   /** Records that the server works, even if it rejects a request. */
-  respond(): void {
+  recordResponse(): void {
     this.#round += 1
     this.#incidents = 0
     this.#blocked = undefined
@@ -121,13 +121,13 @@ export class UpstreamHealth {
   }
 
   reset(): void {
-    this.respond()
+    this.recordResponse()
     this.#rateLimit = undefined
     this.#rateLimitCount = 0
   }
 
   /** Pauses requests because the upstream is rate limiting. Returns the pause in milliseconds. */
-  rest(nowMs: number, retryAfterMs?: number, { isDenied = false } = {}): number {
+  pauseForRateLimit(nowMs: number, retryAfterMs?: number, { isDenied = false } = {}): number {
     this.#isDenied = isDenied
     const remainingMs = remainingMsOf(this.#rateLimit, nowMs)
     // Concurrent requests that hit the same rate limit count once.

@@ -63,7 +63,7 @@ export class UpstreamMetadata {
   }
 
   /** Lists the versions of which the proxy has cached files. */
-  async ofCopies(proxy: ProxyRepository, layout: MetadataPath): Promise<ListingResult> {
+  async listCached(proxy: ProxyRepository, layout: MetadataPath): Promise<ListingResult> {
     if (proxy.offline) return this.#readOffline(proxy, layout)
     const known = await this.#parts.facts.of(proxy.name, layout.artifactDirectory)
     return known.ok ? ok({ proxy, metadata: storedMetadata(known.value.files) }) : known
@@ -98,7 +98,7 @@ export class UpstreamMetadata {
     const metadata = parsed.value
     const previousVersions = new Set(known?.metadata.versions)
     const newVersions = metadata.versions.filter((version) => !previousVersions.has(version))
-    copies.expect(proxy, layout.artifactDirectory, newVersions)
+    copies.forgetMissingVersions(proxy, layout.artifactDirectory, newVersions)
     this.#parsed.set(key, { sha256: sums.sha256, metadata })
     return ok({ proxy, metadata, redirectedTo })
   }

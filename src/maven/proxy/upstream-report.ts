@@ -18,14 +18,14 @@ export class UpstreamReport {
   }
 
   /** Records that a file was served to a client. */
-  served({ repository: name, place, stored, isFetched }: FoundFile): void {
+  recordServed({ repository: name, place, stored, isFetched }: FoundFile): void {
     if (stored.record.origin === undefined) return
-    if (isFetched) this.missed(name)
+    if (isFetched) this.recordMiss(name)
     else this.#countsOf(name).hits += 1
     this.#storage.use(place, stored)
   }
 
-  missed(name: string): void {
+  recordMiss(name: string): void {
     this.#countsOf(name).misses += 1
   }
 

@@ -1,6 +1,6 @@
 import { boundedMap } from '../../base/bounded-map.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import type { Log, RemoteAnswer } from '../../slice/index.ts'
+import type { Log, RemoteResponse } from '../../slice/index.ts'
 import type { Refusal } from '../model/refusal.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import { type ChecksumFile, ChecksumFiles } from './checksum-files.ts'
@@ -18,9 +18,9 @@ import { resumedBody } from './resumed-body.ts'
 import { Retries } from './retries.ts'
 import {
   type Found,
+  indicatesOutage,
   type Redirect,
   type Rejected,
-  showsOutage,
   UpstreamClient,
   type UpstreamClientParts,
 } from './upstream-client.ts'
@@ -51,7 +51,7 @@ export type UpstreamParts = KnownFilesParts &
   UpstreamHistoryParts & { readonly log: Log }
 
 /** The result of storing a body. Errors caused by the upstream or by the file are retried. */
-export type Taken = Result<void, Fault>
+export type ReceiveResult = Result<void, Fault>
 export type Fault =
   | UpstreamFault
   /** The server works, but it sent something other than the file. `remedy` is a full sentence. */
@@ -70,7 +70,10 @@ export type UpstreamRequest = {
   readonly hasCopy: boolean
 }
 
-type ReceiveBody = (found: Found, earlySha1: Promise<ChecksumFile> | undefined) => Promise<Taken>
+type ReceiveBody = (
+  found: Found,
+  earlySha1: Promise<ChecksumFile> | undefined,
+) => Promise<ReceiveResult>
 
 export type FetchResult = { readonly outcome: Fetched; readonly redirect?: Redirect | undefined }
 
@@ -228,7 +231,7 @@ export class Upstream {
         return this.#recordFailure(
           request,
           { ...failureOf(response), remedy },
-          showsOutage(exchange),
+          indicatesOutage(exchange),
         )
       }
     }
@@ -237,7 +240,7 @@ export class Upstream {
   async #receive(
     request: UpstreamRequest,
     found: Found,
-    receive: (found: Found) => Promise<Taken>,
+    receive: (found: Found) => Promise<ReceiveResult>,
   ): Promise<Attempt> {
     const { path } = request
     const { response, redirect } = found
@@ -247,7 +250,7 @@ export class Upstream {
     }
     // The client's next request may come before this file is stored.
     this.#knownFiles.add(path)
-    let current: RemoteAnswer = response
+    let current: RemoteResponse = response
     const body = resumedBody(response, async (headers) => {
       const rest = await this.#getter(request)(path, headers)
       if (rest.kind !== 'found') return err(rest)
@@ -293,7 +296,7 @@ export class Upstream {
       case 'failed':
         return this.#recordFailure(request, failureOf(response), true)
       case 'rate-limited':
-        this.#parts.healthOf(proxy).rest(this.#nowMs(), undefined, { isDenied: true })
+        this.#parts.healthOf(proxy).pauseForRateLimit(this.#nowMs(), undefined, { isDenied: true })
         return this.#recordRateLimit(request, response, remedy)
       default:
         if (knownFile !== 'unknown' || response.status !== 403) return this.#deny(path, response)
@@ -363,7 +366,7 @@ export class Upstream {
     const outcome = await this.#probe(request).catch(() => 'fails')
     const mayBeOneFile = outcome === 'unknown' && this.#onlyFailingPath !== null
     if (outcome === 'serves' || mayBeOneFile) {
-      this.health.respond()
+      this.health.recordResponse()
       if (outcome === 'serves') this.#isUnresponsive = false
     } else if (reason !== undefined) {
       const { name, url } = this.#proxy

@@ -2,7 +2,7 @@
 import type { BlobStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
-import type { RemoteAnswer } from '../../slice/index.ts'
+import type { RemoteResponse } from '../../slice/index.ts'
 import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
 import { parseMetadataHint } from '../model/metadata/metadata-hint.ts'
 import type { Refusal } from '../model/refusal.ts'
@@ -21,7 +21,7 @@ import {
   sumInFile,
 } from './download-validation.ts'
 import { isErrorPage, isHtmlName, START_BYTES, textOf } from './error-page.ts'
-import type { Fault, Taken, Upstream, UpstreamRequest } from './upstream.ts'
+import type { Fault, ReceiveResult, Upstream, UpstreamRequest } from './upstream.ts'
 
 /** A file that was requested from an upstream. */
 export type Requested = {
@@ -54,7 +54,7 @@ export function overrideOf({ proxy, layout }: Requested): ExpectedSums | undefin
 const SHA1_LENGTH = 40
 
 /** Returns the checksums that are known without another request. */
-export function sumsAtOnce(requested: Requested, { headers }: RemoteAnswer): ExpectedSums {
+export function knownSums(requested: Requested, { headers }: RemoteResponse): ExpectedSums {
   return overrideOf(requested) ?? announcedSums(headers)
 }
 
@@ -63,10 +63,10 @@ export function sumsAtOnce(requested: Requested, { headers }: RemoteAnswer): Exp
  */
 export async function expectationOf(
   requested: Requested,
-  response: RemoteAnswer,
+  response: RemoteResponse,
 ): Promise<Result<Expectation, Fault>> {
   const { layout } = requested
-  const known = sumsAtOnce(requested, response)
+  const known = knownSums(requested, response)
   // Metadata may change between the two requests.
   if (layout.kind === 'metadata' || algorithmsOf(known).length > 0) return ok({ sums: known })
   // Download sites, such as Gradle's, publish SHA-256 only.
@@ -108,7 +108,7 @@ export async function verify(
   blobs: BlobStore,
   requested: Requested,
   received: Received,
-): Promise<Taken> {
+): Promise<ReceiveResult> {
   const { proxy, layout } = requested
   const defect = await findDefect(blobs, requested, received)
   if (!defect.ok) return err({ by: 'us', refusal: defect.error })

@@ -52,7 +52,7 @@ export class VersionLists {
     this.#copies = copies
   }
 
-  async ofUpstreams(proxies: readonly ProxyRepository[], layout: MetadataPath): Promise<Lists> {
+  async listUpstreams(proxies: readonly ProxyRepository[], layout: MetadataPath): Promise<Lists> {
     const verdicts = await this.#judge(proxies, layout)
     if (!verdicts.ok) return verdicts
     const { release, snapshot } = verdicts.value
@@ -71,13 +71,13 @@ export class VersionLists {
   }
 
   /** Lists only the versions that have cached files, without any request to an upstream. */
-  async ofCopies(proxies: readonly ProxyRepository[], layout: MetadataPath): Promise<Lists> {
+  async listCached(proxies: readonly ProxyRepository[], layout: MetadataPath): Promise<Lists> {
     const verdicts = await this.#judge(proxies, layout)
     if (!verdicts.ok) return verdicts
     const { release, snapshot } = verdicts.value
     const listings: Listing[] = []
     for (const proxy of proxies.filter((it) => isQueried(release, it) || isQueried(snapshot, it))) {
-      const cached = await this.#metadata.ofCopies(proxy, layout)
+      const cached = await this.#metadata.listCached(proxy, layout)
       if (!cached.ok) return cached
       if (cached.value) listings.push({ ...cached.value, proxy: { ...proxy, offline: true } })
     }

@@ -22,7 +22,7 @@ export function hasPassed(via: string, server: string): boolean {
 /**
  * Returns the repository with `via` set on its proxies, for a request that passed those servers.
  */
-export function seenVia(repository: Repository, via: string): Repository {
+export function withVia(repository: Repository, via: string): Repository {
   if (repository.type === 'hosted') return repository
   if (repository.type === 'proxy') return { ...repository, via }
   const members = repository.members.map((member) =>

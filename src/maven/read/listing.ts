@@ -9,7 +9,7 @@ import { isSnapshot, sortVersions } from '../model/version.ts'
 import { isVersionNumber } from '../model/version-membership.ts'
 import { maySeeDirectory, maySeeFile, withoutHiddenMetadata } from '../policy/access/readable.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
-import { type FileBelow, isDirectory, leadsSomewhere, under } from '../repositories/directories.ts'
+import { containsFiles, type FileBelow, isDirectory, under } from '../repositories/directories.ts'
 import { hostedOf, type Member, membersOf, type Repository } from '../repositories/repository.ts'
 import type { FactSource } from '../store/facts.ts'
 import { publishedMs, timesOf } from '../store/published.ts'
@@ -224,7 +224,7 @@ async function nonEmptyDirectories(
   const searched = names.slice(0, DIRECTORY_READS_MAX)
   for (let at = 0; at < searched.length; at += CONCURRENT_READS_MAX) {
     const lookups = searched.slice(at, at + CONCURRENT_READS_MAX).map(async (name) => {
-      return { name, hasFiles: await leadsSomewhere(parts, member, under(directory, name)) }
+      return { name, hasFiles: await containsFiles(parts, member, under(directory, name)) }
     })
     for (const { name, hasFiles } of await Promise.all(lookups)) {
       if (!hasFiles.ok) return hasFiles

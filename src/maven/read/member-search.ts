@@ -111,7 +111,7 @@ export class MemberSearch {
     if (!found.ok) return found
     const stored = found.value
     if (stored === undefined || isQuarantined(stored.record)) return ok(undefined)
-    if (this.#parts.policy.stopOnCopy(layout, stored.record)) return ok(undefined)
+    if (this.#parts.policy.restrictionOnCopy(layout, stored.record)) return ok(undefined)
     const isFinal = this.#isFinal(place, layout, stored)
     return ok({ kind: 'stored', repository: member.name, place, stored, isFinal })
   }
@@ -122,7 +122,7 @@ export class MemberSearch {
     if (this.#finalFiles.has(stored)) return true
     if (isArtifact && layout.snapshot !== undefined) return true
     const { store } = this.#parts
-    const mark = isArtifact ? store.knownMark(place, layout.baseVersion) : undefined
+    const mark = isArtifact ? store.peekMark(place, layout.baseVersion) : undefined
     if (!isFinal(stored.record, mark, store.nowMs())) return false
     this.#finalFiles.add(stored)
     return true
@@ -135,9 +135,9 @@ export class MemberSearch {
   #findLocalIn(member: Member, layout: FilePath): FoundFile | undefined {
     if (!isRelease(layout)) return undefined
     const place = recordKeyOf(member.name, layout)
-    const stored = this.#parts.store.known(place)
+    const stored = this.#parts.store.peekFile(place)
     if (stored === undefined || isQuarantined(stored.record)) return undefined
-    if (this.#parts.policy.stopOnCopy(layout, stored.record)) return undefined
+    if (this.#parts.policy.restrictionOnCopy(layout, stored.record)) return undefined
     if (!this.#isFinal(place, layout, stored)) return undefined
     return { kind: 'stored', repository: member.name, place, stored, isFinal: true }
   }

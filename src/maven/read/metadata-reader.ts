@@ -66,7 +66,7 @@ export class MetadataReader {
     const blocked = this.#parts.policy.checkBlocks(layout)
     if (blocked !== undefined) return err(blocked)
     // A failure is ignored: the versions that are already stored are still listed.
-    if (this.#parts.bundled?.has(repository, layout.path)) await this.#parts.bundled.supply()
+    if (this.#parts.bundled?.has(repository, layout.path)) await this.#parts.bundled.deployMissing()
     if (level.kind === 'version') {
       const others = await this.#parts.proxies.builds(repository, layout, level)
       if (!others.ok) return others
@@ -99,7 +99,7 @@ export class MetadataReader {
   ): Promise<Result<readonly string[], Refusal>> {
     const directory = `${artifact.groupId.replaceAll('.', '/')}/${artifact.artifactId}`
     const layout = parseLayout(`${directory}/${METADATA_FILE}`)
-    if (this.#parts.bundled?.has(repository, layout.path)) await this.#parts.bundled.supply()
+    if (this.#parts.bundled?.has(repository, layout.path)) await this.#parts.bundled.deployMissing()
     const listed: Metadata[] = []
     const incomplete: Metadata[] = []
     for (const member of hostedOf(repository)) {

@@ -76,7 +76,7 @@ export class Reader {
    * Returns the result of `file` synchronously if this node can tell that the file is served. This
    * fast path covers most requests: any complete release in the local replica.
    */
-  fileAtHand(repository: Repository, layout: FilePath, use?: Use): FoundFile | undefined {
+  cachedFile(repository: Repository, layout: FilePath, use?: Use): FoundFile | undefined {
     const found = this.#members.findLocal(repository, layout)
     if (found === undefined) return undefined
     const judged = judgedFileOf(layout, found)
@@ -113,7 +113,9 @@ export class Reader {
     const { policy, bundled } = this.#parts
     const blocked = policy.checkBlocks(layout)
     if (blocked !== undefined) return err(blocked)
-    const supplied = bundled?.has(repository, layout.path) ? await bundled.supply() : undefined
+    const supplied = bundled?.has(repository, layout.path)
+      ? await bundled.deployMissing()
+      : undefined
     const found = await this.#search(repository, layout)
     if (!found.ok) return found
     if (found.value.kind === 'stored') return this.#refresh(repository, layout, found.value)
@@ -176,7 +178,7 @@ export class Reader {
     if (blocked !== undefined) return err(blocked)
     const sum = passedOn?.[algorithm]
     if (sum !== undefined) return ok(sum)
-    if (this.#parts.proxies.isUnderWay(repository, target)) {
+    if (this.#parts.proxies.isInFlight(repository, target)) {
       // Maven requests the checksum right after the file, and need not wait for its record.
       const opened = await this.open(repository, target)
       if (!opened.ok) return opened

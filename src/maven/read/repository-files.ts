@@ -41,14 +41,14 @@ export async function* repositoryFiles(
   for await (const found of directoriesFrom(parts.tree, repository, '', startSegments)) {
     if (!found.ok) return yield found
     const key = { repository, artifactDirectory: found.value }
-    yield* filesWith(parts, scope, key, found.value === first ? after : undefined)
+    yield* filesStoredUnder(parts, scope, key, found.value === first ? after : undefined)
   }
 }
 
 /**
  * Yields the files that are stored under one artifact directory, or only those of `key.version`.
  */
-export async function* filesWith(
+export async function* filesStoredUnder(
   { store, policy }: Omit<RepositoryFilesParts, 'tree'>,
   scope: Scope,
   key: ArtifactKey & { readonly version?: string },

@@ -147,13 +147,16 @@ export function latestUsable(
 export function blockOnVersion(policy: DownloadPolicy, files: readonly VersionFile[]): Blocked {
   const layout = files[0]?.layout
   const sums = files.map(({ stored }) => stored.record.sums)
-  const stops = files.map((file) => policy.stopOnCopy(file.layout, file.stored.record))
+  const stops = files.map((file) => policy.restrictionOnCopy(file.layout, file.stored.record))
   const block = layout && policy.blockOnVersion(layout.artifactDirectory, layout.baseVersion, sums)
   return block ?? (stops.includes(undefined) ? undefined : stops[0])
 }
 
 export function blockOnFile(policy: DownloadPolicy, { layout, stored }: VersionFile): Blocked {
-  return policy.blockOnFile(layout, stored.record.sums) ?? policy.stopOnCopy(layout, stored.record)
+  return (
+    policy.blockOnFile(layout, stored.record.sums) ??
+    policy.restrictionOnCopy(layout, stored.record)
+  )
 }
 
 /** Sorts SNAPSHOT files by build, newest first. The files of one build keep their order. */

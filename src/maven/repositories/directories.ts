@@ -31,7 +31,7 @@ export async function isDirectory(
     const stored = await storedBelow(parts.store, member, parentOf(path), path)
     if (!stored.ok) return stored
     if (stored.value.length > 0) return ok(true)
-    const hasFiles = await leadsSomewhere(parts, member, path)
+    const hasFiles = await containsFiles(parts, member, path)
     if (!hasFiles.ok || hasFiles.value) return hasFiles
   }
   return ok(false)
@@ -62,7 +62,7 @@ export async function storedBelow(
  * Reports whether a directory contains a file at any depth. The tree alone cannot show this,
  * because directories remain in it after their files are deleted.
  */
-export async function leadsSomewhere(
+export async function containsFiles(
   { store, tree }: DirectoryParts,
   member: Member,
   directory: string,

@@ -1,7 +1,7 @@
 /** Finds the proxy whose rules apply when another proxy's upstream redirects into its URL. */
 import { type LayoutPath, parseLayout } from '../model/layout.ts'
 import type { ProxyRepository, Repositories } from './repository.ts'
-import { reasonNotToAsk } from './upstream-policy.ts'
+import { reasonNotToRequest } from './upstream-policy.ts'
 
 export type RedirectTarget = {
   readonly proxy: ProxyRepository
@@ -35,7 +35,7 @@ export function redirectTarget(
 
 function exclusionOf(proxy: ProxyRepository, layout: LayoutPath): string | undefined {
   const file = layout.kind === 'checksum' ? layout.target : layout
-  return reasonNotToAsk(proxy, file) ?? (proxy.offline ? 'it is offline' : undefined)
+  return reasonNotToRequest(proxy, file) ?? (proxy.offline ? 'it is offline' : undefined)
 }
 
 /** Normalizes a URL to host and path, so that another spelling does not bypass a rule. */

@@ -15,7 +15,7 @@ import {
   type RepositorySettings,
   withJoined,
 } from './repository.ts'
-import { checkAdded, complete, type GivenRepository } from './settings.ts'
+import { checkAdded, type GivenRepository, withDefaultSettings } from './settings.ts'
 import { shownSettings } from './shown-settings.ts'
 import {
   DECIDED,
@@ -96,7 +96,7 @@ export class RepositoryRegistry {
     await this.#follower.follow(KEY_PREFIX, async (change) => {
       if (change?.key === REFRESH_KEY) this.#parts.refresh(change.value ?? '')
       else if (change?.key === RESET_KEY) this.#parts.resetUpstream(change.value ?? '')
-      else await this.#follower.answer(() => this.#read())
+      else await this.#follower.requestWithRetry(() => this.#read())
     })
     // A failure is harmless: the members stay the same, and the next start or command stores them.
     await this.#writeWithPublic((stored) => {
@@ -136,7 +136,7 @@ export class RepositoryRegistry {
     if (!checked.ok) return err(refusal('invalid', checked.error))
     const typeOf = (each: string) =>
       (each === name ? checked.value : repositories.settings[each])?.type
-    const written = await this.#apply(name, complete(checked.value), () =>
+    const written = await this.#apply(name, withDefaultSettings(checked.value), () =>
       this.#writeWithPublic((stored) => {
         if (stored.has(name)) return err(nameTaken(name))
         const others = publicMembers(stored, repositories).filter((each) => each !== name)
@@ -159,7 +159,7 @@ export class RepositoryRegistry {
     const given = this.#mergeChanges(name, entry, changes)
     if (!given.ok) return given
     const since = name === PUBLIC ? DECIDED : entry?.since
-    const written = await this.#apply(name, complete(given.value), () =>
+    const written = await this.#apply(name, withDefaultSettings(given.value), () =>
       this.#write(putRepository(name, given.value, since), entry?.revision ?? 'absent'),
     )
     if (!written.ok) return written
@@ -180,7 +180,7 @@ export class RepositoryRegistry {
     const isHosted = found.value.type === 'hosted'
     const given = isHosted ? this.#mergeChanges(name, read.value.get(name), changes) : undefined
     if (given?.ok === false) return given
-    const settings = given && complete(given.value)
+    const settings = given && withDefaultSettings(given.value)
     if (settings?.type === 'hosted') return ok({ name, ...settings })
     const detail = `'${name}' is a ${found.value.type} repository. Cleanup applies only to hosted repositories.`
     return err(refusal('invalid', detail))
@@ -385,7 +385,10 @@ export class RepositoryRegistry {
     const listed = await control.list(KEY_PREFIX)
     if (!listed.ok) return err(storeRefusal(listed.error))
     const stored = decodeRepositories(listed.value)
-    const added = [...stored].map(([name, { given }]) => ({ name, settings: complete(given) }))
+    const added = [...stored].map(([name, { given }]) => ({
+      name,
+      settings: withDefaultSettings(given),
+    }))
     const isOffline = listed.value.some(({ key }) => key === OFFLINE_KEY)
     repositories.use(added, isOffline, publicMembers(stored, repositories))
     return ok(stored)

@@ -66,7 +66,9 @@ const RepositoryName = z
 const Repositories = z.pipe(
   z._default(z.record(RepositoryName, Declared), {}),
   z.transform((given, { issues }): RepositorySettings => {
-    const declared = Object.entries(given).map(([name, each]) => [name, complete(each)] as const)
+    const declared = Object.entries(given).map(
+      ([name, each]) => [name, withDefaultSettings(each)] as const,
+    )
     const all = { ...BUILT_IN, ...Object.fromEntries(declared) }
     for (const [name] of declared) {
       const message = validate(name, all)
@@ -123,7 +125,7 @@ export function checkAdded(
   if (read.issues !== undefined) {
     return err(`${read.issues.map((each) => each.message).join('; ')}.`)
   }
-  const problem = validate(name, { ...others, [name]: complete(read.value) })
+  const problem = validate(name, { ...others, [name]: withDefaultSettings(read.value) })
   return problem === undefined ? ok(read.value) : err(`${problem}.`)
 }
 
@@ -144,7 +146,7 @@ function validateSettingsForType(
 /**
  * Returns the settings with defaults added, and with minutes and seconds converted to milliseconds.
  */
-export function complete(given: GivenRepository): RepositorySettings[string] {
+export function withDefaultSettings(given: GivenRepository): RepositorySettings[string] {
   if (given.type === 'group' || given.type === 'cache') return given
   if (given.type === 'hosted') {
     const { adminOnly = false, ...others } = given
@@ -161,11 +163,14 @@ export function complete(given: GivenRepository): RepositorySettings[string] {
 /**
  * Validates the repository `name` within the set `all`, and returns an error message if invalid.
  */
-export function faultOfRepository(
+export function validateRepository(
   name: string,
   all: ReadonlyMap<string, Pick<GivenRepository, 'type'>>,
 ): string | undefined {
-  const settings = [...all].map(([each, given]) => [each, complete(given as GivenRepository)])
+  const settings = [...all].map(([each, given]) => [
+    each,
+    withDefaultSettings(given as GivenRepository),
+  ])
   return validate(name, Object.fromEntries(settings))
 }
 

@@ -65,12 +65,12 @@ export function stageRepository(id: string, destination: HostedRepository): Host
   return { type: 'hosted', name: stageName(id), versions: 'release', adminOnly, destination }
 }
 
-export function isUnderWay({ state }: StageRecord): boolean {
+export function isActiveStage({ state }: StageRecord): boolean {
   return state === 'open' || state === 'publishing'
 }
 
 /** Returns the repositories of the stages that are open or being published. */
-export async function stagesUnderWay(parts: {
+export async function activeStages(parts: {
   readonly stageStore: StageStore
   readonly repositories: Repositories
 }): Promise<Result<readonly HostedRepository[], Refusal>> {
@@ -78,7 +78,7 @@ export async function stagesUnderWay(parts: {
   if (!all.ok) return all
   const toRepository = ({ id, repository }: StageRecord) =>
     stageRepository(id, parts.repositories.hostedOrRemoved(repository))
-  return ok(all.value.filter(isUnderWay).map(toRepository))
+  return ok(all.value.filter(isActiveStage).map(toRepository))
 }
 
 export function putStage(stage: StageRecord, condition: Version | 'absent'): MapOperation {

@@ -6,7 +6,7 @@ import type { ExclusiveGroup, ProxyRepository } from './repository.ts'
  * Returns the reason, as a clause, why the proxy's settings forbid requesting the path from its
  * upstream, or undefined if they allow it. Does not consider `offline`, claims or private groups.
  */
-export function reasonNotToAsk(
+export function reasonNotToRequest(
   proxy: Pick<ProxyRepository, 'name' | 'versions' | 'allow' | 'deny' | 'exclusiveGroups'>,
   layout: ArtifactPath | MetadataPath | OtherPath,
 ): string | undefined {

@@ -145,7 +145,7 @@ export class Archetypes {
     stored: readonly StoredCatalog[],
   ): Promise<Result<Generated, Refusal>> {
     const key = JSON.stringify([hosted, stored.map(({ file }) => file.stored.record.sums.sha256)])
-    return this.#merges.of(key, async () => {
+    return this.#merges.run(key, async () => {
       const cached = this.#merged.get(key)?.deref()
       if (cached !== undefined) return ok(cached)
       const merged = await this.#merge(hosted, stored)

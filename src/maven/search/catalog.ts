@@ -54,7 +54,7 @@ export class Catalog {
   async forEach(visit: (entry: StoredCatalogEntry) => void): Promise<Result<void, Refusal>> {
     this.#uses += 1
     if (this.#uses === 1) void this.#forgetWhenIdle()
-    const reads = BUCKETS.map((bucket) => this.#reads.of(bucket, () => this.#read(bucket)))
+    const reads = BUCKETS.map((bucket) => this.#reads.run(bucket, () => this.#read(bucket)))
     for (const bucket of await Promise.all(reads)) {
       if (!bucket.ok) return bucket
       for (const { lines } of bucket.value.shards.values()) {

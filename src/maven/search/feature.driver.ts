@@ -108,7 +108,7 @@ export class ArtifactCatalog {
   }
 
   /** Runs `work` with the principal's scope in one repository, or in all if none is given. */
-  async within<T>(
+  async withScope<T>(
     principal: Principal,
     repository: string | undefined,
     work: (scope: Scope) => Promise<Result<T, Refusal>>,
@@ -124,7 +124,9 @@ export class ArtifactCatalog {
     const principal =
       caller ??
       createPrincipal({ name: 'node', isAnonymous: false, permissions: [{ action: 'read' }] })
-    const found = await this.within(principal, undefined, (it) => search(this.search, it, request))
+    const found = await this.withScope(principal, undefined, (it) =>
+      search(this.search, it, request),
+    )
     if (!found.ok) return found
     const { hits, hasMore, isIndexing } = found.value
     const artifacts = hits
@@ -149,37 +151,37 @@ export function catalogMethods(catalog: () => ArtifactCatalog): readonly AdminMe
     defineAdminMethod(
       api.findArtifacts,
       ({ q: text, repository, hostedOnly, limit }, { principal }) =>
-        catalog().within(principal, repository, (scope) =>
+        catalog().withScope(principal, repository, (scope) =>
           search(catalog().search, hostedOnly ? hostedScopeOf(scope) : scope, { text, limit }),
         ),
     ),
     defineAdminMethod(api.browse, (input, { principal }) =>
-      catalog().within(principal, input.repository, (it) => browse(catalog().search, it, input)),
+      catalog().withScope(principal, input.repository, (it) => browse(catalog().search, it, input)),
     ),
     defineAdminMethod(api.getArtifact, (input, { principal }) =>
-      catalog().within(principal, input.repository, (scope) =>
+      catalog().withScope(principal, input.repository, (scope) =>
         describeArtifact(catalog().details, scope, input),
       ),
     ),
     defineAdminMethod(api.getVersion, (input, { principal }) =>
-      catalog().within(principal, input.repository, async (scope) => {
+      catalog().withScope(principal, input.repository, async (scope) => {
         const found = await findVersion(catalog().details.store, scope, input)
         return found.ok ? describeVersion(catalog().details, scope, found.value) : found
       }),
     ),
     defineAdminMethod(api.getPom, async (input, { principal }) => {
       const { store } = catalog().details
-      const found = await catalog().within(principal, input.repository, (scope) =>
+      const found = await catalog().withScope(principal, input.repository, (scope) =>
         findVersion(store, scope, input),
       )
       if (!found.ok) return found
       // Parents and dependencies may be in other repositories.
-      return catalog().within(principal, undefined, (scope) =>
+      return catalog().withScope(principal, undefined, (scope) =>
         describePom(catalog().details, scope, found.value),
       )
     }),
     defineAdminMethod(api.listDependents, (input, { principal }) =>
-      catalog().within(principal, input.repository, (scope) =>
+      catalog().withScope(principal, input.repository, (scope) =>
         listDependents(catalog().search, scope, input),
       ),
     ),

@@ -37,7 +37,7 @@ const POSTPONED_MS_MAX = 30_000
 const BUSY_CONCURRENCY = 8
 
 /** Concurrent updates on an idle node, as after an import. The updates also share reads. */
-export const UPDATES_AT_ONCE_MAX = 32
+export const CONCURRENT_UPDATES_MAX = 32
 
 /** Maximum number of artifacts that a search indexes first: the modules of a large build. */
 const CATCH_UP_MAX = 32
@@ -74,16 +74,16 @@ export class Indexer {
   }
 
   /** The number of updates to run concurrently. */
-  get updatesAtOnce(): number {
-    return !this.#parts.pace.isBusy && this.#isQuiet() ? UPDATES_AT_ONCE_MAX : BUSY_CONCURRENCY
+  get concurrency(): number {
+    return !this.#parts.pace.isBusy && this.#isQuiet() ? CONCURRENT_UPDATES_MAX : BUSY_CONCURRENCY
   }
 
   /**
    * Queues a write for indexing, and reports whether it affects the index. It is called for every
    * write to the records, so it must be cheap.
    */
-  note(partitionKey: PartitionKey, operations: readonly MapOperation[]): boolean {
-    if (!this.pending.note(partitionKey, operations)) return false
+  recordWrite(partitionKey: PartitionKey, operations: readonly MapOperation[]): boolean {
+    if (!this.pending.recordWrite(partitionKey, operations)) return false
     this.#onChange()
     return true
   }
@@ -158,7 +158,7 @@ export class Indexer {
       if (this.#isQuiet()) break
     }
     while (this.pending.size > 0 && !this.#isClosed) {
-      const requests = this.pending.take(this.updatesAtOnce, 'oldest')
+      const requests = this.pending.take(this.concurrency, 'oldest')
       const done = await Promise.all(this.#begin(requests))
       if (done.includes(false)) await sleep(RETRY_MS)
       else await pace.pause()

@@ -9,9 +9,9 @@ import { checkPath } from '../model/path.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { parentOf } from '../model/selector.ts'
 import { Scope } from '../policy/access/scope.ts'
-import { fileAt, filesWith, type RepositoryFile } from '../read/repository-files.ts'
+import { fileAt, filesStoredUnder, type RepositoryFile } from '../read/repository-files.ts'
 import type { ArtifactKey } from '../store/partition-key.ts'
-import { fits, type NexusQuery } from './nexus-query.ts'
+import { matchesWildcard, type NexusQuery } from './nexus-query.ts'
 import { hasChecksum, type SearchParts } from './search.ts'
 
 /** A page of results. `next` is the `after` value for the next page. */
@@ -90,7 +90,7 @@ async function searchDirectories(
   )
   for (const [count, [key, directory]] of remaining.entries()) {
     if (count === DIRECTORIES_PER_PAGE_MAX) return ok(key)
-    for await (const found of filesWith(parts, scope, directory)) {
+    for await (const found of filesStoredUnder(parts, scope, directory)) {
       if (!found.ok) return found
       page.offer(found.value)
     }
@@ -197,5 +197,5 @@ function isMatching(file: RepositoryFile, query: NexusQuery): boolean {
 }
 
 function matchesPath(pattern: string, path: string): boolean {
-  return fits(pattern, path) || fits(pattern, `/${path}`)
+  return matchesWildcard(pattern, path) || matchesWildcard(pattern, `/${path}`)
 }

@@ -141,7 +141,7 @@ const COORDINATE = /^(?:version$|prerelease$|maven\.)/
 const FILE_PATTERN = /\.\w+$/
 
 /** Reports whether the text matches a wildcard pattern, in linear time for any number of `*`. */
-export function fits(pattern: string, text: string): boolean {
+export function matchesWildcard(pattern: string, text: string): boolean {
   if (pattern === '*') return true
   const [first = '', ...parts] = pattern.split('*')
   const last = parts.pop()

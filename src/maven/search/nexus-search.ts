@@ -16,8 +16,8 @@ import {
 import type { ArtifactKey } from '../store/partition-key.ts'
 import { unlistedFiles } from './newest-version.ts'
 import { findFiles } from './nexus-file-search.ts'
-import { fits, type NexusQuery } from './nexus-query.ts'
-import { rankByWords, withChecksum } from './ranking.ts'
+import { matchesWildcard, type NexusQuery } from './nexus-query.ts'
+import { findByChecksum, rankByWords } from './ranking.ts'
 import { hasChecksum, type SearchParts } from './search.ts'
 
 /** A component's files. `matching` has the files that match the query, and is never empty. */
@@ -135,7 +135,7 @@ async function candidatesOf(
   await refresh()
   const [checksum] = checksums
   if (checksum !== undefined) {
-    const postings = await withChecksum(space, scope, checksum)
+    const postings = await findByChecksum(space, scope, checksum)
     if (!postings.ok) return postings
     const wanted = postings.value.filter(({ artifactDirectory }) =>
       matchesIds(query, artifactDirectory),
@@ -172,7 +172,7 @@ function namedVersion(query: NexusQuery): string | undefined {
 
 function matchesIds(query: NexusQuery, artifactDirectory: string): boolean {
   const { groupId, artifactId } = idsOf(artifactDirectory)
-  return fits(query.groupId, groupId) && fits(query.artifactId, artifactId)
+  return matchesWildcard(query.groupId, groupId) && matchesWildcard(query.artifactId, artifactId)
 }
 
 /** Returns the name of a candidate's batch. Batches are sorted by name. */
@@ -256,10 +256,10 @@ function isMatching(file: VersionFile, query: NexusQuery): boolean {
   const isSnapshotFile = snapshot !== undefined
   const matchesSnapshot = query.isSnapshot === undefined || query.isSnapshot === isSnapshotFile
   return (
-    (fits(query.version, fileVersion) || fits(query.version, baseVersion)) &&
-    fits(query.baseVersion, baseVersion) &&
-    fits(query.extension, coordinates.extension) &&
-    fits(query.classifier ?? '*', coordinates.classifier ?? '') &&
+    (matchesWildcard(query.version, fileVersion) || matchesWildcard(query.version, baseVersion)) &&
+    matchesWildcard(query.baseVersion, baseVersion) &&
+    matchesWildcard(query.extension, coordinates.extension) &&
+    matchesWildcard(query.classifier ?? '*', coordinates.classifier ?? '') &&
     matchesSnapshot &&
     query.checksums.every((hex) => hasChecksum(file, hex))
   )

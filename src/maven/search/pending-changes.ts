@@ -23,7 +23,7 @@ export class PendingChanges {
   }
 
   /** Records a write to an artifact's records, and reports whether it affects the index. */
-  note(partitionKey: PartitionKey, operations: readonly MapOperation[]): boolean {
+  recordWrite(partitionKey: PartitionKey, operations: readonly MapOperation[]): boolean {
     const { repository, artifactDirectory } = parsePartitionKey(partitionKey)
     if (repository === UNINDEXED || isStageName(repository)) return false
     const fileWrites = operations.filter((it) => it.kind !== 'check' && isFileKey(it.sortKey))

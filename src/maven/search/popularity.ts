@@ -14,7 +14,7 @@ export type PopularityParts = {
 }
 
 /** Returns an artifact's score, which grows with its use by builds and is 0 if it is unused. */
-export type UseOf = (artifact: ArtifactKey) => number
+export type PopularityScore = (artifact: ArtifactKey) => number
 
 /**
  * Cache lifetime of the scores per record that was read: 20 seconds for a thousand versions, and
@@ -44,7 +44,7 @@ export class Popularity {
     this.#parts = parts
   }
 
-  async current(): Promise<UseOf> {
+  async current(): Promise<PopularityScore> {
     const { store, sleep } = this.#parts
     if (this.#reading === undefined && store.nowMs() >= this.#expiresMs) {
       this.#reading = this.#read().finally(() => {

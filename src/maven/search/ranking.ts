@@ -177,7 +177,7 @@ export async function matchClasses(
  * Returns the postings of versions that may have a file with this SHA-1 or SHA-256. Their `detail`
  * is the version.
  */
-export async function withChecksum(
+export async function findByChecksum(
   space: MapSpace,
   scope: Scope,
   hex: string,

@@ -62,7 +62,7 @@ export class SearchIndex {
   /** Starts indexing this node's writes, until `close`. */
   open(): void {
     this.#parts.store.onChanged = (partitionKey, operations) => {
-      const affectsIndex = this.#indexer.note(partitionKey, operations)
+      const affectsIndex = this.#indexer.recordWrite(partitionKey, operations)
       if (!affectsIndex || this.#isWriter) return
       this.#isWriter = true
       this.#register().catch(this.#logFailure)
@@ -141,7 +141,7 @@ export class SearchIndex {
       for await (const artifactDirectory of directoriesIn(tree, repository, '')) {
         if (!artifactDirectory.ok) return yield artifactDirectory
         batch.push({ repository, artifactDirectory: artifactDirectory.value, isRebuilt })
-        if (batch.length >= this.#indexer.updatesAtOnce) yield ok(batch.splice(0))
+        if (batch.length >= this.#indexer.concurrency) yield ok(batch.splice(0))
       }
       yield ok(batch)
     }

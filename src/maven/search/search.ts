@@ -1,5 +1,5 @@
 /** Finds artifacts in the index, and checks each against its records. Never queries an upstream. */
-import type { SearchAnswer, SearchHit } from '../../api-types/catalog.ts'
+import type { SearchHit, SearchResponse } from '../../api-types/catalog.ts'
 import type { MapSpace } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { compareText } from '../../base/text.ts'
@@ -27,11 +27,11 @@ import type { Popularity } from './popularity.ts'
 import { parseQuery, type Query } from './query.ts'
 import {
   BestMatches,
+  findByChecksum,
   type Match,
   matchClasses,
   rankByIds,
   rankByWords,
-  withChecksum,
 } from './ranking.ts'
 
 export type SearchParts = {
@@ -58,7 +58,7 @@ export async function search(
   parts: SearchParts,
   scope: Scope,
   { text, limit }: { readonly text: string; readonly limit: number },
-): Promise<Result<SearchAnswer, Refusal>> {
+): Promise<Result<SearchResponse, Refusal>> {
   const query = parseQuery(text)
   const [isIndexing] = await Promise.all([parts.refresh(), parts.catalog.preload()])
   const found = await matchesOf(parts, scope, query, limit)
@@ -100,7 +100,7 @@ async function matchesOf(
   limit: number,
 ): Promise<Result<Match[], Refusal>> {
   if (query.kind === 'checksum') {
-    const postings = await withChecksum(space, scope, query.hex)
+    const postings = await findByChecksum(space, scope, query.hex)
     if (!postings.ok) return postings
     const byVersion = new Map(
       postings.value.map((it) => [`${it.artifactDirectory}/${it.detail}`, it]),

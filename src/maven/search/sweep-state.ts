@@ -24,7 +24,7 @@ export type SweepState = {
   }
 }
 
-export type Situation = {
+export type SweepConditions = {
   readonly self: string
   readonly nowMs: number
   /** Nodes that have responded, including this node. */
@@ -46,7 +46,7 @@ const INTERVAL_MS = 24 * 60 * 60_000
  * Returns the new state in which this node owns the sweep. Returns undefined if no sweep is due, or
  * if another node is running one.
  */
-export function claimSweep(state: SweepState, conditions: Situation): SweepState | undefined {
+export function claimSweep(state: SweepState, conditions: SweepConditions): SweepState | undefined {
   const { self, nowMs, alive, hasSilentNodes, restore } = conditions
   const { sweep } = state
   const isUnfinished = sweep !== undefined && !sweep.isDone
@@ -57,7 +57,7 @@ export function claimSweep(state: SweepState, conditions: Situation): SweepState
   return { writers, sweep: { by: self, startMs: nowMs, isDone: false, restore, hasSilentNodes } }
 }
 
-function isSweepDue(latest: SweepState['sweep'], conditions: Situation): boolean {
+function isSweepDue(latest: SweepState['sweep'], conditions: SweepConditions): boolean {
   if (latest === undefined || !latest.isDone) return true
   if (conditions.hasDroppedChanges || latest.restore !== conditions.restore) return true
   const haveNodesReturned = latest.hasSilentNodes && !conditions.hasSilentNodes

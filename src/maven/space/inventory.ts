@@ -11,7 +11,7 @@ import type { BuildCaches } from '../build-cache/build-caches.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { UNINDEXED } from '../policy/access/scope.ts'
 import type { Repositories } from '../repositories/repository.ts'
-import { type StageStore, stagesUnderWay } from '../repositories/stage-store.ts'
+import { activeStages, type StageStore } from '../repositories/stage-store.ts'
 import { type CatalogEntry, catalogShards } from '../search/catalog.ts'
 import { amountIn } from '../store/entry-move.ts'
 import type { ArtifactStore } from '../store/store.ts'
@@ -61,16 +61,16 @@ export async function takeInventory(
   }
   const indexed = await readCatalog(parts, pause)
   if (!indexed.ok) return indexed
-  const stages = await stagesUnderWay(parts)
+  const stages = await activeStages(parts)
   if (!stages.ok) return stages
   const stageNames = stages.value.map(({ name }) => name)
-  const sources: readonly (Omit<Size, 'bytes'> & { readonly pieces: Stream<number> })[] = [
-    { kind: 'hosted', repository: UNINDEXED, pieces: versionSizes(parts, [UNINDEXED]) },
-    { kind: 'stages', pieces: versionSizes(parts, stageNames) },
-    { kind: 'trash', pieces: trashSizes(parts) },
+  const sources: readonly (Omit<Size, 'bytes'> & { readonly partialSizes: Stream<number> })[] = [
+    { kind: 'hosted', repository: UNINDEXED, partialSizes: versionSizes(parts, [UNINDEXED]) },
+    { kind: 'stages', partialSizes: versionSizes(parts, stageNames) },
+    { kind: 'trash', partialSizes: trashSizes(parts) },
   ]
   const sizes = [...indexed.value.sizes]
-  for (const { pieces: stream, ...source } of sources) {
+  for (const { partialSizes: stream, ...source } of sources) {
     let bytes = 0
     for await (const partialSize of stream) {
       if (!partialSize.ok) return partialSize

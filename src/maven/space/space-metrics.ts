@@ -4,7 +4,10 @@ import type { Metrics } from '../../slice/index.ts'
 const DAY_SECONDS = 86_400
 
 /** Registers the metrics of the space report. They have no values while `latest` has no report. */
-export function showSpace(metrics: Metrics, latest: () => SpaceReport | undefined): void {
+export function registerSpaceMetrics(
+  metrics: Metrics,
+  latest: () => SpaceReport | undefined,
+): void {
   const consumers = () => latest()?.consumers ?? []
   metrics.gauge?.(
     'aether_stored_bytes',

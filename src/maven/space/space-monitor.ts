@@ -12,7 +12,7 @@ import type { Refusal } from '../model/refusal.ts'
 import type { SearchParts } from '../search/search.ts'
 import { type InventoryParts, takeInventory } from './inventory.ts'
 import { SpaceHistory } from './space-history.ts'
-import { showSpace } from './space-metrics.ts'
+import { registerSpaceMetrics } from './space-metrics.ts'
 import { reportOf, sampleOf } from './space-report.ts'
 
 type Parts = Omit<InventoryParts, 'searchSpace' | 'caches'> & {
@@ -68,7 +68,7 @@ export class SpaceMonitor {
       failure: 'the used space could not be measured',
       backOff: { firstMs: FIRST_RUN_MS, maxMs: SCRAPED_INTERVAL_MS },
     })
-    showSpace(parts.metrics, () => this.#reportForScrape())
+    registerSpaceMetrics(parts.metrics, () => this.#reportForScrape())
   }
 
   open(): void {
@@ -84,7 +84,7 @@ export class SpaceMonitor {
    * made before their call.
    */
   measure(): Promise<Result<SpaceReport, Refusal>> {
-    return this.#measurements.of('', () => this.#measure())
+    return this.#measurements.run('', () => this.#measure())
   }
 
   async #measure(): Promise<Result<SpaceReport, Refusal>> {

@@ -1,18 +1,18 @@
 /** The `--fail-on` check of a stage. A module passes, fails, or could not be checked. */
 import { isAtLeast, NO_ADVISORIES } from '../../api-types/advisories-text.ts'
-import type { Checked } from '../../api-types/findings.ts'
+import type { AdvisoryCheck } from '../../api-types/findings.ts'
 import type { StageChecks } from '../../api-types/stages.ts'
 import { ok, type Result } from '../../base/result.ts'
 import { showCount } from '../../base/text.ts'
 import type { Principal } from '../../slice/index.ts'
 import type { ContentsService, StagedFiles } from '../advisories/contents/contents-service.ts'
-import { check, describeFindings, isOpen } from '../advisories/findings/checked.ts'
+import { checkContents, describeFindings, isOpen } from '../advisories/findings/checked.ts'
 import { WARNING_WAIT_MS_MAX } from '../advisories/findings/warnings.ts'
 import { compareAdvisories } from '../advisories/osv/advisory-set.ts'
 import type { AdvisoryStore } from '../advisories/osv/advisory-store.ts'
 import type { ResolverParts } from '../dependencies/resolver.ts'
 import {
-  type Copying,
+  type CopyRequest,
   moduleName,
   type SourceModule,
 } from '../lifecycle/publication/module-plan.ts'
@@ -23,13 +23,13 @@ import { contentOf } from '../read/stored-versions.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { joinParts } from '../store/whole-versions.ts'
 
-export type GateParts = ResolverParts & {
+export type AdvisoryGateParts = ResolverParts & {
   readonly advisories: AdvisoryStore
   readonly contents: Pick<ContentsService, 'ofStage'>
   readonly sleep: (ms: number) => Promise<void>
 }
 
-type GateRequest = Copying &
+type GateRequest = CopyRequest &
   StageChecks & {
     readonly principal: Principal
     readonly modules: readonly SourceModule[]
@@ -48,7 +48,7 @@ const HOW_TO_CHECK =
  * check has a time limit so that it does not hold up the publication.
  */
 export async function checkAdvisories(
-  parts: GateParts,
+  parts: AdvisoryGateParts,
   request: GateRequest,
 ): Promise<Result<Verdict, Refusal>> {
   if (request.failOn !== undefined) return checkModules(parts, request, { aborted: false })
@@ -64,7 +64,7 @@ export async function checkAdvisories(
 }
 
 async function checkModules(
-  { advisories, contents, store }: GateParts,
+  { advisories, contents, store }: AdvisoryGateParts,
   request: GateRequest,
   deadline: { readonly aborted: boolean },
 ): Promise<Result<Verdict, Refusal>> {
@@ -80,7 +80,7 @@ async function checkModules(
     onProgress({ message: 'checking advisories', done: reports.length, total: subjects.length })
     const found = await analyse(subject)
     if (!found.ok) return found
-    reports.push(reportOn(subject.name, check(matcher.value, found.value), request))
+    reports.push(reportOn(subject.name, checkContents(matcher.value, found.value), request))
   }
   const faults = reports.flatMap(({ failure }) => failure ?? [])
   const warnings = reports.flatMap(({ warning }) => warning ?? [])
@@ -96,7 +96,7 @@ type ModuleReport = Readonly<Record<'failure' | 'warning' | 'gap', string | unde
  * Sorts a module's findings into failures, warnings and gaps. As in `aether advisories check`, a
  * finding that is based only on a file name is never a failure.
  */
-function reportOn(name: string, checked: Checked, { failOn }: StageChecks): ModuleReport {
+function reportOn(name: string, checked: AdvisoryCheck, { failOn }: StageChecks): ModuleReport {
   const { findings, probable = [], doubts, worstGap } = checked
   const failing = findings.filter((it) => failOn && isAtLeast(it.advisory.severity, failOn))
   const others = [...findings, ...probable]

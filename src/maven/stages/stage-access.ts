@@ -19,7 +19,7 @@ export function mayManage(principal: Principal, stage: StageRecord): boolean {
   return name === stage.openedBy || stage.with.includes(name) || principal.may('administer')
 }
 
-export function notNamed({ name }: Principal, { id, openedBy }: StageRecord): Refusal {
+export function stageAccessDenied({ name }: Principal, { id, openedBy }: StageRecord): Refusal {
   return {
     kind: 'forbidden',
     detail:
@@ -42,7 +42,10 @@ export function findDestination(
 }
 
 /** Returns a principal whose permissions on the destination repository also apply to the stage. */
-export function inStage(principal: Principal, { name, destination }: HostedRepository): Principal {
+export function withStagePermissions(
+  principal: Principal,
+  { name, destination }: HostedRepository,
+): Principal {
   return {
     ...principal,
     may: (action, target) =>
@@ -61,7 +64,7 @@ export function noSuchStage(id: string): Result<never, Refusal> {
 }
 
 /** Returns a clause that explains why the stage neither accepts nor serves files. */
-export function notOpen({ id, state, outcome }: StageRecord): string {
+export function describeClosedStage({ id, state, outcome }: StageRecord): string {
   return state === 'publishing'
     ? `stage ${id} is being published`
     : `stage ${id} has ended: ${outcome}`

@@ -9,7 +9,7 @@ import { findUnknownModules } from '../lifecycle/promotion/modules.ts'
 import { needsOfRelease } from '../lifecycle/publication/module-needs.ts'
 import {
   amountOf,
-  type Copying,
+  type CopyRequest,
   type ModulePlan,
   mapModules,
   moduleName,
@@ -24,20 +24,20 @@ import { artifactAt } from '../policy/access/group-id.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
 import type { Repositories } from '../repositories/repository.ts'
 import { joinParts } from '../store/whole-versions.ts'
-import { checkAdvisories, type GateParts } from './advisory-gate.ts'
+import { type AdvisoryGateParts, checkAdvisories } from './advisory-gate.ts'
 import { type HiddenLibraryParts, hiddenLibraryWarnings } from './hidden-libraries.ts'
 import { checkLeftovers } from './leftover-files.ts'
-import { inStage } from './stage-access.ts'
+import { withStagePermissions } from './stage-access.ts'
 import { checkVersion, type Findings } from './version-checks.ts'
 
 export type CheckParts = PlanParts &
   HiddenLibraryParts &
-  GateParts & {
+  AdvisoryGateParts & {
     readonly repositories: Repositories
     readonly policy: DownloadPolicy
   }
 
-export type CheckRequest = Copying &
+export type CheckRequest = CopyRequest &
   StageChecks & {
     readonly principal: Principal
     readonly modules: readonly SourceModule[]
@@ -57,7 +57,7 @@ export async function checkStage(
   const { from, to, modules, allowSnapshots, onProgress } = request
   if (modules.length === 0) return ok({ modules: [], faults: [EMPTY], warnings: [] })
   onProgress({ message: 'checking' })
-  const principal = inStage(request.principal, from)
+  const principal = withStagePermissions(request.principal, from)
   const versions = joinParts(modules).flatMap(({ artifactDirectory, version }) =>
     version === undefined ? [] : { artifactDirectory, version },
   )
@@ -75,7 +75,7 @@ export async function checkStage(
     ),
     findUnknownModules(parts.store, from.name, versions),
     // The files already count against the quota, but the quota may have been lowered since.
-    parts.admission.checkRoom(to, 0),
+    parts.admission.checkQuota(to, 0),
   ])
   if (!plans.ok) return plans
   if (!needs.ok) return needs

@@ -3,7 +3,7 @@ import type { AuditRecorder } from '../../slice/index.ts'
 import { Completion, type CompletionParts } from '../lifecycle/publication/completion.ts'
 import type { Refusal } from '../model/refusal.ts'
 import {
-  isUnderWay,
+  isActiveStage,
   type StageRecord,
   stageName,
   stageRepository,
@@ -47,7 +47,7 @@ export class StageExpiry {
     if (!all.ok || all.value.length === 0) return all
     const stages = await this.dropOutdated(all.value)
     if (!stages.ok) return stages
-    for (const stage of stages.value.filter((each) => !isUnderWay(each))) {
+    for (const stage of stages.value.filter((each) => !isActiveStage(each))) {
       if (signal.aborted) break
       const isOld = this.#parts.store.reachedMs() - (stage.endedMs ?? 0) >= RETENTION_MS
       const done = isOld ? await this.#deleteStage(stage) : await this.empty(stage)

@@ -15,7 +15,7 @@ import type { Job, Jobs } from '../../base/jobs.ts'
 import { ok } from '../../base/result.ts'
 import { type AdminMethod, defineAdminMethod } from '../../slice/index.ts'
 import { Completion } from '../lifecycle/publication/completion.ts'
-import { isUnderWay } from '../repositories/stage-store.ts'
+import { isActiveStage } from '../repositories/stage-store.ts'
 import { StageExpiry } from './stage-expiry.ts'
 import { Stages, type StagesParts } from './stages.ts'
 
@@ -65,7 +65,7 @@ export function stageMethods(stages: () => Stages): AdminMethod[] {
       const listed = await stages().list(
         principal,
         (stage) =>
-          (all || isUnderWay(stage)) && stage.repository === (repository ?? stage.repository),
+          (all || isActiveStage(stage)) && stage.repository === (repository ?? stage.repository),
       )
       return listed.ok ? ok({ stages: listed.value }) : listed
     }),

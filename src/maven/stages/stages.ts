@@ -21,7 +21,7 @@ import { Publisher, type PublisherParts } from '../lifecycle/publication/publish
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { findWritable } from '../policy/access/writable.ts'
 import {
-  isUnderWay,
+  isActiveStage,
   putStage,
   type StageRecord,
   type StoredStage,
@@ -33,7 +33,13 @@ import { addAmounts, NOTHING } from '../store/entry-move.ts'
 import { firstOf } from '../store/walk.ts'
 import { clientActor } from '../write/entry-points.ts'
 import { findOutsideReleases } from './outside-releases.ts'
-import { findDestination, mayManage, noSuchStage, notNamed, notOpen } from './stage-access.ts'
+import {
+  describeClosedStage,
+  findDestination,
+  mayManage,
+  noSuchStage,
+  stageAccessDenied,
+} from './stage-access.ts'
 import { type CheckedStage, type CheckParts, checkStage, EMPTY } from './stage-checks.ts'
 import { type ExpiryParts, expiresMs, StageExpiry } from './stage-expiry.ts'
 import { fingerprintOf, modulesIn, readModules } from './stage-files.ts'
@@ -146,7 +152,7 @@ export class Stages {
     if ((await context.cluster?.supports('stages')) !== true) return err(OLDER_NODES)
     const all = await stageStore.all()
     if (!all.ok) return all
-    if (all.value.filter(isUnderWay).length >= UNFINISHED_STAGES_MAX) {
+    if (all.value.filter(isActiveStage).length >= UNFINISHED_STAGES_MAX) {
       const next = 'Drop any abandoned stages. To list them: aether stage list'
       return err({
         kind: 'policy',
@@ -213,7 +219,8 @@ export class Stages {
       if (!found.ok) return found
       const { stage } = found.value
       if (stage.state === 'published') return ok(summaryViewOf(stage))
-      if (stage.state !== 'open') return err(refusal('policy', `The ${notOpen(stage)}.`))
+      if (stage.state !== 'open')
+        return err(refusal('policy', `The ${describeClosedStage(stage)}.`))
       return this.#publish(found.value, checks, call)
     }
     return retryOnConflict(CONTENDED, attempt, ATTEMPTS_MAX)
@@ -309,7 +316,7 @@ export class Stages {
     if (!found.ok) return found
     if (found.value === undefined) return noSuchStage(id)
     const { stage, version } = found.value
-    if (!mayManage(principal, stage)) return err(notNamed(principal, stage))
+    if (!mayManage(principal, stage)) return err(stageAccessDenied(principal, stage))
     const current = await this.#refresh([stage])
     return current.ok ? ok({ stage: current.value[0] ?? stage, version }) : current
   }
@@ -318,7 +325,7 @@ export class Stages {
   async #refresh(stages: readonly StageRecord[]) {
     const current = await this.#expiry.dropOutdated(stages)
     if (!current.ok) return current
-    const hasLeftovers = current.value.some((stage) => !isUnderWay(stage) && !stage.isEmptied)
+    const hasLeftovers = current.value.some((stage) => !isActiveStage(stage) && !stage.isEmptied)
     if (hasLeftovers) this.#parts.onEnded()
     return current
   }

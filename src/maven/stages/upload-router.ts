@@ -14,7 +14,13 @@ import {
   stageRepository,
 } from '../repositories/stage-store.ts'
 import type { Tree } from '../store/tree.ts'
-import { findDestination, mayManage, noSuchStage, notNamed, notOpen } from './stage-access.ts'
+import {
+  describeClosedStage,
+  findDestination,
+  mayManage,
+  noSuchStage,
+  stageAccessDenied,
+} from './stage-access.ts'
 
 export type UploadRouterParts = {
   readonly stageStore: StageStore
@@ -90,7 +96,7 @@ export class UploadRouter {
     { stage, principal, layout }: StagedUpload,
     destination: HostedRepository,
   ): Promise<Result<HostedRepository, Refusal>> {
-    if (!mayManage(principal, stage)) return err(notNamed(principal, stage))
+    if (!mayManage(principal, stage)) return err(stageAccessDenied(principal, stage))
     const rejected = rejectUnlessOpen(stage) ?? checkDeploy(principal, destination, layout)
     if (rejected !== undefined) return err(rejected)
     const bound = stage.isUnbound ? await this.#bind(stage.id, destination.name) : ok(stage)
@@ -112,8 +118,8 @@ export class UploadRouter {
 
 function rejectUnlessOpen(stage: StageRecord): Refusal | undefined {
   if (stage.state === 'open') return undefined
-  const detail = `The ${notOpen(stage)}. Deploy to a new stage: aether stage open`
-  return { ...refusal('read-only', detail), summary: notOpen(stage) }
+  const detail = `The ${describeClosedStage(stage)}. Deploy to a new stage: aether stage open`
+  return { ...refusal('read-only', detail), summary: describeClosedStage(stage) }
 }
 
 function secondRepository({ id, repository }: StageRecord, other: string): Refusal {

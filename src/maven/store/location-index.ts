@@ -93,7 +93,7 @@ export class LocationIndex {
    */
   mayHave(repository: string, locations: readonly string[] | undefined): boolean {
     if (locations === undefined || locations.includes(repository)) return true
-    if (this.isWalked(repository)) return false
+    if (this.isBackfilled(repository)) return false
     this.onIncomplete?.()
     return true
   }
@@ -121,7 +121,7 @@ export class LocationIndex {
   }
 
   /** Reports whether local data shows that all releases of the repository are in the index. */
-  isWalked(repository: string): boolean {
+  isBackfilled(repository: string): boolean {
     const { generation } = this
     if (generation === undefined) return false
     if (this.#backfilled.get(repository) === generation) return true
@@ -137,7 +137,7 @@ export class LocationIndex {
     walk: () => Promise<Result<unknown, Refusal>>,
   ): Promise<Result<unknown, Refusal>> {
     const { generation } = this
-    if (generation === undefined || this.isWalked(repository)) return ok(undefined)
+    if (generation === undefined || this.isBackfilled(repository)) return ok(undefined)
     const entry = new JsonEntry<string>(this.#parts.store, this.#space, repository, GENERATION_KEY)
     const stored = await entry.read()
     if (!stored.ok) return stored

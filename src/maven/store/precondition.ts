@@ -3,7 +3,7 @@
  * file safely. Build tools do not send these headers.
  */
 import { err, ok, type Result } from '../../base/result.ts'
-import { namesEtag } from '../model/conditional-request.ts'
+import { matchesEtag } from '../model/conditional-request.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { type FileRecord, isQuarantined } from './record.ts'
 
@@ -44,11 +44,11 @@ export function checkPrecondition(
     return err(refusal('invalid', 'If-Match and If-None-Match must be * or quoted ETags.'))
   }
   const etag = record === undefined || isQuarantined(record) ? undefined : record.sums.sha256
-  if (ifMatch !== undefined && (etag === undefined || !namesEtag(ifMatch, etag, 'strongly'))) {
+  if (ifMatch !== undefined && (etag === undefined || !matchesEtag(ifMatch, etag, 'strongly'))) {
     const detail = 'No file matches If-Match. Nothing was changed.'
     return err(refusal('precondition', detail))
   }
-  if (ifNoneMatch !== undefined && etag !== undefined && namesEtag(ifNoneMatch, etag, 'weakly')) {
+  if (ifNoneMatch !== undefined && etag !== undefined && matchesEtag(ifNoneMatch, etag, 'weakly')) {
     const detail = 'The file already exists and matches If-None-Match. Nothing was changed.'
     return err(refusal('precondition', detail))
   }
@@ -59,7 +59,7 @@ export function checkPrecondition(
  * Returns the error for a precondition on a request that changes anything other than the single
  * file at its path.
  */
-export function notConditional(): Refusal {
+export function preconditionUnsupported(): Refusal {
   return refusal(
     'invalid',
     'If-Match and If-None-Match apply only to single files. They do not apply to directories, metadata or ' +

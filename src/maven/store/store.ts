@@ -114,7 +114,7 @@ export class ArtifactStore {
   }
 
   /** Reads a record from the local replica, without contacting other nodes. It may be stale. */
-  known({ partitionKey, path }: RecordKey): StoredFile | undefined {
+  peekFile({ partitionKey, path }: RecordKey): StoredFile | undefined {
     const found = this.artifacts.peek(partitionKey, path)
     return found && this.decode(found)
   }
@@ -123,8 +123,8 @@ export class ArtifactStore {
    * Reads a small file's bytes from the local replica. They match `stored` only if `peekFile`
    * returns that record too, because one write stores both.
    */
-  knownBody(place: RecordKey, stored: StoredFile): Uint8Array | undefined {
-    if (this.known(place) !== stored) return undefined
+  peekBody(place: RecordKey, stored: StoredFile): Uint8Array | undefined {
+    if (this.peekFile(place) !== stored) return undefined
     const body = this.artifacts.peek(place.partitionKey, bodyKey(place.path))
     if (body === undefined) return undefined
     const isNewerThanRecord = compareWriteVersions(body.version, stored.version) > 0
@@ -148,7 +148,7 @@ export class ArtifactStore {
     // Usually the body has the record's write version, so the local record need not be read.
     if (local && isSameVersion(local.version, version))
       return ok({ kind: 'inline', bytes: local.value })
-    const localBody = this.knownBody(place, stored)
+    const localBody = this.peekBody(place, stored)
     if (localBody !== undefined) return ok({ kind: 'inline', bytes: localBody })
     const found = await this.artifacts.get(place.partitionKey, bodyKey(place.path))
     if (!found.ok) return err(storeRefusal(found.error))
@@ -196,7 +196,7 @@ export class ArtifactStore {
   }
 
   /** Reads a version's mark from the local replica. */
-  knownMark({ partitionKey }: RecordKey, version: string): VersionMark | undefined {
+  peekMark({ partitionKey }: RecordKey, version: string): VersionMark | undefined {
     const found = this.artifacts.peek(partitionKey, markKey(partitionKey, version))
     return found && decodeMark(version, found.value)
   }

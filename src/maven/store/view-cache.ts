@@ -73,7 +73,7 @@ export class ViewCache<Value> {
       if (!current.ok) return err(storeRefusal(current.error))
       if (isSameVersion(current.value, version)) return ok(value)
     }
-    return this.#refreshes.of(key, () => this.#refresh(artifact, key, read))
+    return this.#refreshes.run(key, () => this.#refresh(artifact, key, read))
   }
 
   /** Applies a write that this node has made. */

@@ -24,7 +24,7 @@ import { recordOperations } from '../store/record-operations.ts'
 import type { ArtifactStore, StoredFile } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import type { Accounting } from './accounting.ts'
-import { type Actor, WAYS_IN, type WayIn } from './entry-points.ts'
+import { type Actor, ADMISSION_RULES, type AdmissionEntryPoint } from './entry-points.ts'
 import { type ChangedFiles, fileEvent, versionEvent } from './events.ts'
 import type { AuditedWrite, Outbox } from './outbox.ts'
 import type { ModuleKey, Reservations } from './reservations.ts'
@@ -42,7 +42,10 @@ export type AdmissionParts = {
 }
 
 /** The actor that adds files, and the repository that receives them. */
-export type Destination = { readonly actor: Actor<WayIn>; readonly repository: Member }
+export type Destination = {
+  readonly actor: Actor<AdmissionEntryPoint>
+  readonly repository: Member
+}
 
 export type NewFile = {
   readonly layout: LayoutPath
@@ -96,7 +99,7 @@ export class Admission {
     layout: LayoutPath,
     sums?: Partial<Sums>,
   ): Result<void, Refusal> {
-    const { needsDeployPermission, obeysBlocks } = WAYS_IN[actor.entryPoint]
+    const { needsDeployPermission, obeysBlocks } = ADMISSION_RULES[actor.entryPoint]
     const denied = needsDeployPermission
       ? checkDeploy(actor.principal, repository, layout)
       : undefined
@@ -112,7 +115,7 @@ export class Admission {
   }
 
   /** Checks the quota early, as `check` does for the other rules. */
-  checkRoom(repository: Member, bytes: number): Promise<Result<void, Refusal>> {
+  checkQuota(repository: Member, bytes: number): Promise<Result<void, Refusal>> {
     return this.#parts.accounting.check(repository, bytes)
   }
 
@@ -304,7 +307,7 @@ function eventsOf(
   { actor, repository, writes, summary }: AdmissionRequest,
   write: AdmittedWrite,
 ): readonly AuditEvent[] {
-  const { audit } = WAYS_IN[actor.entryPoint]
+  const { audit } = ADMISSION_RULES[actor.entryPoint]
   if (audit === undefined || isStage(repository)) return []
   const [action, granularity] = audit
   if (granularity === 'version') {

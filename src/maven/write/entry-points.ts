@@ -12,9 +12,9 @@ export type Actor<Entry extends EntryPoint = EntryPoint> = {
   readonly address?: string | undefined
 }
 
-export type WayIn = keyof typeof WAYS_IN
-export type WayOut = keyof typeof WAYS_OUT
-type EntryPoint = WayIn | WayOut
+export type AdmissionEntryPoint = keyof typeof ADMISSION_RULES
+export type RemovalEntryPoint = keyof typeof REMOVAL_RULES
+type EntryPoint = AdmissionEntryPoint | RemovalEntryPoint
 
 /** The audit log action, and whether an entry is written per file or per version. */
 type AuditRule = readonly [action: string, each: 'file' | 'version'] | undefined
@@ -28,7 +28,7 @@ type AdmissionRules = {
   readonly audit: AuditRule
 }
 
-export const WAYS_IN = {
+export const ADMISSION_RULES = {
   /** A PUT, a Nexus upload form, `aether import`, or a call from a slice. */
   deploy: { needsDeployPermission: true, obeysBlocks: true, audit: ['deploy', 'file'] },
   promotion: { needsDeployPermission: false, obeysBlocks: true, audit: ['promote', 'version'] },
@@ -59,7 +59,7 @@ type RemovalRules = {
   readonly audit: AuditRule
 }
 
-export const WAYS_OUT = {
+export const REMOVAL_RULES = {
   delete: { trashAs: 'delete', isDeliberate: true, audit: ['delete', 'version'] },
   /** `aether delete --purge`. */
   purge: { trashAs: undefined, isDeliberate: true, audit: ['delete', 'version'] },

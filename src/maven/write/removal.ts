@@ -28,7 +28,7 @@ import { isFileKey, reservationKey } from '../store/record.ts'
 import type { ArtifactStore, Entry } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import type { Accounting } from './accounting.ts'
-import { type Actor, SERVER, WAYS_OUT, type WayOut } from './entry-points.ts'
+import { type Actor, REMOVAL_RULES, type RemovalEntryPoint, SERVER } from './entry-points.ts'
 import { type ChangedFiles, fileEvent, versionEvent } from './events.ts'
 import type { Outbox } from './outbox.ts'
 import { putRemovalNote, type RemovalNote } from './removal-note.ts'
@@ -56,7 +56,7 @@ export type RemovalParts = {
 
 /** The cause of a removal: one delete request, or one run of a job. */
 export type RemovalCause = {
-  readonly actor: Actor<WayOut>
+  readonly actor: Actor<RemovalEntryPoint>
   /** Deletion under which the files go to the trash. Undefined deletes them permanently. */
   readonly deletion: Deletion | undefined
 }
@@ -75,7 +75,7 @@ export type RemovalRequest = {
    * write.
    */
   readonly precondition?: Precondition | undefined
-  readonly further?: readonly MapOperation[]
+  readonly extraOperations?: readonly MapOperation[]
 }
 
 /** The amount removed. `purgedFiles` counts the files that did not go to the trash. */
@@ -87,8 +87,11 @@ export function addRemoved(a: Removed, b: Removed): Removed {
   return { ...addAmounts(a, b), purgedFiles: a.purgedFiles + b.purgedFiles }
 }
 
-export function newRemovalCause(store: ArtifactStore, actor: Actor<WayOut>): RemovalCause {
-  const { trashAs } = WAYS_OUT[actor.entryPoint]
+export function newRemovalCause(
+  store: ArtifactStore,
+  actor: Actor<RemovalEntryPoint>,
+): RemovalCause {
+  const { trashAs } = REMOVAL_RULES[actor.entryPoint]
   return { actor, deletion: trashAs && newDeletion(store, actor.name, trashAs) }
 }
 
@@ -148,7 +151,7 @@ export class Removal {
     }
     // Wait for the audit log, so that every node shows a delete once its response is sent. Pruning
     // during a deploy does not wait.
-    const [, granularity] = WAYS_OUT[request.cause.actor.entryPoint].audit ?? []
+    const [, granularity] = REMOVAL_RULES[request.cause.actor.entryPoint].audit ?? []
     if (granularity === 'version') await this.#parts.outbox.confirm()
     return failure === undefined ? ok(removed) : err(failure)
   }
@@ -227,7 +230,7 @@ export class Removal {
       : []
     const written = await outbox.write({
       partitionKey,
-      operations: [...moving.value, ...(request.further ?? []), ...notes, ...notReserved],
+      operations: [...moving.value, ...(request.extraOperations ?? []), ...notes, ...notReserved],
       events: isDiskFull ? [] : events,
       settle: async (isWritten) => {
         if (!isWritten) return
@@ -263,7 +266,7 @@ export class Removal {
     const keys = batch.entries.map(({ sortKey }) => sortKey)
     const current = await readEntries(this.#parts.store, partitionKey, keys)
     if (!current.ok) return current
-    const { isDeliberate } = WAYS_OUT[cause.actor.entryPoint]
+    const { isDeliberate } = REMOVAL_RULES[cause.actor.entryPoint]
     if (!isDeliberate && hasNewFile(current.value, batch.entries)) {
       const detail = `${path} was deployed again during the cleanup. Run the cleanup again.`
       return err(refusal('unavailable', detail))
@@ -303,7 +306,7 @@ function changedBy(
 
 function eventsOf(request: RemovalRequest, { entries, rest }: Batch): readonly AuditEvent[] {
   const { actor, deletion } = request.cause
-  const { audit } = WAYS_OUT[actor.entryPoint]
+  const { audit } = REMOVAL_RULES[actor.entryPoint]
   const paths = entries.map(({ sortKey }) => sortKey).filter(isFileKey)
   if (audit === undefined || paths.length === 0) return []
   const [action, granularity] = audit
@@ -330,7 +333,7 @@ function notesOf(
 ): readonly MapOperation[] {
   const imported = importedAmong(entries)
   if (imported === undefined && (repository.type !== 'hosted' || isSnapshot(version))) return []
-  const { isDeliberate } = WAYS_OUT[cause.actor.entryPoint]
+  const { isDeliberate } = REMOVAL_RULES[cause.actor.entryPoint]
   return [putRemovalNote(path, { isDeliberate, timeMs, imported })]
 }
 

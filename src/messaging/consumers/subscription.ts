@@ -190,7 +190,7 @@ export class Subscription implements Consumable {
   }
 
   save(): Promise<Outcome<void>> {
-    return this.#saves.of('', () =>
+    return this.#saves.run('', () =>
       this.#parts.save({
         next: this.#next,
         deadNext: this.#deadNext,

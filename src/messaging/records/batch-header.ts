@@ -24,7 +24,7 @@ export const BATCH_HEADER_BYTES = 61
  * Byte offset of each header field. The `length` field counts the bytes from `leaderEpoch` on, and
  * the CRC covers the bytes from `attributes` on.
  */
-export const FIELD_AT = {
+export const FIELD_OFFSET = {
   baseOffset: 0,
   length: 8,
   leaderEpoch: 12,
@@ -51,17 +51,18 @@ export const MAGIC = 2
  */
 export function batchHeader(bytes: Uint8Array, at = 0): BatchHeader {
   const view = headerView(bytes, at)
-  const baseOffset = getInt64(view, FIELD_AT.baseOffset)
+  const baseOffset = getInt64(view, FIELD_OFFSET.baseOffset)
   return {
     baseOffset,
-    lastOffset: baseOffset + view.getInt32(FIELD_AT.lastOffsetDelta),
-    recordCount: view.getInt32(FIELD_AT.recordCount),
-    sizeBytes: FIELD_AT.leaderEpoch + view.getInt32(FIELD_AT.length),
-    maxTimestampMs: getInt64(view, FIELD_AT.maxTimestamp),
-    producerId: getInt64(view, FIELD_AT.producerId),
-    producerEpoch: view.getInt16(FIELD_AT.producerEpoch),
-    baseSequence: view.getInt32(FIELD_AT.baseSequence),
-    compression: COMPRESSIONS[view.getInt16(FIELD_AT.attributes) & ATTRIBUTE.compression] ?? 'none',
+    lastOffset: baseOffset + view.getInt32(FIELD_OFFSET.lastOffsetDelta),
+    recordCount: view.getInt32(FIELD_OFFSET.recordCount),
+    sizeBytes: FIELD_OFFSET.leaderEpoch + view.getInt32(FIELD_OFFSET.length),
+    maxTimestampMs: getInt64(view, FIELD_OFFSET.maxTimestamp),
+    producerId: getInt64(view, FIELD_OFFSET.producerId),
+    producerEpoch: view.getInt16(FIELD_OFFSET.producerEpoch),
+    baseSequence: view.getInt32(FIELD_OFFSET.baseSequence),
+    compression:
+      COMPRESSIONS[view.getInt16(FIELD_OFFSET.attributes) & ATTRIBUTE.compression] ?? 'none',
   }
 }
 
@@ -69,7 +70,7 @@ export function batchHeader(bytes: Uint8Array, at = 0): BatchHeader {
 export function splitBatches(bytes: Uint8Array): Uint8Array[] {
   const batches: Uint8Array[] = []
   for (let at = 0; at + BATCH_HEADER_BYTES <= bytes.length; ) {
-    const end = at + FIELD_AT.leaderEpoch + headerView(bytes, at).getInt32(FIELD_AT.length)
+    const end = at + FIELD_OFFSET.leaderEpoch + headerView(bytes, at).getInt32(FIELD_OFFSET.length)
     if (end < at + BATCH_HEADER_BYTES || end > bytes.length) break
     batches.push(bytes.subarray(at, end))
     at = end
@@ -79,7 +80,7 @@ export function splitBatches(bytes: Uint8Array): Uint8Array[] {
 
 /** Sets the base offset in place. The CRC does not cover this field, so it stays valid. */
 export function setBaseOffset(batch: Uint8Array, offset: number): void {
-  setInt64(headerView(batch), FIELD_AT.baseOffset, offset)
+  setInt64(headerView(batch), FIELD_OFFSET.baseOffset, offset)
 }
 
 export function headerView(bytes: Uint8Array, at = 0): DataView {

@@ -4,7 +4,7 @@ import {
   BATCH_HEADER_BYTES,
   type BatchHeader,
   batchHeader,
-  FIELD_AT,
+  FIELD_OFFSET,
   getInt64,
   headerView,
   MAGIC,
@@ -83,15 +83,15 @@ export function validateBatch(
     return err({ kind: 'too-large', message })
   }
   const view = headerView(bytes)
-  const baseMs = getInt64(view, FIELD_AT.baseTimestamp)
+  const baseMs = getInt64(view, FIELD_OFFSET.baseTimestamp)
   const maxTimestampMs = baseMs + deltas.latestMs
   if (!Number.isSafeInteger(maxTimestampMs)) return err(invalid('a timestamp is out of range'))
   const isOutOfRange = baseMs + deltas.earliestMs < earliestMs || maxTimestampMs > latestMs
   if (isOutOfRange && maxTimestampMs !== NO_TIMESTAMP) return err(TIMESTAMP_OUT_OF_RANGE)
-  view.setInt32(FIELD_AT.leaderEpoch, -1)
-  if (getInt64(view, FIELD_AT.maxTimestamp) !== maxTimestampMs) {
-    setInt64(view, FIELD_AT.maxTimestamp, maxTimestampMs)
-    view.setUint32(FIELD_AT.crc, checksumOf(bytes))
+  view.setInt32(FIELD_OFFSET.leaderEpoch, -1)
+  if (getInt64(view, FIELD_OFFSET.maxTimestamp) !== maxTimestampMs) {
+    setInt64(view, FIELD_OFFSET.maxTimestamp, maxTimestampMs)
+    view.setUint32(FIELD_OFFSET.crc, checksumOf(bytes))
   }
   return ok(batchHeader(bytes))
 }
@@ -101,17 +101,17 @@ function checkHeader(bytes: Uint8Array, bytesMax: number): BatchRefusal | undefi
     const message = `the batch has ${bytes.length} bytes, but max.message.bytes is ${bytesMax}`
     return { kind: 'too-large', message }
   }
-  if (bytes[FIELD_AT.magic] !== MAGIC) return invalid('only record batch format 2 is supported')
+  if (bytes[FIELD_OFFSET.magic] !== MAGIC) return invalid('only record batch format 2 is supported')
   if (bytes.length < BATCH_HEADER_BYTES)
     return { kind: 'corrupt', message: 'the batch is truncated' }
   const header = batchHeader(bytes)
   const view = headerView(bytes)
   if (header.sizeBytes !== bytes.length)
     return invalid('a request can contain only one batch per partition')
-  if (view.getUint32(FIELD_AT.crc) !== checksumOf(bytes)) {
+  if (view.getUint32(FIELD_OFFSET.crc) !== checksumOf(bytes)) {
     return { kind: 'corrupt', message: 'the CRC of the batch is wrong' }
   }
-  const attributes = view.getInt16(FIELD_AT.attributes)
+  const attributes = view.getInt16(FIELD_OFFSET.attributes)
   if (attributes & ATTRIBUTE.transactional) {
     return { kind: 'transactional', message: 'the batch is part of a transaction' }
   }
@@ -119,7 +119,7 @@ function checkHeader(bytes: Uint8Array, bytesMax: number): BatchRefusal | undefi
     return invalid('the batch has attributes that only a broker may set')
   if (attributes >= COMPRESSIONS.length) return invalid(`the compression ${attributes} is unknown`)
   if (header.recordCount < 1) return invalid('the batch has no records')
-  if (view.getInt32(FIELD_AT.lastOffsetDelta) !== header.recordCount - 1) {
+  if (view.getInt32(FIELD_OFFSET.lastOffsetDelta) !== header.recordCount - 1) {
     return invalid("the batch's offset count does not match its record count")
   }
   if (!Number.isSafeInteger(header.producerId))

@@ -21,7 +21,7 @@ export function decodeLz4(bytes: Uint8Array, bytesMax: number): Uint8Array {
     else decodeLz4Block(new WireReader(input.bytes(size)), output)
     if (flags & LZ4_FLAG.blockChecksum) input.skip(4)
   }
-  return output.whole()
+  return output.toBytes()
 }
 
 /** Decodes raw Snappy, as librdkafka writes it, or the blocks of snappy-java. */
@@ -36,7 +36,7 @@ export function decodeSnappy(bytes: Uint8Array, bytesMax: number): Uint8Array {
   } else {
     decodeSnappyBlock(input, output)
   }
-  return output.whole()
+  return output.toBytes()
 }
 
 const LZ4_MAGIC = 0x184d2204
@@ -131,7 +131,7 @@ class OutputBuffer {
     this.size = end
   }
 
-  whole(): Uint8Array {
+  toBytes(): Uint8Array {
     return this.#bytes.subarray(0, this.size)
   }
 

@@ -79,7 +79,7 @@ export class ProducerTable {
         writer.int32(sequence).int32(count).int64(baseOffset)
       }
     }
-    return writer.whole()
+    return writer.toBytes()
   }
 
   static decode(bytes: Uint8Array): ProducerTable {

@@ -6,7 +6,7 @@ import {
   ATTRIBUTE,
   BATCH_HEADER_BYTES,
   batchHeader,
-  FIELD_AT,
+  FIELD_OFFSET,
   getInt64,
   headerView,
   MAGIC,
@@ -45,14 +45,14 @@ export function encodeBatch(records: readonly NewRecord[], options: BatchOptions
   }
   const header = new Uint8Array(BATCH_HEADER_BYTES)
   const view = headerView(header)
-  view.setInt32(FIELD_AT.leaderEpoch, -1)
-  view.setInt8(FIELD_AT.magic, MAGIC)
-  view.setInt32(FIELD_AT.lastOffsetDelta, records.length - 1)
-  setInt64(view, FIELD_AT.baseTimestamp, baseTimestampMs)
-  setInt64(view, FIELD_AT.maxTimestamp, maxTimestampMs)
-  setInt64(view, FIELD_AT.producerId, producer?.id ?? -1)
-  view.setInt16(FIELD_AT.producerEpoch, producer?.epoch ?? -1)
-  view.setInt32(FIELD_AT.baseSequence, producer?.sequence ?? -1)
+  view.setInt32(FIELD_OFFSET.leaderEpoch, -1)
+  view.setInt8(FIELD_OFFSET.magic, MAGIC)
+  view.setInt32(FIELD_OFFSET.lastOffsetDelta, records.length - 1)
+  setInt64(view, FIELD_OFFSET.baseTimestamp, baseTimestampMs)
+  setInt64(view, FIELD_OFFSET.maxTimestamp, maxTimestampMs)
+  setInt64(view, FIELD_OFFSET.producerId, producer?.id ?? -1)
+  view.setInt16(FIELD_OFFSET.producerEpoch, producer?.epoch ?? -1)
+  view.setInt32(FIELD_OFFSET.baseSequence, producer?.sequence ?? -1)
   return assemble(header, body.parts(), records.length, compression)
 }
 
@@ -79,7 +79,7 @@ export function filterBatch(
 
 /** Computes the CRC-32C that belongs in the header of `batch`. */
 export function checksumOf(batch: Uint8Array): number {
-  return crc32c(batch.subarray(FIELD_AT.attributes))
+  return crc32c(batch.subarray(FIELD_OFFSET.attributes))
 }
 
 function assemble(
@@ -91,17 +91,17 @@ function assemble(
   const body = compression === 'none' ? records : [compress(compression, concat(records))]
   const batch = concat([header, ...body])
   const view = headerView(batch)
-  const flags = view.getInt16(FIELD_AT.attributes) & ~ATTRIBUTE.compression
-  view.setInt16(FIELD_AT.attributes, flags | COMPRESSIONS.indexOf(compression))
-  view.setInt32(FIELD_AT.length, batch.length - FIELD_AT.leaderEpoch)
-  view.setInt32(FIELD_AT.recordCount, recordCount)
-  view.setUint32(FIELD_AT.crc, checksumOf(batch))
+  const flags = view.getInt16(FIELD_OFFSET.attributes) & ~ATTRIBUTE.compression
+  view.setInt16(FIELD_OFFSET.attributes, flags | COMPRESSIONS.indexOf(compression))
+  view.setInt32(FIELD_OFFSET.length, batch.length - FIELD_OFFSET.leaderEpoch)
+  view.setInt32(FIELD_OFFSET.recordCount, recordCount)
+  view.setUint32(FIELD_OFFSET.crc, checksumOf(batch))
   return batch
 }
 
 function* recordsOf(batch: Uint8Array): Generator<{ record: StoredRecord; bytes: Uint8Array }> {
   const { baseOffset, compression, sizeBytes } = batchHeader(batch)
-  const baseTimestampMs = getInt64(headerView(batch), FIELD_AT.baseTimestamp)
+  const baseTimestampMs = getInt64(headerView(batch), FIELD_OFFSET.baseTimestamp)
   const body = decompress(compression, batch.subarray(BATCH_HEADER_BYTES, sizeBytes))
   const reader = new WireReader(body)
   while (reader.remaining > 0) {

@@ -69,7 +69,7 @@ export class WireWriter {
   }
 
   /** Returns the written bytes as one new array. */
-  whole(): Uint8Array {
+  toBytes(): Uint8Array {
     return concat(this.parts())
   }
 

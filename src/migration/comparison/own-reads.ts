@@ -1,5 +1,5 @@
 import got from 'got'
-import { storesBehind } from '../../api-types/group-members.ts'
+import { leafRepositories } from '../../api-types/group-members.ts'
 import { UNCOUNTED_HEADER } from '../../api-types/import.ts'
 import { listRepositories, type Repository } from '../../api-types/repositories.ts'
 import { ok, type Result } from '../../base/result.ts'
@@ -65,7 +65,7 @@ export class OwnReads {
 
   /** What a hosted repository has is claimed, and what a proxy has is known to its upstream. */
   async reach(repository: string, path: string): Promise<Reach> {
-    const stores = storesBehind(this.#repositories, repository)
+    const stores = leafRepositories(this.#repositories, repository)
     const isProxy = (store: string) =>
       this.#repositories.some(({ name, type }) => name === store && type === 'proxy')
     if (!stores.some(isProxy)) return 'safe'

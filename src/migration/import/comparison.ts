@@ -69,7 +69,7 @@ export class Comparison {
     for (const repository of this.#hosted) {
       const query = new URLSearchParams({ repository })
       for (let hasMore = true; hasMore; ) {
-        const answer = await server.ask('GET', `/service/rest/v1/assets?${query}`)
+        const answer = await server.request('GET', `/service/rest/v1/assets?${query}`)
         if (!answer.ok) return answer
         const { items, continuationToken } = Page.parse(answer.value)
         for (const { path } of items) this.#noteIfExtra(repository + path)

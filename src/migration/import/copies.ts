@@ -99,7 +99,7 @@ export class Copies {
       this.#moved.set(nameOf(coordinates), artifactDirectory)
       this.#moved.set(coordinates.groupId, coordinates.groupId.replaceAll('.', '/'))
     }
-    return server.ask('DELETE', `/repository/${earlier.repository}/${encodePath(file.path)}`)
+    return server.request('DELETE', `/repository/${earlier.repository}/${encodePath(file.path)}`)
   }
 
   /** Ends the claims that the twins have made, where no deployed file is left. */

@@ -1,7 +1,7 @@
 import { err, ok, type Result } from '../../base/result.ts'
 import { errorMessage } from '../../base/text.ts'
 import { badUsage, type Failure, refused } from '../../client/failure.ts'
-import { loginFor } from '../../client/netrc.ts'
+import { netrcAuthorization } from '../../client/netrc.ts'
 import { encodePath, METADATA_FILE } from '../../maven/index.ts'
 import { CATALOGS, type Cataloged, itemsOf, mirrorsIn, REPOSILITE_SETTINGS } from './catalog.ts'
 import type { Child, FileTree, Listed } from './file-tree.ts'
@@ -57,7 +57,7 @@ export class ListingTree implements FileTree<At> {
       return err(badUsage('the URL must be a plain address, without credentials or a query', LOGIN))
     }
     const address = url.href.replace(/\/*$/, '/')
-    const remote = signedIn ?? new RemoteServer(await loginFor(url.hostname, env), env)
+    const remote = signedIn ?? new RemoteServer(await netrcAuthorization(url.hostname, env), env)
     try {
       // The address of a server that has a catalog may lead on to its user interface.
       const catalog = await catalogAt(address, remote)

@@ -5,7 +5,7 @@ import type { Environment } from '../../client/caller.ts'
 import { isRateLimit, resumedBody, retryAfterMsOf } from '../../maven/index.ts'
 import { VERSION } from '../../node/program-version.ts'
 import { HttpRemotes } from '../../node/remotes.ts'
-import type { RemoteAnswer } from '../../slice/index.ts'
+import type { RemoteResponse } from '../../slice/index.ts'
 import { concurrencyLimit } from './concurrency-limit.ts'
 import type { KnownSum, Opened, Summary } from './source.ts'
 
@@ -36,7 +36,7 @@ const SILENT_MAX = 20
 /** The other server has stopped answering. */
 export class ServerGone extends Error {}
 
-export type Answer = Pick<RemoteAnswer, 'status' | 'headers' | 'redirectedTo'> & {
+export type Answer = Pick<RemoteResponse, 'status' | 'headers' | 'redirectedTo'> & {
   readonly body: Buffer
 }
 
@@ -105,7 +105,7 @@ export class RemoteServer {
     yield* (await this.#download(url)).body
   }
 
-  async #download(url: string): Promise<RemoteAnswer> {
+  async #download(url: string): Promise<RemoteResponse> {
     const answer = await this.#send(url, {})
     const fault = faultOf(url, answer)
     if (fault === undefined) {
@@ -116,7 +116,7 @@ export class RemoteServer {
   }
 
   /** Resolves when the last attempt's answer has begun. */
-  async #send(url: string, options: RequestOptions): Promise<RemoteAnswer> {
+  async #send(url: string, options: RequestOptions): Promise<RemoteResponse> {
     for (let attempt = 1; ; attempt++) {
       while (Date.now() < this.#restUntilMs) await setTimeout(this.#restUntilMs - Date.now())
       const answered = await this.#attempt(url, options)

@@ -23,7 +23,7 @@ export class UpstreamChecksums {
 
   /** The file's SHA-1 there; undefined when there is no such file, or no answer. */
   of(repository: string, path: string): Promise<string | undefined> {
-    return this.#requests.take(async () => {
+    return this.#requests.run(async () => {
       const failures = () => this.#failures.get(repository) ?? 0
       if (failures() >= FAILURES_MAX) return undefined
       const file = { repository, path }

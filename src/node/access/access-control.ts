@@ -16,7 +16,7 @@ import { TokenRequirement } from './token-requirement.ts'
 import { TokenStore } from './token-store.ts'
 import { ExchangedTokens } from './trust/exchanged-tokens.ts'
 import { JobTokens } from './trust/job-tokens.ts'
-import { warningOn } from './trust/open-rules.ts'
+import { trustRuleWarning } from './trust/open-rules.ts'
 import { TrustStore } from './trust/trust-store.ts'
 import { Accounts } from './users/accounts.ts'
 import { LocalAccounts } from './users/local-accounts.ts'
@@ -166,7 +166,7 @@ export class AccessControl {
     ])
     await this.tokens.open()
     this.#recheck?.start()
-    for (const warning of [this.accounts.warning, ...this.#rules.map(warningOn)]) {
+    for (const warning of [this.accounts.warning, ...this.#rules.map(trustRuleWarning)]) {
       if (warning !== undefined) this.#options.log.warn({}, warning)
     }
   }
@@ -180,7 +180,7 @@ export class AccessControl {
     await this.#recheck?.close()
   }
 
-  readonly #onUse = (sha256: string): void => this.lastUse.note(sha256)
+  readonly #onUse = (sha256: string): void => this.lastUse.record(sha256)
 
   #publish(): void {
     if (this.#tokens === undefined) return

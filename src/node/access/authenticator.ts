@@ -85,13 +85,13 @@ export class Authenticator {
   }
 
   /** Replaces the state and clears all cached credentials. */
-  use(state: AccessState): void {
+  setState(state: AccessState): void {
     this.#state = state
     this.#policy = state.policy ?? new AccessPolicy()
     this.#anonymous = this.#anonymousPrincipals()
     this.#tokens = new Map(state.tokens.map((token) => [token.sha256, token]))
     this.#byDigest = boundedMap(CACHED_MAX)
-    this.#passwords.use(state.tokens)
+    this.#passwords.setTokens(state.tokens)
     this.#byConnection = new WeakMap()
     this.#byBlueprint.clear()
   }
@@ -110,7 +110,7 @@ export class Authenticator {
    * Sets the check for a stale token list. While it returns true, an unknown token gets 503 instead
    * of 401, because the token may have been created recently.
    */
-  doubtWhile(isOutdated: () => boolean): void {
+  setOutdatedCheck(isOutdated: () => boolean): void {
     this.#isOutdated = isOutdated
   }
 
@@ -167,7 +167,7 @@ export class Authenticator {
     }
     const checked = await this.#passwords.check(login, address)
     if (!checked.ok) return err(tooManyFailures(checked.error.waitMs))
-    const token = this.#passwords.known(login)
+    const token = this.#passwords.verifiedToken(login)
     if (token === undefined) return this.verify(login.password)
     const credential = this.#lookUpDigest(token.sha256, Date.now())
     return credential ? ok(credential) : err(expiredToken(token.expiresMs ?? 0, ASK_ADMINISTRATOR))
@@ -201,7 +201,7 @@ export class Authenticator {
     if (text === undefined) return undefined
     const credential = this.#lookUp(text, nowMs)
     const login = credential === undefined ? loginOf(header) : undefined
-    const imported = login && this.#passwords.known(login)
+    const imported = login && this.#passwords.verifiedToken(login)
     return imported ? this.#lookUpDigest(imported.sha256, nowMs) : credential
   }
 

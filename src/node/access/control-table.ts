@@ -27,7 +27,7 @@ export type ControlTableOptions<T> = {
 
 export type Row<T> = { readonly key: string; readonly revision: Revision; readonly value: T }
 
-export type NoAnswer = Unavailable | OutcomeUnknown
+export type Unconfirmed = Unavailable | OutcomeUnknown
 
 /**
  * Cached, watched view of the JSON records under one control state prefix, so that no request waits
@@ -78,7 +78,7 @@ export class ControlTable<T> {
 
   /** Reads the rows, retrying until the control state responds. Returns no rows once closed. */
   async load(): Promise<readonly Row<T>[]> {
-    const rows = await this.#follower.answer(() => this.read())
+    const rows = await this.#follower.requestWithRetry(() => this.read())
     return rows?.ok ? rows.value : []
   }
 
@@ -86,7 +86,7 @@ export class ControlTable<T> {
   async write(
     operations: readonly ControlOperation[],
     preconditions: readonly ControlPrecondition[] = [],
-  ): Promise<Result<Revision, ControlConflict | NoAnswer>> {
+  ): Promise<Result<Revision, ControlConflict | Unconfirmed>> {
     const { control, newRequestId } = this.#options.access
     const written = await control.write(operations, { preconditions, requestId: newRequestId() })
     if (written.ok) await this.read()
@@ -100,7 +100,7 @@ export class ControlTable<T> {
   ): Promise<boolean> {
     // All attempts share one request id, so a retry gets the outcome of the first attempt.
     const requestId = this.#options.access.newRequestId()
-    const written = await this.#follower.answer((control) =>
+    const written = await this.#follower.requestWithRetry((control) =>
       control.write(operations, { preconditions, requestId }),
     )
     await this.load()

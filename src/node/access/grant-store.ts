@@ -2,7 +2,7 @@ import { hash } from 'node:crypto'
 import { Grant } from '../../api-types/grants.ts'
 import { OPERATIONS_MAX, type Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { type ControlAccess, ControlTable, type NoAnswer, type Row } from './control-table.ts'
+import { type ControlAccess, ControlTable, type Row, type Unconfirmed } from './control-table.ts'
 
 const PREFIX = 'access/grant/'
 
@@ -39,7 +39,7 @@ export class GrantStore {
   }
 
   /** Adds a grant. Returns false if it already exists. */
-  async add(grant: Grant): Promise<Result<boolean, NoAnswer | { readonly kind: 'too-many' }>> {
+  async add(grant: Grant): Promise<Result<boolean, Unconfirmed | { readonly kind: 'too-many' }>> {
     if (this.#table.rows.length >= GRANTS_MAX) return err({ kind: 'too-many' })
     const key = keyOf(grant)
     const written = await this.#table.write(
@@ -51,7 +51,7 @@ export class GrantStore {
   }
 
   /** Removes a grant. Returns false if it does not exist. */
-  async remove(grant: Grant): Promise<Result<boolean, NoAnswer>> {
+  async remove(grant: Grant): Promise<Result<boolean, Unconfirmed>> {
     const key = keyOf(grant)
     const removed = await this.#removeWhere((row) => row.key === key)
     return removed.ok ? ok(removed.value > 0) : removed
@@ -61,11 +61,13 @@ export class GrantStore {
    * Removes all grants of a subject. Call it when deleting the subject, or a later subject with the
    * same name would inherit them.
    */
-  removeAllOf(subject: string): Promise<Result<number, NoAnswer>> {
+  removeAllOf(subject: string): Promise<Result<number, Unconfirmed>> {
     return this.#removeWhere(({ value }) => value.subject === subject)
   }
 
-  async #removeWhere(isRemoved: (row: Row<Grant>) => boolean): Promise<Result<number, NoAnswer>> {
+  async #removeWhere(
+    isRemoved: (row: Row<Grant>) => boolean,
+  ): Promise<Result<number, Unconfirmed>> {
     const rows = await this.#table.read()
     if (!rows.ok) return rows
     const deletes = rows.value

@@ -45,7 +45,7 @@ export class Guard {
     origin: string | undefined,
   ): GuardRefusal | undefined {
     if (host === undefined) return { kind: 'bad-request', detail: 'The Host header is missing.' }
-    if (!this.knows(host)) {
+    if (!this.isKnownHost(host)) {
       return {
         kind: 'unknown-host',
         detail: `This server does not accept the host name '${nameOf(host)}'. ${ADD_NAME}`,
@@ -60,7 +60,7 @@ export class Guard {
   }
 
   /** Reports whether `host`, which may include a port, is one of this node's names. */
-  knows(host: string): boolean {
+  isKnownHost(host: string): boolean {
     if (this.#acceptedHosts.has(host)) return true
     const name = nameOf(host)
     const isOurs =

@@ -32,7 +32,7 @@ export class KeptPasswords {
   /** Fingerprints of verified passwords, by token digest. */
   #verified = new Map<string, string>()
 
-  use(tokens: readonly TokenRecord[]): void {
+  setTokens(tokens: readonly TokenRecord[]): void {
     const kept = tokens.flatMap((token) =>
       token.userName ? [[token.userName, token] as const] : [],
     )
@@ -42,7 +42,7 @@ export class KeptPasswords {
   }
 
   /** Returns the token for a login whose password has already been verified. */
-  known({ userName, password }: Login): TokenRecord | undefined {
+  verifiedToken({ userName, password }: Login): TokenRecord | undefined {
     const token = this.#byUserName.get(userName)
     const isCorrect =
       token && this.#verified.get(token.sha256) === this.#fingerprint(token, password)

@@ -31,7 +31,7 @@ export class LastUse {
     this.#options = options
   }
 
-  note(sha256: string): void {
+  record(sha256: string): void {
     const nowMs = Date.now()
     const isRecent = nowMs - (this.#writtenMs.get(sha256) ?? 0) < PRECISION_MS
     if (isRecent || !this.#options.canWrite()) return

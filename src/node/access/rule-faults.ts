@@ -8,7 +8,7 @@ import type { TrustRule } from '../../api-types/trust.ts'
 import { isSecureUrl } from './secure-url.ts'
 import { whyOpenToStrangers } from './trust/open-rules.ts'
 
-export function faultOfRole(scoped: ScopedRole): string | undefined {
+export function validateRole(scoped: ScopedRole): string | undefined {
   const { role, blueprint, repositories, groupIds } = scoped
   const needsBlueprint = role === 'release'
   const hasBlueprint = blueprint !== undefined
@@ -17,16 +17,16 @@ export function faultOfRole(scoped: ScopedRole): string | undefined {
   return role === 'admin' && isScoped ? ADMIN_IS_GLOBAL : undefined
 }
 
-export function faultOfGrant({ subject, action, repository, groupId }: Grant): string | undefined {
+export function validateGrant({ subject, action, repository, groupId }: Grant): string | undefined {
   if (action !== 'administer') return undefined
   if ((repository ?? groupId) !== undefined) return ADMIN_IS_GLOBAL
   return /^(?:user|group):/.test(subject) ? undefined : ADMIN_IS_FOR_USERS
 }
 
-export function faultOfTrustRule(rule: TrustRule): string | undefined {
+export function validateTrustRule(rule: TrustRule): string | undefined {
   if (rule.keys === undefined && !isSecureUrl(rule.issuer)) return NO_HTTPS
   const reason = whyOpenToStrangers(rule)
-  return reason === undefined ? faultOfRole(rule) : `This would trust ${reason}.`
+  return reason === undefined ? validateRole(rule) : `This would trust ${reason}.`
 }
 
 const BLUEPRINT_MISMATCH =

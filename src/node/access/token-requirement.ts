@@ -1,5 +1,5 @@
 import { err, ok, type Result } from '../../base/result.ts'
-import { type ControlAccess, ControlTable, type NoAnswer } from './control-table.ts'
+import { type ControlAccess, ControlTable, type Unconfirmed } from './control-table.ts'
 
 export const TOKENS_REQUIRED = 'access/tokens-required'
 
@@ -23,7 +23,7 @@ export class TokenRequirement {
     return this.#table.rows.length > 0
   }
 
-  async set(isRequired: boolean): Promise<Result<void, NoAnswer>> {
+  async set(isRequired: boolean): Promise<Result<void, Unconfirmed>> {
     const key = TOKENS_REQUIRED
     const written = await this.#table.write([
       isRequired ? { kind: 'put', key, value: 'true' } : { kind: 'delete', key },

@@ -2,7 +2,7 @@ import type { Token } from '../../api-types/tokens.ts'
 import type { ControlPrecondition, Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { CONTENDED, retryOnConflict } from '../../base/retry-on-conflict.ts'
-import { type ControlAccess, ControlTable, type NoAnswer, type Row } from './control-table.ts'
+import { type ControlAccess, ControlTable, type Row, type Unconfirmed } from './control-table.ts'
 import { digestOf } from './credential.ts'
 import { formatToken, makeTokenText, parseToken, type TokenRecord } from './token.ts'
 
@@ -75,7 +75,7 @@ export class TokenStore {
   async create(
     fields: Token,
     passwordHash?: string,
-  ): Promise<Result<Token & { readonly token: string }, NameTaken | NoAnswer>> {
+  ): Promise<Result<Token & { readonly token: string }, NameTaken | Unconfirmed>> {
     const text = makeTokenText()
     const token = { ...fields, createdMs: Date.now() }
     const key = PREFIX + token.name
@@ -91,7 +91,7 @@ export class TokenStore {
   /** Revokes a token: immediately on this node, and on other nodes when they see the change. */
   async revoke(
     name: string,
-  ): Promise<Result<TokenRecord, UnknownToken | LastAdministrator | NoAnswer>> {
+  ): Promise<Result<TokenRecord, UnknownToken | LastAdministrator | Unconfirmed>> {
     return retryOnConflict(CONTENDED, async () => {
       const rows = await this.#table.read()
       if (!rows.ok) return rows

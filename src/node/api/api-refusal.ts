@@ -9,7 +9,7 @@ export type ApiRefusal = {
 }
 
 /** Result of a handler: an error to send, or undefined if the handler has sent the response. */
-export type Answered = ApiRefusal | undefined | Promise<ApiRefusal | undefined>
+export type HandlerResult = ApiRefusal | undefined | Promise<ApiRefusal | undefined>
 
 /** Returns a 400, for a request that is invalid regardless of the cluster's state. */
 export function badRequest(detail: string): ApiRefusal {
@@ -39,7 +39,7 @@ export function conflict(kind: string, detail: string, next: string): ApiRefusal
  * Returns a 503 if the cluster was unavailable, or a 504 if the operation's outcome is unknown.
  * `next` says what to do or how to check the outcome.
  */
-export function unanswered(
+export function clusterFailure(
   { kind, reason }: Unavailable | OutcomeUnknown,
   next: string,
 ): ApiRefusal {

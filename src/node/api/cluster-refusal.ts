@@ -8,7 +8,7 @@ import type {
   MoveRefusal,
   RemoveRefusal,
 } from '../../cluster/membership/index.ts'
-import { type ApiRefusal, conflict, notFound, unanswered } from './api-refusal.ts'
+import { type ApiRefusal, clusterFailure, conflict, notFound } from './api-refusal.ts'
 import type { OtherRestart, WouldNotStart } from './restart-requests.ts'
 
 /** Returns the error response for a failed attempt to add the node `id`. */
@@ -139,7 +139,7 @@ function changeRefusal(
   refusal: Unavailable | OutcomeUnknown | { readonly kind: 'other-change' },
 ): ApiRefusal {
   const next = 'See the current state: aether cluster status.'
-  if (refusal.kind !== 'other-change') return unanswered(refusal, next)
+  if (refusal.kind !== 'other-change') return clusterFailure(refusal, next)
   return conflict(
     refusal.kind,
     'Someone else changed the cluster membership in the meantime.',

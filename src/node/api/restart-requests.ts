@@ -60,7 +60,7 @@ export class RestartRequests {
   }
 
   /** Checks whether `node` would start again, without restarting it. */
-  check(node: NodeId): CheckOutcome {
+  check(node: NodeId): StartupCheckResult {
     return this.#options.check(node)
   }
 
@@ -70,15 +70,15 @@ export class RestartRequests {
   }
 
   /** Reports whether this process was started by a restart request. */
-  async isFulfilled(): Promise<boolean> {
+  async wasRestartRequested(): Promise<boolean> {
     const { self, boot } = this.#options
-    const read = await this.#follower.answer((control) => control.get(KEY))
+    const read = await this.#follower.requestWithRetry((control) => control.get(KEY))
     const request = read?.ok ? requestOf(read.value) : undefined
     return request?.node === self && request.boot !== boot
   }
 
   /** Marks this node as ready, and removes the request that restarted it. */
-  async ready(): Promise<void> {
+  async markReady(): Promise<void> {
     this.#isReady = true
     await this.#poll()
   }
@@ -90,7 +90,7 @@ export class RestartRequests {
 
   async #poll(): Promise<void> {
     const { self, boot } = this.#options
-    const read = await this.#follower.answer((control) => control.get(KEY))
+    const read = await this.#follower.requestWithRetry((control) => control.get(KEY))
     if (!read?.ok) return
     const request = requestOf(read.value)
     if (read.value === undefined || request?.node !== self) return
@@ -102,7 +102,7 @@ export class RestartRequests {
   async #remove({ revision }: ControlEntry): Promise<void> {
     const requestId = this.#options.newRequestId()
     const preconditions = [{ key: KEY, revision }]
-    await this.#follower.answer((control) =>
+    await this.#follower.requestWithRetry((control) =>
       control.write([{ kind: 'delete', key: KEY }], { preconditions, requestId }),
     )
   }
@@ -114,13 +114,13 @@ export type RestartOptions = Omit<FollowerOptions, 'sleep'> & {
   readonly boot: string
   readonly newRequestId: () => RequestId
   /** Runs the startup check on a node, to find out whether it would start again. */
-  readonly check: (node: NodeId) => CheckOutcome
+  readonly check: (node: NodeId) => StartupCheckResult
 }
 
 /**
  * Result of a startup check. `version` is the version that the node would run, if it reports one.
  */
-export type CheckOutcome = Promise<
+export type StartupCheckResult = Promise<
   Result<
     { readonly isChecked: boolean; readonly version?: string | undefined },
     WouldNotStart | Unavailable

@@ -8,7 +8,7 @@ import type { Authenticator } from '../access/authenticator.ts'
 import type { Auditor } from '../audit/auditor.ts'
 import type { BackupParts } from '../backup/cluster-access.ts'
 import type { AdminService } from './admin/admin-routes.ts'
-import { unanswered } from './api-refusal.ts'
+import { clusterFailure } from './api-refusal.ts'
 import type { RestartRequests } from './restart-requests.ts'
 import type { Route } from './route.ts'
 import { type AccessRouteParts, accessRoutes } from './routes/access/index.ts'
@@ -27,7 +27,7 @@ import { nodeReportRoutes } from './routes/node-reports.ts'
 import { routeRoutes } from './routes/routes.ts'
 import { s3KeyRoutes } from './routes/s3-keys.ts'
 import { secretRoutes } from './routes/secrets.ts'
-import { type SelfParts, selfRoutes } from './routes/self.ts'
+import { type SelfRouteParts, selfRoutes } from './routes/self.ts'
 import { serviceRoutes } from './routes/services.ts'
 import { sliceMapRoutes } from './routes/slice-maps.ts'
 import { verifyRoutes } from './routes/verify.ts'
@@ -36,7 +36,7 @@ import { webhookRoutes } from './routes/webhooks.ts'
 export type ApiParts = NodeRouteParts &
   AccessRouteParts &
   BackupParts &
-  SelfParts & {
+  SelfRouteParts & {
     readonly calls: PlatformCalls
     readonly auditor: Auditor
     readonly authenticator: Authenticator
@@ -92,7 +92,7 @@ export function routeTable(parts: ApiParts): Route[] {
  */
 const START_WAIT_MS = 2_000
 
-const STARTING = unanswered(
+const STARTING = clusterFailure(
   { kind: 'unavailable', reason: 'This node is starting, and has not loaded the blueprints yet' },
   'Try again in a moment.',
 )
@@ -103,7 +103,7 @@ const STARTING = unanswered(
  */
 function requireBlueprints(routes: readonly Route[], { isOutdated, platform }: ApiParts): Route[] {
   const reason = 'This node has started without a quorum, and has not loaded the blueprints yet'
-  const refusal = unanswered(
+  const refusal = clusterFailure(
     { kind: 'unavailable', reason },
     'See aether cluster status for details.',
   )

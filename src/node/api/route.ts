@@ -9,7 +9,7 @@ import { ownValue } from '../../base/own-value.ts'
 import type { Result } from '../../base/result.ts'
 import type { Exchange, Principal, WriteAudit } from '../../slice/index.ts'
 import { sendJson } from '../http/json.ts'
-import type { Answered, ApiRefusal } from './api-refusal.ts'
+import type { ApiRefusal, HandlerResult } from './api-refusal.ts'
 
 /** An authorized request, with its path parameters, query and body decoded and validated. */
 export type ApiRequest<E extends Endpoint = Endpoint> = {
@@ -26,7 +26,7 @@ type AnyRequest = Omit<ApiRequest, 'query' | 'body'> & { query: unknown; body: u
 /** An endpoint with its handler. */
 export type Route = {
   readonly endpoint: Endpoint
-  readonly serve: (request: AnyRequest) => Answered
+  readonly serve: (request: AnyRequest) => HandlerResult
 }
 
 type Reply<E> = Result<Sent<E, 'response'>, ApiRefusal>
@@ -56,7 +56,7 @@ export function route<E extends Endpoint>(
 /** Creates a route whose handler writes the response itself, to stream it or to set headers. */
 export function rawRoute<E extends Endpoint>(
   endpoint: E,
-  handler: (request: ApiRequest<E>) => Answered,
+  handler: (request: ApiRequest<E>) => HandlerResult,
 ): Route {
   // The cast is safe: the router validates each request against this endpoint's schemas.
   return { endpoint, serve: (request) => handler(request as ApiRequest<E>) }

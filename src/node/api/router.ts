@@ -2,7 +2,7 @@ import { Hono } from 'hono'
 import { TrieRouter } from 'hono/router/trie-router'
 import { isPayload } from '../../api-types/endpoint.ts'
 import { type AuditEvent, type Exchange, HttpMethod } from '../../slice/index.ts'
-import type { Answered, ApiRefusal } from './api-refusal.ts'
+import type { ApiRefusal, HandlerResult } from './api-refusal.ts'
 import { mayUse, methodOf, type Params, patternsOf } from './matching.ts'
 import { checkParams, parseBody, parseQuery, pathOf } from './request.ts'
 import type { Route } from './route.ts'
@@ -14,7 +14,7 @@ export type RouterOptions = {
   readonly routes: readonly Route[]
   readonly audit: AuditLog
   /** Fallback handler for requests that match no route that their principal may use. */
-  readonly otherwise: (exchange: Exchange) => Answered
+  readonly otherwise: (exchange: Exchange) => HandlerResult
 }
 
 /**

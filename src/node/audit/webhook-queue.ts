@@ -23,7 +23,7 @@ export type WebhookQueueOptions = {
   readonly newRequestId: () => RequestId
 }
 
-export type Queued = {
+export type QueuedMessage = {
   readonly sortKey: string
   readonly timeMs: number
   /** The message, or undefined if a newer version wrote it in an unknown format. */
@@ -31,12 +31,12 @@ export type Queued = {
 }
 
 /** A delivery attempt. `error` is absent if the receiver accepted the message. */
-export type Attempt = { readonly timeMs: number; readonly error?: string | undefined }
+export type DeliveryAttempt = { readonly timeMs: number; readonly error?: string | undefined }
 
 export type QueueStatus = {
   /** Number of queued messages, capped at 1,000. */
   readonly pending: number
-  readonly lastAttempt?: Attempt | undefined
+  readonly lastAttempt?: DeliveryAttempt | undefined
 }
 
 /** Messages per page. One write must hold a delete for each message, plus the status update. */
@@ -65,7 +65,7 @@ export class WebhookQueue {
   }
 
   /** Returns a page of the oldest messages. */
-  async head(): Promise<Result<readonly Queued[], Unavailable>> {
+  async head(): Promise<Result<readonly QueuedMessage[], Unavailable>> {
     const page = await this.#options.space.scan(this.#partitionKey, MESSAGE_PREFIX, {
       limit: PAGE_SIZE,
     })
@@ -82,7 +82,7 @@ export class WebhookQueue {
   /**
    * Deletes the `done` messages and stores the latest attempt. Reports whether the write succeeded.
    */
-  settle(done: readonly Queued[], attempt: Attempt | undefined): Promise<boolean> {
+  settle(done: readonly QueuedMessage[], attempt: DeliveryAttempt | undefined): Promise<boolean> {
     const operations = done.map(({ sortKey }): MapOperation => ({ kind: 'delete', sortKey }))
     if (attempt) operations.push({ kind: 'put', sortKey: STATUS_KEY, value: encodeEntry(attempt) })
     return this.#write(operations)
@@ -94,7 +94,7 @@ export class WebhookQueue {
     if (!page.ok) return page
     const last = await space.get(this.#partitionKey, STATUS_KEY)
     if (!last.ok) return last
-    const lastAttempt = last.value && decodeEntry<Attempt>(last.value.value)
+    const lastAttempt = last.value && decodeEntry<DeliveryAttempt>(last.value.value)
     return ok({ pending: page.value.entries.length, lastAttempt })
   }
 

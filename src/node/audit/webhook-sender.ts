@@ -3,7 +3,7 @@ import type { Job, Jobs } from '../../base/jobs.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Log } from '../../slice/index.ts'
 import type { Webhook } from './webhook.ts'
-import type { Attempt, Queued, WebhookQueue } from './webhook-queue.ts'
+import type { DeliveryAttempt, QueuedMessage, WebhookQueue } from './webhook-queue.ts'
 import { deliver } from './webhook-request.ts'
 
 export type WebhookSenderOptions = {
@@ -46,14 +46,14 @@ export function startSender(options: WebhookSenderOptions): Job {
 
 /** Delivers a page of messages. Stops with an error at the first message that must be retried. */
 async function sendPage(
-  page: readonly Queued[],
+  page: readonly QueuedMessage[],
   options: WebhookSenderOptions,
   signal: AbortSignal,
 ): Promise<Result<void, { readonly reason: string }>> {
   const { webhook, queue, isLeader, clock, log } = options
   const done = page.filter(({ timeMs }) => clock.reachedMs() - timeMs > EXPIRY_MS)
   if (done.length > 0) log.warn({ webhook: webhook.name, count: done.length }, DROPPED)
-  let attempt: Attempt | undefined
+  let attempt: DeliveryAttempt | undefined
   for (const queued of page.slice(done.length)) {
     if (queued.message === undefined || !isLeader()) break
     const delivered = await deliver(webhook, queued.message, signal)

@@ -67,7 +67,7 @@ export class Webhooks {
   /** Watches the definitions until `close`, and starts and stops senders to match them. */
   follow(): Promise<void> {
     return this.#follower.follow(PREFIX, async () => {
-      const webhooks = await this.#follower.answer(() => this.#read())
+      const webhooks = await this.#follower.requestWithRetry(() => this.#read())
       if (!webhooks?.ok) return
       this.#reconcile(webhooks.value)
       const buffered = this.#buffered ?? []

@@ -44,7 +44,7 @@ const BUILD_CACHE_SPACE = 'build-cache'
 /**
  * Number of partitions queried concurrently. Concurrent queries share round trips between nodes.
  */
-export const PARTITIONS_AT_ONCE = 32
+export const PARTITION_CONCURRENCY = 32
 
 /** Returns the `ExportQuery` fields that select the key spaces of `group`. */
 export function spacesOf(group: Group, { transfer }: BackupParts) {

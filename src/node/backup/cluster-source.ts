@@ -16,7 +16,7 @@ import { shellWord } from '../../base/shell-word.ts'
 import {
   type BackupParts,
   BackupRefusal,
-  PARTITIONS_AT_ONCE,
+  PARTITION_CONCURRENCY,
   readRestore,
   requireFeature,
   spacesOf,
@@ -77,7 +77,7 @@ export class ClusterSource implements BackupSource {
     const { map, partitionCount } = this.#parts.transfer
     requireFeature(this.#parts)
     const cursors = new Array<string>(partitionCount).fill('')
-    await concurrently(cursors.keys(), PARTITIONS_AT_ONCE, async (partition) => {
+    await concurrently(cursors.keys(), PARTITION_CONCURRENCY, async (partition) => {
       cursors[partition] = unwrap(await map.cursor(partition as PartitionId))
     })
     return cursors

@@ -22,13 +22,13 @@ import {
   type BackupParts,
   BackupRefusal,
   DIRECTORY_SPACE,
-  PARTITIONS_AT_ONCE,
+  PARTITION_CONCURRENCY,
   readRestore,
   requireFeature,
   spacesOf,
   unwrap,
 } from './cluster-access.ts'
-import { isOfEmptyCluster, planControl, RESTORE } from './control-keys.ts'
+import { isAllowedInEmptyCluster, planControl, RESTORE } from './control-keys.ts'
 
 /** Number of concurrent writes per request. Concurrent writes share disk syncs. */
 const WRITE_CONCURRENCY = 16
@@ -147,11 +147,11 @@ export class ClusterTarget implements RestoreTarget {
    */
   async #findData(): Promise<string | undefined> {
     const { control, transfer } = this.#parts
-    const setting = unwrap(await control.list('')).find(({ key }) => !isOfEmptyCluster(key))
+    const setting = unwrap(await control.list('')).find(({ key }) => !isAllowedInEmptyCluster(key))
     if (setting !== undefined) return setting.key
     let found: Entry | undefined
     const partitions = Array.from({ length: transfer.partitionCount }, (_, index) => index)
-    await concurrently(partitions, PARTITIONS_AT_ONCE, async (partition) => {
+    await concurrently(partitions, PARTITION_CONCURRENCY, async (partition) => {
       if (found !== undefined) return
       const entry = await this.#findRecord(partition as PartitionId)
       found ??= entry

@@ -43,7 +43,7 @@ export function isBackedUp(key: string): boolean {
 }
 
 /** Reports whether a cluster that has this key can still count as empty. */
-export function isOfEmptyCluster(key: string): boolean {
+export function isAllowedInEmptyCluster(key: string): boolean {
   if (key === ORIGIN || key === TOKENS_REQUIRED) return true
   return !isBackedUp(key) || key.startsWith(TOKENS) || key.startsWith(SERVICES)
 }

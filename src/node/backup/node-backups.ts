@@ -148,7 +148,7 @@ export class NodeBackups {
 
   #followLastBackup(): void {
     void this.#follower.follow(LAST_BACKUP, async () => {
-      const found = await this.#follower.answer((control) => control.get(LAST_BACKUP))
+      const found = await this.#follower.requestWithRetry((control) => control.get(LAST_BACKUP))
       if (found?.ok && found.value !== undefined) this.#lastBackupMs = Number(found.value.value)
       this.#updateAgeMetric()
     })

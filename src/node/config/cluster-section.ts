@@ -150,7 +150,7 @@ export function readClusterConfig(
   if (!secret.ok) return secret
   const previousSecret = readPreviousSecret(section, directory)
   if (!previousSecret.ok) return previousSecret
-  const openSecretFile = isOpenToOthers(secretFile) ? secretFile : undefined
+  const openSecretFile = isReadableByOthers(secretFile) ? secretFile : undefined
   const tls = readTls(section, directory)
   if (!tls.ok) return tls
   const keyFiles = [section.secretFile, section.previousSecretFile, section.tlsKey]
@@ -243,7 +243,7 @@ function readSecret(setting: string, path: string): Result<Uint8Array, string> {
  * Reports whether other users can read the file. As in PostgreSQL, a file owned by root may be
  * group-readable, because Kubernetes mounts secrets that way.
  */
-export function isOpenToOthers(path: string): boolean {
+export function isReadableByOthers(path: string): boolean {
   const { mode, uid } = statSync(path)
   const forbiddenBits = uid === 0 ? 0o004 : 0o044
   return (mode & forbiddenBits) !== 0

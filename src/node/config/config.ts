@@ -229,7 +229,7 @@ export async function configureSlices(
     ...sections,
     ...slices.flatMap(({ settings }) => settings?.names ?? []),
   ]
-  const refusals = areAllLoaded ? given.strangers(names) : []
+  const refusals = areAllLoaded ? given.unknownKeyErrors(names) : []
   const configurations = new Map<string, unknown>()
   for (const { name, settings } of slices) {
     if (settings === undefined) continue

@@ -80,7 +80,7 @@ export class GivenSettings {
   }
 
   /** Returns an error message for each setting that is not in `names`. */
-  strangers(names: readonly string[]): string[] {
+  unknownKeyErrors(names: readonly string[]): string[] {
     const unknown = this.#all.filter(({ key }) => !names.some((name) => isSameName(name, key)))
     return unknown.map(({ key, variable, placeOf }) => {
       const known = `settings are ${names.join(', ')}${suggestion(key, names)}`

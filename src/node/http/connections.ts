@@ -7,14 +7,14 @@ import type { HttpExchange } from './exchange.ts'
  * Inactivity timeout during a request: no bytes in either direction for this long. The total
  * duration is not limited, because a large upload may take hours.
  */
-export const SILENT_MS = 120_000
+export const INACTIVITY_TIMEOUT_MS = 120_000
 
 /** Response to a request that timed out. Maven retries after a 503, and shows the title. */
 const TIMED_OUT: Problem = {
   status: 503,
   title: 'Timed out; try again',
   detail:
-    `The response was not ready after ${SILENT_MS / 1_000} s. ` +
+    `The response was not ready after ${INACTIVITY_TIMEOUT_MS / 1_000} s. ` +
     'An upstream download may be queued, and will continue in the background.',
 }
 
@@ -43,7 +43,7 @@ export class Connections {
     this.#idleMs = idleMs
   }
 
-  opened(socket: Socket): void {
+  add(socket: Socket): void {
     this.#all.set(socket, { pendingCount: 0, exchange: undefined })
     socket.once('close', () => this.#all.delete(socket))
   }
@@ -52,9 +52,9 @@ export class Connections {
    * Calls `begin` once all earlier responses on the connection are sent. Requests are handled one
    * at a time, because otherwise a client that never reads could fill the memory with responses.
    */
-  inTurn(request: IncomingMessage, response: ServerResponse, begin: () => void): void {
+  enqueue(request: IncomingMessage, response: ServerResponse, begin: () => void): void {
     const { socket } = request
-    if (socket.timeout !== SILENT_MS) socket.setTimeout(SILENT_MS)
+    if (socket.timeout !== INACTIVITY_TIMEOUT_MS) socket.setTimeout(INACTIVITY_TIMEOUT_MS)
     const connection = this.#all.get(socket)
     // The connection is undefined if it has already closed.
     if (connection !== undefined) connection.pendingCount++
@@ -66,13 +66,13 @@ export class Connections {
   }
 
   /** Records that handling of the request has started. */
-  began(exchange: HttpExchange): void {
+  onRequestStart(exchange: HttpExchange): void {
     const connection = this.#all.get(exchange.request.socket)
     if (connection !== undefined) connection.exchange = exchange
   }
 
   /** Records that the whole response was passed to the OS, or that the connection has closed. */
-  ended(exchange: HttpExchange): void {
+  onRequestEnd(exchange: HttpExchange): void {
     const connection = this.#all.get(exchange.request.socket)
     if (connection === undefined) return
     connection.pendingCount--
@@ -84,15 +84,15 @@ export class Connections {
    * Handles a socket timeout. An idle connection gets the rest of its keep-alive time here, which
    * is cheaper than switching between two timeouts on every request.
    */
-  silent(socket: Socket): void {
+  onTimeout(socket: Socket): void {
     const connection = this.#all.get(socket)
     const isIdle = connection?.pendingCount === 0
-    const remainingMs = this.#idleMs - SILENT_MS
-    if (isIdle && socket.timeout === SILENT_MS && remainingMs > 0) {
+    const remainingMs = this.#idleMs - INACTIVITY_TIMEOUT_MS
+    if (isIdle && socket.timeout === INACTIVITY_TIMEOUT_MS && remainingMs > 0) {
       socket.setTimeout(remainingMs)
       return
     }
-    const hasResponded = connection?.exchange?.giveUp(TIMED_OUT)
+    const hasResponded = connection?.exchange?.abortWith(TIMED_OUT)
     if (!hasResponded) socket.destroy()
   }
 
@@ -111,7 +111,7 @@ export class Connections {
   }
 
   /** Closes the connections whose current request matches `isUnwanted`, after a grace period. */
-  end(isUnwanted: (request: IncomingMessage) => boolean): void {
+  closeMatching(isUnwanted: (request: IncomingMessage) => boolean): void {
     for (const [socket, connection] of this.#all) {
       const { exchange } = connection
       if (exchange === undefined || !isUnwanted(exchange.request)) continue

@@ -89,7 +89,7 @@ export class HttpExchange implements Exchange {
    * Responds on behalf of a handler that is still running, and closes the connection. Returns false
    * without responding if the response has already started or the request may have changed data.
    */
-  giveUp(problem: Problem): boolean {
+  abortWith(problem: Problem): boolean {
     const { request, response, requestId } = this
     const isRead = request.method === 'GET' || request.method === 'HEAD'
     if (!isRead || response.headersSent || !request.socket.writable) return false

@@ -18,7 +18,7 @@ import { mayReadStartPage } from '../access/rights.ts'
 import type { NodeMetrics } from '../metrics/metrics.ts'
 import type { Certificates } from './certificates.ts'
 import { connectionLimit } from './connection-limit.ts'
-import { Connections, SILENT_MS } from './connections.ts'
+import { Connections, INACTIVITY_TIMEOUT_MS } from './connections.ts'
 import { closeWhenUnauthorized, verifyCredentials } from './credentials.ts'
 import { type ExchangeSettings, HttpExchange } from './exchange.ts'
 import { retainHiddenClasses } from './hidden-classes.ts'
@@ -95,8 +95,8 @@ export class HttpServer {
     }
     this.#server = parts.tls ? tlsServer(options, parts.tls) : createPlainServer(options)
     this.#server.maxConnections = connectionLimit()
-    this.#server.timeout = SILENT_MS
-    this.#server.on('timeout', (socket) => this.#connections.silent(socket))
+    this.#server.timeout = INACTIVITY_TIMEOUT_MS
+    this.#server.on('timeout', (socket) => this.#connections.onTimeout(socket))
     this.#server.on('request', (request, response) => this.#enqueue(request, response, false))
     this.#server.on('checkContinue', (request, response) => this.#enqueue(request, response, true))
     this.#server.on('upgrade', (request, socket: Socket, head) => {
@@ -109,7 +109,7 @@ export class HttpServer {
       this.#enqueue(request, response, false)
     })
     this.#server.on(parts.tls ? 'secureConnection' : 'connection', (socket) =>
-      this.#connections.opened(socket),
+      this.#connections.add(socket),
     )
     // Override Node's implementation, which `close` also calls.
     this.#server.closeIdleConnections = () => this.#connections.closeIdle()
@@ -140,7 +140,7 @@ export class HttpServer {
   }
 
   /** Sets the handler for the web console and for the paths that redirect browsers to it. */
-  showConsole(handler: HttpHandler): void {
+  setConsole(handler: HttpHandler): void {
     this.#console = handler
   }
 
@@ -207,21 +207,21 @@ export class HttpServer {
    */
   useAccess(state: AccessState): void {
     const { authenticator } = this.#parts
-    authenticator.use(state)
-    this.#connections.end(({ headers: { authorization } }) => {
+    authenticator.setState(state)
+    this.#connections.closeMatching(({ headers: { authorization } }) => {
       return authorization !== undefined && authenticator.isRevoked(authorization)
     })
   }
 
   #enqueue(request: IncomingMessage, response: ServerResponse, awaitsContinue: boolean): void {
-    this.#connections.inTurn(request, response, () =>
+    this.#connections.enqueue(request, response, () =>
       this.#receive(request, response, awaitsContinue),
     )
   }
 
   #receive(request: IncomingMessage, response: ServerResponse, awaitsContinue: boolean): void {
     const exchange = new HttpExchange(request, response, awaitsContinue, this.#parts)
-    this.#connections.began(exchange)
+    this.#connections.onRequestStart(exchange)
     response.on('close', () => this.#onResponseClosed(exchange))
     if (this.#draining) response.shouldKeepAlive = false
     const { headers, method } = request
@@ -332,7 +332,7 @@ export class HttpServer {
     const { request, response, durationMs } = exchange
     const status = response.writableFinished ? response.statusCode : 0
     const method = request.method ?? ''
-    this.#connections.ended(exchange)
+    this.#connections.onRequestEnd(exchange)
     retainHiddenClasses(exchange)
     const { metrics, requestLog } = this.#parts
     metrics.request(method, status, durationMs)

@@ -21,7 +21,7 @@ export async function awaitsEnrollment({ cluster, data }: Config): Promise<boole
  * Waits for enrollment without opening the directory or a port, so that `cluster init` and `join`
  * can run and a disk can be mounted. Resolves with false if a stop signal arrives.
  */
-export async function untilEnrolled(config: Config): Promise<boolean> {
+export async function waitUntilEnrolled(config: Config): Promise<boolean> {
   let isStopped = false
   const stop = () => {
     isStopped = true

@@ -13,7 +13,7 @@ import { isLoopback } from '../access/guard.ts'
 import type { Config } from '../config/config.ts'
 import type { LocalNode } from '../config/systemd-unit.ts'
 import { addressesOf, listenAddressFor, parseAdvertised } from './addresses.ts'
-import { answerProbes, portTaken } from './ports.ts'
+import { clusterPortError, listenForProbes } from './ports.ts'
 import { SettingsFile, type WrittenSettings } from './settings-file.ts'
 
 export type SetUpOptions = LocalNode & {
@@ -59,8 +59,8 @@ export async function initCluster(
   }
   const address = parseAdvertised(advertise, config)
   const listen = await listenAddressFor(address, config)
-  const listener = await answerProbes(listen, '').catch((cause) => {
-    throw portTaken(listen, cause)
+  const listener = await listenForProbes(listen, '').catch((cause) => {
+    throw clusterPortError(listen, cause)
   })
   listener.close()
   if ((await addressesOf(address.host)).length === 0) {

@@ -7,7 +7,7 @@ import type { JoinRefusal, JoinRequest } from './messages.ts'
 
 export const INVITATIONS_KEY = 'cluster/invitations'
 
-export const INVITATION_MS = 3_600_000
+export const INVITATION_LIFETIME_MS = 3_600_000
 
 /**
  * Maximum list length, several times the size of a large cluster. When full, the oldest entry is

@@ -23,7 +23,7 @@ import type { Config } from '../config/config.ts'
 import { settingDigestsOf, sharedSettingsOf } from '../config/shared-settings.ts'
 import { formatInvitation, INVITATION_BYTES } from './invitation.ts'
 import {
-  INVITATION_MS,
+  INVITATION_LIFETIME_MS,
   INVITATIONS_KEY,
   INVITE_AGAIN,
   type InvitationList,
@@ -33,9 +33,9 @@ import {
 } from './invitation-list.ts'
 import {
   Conversation,
-  type JoinAnswer,
   type JoinRefusal,
   JoinRequest,
+  type JoinResponse,
   type Keys,
   type Offer,
   ProbeRequest,
@@ -104,7 +104,7 @@ export class Invitations implements InvitationListener {
     if (!cluster || !peering || !address) return err({ kind: 'single-node' })
     if (peering.tls !== undefined) return err({ kind: 'own-certificates' })
     const seed = randomBytes(INVITATION_BYTES).toString('hex')
-    const expiresMs = Date.now() + INVITATION_MS
+    const expiresMs = Date.now() + INVITATION_LIFETIME_MS
     const written = await this.#update(cluster, (list) =>
       cluster.isKnownByAll('node-tls')
         ? ok(withInvitation(list, seed, expiresMs))
@@ -192,7 +192,7 @@ export class Invitations implements InvitationListener {
     running: Running,
     seed: string,
     request: JoinRequest,
-  ): Promise<JoinAnswer> {
+  ): Promise<JoinResponse> {
     const { cluster, audit } = running
     const { config } = this.#options
     const replaced = await this.#removePredecessor(running, seed, request)

@@ -7,7 +7,7 @@ import type { Server } from 'node:net'
 import { hostname } from 'node:os'
 import type { TLSSocket } from 'node:tls'
 import type * as z from 'zod'
-import { warningOnLeaving } from '../../api-types/data-directories.ts'
+import { nodeRemovalWarning } from '../../api-types/data-directories.ts'
 import { CLOCK_OFFSET_MAX_MS } from '../../base/deletion-clock.ts'
 import { AetherError } from '../../base/fault.ts'
 import type { NodeId } from '../../base/ids.ts'
@@ -27,8 +27,8 @@ import { settingsToCopy, settingWarnings } from './copied-settings.ts'
 import { holdsData, isHostName, type SetUp, type SetUpOptions } from './init.ts'
 import { type Invitation, parseInvitation } from './invitation.ts'
 import { INVITE_AGAIN } from './invitation-list.ts'
-import { Conversation, JoinAnswer, Offer, ProbeResult } from './messages.ts'
-import { answerProbes, portTaken, probe } from './ports.ts'
+import { Conversation, JoinResponse, Offer, ProbeResult } from './messages.ts'
+import { clusterPortError, listenForProbes, probe } from './ports.ts'
 import { setDataAside } from './set-aside.ts'
 import { SettingsFile } from './settings-file.ts'
 
@@ -106,10 +106,10 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
     }
     const address = formatAddress(own.address)
     const ownId = options.id ?? config.cluster?.id
-    const dataWarning = ownId && warningOnLeaving(ownId, offer.dataDirectories ?? [])
+    const dataWarning = ownId && nodeRemovalWarning(ownId, offer.dataDirectories ?? [])
     if (dataWarning) options.warn(dataWarning)
     conversation.send({ address, id: ownId })
-    const response = await receive(conversation, JoinAnswer)
+    const response = await receive(conversation, JoinResponse)
     if ('refusal' in response) throw joinError(response.refusal.message, response.refusal.next)
     const { id, keys, shared, isReplacement = false } = response
     const { cluster, self: inviter } = offer
@@ -228,13 +228,13 @@ async function checkOwnPorts({
   const listeners: Server[] = []
   const servicePorts: number[] = []
   try {
-    const listener = await answerProbes(listen, word).catch((cause) => {
-      throw portTaken(listen, cause)
+    const listener = await listenForProbes(listen, word).catch((cause) => {
+      throw clusterPortError(listen, cause)
     })
     listeners.push(listener)
     for (const [port, service] of services) {
       try {
-        listeners.push(await answerProbes({ host: listen.host, port }, word))
+        listeners.push(await listenForProbes({ host: listen.host, port }, word))
         servicePorts.push(port)
       } catch (cause) {
         warn(`the service ${service} could not listen on its port: ${errorMessage(cause)}`)
@@ -271,7 +271,7 @@ async function checkOwnPorts({
  * privileges than this command.
  */
 async function checkHttpPort(address: Address): Promise<void> {
-  const listener = await answerProbes(address, '').catch((cause) => {
+  const listener = await listenForProbes(address, '').catch((cause) => {
     if (cause.code !== 'EADDRINUSE') return undefined
     throw joinError(
       `this node could not listen for clients on ${formatAddress(address)}: ${errorMessage(cause)}`,

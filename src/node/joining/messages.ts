@@ -71,7 +71,7 @@ export type SharedSettings = z.infer<typeof SharedSettings>
 const JoinRefusal = z.object({ message: z.string(), next: z.string() })
 export type JoinRefusal = z.infer<typeof JoinRefusal>
 
-export const JoinAnswer = z.union([
+export const JoinResponse = z.union([
   z.object({
     id: Name,
     keys: Keys,
@@ -82,7 +82,7 @@ export const JoinAnswer = z.union([
   }),
   z.object({ refusal: JoinRefusal }),
 ])
-export type JoinAnswer = z.infer<typeof JoinAnswer>
+export type JoinResponse = z.infer<typeof JoinResponse>
 
 /** One side of a join connection, with limits on its duration and on the bytes received. */
 export class Conversation {

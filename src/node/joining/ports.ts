@@ -9,7 +9,7 @@ import { type Address, formatAddress, parseAddress } from '../../cluster/wire/in
 const PROBE_TIMEOUT_MS = 4_000
 
 /** Listens on `address`, and sends `nonce` to every client. Rejects with a system error. */
-export async function answerProbes(address: Address, nonce: string): Promise<Server> {
+export async function listenForProbes(address: Address, nonce: string): Promise<Server> {
   const server = createServer((socket) => {
     socket.on('error', () => {}).end(nonce, () => socket.destroy())
   })
@@ -18,7 +18,7 @@ export async function answerProbes(address: Address, nonce: string): Promise<Ser
 }
 
 /** Returns the error for a failure to listen on the cluster port. */
-export function portTaken(address: Address, cause: unknown): AetherError {
+export function clusterPortError(address: Address, cause: unknown): AetherError {
   return new AetherError(
     'listen-refused',
     `this node could not listen for cluster connections on ${formatAddress(address)}: ` +

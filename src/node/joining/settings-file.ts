@@ -25,7 +25,7 @@ import { type LocalNode, settingsPathOf } from '../config/systemd-unit.ts'
 import type { Keys } from './messages.ts'
 
 /** A node's identity, addresses and keys in its cluster. */
-export type Place = {
+export type ClusterMembership = {
   readonly cluster: string
   readonly id: string
   readonly address: Address
@@ -119,7 +119,7 @@ export class SettingsFile {
    * Writes the settings, keys and enrollment, and rolls back on failure. Rejects with an
    * AetherError or a system error.
    */
-  async write(membership: Place): Promise<WrittenSettings> {
+  async write(membership: ClusterMembership): Promise<WrittenSettings> {
     const createdPaths: string[] = []
     const keyFiles: string[] = []
     const create = (path: string, content: string | Buffer) => {
@@ -193,7 +193,7 @@ export class SettingsFile {
     return { data: data && this.config.data, port }
   }
 
-  #render(membership: Place, isOpened: boolean, writeKeyFile: WriteKeyFile): string {
+  #render(membership: ClusterMembership, isOpened: boolean, writeKeyFile: WriteKeyFile): string {
     const { listen, hosts, keys, enrollment } = membership
     const flags = Object.entries(this.#flags).filter(([name]) => !(name in this.#file.table))
     const copied = Object.entries(membership.settings ?? {}).filter(([name]) => !this.has(name))
@@ -223,7 +223,7 @@ export class SettingsFile {
   }
 
   #clusterSection(
-    { cluster, id, address, listen, keys }: Place,
+    { cluster, id, address, listen, keys }: ClusterMembership,
     writeKeyFile: WriteKeyFile,
   ): SettingValues {
     const [, oldSection] =

@@ -4,7 +4,10 @@ import { Gauge, type Registry } from 'prom-client'
 type CertificateExpiries = ReadonlyMap<string, number>
 
 /** Registers the certificate expiry metric. It has no values on a node without TLS. */
-export function showCertificates(registry: Registry, expiries: () => CertificateExpiries): void {
+export function registerCertificateMetrics(
+  registry: Registry,
+  expiries: () => CertificateExpiries,
+): void {
   new Gauge({
     name: 'aether_certificate_expiry_timestamp_seconds',
     help: 'Expiry time of a certificate that this node uses, labelled by setting or file.',

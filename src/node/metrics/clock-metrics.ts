@@ -2,7 +2,7 @@ import { Gauge, type Registry } from 'prom-client'
 import type { ClockStatus } from '../../cluster/time/index.ts'
 
 /** Registers the `aether_clock_` metrics for the cluster time on which deletions are based. */
-export function showClocks(registry: Registry, status: () => ClockStatus): void {
+export function registerClockMetrics(registry: Registry, status: () => ClockStatus): void {
   const registers = [registry]
   new Gauge({
     name: 'aether_clock_offset_seconds',

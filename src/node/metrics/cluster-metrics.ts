@@ -66,7 +66,7 @@ export function syncMeter(registry: Registry): (durationMs: number) => void {
  * Registers the metrics for node progress and connections, under `aether_consensus_` and
  * `aether_cluster_`.
  */
-export function showCluster(registry: Registry, cluster: ShownCluster): void {
+export function registerClusterMetrics(registry: Registry, cluster: ClusterMetricsSource): void {
   const registers = [registry]
   new Gauge({
     name: 'aether_consensus_applied_slot',
@@ -102,14 +102,17 @@ export function showCluster(registry: Registry, cluster: ShownCluster): void {
   })
 }
 
-export type ShownCluster = {
+export type ClusterMetricsSource = {
   readonly status: () => ClusterStatus
   readonly dropped: FrameCounts
   readonly partitions: { readonly led: number; readonly failovers: number }
 }
 
 /** Registers the member and partition metrics, under `aether_cluster_` and `aether_partitions_`. */
-function registerPartitionMetrics(registry: Registry, { status, partitions }: ShownCluster): void {
+function registerPartitionMetrics(
+  registry: Registry,
+  { status, partitions }: ClusterMetricsSource,
+): void {
   const registers = [registry]
   new Gauge({
     name: 'aether_cluster_member_up',

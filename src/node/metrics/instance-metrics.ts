@@ -11,7 +11,10 @@ type InstanceStats = {
 }
 
 /** Registers the metrics of the instances on this node. */
-export function showInstances(registry: Registry, instances: () => readonly InstanceStats[]): void {
+export function registerInstanceMetrics(
+  registry: Registry,
+  instances: () => readonly InstanceStats[],
+): void {
   for (const { name, help, isTotal, measure } of METRICS) {
     const shared = {
       help,

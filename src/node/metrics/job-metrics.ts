@@ -5,7 +5,7 @@ import type { JobStatus } from '../../base/jobs.ts'
  * Registers the `aether_job_` metrics for background jobs. The label is `name`, because Prometheus
  * reserves `job`.
  */
-export function showJobs(registry: Registry, statuses: () => readonly JobStatus[]): void {
+export function registerJobMetrics(registry: Registry, statuses: () => readonly JobStatus[]): void {
   const shared = { labelNames: ['name'], registers: [registry] }
   const collector = (read: (status: JobStatus) => number | undefined) =>
     function (this: Counter | Gauge) {

@@ -7,7 +7,7 @@ const LABELS = ['service', 'from', 'to', 'address'] as const
  * Registers metrics for all links in the cluster status. Node-to-node links have an empty `service`
  * label.
  */
-export function showLinks(registry: Registry, links: () => readonly Link[]): void {
+export function registerLinkMetrics(registry: Registry, links: () => readonly Link[]): void {
   new Gauge({
     name: 'aether_link_up',
     help:

@@ -1,7 +1,7 @@
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client'
 import type { JobStatus } from '../../base/jobs.ts'
 import type { Metrics } from '../../slice/index.ts'
-import { showJobs } from './job-metrics.ts'
+import { registerJobMetrics } from './job-metrics.ts'
 import { RequestHistory } from './request-history.ts'
 
 /**
@@ -36,7 +36,7 @@ export class NodeMetrics {
       labelNames: ['version'],
       registers,
     }).set({ version }, 1)
-    showJobs(this.#registry, () => this.jobs())
+    registerJobMetrics(this.#registry, () => this.jobs())
     this.#requests = new Counter({
       name: 'aether_http_requests_total',
       help:
@@ -86,7 +86,7 @@ export class NodeMetrics {
   }
 
   /** Sets the job status source of `owner`, replacing any earlier source. */
-  showJobs(owner: string, statuses: () => readonly JobStatus[]): void {
+  setJobs(owner: string, statuses: () => readonly JobStatus[]): void {
     this.#jobs.set(owner, statuses)
   }
 
@@ -100,14 +100,14 @@ export class NodeMetrics {
         this.#sliceCounters.set(`${slice} ${name}`, counter)
         return (labels, by = 1) => counter.inc({ ...labels }, by)
       },
-      jobs: (statuses) => this.showJobs(slice, statuses),
+      jobs: (statuses) => this.setJobs(slice, statuses),
       gauge: this.#registerCollected(Gauge),
       total: this.#registerCollected(Counter),
     }
   }
 
   /** Adds a source of metrics that are already in the Prometheus text format, and returns it. */
-  show<T extends { text(): string }>(other: T): T {
+  addTextSource<T extends { text(): string }>(other: T): T {
     this.#textSources.push(other)
     return other
   }

@@ -3,7 +3,10 @@ import type { ReplicationHealth } from '../../cluster/index.ts'
 import type { ClusterStatus } from '../../cluster/membership/index.ts'
 
 /** Registers the metrics of this node's replicas, chunks and records. */
-export function showReplication(registry: Registry, health: () => ReplicationHealth): void {
+export function registerReplicationMetrics(
+  registry: Registry,
+  health: () => ReplicationHealth,
+): void {
   const registers = [registry]
   new Gauge({
     name: 'aether_replicas_lagging',
@@ -67,7 +70,7 @@ export function showReplication(registry: Registry, health: () => ReplicationHea
 }
 
 /** Registers the cluster-wide under-replication metrics, taken from the cluster status. */
-export function showCopies(registry: Registry, status: () => ClusterStatus): void {
+export function registerCopyMetrics(registry: Registry, status: () => ClusterStatus): void {
   const registers = [registry]
   for (const kind of ['partitions', 'chunks'] as const) {
     new Gauge({

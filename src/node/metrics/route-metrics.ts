@@ -2,8 +2,8 @@ import * as z from 'zod'
 import {
   addTraffic,
   DURATIONS_S,
-  nameOfTraffic,
   type RouteTraffic,
+  trafficKey,
 } from '../../slice/route-table/index.ts'
 
 const Counts = z.array(z.number())
@@ -95,7 +95,7 @@ export class RouteMetrics {
 }
 
 function add(sums: Map<string, RouteTraffic>, increment: RouteTraffic): void {
-  const name = nameOfTraffic(increment)
+  const name = trafficKey(increment)
   const existing = sums.get(name)
   sums.set(name, existing === undefined ? increment : addTraffic(existing, increment))
 }

@@ -2,7 +2,10 @@ import { Gauge, type Registry } from 'prom-client'
 import type { ServiceServing } from '../../platform/services/services.driver.ts'
 
 /** Registers the cluster-wide service availability metric, taken from the cluster status. */
-export function showServices(registry: Registry, serving: () => readonly ServiceServing[]): void {
+export function registerServiceMetrics(
+  registry: Registry,
+  serving: () => readonly ServiceServing[],
+): void {
   new Gauge({
     name: 'aether_service_up',
     help: 'Whether a required service is available on the member: 1 or 0.',

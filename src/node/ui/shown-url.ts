@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { isLoopback } from '../access/guard.ts'
 
-export type Asked = {
+export type ReceivedRequest = {
   /**
    * Request URL as the node received it. Behind proxies, its scheme and host are the ones that the
    * last proxy used.
@@ -12,7 +12,7 @@ export type Asked = {
 
 export type PublicAddress = {
   /** Reports whether `host`, which may include a port, is a name of this node. */
-  readonly knows: (host: string) => boolean
+  readonly isKnownHost: (host: string) => boolean
   /** Default path prefix behind a proxy. Empty, or with a leading and no trailing slash. */
   readonly pathPrefix: string
   /** The setting `public_url`. */
@@ -22,7 +22,7 @@ export type PublicAddress = {
 }
 
 /** Returns the node's URL for one client: `public_url`, unless the client uses another name. */
-export function shownUrl(request: Asked, address: PublicAddress): string {
+export function shownUrl(request: ReceivedRequest, address: PublicAddress): string {
   const requested = requestedUrl(request, address)
   const { publicUrl, hosts = [], pathPrefix } = address
   if (publicUrl === undefined) return requested
@@ -50,8 +50,8 @@ export function rootUrlOf({ headers, socket }: IncomingMessage, address: PublicA
  * this node.
  */
 function requestedUrl(
-  { url, headers }: Asked,
-  { knows: isKnownHost, pathPrefix }: PublicAddress,
+  { url, headers }: ReceivedRequest,
+  { isKnownHost, pathPrefix }: PublicAddress,
 ): string {
   const direct = new URL(url)
   const forwarded = parseForwarded(headers)

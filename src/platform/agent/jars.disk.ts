@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { access, mkdir, readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { concurrently } from '../../base/concurrently.ts'
-import { UNFINISHED, writeDurably } from '../../base/durable-file.disk.ts'
+import { UNFINISHED_SUFFIX, writeDurably } from '../../base/durable-file.disk.ts'
 import { digestOfFile } from '../../base/file-digest.disk.ts'
 import type { Digest } from '../../base/ids.ts'
 import type { BlobStore } from '../../base/port.ts'
@@ -42,7 +42,7 @@ export class JarFiles {
     this.#lastUsedMs.set(digest, performance.now())
     const path = this.#pathOf(digest)
     if (this.#verified.has(digest) && (await exists(path))) return ok(path)
-    return this.#fetches.of(digest, () => this.#fetch(digest, path))
+    return this.#fetches.run(digest, () => this.#fetch(digest, path))
   }
 
   /** Fetches the jars of a class path list and returns their files in class path order. */
@@ -110,7 +110,7 @@ export class JarFiles {
   /** Removes the temporary files that a killed process left while it fetched this jar. */
   async #removeUnfinished(digest: Digest): Promise<void> {
     for (const name of await readdir(this.#directory)) {
-      const isUnfinished = name.startsWith(`${digest}.jar.`) && name.endsWith(UNFINISHED)
+      const isUnfinished = name.startsWith(`${digest}.jar.`) && name.endsWith(UNFINISHED_SUFFIX)
       if (isUnfinished) await rm(join(this.#directory, name), { force: true })
     }
   }

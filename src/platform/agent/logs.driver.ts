@@ -35,7 +35,11 @@ export class InstanceLogs {
    * message. With `afterMs`, returns only later lines, and holds back lines so recent that an
    * earlier line could still be written.
    */
-  async here(owner: string, count: number, afterMs?: number): Promise<readonly InstanceLine[]> {
+  async readLocal(
+    owner: string,
+    count: number,
+    afterMs?: number,
+  ): Promise<readonly InstanceLine[]> {
     const { directory } = this.#options
     const untilMs = afterMs === undefined ? Number.POSITIVE_INFINITY : Date.now() - WRITE_DELAY_MS
     const instanceIds = await readdir(join(directory, 'instances')).catch(() => [])
@@ -122,7 +126,7 @@ export class InstanceLogs {
       }
       return { node, read }
     })
-    return [{ node: undefined, read: (...args) => this.here(...args) }, ...remoteSources]
+    return [{ node: undefined, read: (...args) => this.readLocal(...args) }, ...remoteSources]
   }
 }
 

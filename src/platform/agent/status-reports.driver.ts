@@ -92,7 +92,7 @@ export class StatusReports {
     this.#knownNodes.add(id)
   }
 
-  heard(report: NodeReport): void {
+  receive(report: NodeReport): void {
     this.#store(report)
     this.#options.changed()
   }
@@ -138,7 +138,7 @@ export class StatusReports {
   }
 
   /** Reports whether `node` is a member that is neither down nor suspected. */
-  isReached(node: NodeId): boolean {
+  isReachable(node: NodeId): boolean {
     const { members } = this.#options.members.status()
     return members.some(({ id, state }) => id === node && state !== 'down' && state !== 'suspected')
   }

@@ -59,7 +59,7 @@ export function tasksOf(node: NodeId, records: Records): Plan {
  * Returns the services that a blueprint requires, or that still have to delete the data of a
  * deleted blueprint.
  */
-export function requiredBy(records: Records): ReadonlySet<string> {
+export function requiredServices(records: Records): ReadonlySet<string> {
   const { blueprints, cleanups } = records
   const versions = [...blueprints.keys()].flatMap((name) => revisionsInUse(name, records))
   return new Set([
@@ -70,7 +70,7 @@ export function requiredBy(records: Records): ReadonlySet<string> {
 
 /** Returns the tasks for the required services. A service that nothing requires does not run. */
 function serviceTasks(node: NodeId, records: Records): Task[] {
-  const required = requiredBy(records)
+  const required = requiredServices(records)
   return [...records.services]
     .filter(([name, { record }]) => required.has(name) && !record.isInside)
     .flatMap(([name, { record }]) => {

@@ -207,7 +207,7 @@ function samplesKey({ blueprint, slice }: Candidate): string {
  */
 function reserve(placer: Placer, slice: DeployedSlice, count: number): number {
   let reserved = 0
-  while (reserved < count && placer.take(wantedOf(slice)) !== undefined) reserved++
+  while (reserved < count && placer.reserve(wantedOf(slice)) !== undefined) reserved++
   return reserved
 }
 

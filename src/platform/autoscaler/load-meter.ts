@@ -1,6 +1,6 @@
 import type { LoadFigure } from 'aether/slice'
 import type { MonotonicClock } from '../../base/clock.ts'
-import type { Answered } from '../../slice/route-table/index.ts'
+import type { InstanceTraffic } from '../../slice/route-table/index.ts'
 import type { InstanceStatus } from '../runner/index.ts'
 import type { NodeLoad } from '../state/report.ts'
 
@@ -9,7 +9,7 @@ export type AgedFigure = LoadFigure & { readonly ageMs: number }
 
 type CpuUsage = { readonly cpuMs: number; readonly cores: number }
 
-type RouterReport = { readonly atMs: number; readonly answered: readonly Answered[] }
+type RouterReport = { readonly atMs: number; readonly answered: readonly InstanceTraffic[] }
 
 /** Computes the current load of this node's instances from the reports of its runner and router. */
 export class LoadMeter {
@@ -45,7 +45,7 @@ export class LoadMeter {
     for (const id of this.#routers.keys()) if (!this.#cpuUsage.has(id)) this.#routers.delete(id)
   }
 
-  noteRequests(router: string, answered: readonly Answered[]): void {
+  noteRequests(router: string, answered: readonly InstanceTraffic[]): void {
     this.#routers.set(router, { atMs: this.#clock.nowMs(), answered })
   }
 

@@ -25,7 +25,7 @@ export type Sample = {
 }
 
 /** An autoscaled slice and the observed state of its instances. */
-export type Observed = {
+export type ObservedSlice = {
   readonly blueprint: string
   readonly autoscaling: Autoscaling
   readonly desired: number
@@ -45,7 +45,7 @@ export type Loads = ReadonlyMap<NodeId, NodeLoad | undefined>
  * stale.
  */
 export function sampleOf(
-  { blueprint, autoscaling, desired, instances }: Observed,
+  { blueprint, autoscaling, desired, instances }: ObservedSlice,
   loads: Loads,
   atMs: number,
 ): Sample | undefined {

@@ -20,7 +20,7 @@ export function scaledSlices(
  * Returns the autoscaler state for a new version. The version starts with the current instance
  * counts, since the load is unchanged.
  */
-export function carriedOver(
+export function carryOverScaling(
   record: BlueprintRecord | undefined,
   next: Deployment,
 ): Scaled | undefined {

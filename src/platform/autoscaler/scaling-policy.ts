@@ -13,7 +13,7 @@ import type { Autoscaling } from '../blueprint/index.ts'
 import type { ScalingDecision } from '../state/records.ts'
 import type { Sample } from './sample.ts'
 
-export type Facts = {
+export type ScalingInput = {
   readonly autoscaling: Autoscaling
   /** The current desired instance count. */
   readonly current: number
@@ -52,7 +52,7 @@ const SCALE_UP_RATIO = 1.1
 const SCALE_DOWN_RATIO = 0.8
 
 /** Decides the next instance count. Returns undefined if there is nothing to change or record. */
-export function decideScale(input: Facts): Verdict | undefined {
+export function decideScale(input: ScalingInput): Verdict | undefined {
   const latest = input.samples.at(-1)
   if (latest === undefined || input.nowMs - latest.atMs > STALE_MS) return undefined
   return scaleUp(input) ?? scaleDown(input) ?? noteUnreported(input)
@@ -62,7 +62,7 @@ export function decideScale(input: Facts): Verdict | undefined {
  * Returns a verdict once when a metric becomes unreported, and once when all metrics are reported
  * again.
  */
-function noteUnreported(input: Facts): Verdict | undefined {
+function noteUnreported(input: ScalingInput): Verdict | undefined {
   const { current, last } = input
   if (!hasSamplesFor(input, PEAK_MS)) return undefined
   const recent = recentSamples(input, PEAK_MS).map(({ unreported }) => unreported)
@@ -101,7 +101,7 @@ const LACK_OF_MEMORY = 'the nodes lack memory'
  * Adds instances if the load has stayed above its target. At most doubles the count, since a
  * backlog shows that there are too few instances but not how many are needed.
  */
-function scaleUp(input: Facts): Verdict | undefined {
+function scaleUp(input: ScalingInput): Verdict | undefined {
   const { autoscaling, current, roomFor } = input
   if (current >= autoscaling.max) return undefined
   if (!hasSamplesFor(input, Math.max(PEAK_MS, autoscaling.warmUpMs))) return undefined
@@ -118,7 +118,7 @@ function scaleUp(input: Facts): Verdict | undefined {
  * Removes instances if the load has stayed low. At most halves the count, since the metrics may be
  * low only because there are so many instances.
  */
-function scaleDown(input: Facts): Verdict | undefined {
+function scaleDown(input: ScalingInput): Verdict | undefined {
   const { autoscaling, current, coolDownMs } = input
   if (current <= autoscaling.min || !hasSamplesFor(input, coolDownMs)) return undefined
   const samples = recentSamples(input, coolDownMs)
@@ -194,12 +194,12 @@ function demandOf(sample: Sample, { cpuCores, requests, load = {} }: Autoscaling
     .reduce((a, b) => (b.instances > a.instances ? b : a))
 }
 
-function hasSamplesFor({ samples: [first], nowMs }: Facts, periodMs: number): boolean {
+function hasSamplesFor({ samples: [first], nowMs }: ScalingInput, periodMs: number): boolean {
   return first !== undefined && nowMs - first.atMs >= periodMs
 }
 
 /** Returns the samples of the last `periodMs`. Always includes the latest sample. */
-function recentSamples({ samples, nowMs }: Facts, periodMs: number): readonly Sample[] {
+function recentSamples({ samples, nowMs }: ScalingInput, periodMs: number): readonly Sample[] {
   return samples.filter((sample) => nowMs - sample.atMs <= periodMs || sample === samples.at(-1))
 }
 

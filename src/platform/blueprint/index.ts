@@ -7,10 +7,10 @@ export { normalizeBlueprint } from './normalized-blueprint.ts'
 export {
   examineBlueprint,
   type FaultAt,
-  inOrder,
+  type ParsedBlueprint,
   parseBlueprint,
   readBlueprintTable,
-  type Written,
+  sortByLine,
 } from './parse.ts'
 export { type RegisteredRoute, registeredRoutes } from './registered-route.ts'
 export type { Route, RoutedCall } from './route.ts'

@@ -8,7 +8,7 @@ import { readLeniently, withDecimalsAsText } from './file-text.ts'
 import { keyOf } from './slice-spec.ts'
 
 /** A parsed blueprint with its source text and the line numbers of its keys. */
-export type Written = {
+export type ParsedBlueprint = {
   readonly text: string
   readonly blueprint: Blueprint
   readonly lineOf: (path: readonly PropertyKey[]) => number
@@ -17,7 +17,7 @@ export type Written = {
 export type FaultAt = { readonly line?: number | undefined; readonly detail: string }
 
 /** Parses a blueprint file, or returns all its errors with their line numbers. */
-export function parseBlueprint(file: Uint8Array): Result<Written, readonly FaultAt[]> {
+export function parseBlueprint(file: Uint8Array): Result<ParsedBlueprint, readonly FaultAt[]> {
   const { written, faults } = examineBlueprint(file)
   return written === undefined || faults.length > 0 ? err(faults) : ok(written)
 }
@@ -28,7 +28,7 @@ export function parseBlueprint(file: Uint8Array): Result<Written, readonly Fault
  */
 export function examineBlueprint(bytes: Uint8Array): {
   readonly faults: readonly FaultAt[]
-  readonly written?: Written
+  readonly written?: ParsedBlueprint
 } {
   const { errors, file } = readLeniently(bytes, readBlueprintTable)
   if (file === undefined) return { faults: errors }
@@ -38,9 +38,9 @@ export function examineBlueprint(bytes: Uint8Array): {
   if (errors.length > 0) {
     // A setting that seems to be missing may be on a line that could not be parsed.
     const others = invalid.filter(({ detail }) => !detail.endsWith('is missing'))
-    return { faults: inOrder([...errors, ...others.map(withLine)]) }
+    return { faults: sortByLine([...errors, ...others.map(withLine)]) }
   }
-  if (settings === undefined) return { faults: inOrder(invalid.map(withLine)) }
+  if (settings === undefined) return { faults: sortByLine(invalid.map(withLine)) }
   const { blueprint, faults } = readBlueprint(settings)
   // A default that replaces an invalid value must not cause follow-up errors.
   const isInvalid = (...path: string[]) =>
@@ -55,13 +55,13 @@ export function examineBlueprint(bytes: Uint8Array): {
   )
   const routes = blueprint.name === UNNAMED && invalid.length > 0 ? [] : blueprint.routes
   return {
-    faults: inOrder([...invalid, ...semanticFaults].map(withLine)),
+    faults: sortByLine([...invalid, ...semanticFaults].map(withLine)),
     written: { text: file.text, blueprint: { ...blueprint, slices, routes }, lineOf },
   }
 }
 
 /** Sorts errors by line number. */
-export function inOrder(faults: readonly FaultAt[]): readonly FaultAt[] {
+export function sortByLine(faults: readonly FaultAt[]): readonly FaultAt[] {
   return faults.toSorted((a, b) => (a.line ?? 0) - (b.line ?? 0))
 }
 

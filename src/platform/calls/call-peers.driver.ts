@@ -30,7 +30,7 @@ export class CallPeers {
     network.listen(CALL_CHANNEL, {
       receive: (from, payload) => this.#peerOf(from).receive(payload),
       connected: (id) => this.#peers.get(id)?.flush(),
-      disconnected: (id) => this.#peers.get(id)?.lost(),
+      disconnected: (id) => this.#peers.get(id)?.reset(),
       drained: (id) => this.#peers.get(id)?.flush(),
     })
   }
@@ -106,7 +106,7 @@ class Peer {
    * Resets the link after a disconnect. Responses to calls in flight may be lost, and the next
    * connection may come from a different process.
    */
-  lost(): void {
+  reset(): void {
     this.#queue = []
     this.#waitingBytes = 0
     this.link.close()

@@ -10,8 +10,8 @@ import { acceptLink } from '../../slice/calls/connect.tcp.ts'
 import { Instance } from '../../slice/calls/instance.tcp.ts'
 import {
   type CallLink,
+  type CallOutcome,
   type LocalPorts,
-  type Outcome,
   type OutcomeCallback,
   type Serve,
   unsent,
@@ -143,7 +143,7 @@ export class PlatformCalls {
     name: string,
     body: string | Uint8Array,
     waitMs: number,
-  ): Promise<Outcome> {
+  ): Promise<CallOutcome> {
     return new Promise((respond) => this.call(principal, name, body, waitMs, respond))
   }
 
@@ -190,7 +190,7 @@ export class PlatformCalls {
     else this.#localInstance(port).call(name.slice(slashAt + 1), body, waitMs, respond)
   }
 
-  #routeOf(principal: Principal, name: string): Route | Outcome {
+  #routeOf(principal: Principal, name: string): Route | CallOutcome {
     this.#currentNames()
     const { instanceOf = '' } = principal
     const cached = this.#routes.get(instanceOf)?.get(name)
@@ -213,7 +213,7 @@ export class PlatformCalls {
     name: string,
     method: string,
     { instanceOf: caller }: Principal,
-  ): Route | Outcome | undefined {
+  ): Route | CallOutcome | undefined {
     const found = this.#names.findService(name, caller)
     const targetOf = found && this.#options.perBlueprint(found.service)
     if (found === undefined || targetOf === undefined) return undefined
@@ -222,7 +222,7 @@ export class PlatformCalls {
     return { method, groups: [[targetOf(blueprint.value)]] }
   }
 
-  #sliceRoute(name: string, method: string, { instanceOf }: Principal): Route | Outcome {
+  #sliceRoute(name: string, method: string, { instanceOf }: Principal): Route | CallOutcome {
     const found = this.#names.find(name, instanceOf)
     if (!found.ok) return { ok: false, error: found.error, mayRepeat: true }
     const { instances, canary } = found.value
@@ -246,7 +246,7 @@ export class PlatformCalls {
     ]
   }
 
-  #noInstance({ instanceOf }: Principal, name: string): Outcome {
+  #noInstance({ instanceOf }: Principal, name: string): CallOutcome {
     const found = this.#names.find(name.slice(0, name.lastIndexOf('/')), instanceOf)
     if (!found.ok) return { ok: false, error: found.error, mayRepeat: true }
     const { blueprint, slice } = found.value

@@ -16,7 +16,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { scanPages } from '../../base/scan.ts'
 
 /** Error for a write to maps that have exceeded their owner's size limit. */
-export type Full = { readonly kind: 'full'; readonly detail: string }
+export type MapsFull = { readonly kind: 'full'; readonly detail: string }
 
 type Write = {
   /** The new value, or undefined to delete the entry. */
@@ -55,7 +55,7 @@ export class SliceMaps {
     owner: string,
     sortKey: string,
     { value, condition, requestId }: Write,
-  ): Promise<Result<Version, Conflict | Unavailable | OutcomeUnknown | NoSpace | Full>> {
+  ): Promise<Result<Version, Conflict | Unavailable | OutcomeUnknown | NoSpace | MapsFull>> {
     const hasRoom =
       value === undefined || (await this.#hasRoom(owner, sortKey.length + value.length))
     if (!hasRoom) {

@@ -49,7 +49,7 @@ export class BlueprintStore {
       found: BlueprintRecord | undefined,
     ) => Result<BlueprintRecord | undefined, PlatformRefusal>,
     related?: (records: Records) => ControlChange,
-  ): Promise<Result<Changed, PlatformRefusal>> {
+  ): Promise<Result<RecordChange, PlatformRefusal>> {
     const { control, state, newRequestId } = this.#options
     const key = BLUEPRINTS + name
     return retryOnConflict(err(CONTENDED), async () => {
@@ -90,7 +90,7 @@ export class BlueprintStore {
   }
 }
 
-export type Changed = {
+export type RecordChange = {
   readonly before: BlueprintRecord | undefined
   readonly after: BlueprintRecord | undefined
 }

@@ -1,5 +1,5 @@
 import { err, ok, type Result } from '../../base/result.ts'
-import { carriedOver, scaledSlices } from '../autoscaler/scaled.ts'
+import { carryOverScaling, scaledSlices } from '../autoscaler/scaled.ts'
 import type { PlatformRefusal } from '../refusal.ts'
 import type { BlueprintRecord, DeployedSlice, Deployment } from '../state/records.ts'
 import { successorOf, withOutgoing } from '../state/revisions.ts'
@@ -27,7 +27,7 @@ export function withVersion(
   percent: number | undefined,
 ): Result<BlueprintRecord, PlatformRefusal> {
   const { failed } = record === undefined ? {} : withoutCanary(record, version)
-  const scaled = carriedOver(record, version)
+  const scaled = carryOverScaling(record, version)
   if (percent === undefined) {
     const good = record?.state === 'healthy' ? record.desired : record?.good
     return ok(withOutgoing(record, { desired: version, good, state: 'changing', failed, scaled }))
@@ -52,7 +52,8 @@ export function withVersion(
     return err(refusal(`${name} ${reason}, so two versions of it cannot run side by side`))
   }
   // If the same canary is applied again, keep its version and change only its share.
-  const kept = canary !== undefined && isSame(canary.version, version) ? canary.version : version
+  const kept =
+    canary !== undefined && isEquivalent(canary.version, version) ? canary.version : version
   const next: BlueprintRecord = {
     desired,
     state: 'healthy',
@@ -69,13 +70,14 @@ export function withVersion(
  */
 export function withoutCanary(record: BlueprintRecord, next?: Deployment): BlueprintRecord {
   const { canary, ...rest } = record
-  if (canary === undefined || (next !== undefined && isSame(canary.version, next))) return rest
+  if (canary === undefined || (next !== undefined && isEquivalent(canary.version, next)))
+    return rest
   const failed = [...(record.failed ?? []), canary.version.revision].slice(-FAILED_MAX)
   return withOutgoing(record, { ...rest, failed })
 }
 
 /** Reports whether two deployments are interchangeable, ignoring restarts and manual scaling. */
-export function isSame(a: Deployment, b: Deployment): boolean {
+export function isEquivalent(a: Deployment, b: Deployment): boolean {
   const fingerprint = ({ slices, routes, requires, environment }: Deployment) =>
     JSON.stringify([
       slices.map((it) => [

@@ -69,7 +69,7 @@ export function unknownSecrets(
       return [{ path, detail }]
     }
     const isBinary = found.record.base64 !== undefined
-    return isBinary && setting !== 'files' ? [{ path, detail: notText(secret) }] : []
+    return isBinary && setting !== 'files' ? [{ path, detail: binarySecretMessage(secret) }] : []
   })
 }
 
@@ -89,7 +89,7 @@ export function invalidServiceSettings(
 }
 
 /** Returns the error message for a binary secret in `env` or `config`. */
-export function notText(secret: string): string {
+export function binarySecretMessage(secret: string): string {
   return `the secret "${secret}" is not UTF-8 text, so it cannot be an environment variable: use it in the "files" setting instead`
 }
 
@@ -102,7 +102,7 @@ export function usesProgramSettings({ files, ports, isWorker }: SliceSpec): bool
  * Returns the reason why a `release` token may not make this change, or undefined if the change is
  * allowed.
  */
-export function overreachOf(
+export function releaseTokenViolation(
   { name, environment, routeHost, slices, requires, routes, caches, services }: Blueprint,
   { by, releases }: Author,
   current: Deployment | undefined,
@@ -169,7 +169,7 @@ function describeSlice({ name, artifact, isNamed }: SliceSpec): string {
  * state value, given the slices in `running`. The limits allow for two versions, a log excerpt, and
  * a third more instances during a rollout.
  */
-export function oversizeOf(
+export function sizeLimitViolation(
   desired: Pick<Deployment, 'name' | 'slices'>,
   running = desired.slices,
 ): string | undefined {
@@ -199,7 +199,7 @@ const ENTRIES_BYTES_MAX = 48 * 1_024
  * Returns an error for each slice that cannot be placed alongside the instances of other
  * blueprints.
  */
-export function misfits(
+export function placementFaults(
   name: string,
   slices: readonly DeployedSlice[],
   { assignments, blueprints }: Records,
@@ -216,7 +216,7 @@ export function misfits(
   return slices.flatMap((slice) => {
     const wanted = wantedOf(slice)
     for (let count = 0; count < slice.instances; count++) {
-      if (placer.take(wanted) !== undefined) continue
+      if (placer.reserve(wanted) !== undefined) continue
       const prefix =
         slice.instances === 1
           ? ''

@@ -22,9 +22,9 @@ import {
 } from '../state/records.ts'
 import { waitForFeature } from '../state/wait-for-feature.driver.ts'
 import { BlueprintStore } from './blueprint-store.driver.ts'
-import { isSame, withoutCanary, withVersion } from './canary.ts'
-import { type Author, overreachOf, unknownSecrets } from './checks.ts'
-import type { Past, PlatformHistory } from './history.driver.ts'
+import { isEquivalent, withoutCanary, withVersion } from './canary.ts'
+import { type Author, releaseTokenViolation, unknownSecrets } from './checks.ts'
+import type { PastVersion, PlatformHistory } from './history.driver.ts'
 import { javaContextOf, withAvailableJava } from './java-versions.ts'
 import { KeptJars } from './kept-jars.driver.ts'
 import { type DeploymentPlan, planDeployment } from './plan.driver.ts'
@@ -128,7 +128,7 @@ export class Deployments {
         return err({ kind: 'conflict', detail: `${name} has no canary`, next })
       }
       const { version } = found.canary
-      const violation = overreachOf(version, author, found.desired)
+      const violation = releaseTokenViolation(version, author, found.desired)
       if (violation !== undefined) return err({ kind: 'forbidden', detail: violation })
       return withVersion(found, version, undefined)
     })
@@ -158,7 +158,7 @@ export class Deployments {
     if (!versionHistory.ok) return err(unavailable(versionHistory.error.reason))
     const failed = new Set(current.failed)
     const earlier = versionHistory.value.filter(
-      (past) => !isSame(past, current.desired) && !failed.has(past.revision),
+      (past) => !isEquivalent(past, current.desired) && !failed.has(past.revision),
     )
     const past =
       revision === undefined
@@ -180,7 +180,7 @@ export class Deployments {
   }
 
   /** Applies a past revision with the current secrets, since an old value may have been revoked. */
-  async #reapply(past: Past, author: Author): Promise<Result<RolledBack, PlatformRefusal>> {
+  async #reapply(past: PastVersion, author: Author): Promise<Result<RolledBack, PlatformRefusal>> {
     const { state, statusReports, isKnownByAll } = this.#options
     await statusReports.ask()
     const { records } = state
@@ -210,7 +210,7 @@ export class Deployments {
           `the secret "${secret}" has changed since revision ${past.revision}, and the rollback uses its current value`,
         )
       }
-      for (const reason of await this.#keptJars.blocksOn(slice)) {
+      for (const reason of await this.#keptJars.blockReasons(slice)) {
         notes.add(`${slice.name} is being rolled back to a blocked version. ${reason}`)
       }
     }
@@ -274,7 +274,7 @@ export class Deployments {
   #dataChange(
     name: string,
     records: Records,
-    past: readonly Past[],
+    past: readonly PastVersion[],
     withData: boolean,
   ): ControlChange {
     const { services, directories } = this.#options
@@ -298,7 +298,7 @@ export class Deployments {
   async #cancelCanary(name: string, author: Author): Promise<Result<Deployment, PlatformRefusal>> {
     const canceled = await this.#store.change(name, (found) => {
       if (found === undefined) return err(this.unknown(name))
-      const violation = overreachOf(found.desired, author, found.desired)
+      const violation = releaseTokenViolation(found.desired, author, found.desired)
       return violation === undefined
         ? ok(withoutCanary(found))
         : err({ kind: 'forbidden', detail: violation })
@@ -324,7 +324,7 @@ export class Deployments {
     const versionHistory = await history.versions(name)
     if (!versionHistory.ok) return err(unavailable(versionHistory.error.reason))
     const written = await this.#store.change(name, (found) => {
-      const violation = overreachOf(deployment, author, found?.desired)
+      const violation = releaseTokenViolation(deployment, author, found?.desired)
       if (violation !== undefined) return err({ kind: 'forbidden', detail: violation })
       const known = [...(found === undefined ? [] : versionsIn(found)), ...versionHistory.value]
       const revision = 1 + Math.max(0, ...known.map((version) => version.revision))
@@ -349,7 +349,7 @@ export class Deployments {
 
   /** Removes the oldest versions beyond `VERSIONS_KEPT`, except versions that are in use. */
   async #pruneHistory(
-    versionHistory: readonly Past[],
+    versionHistory: readonly PastVersion[],
     current: readonly Deployment[],
   ): Promise<void> {
     const old = versionHistory.slice(0, Math.max(0, versionHistory.length + 1 - VERSIONS_KEPT))
@@ -360,7 +360,7 @@ export class Deployments {
   }
 
   /** Removes versions from the history and releases their jars. */
-  async #removeVersions(versions: readonly Past[]): Promise<void> {
+  async #removeVersions(versions: readonly PastVersion[]): Promise<void> {
     for (const { name, revision, slices } of versions) {
       // If the removal fails, the version remains a rollback target and still needs its jars.
       if (await this.#options.history.forget(name, revision)) await this.#keptJars.release(slices)

@@ -1,6 +1,6 @@
 import { DEFAULT_ENVIRONMENT } from '../blueprint/index.ts'
 import { ownersOf } from '../calls/name-ranks.ts'
-import { ownedRoutes, type RouteRecords, rivalText } from '../routes/owned-routes.ts'
+import { describeRouteConflict, ownedRoutes, type RouteRecords } from '../routes/owned-routes.ts'
 import { type Deployment, sliceOf } from '../state/records.ts'
 
 /**
@@ -45,6 +45,6 @@ function routeWarnings(next: Deployment, records: RouteRecords): string[] {
       return builds.some((build) => sliceOf(record, build)?.jar.digest === jar.digest)
     })
     if (rival === undefined) return []
-    return `${rivalText(rival)}, which runs the same jar. ${name} will not start if it registers that route too. To avoid this, set another route_host in [blueprint]`
+    return `${describeRouteConflict(rival)}, which runs the same jar. ${name} will not start if it registers that route too. To avoid this, set another route_host in [blueprint]`
   })
 }

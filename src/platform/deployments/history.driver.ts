@@ -5,7 +5,7 @@ import { scanAll } from '../../base/scan.ts'
 import type { Deployment } from '../state/records.ts'
 
 /** An applied version of a blueprint, with its source text. */
-export type Past = Deployment & { readonly text: string }
+export type PastVersion = Deployment & { readonly text: string }
 
 /**
  * The past versions of blueprints. They are stored in the map, since the control state has to stay
@@ -20,12 +20,12 @@ export class PlatformHistory {
     this.#newRequestId = newRequestId
   }
 
-  keep(past: Past): Promise<boolean> {
+  keep(past: PastVersion): Promise<boolean> {
     return this.#put(`blueprint ${past.name}`, String(past.revision).padStart(9, '0'), past)
   }
 
   /** Returns the stored versions of a blueprint, oldest first. */
-  versions(name: string): Promise<Result<readonly Past[], Unavailable>> {
+  versions(name: string): Promise<Result<readonly PastVersion[], Unavailable>> {
     return this.#all(`blueprint ${name}`)
   }
 

@@ -2,7 +2,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { type SliceSpec, secretOf } from '../blueprint/index.ts'
 import type { InstanceSpec } from '../runner/index.ts'
 import type { Read, SecretRecord } from '../state/records.ts'
-import { notText, secretsIn } from './checks.ts'
+import { binarySecretMessage, secretsIn } from './checks.ts'
 
 export type InstanceSettings = {
   readonly env: Readonly<Record<string, string>>
@@ -22,7 +22,8 @@ export function settingsOf(
   for (const { secret, setting } of secretsIn(slice)) {
     const found = secrets.get(secret)?.record
     if (found === undefined) return err({ detail: `there is no secret "${secret}"` })
-    if (setting !== 'files' && found.base64 !== undefined) return err({ detail: notText(secret) })
+    if (setting !== 'files' && found.base64 !== undefined)
+      return err({ detail: binarySecretMessage(secret) })
   }
   const secretFor = (value: string) => secrets.get(secretOf(value) ?? '')?.record
   const ports = (slice.ports ?? []).map((name) => [`PORT_${name.toUpperCase()}`, `{port:${name}}`])

@@ -88,7 +88,7 @@ export class KeptJars {
   }
 
   /** Returns the reason for each of a slice's jars that the repository currently blocks. */
-  async blocksOn({ jar, dependencies }: SliceJars): Promise<readonly string[]> {
+  async blockReasons({ jar, dependencies }: SliceJars): Promise<readonly string[]> {
     const listed = dependencies && (await readClassPathList(this.#blobs, dependencies.list.digest))
     const libraries = listed?.ok ? listed.value.map(({ artifact }) => artifact) : []
     const reasons: string[] = []

@@ -5,7 +5,7 @@ import type { PlatformRefusal } from '../refusal.ts'
 import type { BlueprintRecord, Deployment } from '../state/records.ts'
 import { BlueprintStore, type BlueprintStoreOptions } from './blueprint-store.driver.ts'
 import { canarySlices } from './canary.ts'
-import { misfits, oversizeOf } from './checks.ts'
+import { placementFaults, sizeLimitViolation } from './checks.ts'
 import { javaContextOf, missingJavaOf } from './java-versions.ts'
 import { withRestart, withScale } from './operations.ts'
 
@@ -63,8 +63,13 @@ export class Operations {
     const { state, statusReports } = this.#options
     const { desired, scaled } = record
     const running = [...scaledSlices(desired.slices, scaled), ...canarySlices(record)]
-    const [placementFault] = misfits(desired.name, running, state.records, statusReports.hosts())
-    return placementFault?.detail ?? oversizeOf(desired, running)
+    const [placementFault] = placementFaults(
+      desired.name,
+      running,
+      state.records,
+      statusReports.hosts(),
+    )
+    return placementFault?.detail ?? sizeLimitViolation(desired, running)
   }
 
   async #commit(

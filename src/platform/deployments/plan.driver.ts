@@ -9,13 +9,13 @@ import {
   workerMinHealthyMsOf,
 } from '../blueprint/index.ts'
 import { directoryNotes } from '../data/directory-list.ts'
-import { lackedMethods } from '../launch/module-methods.disk.ts'
+import { missingMethods } from '../launch/module-methods.disk.ts'
 import { ownedRoutes, superfluousRoutes } from '../routes/owned-routes.ts'
 import type { Artifacts } from '../services/catalog.driver.ts'
 import { readClassPathList } from '../state/class-path-list.ts'
 import type { Deployment, Records } from '../state/records.ts'
 import { changesOf } from './changes.ts'
-import { misfits, unreplacedSecrets } from './checks.ts'
+import { placementFaults, unreplacedSecrets } from './checks.ts'
 import { environmentWarnings } from './environment-warnings.ts'
 import { javaWarnings } from './java-versions.ts'
 import type { ResolvedSlice } from './slice-resolver.driver.ts'
@@ -92,7 +92,7 @@ function earlyStopWarnings(
     (old) => !old.isSingleton && !old.hasData && slices.every((it) => it.name !== old.name),
   )
   if (removed.length === 0) return []
-  if (misfits(name, [...removed, ...slices], records, hosts).length === 0) return []
+  if (placementFaults(name, [...removed, ...slices], records, hosts).length === 0) return []
   const names = removed.map((it) => it.name).join(', ')
   return [
     `the nodes do not have enough memory for both revisions, so instances of ${names} will stop before the new revision is fully running`,
@@ -136,7 +136,7 @@ async function missingMethodWarnings(
     if (calls.length === 0) return []
     const file = await jars.path(jar.digest)
     if (!file.ok) return []
-    const missing = await lackedMethods(file.value, [...new Set(calls)])
+    const missing = await missingMethods(file.value, [...new Set(calls)])
     return missing.map(
       (method) =>
         `[routing] refers to the method ${method}, but that method was not found in ${name}`,

@@ -1,7 +1,12 @@
 import { err, ok, type Result } from '../../base/result.ts'
 import type { JarFiles } from '../agent/jars.disk.ts'
 import type { StatusReports } from '../agent/status-reports.driver.ts'
-import { type Blueprint, type FaultAt, inOrder, type Written } from '../blueprint/index.ts'
+import {
+  type Blueprint,
+  type FaultAt,
+  type ParsedBlueprint,
+  sortByLine,
+} from '../blueprint/index.ts'
 import {
   mixedCluster,
   type PlatformFeature,
@@ -17,9 +22,9 @@ import { canarySlices, withVersion } from './canary.ts'
 import {
   type Author,
   invalidServiceSettings,
-  misfits,
-  overreachOf,
-  oversizeOf,
+  placementFaults,
+  releaseTokenViolation,
+  sizeLimitViolation,
   unknownSecrets,
   usesProgramSettings,
 } from './checks.ts'
@@ -82,7 +87,7 @@ export class Preflight {
     const read = await state.read()
     if (!read.ok) return err(unavailable(read.error.reason))
     const current = read.value.blueprints.get(blueprint.name)?.record.desired
-    const violation = overreachOf(blueprint, author, current)
+    const violation = releaseTokenViolation(blueprint, author, current)
     return violation === undefined ? ok(current) : err({ kind: 'forbidden', detail: violation })
   }
 
@@ -91,7 +96,7 @@ export class Preflight {
    * including `fileFaults`.
    */
   async check(
-    { blueprint, lineOf }: Written,
+    { blueprint, lineOf }: ParsedBlueprint,
     fileFaults: readonly FaultAt[],
     { by, reader }: Author,
     { isDryRun, percent }: { readonly isDryRun: boolean; readonly percent: number | undefined },
@@ -129,17 +134,17 @@ export class Preflight {
     const wanted = planned.ok
       ? [...planned.value.desired.slices, ...canarySlices(planned.value)]
       : []
-    const tooLarge = oversizeOf(deployment, wanted)
+    const tooLarge = sizeLimitViolation(deployment, wanted)
     const clusterFaults = [
       ...results.flatMap((result) => (result.ok ? [] : result.error)),
       ...unknownSecrets(blueprint, records),
       ...invalidServiceSettings(blueprint, descriptors),
       ...takenRoutes(deployment, records),
       ...(tooLarge === undefined ? [] : [{ path: ['slices'], detail: tooLarge }]),
-      ...misfits(blueprint.name, wanted, records, statusReports.hosts()),
+      ...placementFaults(blueprint.name, wanted, records, statusReports.hosts()),
     ]
     const located = clusterFaults.map(({ path, detail }) => ({ line: lineOf(path), detail }))
-    const faults = inOrder([...fileFaults, ...located])
+    const faults = sortByLine([...fileFaults, ...located])
     if (faults.length === 0 && required.ok && planned.ok)
       return ok({ deployment, resolved, records })
     await this.#kept.release(slices)

@@ -19,7 +19,7 @@ import { chooseJava, type JavaContext, withJava } from './java-versions.ts'
 import { currentVersions } from './secret-versions.ts'
 
 /** The context in which a blueprint's slices are resolved. */
-export type Resolution = ClassPathParts & {
+export type ResolutionContext = ClassPathParts & {
   readonly blueprint: Blueprint
   readonly jars: JarFiles
   readonly secrets: Records['secrets']
@@ -41,7 +41,7 @@ export type ResolvedSlice = {
  */
 export async function resolveSlice(
   slice: SliceSpec,
-  resolution: Resolution,
+  resolution: ResolutionContext,
 ): Promise<Result<ResolvedSlice, Fault>> {
   const { blueprint, kept, secrets, clientKeys, running, services } = resolution
   const path = ['slices', keyOf(slice)]
@@ -82,7 +82,7 @@ type JarInfo = {
 async function examine(
   slice: SliceSpec,
   { jar, coordinates }: { readonly jar: Jar; readonly coordinates: string },
-  resolution: Resolution,
+  resolution: ResolutionContext,
 ): Promise<Result<JarInfo, string>> {
   const file = await resolution.jars.path(jar.digest)
   if (!file.ok) return err(file.error.detail)

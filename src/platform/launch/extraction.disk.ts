@@ -8,7 +8,7 @@ import type { Entry, ZipFile } from 'yauzl'
 import { ZipFile as NewZipFile } from 'yazl'
 import { renameDurably, syncDirectory } from '../../base/durable-file.disk.ts'
 import { digestOfFile } from '../../base/file-digest.disk.ts'
-import { discardedBuffer } from '../../base/garbage-collector.process.ts'
+import { noteDiscardedBuffer } from '../../base/garbage-collector.process.ts'
 import { SingleFlight } from '../../base/single-flight.ts'
 import { foldLine, MANIFEST_PATH, parseAttributes } from '../../slice/index.ts'
 import { fileNameOf, manifestOfExtracted, nameInExtracted } from './extracted.ts'
@@ -72,7 +72,7 @@ export async function linkClassPath(
 
 /** Hard-links `jar` to `path` and returns `path`. Returns `jar` if the link cannot be created. */
 export function linkJar(jar: string, path: string): Promise<string> {
-  return jarLinks.of(path, async () => {
+  return jarLinks.run(path, async () => {
     if (await hasSameContent(jar, path)) return path
     await rm(path, { force: true })
     return link(jar, path).then(
@@ -134,7 +134,7 @@ function createDirectory(
   write: WriteFiles,
   isIntact = () => exists(directory),
 ): Promise<void> {
-  return directoryCreations.of(directory, async () => {
+  return directoryCreations.run(directory, async () => {
     if (await isIntact()) return
     const staging = `${directory}.part`
     // A killed process may have left a partial directory.
@@ -215,7 +215,7 @@ async function* contentOf(zip: ZipFile, entry: Entry): AsyncGenerator<Buffer> {
   for await (const chunk of (await zip.openReadStreamPromise(entry)) as AsyncIterable<Buffer>) {
     sum = crc32(chunk, sum)
     yield chunk
-    discardedBuffer(chunk.length)
+    noteDiscardedBuffer(chunk.length)
   }
   if (sum !== entry.crc32) throw new Error(`${entry.fileName} is damaged`)
 }

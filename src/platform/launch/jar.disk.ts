@@ -30,7 +30,7 @@ export async function inspectJar(
   const key = `${path} ${size} ${mtimeNs} ${isThin}`
   const known = programs.get(key)
   if (known !== undefined) return ok(known)
-  const program = await inspections.of(key, () => readProgram(path, isThin))
+  const program = await inspections.run(key, () => readProgram(path, isThin))
   if (program.ok) programs.set(key, program.value)
   return program
 }

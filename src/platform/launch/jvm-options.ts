@@ -65,7 +65,7 @@ export function systemProperties(
  * Returns the JVM options that the user has set in `env`, in the order in which Java applies them.
  * References to option files are expanded if the file is in `files`.
  */
-export function ownOptions(
+export function userJvmOptions(
   env: Readonly<Record<string, string>>,
   version: number,
   files: ReadonlyMap<string, string> = new Map(),
@@ -87,7 +87,7 @@ function splitOptions(text: string): readonly string[] {
 }
 
 /** Reports whether the user has configured class data sharing. */
-export function sharesClassesItself(userOptions: readonly string[]): boolean {
+export function configuresClassSharing(userOptions: readonly string[]): boolean {
   const sharing =
     /^-Xshare|^-XX:\+?(\w*SharedArchive|SharedClassList|DumpLoaded|ArchiveClasses|AOT)/
   return userOptions.some((option) => sharing.test(option))

@@ -7,7 +7,12 @@ import { errorMessage } from '../../base/text.ts'
 import { extractAll, extractNested, linkClassPath, linkJar } from './extraction.disk.ts'
 import { inspectJar } from './jar.disk.ts'
 import { findJavas, type Java } from './javas.process.ts'
-import { jvmOptions, ownOptions, sharesClassesItself, systemProperties } from './jvm-options.ts'
+import {
+  configuresClassSharing,
+  jvmOptions,
+  systemProperties,
+  userJvmOptions,
+} from './jvm-options.ts'
 import { LISTENING, shutdownVariables } from './listening.ts'
 import type { HostedModule } from './module-host.driver.ts'
 import type { ClassPath, JarRefusal, Program } from './program.ts'
@@ -130,7 +135,7 @@ async function prepareJavaCommand(
   }
   const jar = await jarToRun(program, options, paths)
   const files = new Map(Object.entries(options.files ?? {}))
-  const userOptions = ownOptions(env, java.version, files)
+  const userOptions = userJvmOptions(env, java.version, files)
   const hasPidFile =
     usesPlay && !userOptions.some((option) => /^-D(play\.server\.)?pidfile\./.test(option))
   const defaults = [
@@ -138,7 +143,7 @@ async function prepareJavaCommand(
     ...(hasPidFile ? NO_PID_FILE : []),
     ...systemProperties(userPropertiesOf(options, paths), userOptions),
   ]
-  const sharing = sharesClassesItself(userOptions)
+  const sharing = configuresClassSharing(userOptions)
     ? []
     : await shareClasses({ java, jar, home, work, user })
   return ok({

@@ -105,7 +105,7 @@ process.once('SIGTERM', async () => {
   for (const each of upgraded) each?.leave()
   const abortTimer = setTimeout(() => {
     server?.closeAllConnections()
-    for (const each of upgraded) each?.cut()
+    for (const each of upgraded) each?.destroy()
   }, DRAIN_TIMEOUT_MS)
   await serverClosed
   clearTimeout(abortTimer)
@@ -188,7 +188,7 @@ function dispatch(...[request, response]: Parameters<RequestListener>): void {
   const hasHttp = handler !== undefined || routes !== undefined
   if ((methods !== undefined || !hasHttp) && request.headers['aether-call'] !== undefined) {
     callServer()
-      .then((it) => it.answer(request, response))
+      .then((it) => it.handle(request, response))
       .catch(logFailure)
     return
   }

@@ -6,7 +6,7 @@ import { inspectJar, withJar } from './jar.disk.ts'
  * Returns the `methods` that a slice's module cannot define, because its source never mentions
  * their names. Returns none if the jar is not a module, or if the module imports other files.
  */
-export async function lackedMethods(
+export async function missingMethods(
   path: string,
   methods: readonly string[],
 ): Promise<readonly string[]> {

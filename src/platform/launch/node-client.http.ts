@@ -2,10 +2,10 @@ import { Agent, type AgentOptions } from 'node:http'
 import { Agent as SecureAgent } from 'node:https'
 import { setTimeout as sleep } from 'node:timers/promises'
 import {
-  askNode,
   type NodeRequest,
   type NodeResponse,
   type OwnNode,
+  requestNode,
 } from '../../slice/ask-node.http.ts'
 import { currentCall } from '../../slice/calls/callee.driver.ts'
 import { contextError } from '../../slice/context-error.ts'
@@ -49,7 +49,7 @@ export class NodeClient {
 
   /** Sends a request without retries. Rejects if there is no response within `waitMs`. */
   send(request: NodeRequest, waitMs: number): Promise<NodeResponse> {
-    return askNode(this.#node, request, AbortSignal.timeout(Math.max(1, Math.ceil(waitMs))))
+    return requestNode(this.#node, request, AbortSignal.timeout(Math.max(1, Math.ceil(waitMs))))
   }
 }
 

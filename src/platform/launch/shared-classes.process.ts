@@ -31,7 +31,7 @@ export type SharedClasses = {
  */
 export function shareClasses(shared: SharedClasses): Promise<readonly string[]> {
   // Concurrent instances must not get the option before the options file has been written.
-  return preparations.of(`${shared.work} ${shared.java.path}`, () => prepare(shared))
+  return preparations.run(`${shared.work} ${shared.java.path}`, () => prepare(shared))
 }
 
 const preparations = new SingleFlight<readonly string[]>()
@@ -90,7 +90,7 @@ async function makeArchive(
     '-jar',
     jar,
   ]
-  const isDone = await archiveBuilds.take(async () => {
+  const isDone = await archiveBuilds.run(async () => {
     const signal = AbortSignal.timeout(ARCHIVE_TIMEOUT_MS)
     const child = spawn(java.path, args, { cwd: work, env: {}, stdio: 'ignore', signal, ...user })
     child.on('spawn', () => setPriority(child.pid ?? 0, constants.priority.PRIORITY_LOW))

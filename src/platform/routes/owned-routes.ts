@@ -154,7 +154,7 @@ export function mayRun(
  * Returns the routes that a build's registration must not conflict with. A canary may share the
  * routes of a slice that it renames.
  */
-export function routesBeside(
+export function reservedRoutes(
   blueprint: string,
   build: string,
   records: RouteRecords,
@@ -170,7 +170,7 @@ export function routesBeside(
  * Returns another slice's route for the same requests. A route can move between the slices of one
  * blueprint, so within a blueprint only the desired version's routes conflict.
  */
-export function rivalOf(
+export function conflictingRoute(
   route: RoutePattern,
   { blueprint, slice }: Pick<OwnedRoute, 'blueprint' | 'slice'>,
   owned: readonly OwnedRoute[],
@@ -182,7 +182,7 @@ export function rivalOf(
 }
 
 /** Describes a route conflict. A route needs a single owner, or either slice might serve it. */
-export function rivalText({ blueprint, slice, ...route }: OwnedRoute): string {
+export function describeRouteConflict({ blueprint, slice, ...route }: OwnedRoute): string {
   return `${routeText(route)} belongs to the slice "${slice}" of the blueprint "${blueprint}"`
 }
 
@@ -244,8 +244,8 @@ export function takenRoutes(desired: Deployment, records: RouteRecords): Fault[]
   const blueprints = new Map(records.blueprints).set(name, { record, revision: 0 })
   const owned = ownedRoutes({ ...records, blueprints })
   return routes.flatMap((route) => {
-    const conflict = rivalOf(route, { blueprint: name, slice: route.slice }, owned)
+    const conflict = conflictingRoute(route, { blueprint: name, slice: route.slice }, owned)
     if (conflict === undefined) return []
-    return [{ path: ['routing', routeText(route)], detail: rivalText(conflict) }]
+    return [{ path: ['routing', routeText(route)], detail: describeRouteConflict(conflict) }]
   })
 }

@@ -12,7 +12,7 @@ export type ListedRoute = Omit<Route, 'targets' | 'canary'> & {
 }
 
 /** The parts of a request that determine its route. */
-export type AskedRequest = {
+export type RouteQuery = {
   readonly method: string
   /** Path without the query string. */
   readonly path: string
@@ -27,14 +27,14 @@ export function requestOf(
   method: string,
   target: string,
   host: string | null,
-): AskedRequest | undefined {
+): RouteQuery | undefined {
   const parsed = parseTarget(target)
   if (parsed === undefined) return undefined
   return { method: method.toUpperCase(), path: parsed.path, host: host ?? parsed.host }
 }
 
 /** Result of a route test: the route that serves a request, and why other routes do not. */
-export type RouteTest = AskedRequest & {
+export type RouteTest = RouteQuery & {
   readonly route: ListedRoute | undefined
   /** Error status that the router would return. Undefined if an instance serves the request. */
   readonly refusal: 404 | 405 | 503 | undefined
@@ -50,7 +50,7 @@ export function listedRoutes(placed: readonly PlacedRoute[]): readonly ListedRou
   return placed.map(toListedRoute).sort((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1))
 }
 
-export function testRoute(placed: readonly PlacedRoute[], request: AskedRequest): RouteTest {
+export function testRoute(placed: readonly PlacedRoute[], request: RouteQuery): RouteTest {
   const { method, path, host } = request
   const used = placed.flatMap(({ route, isUsed }) => (isUsed ? route : []))
   const found = new RouteFinder(used).find(method, path, host)?.route

@@ -16,7 +16,7 @@ import {
 } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
 import { waitForFeature } from '../state/wait-for-feature.driver.ts'
-import { mayRun, rivalOf, rivalText, routesBeside } from './owned-routes.ts'
+import { conflictingRoute, describeRouteConflict, mayRun, reservedRoutes } from './owned-routes.ts'
 
 export type RouteRegistryOptions = {
   readonly control: ControlStore
@@ -49,7 +49,7 @@ export class RouteRegistry {
   async register(registrar: Registrar, input: unknown): Promise<Result<void, PlatformRefusal>> {
     if (!(await waitForFeature(() => this.#options.isKnownByAll('routes'))))
       return err(MIXED_CLUSTER)
-    return (await this.#writeLock.take(() => this.#replace(registrar, input))) ?? err(BUSY)
+    return (await this.#writeLock.run(() => this.#replace(registrar, input))) ?? err(BUSY)
   }
 
   /** Deletes the routes of builds that can no longer run. */
@@ -95,12 +95,12 @@ export class RouteRegistry {
       const routes = parsed.value
       const value = encodeRecord({ routes })
       if (encodeRecord(existing?.record ?? { routes: [] }) === value) return ok(undefined)
-      const owned = routesBeside(blueprint, build, records)
+      const owned = reservedRoutes(blueprint, build, records)
       for (const route of routes) {
-        const conflict = rivalOf(route, { blueprint, slice }, owned)
+        const conflict = conflictingRoute(route, { blueprint, slice }, owned)
         if (conflict === undefined) continue
         const next = `aether blueprint status ${shellWord(conflict.blueprint)}`
-        return err({ kind: 'conflict', detail: rivalText(conflict), next })
+        return err({ kind: 'conflict', detail: describeRouteConflict(conflict), next })
       }
       const written = await control.write(
         [

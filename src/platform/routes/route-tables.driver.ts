@@ -71,7 +71,7 @@ export class RouteTables {
   }
 
   /** Waits until the router, if there is one, uses the current route table. */
-  async untilTaken(): Promise<void> {
+  async waitUntilApplied(): Promise<void> {
     const isApplied = () =>
       !this.#inUse || this.table(this.#inUse.capabilities).version === this.#inUse.version
     // On a timeout, assume that the router has exited. It reports again after a restart.

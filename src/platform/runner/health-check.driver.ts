@@ -37,7 +37,7 @@ export class HealthCheck {
       // The program may have opened the port since the probe.
       const retry = await this.#probe()
       if (retry.health.isHealthy || !retry.health.isClosed) return retry.health
-      this.#diagnosedHealth = this.#diagnosis.judge({ ageMs, cpuMs, listening }, portName)
+      this.#diagnosedHealth = this.#diagnosis.diagnose({ ageMs, cpuMs, listening }, portName)
     }
     return this.#diagnosedHealth ?? health
   }

@@ -1,5 +1,5 @@
 import { backOffMs } from '../../base/back-off.ts'
-import type { After, Phase } from './instance-phase.ts'
+import type { AfterExit, Phase } from './instance-phase.ts'
 import type { InstanceSpec, InstanceState, InstanceStatus } from './protocol.ts'
 import type { Health, InstanceInput, RunnerEffect, Usage } from './supervisor-messages.ts'
 
@@ -70,7 +70,7 @@ export class Instance {
     if (phase.kind === 'up') return phase.misses < MISSES_MAX ? 'healthy' : 'unhealthy'
     if (phase.kind === 'stopping' || phase.kind === 'gone') return 'stopping'
     if (this.#crashes >= CRASHES_MAX) return 'failed'
-    if (phase.kind === 'starting' && phase.complaint?.isHopeless) return 'failed'
+    if (phase.kind === 'starting' && phase.lastFailure?.isHopeless) return 'failed'
     return phase.kind === 'starting' ? 'starting' : 'waiting'
   }
 
@@ -99,7 +99,7 @@ export class Instance {
   }
 
   /** Extends the health deadlines by the time for which the runner itself was paused. */
-  forgive(lateMs: number): void {
+  extendDeadlines(lateMs: number): void {
     const phase = this.#phase
     if (phase.kind === 'starting') this.#phase = { ...phase, untilMs: phase.untilMs + lateMs }
     if (phase.kind === 'up') this.#phase = { ...phase, answeredMs: phase.answeredMs + lateMs }
@@ -116,7 +116,7 @@ export class Instance {
       this.#restarts++
       this.#start(turn)
     } else if (phase.kind === 'starting' && turn.nowMs >= phase.untilMs) {
-      const { reason = 'it has not responded', advice } = phase.complaint ?? {}
+      const { reason = 'it has not responded', advice } = phase.lastFailure ?? {}
       const timedOut = `${reason} after ${seconds(this.#spec.startTimeoutMs)}`
       this.#fail(withAdvice(timedOut, advice), turn)
     } else if ((phase.kind === 'starting' || phase.kind === 'up') && turn.nowMs >= phase.probeMs) {
@@ -148,16 +148,16 @@ export class Instance {
   }
 
   /** Renews the lease from `atMs`, the time given by a `late` message. */
-  heard(atMs: number): void {
+  renewLease(atMs: number): void {
     this.#heardMs = Math.max(this.#heardMs, atMs)
   }
 
-  measured(usage: Usage): void {
+  recordUsage(usage: Usage): void {
     if (this.#pid !== undefined) this.#usage = usage
   }
 
   /** Applies a desired spec. A new revision replaces the running process. */
-  want(spec: InstanceSpec, turn: Turn): void {
+  applySpec(spec: InstanceSpec, turn: Turn): void {
     const phase = this.#phase
     const isSameRevision = spec.revision === this.#spec.revision
     // The new lease duration also applies to the running process.
@@ -236,7 +236,7 @@ export class Instance {
     this.#startedMs = turn.nowMs
     // The first probe is scheduled when the process has started.
     const untilMs = turn.nowMs + this.#spec.startTimeoutMs
-    this.#phase = { kind: 'starting', untilMs, probeMs: NEVER, complaint: undefined }
+    this.#phase = { kind: 'starting', untilMs, probeMs: NEVER, lastFailure: undefined }
     turn.effects.push({ kind: 'start', spec: this.#spec, port: this.#port })
   }
 
@@ -251,7 +251,7 @@ export class Instance {
     this.#reason = undefined
   }
 
-  #stop(after: After, turn: Turn): void {
+  #stop(after: AfterExit, turn: Turn): void {
     const killMs = turn.nowMs + this.#spec.graceMs
     this.#phase = { kind: 'stopping', killMs, after, isHurried: false }
     turn.effects.push({ kind: 'terminate', id: this.#spec.id }, { kind: 'report' })
@@ -323,7 +323,7 @@ export class Instance {
         Math.max((turn.nowMs - this.#startedMs) / 10, PROBE_MIN_INTERVAL_MS),
         PROBE_FAST_INTERVAL_MS,
       )
-      this.#phase = { ...phase, complaint: health, probeMs: turn.nowMs + pauseMs }
+      this.#phase = { ...phase, lastFailure: health, probeMs: turn.nowMs + pauseMs }
       if (health.advice === undefined) return false
       this.#reason = withAdvice(health.reason, health.advice)
       return true

@@ -7,7 +7,7 @@ export type Phase =
       readonly kind: 'starting'
       readonly untilMs: number
       readonly probeMs: number
-      readonly complaint: Unhealthy | undefined
+      readonly lastFailure: Unhealthy | undefined
     }
   /** The process has passed its first health check. `misses` counts consecutive failed probes. */
   | {
@@ -23,7 +23,7 @@ export type Phase =
   | {
       readonly kind: 'stopping'
       readonly killMs: number
-      readonly after: After
+      readonly after: AfterExit
       readonly isHurried: boolean
     }
   | { readonly kind: 'pausing'; readonly untilMs: number }
@@ -34,4 +34,4 @@ export type Phase =
 /**
  * What to do when a stopping process has exited: restart, back off, await the node, or remove it.
  */
-export type After = 'start' | 'pause' | 'away' | 'go'
+export type AfterExit = 'start' | 'pause' | 'away' | 'go'

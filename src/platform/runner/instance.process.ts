@@ -14,7 +14,7 @@ import type { Health, Usage } from './supervisor-messages.ts'
 import { Cgroup } from './system/cgroup.disk.ts'
 import type { CgroupTree } from './system/cgroup-tree.process.ts'
 import { familyOf, type Identity, type ProcessEntry } from './system/family.ts'
-import { putLast, weighSession } from './system/priority.process.ts'
+import { deprioritize, setSessionPriority } from './system/priority.process.ts'
 import { listProcesses, memoryOf } from './system/process-table.process.ts'
 import { setprivPrefix } from './system/setpriv.process.ts'
 
@@ -145,7 +145,7 @@ export class InstanceProcess {
   }
 
   /** Finds and remembers the instance's processes in the process table. Called once a second. */
-  see(table: readonly ProcessEntry[]): readonly ProcessEntry[] {
+  updateFamily(table: readonly ProcessEntry[]): readonly ProcessEntry[] {
     this.#cgroup?.restoreLimits()
     const pid = this.#pid
     const first = table.filter((entry) => entry.pid === pid || entry.group === pid)
@@ -175,7 +175,7 @@ export class InstanceProcess {
     // The pid of an exited process may have been reused.
     const hasExited = this.#child?.exitCode !== null || this.#child.signalCode !== null
     if (pid === undefined || hasExited || isYielding === this.#isYielding) return
-    if (this.#cgroup?.yield(isYielding) || weighSession(pid, isYielding)) {
+    if (this.#cgroup?.yield(isYielding) || setSessionPriority(pid, isYielding)) {
       this.#isYielding = isYielding
     }
   }
@@ -186,9 +186,9 @@ export class InstanceProcess {
 
   #applyLimits(pid: number): void {
     const cgroup = this.#cgroups && Cgroup.make(this.#cgroups, this.#name, this.spec.memoryBytes)
-    if (cgroup?.take(pid)) this.#cgroup = cgroup
+    if (cgroup?.addProcess(pid)) this.#cgroup = cgroup
     else cgroup?.remove()
-    putLast(pid)
+    deprioritize(pid)
     this.yield(true)
   }
 
@@ -205,7 +205,7 @@ export class InstanceProcess {
   }
 
   async #listProcesses(): Promise<readonly ProcessEntry[]> {
-    return this.see(await listProcesses().catch(() => []))
+    return this.updateFamily(await listProcesses().catch(() => []))
   }
 
   /**
@@ -225,7 +225,7 @@ export class InstanceProcess {
 }
 
 /** Kills the processes in `known` and their descendants, and waits until they have exited. */
-export async function endFamily(known: readonly Identity[]): Promise<void> {
+export async function killFamily(known: readonly Identity[]): Promise<void> {
   while (known.length > 0) {
     const family = familyOf(known, await listProcesses())
     if (family.length === 0) return

@@ -16,7 +16,7 @@ import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { makeDirectory } from '../../base/directory.disk.ts'
 import { releaseMemoryWhenIdle } from '../../base/garbage-collector.process.ts'
-import { endFamily } from './instance.process.ts'
+import { killFamily } from './instance.process.ts'
 import { receiveMessages, sendMessage } from './messages.tcp.ts'
 import { runnerDirectory, socketPath } from './paths.disk.ts'
 import { isInstanceId, type NodeMessage } from './protocol.ts'
@@ -47,7 +47,7 @@ process.on('exit', () => lock.close())
 const lockInode = statSync(lockPath).ino
 const cgroups = CgroupTree.find()
 if (cgroups !== undefined) Cgroup.removeAll(cgroups, cgroupPrefix(home))
-await endFamily(readRecord(home).instances)
+await killFamily(readRecord(home).instances)
 const runner = (await listProcesses()).find(({ pid }) => pid === process.pid)
 writeRecord(home, { runner, instances: [] })
 

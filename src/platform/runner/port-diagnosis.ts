@@ -26,7 +26,7 @@ export class PortDiagnosis {
    * Diagnoses a closed port. `name` is the port's name, unless it is the main port. Returns
    * undefined if the program may still be starting.
    */
-  judge({ ageMs, cpuMs, listening }: Observation, name?: string): Health | undefined {
+  diagnose({ ageMs, cpuMs, listening }: Observation, name?: string): Health | undefined {
     const { startTimeoutMs, mayBeWorker } = this.#spec
     const { port, named } = this.#ports
     if (cpuMs - this.#busy.cpuMs > IDLE_CPU_MS) this.#busy = { ageMs, cpuMs }

@@ -123,7 +123,7 @@ export type NodeMessage =
   | { readonly kind: 'run'; readonly instances: readonly InstanceSpec[] }
   /** Heartbeat: the node is alive, and its last `run` list is still valid. */
   | { readonly kind: 'alive' }
-  | Late
+  | LateHeartbeat
   /** Tells the runner to stop all instances and exit. */
   | { readonly kind: 'quit' }
 
@@ -132,7 +132,7 @@ export type NodeMessage =
  * node `agoMs` ago, which counts as an `alive` at that time for the instances in `ids`. Older
  * runners ignore this message.
  */
-export type Late = {
+export type LateHeartbeat = {
   readonly kind: 'late'
   readonly agoMs: number
   readonly ids: readonly string[]

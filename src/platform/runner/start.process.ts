@@ -3,7 +3,7 @@ import { closeSync, openSync, readFileSync } from 'node:fs'
 import { extname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { makeDirectory } from '../../base/directory.disk.ts'
-import { endFamily } from './instance.process.ts'
+import { killFamily } from './instance.process.ts'
 import { runnerDirectory } from './paths.disk.ts'
 import { readRecord } from './record.disk.ts'
 
@@ -52,7 +52,7 @@ function errorIn(stderrPath: string): string | undefined {
 /** Kills the runner of `home` and all its instances, and waits until they have exited. */
 export async function killRunner(home: string): Promise<void> {
   const { runner, instances } = readRecord(home)
-  await endFamily(runner === undefined ? instances : [runner, ...instances])
+  await killFamily(runner === undefined ? instances : [runner, ...instances])
 }
 
 /**

@@ -13,7 +13,7 @@
  */
 
 import { Instance, type Turn } from './instance-lifecycle.ts'
-import type { InstanceSpec, InstanceStatus, Late } from './protocol.ts'
+import type { InstanceSpec, InstanceStatus, LateHeartbeat } from './protocol.ts'
 import type { InstanceInput, RunnerEffect, Usage } from './supervisor-messages.ts'
 
 export class Supervisor {
@@ -37,7 +37,7 @@ export class Supervisor {
       case 'alive':
         break
       case 'late':
-        for (const id of input.ids) this.#instances.get(id)?.heard(nowMs - input.agoMs)
+        for (const id of input.ids) this.#instances.get(id)?.renewLease(nowMs - input.agoMs)
         break
       case 'run':
         if (!this.#isQuitting) this.#run(input.instances, turn)
@@ -50,7 +50,7 @@ export class Supervisor {
         for (const instance of this.#instances.values()) instance.remove(turn, QUIT_GRACE_MS)
         break
       case 'measured':
-        for (const { id, ...usage } of input.usages) this.#instances.get(id)?.measured(usage)
+        for (const { id, ...usage } of input.usages) this.#instances.get(id)?.recordUsage(usage)
         effects.push({ kind: 'report' })
         break
       case 'tick':
@@ -78,7 +78,7 @@ export class Supervisor {
   #tick(turn: Turn): void {
     const lateMs = turn.nowMs - this.dueMs
     for (const instance of this.#instances.values()) {
-      if (lateMs > PAUSE_THRESHOLD_MS) instance.forgive(lateMs)
+      if (lateMs > PAUSE_THRESHOLD_MS) instance.extendDeadlines(lateMs)
       instance.tick(turn)
     }
   }
@@ -91,7 +91,7 @@ export class Supervisor {
     for (const [id, spec] of wanted) {
       const instance = this.#instances.get(id)
       if (instance === undefined) this.#instances.set(id, new Instance(spec, turn))
-      else instance.want(spec, turn)
+      else instance.applySpec(spec, turn)
     }
   }
 
@@ -112,7 +112,7 @@ export class Supervisor {
 export type RunnerInput =
   | { readonly kind: 'run'; readonly instances: readonly InstanceSpec[] }
   | { readonly kind: 'alive' }
-  | Late
+  | LateHeartbeat
   /** Whether a node is connected to this runner, responsive or not. */
   | { readonly kind: 'connected'; readonly hasNode: boolean }
   | { readonly kind: 'quit' }

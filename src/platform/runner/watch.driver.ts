@@ -35,7 +35,7 @@ export class Watch {
    */
   changed(): void {
     this.#pollCount = POLLS_PER_SCAN - 1
-    this.#pressure.rise()
+    this.#pressure.raise()
     if (this.#running.size > 0) this.#timer ??= setInterval(() => this.#poll(), POLL_INTERVAL_MS)
   }
 
@@ -65,9 +65,14 @@ export class Watch {
     const table = await listProcesses().catch(() => undefined)
     this.#isScanning = false
     if (table === undefined) return
-    this.#events.found([...this.#running.values()].flatMap((instance) => instance.see(table)))
+    this.#events.found(
+      [...this.#running.values()].flatMap((instance) => instance.updateFamily(table)),
+    )
     const usages = [...this.#running].map(([id, { usage }]) => ({ id, ...usage }))
-    this.#pressure.measured(new Map(usages.map(({ id, cpuMs }) => [id, cpuMs])), performance.now())
+    this.#pressure.recordSample(
+      new Map(usages.map(({ id, cpuMs }) => [id, cpuMs])),
+      performance.now(),
+    )
     this.#enforceLimits()
     this.#events.measured(usages)
   }

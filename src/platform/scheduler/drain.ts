@@ -1,6 +1,6 @@
 import type { NodeId } from '../../base/ids.ts'
 import { shellWord } from '../../base/shell-word.ts'
-import { requiredBy } from '../agent/tasks.ts'
+import { requiredServices } from '../agent/tasks.ts'
 import { listDirectories } from '../data/directory-list.ts'
 import { holdsRows } from '../services/placement.ts'
 import { type Records, sliceOf } from '../state/records.ts'
@@ -22,7 +22,7 @@ export function remainingOn(node: NodeId, records: Records): string | undefined 
       ({ id }) =>
         `a data directory that no instance uses (aether blueprint delete-data ${shellWord(id)})`,
     )
-  const required = requiredBy(records)
+  const required = requiredServices(records)
   const services = [...records.placements].flatMap(([service, { record }]) =>
     required.has(service) && holdsRows(record, node) ? `the data of ${service}` : [],
   )

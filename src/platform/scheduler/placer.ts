@@ -19,7 +19,7 @@ export class Placer {
    * Prefers the zone with the fewest instances of the slice, then the node with the fewest, then
    * the node with the most free memory.
    */
-  take(wanted: Wanted): NodeId | undefined {
+  reserve(wanted: Wanted): NodeId | undefined {
     const [best] = this.#hosts
       .filter((host) => this.#fits(host, wanted))
       .map((host) => ({ host, rank: this.#rankOf(host, wanted) }))
@@ -32,7 +32,7 @@ export class Placer {
   }
 
   /** Reserves room on `node`, even if it is draining or restarting. Returns false if it cannot. */
-  takeOn(node: NodeId, wanted: Wanted): boolean {
+  reserveOn(node: NodeId, wanted: Wanted): boolean {
     if (this.obstacleOn(node, wanted) !== undefined) return false
     const { slice, build, memoryBytes } = wanted
     this.#occupants.push({ slice, build, node, memoryBytes })

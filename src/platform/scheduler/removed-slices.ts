@@ -7,9 +7,9 @@ import {
   awaitedDirectories,
   isHealthy,
   isStable,
-  leavers,
-  leaving,
-  type Situation,
+  leastUseful,
+  markLeavingIf,
+  type SchedulingContext,
 } from './rollout.ts'
 
 /**
@@ -21,7 +21,7 @@ export type Replacement = 'healthy' | 'starting' | 'needs-room'
 export function nextRemoved(
   removed: readonly Instance[],
   replacement: Replacement,
-  situation: Situation,
+  situation: SchedulingContext,
 ): readonly Instance[] {
   const next = removed.map((instance) => {
     const isUseless =
@@ -29,20 +29,20 @@ export function nextRemoved(
       situation.healthOf(instance.id) !== undefined &&
       !isHealthy(instance, situation)
     const shouldStop = replacement === 'healthy' || isUseless || situation.mustStopFirst(instance)
-    return leaving(instance, shouldStop)
+    return markLeavingIf(instance, shouldStop)
   })
   if (replacement !== 'needs-room' || next.some(({ isLeaving }) => isLeaving)) return next
   // Evict the last instance of a slice only if no slice has a spare.
   const spare = next.filter((it) => next.some((other) => other !== it && other.slice === it.slice))
-  const evicted = leavers(spare.length > 0 ? spare : next, 1, situation)
-  return next.map((instance) => leaving(instance, evicted.has(instance)))
+  const evicted = leastUseful(spare.length > 0 ? spare : next, 1, situation)
+  return next.map((instance) => markLeavingIf(instance, evicted.has(instance)))
 }
 
 /** Reports whether a slice's rollout is blocked only by a shortage of free memory. */
 export function needsRoom(
   wanted: Wanted,
   current: readonly Instance[],
-  situation: Situation,
+  situation: SchedulingContext,
 ): boolean {
   const updated = current.filter(({ build }) => build === wanted.build)
   const placed = wanted.isSingleton || wanted.hasData ? current : updated

@@ -5,7 +5,7 @@ import type { DataDirectory } from '../state/records.ts'
 import type { Placer } from './placer.ts'
 
 /** The cluster state that a slice's next step is based on. */
-export type Situation = {
+export type SchedulingContext = {
   /** Returns an instance's health, or undefined if its node has not reported it yet. */
   readonly healthOf: (id: string) => InstanceHealth | undefined
   /** Reports whether a leaving instance's node has confirmed that the instance has stopped. */
@@ -39,7 +39,7 @@ export type Situation = {
 export function nextInstances(
   wanted: Wanted,
   current: readonly Instance[],
-  situation: Situation,
+  situation: SchedulingContext,
 ): readonly Instance[] {
   const kept = current.filter((instance) => !isGone(instance, wanted, situation))
   if (wanted.hasData) return nextWithData(wanted, kept, situation)
@@ -51,7 +51,7 @@ export function nextInstances(
  * Reports whether an instance can be dropped from the assignment. An instance with data waits for
  * its lost node, since a replacement would start empty.
  */
-function isGone(instance: Instance, { hasData }: Wanted, situation: Situation): boolean {
+function isGone(instance: Instance, { hasData }: Wanted, situation: SchedulingContext): boolean {
   if (instance.isLeaving) return situation.hasEnded(instance) || situation.isLost(instance)
   return situation.isLost(instance) && !hasData
 }
@@ -59,18 +59,18 @@ function isGone(instance: Instance, { hasData }: Wanted, situation: Situation): 
 function nextSingleton(
   wanted: Wanted,
   kept: readonly Instance[],
-  situation: Situation,
+  situation: SchedulingContext,
 ): readonly Instance[] {
   // An instance that used to have data is stopped, so that its id stays with the directory.
   const staying = kept.filter((it) => !it.isLeaving && !hasDirectory(it, situation))
-  const surplus = leavers(staying, staying.length - wanted.instances, situation)
-  const remaining = kept.map((it) => leaving(it, surplus.has(it) || !staying.includes(it)))
+  const surplus = leastUseful(staying, staying.length - wanted.instances, situation)
+  const remaining = kept.map((it) => markLeavingIf(it, surplus.has(it) || !staying.includes(it)))
   if (staying.length < wanted.instances) {
     if (mustWait(wanted, kept)) return remaining
     return [...remaining, ...start(wanted, wanted.instances - staying.length, situation)]
   }
   if (situation.placer.hasRoom(wanted) && staying.some(situation.isDraining)) {
-    return remaining.map((instance) => leaving(instance, situation.isDraining(instance)))
+    return remaining.map((instance) => markLeavingIf(instance, situation.isDraining(instance)))
   }
   return replaceInPlace(wanted, remaining, situation)
 }
@@ -79,23 +79,23 @@ function nextSingleton(
 function nextWithData(
   wanted: Wanted,
   kept: readonly Instance[],
-  situation: Situation,
+  situation: SchedulingContext,
 ): readonly Instance[] {
   const { slice, build } = wanted
   const existing = directoriesFor(slice, wanted.instances, situation.directories)
   // Instances of a revision without data are upgraded in place, and get new directories there.
   const stateless = kept.filter((it) => !it.isLeaving && !hasDirectory(it, situation))
   const missing = wanted.instances - existing.length - stateless.length
-  const surplus = leavers(stateless, -missing, situation)
+  const surplus = leastUseful(stateless, -missing, situation)
   const remaining = kept.map((instance) => {
     const isNeeded = stateless.includes(instance)
       ? !surplus.has(instance)
       : existing.some((it) => isSamePlace(it, instance))
-    return leaving(instance, !isNeeded)
+    return markLeavingIf(instance, !isNeeded)
   })
   if (mustWait(wanted, kept)) return replaceInPlace(wanted, remaining, situation)
   const reattached = awaitedDirectories(wanted, kept, situation)
-    .filter((it) => !situation.isLost(it) && situation.placer.takeOn(it.node, wanted))
+    .filter((it) => !situation.isLost(it) && situation.placer.reserveOn(it.node, wanted))
     .map(({ id, node }) => ({ id, slice, build, node, isLeaving: false }))
   const all = [...remaining, ...reattached, ...start(wanted, missing, situation)]
   const isIncomplete = all.filter(({ isLeaving }) => !isLeaving).length < wanted.instances
@@ -107,7 +107,7 @@ function mustWait(wanted: Wanted, kept: readonly Instance[]): boolean {
   return wanted.isSingleton && kept.length > 0
 }
 
-function hasDirectory(instance: Instance, { directories }: Situation): boolean {
+function hasDirectory(instance: Instance, { directories }: SchedulingContext): boolean {
   return directories.some((directory) => isSamePlace(directory, instance))
 }
 
@@ -115,7 +115,7 @@ function hasDirectory(instance: Instance, { directories }: Situation): boolean {
 export function awaitedDirectories(
   { slice, instances, hasData }: Wanted,
   current: readonly Instance[],
-  { directories }: Situation,
+  { directories }: SchedulingContext,
 ): readonly DataDirectory[] {
   const existing = hasData ? directoriesFor(slice, instances, directories) : []
   return existing.filter(({ id }) => current.every((instance) => instance.id !== id))
@@ -125,7 +125,7 @@ export function awaitedDirectories(
 function replaceInPlace(
   wanted: Wanted,
   current: readonly Instance[],
-  situation: Situation,
+  situation: SchedulingContext,
 ): readonly Instance[] {
   const staying = current.filter(({ isLeaving }) => !isLeaving)
   const isServing = (instance: Instance) => isHealthy(instance, situation)
@@ -140,7 +140,7 @@ function replaceInPlace(
 function replaceRolling(
   wanted: Wanted,
   kept: readonly Instance[],
-  situation: Situation,
+  situation: SchedulingContext,
 ): readonly Instance[] {
   const staying = kept.filter(({ isLeaving }) => !isLeaving)
   const updated = staying.filter((it) => it.build === wanted.build && !situation.isDraining(it))
@@ -161,20 +161,20 @@ function replaceRolling(
   const needed = Math.max(0, wanted.instances - healthy)
   const oldKept = makesRoom ? Math.min(needed, old.length - 1) : needed
   const surplus = new Set([
-    ...leavers(makesRoom ? occupying : old, old.length - oldKept, situation),
-    ...leavers(updated, -missing, situation),
+    ...leastUseful(makesRoom ? occupying : old, old.length - oldKept, situation),
+    ...leastUseful(updated, -missing, situation),
   ])
-  return [...kept.map((instance) => leaving(instance, surplus.has(instance))), ...started]
+  return [...kept.map((instance) => markLeavingIf(instance, surplus.has(instance))), ...started]
 }
 
 /** Number of batches in a rolling update, so that only a third of the memory is needed twice. */
 const BATCHES = 3
 
 /** Places up to `count` new instances, as long as there is room. */
-function start(wanted: Wanted, count: number, { placer, newId }: Situation): Instance[] {
+function start(wanted: Wanted, count: number, { placer, newId }: SchedulingContext): Instance[] {
   const started: Instance[] = []
   while (started.length < count) {
-    const node = placer.take(wanted)
+    const node = placer.reserve(wanted)
     if (node === undefined) break
     const { slice, build } = wanted
     started.push({ id: newId(slice), slice, build, node, isLeaving: false })
@@ -187,10 +187,10 @@ function start(wanted: Wanted, count: number, { placer, newId }: Situation): Ins
  * unhealthy, cannot be started again, are on a draining node, or share their node with the most
  * others.
  */
-export function leavers(
+export function leastUseful(
   candidates: readonly Instance[],
   count: number,
-  situation: Situation,
+  situation: SchedulingContext,
 ): ReadonlySet<Instance> {
   const neighbours = ({ node }: Instance) =>
     candidates.filter((other) => other.node === node).length
@@ -204,14 +204,14 @@ export function leavers(
   )
 }
 
-export function leaving(instance: Instance, isLeaving: boolean): Instance {
+export function markLeavingIf(instance: Instance, isLeaving: boolean): Instance {
   return isLeaving && !instance.isLeaving ? { ...instance, isLeaving } : instance
 }
 
 /** Reports whether an instance is healthy and runs its assigned build. */
 export function isHealthy(
   { id, build }: Instance,
-  { healthOf }: Pick<Situation, 'healthOf'>,
+  { healthOf }: Pick<SchedulingContext, 'healthOf'>,
 ): boolean {
   const health = healthOf(id)
   return health?.state === 'healthy' && health.build === build
@@ -220,7 +220,7 @@ export function isHealthy(
 export function isStable(
   instance: Instance,
   { minHealthyMs = 0, workerMinHealthyMs = minHealthyMs, isNew }: Wanted,
-  situation: Situation,
+  situation: SchedulingContext,
 ): boolean {
   const health = situation.healthOf(instance.id)
   const requiredMs = isNew && health?.isWorker ? workerMinHealthyMs : minHealthyMs
@@ -251,7 +251,7 @@ export type Progress =
 export function progressOf(
   wanted: Wanted,
   current: readonly Instance[],
-  situation: Situation,
+  situation: SchedulingContext,
 ): Progress {
   const updated = current.filter(({ build, isLeaving }) => build === wanted.build && !isLeaving)
   for (const { id, build } of updated) {
@@ -275,7 +275,11 @@ export function progressOf(
   return { kind: 'failed', instance: undefined, reason: situation.placer.explain(wanted) }
 }
 
-function whyUnattached(directory: DataDirectory, wanted: Wanted, situation: Situation): string {
+function whyUnattached(
+  directory: DataDirectory,
+  wanted: Wanted,
+  situation: SchedulingContext,
+): string {
   const { id, node } = directory
   const obstacle = situation.isLost(directory)
     ? `is down or was removed. To discard the data and start the instance with an empty data directory: aether blueprint delete-data ${shellWord(id)}`

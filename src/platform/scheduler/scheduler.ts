@@ -24,7 +24,13 @@ import {
 import { revisionsInUse } from '../state/revisions.ts'
 import { Placer } from './placer.ts'
 import { needsRoom, nextRemoved, type Replacement } from './removed-slices.ts'
-import { isHealthy, nextInstances, type Progress, progressOf, type Situation } from './rollout.ts'
+import {
+  isHealthy,
+  nextInstances,
+  type Progress,
+  progressOf,
+  type SchedulingContext,
+} from './rollout.ts'
 
 /** A node's latest report: its instances, and the assignments that it has seen. */
 export type NodeStatuses = {
@@ -86,7 +92,7 @@ function decideOn(name: string, world: World, placer: Placer): Decision {
   const hasData = ({ build }: Instance) => slices.some((it) => it.build === build && it.hasData)
   const directories = withAttached(directoriesOf(name, world), assigned.instances.filter(hasData))
   let nextNumber = Math.max(assigned.next, firstUnusedNumber(directories))
-  const situation: Situation = {
+  const situation: SchedulingContext = {
     directories,
     healthOf: (id) => healthOf(world, assigned.instances, id),
     hasEnded: (instance) => hasEnded(instance, world, name),
@@ -139,7 +145,7 @@ function decideOn(name: string, world: World, placer: Placer): Decision {
 function desiredSteps(
   record: BlueprintRecord | undefined,
   assigned: readonly Instance[],
-  situation: Situation,
+  situation: SchedulingContext,
 ): readonly Step[] {
   const wanted = record === undefined ? [] : desiredSlices(record)
   const removed = assigned
@@ -170,7 +176,7 @@ function isAdded(wanted: Wanted, current: readonly Instance[]): boolean {
   return staying.every(({ build }) => build !== wanted.build)
 }
 
-function stepOf(wanted: Wanted, current: readonly Instance[], situation: Situation): Step {
+function stepOf(wanted: Wanted, current: readonly Instance[], situation: SchedulingContext): Step {
   const instances = nextInstances(wanted, current, situation)
   const progress = { ...progressOf(wanted, instances, situation), slice: wanted.slice }
   return { instances, progress }

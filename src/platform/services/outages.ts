@@ -8,7 +8,7 @@ import type { InstanceReport, NodeReport } from '../state/report.ts'
 type MemberHealth = Pick<MemberStatus, 'id' | 'state' | 'isConnected' | 'vitals'>
 
 /** Returns the outages of the in-process service, which is available wherever its node is ready. */
-export function outagesInside(members: readonly MemberHealth[]): readonly Outage[] {
+export function inProcessOutages(members: readonly MemberHealth[]): readonly Outage[] {
   return members.flatMap((member) => {
     const notReady = member.vitals?.isReady ? undefined : 'the node is not ready'
     const reason = nodeProblem(member) ?? notReady

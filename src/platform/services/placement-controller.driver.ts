@@ -12,7 +12,7 @@ import { isLeader } from '../scheduler/leader.ts'
 import { encodeRecord, placementKey } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
 import { descriptorOf } from './descriptors.ts'
-import { isReturning, type LiveProcess, nextPlacement } from './placement.ts'
+import { isRecoveringFromFullRestart, type LiveProcess, nextPlacement } from './placement.ts'
 
 export type PlacementControllerOptions = {
   readonly control: ControlStore
@@ -67,7 +67,8 @@ export class PlacementController {
     const read = state.records.placements.get(service)
     const current = read?.record
     const live = this.#liveProcesses(service, current)
-    if (this.#shouldWaitForOthers(service, isReturning(current, live))) return undefined
+    if (this.#shouldWaitForOthers(service, isRecoveringFromFullRestart(current, live)))
+      return undefined
     const isSettled = live.every(({ node }) => {
       const { settled = 0 } = statusReports.serviceStatus(node as NodeId, service) ?? {}
       return settled >= (current?.epoch ?? 0)

@@ -59,7 +59,10 @@ function nextRows(
  * Reports whether all processes have restarted, and some nodes are not back yet. The first process
  * to return would start without the data that the others have on disk.
  */
-export function isReturning(current: Placement | undefined, live: readonly LiveProcess[]): boolean {
+export function isRecoveringFromFullRestart(
+  current: Placement | undefined,
+  live: readonly LiveProcess[],
+): boolean {
   const liveNodes = new Set(live.map(({ node }) => node))
   const members = current?.members ?? []
   const hasSurvivor = keysOf(members).some((key) => keysOf(live).includes(key))

@@ -31,14 +31,18 @@ export function versionsOn(node: NodeId, { current, next }: ServiceRecord): Serv
 }
 
 /** Returns the record after the next version has started on `node`. */
-export function taken(record: ServiceRecord, node: NodeId): ServiceRecord {
+export function withNodeUpgraded(record: ServiceRecord, node: NodeId): ServiceRecord {
   const { next, failure: _, ...rest } = record
   if (next === undefined || next.nodes.includes(node)) return record
   return { ...rest, next: { ...next, nodes: [...next.nodes, node], trying: undefined } }
 }
 
 /** Returns the record after the next version has failed to start on `node`. */
-export function takenBack(record: ServiceRecord, node: NodeId, reason: string): ServiceRecord {
+export function withNodeRolledBack(
+  record: ServiceRecord,
+  node: NodeId,
+  reason: string,
+): ServiceRecord {
   const { next, ...rest } = record
   if (next === undefined) return record
   const nodes = next.nodes.filter((id) => id !== node)
@@ -52,7 +56,7 @@ export function takenBack(record: ServiceRecord, node: NodeId, reason: string): 
  * Replaces the current version with another build of the same version, without a rolling upgrade.
  * Returns `record` unchanged if `build` is another version, or was abandoned before.
  */
-export function rebuilt(record: ServiceRecord, build: ServiceVersion): ServiceRecord {
+export function withRebuild(record: ServiceRecord, build: ServiceVersion): ServiceRecord {
   const [version, digest] = build.version.split('+')
   const isBuild = digest !== undefined && record.current.version.startsWith(`${version}+`)
   if (!isBuild || record.left?.includes(build.version)) return record
@@ -76,7 +80,7 @@ export function withDescriptor(
   return { ...record, next: { ...next, descriptor } }
 }
 
-export type Surroundings = {
+export type UpgradeContext = {
   readonly members: readonly { readonly id: NodeId; readonly isUp: boolean }[]
   /** Whether a blueprint requires the service. */
   readonly isRequired: boolean
@@ -85,9 +89,9 @@ export type Surroundings = {
 }
 
 /** Returns the record after the next upgrade step, or undefined if no step is possible now. */
-export function advanced(
+export function nextUpgradeStep(
   record: ServiceRecord,
-  { members, isRequired, healthOf }: Surroundings,
+  { members, isRequired, healthOf }: UpgradeContext,
 ): ServiceRecord | undefined {
   const { next, failure, isInside } = record
   // With no node up there is nobody to wait for, so an untested version would become current.
@@ -102,10 +106,12 @@ export function advanced(
   if (trying === undefined) return { ...record, next: { ...next, trying: waiting[0]?.id } }
   const health = healthOf(trying, next.jar.digest)
   if (health === undefined) return undefined
-  if (hasStayedHealthy(health, MIN_HEALTHY_MS)) return taken(record, trying)
+  if (hasStayedHealthy(health, MIN_HEALTHY_MS)) return withNodeUpgraded(record, trying)
   if (health.state === 'healthy') return undefined
   const hasFailed = ['failed', 'unhealthy'].includes(health.state) || health.restarts >= CRASHES_MAX
-  return hasFailed ? takenBack(record, trying, health.reason ?? 'it has crashed') : undefined
+  return hasFailed
+    ? withNodeRolledBack(record, trying, health.reason ?? 'it has crashed')
+    : undefined
 }
 
 function completeUpgrade(record: ServiceRecord): ServiceRecord {

@@ -4,11 +4,11 @@ import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import { readServiceJar } from '../../slice/jar.disk.ts'
 import type { JarFiles } from '../agent/jars.disk.ts'
 import type { StatusReports } from '../agent/status-reports.driver.ts'
-import { requiredBy } from '../agent/tasks.ts'
+import { requiredServices } from '../agent/tasks.ts'
 import { isLeader } from '../scheduler/leader.ts'
 import type { Jar, ServiceRecord } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
-import { advanced, withDescriptor } from './service-change.ts'
+import { nextUpgradeStep, withDescriptor } from './service-change.ts'
 import type { ServiceStore } from './service-store.driver.ts'
 
 export type ServiceChangesOptions = {
@@ -59,7 +59,7 @@ export class ServiceChanges {
   /** Copies a jar's descriptor into the record. Older nodes omit it when they write the record. */
   async #addDescriptor(name: string, { digest }: Jar): Promise<void> {
     const { store, state, jars } = this.#options
-    if (this.#searched.has(digest) || !requiredBy(state.records).has(name)) return
+    if (this.#searched.has(digest) || !requiredServices(state.records).has(name)) return
     this.#searched.add(digest)
     const path = await jars.path(digest)
     const read = path.ok ? await readServiceJar(path.value) : undefined
@@ -92,9 +92,9 @@ export class ServiceChanges {
   #advance(name: string, record: ServiceRecord): ServiceRecord | undefined {
     const { statusReports, members, state } = this.#options
     const all = members.status().members
-    return advanced(record, {
+    return nextUpgradeStep(record, {
       members: all.map(({ id, state }) => ({ id, isUp: state !== 'down' })),
-      isRequired: requiredBy(state.records).has(name),
+      isRequired: requiredServices(state.records).has(name),
       healthOf: (node, digest) =>
         statusReports
           .instances()

@@ -7,7 +7,7 @@ import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import type { SliceState } from '../../slice/index.ts'
 import type { ServiceDescriptor } from '../../slice/service/index.ts'
 import type { StatusReports } from '../agent/status-reports.driver.ts'
-import { requiredBy, SERVICE_OWNER } from '../agent/tasks.ts'
+import { requiredServices, SERVICE_OWNER } from '../agent/tasks.ts'
 import type { Requirement } from '../blueprint/index.ts'
 import { lifecycleOf } from '../deployments/overview.ts'
 import { mixedCluster, type PlatformRefusal, unavailable } from '../refusal.ts'
@@ -22,8 +22,8 @@ import type { PlatformState } from '../state/state.driver.ts'
 import { waitForFeature } from '../state/wait-for-feature.driver.ts'
 import type { Bundled, ServiceCatalog } from './catalog.driver.ts'
 import { descriptorOf } from './descriptors.ts'
-import { outagesInside, outagesOf } from './outages.ts'
-import { jarsIn, rebuilt, versionsOn, withNext } from './service-change.ts'
+import { inProcessOutages, outagesOf } from './outages.ts'
+import { jarsIn, versionsOn, withNext, withRebuild } from './service-change.ts'
 import type { ServiceLinks } from './service-links.ts'
 import type { ServiceStore } from './service-store.driver.ts'
 
@@ -77,7 +77,7 @@ export class Services {
    */
   serving(): readonly ServiceServing[] {
     const { state, statusReports, inside, links } = this.#options
-    const required = [...requiredBy(state.records)].filter((name) => name !== inside)
+    const required = [...requiredServices(state.records)].filter((name) => name !== inside)
     if (required.length === 0) return []
     const { members } = this.#options.members.status()
     return required.sort().map((service) => {
@@ -151,7 +151,7 @@ export class Services {
 
   /** Reports whether the service is required, and therefore should be running. */
   isRequired(name: string): boolean {
-    return requiredBy(this.#options.state.records).has(name)
+    return requiredServices(this.#options.state.records).has(name)
   }
 
   /** Returns the newest version that this node runs, or undefined if the service has never run. */
@@ -227,7 +227,7 @@ export class Services {
    * Replaces unreleased builds of the running versions with this program's bundled builds, so that
    * a developer's change to a service takes effect at the next start. Only for a single node.
    */
-  async takeBuilds(): Promise<void> {
+  async adoptBundledBuilds(): Promise<void> {
     const { catalog } = this.#options
     if (!(await this.store.hasUnreleasedBuilds())) return
     for (const { name, version, descriptor, read } of await catalog.bundled()) {
@@ -237,7 +237,7 @@ export class Services {
       const jar = await catalog.keep(name, version, read())
       if (!jar.ok) continue
       const build = { version, jar: jar.value, descriptor }
-      await this.#write(name, build, (record) => record && rebuilt(record, build))
+      await this.#write(name, build, (record) => record && withRebuild(record, build))
     }
   }
 
@@ -274,7 +274,7 @@ export class Services {
 
   #outagesOf(name: string): readonly Outage[] {
     const { inside, members } = this.#options
-    if (name === inside) return outagesInside(members.status().members)
+    if (name === inside) return inProcessOutages(members.status().members)
     return this.serving().find(({ service }) => service === name)?.outages ?? []
   }
 

@@ -77,7 +77,7 @@ export class PlatformState {
     })
     this.#follower = follower
     return follower.follow(PLATFORM, async () => {
-      await follower.answer(() => this.read())
+      await follower.requestWithRetry(() => this.read())
     })
   }
 

@@ -22,7 +22,7 @@ export type Edge = {
 }
 
 /** Settings that apply until the node has sent its own. */
-export const PLAIN: Edge = {
+export const DEFAULT_EDGE: Edge = {
   version: '',
   certificates: [],
   redirects: false,

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import type { Feed, ServiceView } from 'aether/slice'
 import type { Job, JobResult, Jobs } from '../../base/jobs.ts'
 import { err } from '../../base/result.ts'
-import { askNode } from '../../slice/ask-node.http.ts'
+import { requestNode } from '../../slice/ask-node.http.ts'
 import type { RouteTable } from '../../slice/route-table/index.ts'
 import type { HttpRouter } from '../proxy/router.http.ts'
 import { routerAddressOf } from '../upstream/router-links.tcp.ts'
@@ -103,7 +103,7 @@ export class NodeLink {
     const body = JSON.stringify({ run: this.#runId, ...this.#options.router.traffic })
     const request = { method: 'PUT', path: `/api/v1/self/${port}/traffic`, body }
     const signal = AbortSignal.timeout(TRAFFIC_INTERVAL_MS)
-    const { status } = await askNode({ url, token }, request, signal)
+    const { status } = await requestNode({ url, token }, request, signal)
     return status < 300 ? undefined : err({ reason: `the node responded with ${status}` })
   }
 }

@@ -17,7 +17,7 @@ export type CallRequest = {
  * Forwarding mode for the client's body, which is streamed. If `isEmbedded` is set, the body
  * becomes the last member of a JSON object, which is closed after it.
  */
-export type CallBody = { readonly framing: 'as-is' | 'chunked'; readonly isPart: boolean }
+export type CallBody = { readonly framing: 'as-is' | 'chunked'; readonly isEmbedded: boolean }
 
 export type ClientBody = {
   readonly framing: 'as-is' | 'chunked' | undefined
@@ -57,7 +57,7 @@ export function callRequest(
     const { framing, contentLength = '0' } = client
     const length =
       framing === 'chunked' ? ['Transfer-Encoding', 'chunked'] : ['Content-Length', contentLength]
-    const body: CallBody | undefined = framing && { framing, isPart: false }
+    const body: CallBody | undefined = framing && { framing, isEmbedded: false }
     return ok({ target, headers: [...headers, ...length], start: '', body })
   }
   const pathValues = pathParametersOf(pattern, path)
@@ -81,7 +81,7 @@ export function callRequest(
     target,
     headers: [...headers, 'Transfer-Encoding', 'chunked'],
     start: `${start.length.toString(16)}\r\n${start}\r\n`,
-    body: { framing: 'chunked', isPart: true },
+    body: { framing: 'chunked', isEmbedded: true },
   })
 }
 

@@ -12,7 +12,7 @@ export type ClientError = Error & {
 }
 
 /** A request that Node's parser rejected, with the response to send. */
-export type UnreadableRequest = {
+export type UnparsableRequest = {
   readonly requestId: string
   readonly status: 400 | 408 | 413 | 431
   readonly detail: string
@@ -27,7 +27,7 @@ export type UnreadableRequest = {
  * Builds the response for a parse error or timeout. Returns undefined for connection errors, which
  * get no response.
  */
-export function unreadableRequestOf(error: ClientError): UnreadableRequest | undefined {
+export function unparsableRequestOf(error: ClientError): UnparsableRequest | undefined {
   const { code = '', reason = 'it cannot be parsed', rawPacket } = error
   if (!code.startsWith('HPE_') && !REFUSALS.has(code)) return undefined
   const [status, detail] = REFUSALS.get(code) ?? [400, `The request is not valid HTTP: ${reason}.`]
@@ -51,7 +51,7 @@ const TOO_LARGE =
   `The URL and headers exceed ${HEAD_BYTES_MAX / 1_024} KB. In a browser, delete the ` +
   'cookies of this site.'
 
-const REFUSALS = new Map<string, readonly [UnreadableRequest['status'], string]>([
+const REFUSALS = new Map<string, readonly [UnparsableRequest['status'], string]>([
   ['HPE_HEADER_OVERFLOW', [431, TOO_LARGE]],
   ['HPE_CHUNK_EXTENSIONS_OVERFLOW', [413, 'The chunk extensions are too long.']],
   ['ERR_HTTP_REQUEST_TIMEOUT', [408, 'Timed out waiting for the request headers.']],

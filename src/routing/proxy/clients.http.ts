@@ -38,7 +38,7 @@ type Connection = {
  * Tracks client connections. Serves one request at a time on each, and closes idle connections
  * between requests.
  */
-export class Clients {
+export class ClientConnections {
   readonly #connections = new Map<Socket, Connection>()
   readonly #sweeper = setInterval(() => {
     for (const [socket, { idleTimer, response }] of this.#connections) {
@@ -69,7 +69,7 @@ export class Clients {
    * Calls `serve` once all earlier requests on the connection have been responded to, so that one
    * connection cannot have many requests in progress.
    */
-  take(request: IncomingMessage, response: ServerResponse, serve: () => void): void {
+  enqueue(request: IncomingMessage, response: ServerResponse, serve: () => void): void {
     const connection = this.#connections.get(request.socket)
     // The connection has already closed.
     if (connection === undefined) return

@@ -1,14 +1,14 @@
 import { ChangeSignal } from '../../base/change-signal.ts'
 import { systemClock } from '../../base/system-clock.driver.ts'
 import { CALL_BYTES_MAX } from '../../slice/calls/index.ts'
-import type { Answered, RequestTarget } from '../../slice/route-table/index.ts'
+import type { InstanceTraffic, RequestTarget } from '../../slice/route-table/index.ts'
 import {
   type Match,
   type Route,
   RouteFinder,
   type RouteTable,
 } from '../../slice/route-table/index.ts'
-import { Balancer, type Log, type Program, type Way } from '../upstream/balancer.tcp.ts'
+import { Balancer, type Log, type Program, type RoutingHints } from '../upstream/balancer.tcp.ts'
 import type { RouterLinks } from '../upstream/router-links.tcp.ts'
 import type { Upstream } from '../upstream/upstream.tcp.ts'
 import { rewriteHeaders } from './public-urls.ts'
@@ -16,8 +16,8 @@ import { refuse, refuseFor, refuseUnserved } from './refusal.http.ts'
 import type { UpstreamRequest } from './response.http.ts'
 import { stickyCookie, stickyInstanceOf } from './sticky-cookie.ts'
 import {
+  CANARY_HEADER,
   callOf,
-  FOR_CANARY,
   type Incoming,
   upstreamRequestOf,
   upstreamRequestOfCall,
@@ -52,7 +52,7 @@ export class Forwarder {
     return this.#balancer.ejected
   }
 
-  get answered(): readonly Answered[] {
+  get answered(): readonly InstanceTraffic[] {
     return this.#balancer.answered
   }
 
@@ -119,7 +119,7 @@ export class Forwarder {
       const outcome = await upstream.forward({
         ...upstreamRequest,
         bodyBytesMax,
-        goesOn: retryElsewhere,
+        retryElsewhere,
         editHeaders,
       })
       if (outcome === 'answered') return
@@ -142,10 +142,10 @@ export class Forwarder {
    * Returns the routing hints for a request. The first router that receives it decides at random
    * whether it goes to the canary.
    */
-  #hintsOf({ request, client }: Incoming, route: Route): Way {
+  #hintsOf({ request, client }: Incoming, route: Route): RoutingHints {
     const { canary, isSticky } = route
     const isForCanary = client.isRouter
-      ? request.headers[FOR_CANARY] !== undefined
+      ? request.headers[CANARY_HEADER] !== undefined
       : canary !== undefined && this.#random() * 100 < canary.percent
     return {
       isFromRouter: client.isRouter,

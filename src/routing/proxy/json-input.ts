@@ -6,7 +6,7 @@ import { CALL_BYTES_MAX } from '../../slice/calls/index.ts'
  * validation is left to the program.
  */
 export class JsonInput {
-  readonly isPart: boolean
+  readonly isEmbedded: boolean
   #remainingBytes = CALL_BYTES_MAX
   #depth = 0
   #hasStarted = false
@@ -14,14 +14,14 @@ export class JsonInput {
   #isEscaped = false
 
   constructor(isEmbedded: boolean) {
-    this.isPart = isEmbedded
+    this.isEmbedded = isEmbedded
   }
 
   /** Checks the next piece of the body. Returns a view of `bytes` to forward, or an error code. */
-  take<Bytes extends Uint8Array>(bytes: Bytes): Bytes | 'no-json' | 'too-large' {
+  push<Bytes extends Uint8Array>(bytes: Bytes): Bytes | 'no-json' | 'too-large' {
     this.#remainingBytes -= bytes.length
     if (this.#remainingBytes < 0) return 'too-large'
-    if (!this.isPart) return bytes
+    if (!this.isEmbedded) return bytes
     const hasByteOrderMark =
       !this.#hasStarted && BYTE_ORDER_MARK.every((byte, at) => bytes[at] === byte)
     const text = hasByteOrderMark ? (bytes.subarray(BYTE_ORDER_MARK.length) as Bytes) : bytes
@@ -30,8 +30,8 @@ export class JsonInput {
   }
 
   /** Whether the body may end after the bytes received so far. */
-  get isWhole(): boolean {
-    return !this.isPart || (this.#hasStarted && this.#depth === 0 && !this.#isInString)
+  get isComplete(): boolean {
+    return !this.isEmbedded || (this.#hasStarted && this.#depth === 0 && !this.#isInString)
   }
 
   #scan(text: Uint8Array): boolean {

@@ -1,4 +1,4 @@
-import { CHALLENGES } from '../tls/acme-challenges.ts'
+import { ACME_CHALLENGE_PREFIX } from '../tls/acme-challenges.ts'
 
 /** A plain HTTP request. */
 type PlainRequest = {
@@ -14,11 +14,11 @@ type PlainRequest = {
  * Returns the HTTPS URL for a request, or undefined for ACME challenges, which must work without
  * TLS. `ports` are the router's own ports.
  */
-export function redirectOf(
+export function httpsRedirectOf(
   { publicHost, publicPort, prefix, path, query }: PlainRequest,
   ports: { readonly http: number; readonly https: number },
 ): string | undefined {
-  if (path.startsWith(CHALLENGES)) return undefined
+  if (path.startsWith(ACME_CHALLENGE_PREFIX)) return undefined
   // If the client used another port, it came through port forwarding. Assume that port 443 is
   // forwarded too.
   const port = Number(publicPort) === ports.http ? ports.https : 443
@@ -30,7 +30,12 @@ export function redirectOf(
  * Reports whether a browser requests a page at `/shop`, whose relative links work only from
  * `/shop/`. The program cannot redirect the browser, because it sees `/` in both cases.
  */
-export function lacksSlash(method: string, path: string, prefix: string, accept = ''): boolean {
+export function needsTrailingSlash(
+  method: string,
+  path: string,
+  prefix: string,
+  accept = '',
+): boolean {
   if (path !== prefix || (method !== 'GET' && method !== 'HEAD')) return false
   return /\btext\/html\b/i.test(accept) && !accept.startsWith(JAVA_ACCEPT)
 }

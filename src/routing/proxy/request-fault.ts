@@ -22,7 +22,7 @@ export type RequestFault = readonly [status: 400 | 417 | 431, detail: string]
  * Checks for requests that Node's parser accepts, but that a program might interpret differently
  * from the router. Returns the error to send, or undefined if the request is unambiguous.
  */
-export function faultOf(
+export function findRequestFault(
   httpVersion: string,
   rawHeaders: readonly string[],
   headers: Readonly<Partial<Record<'host' | 'transfer-encoding' | 'expect', string | undefined>>>,

@@ -25,7 +25,7 @@ export type UpstreamRequest = {
    * Called when the program responds with 503. Returns true if the request will be retried on
    * another program, in which case the client does not get this response.
    */
-  readonly goesOn?: () => boolean
+  readonly retryElsewhere?: () => boolean
   /**
    * Edits the response headers (alternating names and values) before they are sent to the client.
    */
@@ -46,7 +46,7 @@ export type Expectation = 'continue' | 'upgrade'
  * - `nonsense`: not valid HTTP.
  * - `refused`: a 503 that is not forwarded, because the request is retried elsewhere.
  */
-export type Progress = 'more' | 'whole' | 'surplus' | 'nonsense' | 'refused'
+export type ResponseProgress = 'more' | 'whole' | 'surplus' | 'nonsense' | 'refused'
 
 /** Maximum size of a response head, the same as in Node's own client. */
 const HEAD_BYTES_MAX = 64 * 1_024
@@ -80,7 +80,7 @@ export class ProxyResponse {
   }
 
   /** Processes bytes from the program. The caller may reuse `bytes` when this returns. */
-  take(bytes: Buffer): Progress {
+  push(bytes: Buffer): ResponseProgress {
     if (this.#writeToTunnel !== undefined) {
       this.#writeToTunnel(bytes)
       return 'more'
@@ -100,7 +100,7 @@ export class ProxyResponse {
     atEndOfTurn(() => response.end(piece, 'latin1'))
   }
 
-  #processHead(bytes: Buffer): Progress {
+  #processHead(bytes: Buffer): ResponseProgress {
     const buffered =
       this.#partialHead === undefined ? bytes : Buffer.concat([this.#partialHead, bytes])
     const end = buffered.indexOf(BLANK_LINE)
@@ -123,7 +123,7 @@ export class ProxyResponse {
       this.#writeToTunnel(rest)
       return 'more'
     }
-    if (head.status === 503 && this.#upstreamRequest.goesOn?.()) return 'refused'
+    if (head.status === 503 && this.#upstreamRequest.retryElsewhere?.()) return 'refused'
     if (!sendHead(this.#upstreamRequest, head)) return 'nonsense'
     if (head.status < 200) return rest.length > 0 ? this.#processHead(rest) : 'more'
     this.#head = head
@@ -134,7 +134,7 @@ export class ProxyResponse {
     return this.#processBody(rest, head)
   }
 
-  #processBody(bytes: Buffer, { body }: ResponseHead): Progress {
+  #processBody(bytes: Buffer, { body }: ResponseHead): ResponseProgress {
     if (body === 'until-close') {
       this.#writeBody(bytes)
       return 'more'

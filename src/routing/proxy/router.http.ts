@@ -11,20 +11,20 @@ import {
   RouteFinder,
   type RouteTable,
 } from '../../slice/route-table/index.ts'
-import { type Edge, PLAIN } from '../control/edge.ts'
+import { DEFAULT_EDGE, type Edge } from '../control/edge.ts'
 import { AccessLog } from '../stats/access-log.driver.ts'
 import { RequestStats } from '../stats/request-stats.http.ts'
-import { CHALLENGES, challengeMatch } from '../tls/acme-challenges.ts'
+import { ACME_CHALLENGE_PREFIX, challengeMatch } from '../tls/acme-challenges.ts'
 import { HostCertificates } from '../tls/host-certificates.tcp.ts'
 import type { Log } from '../upstream/balancer.tcp.ts'
 import { RouterLinks } from '../upstream/router-links.tcp.ts'
 import { type Client, clientOf, TrustedProxies } from './client.tcp.ts'
-import { type ClientError, unreadableRequestOf } from './client-error.http.ts'
-import { Clients } from './clients.http.ts'
+import { type ClientError, unparsableRequestOf } from './client-error.http.ts'
+import { ClientConnections } from './clients.http.ts'
 import { Forwarder } from './forwarder.http.ts'
-import { lacksSlash, redirectOf, withoutPort } from './redirect.ts'
+import { httpsRedirectOf, needsTrailingSlash, withoutPort } from './redirect.ts'
 import { refuse } from './refusal.http.ts'
-import { faultOf, HEAD_BYTES_MAX } from './request-fault.ts'
+import { findRequestFault, HEAD_BYTES_MAX } from './request-fault.ts'
 import type { Expectation } from './response.http.ts'
 
 /** Timeout for receiving a request head. A client that takes longer is slow on purpose. */
@@ -58,7 +58,7 @@ export class HttpRouter {
   readonly links: RouterLinks
   /** Authenticated connections from other routers. */
   readonly #routerSockets = new WeakSet<Socket>()
-  readonly #clients = new Clients()
+  readonly #clients = new ClientConnections()
   readonly #forwarder: Forwarder
   readonly #server = this.#configure(createServer(OPTIONS))
   #secureServer: SecureServer | undefined
@@ -67,7 +67,7 @@ export class HttpRouter {
   readonly #ports: { http: number; https: number | undefined } = { http: 0, https: undefined }
   #table: RouteTable = { version: '', routes: [], hop: '' }
   #finder = new RouteFinder([])
-  #edge: Edge = PLAIN
+  #edge: Edge = DEFAULT_EDGE
   #challenge: Match | undefined
   #certificates = new HostCertificates([])
   #proxies = new TrustedProxies()
@@ -140,7 +140,7 @@ export class HttpRouter {
   use(table: RouteTable & { readonly edge?: Edge }): void {
     this.#table = table
     this.#finder = new RouteFinder(table.routes)
-    this.#useEdge(table.edge ?? PLAIN)
+    this.#useEdge(table.edge ?? DEFAULT_EDGE)
     const routes = [...table.routes, ...(this.#challenge ? [this.#challenge.route] : [])]
     this.#forwarder.use({ ...table, routes }, this.#finder)
     this.#stats.use(routes)
@@ -203,7 +203,7 @@ export class HttpRouter {
   }
 
   #enqueue(request: IncomingMessage, response: ServerResponse, expects?: Expectation): void {
-    this.#clients.take(request, response, () => this.#serve(request, response, expects))
+    this.#clients.enqueue(request, response, () => this.#serve(request, response, expects))
   }
 
   #serve(request: IncomingMessage, response: ServerResponse, expects?: Expectation): void {
@@ -216,7 +216,7 @@ export class HttpRouter {
     }
     const target = parseTarget(request.url ?? '')
     if (target?.host !== undefined) request.headers.host = target.host
-    const mayBeRouter = this.links.allowsClear || this.#routerSockets.has(request.socket)
+    const mayBeRouter = this.links.allowsUnencrypted || this.#routerSockets.has(request.socket)
     const client = clientOf(request, mayBeRouter ? this.#table.hop : '', this.#proxies)
     // Store the id on the request, so that the router's own error responses include it too.
     request.headers['x-request-id'] = client.requestId
@@ -225,7 +225,12 @@ export class HttpRouter {
     const body = bodyFramingOf(request)
     const incoming = { request, response, client, body, expects, programs: [] }
     this.#stats.begin(incoming, match?.route)
-    const fault = faultOf(request.httpVersion, request.rawHeaders, headers, client.isRouter)
+    const fault = findRequestFault(
+      request.httpVersion,
+      request.rawHeaders,
+      headers,
+      client.isRouter,
+    )
     const httpsUrl = target && this.#httpsUrlOf(client, target)
     if (target === undefined) {
       refuse(response, 400, 'The target of the request is not a valid path.')
@@ -238,7 +243,7 @@ export class HttpRouter {
       this.#refuseUnrouted(response, target.path, headers.host)
     } else if (
       expects !== 'upgrade' &&
-      lacksSlash(method, target.path, match.prefix, headers.accept)
+      needsTrailingSlash(method, target.path, match.prefix, headers.accept)
     ) {
       const page = `${client.prefix}${match.prefix}/${target.query}`
       refuse(response, 302, `Redirecting to ${page}.`, { Location: page })
@@ -250,17 +255,18 @@ export class HttpRouter {
   #refuseUnparsable(error: ClientError, socket: Socket): void {
     // The parser emits another error for each further packet of a rejected request.
     if (socket.writableEnded && error.code?.startsWith('HPE_')) return
-    const unparsable = unreadableRequestOf(error)
+    const unparsable = unparsableRequestOf(error)
     // Browsers open connections that they never use.
     if (unparsable === undefined || socket.bytesRead === 0) socket.destroy()
     else if (this.#clients.refuse(socket, unparsable.response)) {
-      this.#stats.refused(unparsable, socket)
+      this.#stats.recordUnparsable(unparsable, socket)
     }
   }
 
   /** Finds the route for a request. ACME challenges take precedence over the host's routes. */
   #find(method: string, path: string, host: string | undefined): Match | undefined {
-    if (this.#challenge !== undefined && path.startsWith(CHALLENGES)) return this.#challenge
+    if (this.#challenge !== undefined && path.startsWith(ACME_CHALLENGE_PREFIX))
+      return this.#challenge
     return this.#finder.find(method, path, host)
   }
 
@@ -270,7 +276,7 @@ export class HttpRouter {
     if (https === undefined || isRouter || client.scheme === 'https') return undefined
     if (!this.#edge.redirects) return undefined
     if (!this.#certificates.has(withoutPort(client.publicHost))) return undefined
-    return redirectOf({ ...client, ...target }, { http, https })
+    return httpsRedirectOf({ ...client, ...target }, { http, https })
   }
 
   #refuseUnrouted(response: ServerResponse, path: string, host: string | undefined): void {

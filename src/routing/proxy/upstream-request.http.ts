@@ -13,7 +13,7 @@ export type Incoming = Omit<UpstreamRequest, 'head' | 'input'> & {
 }
 
 /** Header that tells the next router to send the request to the canary. */
-export const FOR_CANARY = 'aether-canary'
+export const CANARY_HEADER = 'aether-canary'
 
 /**
  * Builds the request to forward. An instance gets the path without the route prefix, and another
@@ -32,7 +32,7 @@ export function upstreamRequestOf(
   const prefix = 'prefix' in destination ? destination.prefix : ''
   if ('hop' in destination) {
     added.push('Aether-Hop', destination.hop)
-    if (destination.isCanary) added.push(FOR_CANARY, '1')
+    if (destination.isCanary) added.push(CANARY_HEADER, '1')
   }
   const strippedPrefix = client.prefix + prefix
   if (strippedPrefix !== '') added.push('X-Forwarded-Prefix', strippedPrefix)
@@ -68,7 +68,7 @@ export function upstreamRequestOfCall(incoming: Incoming, call: CallRequest): Up
     response,
     client,
     body: body?.framing,
-    input: body && new JsonInput(body.isPart),
+    input: body && new JsonInput(body.isEmbedded),
     expects: expectsContinue ? expects : undefined,
   }
 }

@@ -3,11 +3,11 @@ import type { Socket } from 'node:net'
 import type { Route } from '../../slice/route-table/index.ts'
 import {
   DURATIONS_S,
-  nameOfTraffic,
   newTraffic,
   type RouteTraffic,
+  trafficKey,
 } from '../../slice/route-table/index.ts'
-import type { UnreadableRequest } from '../proxy/client-error.http.ts'
+import type { UnparsableRequest } from '../proxy/client-error.http.ts'
 import { addressOf } from '../proxy/proxy-headers.ts'
 import type { Expectation } from '../proxy/response.http.ts'
 import type { Incoming } from '../proxy/upstream-request.http.ts'
@@ -35,13 +35,13 @@ export class RequestStats {
 
   /** Replaces the routes. Routes that remain keep their counters. */
   use(routes: readonly Route[]): void {
-    const known = new Map(this.traffic.map((each) => [nameOfTraffic(each), each]))
+    const known = new Map(this.traffic.map((each) => [trafficKey(each), each]))
     this.#byRoute = new Map(
       routes.map((route) => {
         const { method, host = '', path, blueprint, slice } = route
         const methodPrefix = method === undefined ? '' : `${method}:`
         const fresh = newTraffic(`${methodPrefix}${host}${path}`, blueprint, slice)
-        return [route, known.get(nameOfTraffic(fresh)) ?? fresh]
+        return [route, known.get(trafficKey(fresh)) ?? fresh]
       }),
     )
   }
@@ -76,7 +76,7 @@ export class RequestStats {
   }
 
   /** Counts and logs a request that could not be parsed. */
-  refused(request: UnreadableRequest, socket: Socket): void {
+  recordUnparsable(request: UnparsableRequest, socket: Socket): void {
     const { requestId, method, path, status, detail } = request
     const sentBytes = request.response.length
     const remote = addressOf(socket.remoteAddress ?? '')

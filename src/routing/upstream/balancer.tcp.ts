@@ -1,4 +1,4 @@
-import type { Answered, Route, Target } from '../../slice/route-table/index.ts'
+import type { InstanceTraffic, Route, Target } from '../../slice/route-table/index.ts'
 import { type Candidate, choose } from './choice.ts'
 import { mayEject } from './ejection.ts'
 import { RetryBudget } from './retry-budget.ts'
@@ -22,7 +22,7 @@ export type Program = Candidate & {
 }
 
 /** Properties of a request that constrain the choice of its program. */
-export type Way = {
+export type RoutingHints = {
   /** True if another router forwarded the request to an instance on this node. */
   readonly isFromRouter: boolean
   /** True if the request should go to the route's canary version. */
@@ -71,7 +71,7 @@ export class Balancer {
     return [...this.#upstreams.values()].filter(({ isEjected }) => isEjected).length
   }
 
-  get answered(): readonly Answered[] {
+  get answered(): readonly InstanceTraffic[] {
     return [...this.#upstreams.values()].flatMap(({ isRouter, name, answered }) =>
       isRouter ? [] : { instance: instanceIn(name), ...answered },
     )
@@ -98,7 +98,7 @@ export class Balancer {
    * 4. An instance of the other version (canary or stable).
    * 5. An instance that is shutting down.
    */
-  choose(route: Route, tried: readonly Upstream[], hints: Way): Program | undefined {
+  choose(route: Route, tried: readonly Upstream[], hints: RoutingHints): Program | undefined {
     const programs = this.#findPrograms(route)
     if (programs === undefined) return undefined
     const { canary, leaving } = programs
@@ -176,9 +176,9 @@ export class Balancer {
     const { hostname, port } =
       'port' in target ? { hostname: '127.0.0.1', port: target.port } : new URL(target.router)
     const address = { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port || 80) }
-    const failing = () => this.#eject(name)
+    const onFailing = () => this.#eject(name)
     const links = 'router' in target ? this.#links : undefined
-    const upstream = new Upstream({ name, address, links, failing })
+    const upstream = new Upstream({ name, address, links, onFailing })
     this.#upstreams.set(name, upstream)
     return upstream
   }

@@ -2,7 +2,7 @@ import { Socket } from 'node:net'
 import type { MultiplexedStream } from '../../slice/calls/multiplexer.tcp.ts'
 import { ProxyResponse, type UpstreamRequest } from '../proxy/response.http.ts'
 import { atEndOfTurn } from '../send-batch.driver.ts'
-import { IdleTimer, type Wire } from './idle-timer.tcp.ts'
+import { IdleTimer, type SocketLike } from './idle-timer.tcp.ts'
 import type { ResponseHead } from './response-head.ts'
 import { UpstreamSocket } from './upstream-socket.tcp.ts'
 
@@ -49,7 +49,7 @@ export class Connection {
   /** True if the connection is a stream of a multiplexer. */
   readonly isMultiplexed: boolean
   readonly isEncrypted: boolean
-  readonly #socket: Wire
+  readonly #socket: SocketLike
   readonly #idleTimer: IdleTimer
   readonly #finished: (connection: Connection, outcome: ForwardOutcome) => void
   #isOpen = true
@@ -106,7 +106,7 @@ export class Connection {
     const head = this.#proxyResponse?.head
     if (this.#upstreamRequest === undefined) {
       // The program measures its announced timeout on its own clock, so use only half of it.
-      const programLimitMs = Math.min(IDLE_MS, (head?.keptMs ?? IDLE_MS) / 2)
+      const programLimitMs = Math.min(IDLE_MS, (head?.keepAliveMs ?? IDLE_MS) / 2)
       const limitMs = this.isEncrypted ? ROUTER_IDLE_MS : programLimitMs
       if (inactiveMs >= limitMs) this.close()
       return
@@ -171,7 +171,7 @@ export class Connection {
         this.#finish('too-large')
         return
       }
-      const bytes = input === undefined ? chunk : input.take(chunk)
+      const bytes = input === undefined ? chunk : input.push(chunk)
       if (typeof bytes === 'string') {
         this.#finish(bytes)
         return
@@ -186,14 +186,14 @@ export class Connection {
     })
     request.on('end', () => {
       if (!isCurrent()) return
-      if (input?.isWhole === false) this.#finish('no-json')
-      else if (input?.isPart) socket.write('1\r\n}\r\n0\r\n\r\n', 'latin1')
+      if (input?.isComplete === false) this.#finish('no-json')
+      else if (input?.isEmbedded) socket.write('1\r\n}\r\n0\r\n\r\n', 'latin1')
       else if (body === 'chunked') socket.write('0\r\n\r\n', 'latin1')
     })
   }
 
   #onData(bytes: Buffer): void {
-    const progress = this.#upstreamRequest && this.#proxyResponse?.take(bytes)
+    const progress = this.#upstreamRequest && this.#proxyResponse?.push(bytes)
     if (progress === 'more') return
     // The program sent data although no request is in flight.
     if (progress === undefined) this.close()
@@ -229,7 +229,7 @@ export class Connection {
     const { request, response, body } = this.#upstreamRequest as UpstreamRequest
     this.#upstreamRequest = undefined
     const hasSentAll = body === undefined || request.readableEnded
-    const isReusable = isResponseComplete && hasSentAll && this.#proxyResponse?.head?.isKept
+    const isReusable = isResponseComplete && hasSentAll && this.#proxyResponse?.head?.isKeepAlive
     // A slow client may have paused the socket, which must not delay the next request.
     if (isReusable) this.#socket.resume()
     else this.close()

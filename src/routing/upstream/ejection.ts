@@ -18,7 +18,7 @@ export class Ejection {
   }
 
   /** Records the result of a request, and reports whether the program should be ejected. */
-  note(hasFailed: boolean): boolean {
+  record(hasFailed: boolean): boolean {
     this.#failures = hasFailed ? this.#failures + 1 : 0
     return this.#failures >= FAILURE_THRESHOLD && !this.isActive
   }

@@ -2,18 +2,18 @@ import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 
 /** A socket, or a stream that behaves like one. */
-export type Wire = Duplex & Pick<Socket, 'connecting' | 'bytesRead' | 'bytesWritten'>
+export type SocketLike = Duplex & Pick<Socket, 'connecting' | 'bytesRead' | 'bytesWritten'>
 
 /**
  * Measures how long a socket has been idle by sampling its byte counters. The socket's own timeout
  * would cost more per request than the routing.
  */
 export class IdleTimer {
-  readonly #socket: Wire
+  readonly #socket: SocketLike
   #bytes = 0
   #idleMs = 0
 
-  constructor(socket: Wire) {
+  constructor(socket: SocketLike) {
     this.#socket = socket
   }
 

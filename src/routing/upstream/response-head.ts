@@ -6,9 +6,9 @@ export type ResponseHead = {
   readonly headers: readonly string[]
   readonly body: BodyFraming
   /** True if the connection can be reused for another request. */
-  readonly isKept: boolean
+  readonly isKeepAlive: boolean
   /** The program's keep-alive timeout, if it announced one. */
-  readonly keptMs: number | undefined
+  readonly keepAliveMs: number | undefined
   /** Value of the `Upgrade` header: the other protocols that the program supports. */
   readonly upgrade: string | undefined
 }
@@ -93,8 +93,8 @@ export function parseResponseHead(text: string, method: string): ResponseHead | 
     reason: start[3] ?? '',
     headers: withoutHopByHop(headers, connection),
     body,
-    isKept: !willClose && !isAmbiguous && body !== 'until-close',
-    keptMs: keepAliveMs,
+    isKeepAlive: !willClose && !isAmbiguous && body !== 'until-close',
+    keepAliveMs,
     upgrade,
   }
 }

@@ -26,7 +26,7 @@ export class RouterLinks {
   }
 
   /** Reports whether the cluster has a router that may not support encryption. */
-  get allowsClear(): boolean {
+  get allowsUnencrypted(): boolean {
     return this.#links.allowsClear
   }
 

@@ -5,7 +5,7 @@ import {
   type Multiplexer,
 } from '../../slice/calls/multiplexer.tcp.ts'
 import { connectMultiplexer } from '../../slice/calls/multiplexer-connect.http.ts'
-import type { Answered } from '../../slice/route-table/index.ts'
+import type { InstanceTraffic } from '../../slice/route-table/index.ts'
 import type { UpstreamRequest } from '../proxy/response.http.ts'
 import { type Address, Connection, type ForwardOutcome } from './connection.tcp.ts'
 import { Ejection } from './ejection.ts'
@@ -18,7 +18,7 @@ export type UpstreamOptions = {
   /** Set if the upstream is another node's router. `name` is then the router's URL. */
   readonly links: RouterLinks | undefined
   /** Called when the program has failed so often that it should be ejected. */
-  readonly failing: () => void
+  readonly onFailing: () => void
 }
 
 /** The connection pool of one program. Each connection carries one request at a time. */
@@ -56,7 +56,7 @@ export class Upstream {
   }
 
   /** Returns the request statistics since this upstream was created. */
-  get answered(): Omit<Answered, 'instance'> {
+  get answered(): Omit<InstanceTraffic, 'instance'> {
     return this.#stats
   }
 
@@ -102,7 +102,8 @@ export class Upstream {
 
   async #forwardToRouter(request: UpstreamRequest, links: RouterLinks): Promise<ForwardOutcome> {
     const idle = this.#takeIdle()
-    if (idle !== undefined && (idle.isEncrypted || links.allowsClear)) return idle.forward(request)
+    if (idle !== undefined && (idle.isEncrypted || links.allowsUnencrypted))
+      return idle.forward(request)
     idle?.close()
     const socket = await links.connect(this.name)
     // While connecting, the client may have disconnected or the route's deadline may have passed.
@@ -142,7 +143,7 @@ export class Upstream {
     if (hasFailed === undefined) return
     this.#stats.requests++
     if (hasFailed) this.#stats.failures++
-    if (this.#ejection.note(hasFailed)) this.#options.failing()
+    if (this.#ejection.record(hasFailed)) this.#options.onFailing()
   }
 
   /** Opens a multiplexer after the program has offered one in a response. */

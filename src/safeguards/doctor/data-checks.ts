@@ -1,5 +1,5 @@
 /** Whether data would survive: backups, copies, clocks, disks, limits and versions. */
-import { weakness } from '../../api-types/cluster-strength.ts'
+import { describeWeakness } from '../../api-types/cluster-strength.ts'
 import { roughDuration } from '../../base/duration.ts'
 import { showBytes } from '../../base/quantity.ts'
 import { shellWord } from '../../base/shell-word.ts'
@@ -94,7 +94,7 @@ export function checkBackupKey(facts: Facts): Finding[] {
 
 export function checkCopies({ cluster }: Facts): Finding[] {
   return given(cluster, (status) => {
-    const reason = weakness(status)
+    const reason = describeWeakness(status)
     if (reason !== undefined) return [problem(reason, STATUS)]
     const holders = status.members.filter(({ replicas }) => replicas > 0).length
     const copies = Math.min(holders, status.partitions?.replicas ?? COPIES_MIN)

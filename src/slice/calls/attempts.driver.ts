@@ -1,5 +1,5 @@
 import { cachedNowMs } from './cached-time.driver.ts'
-import { isWorthAnother, LATE, type Outcome, type OutcomeCallback } from './link.driver.ts'
+import { type CallOutcome, isRetryable, type OutcomeCallback, TIMED_OUT } from './link.driver.ts'
 
 /** A destination for calls. `waiting` is the number of its pending calls. */
 export type Target = {
@@ -7,7 +7,7 @@ export type Target = {
   call(method: string, body: string | Uint8Array, waitMs: number, respond: OutcomeCallback): void
 }
 
-export type Wanted = {
+export type CallRequest = {
   readonly method: string
   readonly body: string | Uint8Array
   /** The deadline, on the `performance.now()` clock. */
@@ -20,12 +20,12 @@ export type Wanted = {
  */
 export function callOneOf(
   groups: readonly (readonly Target[])[],
-  { method, body, endMs }: Wanted,
+  { method, body, endMs }: CallRequest,
   respond: OutcomeCallback,
-  exhausted: (last: Outcome | undefined) => void,
+  exhausted: (last: CallOutcome | undefined) => void,
 ): void {
   let tried = NONE
-  const tryNext = (last?: Outcome) => {
+  const tryNext = (last?: CallOutcome) => {
     const target = choose(groups, tried)
     const remainingMs = endMs - cachedNowMs()
     if (target === undefined || remainingMs <= 0) {
@@ -33,11 +33,11 @@ export function callOneOf(
       return
     }
     target.call(method, body, remainingMs, (outcome) => {
-      if (!isWorthAnother(outcome)) {
+      if (!isRetryable(outcome)) {
         // A method fails when its own calls time out. That failure may arrive before the local
         // timer fires, so report it as a timeout.
         const isLate = !outcome.ok && outcome.error.kind === 'failed' && performance.now() >= endMs
-        respond(isLate ? LATE : outcome)
+        respond(isLate ? TIMED_OUT : outcome)
         return
       }
       tried = new Set(tried).add(target)

@@ -6,7 +6,7 @@ import { CALL_BYTES_MAX } from './failure.ts'
  * An oversized body is still drained, because the sender may not read until it has sent everything.
  * Rejects if the connection is lost.
  */
-export async function callBody(message: IncomingMessage): Promise<Buffer | undefined> {
+export async function readCallBody(message: IncomingMessage): Promise<Buffer | undefined> {
   const pieces: Buffer[] = []
   let bytes = 0
   for await (const piece of message) {

@@ -1,10 +1,10 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
-import { callBody } from './body.http.ts'
+import { readCallBody } from './body.http.ts'
 import type { Callee } from './callee.driver.ts'
 import { acceptLink } from './connect.tcp.ts'
 import { CALL_BYTES_MAX, CALL_HEADER, DEADLINE_HEADER, problemOf, waitMsOf } from './failure.ts'
-import type { CallLink, Outcome } from './link.driver.ts'
+import type { CallLink, CallOutcome } from './link.driver.ts'
 
 /**
  * Serves a slice's methods on its port, over plain HTTP and over connections upgraded to frames.
@@ -18,12 +18,12 @@ export class CallServer {
   }
 
   /** Handles `POST /<method>`. */
-  async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { headers } = request
     const name = String(headers[CALL_HEADER.toLowerCase()])
     const waitMs = waitMsOf(headers[DEADLINE_HEADER.toLowerCase()])
-    const input = await callBody(request)
-    const send = (outcome: Outcome) => sendOutcome(response, outcome)
+    const input = await readCallBody(request)
+    const send = (outcome: CallOutcome) => sendOutcome(response, outcome)
     if (input === undefined) send(TOO_LARGE)
     else if (waitMs.ok) this.#callee.call(name, `${input}`, waitMs.value, send)
     else send({ ...waitMs, mayRepeat: true })
@@ -44,13 +44,13 @@ export class CallServer {
     for (const link of this.#links.keys()) link.leave()
   }
 
-  cut(): void {
+  destroy(): void {
     for (const socket of this.#links.values()) socket.destroy()
   }
 }
 
 /** Sends an outcome as the HTTP response: JSON, 204 for a method without a result, or a problem. */
-export function sendOutcome(response: ServerResponse, outcome: Outcome): void {
+export function sendOutcome(response: ServerResponse, outcome: CallOutcome): void {
   if (outcome.ok && outcome.value.length === 0) {
     response.writeHead(204).end()
     return
@@ -64,7 +64,7 @@ export function sendOutcome(response: ServerResponse, outcome: Outcome): void {
   response.end(body)
 }
 
-const TOO_LARGE: Outcome = {
+const TOO_LARGE: CallOutcome = {
   ok: false,
   error: { kind: 'refused-input', detail: `the input is larger than ${CALL_BYTES_MAX} bytes` },
   mayRepeat: true,

@@ -4,7 +4,7 @@ import { cachedNowMs } from './cached-time.driver.ts'
 import { CALL_BYTES_MAX, type CallFailure } from './failure.ts'
 import { isFrameBody } from './frames.driver.ts'
 import { MALFORMED, parse } from './json.ts'
-import { type Outcome, type OutcomeCallback, unsent } from './link.driver.ts'
+import { type CallOutcome, type OutcomeCallback, unsent } from './link.driver.ts'
 
 export type CalleeOptions = {
   /** The name of the service. */
@@ -59,7 +59,7 @@ export class Callee {
     const call = new CallInProcess(waitMs, blueprint)
     const mayRepeat = method.idempotent
     this.#inFlight++
-    const end = (outcome: Outcome) => {
+    const end = (outcome: CallOutcome) => {
       this.#inFlight--
       call.end()
       respond(outcome)

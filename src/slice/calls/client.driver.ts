@@ -11,8 +11,8 @@ import { Instance } from './instance.tcp.ts'
 import { MALFORMED, parse } from './json.ts'
 import {
   type CallLink,
+  type CallOutcome,
   type LocalPorts,
-  type Outcome,
   type OutcomeCallback,
   unsent,
 } from './link.driver.ts'
@@ -42,7 +42,7 @@ export class CallClient {
     const endMs = Math.min(startMs + timeoutMs, currentCall()?.endMs ?? startMs + CALL_MS_MAX)
     return new Promise((resolve, reject) => {
       const json = input === undefined ? '' : JSON.stringify(input)
-      const respond = (outcome: Outcome) => {
+      const respond = (outcome: CallOutcome) => {
         if (!outcome.ok) {
           reject(errorOf(`${service}.${method}`, outcome.error))
           return
@@ -110,7 +110,7 @@ class NodeLink {
   readonly #token: string
   readonly #onPorts: (byService: LocalPorts) => void
   #link: CallLink | undefined
-  #connecting: Promise<Outcome<never> | undefined> | undefined
+  #connecting: Promise<CallOutcome<never> | undefined> | undefined
 
   constructor(url: string, token: string, onPorts: (byService: LocalPorts) => void) {
     this.#url = url
@@ -130,7 +130,7 @@ class NodeLink {
     endMs: number,
     respond: OutcomeCallback,
   ): Promise<void> {
-    let refusal: Outcome = unsent('timeout', 'the deadline had already passed')
+    let refusal: CallOutcome = unsent('timeout', 'the deadline had already passed')
     while (performance.now() < endMs) {
       this.#connecting ??= this.#connect()
       refusal = (await this.#connecting) ?? refusal
@@ -145,7 +145,7 @@ class NodeLink {
   }
 
   /** Connects to the node. Resolves with the failure, or with undefined on success. */
-  async #connect(): Promise<Outcome<never> | undefined> {
+  async #connect(): Promise<CallOutcome<never> | undefined> {
     const headers = { Authorization: `Bearer ${this.#token}` }
     const target = { url: this.#url, method: 'GET', path: '/api/v1/call', headers }
     const connected = await connectLink(target, {
@@ -170,7 +170,7 @@ class NodeLink {
 }
 
 /** Maps the status of a rejected upgrade to an outcome. A node returns 503 while it is starting. */
-function refusalOf(status: number): Outcome<never> {
+function refusalOf(status: number): CallOutcome<never> {
   if (status === 503) return unsent('no-instance', 'the node is starting')
   if (status === 401 || status === 403) {
     return { ok: false, error: UNKNOWN_TOKEN, mayRepeat: false }

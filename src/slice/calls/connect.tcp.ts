@@ -8,13 +8,13 @@ import { requestUpgrade, type UpgradeTarget } from './upgrade.http.ts'
 const IDEMPOTENT_HEADER = 'Aether-Idempotent'
 
 /** The options of a link that do not depend on its socket. */
-export type LinkUse = Pick<LinkOptions, 'serve' | 'idempotent' | 'onPorts'> & {
+export type SocketLinkOptions = Pick<LinkOptions, 'serve' | 'idempotent' | 'onPorts'> & {
   /** Called once, when the connection has closed. */
   readonly closed?: () => void
 }
 
 /** Creates a link over an upgraded socket. `head` holds the bytes that arrived with the upgrade. */
-export function linkOver(socket: Socket, head: Buffer, options: LinkUse): CallLink {
+export function linkOver(socket: Socket, head: Buffer, options: SocketLinkOptions): CallLink {
   const link = new CallLink({
     ...options,
     send(pieces) {
@@ -23,7 +23,7 @@ export function linkOver(socket: Socket, head: Buffer, options: LinkUse): CallLi
       socket.uncork()
     },
     waitingBytes: () => socket.writableLength,
-    left: () => socket.end(),
+    onDrained: () => socket.end(),
   })
   const receive = (chunk: Buffer) => {
     if (!link.receive(chunk)) socket.destroy()
@@ -42,7 +42,7 @@ export function linkOver(socket: Socket, head: Buffer, options: LinkUse): CallLi
 }
 
 /** Accepts a caller's request to upgrade to the frame protocol. */
-export function acceptLink(socket: Socket, head: Buffer, options: LinkUse): CallLink {
+export function acceptLink(socket: Socket, head: Buffer, options: SocketLinkOptions): CallLink {
   const names = options.idempotent?.join(', ')
   const idempotent = names ? `${IDEMPOTENT_HEADER}: ${names}\r\n` : ''
   socket.write(
@@ -57,12 +57,12 @@ export function acceptLink(socket: Socket, head: Buffer, options: LinkUse): Call
  */
 export async function connectLink(
   target: UpgradeTarget,
-  options: LinkUse,
+  options: SocketLinkOptions,
 ): Promise<CallLink | { readonly status: number } | Error> {
   const upgraded = await requestUpgrade(target, FRAME_PROTOCOL)
   if (!('socket' in upgraded)) return upgraded
   const { socket, headers } = upgraded
-  return linkOver(socket, upgraded.first, { ...options, idempotent: idempotentIn(headers) })
+  return linkOver(socket, upgraded.head, { ...options, idempotent: idempotentIn(headers) })
 }
 
 function idempotentIn(headers: IncomingHttpHeaders): readonly string[] {

@@ -4,7 +4,7 @@ import { CALL_MS_MAX, type CallFailure, wholeMs } from './failure.ts'
 import { FRAME, type Frame, FrameReader, FrameWriter, isFrameName } from './frames.driver.ts'
 
 /** The JSON result of a call, or its failure. */
-export type Outcome<Body = Uint8Array | string> =
+export type CallOutcome<Body = Uint8Array | string> =
   | { readonly ok: true; readonly value: Body; readonly mayRepeat: boolean }
   /** `mayRepeat` is true if a retry is safe, because the method is idempotent or has not run. */
   | { readonly ok: false; readonly error: CallFailure; readonly mayRepeat: boolean }
@@ -13,7 +13,7 @@ export type Outcome<Body = Uint8Array | string> =
  * Receives the outcome of a call, exactly once. Callbacks are much cheaper than promises, and a
  * call between nodes would need several promises.
  */
-export type OutcomeCallback = (outcome: Outcome) => void
+export type OutcomeCallback = (outcome: CallOutcome) => void
 
 export type Serve = (name: string, body: Buffer, waitMs: number, respond: OutcomeCallback) => void
 
@@ -31,7 +31,7 @@ export type LinkOptions = {
   /** Receives the instance ports that the peer reports. */
   readonly onPorts?: (byService: LocalPorts) => void
   /** Called when no more calls will be made and all pending calls have completed. */
-  readonly left?: () => void
+  readonly onDrained?: () => void
 }
 
 /** The ports of the instances on this machine, by the name under which they are called. */
@@ -106,7 +106,7 @@ export class CallLink {
     this.#sequence = (this.#sequence + 1) % SEQUENCE_RANGE
     const number = this.#sequence * CALLS_MAX + slot
     const timeoutMs = wholeMs(waitMs)
-    this.#slots[slot] = { number, name, endMs: cachedNowMs() + timeoutMs, answer: respond }
+    this.#slots[slot] = { number, name, endMs: cachedNowMs() + timeoutMs, respond }
     this.#waiting++
     this.#writer.add(FRAME.call, number, timeoutMs, name, body)
     this.#flushSoon()
@@ -121,7 +121,7 @@ export class CallLink {
   /** Stops making calls. The connection closes when the pending calls have completed. */
   finish(): void {
     this.#isLeaving = true
-    if (this.#waiting === 0) this.#options.left?.()
+    if (this.#waiting === 0) this.#options.onDrained?.()
   }
 
   /** Tells the peer to stop sending calls. Calls in progress still get a response. */
@@ -139,11 +139,11 @@ export class CallLink {
   /** Marks the connection as closed, and fails the pending calls. */
   close(reason = LOST): void {
     this.#isClosed = true
-    this.lose(reason)
+    this.failPending(reason)
   }
 
   /** Fails all pending calls with `outcome-unknown`. */
-  lose(reason = LOST): void {
+  failPending(reason = LOST): void {
     for (const waiting of this.#slots) {
       if (waiting === undefined) continue
       const mayRepeat = this.#idempotent.has(waiting.name)
@@ -193,7 +193,7 @@ export class CallLink {
     })
   }
 
-  #sendResponse(number: number, outcome: Outcome): void {
+  #sendResponse(number: number, outcome: CallOutcome): void {
     const detail = outcome.mayRepeat ? 1 : 0
     if (outcome.ok) this.#writer.add(FRAME.result, number, detail, '', outcome.value)
     else {
@@ -203,13 +203,13 @@ export class CallLink {
     this.#flushSoon()
   }
 
-  #complete({ number, answer: respond }: PendingCall, outcome: Outcome): void {
+  #complete({ number, respond }: PendingCall, outcome: CallOutcome): void {
     const slot = number % CALLS_MAX
     this.#slots[slot] = undefined
     this.#freeSlots.push(slot)
     this.#waiting--
     respond(outcome)
-    if (this.#isLeaving && this.#waiting === 0) this.#options.left?.()
+    if (this.#isLeaving && this.#waiting === 0) this.#options.onDrained?.()
   }
 
   #flushSoon(): void {
@@ -230,7 +230,7 @@ export class CallLink {
     const nowMs = performance.now()
     for (const waiting of this.#slots) {
       if (waiting === undefined || waiting.endMs > nowMs) continue
-      this.#complete(waiting, LATE)
+      this.#complete(waiting, TIMED_OUT)
     }
     if (this.#waiting > 0) return
     clearInterval(this.#sweeper)
@@ -242,11 +242,11 @@ type PendingCall = {
   readonly number: number
   readonly name: string
   readonly endMs: number
-  readonly answer: OutcomeCallback
+  readonly respond: OutcomeCallback
 }
 
 /** Reports whether a failed call can be retried on another instance. */
-export function isWorthAnother(outcome: Outcome): boolean {
+export function isRetryable(outcome: CallOutcome): boolean {
   return !outcome.ok && outcome.mayRepeat && RETRYABLE_KINDS.has(outcome.error.kind)
 }
 
@@ -257,14 +257,14 @@ const RETRYABLE_KINDS: ReadonlySet<string> = new Set([
 ])
 
 /** Returns the failure of a call that has not run, and is therefore safe to retry. */
-export function unsent(kind: CallFailure['kind'], detail: string): Outcome<never> {
+export function unsent(kind: CallFailure['kind'], detail: string): CallOutcome<never> {
   return { ok: false, error: { kind, detail }, mayRepeat: true }
 }
 
 const LOST = 'the connection to the called slice was lost'
 
 /** The outcome of a call whose deadline has passed. */
-export const LATE: Outcome<never> = {
+export const TIMED_OUT: CallOutcome<never> = {
   ok: false,
   error: { kind: 'timeout', detail: 'the call timed out' },
   mayRepeat: false,

@@ -20,7 +20,7 @@ export function connectMultiplexer(
       headers: { Connection: 'Upgrade', Upgrade: MULTIPLEXER_PROTOCOL },
     })
     outgoing.on('upgrade', (_, socket: Socket, head) =>
-      resolve(new Multiplexer(socket, head, { left: onLeave })),
+      resolve(new Multiplexer(socket, head, { onLeave })),
     )
     outgoing.on('response', (response) => {
       response.destroy()

@@ -30,7 +30,7 @@ export class MultiplexerServer {
     for (const multiplexer of this.#multiplexers) multiplexer.leave()
   }
 
-  cut(): void {
-    for (const multiplexer of this.#multiplexers) multiplexer.cut()
+  destroy(): void {
+    for (const multiplexer of this.#multiplexers) multiplexer.destroy()
   }
 }

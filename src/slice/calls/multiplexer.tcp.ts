@@ -25,7 +25,7 @@ type MultiplexerEvents = {
   /** Called with each stream that the peer opens. */
   readonly opened?: (stream: MultiplexedStream) => void
   /** Called when no new streams can be opened. */
-  readonly left?: () => void
+  readonly onLeave?: () => void
 }
 
 /**
@@ -84,14 +84,14 @@ export class Multiplexer {
     this.#endIfEmpty()
   }
 
-  cut(): void {
+  destroy(): void {
     this.#socket.destroy()
   }
 
   #leave(): void {
     if (!this.#isOpen) return
     this.#isOpen = false
-    this.#events.left?.()
+    this.#events.onLeave?.()
   }
 
   #add(number: number): MultiplexedStream {

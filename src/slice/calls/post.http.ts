@@ -1,9 +1,9 @@
 import { Agent, request } from 'node:http'
-import { callBody } from './body.http.ts'
+import { readCallBody } from './body.http.ts'
 import { CALL_HEADER, type CallFailure, DEADLINE_HEADER, failureOf, wholeMs } from './failure.ts'
-import { type Outcome, unsent } from './link.driver.ts'
+import { type CallOutcome, unsent } from './link.driver.ts'
 
-export type Posted = {
+export type HttpCall = {
   readonly port: number
   readonly method: string
   readonly body: string | Uint8Array
@@ -11,7 +11,7 @@ export type Posted = {
 }
 
 /** Calls a method with `POST /<method>`, for programs that do not support the frame protocol. */
-export function postCall({ port, method, body, waitMs }: Posted): Promise<Outcome> {
+export function postCall({ port, method, body, waitMs }: HttpCall): Promise<CallOutcome> {
   return new Promise((resolve) => {
     const signal = AbortSignal.timeout(Math.max(1, wholeMs(waitMs)))
     const outgoing = request({
@@ -41,19 +41,19 @@ export function postCall({ port, method, body, waitMs }: Posted): Promise<Outcom
     outgoing.on('error', fail)
     outgoing.on('response', (response) => {
       const { statusCode = 0 } = response
-      callBody(response).then((result) => resolve(outcomeOf(statusCode, result)), fail)
+      readCallBody(response).then((result) => resolve(outcomeOf(statusCode, result)), fail)
     })
     outgoing.end(body)
   })
 }
 
-function outcomeOf(status: number, body: Buffer | undefined): Outcome {
+function outcomeOf(status: number, body: Buffer | undefined): CallOutcome {
   if (body === undefined) return failed('failed', 'the result is too large')
   if (status >= 200 && status < 300) return { ok: true, value: body, mayRepeat: false }
   return { ok: false, error: failureOf(status, body.toString()), mayRepeat: false }
 }
 
-function failed(kind: CallFailure['kind'], detail: string): Outcome<never> {
+function failed(kind: CallFailure['kind'], detail: string): CallOutcome<never> {
   return { ok: false, error: { kind, detail }, mayRepeat: false }
 }
 

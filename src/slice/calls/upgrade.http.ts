@@ -1,7 +1,7 @@
 import { type IncomingHttpHeaders, type OutgoingHttpHeaders, request } from 'node:http'
 import { request as secureRequest } from 'node:https'
 import type { Socket } from 'node:net'
-import { ON_THIS_MACHINE } from '../ask-node.http.ts'
+import { LOOPBACK_TLS_OPTIONS } from '../ask-node.http.ts'
 
 /** An HTTP upgrade request to a server on this machine. */
 export type UpgradeTarget = {
@@ -14,7 +14,7 @@ export type UpgradeTarget = {
 export type Upgraded = {
   readonly socket: Socket
   /** The first bytes of the new protocol, which arrived with the response. */
-  readonly first: Buffer
+  readonly head: Buffer
   readonly headers: IncomingHttpHeaders
 }
 
@@ -29,7 +29,7 @@ export function requestUpgrade(
   const send = url.startsWith('https:') ? secureRequest : request
   return new Promise((resolve) => {
     const outgoing = send(url, {
-      ...ON_THIS_MACHINE,
+      ...LOOPBACK_TLS_OPTIONS,
       method,
       path,
       timeout: CONNECT_MS,
@@ -37,7 +37,7 @@ export function requestUpgrade(
       headers: { Connection: 'Upgrade', Upgrade: protocol, ...headers },
     })
     outgoing.on('upgrade', ({ headers }, socket: Socket, head) =>
-      resolve({ socket, first: head, headers }),
+      resolve({ socket, head, headers }),
     )
     outgoing.on('response', (response) => {
       response.destroy()

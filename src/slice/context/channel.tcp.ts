@@ -6,7 +6,7 @@
 import type { Socket } from 'node:net'
 import { assert } from '../../base/assert.ts'
 import { errorMessage } from '../../base/text.ts'
-import { giveBack } from '../../base/transient.ts'
+import { freeBuffer } from '../../base/transient.ts'
 import { FRAME, type Frame, FrameReader, frameStart } from '../calls/frames.driver.ts'
 import { MESSAGE_BYTES_MAX } from './protocol.ts'
 
@@ -58,7 +58,7 @@ const READ_BYTES_MAX = 64 * 1_024
  * every few megabytes would trigger a full garbage collection.
  */
 export function discard({ length, buffer }: Uint8Array): void {
-  if (length > READ_BYTES_MAX) giveBack(new Uint8Array(buffer))
+  if (length > READ_BYTES_MAX) freeBuffer(new Uint8Array(buffer))
 }
 
 export class Channel {
@@ -95,7 +95,7 @@ export class Channel {
       }
       // If no frame is a view of the chunk, the reader has copied it, and it can be freed.
       const wasCopied = lastFrameBuffer !== chunk.buffer
-      if (wasCopied && chunk.length > READ_BYTES_MAX / 8) giveBack(chunk)
+      if (wasCopied && chunk.length > READ_BYTES_MAX / 8) freeBuffer(chunk)
     })
   }
 

@@ -20,7 +20,7 @@ export type RouteTraffic = {
 }
 
 /** The request counters of one instance. */
-export type Answered = {
+export type InstanceTraffic = {
   readonly instance: string
   readonly requests: number
   /** Number of requests that got a 5xx response or no response. */
@@ -36,7 +36,7 @@ export type TrafficReport = {
   /** Number of programs that are ejected because of repeated failures. */
   readonly ejected: number
   /** The counters of this node's instances, including requests forwarded by other routers. */
-  readonly answered: readonly Answered[]
+  readonly answered: readonly InstanceTraffic[]
   /** The traffic of all routes. */
   readonly traffic: readonly RouteTraffic[]
 }
@@ -73,6 +73,6 @@ export function addTraffic(a: RouteTraffic, b: RouteTraffic): RouteTraffic {
 }
 
 /** Returns a key that identifies the route of the counters. */
-export function nameOfTraffic({ route, blueprint, slice }: RouteTraffic): string {
+export function trafficKey({ route, blueprint, slice }: RouteTraffic): string {
   return [route, blueprint, slice].join('\n')
 }

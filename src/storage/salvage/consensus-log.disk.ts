@@ -2,7 +2,7 @@ import { truncate, unlink } from 'node:fs/promises'
 import { isDamage } from '../../base/fault.ts'
 import { localDisk } from '../disk.ts'
 import { scanLog, segmentName } from '../log.disk.ts'
-import { DamagedPlace } from '../log-scan.ts'
+import { DamageLocation } from '../log-scan.ts'
 import { namesIn } from './file-copy.disk.ts'
 
 /**
@@ -17,7 +17,7 @@ export async function cutLogAtDamage(directory: string): Promise<boolean> {
     return false
   } catch (error) {
     if (!isDamage(error)) throw error
-    if (!(error.cause instanceof DamagedPlace)) return false
+    if (!(error.cause instanceof DamageLocation)) return false
     const damagedFile = segmentName(error.cause.segment)
     for (const name of names) {
       if (name > damagedFile) await unlink(`${directory}/${name}`)

@@ -17,7 +17,10 @@ import { RedisServer } from '../../../src/cache/redis/server/server.tcp.ts'
 import { Group } from '../../../src/cache/replication/group.driver.ts'
 import { copyCommands } from '../../../src/cache/replication/index.ts'
 import { scriptGuards } from '../../../src/cache/script-guard.driver.ts'
-import { isReturning, nextPlacement } from '../../../src/platform/services/placement.ts'
+import {
+  isRecoveringFromFullRestart,
+  nextPlacement,
+} from '../../../src/platform/services/placement.ts'
 import { SEED } from '../../support/fixture/seed.ts'
 import { seededRandom } from '../../support/twin/random.ts'
 import { QUICK_LIMITS, RawClient } from '../redis/place.ts'
@@ -168,7 +171,7 @@ export class Circle {
       zone: undefined,
       features: this.colocates ? [COLOCATION] : [],
     }))
-    if (isReturning(this.table, live)) return
+    if (isRecoveringFromFullRestart(this.table, live)) return
     this.table = cachePlacementOf(nextPlacement(this.table, live, this.#isSettled())) ?? this.table
     for (const [name, { group }] of this.members) group.use(this.#view(name))
   }

@@ -4,7 +4,7 @@ import { EXAMPLES } from '../../../src/cli/help/examples.ts'
 import { GROUPS } from '../../../src/cli/help/groups.ts'
 import { examplesOf } from '../../../src/cli/help/help.ts'
 import { TOPICS } from '../../../src/cli/help/topics.ts'
-import { pathOf } from '../../../src/cli/input/unused-options.ts'
+import { commandPath } from '../../../src/cli/input/unused-options.ts'
 import { defineProgram } from '../../../src/cli/program.ts'
 import { aether } from '../fixture.ts'
 
@@ -36,14 +36,16 @@ describe('aether --help', () => {
 
 test('every option has a description', () => {
   const bare = COMMANDS.flatMap((command) =>
-    command.options.filter((it) => !it.description).map((it) => `${pathOf(command)} ${it.long}`),
+    command.options
+      .filter((it) => !it.description)
+      .map((it) => `${commandPath(command)} ${it.long}`),
   )
   expect(bare).toEqual([])
 })
 
 describe('examples', () => {
   test('exist for every command', () => {
-    const lacking = COMMANDS.filter((it) => examplesOf(it).length === 0).map(pathOf)
+    const lacking = COMMANDS.filter((it) => examplesOf(it).length === 0).map(commandPath)
     expect(lacking).toEqual(Object.keys(TOPICS))
   })
 

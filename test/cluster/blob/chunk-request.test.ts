@@ -2,16 +2,16 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Digest } from '../../../src/base/ids.ts'
 import {
-  decodeReadAnswer,
+  allocateReadResponse,
+  decodeReadResponse,
   decodeRequest,
-  decodeStoreAnswer,
+  decodeStoreResponse,
   encodeAbandon,
   encodeHolds,
   encodeKeep,
   encodeNothing,
   encodeRead,
-  encodeStoreAnswer,
-  readAnswer,
+  encodeStoreResponse,
   storeLength,
   writeStore,
 } from '../../../src/cluster/blob/replication/chunk-request.ts'
@@ -50,13 +50,13 @@ test('the other requests go there and back', () => {
 })
 
 test('answers go there and back', () => {
-  for (const answer of ['taken', 'stored', 'busy', 'no-space', 'unexpected'] as const) {
-    expect(decodeStoreAnswer(encodeStoreAnswer(answer))).toBe(answer)
+  for (const response of ['taken', 'stored', 'busy', 'no-space', 'unexpected'] as const) {
+    expect(decodeStoreResponse(encodeStoreResponse(response))).toBe(response)
   }
-  const { answer, bytes } = readAnswer(2)
+  const { response, bytes } = allocateReadResponse(2)
   bytes.set([8, 9])
-  expect(decodeReadAnswer(answer, 2)).toEqual(Uint8Array.of(8, 9))
-  expect(decodeReadAnswer(encodeNothing(), 2)).toBe('nothing')
+  expect(decodeReadResponse(response, 2)).toEqual(Uint8Array.of(8, 9))
+  expect(decodeReadResponse(encodeNothing(), 2)).toBe('nothing')
 })
 
 test('what is no request is refused', () => {
@@ -84,20 +84,20 @@ test('what is no request is refused', () => {
 })
 
 test('what is no answer is refused', () => {
-  expect(decodeStoreAnswer(Uint8Array.of(5))).toBeUndefined()
-  expect(decodeStoreAnswer(Uint8Array.of(0, 0))).toBeUndefined()
-  expect(decodeStoreAnswer(new Uint8Array())).toBeUndefined()
-  expect(decodeReadAnswer(readAnswer(3).answer, 2)).toBeUndefined()
-  expect(decodeReadAnswer(Uint8Array.of(1, 0), 1)).toBeUndefined()
-  expect(decodeReadAnswer(new Uint8Array(), 1)).toBeUndefined()
+  expect(decodeStoreResponse(Uint8Array.of(5))).toBeUndefined()
+  expect(decodeStoreResponse(Uint8Array.of(0, 0))).toBeUndefined()
+  expect(decodeStoreResponse(new Uint8Array())).toBeUndefined()
+  expect(decodeReadResponse(allocateReadResponse(3).response, 2)).toBeUndefined()
+  expect(decodeReadResponse(Uint8Array.of(1, 0), 1)).toBeUndefined()
+  expect(decodeReadResponse(new Uint8Array(), 1)).toBeUndefined()
 })
 
 test('no bytes make it throw', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 80 }), fc.integer({ min: 0, max: 5 }), (bytes, kind) => {
       decodeRequest(Uint8Array.of(kind, ...bytes))
-      decodeReadAnswer(bytes, 3)
-      decodeStoreAnswer(bytes)
+      decodeReadResponse(bytes, 3)
+      decodeStoreResponse(bytes)
     }),
   )
 })

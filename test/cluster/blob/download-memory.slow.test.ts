@@ -3,8 +3,8 @@ import type { BlobReader, BlobStore } from '../../../src/base/port.ts'
 import { createBlobStore } from '../../../src/cluster/blob/blob-store.driver.ts'
 import {
   COPY_BYTES,
+  DEDICATED_BUFFERS_MAX,
   DownloadMemory,
-  OWN_MEMORY_MAX,
 } from '../../../src/cluster/blob/download-memory.ts'
 import { BlobCache } from '../../../src/storage/blob-cache.ts'
 import { blobOf, inPieces, readAll, type TestBlob } from '../../support/conformance/blob-store.ts'
@@ -39,10 +39,10 @@ test('downloads go on in little memory beside those whose clients take nothing',
   const blob = blobOf(1, 5 * MIB + 7)
   await store.put(inPieces(blob.bytes, MIB))
   const stalled = await Promise.all(
-    Array.from({ length: OWN_MEMORY_MAX + 100 }, () => begin(store, blob)),
+    Array.from({ length: DEDICATED_BUFFERS_MAX + 100 }, () => begin(store, blob)),
   )
   const held = stalled.map(({ piece }) => piece.buffer.byteLength)
-  expect(held.slice(OWN_MEMORY_MAX)).toEqual(Array.from({ length: 100 }, () => COPY_BYTES))
+  expect(held.slice(DEDICATED_BUFFERS_MAX)).toEqual(Array.from({ length: 100 }, () => COPY_BYTES))
   const ranges = [0, 1, 2].map((start) => ({ start: start * MIB + start, end: 5 * MIB }))
   for (const range of ranges) {
     const read = await readAll(store, blob.digest, range)

@@ -7,7 +7,7 @@ test('gives back what it was given, segment by segment', () => {
   const pool = new SegmentPool(2)
   const kept = new OutgoingMemory(pool).reserve()
   for (const byte of [1, 2]) {
-    const memory = pool.take()
+    const memory = pool.acquire()
     memory.fill(byte, 0, SEGMENT_BYTES)
     memory.fill(byte + 10, SEGMENT_BYTES)
     kept?.add(memory)

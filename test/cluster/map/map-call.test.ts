@@ -4,10 +4,10 @@ import type { PartitionId, RequestId } from '../../../src/base/ids.ts'
 import { type MapOperation, SCAN_LIMIT_MAX } from '../../../src/base/port.ts'
 import { err, ok } from '../../../src/base/result.ts'
 import {
-  decodeAnswer,
   decodeCall,
-  encodeAnswer,
+  decodeMapResponse,
   encodeCall,
+  encodeMapResponse,
   type MapCall,
 } from '../../../src/cluster/map/map-call.ts'
 import { partitionOf } from '../../../src/cluster/map/partitioning.ts'
@@ -42,8 +42,8 @@ test('answers are decoded as they were encoded', () => {
   const entry = { sortKey: 'k', value: utf8('1'), version }
   const roundTrip = <K extends MapCall['kind']>(
     kind: K,
-    answer: Parameters<typeof encodeAnswer<K>>[1],
-  ) => expect(decodeAnswer(kind, encodeAnswer(kind, answer))).toEqual(answer)
+    answer: Parameters<typeof encodeMapResponse<K>>[1],
+  ) => expect(decodeMapResponse(kind, encodeMapResponse(kind, answer))).toEqual(answer)
   roundTrip('get', ok({ value: utf8('1'), version }))
   roundTrip('get', ok(undefined))
   roundTrip('scan', ok({ entries: [entry], next: 'k', version }))
@@ -91,25 +91,26 @@ describe('what is beyond the limits of the port is no call', () => {
 
 test('a write or an answer that goes on after its end is none', () => {
   const call = encodeCall({ kind: 'write', ...target, operations, requestId, since: version })
-  const answer = encodeAnswer('write', ok({ version, previous: version }))
+  const answer = encodeMapResponse('write', ok({ version, previous: version }))
   expect(decodeCall(Uint8Array.of(...call, 0))).toBeUndefined()
-  expect(decodeAnswer('write', Uint8Array.of(...answer, 0))).toBeUndefined()
-  expect(decodeAnswer('get', answer)).toBeUndefined()
+  expect(decodeMapResponse('write', Uint8Array.of(...answer, 0))).toBeUndefined()
+  expect(decodeMapResponse('get', answer)).toBeUndefined()
 })
 
 test('bytes that are altered or cut are refused or mean something, and never throw', () => {
   const random = new Random(7)
-  const answer = encodeAnswer('scan', ok({ entries: [], next: 'k', version }))
-  const written = encodeAnswer('write', ok({ version, previous: version }))
+  const answer = encodeMapResponse('scan', ok({ entries: [], next: 'k', version }))
+  const written = encodeMapResponse('write', ok({ version, previous: version }))
   for (const bytes of [...calls.map(encodeCall), answer, written]) {
     for (let i = 0; i < 300; i++) {
       const altered = bytes.slice(0, 1 + Math.floor(random.next() * bytes.length))
       altered[Math.floor(random.next() * altered.length)] = Math.floor(random.next() * 256)
       decodeCall(altered)
-      for (const kind of ['get', 'scan', 'version', 'write'] as const) decodeAnswer(kind, altered)
+      for (const kind of ['get', 'scan', 'version', 'write'] as const)
+        decodeMapResponse(kind, altered)
     }
   }
   expect(decodeCall(answer)).toBeUndefined()
-  expect(decodeAnswer('get', answer)).toBeUndefined()
-  expect(decodeAnswer('get', utf8('no msgpack at all'))).toBeUndefined()
+  expect(decodeMapResponse('get', answer)).toBeUndefined()
+  expect(decodeMapResponse('get', utf8('no msgpack at all'))).toBeUndefined()
 })

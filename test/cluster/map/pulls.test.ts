@@ -13,14 +13,14 @@ beforeEach(() => {
 function ask(asker: string, turn: number, isUrgent = false): void {
   const part = { since: undefined, keys: [], oldest: 1, after: undefined }
   const pull = { kind: 'pull' as const, epoch: 1, turn, ...part }
-  pulls.ask(asker, { to: 'n' as NodeId, pull, isUrgent })
+  pulls.submit(asker, { to: 'n' as NodeId, pull, isUrgent })
 }
 
 test('so many ask, and the others when one has ended, first come, first served', () => {
   for (const asker of ['a', 'b', 'c', 'd']) ask(asker, 1)
   expect(sent).toEqual(['a1', 'b1'])
-  pulls.end('b')
-  pulls.end('a')
+  pulls.release('b')
+  pulls.release('a')
   expect(sent).toEqual(['a1', 'b1', 'c1', 'd1'])
 })
 
@@ -34,8 +34,8 @@ test('whoever has its turn asks on until its end', () => {
 test('whoever waits for a primary goes first', () => {
   for (const asker of ['a', 'b', 'c']) ask(asker, 1)
   ask('d', 1, true)
-  pulls.end('a')
-  pulls.end('b')
+  pulls.release('a')
+  pulls.release('b')
   expect(sent).toEqual(['a1', 'b1', 'd1', 'c1'])
 })
 
@@ -65,15 +65,15 @@ test('a question is repeated at once where nobody waits', () => {
 test('what is asked while it waits is asked as it was at the last, in its old place', () => {
   for (const asker of ['a', 'b', 'c', 'd']) ask(asker, 1)
   ask('c', 2)
-  pulls.end('a')
+  pulls.release('a')
   expect(sent).toEqual(['a1', 'b1', 'c2'])
 })
 
 test('whoever ends while it waits does not ask', () => {
   for (const asker of ['a', 'b', 'c', 'd']) ask(asker, 1)
   expect(pulls.has('c')).toBe(true)
-  pulls.end('c')
+  pulls.release('c')
   expect(pulls.has('c')).toBe(false)
-  pulls.end('a')
+  pulls.release('a')
   expect(sent).toEqual(['a1', 'b1', 'd1'])
 })

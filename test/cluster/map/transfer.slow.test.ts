@@ -3,7 +3,7 @@ import { beforeEach, expect, test } from 'vitest'
 import type { RequestId } from '../../../src/base/ids.ts'
 import { KEY_BYTES_MAX, OPERATIONS_MAX, VALUE_BYTES_MAX } from '../../../src/base/port.ts'
 import { ENTRY } from '../../../src/cluster/map/key.ts'
-import { writeFault } from '../../../src/cluster/map/limit.ts'
+import { writeViolation } from '../../../src/cluster/map/limit.ts'
 import { BOUNDS } from '../../../src/cluster/map/replica/bound.ts'
 import { PAYLOAD_BYTES_MAX } from '../../../src/cluster/wire/frame.ts'
 import { Transfer } from './transfer.ts'
@@ -109,7 +109,7 @@ test('the largest write fits a frame together with what is asked for by key', ()
     value,
   }))
   expect(
-    writeFault({ partitionKey: LONG_PARTITION_KEY, operations, requestId: 'r' as RequestId }),
+    writeViolation({ partitionKey: LONG_PARTITION_KEY, operations, requestId: 'r' as RequestId }),
   ).toBe(undefined)
   for (const holder of [transfer.there, transfer.here]) holder.write(puts(large, LARGE))
   transfer.here.write(puts(large, SMALL))

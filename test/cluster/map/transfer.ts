@@ -78,7 +78,7 @@ export class Transfer {
 
   /** All questions are heard there. */
   hear(): void {
-    for (const pull of this.pulls.splice(0)) this.source.answer(HERE, pull)
+    for (const pull of this.pulls.splice(0)) this.source.respond(HERE, pull)
   }
 
   /** They are heard, and an answer is heard here. */

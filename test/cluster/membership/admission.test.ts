@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import type { NodeId } from '../../../src/base/ids.ts'
 import {
   admission,
-  isFinal,
+  isPermanentRefusal,
   type OwnView,
   ownEpoch,
 } from '../../../src/cluster/membership/index.ts'
@@ -133,12 +133,12 @@ test('a node that knows no member talks to those it was told to ask', () => {
 })
 
 test('a refusal is final when the other knows as much, and only for a member', () => {
-  expect(isFinal('other-incarnation', 3, 3)).toBe(true)
-  expect(isFinal('removed', 4, 3)).toBe(true)
-  expect(isFinal('removed', 2, 3)).toBe(false)
-  expect(isFinal('other-incarnation', 3, 0)).toBe(false)
+  expect(isPermanentRefusal('other-incarnation', 3, 3)).toBe(true)
+  expect(isPermanentRefusal('removed', 4, 3)).toBe(true)
+  expect(isPermanentRefusal('removed', 2, 3)).toBe(false)
+  expect(isPermanentRefusal('other-incarnation', 3, 0)).toBe(false)
   for (const reason of ['not-a-member', 'foreign-cluster', 'foreign-roster'] as const) {
-    expect(isFinal(reason, 9, 3)).toBe(false)
+    expect(isPermanentRefusal(reason, 9, 3)).toBe(false)
   }
 })
 

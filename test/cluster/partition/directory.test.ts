@@ -3,8 +3,8 @@ import { expect, test } from 'vitest'
 import type { NodeId } from '../../../src/base/ids.ts'
 import type { ControlEntry, ControlStore } from '../../../src/base/port.ts'
 import {
+  type MemberSituation,
   PartitionDirectory,
-  type Situation,
 } from '../../../src/cluster/partition/directory.driver.ts'
 import { type MemberCondition, zoneKey } from '../../../src/cluster/partition/index.ts'
 
@@ -34,7 +34,7 @@ function directoryOf(zone?: string) {
     relieved() {},
     report: (_, message) => said.push(message),
   })
-  const tick = async (count: number, situation: Situation, canWrite = true) => {
+  const tick = async (count: number, situation: MemberSituation, canWrite = true) => {
     for (let i = 0; i < count; i++) {
       directory.tick(situation, () => canWrite)
       await turn()
@@ -44,7 +44,7 @@ function directoryOf(zone?: string) {
   return { directory, entries, refusal, said, tick, writes: () => writes }
 }
 
-function situation(tableVersion: number, ...each: readonly MemberCondition[]): Situation {
+function situation(tableVersion: number, ...each: readonly MemberCondition[]): MemberSituation {
   return {
     conditions: new Map(each.map((condition, i) => [ids[i] as NodeId, condition])),
     progress: new Map(ids.map((id) => [id, { tableVersion, behind: '' }])),

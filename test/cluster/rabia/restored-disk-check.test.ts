@@ -24,7 +24,7 @@ test('n − f members have to answer, the own node among them', () => {
     let answers = 0
     for (const peer of members.slice(1)) {
       if (recall.isDone(all)) break
-      expect(recall.hear(peer, witness, now)).toBe(true)
+      expect(recall.receiveWitness(peer, witness, now)).toBe(true)
       answers++
     }
     expect(recall.isDone(all)).toBe(true)

@@ -27,7 +27,7 @@ test('an idle replica asks the others in turn, and one that has fallen behind do
   const timer = new RetransmissionTimer()
   const asked: string[] = []
   for (let i = 0; i < 64; i++) {
-    if (timer.tick(1, false) === 'ask') asked.push(...timer.turn([a, b, c]))
+    if (timer.tick(1, false) === 'ask') asked.push(...timer.nextPeer([a, b, c]))
   }
   expect(asked).toEqual([b, c, a, b])
   timer.reached(2)
@@ -36,9 +36,9 @@ test('an idle replica asks the others in turn, and one that has fallen behind do
 
 test('a gap is asked about at once, but once per tick; the next slot is no gap', () => {
   const timer = new RetransmissionTimer()
-  expect(timer.hearOf(2, 1)).toBe(false)
-  expect(timer.hearOf(3, 1)).toBe(true)
-  expect(timer.hearOf(4, 1)).toBe(false)
+  expect(timer.notePeerSlot(2, 1)).toBe(false)
+  expect(timer.notePeerSlot(3, 1)).toBe(true)
+  expect(timer.notePeerSlot(4, 1)).toBe(false)
   timer.tick(1, false)
-  expect(timer.hearOf(4, 1)).toBe(true)
+  expect(timer.notePeerSlot(4, 1)).toBe(true)
 })

@@ -28,7 +28,7 @@ class World {
   pass(elapsedMs: number): void {
     this.realMs += elapsedMs
     for (const [node, byMs] of Object.entries(this.wrongMs)) {
-      if (node !== 'n1') this.clock.hear(node, this.realMs + byMs)
+      if (node !== 'n1') this.clock.recordPeerClock(node, this.realMs + byMs)
     }
     this.clock.advance(elapsedMs)
   }
@@ -89,7 +89,7 @@ describe('in a cluster', () => {
 
   test('a report that arrives late does not make its clock look behind', () => {
     const { clock, realMs } = new World(THREE, { n1: 0, n2: 0, n3: 0 })
-    clock.hear('n2', realMs - 20_000)
+    clock.recordPeerClock('n2', realMs - 20_000)
     expect(clock.status(THREE).offsets[1]).toEqual({ node: 'n2', aheadMs: 0 })
   })
 

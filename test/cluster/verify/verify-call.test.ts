@@ -2,10 +2,10 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { utf8 } from '../../../src/base/bytes.ts'
 import {
-  decodeAnswer,
   decodeRequest,
-  encodeAnswer,
+  decodeResponse,
   encodeRequest,
+  encodeResponse,
 } from '../../../src/cluster/verify/verify-call.ts'
 
 const blob = 'ab'.repeat(32)
@@ -15,7 +15,7 @@ test('requests and answers go there and back', () => {
   expect(decodeRequest(encodeRequest('holders', input))).toEqual({ name: 'holders', input })
   const holders = [{ space: 'artifacts', partitionKey: 'r/ä', sortKey: 'ä/"1"', blob }]
   const output = { holders, isComplete: true }
-  expect(decodeAnswer('holders', encodeAnswer('holders', output))).toEqual(output)
+  expect(decodeResponse('holders', encodeResponse('holders', output))).toEqual(output)
 })
 
 test('anything else is refused', () => {
@@ -23,7 +23,7 @@ test('anything else is refused', () => {
   fc.assert(
     fc.property(name, fc.jsonValue({ maxDepth: 0 }), (name, value) => {
       expect(decodeRequest(utf8(JSON.stringify([name, value])))).toBeUndefined()
-      expect(decodeAnswer('check', utf8(JSON.stringify(value)))).toBeUndefined()
+      expect(decodeResponse('check', utf8(JSON.stringify(value)))).toBeUndefined()
     }),
   )
 })

@@ -56,7 +56,7 @@ beforeEach(() => {
   a.other = b
   b.other = a
   serve = async (_from, request) => utf8(`${text(request)}!`)
-  const limits = { asked: 3, askedBytes: 100, served: 2, servedBytes: 1_000 }
+  const limits = { pending: 3, pendingBytes: 100, served: 2, servedBytes: 1_000 }
   asking = new Calls({ network: a, channel: CHANNEL, serve: async () => utf8(''), limits })
   const serving = new Calls({
     network: b,

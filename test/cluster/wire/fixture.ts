@@ -66,9 +66,9 @@ export class TestNode {
       onConnected: (peer) => this.#note(`+${peer}`),
       onDisconnected: (peer) => this.#note(`-${peer}`),
       onUnreachable: (peer, reason) => this.#note(`${peer} unreachable: ${reason}`),
-      onMistrusted: (_host, reason) => this.#note(`mistrusts: ${reason}`),
+      onUntrustedCertificate: (_host, reason) => this.#note(`mistrusts: ${reason}`),
       onRefused: (peer, reason, epoch) => this.#note(`${peer} refuses: ${reason} @${epoch}`),
-      onClear: (peer) => this.#note(`${peer} is clear`),
+      onUnencryptedPeer: (peer) => this.#note(`${peer} is clear`),
       onDrain: (peer) => this.#note(`drained ${peer}`),
       ...overrides,
     })

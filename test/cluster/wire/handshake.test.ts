@@ -74,7 +74,7 @@ test('somebody between two TLS sessions is unauthenticated', () => {
 test('the words of an earlier conversation prove nothing in a later one', () => {
   const early = converse()
   const acceptor = new AcceptingHandshake({ ...ACCEPTOR, nonce: new Uint8Array(32).fill(3) })
-  expect(acceptor.meet(early.introduction)).toEqual(UNAUTHENTICATED)
+  expect(acceptor.verifyIntroduction(early.introduction)).toEqual(UNAUTHENTICATED)
   const dialer = new DialingHandshake({ ...DIALER, nonce: new Uint8Array(32).fill(4) })
   dialer.introduce(new AcceptingHandshake(ACCEPTOR).greet(), TO_N2)
   expect(dialer.conclude(early.answer as Uint8Array)).toEqual(UNAUTHENTICATED)
@@ -100,7 +100,7 @@ test('a word with any bit flipped is refused', () => {
 test('no bytes make either side throw', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
-      expect(new AcceptingHandshake(ACCEPTOR).meet(bytes).ok).toBe(false)
+      expect(new AcceptingHandshake(ACCEPTOR).verifyIntroduction(bytes).ok).toBe(false)
       const dialer = new DialingHandshake(DIALER)
       expect(dialer.introduce(bytes, TO_N2).ok).toBe(false)
       dialer.introduce(new AcceptingHandshake(ACCEPTOR).greet(), TO_N2)
@@ -174,7 +174,7 @@ function converse(options: Conversation = {}) {
   const introduced = dialing.introduce(greeting, { ...TO_N2, ...options.introduction, hello })
   const introduction = carry('introduction', introduced.ok ? introduced.value : new Uint8Array(0))
   if (!introduced.ok) return { greeting, introduction }
-  const met = accepting.meet(introduction)
+  const met = accepting.verifyIntroduction(introduction)
   if (!met.ok && !options.isTrusting) return { greeting, introduction, met }
   const answered = accepting.answer(hello === N1 ? N2 : hello, admission)
   const answer = carry('answer', answered.answer)

@@ -36,7 +36,7 @@ test('the secret alone encrypts, also before that is required', async () => {
   await b.sees('a: a word in private')
   expect(recorded()).not.toContain('a word in private')
   expect(recorded()).not.toContain(a.says.address)
-  expect(a.transport.isClear(b.id)).toBe(false)
+  expect(a.transport.isUnencrypted(b.id)).toBe(false)
 })
 
 test('a node that cannot encrypt is talked to in the clear, both ways', async () => {
@@ -46,7 +46,7 @@ test('a node that cannot encrypt is talked to in the clear, both ways', async ()
   a.say(old, 'a word in public')
   await old.sees('a: a word in public')
   expect(recorded()).toContain('a word in public')
-  expect(a.transport.isClear(old.id)).toBe(true)
+  expect(a.transport.isUnencrypted(old.id)).toBe(true)
 })
 
 test('once encryption is required, such a node is refused both ways, with the reason', async () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { summarise } from '../../../src/maven/admin/upstream-summary.ts'
+import { summariseUpstreams } from '../../../src/maven/admin/upstream-summary.ts'
 
 const NOW_MS = 1_800_000_000_000
 
@@ -18,7 +18,7 @@ test('shows the worst state with the nodes that are in it, and sums what they ha
     { node: 'n1', remotes: [OK] },
     { node: 'n2', remotes: [blockedBy('a.pom: connect ECONNREFUSED 192.0.2.1:80')] },
   ]
-  const { remotes, silent } = summarise({ told, silent: ['n3'] }, NOW_MS)
+  const { remotes, silent } = summariseUpstreams({ told, silent: ['n3'] }, NOW_MS)
   expect(silent).toEqual(['n3'])
   expect(remotes).toMatchObject([
     {
@@ -32,7 +32,7 @@ test('shows the worst state with the nodes that are in it, and sums what they ha
 
 test('counts a node that tells something else among the silent ones', () => {
   const told = [{ node: 'n1', remotes: [{ name: 'central' }] }]
-  expect(summarise({ told, silent: [] }, NOW_MS)).toEqual({ remotes: [], silent: ['n1'] })
+  expect(summariseUpstreams({ told, silent: [] }, NOW_MS)).toEqual({ remotes: [], silent: ['n1'] })
 })
 
 test.each([
@@ -46,5 +46,5 @@ test.each([
   ['a.pom: it answers 502', '--offline'],
 ])('names what mends a remote that fails like this: %s', (reason, setting) => {
   const told = [{ node: 'n1', remotes: [blockedBy(reason)] }]
-  expect(summarise({ told, silent: [] }, NOW_MS).remotes[0]?.advice).toContain(setting)
+  expect(summariseUpstreams({ told, silent: [] }, NOW_MS).remotes[0]?.advice).toContain(setting)
 })

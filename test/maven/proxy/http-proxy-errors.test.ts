@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { err, ok } from '../../../src/base/result.ts'
-import { summarise } from '../../../src/maven/admin/upstream-summary.ts'
+import { summariseUpstreams } from '../../../src/maven/admin/upstream-summary.ts'
 import { testConnection } from '../../../src/maven/proxy/index.ts'
 import { failureOf } from '../../../src/maven/proxy/upstream-refusal.ts'
 
@@ -42,6 +42,9 @@ test.each([
 ])('the status points to the HTTP proxy after "%s"', (reason) => {
   const counts = { hits: 0, misses: 1, requests: {}, stored: { files: 0, bytes: 0 } }
   const upstream = { ...PROXY, ...counts, state: 'ok', errors: [{ timeMs: 0, reason }] }
-  const { remotes } = summarise({ told: [{ node: 'a', remotes: [upstream] }], silent: [] }, 0)
+  const { remotes } = summariseUpstreams(
+    { told: [{ node: 'a', remotes: [upstream] }], silent: [] },
+    0,
+  )
   expect(remotes[0].advice).toContain('--http-proxy')
 })

@@ -109,7 +109,7 @@ export async function openProxy(settings: RepositorySettings = {}) {
       return bytes.ok ? Buffer.from(bytes.value) : undefined
     },
     /** Writes down what was used and added, as happens a moment later. */
-    note: () => node.storage.note(),
+    note: () => node.storage.flush(),
     status: async () => {
       const status = await node.proxies.status()
       if (!status.ok) throw new Error(status.error.detail)

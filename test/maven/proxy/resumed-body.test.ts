@@ -2,11 +2,11 @@ import { buffer } from 'node:stream/consumers'
 import { expect, test } from 'vitest'
 import { err, ok } from '../../../src/base/result.ts'
 import { resumedBody } from '../../../src/maven/proxy/resumed-body.ts'
-import type { RemoteAnswer } from '../../../src/slice/index.ts'
+import type { RemoteResponse } from '../../../src/slice/index.ts'
 
 const WHOLE = Buffer.from('0123456789')
 
-function answerOf(start: number, end: number, status: number, headers = {}): RemoteAnswer {
+function answerOf(start: number, end: number, status: number, headers = {}): RemoteResponse {
   async function* body() {
     yield WHOLE.subarray(start, end)
     if (end < WHOLE.length) throw new Error('cut')

@@ -29,13 +29,13 @@ test('only a failed trial lengthens the pause, which begins when the trial is se
     health.fail(ticket, second * 1_000 + 900)
   }
   expect(trialsS).toEqual([4, 12, 22, 32, 42, 52, 62, 72, 82, 92, 102, 122, 162, 222, 282])
-  health.respond()
+  health.recordResponse()
   expect(health.state(300_000)).toEqual({ kind: 'open' })
 })
 
 test('a clock that is set back ends blocks, rests and what was believed', () => {
   const health = blockedAt(1_000_000)
-  health.rest(1_000_000)
+  health.pauseForRateLimit(1_000_000)
   expect(health.admit(0)).toBeDefined()
   const absences = new NegativeCache()
   absences.add('a', 1_000_000)
@@ -47,7 +47,7 @@ test('a clock that is set back ends blocks, rests and what was believed', () => 
 function restsS(health: UpstreamHealth, times: number, wantedMs?: number): number[] {
   let nowMs = 0
   return Array.from({ length: times }, () => {
-    const ms = health.rest(nowMs, wantedMs)
+    const ms = health.pauseForRateLimit(nowMs, wantedMs)
     nowMs += ms
     return ms / 1_000
   })
@@ -65,16 +65,16 @@ test.each([
 
 test('answers to requests that were under way neither double, shorten nor forgive a pause', () => {
   const health = new UpstreamHealth()
-  for (let i = 0; i < 20; i++) expect(health.rest(0)).toBe(10_000)
-  expect(health.rest(0, 1_000)).toBe(10_000)
-  expect(health.rest(0, 15_000)).toBe(15_000)
+  for (let i = 0; i < 20; i++) expect(health.pauseForRateLimit(0)).toBe(10_000)
+  expect(health.pauseForRateLimit(0, 1_000)).toBe(10_000)
+  expect(health.pauseForRateLimit(0, 15_000)).toBe(15_000)
   health.succeed(1)
-  expect(health.rest(15_000)).toBe(20_000)
+  expect(health.pauseForRateLimit(15_000)).toBe(20_000)
 })
 
 test('a success after a pause makes the next pause short again', () => {
   const health = new UpstreamHealth()
   restsS(health, 3)
   health.succeed(70_000)
-  expect(health.rest(70_000)).toBe(10_000)
+  expect(health.pauseForRateLimit(70_000)).toBe(10_000)
 })

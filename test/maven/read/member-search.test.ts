@@ -47,7 +47,7 @@ async function openGroup() {
     },
     backfill: () => new LocationBackfill({ ...node, pace }).run(new AbortController().signal),
     /** The member whose file is served without asking another node. */
-    atHand: (path = JAR) => node.reader.fileAtHand(find('public'), parseLayout(path))?.repository,
+    atHand: (path = JAR) => node.reader.cachedFile(find('public'), parseLayout(path))?.repository,
     async read(path = JAR) {
       const found = await node.reader.file(find('public'), parseLayout(path))
       if (!found.ok) return found.error.kind

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { parseLayout } from '../../../src/maven/model/layout.ts'
 import { proxySettings } from '../../../src/maven/repositories/repository.ts'
-import { reasonNotToAsk } from '../../../src/maven/repositories/upstream-policy.ts'
+import { reasonNotToRequest } from '../../../src/maven/repositories/upstream-policy.ts'
 
 const POM = 'com/acme/app/1.0/app-1.0.pom'
 const BUILD = 'com/acme/app/1.0-SNAPSHOT/app-1.0-20240102.030405-6.jar'
@@ -31,5 +31,5 @@ test.each([
   const remote = proxySettings({ url: 'https://upstream.example', ...given })
   const layout = parseLayout(path)
   if (layout.kind === 'checksum') throw new Error(path)
-  expect(reasonNotToAsk(remote, layout) === undefined).toBe(isAsked)
+  expect(reasonNotToRequest(remote, layout) === undefined).toBe(isAsked)
 })

@@ -55,7 +55,7 @@ test('after any deploys and deletes the index equals one that is built from noth
   const check = async (steps) => {
     const { store, partsFor, deploy, remove, entriesOf, close } = await openIndex()
     const pending = new PendingChanges()
-    store.onChanged = (partitionKey, operations) => pending.note(partitionKey, operations)
+    store.onChanged = (partitionKey, operations) => pending.recordWrite(partitionKey, operations)
     const catchUp = async () => {
       for (const request of pending.take(1, 'oldest')) {
         expect((await updateArtifact(partsFor('kept'), request)).ok).toBe(true)

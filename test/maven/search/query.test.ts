@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { fits } from '../../../src/maven/search/nexus-query.ts'
+import { matchesWildcard } from '../../../src/maven/search/nexus-query.ts'
 import { parseQuery } from '../../../src/maven/search/query.ts'
 
 const XML = `<!-- https://example.com/artifact/com.acme/app -->
@@ -103,7 +103,9 @@ test('a star in a pattern of Nexus stands for any text', () => {
   const textOf = (letters: string) => fc.string({ unit: fc.constantFrom(...letters), maxLength: 6 })
   fc.assert(
     fc.property(textOf('ab*'), textOf('ab'), (pattern, text) => {
-      expect(fits(pattern, text)).toBe(new RegExp(`^${pattern.replaceAll('*', '.*')}$`).test(text))
+      expect(matchesWildcard(pattern, text)).toBe(
+        new RegExp(`^${pattern.replaceAll('*', '.*')}$`).test(text),
+      )
     }),
     { numRuns: 1_000 },
   )

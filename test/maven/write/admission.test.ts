@@ -21,7 +21,7 @@ async function sendForm(opened, files: Record<string, string>) {
     await form.file(`maven2.asset${at}`, once(body))
   }
   const stored = await form.store()
-  await form.end()
+  await form.releaseUnstored()
   return stored.ok ? 'stored' : stored.error.kind
 }
 

@@ -85,7 +85,7 @@ test('gives the same frames however the stream is cut', () => {
 })
 
 test.each([41, -1])('refuses a frame of %i bytes as soon as it is announced', (size) => {
-  const pushed = new FrameSplitter(40).push(new WireWriter().int32(size).whole())
+  const pushed = new FrameSplitter(40).push(new WireWriter().int32(size).toBytes())
   expect(pushed.error).toBe(`the request has ${size} bytes, but the limit is 40`)
 })
 
@@ -101,7 +101,7 @@ test.each([
   [76, 'share groups'],
   [30, 'API key 30'],
 ])('names what the request %i belongs to', (key, name) => {
-  const frame = new WireWriter().int16(key).int16(0).int32(1).whole()
+  const frame = new WireWriter().int16(key).int16(0).int32(1).toBytes()
   expect(decodeRequest(frame).error).toContain(name)
 })
 

@@ -174,7 +174,7 @@ test('transactions and the new group protocol are refused by name, also in the l
 test('a request that is too large or malformed closes its connection and no other', async () => {
   const other = await loggedIn()
   for (const bytes of [new WireWriter().int32(2 ** 30), new WireWriter().int32(2).int16(3)]) {
-    await expect((await loggedIn()).exchange(bytes.whole())).rejects.toThrow('closed')
+    await expect((await loggedIn()).exchange(bytes.toBytes())).rejects.toThrow('closed')
   }
   expect(await other.ask('DescribeCluster')).toMatchObject({ clusterId: 'aether-shop' })
 })

@@ -91,9 +91,9 @@ export function requestOf(name: ApiName, version: number, body: object, correlat
   writer.int16(4).bytes(Buffer.from('test'))
   if (layout.isFlexible) writer.unsignedVarint(0)
   encodeMessage(writer, request, body, layout)
-  return sized(writer.whole())
+  return sized(writer.toBytes())
 }
 
 export function sized(bytes: Uint8Array): Uint8Array {
-  return new WireWriter().int32(bytes.length).bytes(bytes).whole()
+  return new WireWriter().int32(bytes.length).bytes(bytes).toBytes()
 }

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { concat, utf8 } from '../../../src/base/bytes.ts'
-import { FIELD_AT, headerView } from '../../../src/messaging/records/batch-header.ts'
+import { FIELD_OFFSET, headerView } from '../../../src/messaging/records/batch-header.ts'
 import { COMPRESSIONS, UNPACKED_BYTES_MAX } from '../../../src/messaging/records/compression.ts'
 import {
   batchHeader,
@@ -44,7 +44,7 @@ const plain = ({ key, value, headers, timestampMs, offset }) => ({
 })
 
 function withChecksum(batch) {
-  headerView(batch).setUint32(FIELD_AT.crc, checksumOf(batch))
+  headerView(batch).setUint32(FIELD_OFFSET.crc, checksumOf(batch))
   return batch
 }
 
@@ -77,7 +77,7 @@ test('filtering keeps the offsets, the producer and a right checksum', () => {
         producerId: 2 ** 52,
         sizeBytes: filtered.length,
       })
-      expect(headerView(filtered).getUint32(FIELD_AT.crc)).toBe(checksumOf(filtered))
+      expect(headerView(filtered).getUint32(FIELD_OFFSET.crc)).toBe(checksumOf(filtered))
     }),
     { numRuns: rounds(30, 1000) },
   )
@@ -115,8 +115,8 @@ test('says why a batch is refused', () => {
   const changed = (at, byte) => batch().fill(byte, at, at + 1)
   const kindOf = (bytes, options) => validateBatch(bytes, options).error?.kind
   expect(kindOf(changed(65, 9))).toBe('corrupt')
-  expect(kindOf(changed(FIELD_AT.magic, 1))).toBe('invalid')
-  expect(kindOf(withChecksum(changed(FIELD_AT.attributes + 1, 16)))).toBe('transactional')
+  expect(kindOf(changed(FIELD_OFFSET.magic, 1))).toBe('invalid')
+  expect(kindOf(withChecksum(changed(FIELD_OFFSET.attributes + 1, 16)))).toBe('transactional')
   expect(kindOf(concat([batch(), batch()]))).toBe('invalid')
   expect(kindOf(batch(), { requireKeys: true })).toBe('invalid')
   expect(kindOf(batch(), { bytesMax: 60 })).toBe('too-large')
@@ -125,7 +125,7 @@ test('says why a batch is refused', () => {
 
 test('fills in the latest timestamp when the client has left it out', () => {
   const batch = encodeBatch([record(null), { ...record(null), timestampMs: 77 }])
-  withChecksum(batch.fill(0xff, FIELD_AT.maxTimestamp, FIELD_AT.producerId))
+  withChecksum(batch.fill(0xff, FIELD_OFFSET.maxTimestamp, FIELD_OFFSET.producerId))
   expect(validateBatch(batch).value.maxTimestampMs).toBe(77)
   expect(validateBatch(batch).ok).toBe(true)
 })

@@ -15,7 +15,7 @@ const TOKENS = [stored('ci', 'aether_one'), stored('ops', 'aether_two')]
 
 test('each request of a connection is from whom its own header names', () => {
   const authenticator = new Authenticator('none')
-  authenticator.use({ tokens: TOKENS })
+  authenticator.setState({ tokens: TOKENS })
   const connection = {}
   const nameOf = (header: string) => authenticator.authenticate(header, connection)?.name
   const headers = [
@@ -33,8 +33,8 @@ test('each request of a connection is from whom its own header names', () => {
 test('without a quorum a known token counts, and an unknown one is not called wrong', async () => {
   const authenticator = new Authenticator('none')
   let hasQuorum = false
-  authenticator.use({ tokens: TOKENS })
-  authenticator.doubtWhile(() => !hasQuorum)
+  authenticator.setState({ tokens: TOKENS })
+  authenticator.setOutdatedCheck(() => !hasQuorum)
   expect(await authenticator.verify('aether_one')).toMatchObject({
     value: { principal: { name: 'ci' } },
   })
@@ -59,16 +59,16 @@ test.each([
 
 test('a token that is revoked is refused on the connection that has used it', () => {
   const authenticator = new Authenticator('none')
-  authenticator.use({ tokens: TOKENS })
+  authenticator.setState({ tokens: TOKENS })
   const connection = {}
   expect(authenticator.authenticate('Bearer aether_one', connection)?.name).toBe('ci')
-  authenticator.use({ tokens: TOKENS.slice(1) })
+  authenticator.setState({ tokens: TOKENS.slice(1) })
   expect(authenticator.authenticate('Bearer aether_one', connection)).toBeUndefined()
 })
 
 test('an instance is not refused for good before its node knows the key of its token', async () => {
   const authenticator = new Authenticator('none')
-  authenticator.use({ tokens: TOKENS })
+  authenticator.setState({ tokens: TOKENS })
   let key: Uint8Array | undefined
   authenticator.useInstances({
     ownerOf: (token) => key && ownerOfToken(key, token),
@@ -88,7 +88,7 @@ test('a token expires on the connection that has used it', async () => {
   vi.useFakeTimers({ toFake: ['Date'], now: 1_000 })
   onTestFinished(() => void vi.useRealTimers())
   const authenticator = new Authenticator('none')
-  authenticator.use({ tokens: [{ ...stored('ci', 'aether_one'), expiresMs: 2_000 }] })
+  authenticator.setState({ tokens: [{ ...stored('ci', 'aether_one'), expiresMs: 2_000 }] })
   const connection = {}
   expect(authenticator.authenticate('Bearer aether_one', connection)?.name).toBe('ci')
   vi.setSystemTime(2_000)

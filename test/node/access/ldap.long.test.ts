@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { keptLogin } from '../../../src/cli/session/kept-tokens.ts'
+import { savedLogin } from '../../../src/cli/session/kept-tokens.ts'
 import { LdapProvider } from '../../../src/node/access/users/ldap.ts'
 import type { Server } from '../../support/fixture/server.ts'
 import { CERTIFICATE, Directory, isSlapdMissing, login } from './directory.ts'
@@ -101,7 +101,7 @@ describe.skipIf(isSlapdMissing)('people in an LDAP directory', () => {
   test('get their tokens back when the filter matches again, but no revoked one', async () => {
     const gina = await employee('gina')
     const [builds, spare] = [await gina.createToken('builds'), await gina.createToken('spare')]
-    const kept = new Actor(admin.url, keptLogin(admin.url, gina.env))
+    const kept = new Actor(admin.url, savedLogin(admin.url, gina.env))
     await gina.ok('token revoke spare')
     await directory.set('uid=gina', 'title', 'hidden')
     await expect.poll(() => builds.status('/repository/')).toBe(401)

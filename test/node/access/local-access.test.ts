@@ -13,7 +13,7 @@ async function startNode(directory: string, host = '0.0.0.0'): Promise<Authentic
   const authenticator = new Authenticator('none')
   const logger = pino({ enabled: false })
   await offerLocalAccess(directory, { url: URL, host, authenticator, logger })
-  authenticator.use({ tokens: [] })
+  authenticator.setState({ tokens: [] })
   return authenticator
 }
 

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pino } from 'pino'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { keptLogin } from '../../../src/cli/session/kept-tokens.ts'
+import { savedLogin } from '../../../src/cli/session/kept-tokens.ts'
 import { readConfig } from '../../../src/node/config/config.ts'
 import { type AetherNode, openNode } from '../../../src/node/node.ts'
 import { makeInstanceToken } from '../../../src/platform/agent/instance-token.ts'
@@ -83,7 +83,7 @@ async function peopleTokens(admin: Actor, provider) {
     const person = new Actor(admin.url)
     provider.accounts.set(group, { preferred_username: `of-${group}`, groups: [group] })
     await login(person, group)
-    return new Actor(admin.url, keptLogin(admin.url, person.env))
+    return new Actor(admin.url, savedLogin(admin.url, person.env))
   }
   const user = await signIn('shop')
   return {

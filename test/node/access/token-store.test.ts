@@ -25,7 +25,7 @@ function open(control: ControlStore) {
       waitUntilAvailable: async () => {},
     },
     (tokens) => {
-      authenticator.use({ tokens })
+      authenticator.setState({ tokens })
       waiting.resolve()
     },
   )

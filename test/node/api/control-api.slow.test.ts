@@ -242,7 +242,7 @@ describe('a node that reaches no other', () => {
 
   beforeAll(async () => {
     const authenticator = new Authenticator('none')
-    authenticator.use({ tokens: [administrator('secret')] })
+    authenticator.setState({ tokens: [administrator('secret')] })
     store = new ReplicatedControlStore({
       node: 'n1' as NodeId,
       boot: 'a',

@@ -60,7 +60,7 @@ test('a wish that any node takes is granted by the process that it names, and re
   const next = open(n2, 'b3')
   await next.requests.follow()
   expect(await pending()).toMatchObject({ node: 'n2', boot: 'b2' })
-  await next.requests.ready()
+  await next.requests.markReady()
   expect(await pending()).toBeUndefined()
   expect([asked.isGranted(), next.isGranted()]).toEqual([false, false])
 })
@@ -74,7 +74,7 @@ test('a wish that was made before the process looked is granted', async () => {
 
 test('a wish for a process that is gone is none for the one that runs', async () => {
   const target = open(n2, 'b2')
-  await target.requests.ready()
+  await target.requests.markReady()
   await target.requests.follow()
   expect(await request(n2, 'b1')).toEqual(OK)
   await expect.poll(pending).toBeUndefined()
@@ -88,7 +88,7 @@ test('while one node restarts no other one is asked to', async () => {
   expect(await request(n2, 'b2')).toEqual(OK)
   expect(await request(n2, 'b4')).toEqual(OK)
   expect(await request(n3, 'b3')).toEqual(refusedFor(n2))
-  await open(n2, 'b5').requests.ready()
+  await open(n2, 'b5').requests.markReady()
   expect(await request(n3, 'b3')).toEqual(OK)
   expect(await pending()).toMatchObject({ node: 'n3' })
 })

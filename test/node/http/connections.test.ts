@@ -3,19 +3,19 @@ import { once } from 'node:events'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
-import { Connections, SILENT_MS } from '../../../src/node/http/connections.ts'
+import { Connections, INACTIVITY_TIMEOUT_MS } from '../../../src/node/http/connections.ts'
 import { HttpExchange } from '../../../src/node/http/exchange.ts'
 
 /** A request whose time is up after `handle`. Its handler answers afterwards. */
 async function overdue(method: string, handle = (_: ServerResponse) => {}): Promise<Response> {
-  const connections = new Connections(SILENT_MS)
+  const connections = new Connections(INACTIVITY_TIMEOUT_MS)
   const server = createServer((request: IncomingMessage, response) => {
-    connections.opened(request.socket)
-    connections.inTurn(request, response, () => {
-      connections.began(new HttpExchange(request, response, false))
+    connections.add(request.socket)
+    connections.enqueue(request, response, () => {
+      connections.onRequestStart(new HttpExchange(request, response, false))
       handle(response)
       setImmediate(() => {
-        connections.silent(request.socket)
+        connections.onTimeout(request.socket)
         response.end('too late')
       })
     })

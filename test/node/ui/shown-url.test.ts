@@ -5,7 +5,7 @@ import { shownUrl } from '../../../src/node/ui/shown-url.ts'
 const guard = new Guard('127.0.0.1', ['repo.example'])
 
 function shown(headers: Record<string, string>, pathPrefix = '', host = 'repo.example'): string {
-  const place = { knows: (name: string) => guard.knows(name), pathPrefix }
+  const place = { isKnownHost: (name: string) => guard.isKnownHost(name), pathPrefix }
   return shownUrl({ url: `http://${host}/`, headers }, place)
 }
 

@@ -25,7 +25,9 @@ function node(id: string) {
     listen: (_channel, listener) => void listeners.set(id, listener),
   }
   const peers: PlatformPeers = new PlatformPeers(network, (_from, request) =>
-    request.kind === 'log' ? logs.here(request.owner, request.lines, request.afterMs) : undefined,
+    request.kind === 'log'
+      ? logs.readLocal(request.owner, request.lines, request.afterMs)
+      : undefined,
   )
   const others = () => [...up].filter((other) => other !== id) as NodeId[]
   const logs = new InstanceLogs({ directory, peers, others })

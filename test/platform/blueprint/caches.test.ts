@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { parseBlueprint } from '../../../src/platform/blueprint/index.ts'
 import { normalizeBlueprint } from '../../../src/platform/blueprint/normalized-blueprint.ts'
-import { isSame } from '../../../src/platform/deployments/canary.ts'
-import { overreachOf } from '../../../src/platform/deployments/checks.ts'
+import { isEquivalent } from '../../../src/platform/deployments/canary.ts'
+import { releaseTokenViolation } from '../../../src/platform/deployments/checks.ts'
 
 function parse(caches: string, requires = '"caching"') {
   const head = `[blueprint]\nname = "shop"\nrequires = [${requires}]\n[slices]\n`
@@ -56,7 +56,9 @@ test('other settings are another version, which a release token may not apply', 
     'replicas = 1',
   ].map((lines) => parse(`[caches]\n${lines}`).value.blueprint)
   const releaser = { by: 'ci', releases: 'shop' }
-  expect([isSame(before, reordered), isSame(before, after)]).toEqual([true, false])
-  expect(overreachOf(reordered, releaser, before)).toBeUndefined()
-  expect(overreachOf(after, releaser, before)).toContain('an administrator must apply this change')
+  expect([isEquivalent(before, reordered), isEquivalent(before, after)]).toEqual([true, false])
+  expect(releaseTokenViolation(reordered, releaser, before)).toBeUndefined()
+  expect(releaseTokenViolation(after, releaser, before)).toContain(
+    'an administrator must apply this change',
+  )
 })

@@ -1,7 +1,7 @@
 import { stringify } from 'smol-toml'
 import { expect, test } from 'vitest'
 import { normalizeBlueprint, parseBlueprint } from '../../../src/platform/blueprint/index.ts'
-import { overreachOf } from '../../../src/platform/deployments/checks.ts'
+import { releaseTokenViolation } from '../../../src/platform/deployments/checks.ts'
 
 const FILE = `[blueprint]
 name = "shop"
@@ -49,7 +49,7 @@ test.each([
 test('a release token changes versions, but no environment, host or slice name', () => {
   const rejection = (from, to) => {
     const next = parse(FILE.replaceAll(from, to)).value.blueprint
-    return overreachOf(next, { by: 'ci', releases: 'shop' }, blueprint)
+    return releaseTokenViolation(next, { by: 'ci', releases: 'shop' }, blueprint)
   }
   expect(rejection('shop:1', 'shop:2')).toBeUndefined()
   expect(rejection('"staging"', '"default"')).toContain('environment')

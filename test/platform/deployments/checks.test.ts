@@ -2,8 +2,8 @@ import { expect, test } from 'vitest'
 import type { Blueprint } from '../../../src/platform/blueprint/index.ts'
 import { changesOf } from '../../../src/platform/deployments/changes.ts'
 import {
-  overreachOf,
-  oversizeOf,
+  releaseTokenViolation,
+  sizeLimitViolation,
   unknownSecrets,
 } from '../../../src/platform/deployments/checks.ts'
 import { PlatformWorld, slice } from '../world.ts'
@@ -40,27 +40,31 @@ test('a secret that is not there is named with the command that makes it', () =>
 test('a token that releases a blueprint changes versions, and nothing else', () => {
   const ci = { by: 'ci', from: '', releases: 'shop' }
   const shop = (change = {}) => blueprint({ name: 'shop', slices: [slice({ ...web, ...change })] })
-  expect(overreachOf(shop({ artifact: 'com.acme:web:2.0' }), ci, record.desired)).toBeUndefined()
-  expect(overreachOf(shop({ artifact: 'evil:web:2.0' }), ci, record.desired)).toMatch(
+  expect(
+    releaseTokenViolation(shop({ artifact: 'com.acme:web:2.0' }), ci, record.desired),
+  ).toBeUndefined()
+  expect(releaseTokenViolation(shop({ artifact: 'evil:web:2.0' }), ci, record.desired)).toMatch(
     /evil:web:2.0/,
   )
-  expect(overreachOf(shop({ env: { A: 'secret:root' } }), ci, record.desired)).toMatch(
+  expect(releaseTokenViolation(shop({ env: { A: 'secret:root' } }), ci, record.desired)).toMatch(
     /secret:root/,
   )
   const caching = { ...shop(), requires: [{ service: 'caching' }] }
-  expect(overreachOf(caching, ci, record.desired)).toMatch(/caching/)
+  expect(releaseTokenViolation(caching, ci, record.desired)).toMatch(/caching/)
   const wider = { ...shop(), routes: [{ path: '/*', slice: 'web' }] }
-  expect(overreachOf(wider, ci, record.desired)).toMatch(/cannot add \/\* to/)
+  expect(releaseTokenViolation(wider, ci, record.desired)).toMatch(/cannot add \/\* to/)
   const kept = { ...record.desired, routes: [{ path: '/a/*', slice: 'web', keepsPrefix: true }] }
   const stripped = { ...kept, routes: [{ path: '/a/*', slice: 'web' }] }
-  expect(overreachOf(kept, ci, kept)).toBeUndefined()
-  expect(overreachOf(kept, ci, stripped)).toMatch(/cannot add \/a\/\* with keep_prefix to/)
-  expect(overreachOf(stripped, ci, kept)).toMatch(/cannot add \/a\/\* to/)
-  expect(overreachOf(blueprint(), ci, record.desired)).toMatch(
+  expect(releaseTokenViolation(kept, ci, kept)).toBeUndefined()
+  expect(releaseTokenViolation(kept, ci, stripped)).toMatch(
+    /cannot add \/a\/\* with keep_prefix to/,
+  )
+  expect(releaseTokenViolation(stripped, ci, kept)).toMatch(/cannot add \/a\/\* to/)
+  expect(releaseTokenViolation(blueprint(), ci, record.desired)).toMatch(
     /can only update the blueprint shop, not other/,
   )
-  expect(overreachOf(shop(), ci, undefined)).toMatch(/administrator has to apply/)
-  expect(overreachOf(blueprint(), { by: 'admin', from: '' }, undefined)).toBeUndefined()
+  expect(releaseTokenViolation(shop(), ci, undefined)).toMatch(/administrator has to apply/)
+  expect(releaseTokenViolation(blueprint(), { by: 'admin', from: '' }, undefined)).toBeUndefined()
 })
 
 test('files may be secrets, and only they may be binary ones', () => {
@@ -76,7 +80,7 @@ test('a token that releases a blueprint changes neither files nor ports', () => 
   const ci = { by: 'ci', from: '', releases: 'shop' }
   const files = { 'a.yml': 'a: 1' }
   const shop = (change) => blueprint({ name: 'shop', slices: [slice({ files, ...change })] })
-  const refusalOf = (change) => overreachOf(shop(change), ci, shop({}))
+  const refusalOf = (change) => releaseTokenViolation(shop(change), ci, shop({}))
   expect(refusalOf({ artifact: 'com.acme:web:2.0:all' })).toBeUndefined()
   expect(refusalOf({ files: { ...files, key: 'secret:root' } })).toMatch(
     /"files" or "ports" setting of web/,
@@ -97,6 +101,8 @@ test('what would change is told slice by slice', () => {
 test('more instances than a record takes are refused', () => {
   const slices = (count: number) =>
     Array.from({ length: count }, (_, at) => slice({ name: `s${at}`, instances: 100 }))
-  expect(oversizeOf({ name: 'shop', slices: slices(2) })).toBeUndefined()
-  expect(oversizeOf({ name: 'shop', slices: slices(4) })).toMatch(/^400 instances exceed the limit/)
+  expect(sizeLimitViolation({ name: 'shop', slices: slices(2) })).toBeUndefined()
+  expect(sizeLimitViolation({ name: 'shop', slices: slices(4) })).toMatch(
+    /^400 instances exceed the limit/,
+  )
 })

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { parseBlueprint } from '../../../src/platform/blueprint/index.ts'
 import {
-  overreachOf,
+  releaseTokenViolation,
   unknownSecrets,
   unreplacedSecrets,
 } from '../../../src/platform/deployments/checks.ts'
@@ -27,15 +27,19 @@ test('it has to exist, and a release token cannot add it', () => {
     { path: ['slices', 'g:web:1', 'config', 'pools', '0', 'password'] },
   ])
   const author = { by: 'ci', releases: 'shop' }
-  expect(overreachOf(blueprint, author, blueprintWith(''))).toContain('cannot add secret:db')
-  expect(overreachOf(blueprint, author, blueprint)).toBeUndefined()
+  expect(releaseTokenViolation(blueprint, author, blueprintWith(''))).toContain(
+    'cannot add secret:db',
+  )
+  expect(releaseTokenViolation(blueprint, author, blueprint)).toBeUndefined()
 })
 
 test('a revision of 0.3.0 keeps the text, since nobody has checked who may have that secret', () => {
   const { hasConfigSecrets, ...released } = slice
   expect(configOf(released, secretsAt(1))).toEqual(slice.config)
   const current = { ...blueprint, slices: [released] }
-  expect(overreachOf(blueprint, { by: 'ci', releases: 'shop' }, current)).toContain('secret:db')
+  expect(releaseTokenViolation(blueprint, { by: 'ci', releases: 'shop' }, current)).toContain(
+    'secret:db',
+  )
 })
 
 test('a secret in args gets a warning', () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { isSame } from '../../../src/platform/deployments/canary.ts'
+import { isEquivalent } from '../../../src/platform/deployments/canary.ts'
 import { withRestart, withScale } from '../../../src/platform/deployments/operations.ts'
 import { PlatformWorld, slice } from '../world.ts'
 
@@ -29,7 +29,7 @@ test('a restart replaces the instances of one slice while all of them keep servi
   expect(isDone).toBe(true)
   expect(world.builds()).not.toContain('v1')
   expect(world.builds('job')).toEqual(['j1'])
-  expect(isSame(before, world.blueprint.record.desired)).toBe(true)
+  expect(isEquivalent(before, world.blueprint.record.desired)).toBe(true)
 })
 
 test('a restart whose instances crash leaves the old instances running', () => {

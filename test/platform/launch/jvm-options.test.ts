@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest'
 import {
+  configuresClassSharing,
   jvmOptions,
-  ownOptions,
-  sharesClassesItself,
+  userJvmOptions,
 } from '../../../src/platform/launch/jvm-options.ts'
 
 function options(megabytes, own = '', version = 21) {
-  const given = ownOptions({ JAVA_TOOL_OPTIONS: own }, version)
+  const given = userJvmOptions({ JAVA_TOOL_OPTIONS: own }, version)
   return jvmOptions(megabytes * 1_024 ** 2, version, given)
 }
 
@@ -44,11 +44,11 @@ test("our heap sizes never contradict the user's", () => {
 test("options are read from all of Java's variables, and from files of the instance", () => {
   const env = { JDK_JAVA_OPTIONS: '@./jvm.txt', _JAVA_OPTIONS: '-Xss1m' }
   const files = new Map([['jvm.txt', '# -Xmx1g\n-XX:+UseG1GC # pauses\n']])
-  expect(ownOptions(env, 17, files)).toEqual(['-XX:+UseG1GC', '-Xss1m'])
-  expect(ownOptions(env, 8, files)).toEqual(['-Xss1m'])
+  expect(userJvmOptions(env, 17, files)).toEqual(['-XX:+UseG1GC', '-Xss1m'])
+  expect(userJvmOptions(env, 8, files)).toEqual(['-Xss1m'])
 })
 
 test('only an option for class data ends the sharing of classes', () => {
-  expect(sharesClassesItself(['-XX:+AutoCreateSharedArchive'])).toBe(true)
-  expect(sharesClassesItself(['-Dname=SharedArchive'])).toBe(false)
+  expect(configuresClassSharing(['-XX:+AutoCreateSharedArchive'])).toBe(true)
+  expect(configuresClassSharing(['-Dname=SharedArchive'])).toBe(false)
 })

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { lackedMethods } from '../../../src/platform/launch/module-methods.disk.ts'
+import { missingMethods } from '../../../src/platform/launch/module-methods.disk.ts'
 import { writeJar } from '../../cli/fixture.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 
@@ -11,7 +11,7 @@ async function lacked(
 ): Promise<readonly string[]> {
   const manifest = `Manifest-Version: 1.0\nSlice-Artifact: g:orders:1\n${attribute}\n\n`
   const files = { 'META-INF/MANIFEST.MF': manifest, 'main.mjs': main }
-  return lackedMethods(await writeJar(directory, 'orders.jar', files), ['place', 'get-order'])
+  return missingMethods(await writeJar(directory, 'orders.jar', files), ['place', 'get-order'])
 }
 
 test('names the methods that a module mentions nowhere', async () => {

@@ -26,7 +26,7 @@ test("placeholders are replaced, and a program's own syntax is not", () => {
 function judged(seconds, listening, spec = {}, cpuMsPerSecond = 0) {
   const diagnosis = new PortDiagnosis({ startTimeoutMs: 120_000, env: {}, ...spec }, PORTS)
   const findings = Array.from({ length: seconds + 1 }, (_, second) =>
-    diagnosis.judge({ ageMs: second * 1_000, cpuMs: second * cpuMsPerSecond, listening }),
+    diagnosis.diagnose({ ageMs: second * 1_000, cpuMs: second * cpuMsPerSecond, listening }),
   )
   return findings.at(-1)
 }

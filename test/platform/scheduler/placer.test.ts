@@ -10,9 +10,9 @@ const WANTED = {
 
 test('a newer Java will do, unless the blueprint names its version', () => {
   const placer = new Placer([{ ...HOST, javas: [17, 25] }], [])
-  expect(placer.take({ ...WANTED, java: 21 })).toBe('n1')
+  expect(placer.reserve({ ...WANTED, java: 21 })).toBe('n1')
   const exactly = { ...WANTED, java: 21, isJavaExact: true }
-  expect(placer.take(exactly)).toBeUndefined()
+  expect(placer.reserve(exactly)).toBeUndefined()
   expect(placer.explain(exactly)).toBe('it needs Java 21, but nodes have Java 17, 25')
-  expect(placer.take({ ...exactly, java: 17 })).toBe('n1')
+  expect(placer.reserve({ ...exactly, java: 17 })).toBe('n1')
 })

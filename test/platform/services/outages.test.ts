@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { SERVICE_OWNER } from '../../../src/platform/agent/tasks.ts'
-import { outagesInside, outagesOf } from '../../../src/platform/services/outages.ts'
+import { inProcessOutages, outagesOf } from '../../../src/platform/services/outages.ts'
 
 const UP = { id: 'n1', state: 'up', isConnected: true, vitals: { isReady: true } }
 
@@ -41,5 +41,7 @@ test('the last report of a node that is down or not reached proves nothing', () 
 
 test('the service inside the nodes serves where they are ready', () => {
   const starting = { ...UP, id: 'n2', vitals: { isReady: false } }
-  expect(outagesInside([UP, starting])).toEqual([{ node: 'n2', reason: 'the node is not ready' }])
+  expect(inProcessOutages([UP, starting])).toEqual([
+    { node: 'n2', reason: 'the node is not ready' },
+  ])
 })

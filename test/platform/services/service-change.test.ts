@@ -4,12 +4,12 @@ import { expect, test } from 'vitest'
 import type { BlobReference, Digest, NodeId } from '../../../src/base/ids.ts'
 import type { InstanceHealth } from '../../../src/platform/blueprint/index.ts'
 import {
-  advanced,
   type CliEnvironment,
-  taken,
-  takenBack,
+  nextUpgradeStep,
   versionsOn,
   withNext,
+  withNodeRolledBack,
+  withNodeUpgraded,
 } from '../../../src/platform/services/service-change.ts'
 import type { ServiceRecord, ServiceVersion } from '../../../src/platform/state/records.ts'
 
@@ -41,7 +41,7 @@ class World {
 
   /** What the lowest voter does every moment. */
   step(): void {
-    this.record = advanced(this.record, this.#environment()) ?? this.record
+    this.record = nextUpgradeStep(this.record, this.#environment()) ?? this.record
   }
 
   /** What a node does that was asked to restart; a version may be bad for one of them only. */
@@ -49,7 +49,9 @@ class World {
     const { next } = this.record
     if (next === undefined) return
     const isBad = next.version === BAD.version || isBadHere
-    this.record = isBad ? takenBack(this.record, node, 'no') : taken(this.record, node)
+    this.record = isBad
+      ? withNodeRolledBack(this.record, node, 'no')
+      : withNodeUpgraded(this.record, node)
   }
 
   running(): readonly string[] {
@@ -156,7 +158,7 @@ test('nobody leaves what serves, whatever happens in between, and in the end all
 test('a node keeps the current version until the next one has stayed healthy', () => {
   const record = { isInside: false, current: ONE, next: { ...TWO, nodes: [], trying: NODES[0] } }
   const after = (health) =>
-    advanced(record, {
+    nextUpgradeStep(record, {
       members: NODES.map((id) => ({ id, isUp: true })),
       isRequired: true,
       healthOf: () => ({ build: '2', state: 'healthy', restarts: 0, ...health }),

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { weakness } from '../../../src/api-types/cluster-strength.ts'
+import { describeWeakness } from '../../../src/api-types/cluster-strength.ts'
 import { ok } from '../../../src/base/result.ts'
 import { SERVICE_OWNER } from '../../../src/platform/agent/tasks.ts'
 import { ServiceLinks } from '../../../src/platform/services/service-links.ts'
@@ -66,12 +66,12 @@ test('links of an old version are named as clear and unchecked, unless certifica
 test('a failing link is named with its hosts, its port and what fails by it', () => {
   const { facts, status, doctor } = clusterWith({ current: NEW })
   expect(describeLinks(status())).toEqual(['links: 6 up, all encrypted'])
-  expect(weakness(status())).toBeUndefined()
+  expect(describeWeakness(status())).toBeUndefined()
   facts.reports[0].host.services.caching.links[0].failure = 'it is not responding'
   const link = 'caching on a cannot reach b at b.test:18080'
   const summary = `${link} (it is not responding): its caches fail`
   expect(describeLinks(status())).toEqual([`links: FAILING, ${summary}`])
-  expect(weakness(status())).toBe(link)
+  expect(describeWeakness(status())).toBe(link)
   expect(doctor()[0]).toMatchObject({ status: 'problem', summary })
 
   // With a cut link the nodes do not reach each other either, and the report of b is old.

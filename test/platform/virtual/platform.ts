@@ -145,7 +145,7 @@ export class VirtualPlatform {
   async #answer(from: string, request: PeerRequest): Promise<unknown> {
     if (request.kind === 'tell') return this.#report()
     if (request.kind === 'load') return this.#load.read(this.figures)
-    if (request.kind === 'report') return this.statusReports.heard(request.report)
+    if (request.kind === 'report') return this.statusReports.receive(request.report)
     this.statusReports.noteHeartbeat(from)
     return request.isBack ? this.#reconciler.settled() : undefined
   }

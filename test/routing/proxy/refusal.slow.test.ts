@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import { Worker } from 'node:worker_threads'
 import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest'
-import { PLAIN } from '../../../src/routing/control/edge.ts'
+import { DEFAULT_EDGE } from '../../../src/routing/control/edge.ts'
 import { ask, Client, Place } from '../place.ts'
 
 const place = new Place()
@@ -76,7 +76,7 @@ test.each([
   const output = vi.spyOn(process.stdout, 'write').mockReturnValue(true)
   onTestFinished(() => output.mockRestore())
   const { router, port } = await place.router()
-  const edge = { ...PLAIN, version: '1', logsRequests: true }
+  const edge = { ...DEFAULT_EDGE, version: '1', logsRequests: true }
   router.use({ version: '2', hop: 'secret', routes: [], edge })
   const client = await answerAfterSending(port, text)
   const [head = '', body = ''] = (await client.until('"}')).split('\r\n\r\n')

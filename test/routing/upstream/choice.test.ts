@@ -47,15 +47,15 @@ test('one that has not taken the request is not asked again, and an ejected one 
 
 test('a program is ejected after five failures in a row, each time for longer', () => {
   const ejection = new Ejection()
-  const fail = () => [1, 2, 3, 4, 5].map(() => ejection.note(true))
+  const fail = () => [1, 2, 3, 4, 5].map(() => ejection.record(true))
   expect(fail()).toEqual([false, false, false, false, true])
   expect(ejection.begin()).toBe(30_000)
   ejection.tick(29_999)
   expect(ejection.isActive).toBe(true)
   ejection.tick(1)
   expect(ejection.isActive).toBe(false)
-  ejection.note(true)
-  ejection.note(false)
+  ejection.record(true)
+  ejection.record(false)
   expect(fail()).toEqual([false, false, false, false, true])
   expect(ejection.begin()).toBe(60_000)
   ejection.tick(60_000)

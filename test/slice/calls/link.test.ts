@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { callOneOf } from '../../../src/slice/calls/attempts.driver.ts'
-import { CallLink, type Outcome, type Serve } from '../../../src/slice/calls/link.driver.ts'
+import { CallLink, type CallOutcome, type Serve } from '../../../src/slice/calls/link.driver.ts'
 
 /** Two ends of a connection; what one sends, the other has after the current event. */
 function connected(serve: Serve, idempotent: readonly string[] = []) {
@@ -11,11 +11,11 @@ function connected(serve: Serve, idempotent: readonly string[] = []) {
   const left = Promise.withResolvers<void>()
   const caller: CallLink = new CallLink({
     ...{ idempotent, send: pipe(() => callee), waitingBytes: () => waitingBytes },
-    left: left.resolve,
+    onDrained: left.resolve,
   })
   const callee: CallLink = new CallLink({ send: pipe(() => caller), waitingBytes: () => 0, serve })
   const ask = (name: string, waitMs = 5_000) =>
-    new Promise<Outcome>((answer) => caller.call(name, '1', waitMs, answer))
+    new Promise<CallOutcome>((answer) => caller.call(name, '1', waitMs, answer))
   const fill = () => {
     waitingBytes = 1e9
   }

@@ -28,7 +28,7 @@ async function site(handle: RequestListener) {
     hasLeft = true
   })) as Multiplexer
   ends.push(() => {
-    multiplexer.cut()
+    multiplexer.destroy()
     server.close()
   })
   const ask = (request: string): MultiplexedStream => {

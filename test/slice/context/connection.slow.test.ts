@@ -190,7 +190,7 @@ describe('a client with mistakes', () => {
   async function connect() {
     const headers = { Authorization: 'Bearer service.faulty' }
     const target = { url: node.url, method: 'GET', path: CONTEXT_MOUNT, headers }
-    const { socket, first } = await requestUpgrade(target, CONTEXT_PROTOCOL)
+    const { socket, head: first } = await requestUpgrade(target, CONTEXT_PROTOCOL)
     const channel = new Channel(socket, first, { serve: async () => {}, closed() {} })
     return { socket, channel }
   }

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { compareBytes, utf8 } from '../../../src/base/bytes.ts'
-import { type Engine, type EngineOperation, isCut } from '../../../src/storage/engine.ts'
+import { type Engine, type EngineOperation, isTruncated } from '../../../src/storage/engine.ts'
 
 const LETTERS = { gte: utf8('a'), lt: utf8('z') }
 
@@ -161,7 +161,7 @@ export function engineConformance(harness: {
       const bounded = { ...range, limit, bytesMax }
       const entries = await engine.scan(bounded)
       const keys = entries.map(({ key }) => Buffer.from(key).toString()).join('')
-      return [keys, isCut(bounded, entries)]
+      return [keys, isTruncated(bounded, entries)]
     }
     expect(await found(1)).toEqual(['a', true])
     expect(await found(2)).toEqual(['ab', true])

@@ -1,6 +1,6 @@
 import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import type { Remote, RemoteAnswer, Remotes } from '../../../src/slice/index.ts'
+import type { Remote, RemoteResponse, Remotes } from '../../../src/slice/index.ts'
 import type { Reply, Request } from '../twin/remotes.ts'
 
 /** Remotes and a server that they can ask, which answers as it was told. */
@@ -24,7 +24,7 @@ export function describeRemotes(name: string, open: () => Promise<RemotesHarness
     })
     afterAll(() => harness.close())
 
-    const get = async (path: string, headers = {}, more = {}): Promise<RemoteAnswer> => {
+    const get = async (path: string, headers = {}, more = {}): Promise<RemoteResponse> => {
       const remote = { url: harness.remote.url, ...more }
       const answered = await harness.remotes.get(remote, path, headers)
       if (!answered.ok) throw new Error(answered.error.reason)

@@ -251,7 +251,7 @@ export class TwinFile implements DiskFile {
     return this.#file.sizeBytes
   }
 
-  readNow(into: Uint8Array, position: number): number {
+  readSync(into: Uint8Array, position: number): number {
     this.#assertOpen()
     return this.#file.read(into, position)
   }

@@ -1,5 +1,5 @@
 import { err, ok, type Result } from '../../../src/base/result.ts'
-import type { Remote, RemoteAnswer, RemoteFailure, Remotes } from '../../../src/slice/index.ts'
+import type { Remote, RemoteFailure, RemoteResponse, Remotes } from '../../../src/slice/index.ts'
 
 /** What a server sends for a path. Status 200 if absent. */
 export type Reply = {
@@ -32,7 +32,7 @@ export class RemotesTwin implements Remotes {
     { url, username, bearer, header, password, mayRedirect }: Remote,
     path: string,
     headers: Readonly<Record<string, string>> = {},
-  ): Promise<Result<RemoteAnswer, RemoteFailure>> {
+  ): Promise<Result<RemoteResponse, RemoteFailure>> {
     const credentials = Buffer.from(`${username}:${password}`).toString('base64')
     const authorization = bearer ? `Bearer ${password}` : `Basic ${credentials}`
     const login = header === undefined ? { authorization } : { [header.toLowerCase()]: password }
@@ -63,7 +63,7 @@ export class RemotesTwin implements Remotes {
 
 const REDIRECTS_MAX = 5
 
-function answerOf({ status = 200, headers = {}, body: given = '', fault }: Reply): RemoteAnswer {
+function answerOf({ status = 200, headers = {}, body: given = '', fault }: Reply): RemoteResponse {
   const body = Buffer.from(given)
   const own = Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value])
   return {

@@ -6,7 +6,7 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { utf8 } from '../../../src/base/bytes.ts'
-import { keptToken } from '../../../src/cli/session/kept-tokens.ts'
+import { savedToken } from '../../../src/cli/session/kept-tokens.ts'
 import { metadataNaming } from '../../maven/protocol/client.ts'
 import { startAether } from './aether.ts'
 import { alternate, FLAGS, type Outcome, runBench } from './bench.ts'
@@ -60,7 +60,7 @@ async function prepare(directory: string, grants: number): Promise<() => Promise
     utf8(metadataNaming('1.0')),
   )
   const post = async (path: string, body: object) => {
-    const headers = { Authorization: `Bearer ${keptToken(server.origin, process.env)}` }
+    const headers = { Authorization: `Bearer ${savedToken(server.origin, process.env)}` }
     const options = { method: 'POST', headers, body: JSON.stringify(body) }
     const response = await fetch(`${server.origin}/api/v1/${path}`, options)
     if (!response.ok) throw new Error(`${path}: ${await response.text()}`)

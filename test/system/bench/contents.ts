@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { concurrently } from '../../../src/base/concurrently.ts'
-import { keptToken } from '../../../src/cli/session/kept-tokens.ts'
+import { savedToken } from '../../../src/cli/session/kept-tokens.ts'
 import { affected, exportOf, record } from '../../maven/advisories/osv/osv.ts'
 import { LAUNCHER, startAether } from './aether.ts'
 import { FLAGS, type Outcome, type Running, runBench } from './bench.ts'
@@ -66,7 +66,7 @@ async function measure(scratch: string, running: Running): Promise<Outcome> {
   const node = await start()
   const file = join(scratch, 'all.zip')
   writeFileSync(file, await exportOf(advisories()))
-  const token = keptToken(filled.origin, process.env)
+  const token = savedToken(filled.origin, process.env)
   const env = { ...process.env, AETHER_SERVER: node.origin, AETHER_TOKEN: token }
   const timedCommand = (...args: string[]) =>
     timed(node, async () => {

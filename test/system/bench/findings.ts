@@ -10,7 +10,7 @@ import { basename, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs, promisify } from 'node:util'
 import { concurrently } from '../../../src/base/concurrently.ts'
-import { keptToken } from '../../../src/cli/session/kept-tokens.ts'
+import { savedToken } from '../../../src/cli/session/kept-tokens.ts'
 import { Upstream } from '../../support/fixture/upstream.ts'
 import { LAUNCHER, startAether } from './aether.ts'
 import { FLAGS, type Outcome, type Running, runBench } from './bench.ts'
@@ -54,7 +54,7 @@ async function measure(scratch: string, running: Running): Promise<Outcome> {
   const env = {
     ...process.env,
     AETHER_SERVER: node.origin,
-    AETHER_TOKEN: keptToken(node.origin, process.env),
+    AETHER_TOKEN: savedToken(node.origin, process.env),
   }
   const aether = async (...args: string[]) =>
     JSON.parse(

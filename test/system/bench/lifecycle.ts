@@ -7,7 +7,7 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { concurrently } from '../../../src/base/concurrently.ts'
-import { keptToken } from '../../../src/cli/session/kept-tokens.ts'
+import { savedToken } from '../../../src/cli/session/kept-tokens.ts'
 import { startAether } from './aether.ts'
 import { alternate, FLAGS, type Outcome, type Running, runBench } from './bench.ts'
 import { describeMachine } from './machine.ts'
@@ -134,7 +134,7 @@ async function admin(node: Server, method: string, input: object) {
 
 async function send(node: Server, method: string, path: string, body: string | Buffer) {
   const headers = {
-    Authorization: `Bearer ${keptToken(node.origin, process.env)}`,
+    Authorization: `Bearer ${savedToken(node.origin, process.env)}`,
     Accept: 'application/x-ndjson',
   }
   const answer = await fetch(node.origin + path, { method, headers, body })

@@ -165,7 +165,7 @@ async function writeInOrder(engine, values: ReadonlyMap<string, Uint8Array>): Pr
 /** Records that the value files have no garbage. Otherwise each clone would search for some. */
 async function markCollected(directory: string): Promise<void> {
   const values = await openValueFiles({ disk: localDisk, directory })
-  values.collected()
+  values.markCollected()
   // The name of the next file holds that state.
   await values.append([Uint8Array.of(0)])
   await values.close()

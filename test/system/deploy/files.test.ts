@@ -2,13 +2,13 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { COPIES } from '../../../scripts/version.ts'
+import { VERSION_PATTERNS } from '../../../scripts/version.ts'
 import { ALERTS } from './monitoring.ts'
 import { ROOT } from './tools.ts'
 
 const read = (path: string) => readFileSync(join(ROOT, path), 'utf8')
 
-test.each(Object.entries(COPIES))('%s has the version of the package', (path, place) => {
+test.each(Object.entries(VERSION_PATTERNS))('%s has the version of the package', (path, place) => {
   const { version } = JSON.parse(read('package.json'))
   expect(new Set(read(path).match(place))).toEqual(new Set([version]))
 })

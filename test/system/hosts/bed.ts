@@ -19,7 +19,7 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { weakness } from '../../../src/api-types/cluster-strength.ts'
+import { describeWeakness } from '../../../src/api-types/cluster-strength.ts'
 import { writeJar } from '../../cli/fixture.ts'
 import { DOMAIN, type Machine, missingForMachines, Network, type Ran } from './network.ts'
 
@@ -118,7 +118,7 @@ export class TestBed {
     const status = JSON.parse(stdout)
     const voters = status.members.filter(({ role }) => role === 'voter')
     if (voters.length < NODES.length) return 'not all nodes vote yet'
-    return weakness(status) ?? (status.partitions.moves && 'partitions move')
+    return describeWeakness(status) ?? (status.partitions.moves && 'partitions move')
   }
 
   untilFullStrength(): Promise<void> {

@@ -5,7 +5,7 @@ import type { MembershipSnapshot } from '../../../src/cluster/control/index.ts'
 import {
   type Applicant,
   admission,
-  isFinal,
+  isPermanentRefusal,
   ownEpoch,
   WaitingList,
 } from '../../../src/cluster/membership/index.ts'
@@ -89,7 +89,7 @@ export class Fence {
 
   /** Whether this node has to stop because a peer does not let it in. */
   isOver(reason: RefusalReason, peerEpoch: number): boolean {
-    return isFinal(reason, peerEpoch, this.#ownEpoch)
+    return isPermanentRefusal(reason, peerEpoch, this.#ownEpoch)
   }
 
   get #ownEpoch(): number {

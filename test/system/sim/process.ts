@@ -2,7 +2,11 @@
 import type { NodeId } from '../../../src/base/ids.ts'
 import { rolledBack } from '../../../src/cluster/control/index.ts'
 import type { MembershipChange } from '../../../src/cluster/control/members.ts'
-import { type Observations, promotion, unaware } from '../../../src/cluster/membership/index.ts'
+import {
+  type Observations,
+  promotion,
+  votersUnawareOfRemoval,
+} from '../../../src/cluster/membership/index.ts'
 import {
   decodeRecord,
   type Effect,
@@ -257,7 +261,8 @@ export class RabiaProcess implements Program<Input, Effect> {
   #bidFarewell(peer: NodeId, peerEpoch: number): void {
     this.#refusalEpochs.set(peer, peerEpoch)
     const { membership } = this.registers
-    if (unaware(membership, this.#refusalEpochs).length === 0) this.#retire('removed')
+    if (votersUnawareOfRemoval(membership, this.#refusalEpochs).length === 0)
+      this.#retire('removed')
   }
 
   #stop(cause: 'disk-failed' | 'no-space'): void {

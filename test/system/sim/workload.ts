@@ -1,6 +1,6 @@
 /** Clients of a cluster: each works on shared registers, one operation at a time, and writes down what it saw and when. */
 import type { NodeId } from '../../../src/base/ids.ts'
-import type { Effect, Outcome } from '../../../src/cluster/rabia/index.ts'
+import type { Effect, RequestOutcome } from '../../../src/cluster/rabia/index.ts'
 import type { Cluster, Observer } from './cluster.ts'
 import type { Operation } from './linearizability.ts'
 import type { Random } from './random.ts'
@@ -117,7 +117,7 @@ export class Workload implements Observer {
     world.schedule(ATTEMPT_US, () => this.#attempt(attempts))
   }
 
-  #replied(tag: string, outcome: Outcome): void {
+  #replied(tag: string, outcome: RequestOutcome): void {
     const attempts = this.#open.get(tag)
     if (attempts === undefined) return
     switch (outcome.kind) {

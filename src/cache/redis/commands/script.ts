@@ -139,7 +139,7 @@ function keep({ service }: Client, source: Span, digest: string): Script | strin
   if (letters > LETTERS_MAX) return `ERR the script is longer than ${LETTERS_MAX} bytes`
   try {
     const compiled = compileScript(textOf(source))
-    const kept = [...scripts.values()].reduce((sum, script) => sum + script.letters, letters)
+    const kept = [...scripts.values()].reduce((sum, script) => sum + script.sourceLength, letters)
     // A client that needs an evicted script sends it again.
     if (kept > KEPT_LETTERS_MAX || scripts.size >= SCRIPTS_MAX) forget(service)
     scripts.set(digest, compiled)
@@ -213,7 +213,7 @@ const LIBRARIES = new WeakMap<Client, Table>()
 /** Runs a command of a script. The reply is always the same one, and is read at once. */
 function request(client: Client, reply: Reply, run: Run, args: readonly string[]): Value {
   run.spend(COMMAND_STEPS)
-  for (const arg of args) run.size(arg.length)
+  for (const arg of args) run.chargeString(arg.length)
   if (reply.size > KEPT_REPLY_BYTES) reply.renew()
   reply.size = 0
   reply.hasReachedLimit = false

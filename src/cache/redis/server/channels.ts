@@ -62,7 +62,7 @@ export class Channels implements KeyEvents {
     for (const { deliver, isUndoable } of held) if (!isUndone || !isUndoable) deliver()
   }
 
-  isHeard(cache: string, event: KeyEvent): boolean {
+  hasSubscribers(cache: string, event: KeyEvent): boolean {
     if (this.#clients.size === 0) return false
     const known = this.#heard.get(event)?.get(cache)
     if (known !== undefined) return known

@@ -2,14 +2,14 @@ import { Argument, type Command, Option } from 'commander'
 import type { Role } from '../../../api-types/tokens.ts'
 import { collect } from '../../input/collect.ts'
 import { repositoriesOption } from '../../input/global-options.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import type { GrantFlags } from './grants.ts'
 import type { UserFlags } from './local-users.ts'
 import type { OffboardingFlags } from './offboarding.ts'
 import type { TokenFlags } from './tokens.ts'
 import type { TrustFlags } from './trust.ts'
 
-type Run = (work: (session: Session) => Outcome) => Promise<void>
+type Run = (work: (session: Session) => CommandOutcome) => Promise<void>
 
 /** Adds the access control commands. `run` executes a command against a server. */
 export function defineAccess(program: Command, run: Run): void {

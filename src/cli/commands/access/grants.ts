@@ -16,7 +16,7 @@ import { groupIdOfDirectory, groupIdOfFile, parseLayout } from '../../../maven/i
 import { describePermission, isForArtifact, type Permission } from '../../../slice/index.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn as warnOfOption } from '../../output/warn.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { confirmAccessChange } from './lockout.ts'
 import { checkUsage, warn } from './role.ts'
 
@@ -32,7 +32,7 @@ export async function grant(
   action: string,
   flags: GrantFlags,
   session: Session,
-): Outcome {
+): CommandOutcome {
   const body = grantOf(who, action, flags, session)
   if (!body.ok) return body
   const added = await callApi(session.server, addGrant, { body: body.value })
@@ -48,7 +48,7 @@ export async function revoke(
   action: string,
   flags: GrantFlags,
   session: Session,
-): Outcome {
+): CommandOutcome {
   const query = grantOf(who, action, flags, session)
   if (!query.ok) return query
   const confirmed = await confirmAccessChange(
@@ -69,12 +69,12 @@ const ANONYMOUS_ACCESS = {
 }
 
 /** Runs `aether access require-tokens`. */
-export async function setTokensRequired(isRequired: boolean, { server }: Session): Outcome {
+export async function setTokensRequired(isRequired: boolean, { server }: Session): CommandOutcome {
   const set = await callApi(server, requireTokens, { body: { isRequired } })
   return set.ok ? ok({ data: set.value, text: ANONYMOUS_ACCESS[set.value.anonymous] }) : set
 }
 
-export async function list(who: string | undefined, { server }: Session): Outcome {
+export async function list(who: string | undefined, { server }: Session): CommandOutcome {
   const listed = await callApi(server, listGrants)
   if (!listed.ok) return listed
   const isWanted = ({ subject }: Grant) =>
@@ -117,7 +117,7 @@ export async function check(
   action: string,
   flags: GrantFlags,
   session: Session,
-): Outcome {
+): CommandOutcome {
   const requested = grantOf(who, action, flags, session)
   if (!requested.ok) return requested
   const query = await compatibleQuery(requested.value, session)

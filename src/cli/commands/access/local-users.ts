@@ -12,8 +12,8 @@ import { callApi } from '../../../client/api.ts'
 import { badUsage, type Failure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { describeGroups, remarksOnAddress } from '../../../safeguards/user-text.ts'
-import { askSecrets } from '../../input/prompt.ts'
-import type { CliEnvironment, Outcome, Session } from '../../session/session.ts'
+import { promptSecrets } from '../../input/prompt.ts'
+import type { CliEnvironment, CommandOutcome, Session } from '../../session/session.ts'
 import { confirmAccessChange } from './lockout.ts'
 import { type OffboardingFlags, offerToRevoke } from './offboarding.ts'
 import { checkUsage, showDay, warn } from './role.ts'
@@ -21,7 +21,11 @@ import { userNameOf } from './users.ts'
 
 export type UserFlags = { readonly memberOf?: readonly string[] }
 
-export async function userAdd(nameArgument: string, flags: UserFlags, session: Session): Outcome {
+export async function userAdd(
+  nameArgument: string,
+  flags: UserFlags,
+  session: Session,
+): CommandOutcome {
   const body = checkUsage(addUser.body, { name: userNameOf(nameArgument), groups: groupsOf(flags) })
   if (!body.ok) return body
   const added = await callApi(session.server, addUser, { body: body.value })
@@ -30,7 +34,11 @@ export async function userAdd(nameArgument: string, flags: UserFlags, session: S
   return showLink(`Added ${name}, ${describeGroups(groups)}.`, added.value, session)
 }
 
-export async function userSet(nameArgument: string, flags: UserFlags, session: Session): Outcome {
+export async function userSet(
+  nameArgument: string,
+  flags: UserFlags,
+  session: Session,
+): CommandOutcome {
   const name = userNameOf(nameArgument)
   const groups = groupsOf(flags)
   const confirmed = await confirmAccessChange({ kind: 'set-groups', name, groups }, session)
@@ -47,7 +55,7 @@ export async function userReset(
   nameArgument: string,
   flags: OffboardingFlags,
   session: Session,
-): Outcome {
+): CommandOutcome {
   const name = userNameOf(nameArgument)
   const confirmed = await confirmAccessChange({ kind: 'reset-user', name }, session)
   if (!confirmed.ok) return confirmed
@@ -59,7 +67,7 @@ export async function userReset(
   return ok({ data: { ...data, revokedTokens }, text, exitCode })
 }
 
-export async function userPassword({ server, environment }: Session): Outcome {
+export async function userPassword({ server, environment }: Session): CommandOutcome {
   const entered = await askNewPassword(environment, ['Old password: '])
   if (!entered.ok) return entered
   const [oldPassword = '', password = ''] = entered.value
@@ -78,7 +86,7 @@ export async function askNewPassword(
   earlierPrompts: readonly string[] = [],
 ): Promise<Result<readonly string[], Failure>> {
   const confirmPrompts = environment.stdin.isTTY === true ? ['Confirm password: '] : []
-  const answers = await askSecrets(
+  const answers = await promptSecrets(
     [...earlierPrompts, 'New password: ', ...confirmPrompts],
     environment,
   )

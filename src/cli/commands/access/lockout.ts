@@ -6,7 +6,7 @@ import { callApi } from '../../../client/api.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
 import type { Server } from '../../../client/server.ts'
 import { type AccessChange, type AccessLists, lockoutWarning } from '../../../safeguards/lockout.ts'
-import { askYesNo } from '../../input/prompt.ts'
+import { promptYesNo } from '../../input/prompt.ts'
 import { warn } from '../../output/warn.ts'
 import type { Session } from '../../session/session.ts'
 
@@ -22,7 +22,7 @@ export async function confirmAccessChange(
   if (warning === undefined) return ok(undefined)
   warn(session, warning)
   const isConfirmed =
-    environment.stdin.isTTY !== true || (await askYesNo('Continue anyway?', environment))
+    environment.stdin.isTTY !== true || (await promptYesNo('Continue anyway?', environment))
   return isConfirmed ? ok(undefined) : err(refused('nothing was changed'))
 }
 

@@ -3,7 +3,7 @@ import type { User } from '../../../api-types/users.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { callApi } from '../../../client/api.ts'
 import { remainingTokensWarning } from '../../../safeguards/credentials.ts'
-import { askYesNo } from '../../input/prompt.ts'
+import { promptYesNo } from '../../input/prompt.ts'
 import { warn } from '../../output/warn.ts'
 import type { Session } from '../../session/session.ts'
 import { confirmAccessChange } from './lockout.ts'
@@ -18,7 +18,7 @@ export async function offerToRevoke(user: User, flags: OffboardingFlags, session
   const warning = remainingTokensWarning(user)
   if (warning !== undefined && !flags.revokeTokens) warn(session, warning)
   for (const { name } of user.clusterTokens ?? []) {
-    const shouldRevoke = flags.revokeTokens || (await askYesNo(`Revoke ${name}?`, environment))
+    const shouldRevoke = flags.revokeTokens || (await promptYesNo(`Revoke ${name}?`, environment))
     if (!shouldRevoke) {
       environment.stderr.write(`  aether token revoke ${shellWord(name)}\n`)
       continue

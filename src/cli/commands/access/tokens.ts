@@ -19,9 +19,9 @@ import { callApi } from '../../../client/api.ts'
 import { badUsage, type Failure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { CLUSTER_TOKEN_NOTE, limitedReadingNote } from '../../../safeguards/credentials.ts'
-import { askLine } from '../../input/prompt.ts'
+import { promptLine } from '../../input/prompt.ts'
 import { plainTable } from '../../output/table.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { confirmAccessChange } from './lockout.ts'
 import { checkUsage, type RoleFlags, scopedRoleOf, showDay, warn } from './role.ts'
 import { userNameOf } from './users.ts'
@@ -34,7 +34,11 @@ export type TokenFlags = RoleFlags & {
 }
 
 /** Runs `aether token create`. Only the token goes to stdout, so that scripts can capture it. */
-export async function tokenCreate(name: string, flags: TokenFlags, session: Session): Outcome {
+export async function tokenCreate(
+  name: string,
+  flags: TokenFlags,
+  session: Session,
+): CommandOutcome {
   if (!isTokenName(name)) return err(invalidTokenName(name))
   const lifetimeMs = flags.expires === undefined ? undefined : parseDuration(flags.expires)
   if (flags.expires !== undefined && lifetimeMs === undefined) {
@@ -70,7 +74,7 @@ async function importPassword(
   lifetimeMs: number | undefined,
   flags: TokenFlags,
   session: Session,
-): Outcome {
+): CommandOutcome {
   if (flags.personal) return err(badUsage('--keep-password cannot be used for a personal token'))
   if (lifetimeMs === undefined) {
     const next =
@@ -79,7 +83,7 @@ async function importPassword(
   }
   const { keepPassword: userName = '' } = flags
   const question = `Password for ${plain(userName)}: `
-  const password = await askLine(question, session.environment, { isSecret: true })
+  const password = await promptLine(question, session.environment, { isSecret: true })
   // Validate the password separately, because `checkUsage` would print the invalid value.
   if (!PasswordRequest.shape.password.safeParse(password).success) {
     const next =
@@ -97,7 +101,7 @@ async function importPassword(
 }
 
 /** Runs `aether token list`, which never shows token secrets. */
-export async function tokenList(flags: TokenFlags, session: Session): Outcome {
+export async function tokenList(flags: TokenFlags, session: Session): CommandOutcome {
   if (flags.user !== undefined) return listTokensOf(userNameOf(flags.user), session)
   const isOwn = await isPersonal(flags, session)
   const listed = await callApi(session.server, isOwn ? listOwnTokens : listTokens)
@@ -112,7 +116,7 @@ export async function tokenList(flags: TokenFlags, session: Session): Outcome {
 
 const HEADINGS = ['name', 'role', 'created', 'expires', 'last used']
 
-async function listTokensOf(user: string, { server }: Session): Outcome {
+async function listTokensOf(user: string, { server }: Session): CommandOutcome {
   const listed = await callApi(server, listUsers)
   if (!listed.ok) return listed
   const tokens = listed.value.users.find(({ name }) => name === user.toLowerCase())?.tokens
@@ -121,7 +125,11 @@ async function listTokensOf(user: string, { server }: Session): Outcome {
 }
 
 /** Runs `aether token revoke`. Revocation is permanent, but the name can be reused. */
-export async function tokenRevoke(name: string, flags: TokenFlags, session: Session): Outcome {
+export async function tokenRevoke(
+  name: string,
+  flags: TokenFlags,
+  session: Session,
+): CommandOutcome {
   if (!isTokenName(name)) return err(invalidTokenName(name))
   const revoked = await sendRevocation(name, flags, session)
   if (!revoked.ok) return revoked

@@ -12,7 +12,7 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import { callApi } from '../../../client/api.ts'
 import { badUsage, type Failure, fileFailure } from '../../../client/failure.ts'
 import { plainTable } from '../../output/table.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { checkUsage, type RoleFlags, scopedRoleOf, warn } from './role.ts'
 
 export type TrustFlags = RoleFlags & {
@@ -23,7 +23,7 @@ export type TrustFlags = RoleFlags & {
 }
 
 /** Runs `aether trust add`, which gives a role to CI jobs with a matching OIDC token. */
-export async function trustAdd(name: string, flags: TrustFlags, session: Session): Outcome {
+export async function trustAdd(name: string, flags: TrustFlags, session: Session): CommandOutcome {
   const { issuer, audience = session.server.url } = flags
   const claims = parseClaims(flags.claim ?? [])
   if (!claims.ok) return claims
@@ -41,7 +41,7 @@ export async function trustAdd(name: string, flags: TrustFlags, session: Session
   return ok({ data: added.value, text })
 }
 
-export async function trustList(session: Session): Outcome {
+export async function trustList(session: Session): CommandOutcome {
   const listed = await callApi(session.server, listTrustRules)
   if (!listed.ok) return listed
   for (const { text } of listed.value.warnings ?? []) warn(session, text)
@@ -54,13 +54,13 @@ export async function trustList(session: Session): Outcome {
   return ok({ data: listed.value, text: rows.length === 0 ? emptyMessage : table })
 }
 
-export async function trustRemove(name: string, { server }: Session): Outcome {
+export async function trustRemove(name: string, { server }: Session): CommandOutcome {
   const removed = await callApi(server, removeTrustRule, { params: { name } })
   return removed.ok ? ok({ data: removed.value, text: `${name} is no longer trusted.` }) : removed
 }
 
 /** Runs `aether token exchange`. Only the token goes to stdout, so that scripts can capture it. */
-export async function tokenExchange({ server }: Session): Outcome {
+export async function tokenExchange({ server }: Session): CommandOutcome {
   const exchanged = await callApi(server, exchangeJobToken)
   return exchanged.ok ? ok({ data: exchanged.value, text: exchanged.value.token }) : exchanged
 }

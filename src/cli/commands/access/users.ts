@@ -14,12 +14,12 @@ import { plain } from '../../../client/plain.ts'
 import { remainingTokensWarning } from '../../../safeguards/credentials.ts'
 import { describePermission, type Permission } from '../../../slice/index.ts'
 import { plainTable } from '../../output/table.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { confirmAccessChange } from './lockout.ts'
 import { type OffboardingFlags, offerToRevoke } from './offboarding.ts'
 import { showDay, warn } from './role.ts'
 
-export async function userList(session: Session): Outcome {
+export async function userList(session: Session): CommandOutcome {
   const listed = await callApi(session.server, listUsers)
   if (!listed.ok) return listed
   const { users, warning } = listed.value
@@ -70,7 +70,7 @@ export async function userRemove(
   nameArgument: string,
   flags: OffboardingFlags,
   session: Session,
-): Outcome {
+): CommandOutcome {
   const name = userNameOf(nameArgument)
   const confirmed = await confirmAccessChange({ kind: 'remove-user', name }, session)
   if (!confirmed.ok) return confirmed
@@ -98,7 +98,7 @@ export async function userChangeState(
   change: keyof typeof STATE_CHANGES,
   nameArgument: string,
   session: Session,
-): Outcome {
+): CommandOutcome {
   const { endpoint, result } = STATE_CHANGES[change]
   const user = await callApi(session.server, endpoint, {
     params: { name: userNameOf(nameArgument) },
@@ -108,17 +108,17 @@ export async function userChangeState(
   return ok({ data: user.value, text: plain(`${user.value.name} ${result}.`) })
 }
 
-export async function whoami({ server }: Session): Outcome {
+export async function whoami({ server }: Session): CommandOutcome {
   const me = await callApi(server, whoAmI)
   if (!me.ok) return me
-  const permissions = describeRights(me.value)
+  const permissions = describePermissions(me.value)
   const what = permissions.length === 0 ? 'do nothing.' : 'do the following:'
   const heading = `You are ${me.value.name}, and may ${what}`
   const lines = [heading, ...permissions.map((permission) => `  ${permission}`)]
   return ok({ data: me.value, text: lines.map(plain).join('\n') })
 }
 
-export function describeRights(me: {
+export function describePermissions(me: {
   readonly permissions: readonly Permission[]
   readonly artifactPermissions?: readonly Permission[] | undefined
 }): string[] {

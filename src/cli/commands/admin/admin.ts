@@ -15,7 +15,7 @@ import { badUsage, type Failure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import type { JsonSchema } from '../../../slice/index.ts'
 import { callAdmin } from '../../session/call-admin.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 
 type MethodCall = {
   readonly service: string
@@ -26,7 +26,7 @@ type MethodCall = {
 }
 
 /** Runs `aether admin <service>`, which lists each method with its input and description. */
-export async function listMethods(service: string, { server }: Session): Outcome {
+export async function listMethods(service: string, { server }: Session): CommandOutcome {
   const listed = await callApi(server, listAdminMethods, { params: { name: service } })
   if (!listed.ok) return listed
   const lines = listed.value.methods
@@ -42,7 +42,7 @@ export async function listMethods(service: string, { server }: Session): Outcome
 }
 
 /** Runs `aether admin <service> <method> [fields...]`, and prints the result as JSON. */
-export async function callMethod(call: MethodCall, session: Session): Outcome {
+export async function callMethod(call: MethodCall, session: Session): CommandOutcome {
   const { service, method, fields } = call
   const jsonInput = await readInput(call.json, session)
   if (!jsonInput.ok) return jsonInput

@@ -1,12 +1,12 @@
 import type { Command } from 'commander'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 
 type AdminFlags = { readonly input?: string }
 
 /** Adds `aether admin`, which calls the admin methods of any service. */
 export function defineAdmin(
   program: Command,
-  run: (work: (session: Session) => Outcome) => Promise<void>,
+  run: (work: (session: Session) => CommandOutcome) => Promise<void>,
 ): void {
   program
     .command('admin')

@@ -2,13 +2,13 @@ import { type Command, Option } from 'commander'
 import { REFUSABLE } from '../../../api-types/repository-settings.ts'
 import { repositoryOption } from '../../input/global-options.ts'
 import { numberFlag } from '../../input/number-flag.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import type { DismissFlags } from './dismissals.ts'
 import type { ExemptFlags } from './exemptions.ts'
 import type { CheckFlags, ListFlags } from './findings.ts'
 import type { UpdateFlags } from './update.ts'
 
-type Run = (work: (session: Session) => Outcome) => Promise<void>
+type Run = (work: (session: Session) => CommandOutcome) => Promise<void>
 
 /** Adds `aether advisories …`. */
 export function defineAdvisories(program: Command, run: Run): void {

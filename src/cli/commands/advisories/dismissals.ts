@@ -11,7 +11,7 @@ import { badUsage } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { showTime } from '../lifecycle/format.ts'
 
 export type DismissFlags = {
@@ -25,7 +25,11 @@ export type DismissFlags = {
  * Runs `aether advisories dismiss`, which suppresses an advisory for an artifact until a given
  * time.
  */
-export async function dismiss(advisory: string, flags: DismissFlags, session: Session): Outcome {
+export async function dismiss(
+  advisory: string,
+  flags: DismissFlags,
+  session: Session,
+): CommandOutcome {
   const justification = JUSTIFICATIONS.find(
     (it) => it === flags.justification?.replaceAll('-', '_'),
   )
@@ -49,7 +53,11 @@ export async function dismiss(advisory: string, flags: DismissFlags, session: Se
 }
 
 /** Runs `aether advisories undismiss`. */
-export async function undismiss(advisory: string, artifact: string, session: Session): Outcome {
+export async function undismiss(
+  advisory: string,
+  artifact: string,
+  session: Session,
+): CommandOutcome {
   const response = await callRepository(session.server, undismissFinding, { advisory, artifact })
   if (!response.ok) return response
   return ok({
@@ -59,7 +67,7 @@ export async function undismiss(advisory: string, artifact: string, session: Ses
 }
 
 /** Runs `aether advisories dismissals`. */
-export async function list(session: Session): Outcome {
+export async function list(session: Session): CommandOutcome {
   const listed = await callRepository(session.server, listDismissals, {})
   if (!listed.ok) return listed
   const rows = listed.value.dismissals.map(
@@ -72,7 +80,7 @@ export async function list(session: Session): Outcome {
 }
 
 /** Runs `aether advisories vex`, which prints the active dismissals as an OpenVEX document. */
-export async function vex(author: string | undefined, session: Session): Outcome {
+export async function vex(author: string | undefined, session: Session): CommandOutcome {
   const document = await callRepository(session.server, getVex, { author })
   if (!document.ok) return document
   return ok({ data: document.value, text: JSON.stringify(document.value, null, 2) })

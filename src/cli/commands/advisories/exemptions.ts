@@ -1,7 +1,7 @@
 import type { Exemption } from '../../../api-types/advisories.ts'
-import { firstOf } from '../../../api-types/advisories-text.ts'
+import { abbreviateList } from '../../../api-types/advisories-text.ts'
 import {
-  EXEMPTIONS_AT_ONCE,
+  EXEMPTIONS_PER_REQUEST_MAX,
   exemptVersions,
   listExemptions,
   previewRefusal,
@@ -16,7 +16,7 @@ import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { showTime } from '../lifecycle/format.ts'
 
 export type ExemptFlags = {
@@ -31,7 +31,7 @@ export async function exempt(
   specified: readonly string[],
   flags: ExemptFlags,
   session: Session,
-): Outcome {
+): CommandOutcome {
   const { inUse, severity, reason, until } = flags
   if (inUse === undefined && specified.length === 0) {
     return err(
@@ -46,7 +46,7 @@ export async function exempt(
   const pending = [...new Set([...specified, ...used.value])]
   const exemptions: Exemption[] = []
   while (pending.length > 0) {
-    const components = pending.splice(0, EXEMPTIONS_AT_ONCE)
+    const components = pending.splice(0, EXEMPTIONS_PER_REQUEST_MAX)
     const response = await callAdmin(session, ARTIFACT_REPO, exemptVersions, {
       components,
       reason,
@@ -90,20 +90,20 @@ function describeExempted(exemptions: readonly Exemption[]): string {
   if (first === undefined) {
     return 'Nothing to exempt: the proxy would not reject any version that builds use.'
   }
-  const names = firstOf(exemptions.map(({ component }) => component))
+  const names = abbreviateList(exemptions.map(({ component }) => component))
   const count = showCount(exemptions.length, 'version')
   return `Exempted ${count} until ${showTime(first.untilMs)} UTC: ${names}. All findings are still reported.`
 }
 
 /** Runs `aether advisories unexempt`. */
-export async function unexempt(component: string, session: Session): Outcome {
+export async function unexempt(component: string, session: Session): CommandOutcome {
   const response = await callAdmin(session, ARTIFACT_REPO, unexemptVersion, { component })
   if (!response.ok) return response
   return ok({ data: response.value, text: plain(`Revoked the exemption of ${component}.`) })
 }
 
 /** Runs `aether advisories exemptions`. */
-export async function list(session: Session): Outcome {
+export async function list(session: Session): CommandOutcome {
   const listed = await callAdmin(session, ARTIFACT_REPO, listExemptions, {})
   if (!listed.ok) return listed
   const rows = listed.value.exemptions.map(({ component, untilMs, hasEnded, by, reason }) => {

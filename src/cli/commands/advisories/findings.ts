@@ -2,15 +2,15 @@ import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { Finding, Severity } from '../../../api-types/advisories.ts'
 import {
+  abbreviateList,
   allFindings,
   commonName,
   describeHosted,
-  firstOf,
   isAtLeast,
   NO_ADVISORIES,
 } from '../../../api-types/advisories-text.ts'
 import {
-  type Checked,
+  type AdvisoryCheck,
   checkJar,
   checkVersion,
   type ListedLibrary,
@@ -30,7 +30,7 @@ import { readLocalJar } from '../../input/local-jar.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { describeSet } from './set-status.ts'
 
 export type ListFlags = { readonly running?: true; readonly limit?: number }
@@ -50,7 +50,7 @@ const LIBRARY_HEADINGS = ['severity', 'library', 'upgrade', 'advisories', 'runni
 const FINDING_HEADINGS = ['severity', 'advisory', 'library', 'fixed in', 'where']
 
 /** Runs `aether advisories list`. */
-export async function list(flags: ListFlags, session: Session): Outcome {
+export async function list(flags: ListFlags, session: Session): CommandOutcome {
   const { repository } = session
   const listed = await callAdmin(session, ARTIFACT_REPO, listFindings, { ...flags, repository })
   if (!listed.ok) return listed
@@ -77,7 +77,7 @@ export async function list(flags: ListFlags, session: Session): Outcome {
 }
 
 /** Runs `aether advisories check` on a stored version or a local archive. */
-export async function check(target: string, flags: CheckFlags, session: Session): Outcome {
+export async function check(target: string, flags: CheckFlags, session: Session): CommandOutcome {
   const checked = await requestCheck(target, flags, session)
   if (!checked.ok) return checked
   const { components, doubts, advisories } = checked.value
@@ -102,7 +102,7 @@ export async function check(target: string, flags: CheckFlags, session: Session)
 
 /** Returns the number of findings that fail the check, and every reason why the check fails. */
 function verdictOn(
-  { doubts, worstGap }: Checked,
+  { doubts, worstGap }: AdvisoryCheck,
   open: readonly Finding[],
   { failOn, strict }: CheckFlags,
 ) {
@@ -161,8 +161,8 @@ function libraryCells(listed: ListedLibrary): string[] {
     severity,
     isProbable ? `${library} (probable)` : library,
     describeUpgrades(upgrades),
-    firstOf(advisories.map(commonName), 1),
-    firstOf(running),
+    abbreviateList(advisories.map(commonName), 1),
+    abbreviateList(running),
     describeHosted(listed),
   ]
 }
@@ -176,7 +176,7 @@ function gapLines(doubts: readonly string[]): string[] {
   return lines
 }
 
-function upgradeLines({ upgrades = [] }: Checked): string[] {
+function upgradeLines({ upgrades = [] }: AdvisoryCheck): string[] {
   return upgrades
     .filter(({ to }) => to !== undefined)
     .map((it) => plain(`Upgrade ${libraryOf(it.component)}: ${describeUpgrades([it])}`))

@@ -1,4 +1,4 @@
-import { commonName, describeRefusal, firstOf } from '../../../api-types/advisories-text.ts'
+import { abbreviateList, commonName, describeRefusal } from '../../../api-types/advisories-text.ts'
 import { previewRefusal } from '../../../api-types/advisory-methods.ts'
 import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { flagOf, REFUSABLE } from '../../../api-types/repository-settings.ts'
@@ -9,7 +9,7 @@ import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { showTime } from '../lifecycle/format.ts'
 import { describeSet } from './set-status.ts'
 
@@ -24,7 +24,7 @@ export async function refusalPreview(
   repository: string,
   { refuse: refuseSetting, ...otherSettings }: Readonly<Record<string, unknown>>,
   session: Session,
-): Outcome {
+): CommandOutcome {
   const names: readonly unknown[] = Array.isArray(refuseSetting) ? refuseSetting : []
   const refuse = REFUSABLE.filter((severity) => names.includes(severity))
   const unknown = names.find((name) => !refuse.some((severity) => severity === name))
@@ -49,7 +49,7 @@ export async function refusalPreview(
       advisory,
       it.fixedIn ?? 'none',
       showTime(it.lastUsedMs),
-      firstOf(it.users),
+      abbreviateList(it.users),
     ]
   })
   const table = plainTable(['refused', 'for', 'fixed in', 'last used (UTC)', 'by'], rows)
@@ -64,7 +64,9 @@ export async function refusalPreview(
     ...(rows.length > 0 ? [table] : []),
     ...(totalVersions > rows.length ? [`and ${totalVersions - rows.length} more`] : []),
     plain(
-      users.length === 0 ? `${summary}.` : `${summary}. Affected users: ${firstOf(users, 20)}.`,
+      users.length === 0
+        ? `${summary}.`
+        : `${summary}. Affected users: ${abbreviateList(users, 20)}.`,
     ),
     'Machines that have already cached a jar are only affected when they download it again.',
     ...(canExempt ? exemptionHint : []),

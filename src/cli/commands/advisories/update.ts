@@ -1,10 +1,10 @@
 import { basename, resolve } from 'node:path'
 import { OSV_EXPORT_URL, unreadableWarning } from '../../../api-types/advisories-text.ts'
 import {
+  AdvisoryUpdate,
   downloadAdvisories,
   getAdvisoryStatus,
   stopDailyAdvisories,
-  Updated,
   uploadAdvisories,
 } from '../../../api-types/advisory-methods.ts'
 import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
@@ -16,7 +16,7 @@ import { Progress } from '../../output/progress.ts'
 import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
 import { partOfFile } from '../../session/part.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { describeSet } from './set-status.ts'
 
 export type UpdateFlags = { readonly daily?: boolean; readonly force?: true }
@@ -33,7 +33,7 @@ export async function update(
   source: string | undefined,
   flags: UpdateFlags,
   session: Session,
-): Outcome {
+): CommandOutcome {
   const isFile = source !== undefined && !/^[a-z][a-z0-9+.-]+:\/\//i.test(source)
   if (isFile && flags.daily) {
     return err(
@@ -65,7 +65,7 @@ export async function update(
 }
 
 /** Runs `aether advisories status`. */
-export async function status(session: Session): Outcome {
+export async function status(session: Session): CommandOutcome {
   const read = await callRepository(session.server, getAdvisoryStatus, {})
   if (!read.ok) return read
   const { advisories } = read.value
@@ -83,7 +83,7 @@ async function download(
   urlArgument: string | undefined,
   flags: UpdateFlags,
   session: Session,
-): Promise<Result<Updated, Failure>> {
+): Promise<Result<AdvisoryUpdate, Failure>> {
   const origin = urlArgument
     ? ok({ url: urlArgument })
     : await callRepository(session.server, getAdvisoryStatus, {})
@@ -96,14 +96,14 @@ async function upload(
   file: string,
   { force }: UpdateFlags,
   session: Session,
-): Promise<Result<Updated, Failure>> {
+): Promise<Result<AdvisoryUpdate, Failure>> {
   const { server, environment } = session
   const part = await partOfFile(file, resolve(environment.cwd, file))
   if (!part.ok) return part
   const { sizeBytes, open } = part.value
   const query = new URLSearchParams({ name: basename(file), ...(force && { force: 'true' }) })
   const progress = new Progress(session, file, sizeBytes)
-  const response = await server.uploadForAnswer(
+  const response = await server.uploadAndRead(
     `${repositoryUrl(server, uploadAdvisories)}?${query}`,
     {
       file,
@@ -116,7 +116,7 @@ async function upload(
   progress.end()
   if (!response.ok) return response
   try {
-    return ok(Updated.parse(JSON.parse(response.value)))
+    return ok(AdvisoryUpdate.parse(JSON.parse(response.value)))
   } catch {
     return err(
       refused(`${server.url} is not an Aether server`, 'Specify the server with --server <url>.'),

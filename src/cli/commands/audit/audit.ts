@@ -10,7 +10,7 @@ import { plain } from '../../../client/plain.ts'
 import type { Server } from '../../../client/server.ts'
 import { plainTable } from '../../output/table.ts'
 import { alternatives } from '../../output/unmatched-name.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 
 export type AuditFlags = {
   readonly count: number
@@ -25,7 +25,7 @@ export type AuditFlags = {
 export async function audit(
   { count, ...filter }: AuditFlags,
   { server, repository }: Session,
-): Outcome {
+): CommandOutcome {
   const { since: sinceMs, until: untilMs, ...fields } = filter
   const entries: AuditEntry[] = []
   let after: string | undefined

@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 import { repositoryOption } from '../../input/global-options.ts'
 import { numberFlag } from '../../input/number-flag.ts'
 import { parseTime } from '../../input/time-flag.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import type { AuditFlags } from './audit.ts'
 
 /** Limit on `--count`, since all entries are held in memory to format the table. */
@@ -11,7 +11,7 @@ const COUNT_MAX = 100_000
 /** Adds `aether audit`. `run` executes a command against a server. */
 export function defineAudit(
   program: Command,
-  run: (work: (session: Session) => Outcome) => Promise<void>,
+  run: (work: (session: Session) => CommandOutcome) => Promise<void>,
 ): void {
   program
     .command('audit')

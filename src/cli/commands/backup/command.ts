@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import { withoutServer } from '../../input/global-options.ts'
 import { numberFlag } from '../../input/number-flag.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import type { CreateFlags } from './create.ts'
 import type { RestoreFlags } from './restore.ts'
 import type { SetupFlags } from './setup.ts'
@@ -12,7 +12,7 @@ const KEY_HELP =
 /** Adds `aether backup …`. `run` executes a command and prints its result. */
 export function defineBackup(
   program: Command,
-  run: (work: (session: Session) => Outcome) => Promise<void>,
+  run: (work: (session: Session) => CommandOutcome) => Promise<void>,
 ): void {
   const backup = program
     .command('backup')

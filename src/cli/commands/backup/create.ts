@@ -1,4 +1,4 @@
-import { type Created, createBackup } from '../../../backup/create.driver.ts'
+import { type CreatedBackup, createBackup } from '../../../backup/create.driver.ts'
 import { countUnreadable } from '../../../backup/index.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok } from '../../../base/result.ts'
@@ -6,7 +6,7 @@ import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
 import { badUsage, refused } from '../../../client/failure.ts'
 import { requireOutsideStore } from '../../../node/backup/outside-store.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { sourceOf } from './client.ts'
 import { enterUnitFor } from './configured.ts'
 import { excludedLines, keyFileOf, runBackupCommand, unreadableLines } from './run.ts'
@@ -19,7 +19,7 @@ const CONCURRENCY = 4
 /**
  * Runs `aether backup create`. Fails if files were left out because they are damaged on the server.
  */
-export function create(location: string, flags: CreateFlags, session: Session): Outcome {
+export function create(location: string, flags: CreateFlags, session: Session): CommandOutcome {
   return runBackupCommand(location, session, async (backups, onProgress) => {
     const keyFile = keyFileOf(flags.key, backups, session)
     if (keyFile === undefined) {
@@ -67,7 +67,7 @@ export function create(location: string, flags: CreateFlags, session: Session): 
   })
 }
 
-function describe(created: Created, directory: string, keyFile: string): string[] {
+function describe(created: CreatedBackup, directory: string, keyFile: string): string[] {
   const { backup, addedBytes, archivedCount, removed, damage, isNewKey } = created
   const size = `${showBytes(backup.sizeBytes)}, of which ${showBytes(addedBytes)} were copied`
   const lines = [

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http'
 import { ok, type Result } from '../../../base/result.ts'
-import { giveBack } from '../../../base/transient.ts'
+import { freeBuffer } from '../../../base/transient.ts'
 import type { Failure } from '../../../client/failure.ts'
 import type { Server } from '../../../client/server.ts'
 
@@ -45,7 +45,7 @@ function getDirectly(
     response.on('data', (chunk: Uint8Array) => {
       body.set(chunk, filled)
       filled += chunk.length
-      giveBack(chunk)
+      freeBuffer(chunk)
     })
     response.on('close', () =>
       resolve(response.complete && filled === sizeBytes ? body : undefined),
@@ -56,8 +56,8 @@ function getDirectly(
     .on('response', receive)
   // Free socket buffers once the HTTP parser has copied them. Waiting for the GC costs 90 MB.
   request.on('socket', (socket) => {
-    socket.on('data', giveBack)
-    request.on('close', () => socket.off('data', giveBack))
+    socket.on('data', freeBuffer)
+    request.on('close', () => socket.off('data', freeBuffer))
   })
   request.on('timeout', () => request.destroy())
   request.on('error', () => resolve(undefined))

@@ -8,7 +8,7 @@ import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { refused } from '../../../client/failure.ts'
 import { plainTable } from '../../output/table.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import {
   archiveAdvice,
   chooseBackups,
@@ -21,7 +21,7 @@ import {
 /**
  * Runs `aether backup list`, which prints backups oldest first. It reads only each backup's index.
  */
-export function list(location: string, session: Session): Outcome {
+export function list(location: string, session: Session): CommandOutcome {
   return runBackupCommand(location, session, async (directory) => {
     const backups: object[] = []
     const rows: string[][] = []
@@ -59,7 +59,7 @@ export function verify(
   id: string | undefined,
   keyFlag: string | undefined,
   session: Session,
-): Outcome {
+): CommandOutcome {
   return runBackupCommand(location, session, async (directory, onProgress) => {
     const ids = await chooseBackups(directory, id)
     const keyFile = keyFileOf(keyFlag, directory, session)

@@ -12,7 +12,7 @@ import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { badUsage, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { targetOf } from './client.ts'
 import { restoredAccess } from './restored-access.ts'
 import {
@@ -37,7 +37,7 @@ export async function restore(
   requestedId: string | undefined,
   flags: RestoreFlags,
   session: Session,
-): Outcome {
+): CommandOutcome {
   if (flags.withoutKey && flags.key !== undefined) {
     return err(badUsage('--key and --without-key cannot be used together'))
   }

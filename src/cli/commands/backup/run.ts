@@ -18,8 +18,8 @@ import { shellWord } from '../../../base/shell-word.ts'
 import { fileFailure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { Progress } from '../../output/progress.ts'
-import { userFile } from '../../session/kept-tokens.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import { userConfigPath } from '../../session/kept-tokens.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { RequestFailed } from './client.ts'
 import { configuredKey } from './configured.ts'
 
@@ -33,8 +33,8 @@ const LINES_MAX = 20
 export async function runBackupCommand(
   location: string,
   session: Session,
-  work: (directory: BackupDirectory, onProgress: OnProgress) => Outcome,
-): Outcome {
+  work: (directory: BackupDirectory, onProgress: OnProgress) => CommandOutcome,
+): CommandOutcome {
   let current: { readonly step: string; readonly progress: Progress } | undefined
   const onProgress: OnProgress = (step, doneBytes, totalBytes) => {
     if (current?.step !== step) {
@@ -67,7 +67,7 @@ export function keyFileOf(
   { environment }: Session,
 ): string | undefined {
   const file =
-    flag ?? configuredKey(directory, environment) ?? userFile('backup.key', environment.env)
+    flag ?? configuredKey(directory, environment) ?? userConfigPath('backup.key', environment.env)
   return file === undefined ? undefined : resolve(environment.cwd, file)
 }
 

@@ -15,7 +15,7 @@ import { type BackupSetup, setUpBackups } from '../../../node/backup-setup.ts'
 import { backupKeyReminder } from '../../../safeguards/backup-key.ts'
 import type { Immutable } from '../../../slice/index.ts'
 import { warn } from '../../output/warn.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { localFailure } from '../cluster/local-failure.ts'
 
 export type SetupFlags = { readonly config?: string; readonly key?: string }
@@ -30,7 +30,11 @@ const WATCH_MS = 10_000
 const POLL_MS = 250
 
 /** Runs `aether backup setup`. Fails if the running node cannot back up to the destination. */
-export async function setup(destination: string, flags: SetupFlags, session: Session): Outcome {
+export async function setup(
+  destination: string,
+  flags: SetupFlags,
+  session: Session,
+): CommandOutcome {
   const { key: keyFile, ...nodeFlags } = flags
   const { env, cwd } = session.environment
   const configured = await setUpBackups(

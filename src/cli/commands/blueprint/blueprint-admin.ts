@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { stringify } from 'smol-toml'
 import {
-  type Applied,
+  type AppliedRevision,
   applyBlueprint,
   type BlueprintStatus,
   deleteBlueprint,
@@ -22,10 +22,10 @@ import { callApi } from '../../../client/api.ts'
 import { badUsage, type Failure, fileFailure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { showTime } from '../lifecycle/format.ts'
-import { quoted } from './blueprint-wait.ts'
-import { askBlueprint, untilHealthy } from './blueprint-watch.ts'
+import { quoteLogLine } from './blueprint-wait.ts'
+import { fetchBlueprintStatus, untilHealthy } from './blueprint-watch.ts'
 import { shownReasonOf, shownStateOf } from './instance-state.ts'
 
 /**
@@ -36,7 +36,7 @@ export async function apply(
   file: string,
   { dryRun = false, wait = true, canary }: Partial<ApplyOptions>,
   session: Session,
-): Outcome {
+): CommandOutcome {
   let text: Uint8Array
   try {
     text = await readFile(resolve(session.environment.cwd, file))
@@ -66,7 +66,7 @@ export async function applyText(
   text: Uint8Array,
   { dryRun, wait, canary }: ApplyOptions,
   session: Session,
-): Outcome {
+): CommandOutcome {
   const query = { 'dry-run': dryRun || undefined, canary }
   const { stderr } = session.environment
   const notice = setTimeout(() => {
@@ -112,7 +112,7 @@ function printNotes(notes: readonly string[], { json, environment }: Session): v
   for (const note of notes) environment.stderr.write(`note: ${plain(note)}\n`)
 }
 
-function classPathText({ classPaths = {} }: Applied): readonly string[] {
+function classPathText({ classPaths = {} }: AppliedRevision): readonly string[] {
   return Object.entries(classPaths).flatMap(([slice, artifacts]) => [
     '',
     plain(`The class path of ${slice} contains the slice's jar, followed by:`),
@@ -120,7 +120,7 @@ function classPathText({ classPaths = {} }: Applied): readonly string[] {
   ])
 }
 
-export async function list({ server }: Session): Outcome {
+export async function list({ server }: Session): CommandOutcome {
   const response = await callApi(server, listBlueprints)
   if (!response.ok) return response
   const { blueprints } = response.value
@@ -141,12 +141,12 @@ export async function list({ server }: Session): Outcome {
   return ok({ data: response.value, text: rows.length === 0 ? emptyMessage : text })
 }
 
-export async function status(name: string, session: Session): Outcome {
-  const found = await askBlueprint(name, session)
+export async function status(name: string, session: Session): CommandOutcome {
+  const found = await fetchBlueprintStatus(name, session)
   return found.ok ? ok({ data: found.value, text: describe(found.value) }) : found
 }
 
-export async function history(name: string, { server }: Session): Outcome {
+export async function history(name: string, { server }: Session): CommandOutcome {
   const response = await callApi(server, getBlueprintHistory, { params: { name } })
   if (!response.ok) return response
   const rows = response.value.versions.map(({ revision, appliedMs, by, slices, hasFailed }) => [
@@ -159,7 +159,11 @@ export async function history(name: string, { server }: Session): Outcome {
   return ok({ data: response.value, text })
 }
 
-export async function restart(name: string, slice: string | undefined, session: Session): Outcome {
+export async function restart(
+  name: string,
+  slice: string | undefined,
+  session: Session,
+): CommandOutcome {
   const args = { params: { name }, body: { slice } }
   return awaitRollout(await callApi(session.server, restartBlueprint, args), session)
 }
@@ -169,7 +173,7 @@ export async function scale(
   slice: string,
   instances: number,
   session: Session,
-): Outcome {
+): CommandOutcome {
   const args = { params: { name }, body: { slice, instances } }
   const scaled = await callApi(session.server, scaleBlueprint, args)
   if (scaled.ok && !session.json) {
@@ -179,7 +183,7 @@ export async function scale(
   return awaitRollout(scaled, session)
 }
 
-export async function promote(name: string, session: Session): Outcome {
+export async function promote(name: string, session: Session): CommandOutcome {
   return awaitRollout(await callApi(session.server, promoteCanary, { params: { name } }), session)
 }
 
@@ -187,7 +191,7 @@ export async function rollback(
   name: string,
   revision: number | undefined,
   session: Session,
-): Outcome {
+): CommandOutcome {
   const args = { params: { name }, body: { revision } }
   const applied = await callApi(session.server, rollBackBlueprint, args)
   if (!applied.ok) return applied
@@ -198,13 +202,13 @@ export async function rollback(
   return ok({ data: { ...reached.value, notes }, text: describe(reached.value) })
 }
 
-async function awaitRollout(applied: Result<Revision, Failure>, session: Session): Outcome {
+async function awaitRollout(applied: Result<Revision, Failure>, session: Session): CommandOutcome {
   if (!applied.ok) return applied
   const reached = await untilHealthy(applied.value.name, applied.value.revision, session)
   return reached.ok ? ok({ data: reached.value, text: describe(reached.value) }) : reached
 }
 
-export async function remove(name: string, withData: boolean, { server }: Session): Outcome {
+export async function remove(name: string, withData: boolean, { server }: Session): CommandOutcome {
   const query = { data: withData || undefined }
   const removed = await callApi(server, deleteBlueprint, { params: { name }, query })
   if (!removed.ok) return removed
@@ -215,7 +219,7 @@ export async function remove(name: string, withData: boolean, { server }: Sessio
   return ok({ data: removed.value, text })
 }
 
-function settingsText({ settings }: Applied): readonly string[] {
+function settingsText({ settings }: AppliedRevision): readonly string[] {
   if (settings === undefined) return []
   const lines = stringify(settings).trimEnd().split('\n')
   return ['', 'Parsed settings:', '', ...lines.map((line) => plain(`  ${line}`).trimEnd())]
@@ -253,7 +257,10 @@ function describe(status: BlueprintStatus): string {
   }
   if (failure !== undefined) {
     const { revision: failedRevision, slice, reason, log } = failure
-    lines.push(plain(`revision ${failedRevision} failed: ${slice}: ${reason}`), ...log.map(quoted))
+    lines.push(
+      plain(`revision ${failedRevision} failed: ${slice}: ${reason}`),
+      ...log.map(quoteLogLine),
+    )
   }
   const canaryColumns = canary ? ['revision', 'requests', 'failed'] : []
   const columns = ['instance', ...canaryColumns, 'node', 'state', 'restarts', 'memory', 'reason']
@@ -264,7 +271,7 @@ function describe(status: BlueprintStatus): string {
     if (portLabels.length > 0) lines.push(plain(`ports of ${id}: ${portLabels.join(', ')}`))
   }
   for (const { id, log = [] } of instances) {
-    if (log.length > 0) lines.push('', `${id}:`, ...log.map(quoted))
+    if (log.length > 0) lines.push('', `${id}:`, ...log.map(quoteLogLine))
   }
   lines.push(...detachedText(status), ...scalingText(status))
   if (urls.length > 0) lines.push('', ...urls.map(plain))

@@ -107,7 +107,7 @@ function rolloutFailure({ name, failure, revision, state }: BlueprintStatus): Fa
       `${name} revision ${failedRevision} did not become healthy: ${cause}`,
       isClassMissing ? `${THIN_JAR_ADVICE} ${next}` : next,
     ),
-    lines: log.map(quoted),
+    lines: log.map(quoteLogLine),
   }
 }
 
@@ -118,7 +118,7 @@ function stallFailure({ name, instances, waitingFor }: BlueprintStatus, revision
   const unhealthy = instances.filter(({ state }) => state !== 'healthy')
   const lines = unhealthy.flatMap(({ id, node, state, reason, log = [] }) => {
     const why = state === 'lost' ? 'its node cannot be reached' : (reason ?? state)
-    return [plain(`  ${id} on ${node}: ${why}`), ...log.map(quoted)]
+    return [plain(`  ${id} on ${node}: ${why}`), ...log.map(quoteLogLine)]
   })
   return {
     ...refused(
@@ -130,6 +130,6 @@ function stallFailure({ name, instances, waitingFor }: BlueprintStatus, revision
 }
 
 /** Formats a log line for display below the message that it belongs to. */
-export function quoted(line: string): string {
+export function quoteLogLine(line: string): string {
   return `  | ${plain(line)}`
 }

@@ -9,7 +9,7 @@ import type { Session } from '../../session/session.ts'
 import { RolloutWait } from './blueprint-wait.ts'
 import { shownReasonOf, shownStateOf } from './instance-state.ts'
 
-export function askBlueprint(
+export function fetchBlueprintStatus(
   name: string,
   { server }: Session,
 ): Promise<Result<BlueprintStatus, Failure>> {
@@ -32,7 +32,7 @@ export async function untilHealthy(
   const rollout = new RolloutWait(revision)
   for (;;) {
     if (!isAwaited()) return err(refused(`stopped waiting for revision ${revision}`))
-    const status = await askBlueprint(name, session)
+    const status = await fetchBlueprintStatus(name, session)
     if (!status.ok) {
       if (!isUnavailable(status.error)) return status
       unavailableSinceMs ??= performance.now()

@@ -3,12 +3,12 @@ import { collect } from '../../input/collect.ts'
 import { repositoryOption } from '../../input/global-options.ts'
 import { numberFlag, percentage } from '../../input/number-flag.ts'
 import { parseTime } from '../../input/time-flag.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import type { UpgradeFlags } from '../infra/infra.ts'
 import type { RunFlags } from '../run/run.ts'
 import type { LogFlags } from './logs.ts'
 
-type Run = (work: (session: Session) => Outcome) => Promise<void>
+type Run = (work: (session: Session) => CommandOutcome) => Promise<void>
 
 /** Adds the application commands: `run`, `blueprint`, `logs`, `call`, `secret` and `infra`. */
 export function definePlatform(program: Command, run: Run): void {

@@ -5,7 +5,7 @@ import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { targetOf } from '../../../client/api.ts'
 import { badUsage } from '../../../client/failure.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 
 /**
  * Runs `aether call`, which calls a method of a slice or service, and prints the result as JSON.
@@ -15,14 +15,14 @@ export async function call(
   method: string,
   inputArgument: string | undefined,
   { server, environment }: Session,
-): Outcome {
+): CommandOutcome {
   const input = inputArgument === '-' ? await text(environment.stdin) : inputArgument
   if (input !== undefined && parseJson(input) === undefined) {
     const example = `Example: aether call ${shellWord(service)} ${shellWord(method)} '{"item":"book"}'`
     return err(badUsage(`the input is not JSON: ${input.slice(0, INPUT_PREVIEW_LENGTH)}`, example))
   }
   const target = targetOf(callMethod, { params: { method: `${service}/${method}` } })
-  const response = await server.ask('POST', target, Buffer.from(input ?? ''))
+  const response = await server.request('POST', target, Buffer.from(input ?? ''))
   if (!response.ok) {
     const { error } = response
     // Drop the request URL from the message. The user typed only a service and a method name.

@@ -3,13 +3,13 @@ import { ok } from '../../../base/result.ts'
 import { callApi } from '../../../client/api.ts'
 import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 
 const HOW_TO_DELETE =
   '"Detached" means that no instance uses the directory. To delete a detached directory: aether blueprint delete-data <directory>'
 
 /** Runs `aether blueprint data`, which lists the data directories of one or all blueprints. */
-export async function listData(blueprint: string | undefined, { server }: Session): Outcome {
+export async function listData(blueprint: string | undefined, { server }: Session): CommandOutcome {
   const listed = await callApi(server, listDataDirectories)
   if (!listed.ok) return listed
   const directories = listed.value.directories.filter(
@@ -33,7 +33,7 @@ export async function listData(blueprint: string | undefined, { server }: Sessio
 }
 
 /** Runs `aether blueprint delete-data`. */
-export async function deleteData(id: string, { server }: Session): Outcome {
+export async function deleteData(id: string, { server }: Session): CommandOutcome {
   const deleted = await callApi(server, deleteDataDirectory, { params: { id } })
   if (!deleted.ok) return deleted
   const { node, isMissing } = deleted.value

@@ -6,7 +6,7 @@ import { targetOf, urlOf } from '../../../client/api.ts'
 import { refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { connectionFailure } from '../../../client/server-failure.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { showTime } from '../lifecycle/format.ts'
 
 export type LogFlags = {
@@ -22,14 +22,14 @@ export async function logs(
   slice: string | undefined,
   { follow = false, lines, since }: LogFlags,
   { server, environment, json }: Session,
-): Outcome {
+): CommandOutcome {
   const params = { name: blueprint }
   const query = { lines, slice, sinceMs: since, follow: follow || undefined }
   const download = await server.open(urlOf(server, getBlueprintLog, { params, query }))
   if (!download.ok) return download
   if (download.value === undefined) {
     // Repeat the request to get the server's explanation for the 404.
-    const response = await server.ask(
+    const response = await server.request(
       'GET',
       targetOf(getBlueprintLog, { params, query: { lines, slice } }),
     )

@@ -8,12 +8,12 @@ import { shellWord } from '../../../base/shell-word.ts'
 import { callApi } from '../../../client/api.ts'
 import { badUsage } from '../../../client/failure.ts'
 import { plainTable } from '../../output/table.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 
 /**
  * Runs `aether secret set`, which prompts for the value on a terminal, and otherwise reads stdin.
  */
-export async function setSecret(name: string, { server, environment }: Session): Outcome {
+export async function setSecret(name: string, { server, environment }: Session): CommandOutcome {
   const { stdin } = environment
   const value =
     stdin.isTTY === true
@@ -54,7 +54,7 @@ function trimSingleLine(input: Buffer): Buffer {
   return isText && !line.includes('\n') ? Buffer.from(line) : input
 }
 
-export async function listSecrets({ server }: Session): Outcome {
+export async function listSecrets({ server }: Session): CommandOutcome {
   const listed = await callApi(server, api.listSecrets)
   if (!listed.ok) return listed
   const rows = listed.value.secrets.map((secret) => [
@@ -68,7 +68,7 @@ export async function listSecrets({ server }: Session): Outcome {
   return ok({ data: listed.value, text })
 }
 
-export async function deleteSecret(name: string, { server }: Session): Outcome {
+export async function deleteSecret(name: string, { server }: Session): CommandOutcome {
   const removed = await callApi(server, api.deleteSecret, { params: { name } })
   return removed.ok ? ok({ data: removed.value, text: `${name} is deleted.` }) : removed
 }

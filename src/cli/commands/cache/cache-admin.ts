@@ -6,12 +6,12 @@ import { showCount } from '../../../base/text.ts'
 import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import { callAdmin } from '../../session/call-admin.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 
 const CACHING = 'caching'
 
 /** Runs `aether cache list`. Exits with 1 if the caches of some nodes could not be listed. */
-export async function cacheList(session: Session): Outcome {
+export async function cacheList(session: Session): CommandOutcome {
   const listed = await callAdmin(session, CACHING, listCaches, {})
   if (!listed.ok) return listed
   const rows = listed.value.caches.map((cache) => [
@@ -37,7 +37,7 @@ export async function cacheList(session: Session): Outcome {
 }
 
 /** Runs `aether cache stats`. */
-export async function cacheStats(name: string, session: Session): Outcome {
+export async function cacheStats(name: string, session: Session): CommandOutcome {
   const found = await callAdmin(session, CACHING, getCache, { name })
   if (!found.ok) return found
   const { settings, sizeBytes, ...counts } = found.value
@@ -52,7 +52,7 @@ export async function cacheStats(name: string, session: Session): Outcome {
 }
 
 /** Runs `aether cache clear`. */
-export async function cacheClear(name: string, session: Session): Outcome {
+export async function cacheClear(name: string, session: Session): CommandOutcome {
   const cleared = await callAdmin(session, CACHING, clearCache, { name })
   if (!cleared.ok) return cleared
   const { cleared: count, name: fullName } = cleared.value

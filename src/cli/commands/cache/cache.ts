@@ -1,10 +1,10 @@
 import type { Command } from 'commander'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 
 /** Adds `aether cache …`. `run` executes the commands that call a server. */
 export function defineCache(
   program: Command,
-  run: (work: (session: Session) => Outcome) => Promise<void>,
+  run: (work: (session: Session) => CommandOutcome) => Promise<void>,
 ): void {
   const cache = program.command('cache').description('manage caches (administrators only)')
   cache

@@ -7,7 +7,7 @@ import type { Server } from '../../../client/server.ts'
 import { collectClaims } from '../../../safeguards/doctor/facts.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { showTime } from '../lifecycle/format.ts'
 
 /** Reads pages of claims until there are at least `countMax` claims, or no more pages. */
@@ -19,7 +19,7 @@ export function readClaims(server: Server, target?: string, countMax = Infinity)
 }
 
 /** Runs `aether claim list`. */
-export async function list(target: string | undefined, session: Session): Outcome {
+export async function list(target: string | undefined, session: Session): CommandOutcome {
   const read = await readClaims(session.server, target)
   if (!read.ok) return read
   if (!read.value.isComplete) {
@@ -42,7 +42,7 @@ export async function list(target: string | undefined, session: Session): Outcom
 }
 
 /** Runs `aether claim share`, which lets an upstream supply a claimed artifact or groupId. */
-export async function share(target: string, upstream: string, { server }: Session): Outcome {
+export async function share(target: string, upstream: string, { server }: Session): CommandOutcome {
   const shared = await callRepository(server, api.shareClaim, { target, upstream })
   if (!shared.ok) return shared
   const scope = target.includes(':')
@@ -56,7 +56,11 @@ export async function share(target: string, upstream: string, { server }: Sessio
 }
 
 /** Runs `aether claim unshare`. */
-export async function unshare(target: string, upstream: string, { server }: Session): Outcome {
+export async function unshare(
+  target: string,
+  upstream: string,
+  { server }: Session,
+): CommandOutcome {
   const unshared = await callRepository(server, api.unshareClaim, { target, upstream })
   if (!unshared.ok) return unshared
   const text = `Aether no longer fetches versions of ${target} from ${upstream}. Builds can still download versions that are already cached, unless you block those versions.`
@@ -64,7 +68,7 @@ export async function unshare(target: string, upstream: string, { server }: Sess
 }
 
 /** Runs `aether claim remove`. */
-export async function remove(target: string, { server }: Session): Outcome {
+export async function remove(target: string, { server }: Session): CommandOutcome {
   const removed = await callRepository(server, api.removeClaim, { target })
   if (!removed.ok) return removed
   const { claimedGroup, privateGroup } = removed.value
@@ -88,7 +92,7 @@ export async function remove(target: string, { server }: Session): Outcome {
 }
 
 /** Runs `aether claim copies`, which lists the cached files that `private_groups` blocks. */
-export async function copies(session: Session): Outcome {
+export async function copies(session: Session): CommandOutcome {
   const listed = await callRepository(session.server, api.listStoppedCopies, {})
   if (!listed.ok) return listed
   const rows = listed.value.copies.map((it) => [it.repository, it.path, showTime(it.timeMs)])

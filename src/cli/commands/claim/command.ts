@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 
-type Run = (work: (session: Session) => Outcome) => Promise<void>
+type Run = (work: (session: Session) => CommandOutcome) => Promise<void>
 
 /** Adds `aether claim`. */
 export function defineClaim(program: Command, run: Run): void {

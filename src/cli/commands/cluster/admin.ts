@@ -6,15 +6,15 @@ import {
   removeMember,
   setReplicas,
 } from '../../../api-types/cluster.ts'
-import { weakness } from '../../../api-types/cluster-strength.ts'
-import { listDataDirectories, warningOnLeaving } from '../../../api-types/data-directories.ts'
+import { describeWeakness } from '../../../api-types/cluster-strength.ts'
+import { listDataDirectories, nodeRemovalWarning } from '../../../api-types/data-directories.ts'
 import { getUnreadable } from '../../../api-types/verify.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { showCount } from '../../../base/text.ts'
 import { callApi } from '../../../client/api.ts'
 import { badUsage, type Failure } from '../../../client/failure.ts'
 import { warn } from '../../output/warn.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { describeUnreadable } from '../verify/unreadable.ts'
 import { hasUnreadable } from './copies.ts'
 import { formatStatus } from './status.ts'
@@ -27,11 +27,11 @@ export type StatusFlags = { readonly check?: boolean }
 export type RemoveFlags = { readonly force?: boolean }
 
 /** Runs `aether cluster status`, which shows the cluster as seen by the queried node. */
-export async function clusterStatus({ check }: StatusFlags, session: Session): Outcome {
-  const status = await askStatus(session)
+export async function clusterStatus({ check }: StatusFlags, session: Session): CommandOutcome {
+  const status = await fetchClusterStatus(session)
   if (!status.ok) return status
   const text = formatStatus(status.value)
-  const exitCode = check && weakness(status.value) !== undefined ? 1 : 0
+  const exitCode = check && describeWeakness(status.value) !== undefined ? 1 : 0
   // Only administrators may list the unreadable files. Other users see just the counts.
   const unreadableList = hasUnreadable(status.value)
     ? await callApi(session.server, getUnreadable)
@@ -46,7 +46,7 @@ export async function clusterStatus({ check }: StatusFlags, session: Session): O
 }
 
 /** Runs `aether cluster add`, which admits a node that is waiting to join. */
-export async function clusterAdd(id: string, session: Session): Outcome {
+export async function clusterAdd(id: string, session: Session): CommandOutcome {
   const invalid = checkNodeId(id)
   if (invalid !== undefined) return err(invalid)
   const status = await callApi(session.server, addMember, { body: { id } })
@@ -56,7 +56,11 @@ export async function clusterAdd(id: string, session: Session): Outcome {
 }
 
 /** Runs `aether cluster remove`. The node can rejoin only with a new data directory. */
-export async function clusterRemove(id: string, { force }: RemoveFlags, session: Session): Outcome {
+export async function clusterRemove(
+  id: string,
+  { force }: RemoveFlags,
+  session: Session,
+): CommandOutcome {
   const invalid = checkNodeId(id)
   if (invalid !== undefined) return err(invalid)
   await warnOfDataDirectories(id, session)
@@ -71,18 +75,18 @@ export async function clusterRemove(id: string, { force }: RemoveFlags, session:
  * error.
  */
 async function warnOfDataDirectories(node: string, session: Session): Promise<void> {
-  const status = await askStatus(session)
+  const status = await fetchClusterStatus(session)
   // Without a quorum, every attempt to list the directories would block while waiting for one.
   if (!status.ok || !status.value.hasQuorum) return
   const listed = await callApi(session.server, listDataDirectories)
   if (!listed.ok) return
   const kept = listed.value.directories.filter((it) => it.state !== 'deleting' && !it.isMissing)
-  const warning = warningOnLeaving(node, kept)
+  const warning = nodeRemovalWarning(node, kept)
   if (warning !== undefined) warn(session, warning)
 }
 
 /** Runs `aether cluster replicas`. The cluster then adds or deletes replicas to match the count. */
-export async function clusterReplicas(countArgument: string, session: Session): Outcome {
+export async function clusterReplicas(countArgument: string, session: Session): CommandOutcome {
   const count = Number(countArgument)
   if (count !== 3 && count !== 5) {
     const next = 'Three copies survive the loss of one node, and five copies the loss of two nodes.'
@@ -98,7 +102,7 @@ export async function clusterReplicas(countArgument: string, session: Session): 
 /**
  * Runs `aether cluster accept-loss`, which brings lost partitions online with their remaining data.
  */
-export async function clusterAcceptLoss(session: Session): Outcome {
+export async function clusterAcceptLoss(session: Session): CommandOutcome {
   const status = await callApi(session.server, acceptLoss)
   if (!status.ok) return status
   const text =
@@ -107,7 +111,7 @@ export async function clusterAcceptLoss(session: Session): Outcome {
 }
 
 /** Fetches the current cluster status from the server. */
-export function askStatus({ server }: Session): Promise<Result<ClusterStatus, Failure>> {
+export function fetchClusterStatus({ server }: Session): Promise<Result<ClusterStatus, Failure>> {
   return callApi(server, getCluster)
 }
 

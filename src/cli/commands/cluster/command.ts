@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 import { collect } from '../../input/collect.ts'
 import { withoutServer } from '../../input/global-options.ts'
 import { numberFlag } from '../../input/number-flag.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import type { RemoveFlags, StatusFlags } from './admin.ts'
 import type { DrainFlags } from './drain.ts'
 import type { FormFlags } from './form.ts'
@@ -17,7 +17,7 @@ import type { ClusterStartFlags } from './start.ts'
  */
 export function defineCluster(
   program: Command,
-  run: (work: (session: Session) => Outcome) => Promise<void>,
+  run: (work: (session: Session) => CommandOutcome) => Promise<void>,
   startTrial: (flags: ClusterStartFlags) => Promise<void>,
 ): void {
   const cluster = program.command('cluster').description('create a cluster and manage its members')
@@ -110,7 +110,7 @@ export function defineCluster(
 
 function defineJoining(
   cluster: Command,
-  run: (work: (session: Session) => Outcome) => Promise<void>,
+  run: (work: (session: Session) => CommandOutcome) => Promise<void>,
 ): void {
   const init = withoutServer(cluster.command('init'))
     .description(

@@ -4,8 +4,8 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import { callApi } from '../../../client/api.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
 import { TaskProgress } from '../../output/task-progress.ts'
-import type { Outcome, Session } from '../../session/session.ts'
-import { askStatus, checkNodeId } from './admin.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
+import { checkNodeId, fetchClusterStatus } from './admin.ts'
 import { describeDrain } from './moves.ts'
 import { formatStatus } from './status.ts'
 
@@ -23,7 +23,11 @@ const UNAVAILABLE_MS_MAX = 60_000
  * Runs `aether cluster drain`, which waits until the cluster has moved everything off the node and
  * removed it. Interrupting the command does not cancel the drain.
  */
-export async function clusterDrain(id: string, flags: DrainFlags, session: Session): Outcome {
+export async function clusterDrain(
+  id: string,
+  flags: DrainFlags,
+  session: Session,
+): CommandOutcome {
   const invalid = checkNodeId(id)
   if (invalid !== undefined) return err(invalid)
   if (flags.cancel) return cancel(id, session)
@@ -33,13 +37,13 @@ export async function clusterDrain(id: string, flags: DrainFlags, session: Sessi
   if (!removed.ok) return removed
   // Wait until the drained node stops. The other members may need its vote to learn of the removal.
   if (removed.value.self === id) {
-    while ((await askStatus(session)).ok) await sleep(POLL_INTERVAL_MS)
+    while ((await fetchClusterStatus(session)).ok) await sleep(POLL_INTERVAL_MS)
   }
   const text = `${id} was drained and has left the cluster. You can now shut it down.`
   return ok({ data: removed.value, text })
 }
 
-async function cancel(id: string, session: Session): Outcome {
+async function cancel(id: string, session: Session): CommandOutcome {
   const status = await callApi(session.server, cancelDrain, { params: { id } })
   if (!status.ok) return status
   const text = `${id} remains a member, and data will be rebalanced back onto it.`
@@ -62,7 +66,7 @@ async function untilRemoved(
     }
     progress.show({ message: describeDrain(status, member) })
     await sleep(POLL_INTERVAL_MS)
-    const response = await askStatus(session)
+    const response = await fetchClusterStatus(session)
     if (response.ok) {
       status = response.value
       lastResponseMs = performance.now()

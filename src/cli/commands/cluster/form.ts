@@ -2,7 +2,7 @@ import type { NodeId } from '../../../base/ids.ts'
 import { err, ok } from '../../../base/result.ts'
 import { enterUnit } from '../../../node/config/unit-user.ts'
 import { formWithout } from '../../../node/form.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { localFailure } from './local-failure.ts'
 
 export type FormFlags = {
@@ -15,7 +15,10 @@ export type FormFlags = {
  * Runs `aether cluster form`, which lets the waiting initial members form a cluster without the
  * nodes given in `--without`.
  */
-export async function clusterForm({ without, ...flags }: FormFlags, session: Session): Outcome {
+export async function clusterForm(
+  { without, ...flags }: FormFlags,
+  session: Session,
+): CommandOutcome {
   try {
     const { env, cwd } = session.environment
     const node = enterUnit({ flags, env, cwd })

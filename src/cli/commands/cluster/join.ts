@@ -13,7 +13,7 @@ import { VERSION } from '../../../node/program-version.ts'
 import { peerPortsOf } from '../../../node/services/peer-ports.ts'
 import { BUNDLED_SLICES } from '../../../node/slices.ts'
 import { warn } from '../../output/warn.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { checkNodeId } from './admin.ts'
 import { localFailure } from './local-failure.ts'
 import { stopperOfUnusedNode } from './unused-node.ts'
@@ -24,7 +24,7 @@ export type SetUpFlags = SetUpOptions['flags'] & {
 }
 
 /** Runs `aether cluster init`, which writes the first node's settings and keys. */
-export function clusterInit(flags: SetUpFlags, session: Session): Outcome {
+export function clusterInit(flags: SetUpFlags, session: Session): CommandOutcome {
   return setUp(flags, session, async (options) => {
     const result = await initCluster(options)
     const lines = [
@@ -41,7 +41,7 @@ export function clusterInit(flags: SetUpFlags, session: Session): Outcome {
 }
 
 /** Runs `aether cluster invite`. Only the join command, valid for one node, goes to stdout. */
-export async function clusterInvite({ server, environment, json }: Session): Outcome {
+export async function clusterInvite({ server, environment, json }: Session): CommandOutcome {
   const created = await callApi(server, createInvitation)
   if (!created.ok) return created
   const command = `aether cluster join ${shellWord(created.value.invitation)}`
@@ -50,7 +50,11 @@ export async function clusterInvite({ server, environment, json }: Session): Out
 }
 
 /** Runs `aether cluster join`, which checks this machine, and then writes its settings and keys. */
-export function clusterJoin(invitation: string, flags: SetUpFlags, session: Session): Outcome {
+export function clusterJoin(
+  invitation: string,
+  flags: SetUpFlags,
+  session: Session,
+): CommandOutcome {
   return setUp(flags, session, async (options) => {
     const result = await joinCluster({
       ...options,
@@ -97,7 +101,7 @@ async function setUp(
   { id, advertise, ...flags }: SetUpFlags,
   session: Session,
   work: (options: SetUpOptions) => Promise<{ data: object; text: string }>,
-): Outcome {
+): CommandOutcome {
   const invalid = id === undefined ? undefined : checkNodeId(id)
   if (invalid !== undefined) {
     return err(badUsage(invalid.message, 'Use up to 63 lowercase letters, digits and -.'))

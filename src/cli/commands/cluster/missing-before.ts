@@ -44,18 +44,18 @@ export class MissingBefore {
     const { serviceOutages, links } = this.#firstStatus
     const failing = links?.filter(({ state }) => state === 'failing')
     return {
-      lackingChunks: isUpgraded || removed.length > 0 || hasMissingChunks,
+      allowsUnderReplicatedChunks: isUpgraded || removed.length > 0 || hasMissingChunks,
       outage: ({ service, node }) =>
         serviceOutages?.some((it) => it.service === service && it.node === node) ?? true,
       link: ({ service, from, to }) =>
         failing?.some((it) => it.service === service && it.from === from && it.to === to) ?? true,
-      chunksOf: (member) => isUpgraded || this.#hasCaughtUp(member),
+      allowsMissingChunks: (member) => isUpgraded || this.#hasCaughtUp(member),
       underReplicated: removed.length > 0 ? underReplicated : 0,
     }
   }
 
   /** Reports whether the first status included service outages. */
-  get knowsServices(): boolean {
+  get hasServiceBaseline(): boolean {
     return this.#firstStatus?.serviceOutages !== undefined
   }
 

@@ -4,7 +4,7 @@ import { refused } from '../../../client/failure.ts'
 import { enterUnit } from '../../../node/config/unit-user.ts'
 import type { RecoveryPlan } from '../../../node/index.ts'
 import { recoverNode } from '../../../node/recover.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { localFailure } from './local-failure.ts'
 
 export type RecoverFlags = {
@@ -17,7 +17,7 @@ export type RecoverFlags = {
  * Runs `aether cluster recover`. It reports possible data loss, and changes nothing unless
  * confirmed.
  */
-export async function clusterRecover(recoverFlags: RecoverFlags, session: Session): Outcome {
+export async function clusterRecover(recoverFlags: RecoverFlags, session: Session): CommandOutcome {
   const { othersAreOff: areOthersOff = false, ...flags } = recoverFlags
   const { env, cwd, stdout } = session.environment
   let plan: RecoveryPlan | undefined

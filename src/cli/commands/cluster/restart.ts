@@ -5,11 +5,11 @@ import {
   restartMember,
 } from '../../../api-types/cluster.ts'
 import {
+  describeMemberUnreadiness,
   describeOutage,
-  memberUnreadiness,
+  describeUnreadiness,
+  describeWeakness,
   type Tolerance,
-  unreadiness,
-  weakness,
 } from '../../../api-types/cluster-strength.ts'
 import { describeStalls } from '../../../api-types/stalls.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
@@ -18,14 +18,14 @@ import { callApi } from '../../../client/api.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { warn } from '../../output/warn.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import {
-  askServices,
   changeVersion,
-  findChange,
+  checkVersionChange,
+  fetchServices,
   type VersionChange,
 } from '../infra/service-versions.ts'
-import { askStatus } from './admin.ts'
+import { fetchClusterStatus } from './admin.ts'
 import { MissingBefore } from './missing-before.ts'
 import { warnOfOutdated } from './node-versions.ts'
 
@@ -39,15 +39,18 @@ export type RollingRestartFlags = {
  * have caught up. If the command is interrupted, at most one node is left restarting. Services are
  * upgraded to their most recently deployed version.
  */
-export async function clusterRollingRestart(flags: RollingRestartFlags, session: Session): Outcome {
-  const initialStatus = await askStatus(session)
+export async function clusterRollingRestart(
+  flags: RollingRestartFlags,
+  session: Session,
+): CommandOutcome {
+  const initialStatus = await fetchClusterStatus(session)
   if (!initialStatus.ok) return initialStatus
   const run = new RollingRestart(session, flags)
   const checked = await run.checkAll(initialStatus.value)
   if (!checked.ok) return checked
-  const changes = await run.takeDeployed()
+  const changes = await run.upgradeServices()
   if (!changes.ok) return changes
-  const restarted = await run.all(initialStatus.value, changes.value)
+  const restarted = await run.restartAll(initialStatus.value, changes.value)
   if (!restarted.ok) return restarted
   const nodes = restarted.value
   const text =
@@ -94,14 +97,14 @@ export class RollingRestart {
    * Upgrades services to the versions deployed to the repository `infra`. Services that run inside
    * the nodes are upgraded by the restarts that follow.
    */
-  async takeDeployed(): Promise<Result<readonly VersionChange[], Failure>> {
-    const services = await askServices(this.#session)
+  async upgradeServices(): Promise<Result<readonly VersionChange[], Failure>> {
+    const services = await fetchServices(this.#session)
     // Nodes of earlier releases have no upgradable services.
     if (!services.ok) return ok([])
     const changes: VersionChange[] = []
     for (const service of services.value) {
       if (service.deployed === undefined) continue
-      this.say(`${service.name}: ${service.version} → ${service.deployed}`)
+      this.print(`${service.name}: ${service.version} → ${service.deployed}`)
       const changed = await changeVersion(service, service.deployed, this.#session)
       if (!changed.ok) return changed
       changes.push(changed.value)
@@ -110,22 +113,22 @@ export class RollingRestart {
   }
 
   /** Restarts all nodes. Stops at the first node on which one of the `changes` fails. */
-  async all(
+  async restartAll(
     status: ClusterStatus,
     changes: readonly VersionChange[],
   ): Promise<Result<readonly RestartedNode[], Failure>> {
     const restarted: RestartedNode[] = []
     const nodes = status.members.map(({ id }) => id)
-    if (nodes.length === 0) return err(refused(`${weakness(status)}`, RETRY_ADVICE))
+    if (nodes.length === 0) return err(refused(`${describeWeakness(status)}`, RETRY_ADVICE))
     if (nodes.length === 1) {
-      this.say('there is only one node, so the server is unavailable during the restart')
+      this.print('there is only one node, so the server is unavailable during the restart')
     }
     for (const node of nodes) {
       const done = await this.restart(node)
       if (!done.ok) return err(withRestartedNodes(done.error, restarted))
       restarted.push(done.value)
       for (const change of changes.filter(({ isInside }) => isInside)) {
-        const applied = await findChange(change, this.#session)
+        const applied = await checkVersionChange(change, this.#session)
         if (!applied.ok) return err(withRestartedNodes(applied.error, restarted))
       }
     }
@@ -146,7 +149,7 @@ export class RollingRestart {
       if (!checked.ok || checked.value.isChecked === false) {
         unchecked.push(id)
       } else if (checked.value.version && checked.value.version !== vitals.version) {
-        this.say(`${id}: ${vitals.version} → ${checked.value.version}`)
+        this.print(`${id}: ${vitals.version} → ${checked.value.version}`)
       }
     }
     if (unchecked.length > 0 && members.length > 1) {
@@ -171,7 +174,7 @@ export class RollingRestart {
   }
 
   /** Prints a progress line. With `--json`, it goes to stderr. */
-  say(text: string): void {
+  print(text: string): void {
     const { json, environment } = this.#session
     const line = text.replace(/\p{Cc}/gu, ' ')
     const output = json ? environment.stderr : environment.stdout
@@ -188,17 +191,17 @@ export class RollingRestart {
     if (boot === undefined) return err(refused(`${node} is no longer a member`, RETRY_ADVICE))
     const requestTime = await this.#requestRestart(node, boot)
     if (!requestTime.ok) return requestTime
-    this.say(`${node} is restarting`)
+    this.print(`${node} is restarting`)
     const back = await this.#pollUntil((status, tolerance) => {
       if (bootOf(status, node) === boot) return `${node} has not restarted yet`
-      return memberUnreadiness(status, node, tolerance)
+      return describeMemberUnreadiness(status, node, tolerance)
     })
     if (!back.ok) {
       return err(refused(`${node} did not come back: ${back.error}`, failedRestartAdvice(node)))
     }
     const elapsedMs = performance.now() - requestTime.value
     const seconds = Math.round(elapsedMs / 100) / 10
-    this.say(`${node} is back after ${seconds} s`)
+    this.print(`${node} is back after ${seconds} s`)
     return ok({ node, seconds, version: vitalsOf(back.value, node)?.version })
   }
 
@@ -221,7 +224,7 @@ export class RollingRestart {
    */
   async untilCaughtUp(): Promise<Result<ClusterStatus, Failure>> {
     const ready = await this.#pollUntil((status, tolerance) => {
-      const reason = unreadiness(status, tolerance)
+      const reason = describeUnreadiness(status, tolerance)
       if (reason !== undefined) this.#printWaiting(reason)
       return reason
     })
@@ -229,7 +232,7 @@ export class RollingRestart {
       return err(refused(`the cluster is not at full strength: ${ready.error}`, RETRY_ADVICE))
     }
     this.lastStatus = ready.value
-    this.lastWeakness = weakness(ready.value)
+    this.lastWeakness = describeWeakness(ready.value)
     if (this.lastWeakness !== undefined) this.#warn(this.lastWeakness, ready.value)
     return ready
   }
@@ -238,15 +241,16 @@ export class RollingRestart {
     if (this.#warned.has(withoutNumbers(reason))) return
     this.#warned.add(withoutNumbers(reason))
     const isOutage = serviceOutages.some((outage) => describeOutage(outage) === reason)
-    const existed = isOutage && !this.#missingBefore.knowsServices ? 'may have existed' : 'existed'
-    this.say(`warning: ${reason}; continuing, because this problem ${existed} before the restart`)
+    const existed =
+      isOutage && !this.#missingBefore.hasServiceBaseline ? 'may have existed' : 'existed'
+    this.print(`warning: ${reason}; continuing, because this problem ${existed} before the restart`)
   }
 
   #printWaiting(reason: string): void {
     // Ignore numbers, so that a countdown is printed only once.
     const kind = withoutNumbers(reason)
     if (kind === this.#lastWaitReason) return
-    this.say(`${reason.replace(/\.$/, '')}; waiting`)
+    this.print(`${reason.replace(/\.$/, '')}; waiting`)
     this.#lastWaitReason = kind
   }
 
@@ -260,7 +264,7 @@ export class RollingRestart {
     const startMs = performance.now()
     let reminderMs = REMINDER_MS
     for (;;) {
-      const status = await askStatus(this.#session)
+      const status = await fetchClusterStatus(this.#session)
       const reason = status.ok
         ? reasonToWait(status.value, this.#missingBefore.toleranceFor(status.value))
         : status.error.message

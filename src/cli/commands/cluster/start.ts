@@ -6,10 +6,10 @@ import { errorMessage } from '../../../base/text.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
 import { readableLine } from '../../output/log-line.ts'
 import { ownCommand } from '../../output/own-command.ts'
-import { keepToken } from '../../session/kept-tokens.ts'
+import { saveToken } from '../../session/kept-tokens.ts'
 import type { CliEnvironment } from '../../session/session.ts'
 import { openTrial, type Trial, type TrialNode } from './trial.ts'
-import { type End, TrialProcess } from './trial-node.ts'
+import { type ProcessExit, TrialProcess } from './trial-node.ts'
 
 export type ClusterStartFlags = {
   readonly data?: string
@@ -66,8 +66,8 @@ class TrialRun {
   }
 
   /** Waits for a node to exit. Returns false if it exited with an error during the shutdown. */
-  async #watch({ node, ended }: TrialProcess): Promise<boolean> {
-    const exit = await ended
+  async #watch({ node, exited }: TrialProcess): Promise<boolean> {
+    const exit = await exited
     if (this.#isStopping) return exit.code === 0
     this.#environment.stderr.write(
       `aether: ${node.id} exited with ${describeExit(exit)}; the other nodes keep running\n` +
@@ -78,8 +78,8 @@ class TrialRun {
 
   /** Prints the welcome message once every node is either serving or has exited. */
   async #printWelcome(): Promise<void> {
-    const settled = this.#processes.map(async ({ node, announced, ended }) => {
-      const first = await Promise.race([announced, ended])
+    const settled = this.#processes.map(async ({ node, announced, exited }) => {
+      const first = await Promise.race([announced, exited])
       return 'url' in first ? [{ id: node.id, ...first }] : []
     })
     const serving = (await Promise.all(settled)).flat()
@@ -97,7 +97,7 @@ class TrialRun {
   #saveToken(token: string, nodes: readonly { readonly url: string }[]): void {
     const { env, stderr } = this.#environment
     try {
-      for (const { url } of nodes) keepToken(url, token, env)
+      for (const { url } of nodes) saveToken(url, token, env)
     } catch (cause) {
       stderr.write(`aether: the token could not be saved: ${errorMessage(cause)}\n`)
     }
@@ -119,7 +119,7 @@ function displayPath(path: string): string {
   return fromHere.startsWith('..') ? path : fromHere
 }
 
-function describeExit({ code, signal }: End): string {
+function describeExit({ code, signal }: ProcessExit): string {
   return signal === null ? `exit code ${code}` : signal
 }
 

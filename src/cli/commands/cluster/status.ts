@@ -1,10 +1,10 @@
 import type { ClusterStatus } from '../../../api-types/cluster.ts'
-import { weakness } from '../../../api-types/cluster-strength.ts'
+import { describeWeakness } from '../../../api-types/cluster-strength.ts'
 import {
   describeCauses,
   describeConflicts,
   describeSettingDifferences,
-  mayBeOff,
+  mayBeStopped,
 } from '../../../api-types/member-causes.ts'
 import { describeStalls, STALL_ADVICE } from '../../../api-types/stalls.ts'
 import { roughDuration } from '../../../base/duration.ts'
@@ -79,7 +79,7 @@ function adviseOnAbsent({ members, waiting, hasQuorum }: ClusterStatus): string[
   // Nodes that stopped after a rollback would stop again if started, and cannot be drained.
   if (!hasQuorum && members.some(({ conflict }) => conflict !== undefined)) return []
   const absent = members
-    .filter((member) => mayBeOff(member) && (member.state === 'down' || !hasQuorum))
+    .filter((member) => mayBeStopped(member) && (member.state === 'down' || !hasQuorum))
     .filter(({ id, isDiskStalled }) => !isDiskStalled && waiting.every((node) => node.id !== id))
     .map(({ id }) => id)
   const last = absent.at(-1)
@@ -169,7 +169,7 @@ function describeQuorum({ self, members, hasQuorum }: ClusterStatus): string {
   if (members.some(({ id, isDiskStalled }) => id === self && isDiskStalled)) {
     return `NO QUORUM on ${self}: its disk has stalled. Try another node.`
   }
-  const missing = voters.filter(mayBeOff).map(({ id }) => id)
+  const missing = voters.filter(mayBeStopped).map(({ id }) => id)
   const next = missing.length === 0 ? '' : ` Start ${missing.join(' or ')}. ${RECOVER_ADVICE}`
   return `NO QUORUM: ${reached} reachable, so the cluster cannot agree on changes.${next}`
 }
@@ -222,7 +222,7 @@ function describeUnavailable(partitions: NonNullable<ClusterStatus['partitions']
  * replicated.
  */
 function describeStrength(status: ClusterStatus): string {
-  const reason = weakness(status)
+  const reason = describeWeakness(status)
   return reason === undefined
     ? 'strength: full, every member is healthy and has all its data'
     : `strength: NOT FULL, ${reason}`

@@ -8,7 +8,7 @@ import type { TrialNode } from './trial.ts'
 type Announcement = { readonly url: string; readonly token?: string }
 
 /** How a process exited: with an exit code, or by a signal. */
-export type End = { readonly code: number | null; readonly signal: NodeJS.Signals | null }
+export type ProcessExit = { readonly code: number | null; readonly signal: NodeJS.Signals | null }
 
 /**
  * Runs one trial node as a child process, using the normal launcher, and relaunches it after a
@@ -18,7 +18,7 @@ export class TrialProcess {
   readonly node: TrialNode
   /** Resolves once the node is serving requests. Stays pending if the node exits first. */
   readonly announced: Promise<Announcement>
-  readonly ended: Promise<End>
+  readonly exited: Promise<ProcessExit>
   readonly #env: NodeJS.ProcessEnv
   readonly #onLine: (line: string) => void
   readonly #announced = Promise.withResolvers<Announcement>()
@@ -36,7 +36,7 @@ export class TrialProcess {
     this.#onLine = onLine
     this.announced = this.#announced.promise
     this.#child = this.#launch()
-    this.ended = this.#supervise()
+    this.exited = this.#supervise()
   }
 
   /** Stops the node gracefully. A second call stops it without waiting for requests in flight. */
@@ -61,7 +61,7 @@ export class TrialProcess {
     return child
   }
 
-  async #supervise(): Promise<End> {
+  async #supervise(): Promise<ProcessExit> {
     for (;;) {
       const exit = await waitForExit(this.#child)
       if (exit.code !== EXIT_RESTART || this.#isStopping) return exit
@@ -71,7 +71,7 @@ export class TrialProcess {
 }
 
 /** Resolves when the child has exited and all of its output has been read. */
-function waitForExit(child: ChildProcess): Promise<End> {
+function waitForExit(child: ChildProcess): Promise<ProcessExit> {
   return new Promise((resolve) => {
     child.once('close', (code, signal) => resolve({ code, signal }))
   })

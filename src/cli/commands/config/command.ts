@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import type { ConfigFlags } from './config.ts'
 
 const PRUNE_HELP = 'also remove configuration that is not in the file; never deletes artifacts'
@@ -7,7 +7,7 @@ const PRUNE_HELP = 'also remove configuration that is not in the file; never del
 /** Adds the `aether config` commands. `run` executes a command and prints its result. */
 export function defineConfig(
   program: Command,
-  run: (work: (session: Session) => Outcome) => Promise<void>,
+  run: (work: (session: Session) => CommandOutcome) => Promise<void>,
 ): void {
   const config = program
     .command('config')

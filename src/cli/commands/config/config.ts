@@ -11,12 +11,12 @@ import { applyChanges, signingSecretLines } from '../../../configuration/apply.t
 import { headingOf, linesOf, NOUNS } from '../../../configuration/change-lines.ts'
 import { type CheckOptions, PlanCheck } from '../../../configuration/check.ts'
 import { resolveSecret, type Section } from '../../../configuration/configuration.ts'
-import { type Plan, planChanges, unnamedIn } from '../../../configuration/plan.ts'
+import { type Plan, planChanges, prunableNames } from '../../../configuration/plan.ts'
 import { ConfigurationFile, type FileFault } from '../../../configuration/read-file.ts'
 import { readServerState } from '../../../configuration/server-state.ts'
 import { tablesOf, writeConfiguration } from '../../../configuration/write-file.ts'
 import { warn } from '../../output/warn.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { confirmAccessChange } from '../access/lockout.ts'
 import { showChanges } from './show-plan.ts'
 
@@ -27,7 +27,7 @@ const DRIFT_EXIT_CODE = 4
 
 const HEADER = '# Aether server configuration. To preview changes: aether config plan <file>'
 
-export async function configExport({ server }: Session): Outcome {
+export async function configExport({ server }: Session): CommandOutcome {
   const state = await readServerState(server)
   if (!state.ok) return state
   const { repositories, declared } = state.value
@@ -37,7 +37,11 @@ export async function configExport({ server }: Session): Outcome {
   return ok({ data: tablesOf(configuration), text })
 }
 
-export async function configPlan(path: string, flags: ConfigFlags, session: Session): Outcome {
+export async function configPlan(
+  path: string,
+  flags: ConfigFlags,
+  session: Session,
+): CommandOutcome {
   const prune = flags.prune === true
   const plan = await planFile(path, { prune, needsSecrets: false }, session)
   if (!plan.ok) return plan
@@ -56,7 +60,11 @@ export async function configPlan(path: string, flags: ConfigFlags, session: Sess
   return ok({ data: { changes }, text: lines.join('\n'), exitCode })
 }
 
-export async function configApply(path: string, flags: ConfigFlags, session: Session): Outcome {
+export async function configApply(
+  path: string,
+  flags: ConfigFlags,
+  session: Session,
+): CommandOutcome {
   const options = { prune: flags.prune === true, needsSecrets: true }
   const plan = await planFile(path, options, session)
   if (!plan.ok) return plan
@@ -148,7 +156,7 @@ function comparisonNotes(
   session: Session,
 ): readonly string[] {
   const unlisted = (Object.keys(NOUNS) as Section[]).flatMap((section) => {
-    const count = prune ? 0 : unnamedIn(section, file, state).length
+    const count = prune ? 0 : prunableNames(section, file, state).length
     const plural = section === 'repositories' ? section : undefined
     return count === 0 ? [] : [showCount(count, NOUNS[section], plural)]
   })

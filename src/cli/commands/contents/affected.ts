@@ -1,4 +1,4 @@
-import { firstOf } from '../../../api-types/advisories-text.ts'
+import { abbreviateList } from '../../../api-types/advisories-text.ts'
 import { type Affected, getAffected, type Match } from '../../../api-types/contents.ts'
 import {
   describeChain,
@@ -14,7 +14,7 @@ import { showCount } from '../../../base/text.ts'
 import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import { callAdmin } from '../../session/call-admin.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { describeSet } from '../advisories/set-status.ts'
 import { showTime } from '../lifecycle/format.ts'
 
@@ -26,7 +26,7 @@ export async function affected(
   target: string,
   { limit }: { readonly limit?: number },
   session: Session,
-): Outcome {
+): CommandOutcome {
   const input = { target, repository: session.repository, limit }
   const found = await callAdmin(session, ARTIFACT_REPO, getAffected, input)
   return found.ok ? ok({ data: found.value, text: describeAffected(found.value) }) : found
@@ -87,7 +87,7 @@ function suspectsSection({ suspects = [], totalSuspects = 0 }: Affected): string
   if (suspects.length === 0) return ''
   const rows = suspects.map((it) => [
     it.holder,
-    firstOf(it.versions),
+    abbreviateList(it.versions),
     it.repository ?? '(running)',
     it.package,
     it.chain.join(' → '),

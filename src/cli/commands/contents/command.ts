@@ -1,9 +1,9 @@
 import type { Command } from 'commander'
 import { repositoryOption } from '../../input/global-options.ts'
 import { numberFlag } from '../../input/number-flag.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 
-type Run = (work: (session: Session) => Outcome) => Promise<void>
+type Run = (work: (session: Session) => CommandOutcome) => Promise<void>
 
 /** Adds `aether affected` and `aether sbom`. */
 export function defineContents(program: Command, run: Run): void {

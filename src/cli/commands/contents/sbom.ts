@@ -5,10 +5,10 @@ import { showCount } from '../../../base/text.ts'
 import { badUsage } from '../../../client/failure.ts'
 import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 
 /** Implements `aether sbom`. Gaps in the SBOM are also reported on stderr. */
-export async function sbom(coordinates: string, session: Session): Outcome {
+export async function sbom(coordinates: string, session: Session): CommandOutcome {
   const [groupId, artifactId, version, ...rest] = coordinates.split(':')
   if (!groupId || !artifactId || !version || rest.length > 0) {
     const example = 'aether sbom com.acme:shop:1.4'

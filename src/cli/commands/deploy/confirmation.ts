@@ -7,7 +7,7 @@ import { type Failure, refused } from '../../../client/failure.ts'
 import { formatGav, isSnapshot, parsePom } from '../../../maven/index.ts'
 import { type NewPom, pomWarning, type ReadFile } from '../../../safeguards/upload/pom-check.ts'
 import { shadowingWarning } from '../../../safeguards/upload/version-checks.ts'
-import { askYesNo } from '../../input/prompt.ts'
+import { promptYesNo } from '../../input/prompt.ts'
 import { warn } from '../../output/warn.ts'
 import type { Session } from '../../session/session.ts'
 
@@ -42,7 +42,7 @@ export async function confirmUpload(
   }
   if (shadowing === undefined && pomProblem === undefined) return ok(undefined)
   if (environment.stdin.isTTY !== true || isSnapshot(gav.version)) return ok(undefined)
-  const isConfirmed = await askYesNo(
+  const isConfirmed = await promptYesNo(
     'A release cannot be changed later. Deploy it anyway?',
     environment,
   )

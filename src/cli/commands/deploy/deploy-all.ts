@@ -3,7 +3,7 @@ import { resolve } from 'node:path'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { badUsage, type Failure, refused } from '../../../client/failure.ts'
-import type { Outcome, Report, Session } from '../../session/session.ts'
+import type { CommandOutcome, Report, Session } from '../../session/session.ts'
 import { confirmUpload, type NewUpload } from './confirmation.ts'
 import { type DeployFlags, deploy, POM } from './deploy.ts'
 
@@ -12,7 +12,7 @@ export async function deployAll(
   files: readonly string[],
   flags: DeployFlags,
   session: Session,
-): Outcome {
+): CommandOutcome {
   const usageError = checkForCoordinates(files, session.environment.cwd)
   if (usageError !== undefined) return err(usageError)
   const [first = ''] = files

@@ -29,7 +29,7 @@ import { SERVICE_GROUP, type SliceManifest } from '../../../slice/index.ts'
 import { Progress } from '../../output/progress.ts'
 import { warn } from '../../output/warn.ts'
 import { type Part, partOfBytes, partOfFile } from '../../session/part.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { readSliceManifest } from '../slice/manifest.ts'
 import type { NewUpload } from './confirmation.ts'
 import {
@@ -62,7 +62,7 @@ export async function deploy(
   givenFlags: DeployFlags,
   session: Session,
   confirm?: ConfirmUpload,
-): Outcome {
+): CommandOutcome {
   const hasFlags = Object.values(givenFlags).some((flag) => flag !== undefined)
   const path = resolvePath(session.environment.cwd, file)
   const slice = hasFlags || !file.endsWith('.jar') ? undefined : await readSliceManifest(path)
@@ -77,7 +77,7 @@ export async function deployService(
   file: string,
   { groupId: group, artifactId: artifact, version }: SliceManifest,
   session: Session,
-): Outcome {
+): CommandOutcome {
   const repository = session.repository ?? 'infra'
   const stored = await store(file, { group, artifact, version }, { ...session, repository })
   if (!stored.ok) return stored
@@ -94,7 +94,7 @@ async function store(
   givenFlags: DeployFlags,
   session: Session,
   confirm?: ConfirmUpload,
-): Outcome {
+): CommandOutcome {
   // A POM contains its own coordinates.
   const flags =
     POM.test(file) && givenFlags.pom === undefined ? { ...givenFlags, pom: file } : givenFlags

@@ -5,15 +5,15 @@ import { fileFailure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { type NamedFinding, runChecklist } from '../../../safeguards/doctor/checklist.ts'
 import { supportBundle } from '../../../safeguards/doctor/support-bundle.ts'
-import type { Outcome, Session } from '../../session/session.ts'
-import { ask } from './facts.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
+import { fetchFacts } from './facts.ts'
 
 const LABELS = { ok: 'ok', warning: 'warning', problem: 'PROBLEM', 'not-checked': 'not checked' }
 
 /** Implements `aether doctor`. Exits with 1 if a check finds a problem or a request fails. */
-export async function doctor(bundle: string | true | undefined, session: Session): Outcome {
+export async function doctor(bundle: string | true | undefined, session: Session): CommandOutcome {
   const { url } = session.server
-  const responses = await ask(session.server)
+  const responses = await fetchFacts(session.server)
   const { cluster } = responses
   if (!cluster.ok && cluster.error.kind === 'no-connection') return cluster
   const facts = { ...responses, url, nowMs: Date.now() }

@@ -14,7 +14,7 @@ import { CHECKED_CLAIMS_MAX } from '../../../safeguards/doctor/facts.ts'
 import { readClaims } from '../claim/claim.ts'
 
 /** Fetches the server state that the checklist needs. Sends only read requests. */
-export async function ask(server: Server) {
+export async function fetchFacts(server: Server) {
   const [
     cluster,
     diagnostics,

@@ -6,24 +6,24 @@ import { callApi } from '../../../client/api.ts'
 import type { Failure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { type NamedFinding, runChecklist } from '../../../safeguards/doctor/checklist.ts'
-import type { Outcome, Session } from '../../session/session.ts'
-import { describeRights } from '../access/users.ts'
-import { ask } from './facts.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
+import { describePermissions } from '../access/users.ts'
+import { fetchFacts } from './facts.ts'
 
 /** Maximum lines in the permission list and in the findings list, so that both fit on a screen. */
 const LINES_MAX = 8
 
 /** Implements `aether status`. Exits with 1 if the node is not ready or a check finds a problem. */
-export async function status({ server }: Session): Outcome {
+export async function status({ server }: Session): CommandOutcome {
   const { url } = server
   const [me, node] = await Promise.all([callApi(server, whoAmI), callApi(server, getStatus)])
   if (!me.ok) return me
   const isAdministrator = me.value.permissions.some(({ action }) => action === 'administer')
   const findings = isAdministrator
-    ? runChecklist({ ...(await ask(server)), url, nowMs: Date.now() })
+    ? runChecklist({ ...(await fetchFacts(server)), url, nowMs: Date.now() })
     : undefined
   const state = describeNode(node)
-  const permissions = describeRights(me.value)
+  const permissions = describePermissions(me.value)
   const noPermissions = `have no permissions. Sign in: aether login --server ${shellWord(url)}`
   const lines = [
     `Server: ${url} (${state})`,

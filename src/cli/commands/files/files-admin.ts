@@ -13,12 +13,12 @@ import { callApi } from '../../../client/api.ts'
 import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import { callAdmin } from '../../session/call-admin.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 
 const FILES = 'files'
 
 /** Implements `aether files list`. */
-export async function filesList(session: Session): Outcome {
+export async function filesList(session: Session): CommandOutcome {
   const listed = await callAdmin(session, FILES, listBuckets, {})
   if (!listed.ok) return listed
   const rows = listed.value.buckets.map((each) => [
@@ -37,7 +37,7 @@ export async function filesList(session: Session): Outcome {
 }
 
 /** Implements `aether files stats`. */
-export async function filesStats(blueprint: string | undefined, session: Session): Outcome {
+export async function filesStats(blueprint: string | undefined, session: Session): CommandOutcome {
   const input = blueprint === undefined ? {} : { blueprint }
   const found = await callAdmin(session, FILES, getFileStats, input)
   if (!found.ok) return found
@@ -54,7 +54,7 @@ export async function filesStats(blueprint: string | undefined, session: Session
 }
 
 /** Implements `aether files key`. Prints the S3 endpoint and keys as shell exports. */
-export async function filesKey(blueprint: string, session: Session): Outcome {
+export async function filesKey(blueprint: string, session: Session): CommandOutcome {
   const key = await callAdmin(session, FILES, getAccessKey, { blueprint })
   if (!key.ok) return key
   const variables = {
@@ -70,7 +70,7 @@ export async function filesKey(blueprint: string, session: Session): Outcome {
 }
 
 /** Implements `aether files rotate-key`. */
-export async function filesRotateKey(name: string, { server }: Session): Outcome {
+export async function filesRotateKey(name: string, { server }: Session): CommandOutcome {
   const rotated = await callApi(server, rotateS3Key, { params: { name } })
   if (!rotated.ok) return rotated
   const text = [
@@ -87,7 +87,7 @@ export async function filesRetireKey(
   name: string,
   force: true | undefined,
   { server }: Session,
-): Outcome {
+): CommandOutcome {
   const retired = await callApi(server, retireS3Key, { params: { name }, query: { force } })
   if (!retired.ok) return retired
   const lockedOut = retired.value.instances.join(', ')
@@ -103,7 +103,7 @@ export async function filesPublish(
   bucket: string,
   name: string | undefined,
   session: Session,
-): Outcome {
+): CommandOutcome {
   const published = await callAdmin(session, FILES, publishBucket, { blueprint, bucket, name })
   if (!published.ok) return published
   const text = [
@@ -114,7 +114,11 @@ export async function filesPublish(
 }
 
 /** Implements `aether files unpublish`. */
-export async function filesUnpublish(blueprint: string, bucket: string, session: Session): Outcome {
+export async function filesUnpublish(
+  blueprint: string,
+  bucket: string,
+  session: Session,
+): CommandOutcome {
   const removed = await callAdmin(session, FILES, unpublishBucket, { blueprint, bucket })
   if (!removed.ok) return removed
   const names = removed.value.names.join(', ')

@@ -1,10 +1,10 @@
 import type { Command } from 'commander'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 
 /** Adds the `aether files` commands. `run` executes a command and prints its result. */
 export function defineFiles(
   program: Command,
-  run: (work: (session: Session) => Outcome) => Promise<void>,
+  run: (work: (session: Session) => CommandOutcome) => Promise<void>,
 ): void {
   const files = program.command('files').description('manage S3 buckets (administrators only)')
   files

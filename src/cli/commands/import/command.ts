@@ -13,7 +13,7 @@ import { GRADLE, sourceAt } from '../../../migration/import/sources.ts'
 import { StoredFiles } from '../../../migration/import/stored-files.ts'
 import { type Known, Targets, USUAL } from '../../../migration/import/target.ts'
 import { ImportUpload, UPLOADS_MAX } from '../../../migration/import/upload.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { ImportProgress } from './progress.ts'
 import { ImportReport } from './report.ts'
 
@@ -22,7 +22,11 @@ import { ImportReport } from './report.ts'
  * repository, with their history. Only new files are transferred. A final comparison of both
  * servers fails the command if any file is missing.
  */
-export async function importFrom(from: string, flags: ImportFlags, session: Session): Outcome {
+export async function importFrom(
+  from: string,
+  flags: ImportFlags,
+  session: Session,
+): CommandOutcome {
   const source = await sourceAt(from, flags, session)
   if (!source.ok) return source
   try {
@@ -38,7 +42,7 @@ export async function importSource(
   source: Source,
   flags: ImportFlags,
   session: Session,
-): Outcome {
+): CommandOutcome {
   const { server, repository } = session
   const accepted = await readAccepted(flags.acceptLeftovers, session.environment.cwd)
   if (!accepted.ok) return accepted

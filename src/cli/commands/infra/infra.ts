@@ -10,12 +10,12 @@ import { SERVICE_GROUP } from '../../../slice/index.ts'
 import { readServiceJar, readSliceJar } from '../../../slice/jar.disk.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
-import type { Outcome, Session } from '../../session/session.ts'
-import { askStatus } from '../cluster/admin.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
+import { fetchClusterStatus } from '../cluster/admin.ts'
 import { warnOfOutdated } from '../cluster/node-versions.ts'
 import { RollingRestart } from '../cluster/restart.ts'
 import { deployService } from '../deploy/deploy.ts'
-import { askServices, changeVersion, type VersionChange } from './service-versions.ts'
+import { changeVersion, fetchServices, type VersionChange } from './service-versions.ts'
 
 export type UpgradeFlags = {
   /** Seconds to wait for all nodes to run the same version as this CLI. */
@@ -23,7 +23,7 @@ export type UpgradeFlags = {
 }
 
 /** Implements `aether infra list`, which lists the services that a blueprint can require. */
-export async function listServices(session: Session): Outcome {
+export async function listServices(session: Session): CommandOutcome {
   const response = await callApi(session.server, api.listServices)
   if (!response.ok) return response
   const { services, installable = [] } = response.value
@@ -46,7 +46,7 @@ export async function listServices(session: Session): Outcome {
  * Implements `aether infra install`. Installs a bundled service by name, or stores a custom service
  * jar in the repository `infra`.
  */
-export async function install(nameOrJar: string, session: Session): Outcome {
+export async function install(nameOrJar: string, session: Session): CommandOutcome {
   if (nameOrJar.endsWith('.jar')) return installJar(nameOrJar, session)
   if (session.repository !== undefined) {
     warn(session, '--repository has no effect on a service that comes with Aether')
@@ -70,20 +70,20 @@ export async function upgrade(
   version: string | undefined,
   { waitForNodes }: UpgradeFlags,
   session: Session,
-): Outcome {
+): CommandOutcome {
   if (waitForNodes !== undefined) {
     const rollout = new RollingRestart(session, { timeout: waitForNodes })
     const upgraded = await rollout.untilAllRun(VERSION)
     if (!upgraded.ok) return upgraded
   }
-  const services = await askServices(session)
+  const services = await fetchServices(session)
   if (!services.ok) return services
   const selected = services.value.filter((service) => name === undefined || service.name === name)
   if (selected.length === 0) {
     const names = services.value.map((service) => service.name).join(', ')
     return err(refused(`there is no service ${name}; available services: ${names}`))
   }
-  const status = await askStatus(session)
+  const status = await fetchClusterStatus(session)
   if (!status.ok) return status
   const outdated = warnOfOutdated(status.value, session)
   const restart = new RollingRestart(session)
@@ -91,14 +91,14 @@ export async function upgrade(
   for (const service of selected) {
     const to = version ?? service.newer
     if (to === undefined || to === service.version) continue
-    restart.say(`${service.name}: ${service.version} → ${to}`)
+    restart.print(`${service.name}: ${service.version} → ${to}`)
     const changed = await changeVersion(service, to, session)
     if (!changed.ok) return changed
     changes.push(changed.value)
   }
   const inProcessChanges = changes.filter(({ isInside }) => isInside)
   if (inProcessChanges.length > 0) {
-    const restarted = await restart.all(status.value, inProcessChanges)
+    const restarted = await restart.restartAll(status.value, inProcessChanges)
     if (!restarted.ok) return restarted
   }
   const upgradedLines = changes.map(({ name, to }) => `${name} ${to} runs on all nodes`)
@@ -113,7 +113,7 @@ export async function upgrade(
 }
 
 /** Validates and deploys a service jar. Its manifest has the coordinates, so it needs no POM. */
-async function installJar(jar: string, session: Session): Outcome {
+async function installJar(jar: string, session: Session): CommandOutcome {
   const path = resolve(session.environment.cwd, jar)
   const slice = await readSliceJar(path)
   if (!slice.ok) return err(refused(`${jar} is not a service: ${slice.error.detail}`))

@@ -15,7 +15,9 @@ export type VersionChange = {
   readonly isInside: boolean
 }
 
-export async function askServices(session: Session): Promise<Result<readonly Service[], Failure>> {
+export async function fetchServices(
+  session: Session,
+): Promise<Result<readonly Service[], Failure>> {
   const response = await callApi(session.server, listServices)
   return response.ok ? ok(response.value.services) : response
 }
@@ -35,7 +37,7 @@ export async function changeVersion(
   const change = { name, from, to, isInside }
   const startMs = performance.now()
   for (;;) {
-    const found = await findChange(change, session)
+    const found = await checkVersionChange(change, session)
     if (!found.ok) return found
     const { next } = found.value
     if (isInside || next === undefined) return ok(change)
@@ -58,11 +60,11 @@ export async function changeVersion(
  * Returns the current state of the service being changed. Fails with the cause and a fix if the new
  * version did not start.
  */
-export async function findChange(
+export async function checkVersionChange(
   { name, to, from, isInside }: VersionChange,
   session: Session,
 ): Promise<Result<Service, Failure>> {
-  const services = await askServices(session)
+  const services = await fetchServices(session)
   if (!services.ok) return services
   const found = services.value.find((it) => it.name === name)
   if (found === undefined) return err(refused(`the service ${name} no longer exists`))

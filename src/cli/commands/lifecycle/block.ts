@@ -7,7 +7,7 @@ import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { describeAffected } from '../contents/affected.ts'
 import { showTime } from './format.ts'
 
@@ -16,7 +16,7 @@ export async function block(
   target: string | undefined,
   reason: string | undefined,
   session: Session,
-): Outcome {
+): CommandOutcome {
   if (target === undefined && reason === undefined) {
     if (session.repository !== undefined) {
       warn(
@@ -52,7 +52,7 @@ export async function block(
 }
 
 /** Implements `aether block list`. */
-export async function blockList(session: Session): Outcome {
+export async function blockList(session: Session): CommandOutcome {
   const listed = await callAdmin(session, ARTIFACT_REPO, listBlocks, {})
   if (!listed.ok) return listed
   const rows = listed.value.blocks.map((it) => [it.target, it.reason, showTime(it.timeMs), it.by])
@@ -61,7 +61,7 @@ export async function blockList(session: Session): Outcome {
 }
 
 /** Implements `aether unblock` and `aether block remove`. */
-export async function unblock(target: string, session: Session): Outcome {
+export async function unblock(target: string, session: Session): CommandOutcome {
   const removed = await callAdmin(session, ARTIFACT_REPO, removeBlock, { target })
   if (!removed.ok) return removed
   return ok({ data: removed.value, text: plain(`Removed the block on ${removed.value.target}.`) })

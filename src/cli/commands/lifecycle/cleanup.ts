@@ -8,7 +8,7 @@ import { showCount } from '../../../base/text.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 
 type CleanupRequest = {
   readonly repository: string
@@ -25,7 +25,7 @@ const OLDER_SERVER =
   'version of artifact-repo. Run aether infra upgrade.'
 
 /** Implements `aether repo cleanup`, and the cleanup preview of `aether repo set --dry-run`. */
-export async function cleanup(request: CleanupRequest, session: Session): Outcome {
+export async function cleanup(request: CleanupRequest, session: Session): CommandOutcome {
   const response = await callAdmin(session, ARTIFACT_REPO, cleanUp, request)
   if (!response.ok) return response
   const { repository, dryRun, versions, files, bytes, keptVersions, listed, deletion } =

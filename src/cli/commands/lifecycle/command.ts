@@ -2,11 +2,11 @@ import type { Command } from 'commander'
 import { TRASH_DAYS } from '../../../api-types/trash-retention.ts'
 import { repositoryOption } from '../../input/global-options.ts'
 import { numberFlag } from '../../input/number-flag.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import type { PromoteFlags } from './promote.ts'
 import type { DeleteFlags, TrashFlags } from './trash.ts'
 
-type Run = (work: (session: Session) => Outcome) => Promise<void>
+type Run = (work: (session: Session) => CommandOutcome) => Promise<void>
 
 /** Adds `aether delete`, `trash`, `block`, `unblock`, `promote` and `usage`. */
 export function defineLifecycle(program: Command, run: Run): void {

@@ -7,7 +7,7 @@ import { showCount } from '../../../base/text.ts'
 import { plain } from '../../../client/plain.ts'
 import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 
 export type PromoteFlags = {
   readonly from: string
@@ -21,7 +21,7 @@ export async function promoteBuild(
   artifact: string,
   flags: PromoteFlags,
   session: Session,
-): Outcome {
+): CommandOutcome {
   const promoted = await callAdmin(session, ARTIFACT_REPO, promote, { artifact, ...flags })
   if (!promoted.ok) return promoted
   const { from, to, dryRun, artifacts, leftBehind = [], warnings = [] } = promoted.value

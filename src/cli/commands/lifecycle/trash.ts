@@ -15,7 +15,7 @@ import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import { callAdmin } from '../../session/call-admin.ts'
 import { warnUnlessHosted } from '../../session/hosted-repository.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { showTime } from './format.ts'
 
 export type TrashFlags = {
@@ -27,7 +27,7 @@ export type TrashFlags = {
 export type DeleteFlags = { readonly purge?: true; readonly modules?: true; readonly dryRun?: true }
 
 /** Implements `aether delete`. */
-export async function remove(target: string, flags: DeleteFlags, session: Session): Outcome {
+export async function remove(target: string, flags: DeleteFlags, session: Session): CommandOutcome {
   const input = { target, repository: session.repository, ...flags }
   const deleted = await callAdmin(session, ARTIFACT_REPO, deleteArtifacts, input)
   if (!deleted.ok) return deleted
@@ -66,7 +66,7 @@ export async function list(
   target: string | undefined,
   flags: TrashFlags,
   session: Session,
-): Outcome {
+): CommandOutcome {
   const input = { target, repository: session.repository, ...flags }
   const listed = await callAdmin(session, ARTIFACT_REPO, listTrash, input)
   if (!listed.ok) return listed
@@ -98,7 +98,7 @@ export async function restore(
   target: string | undefined,
   { deletion }: TrashFlags,
   session: Session,
-): Outcome {
+): CommandOutcome {
   if (target === undefined && deletion === undefined) {
     return err(
       badUsage(
@@ -127,7 +127,7 @@ export async function purge(
   target: string | undefined,
   flags: TrashFlags,
   session: Session,
-): Outcome {
+): CommandOutcome {
   const selectsSome = target !== undefined || flags.deletion !== undefined
   const selectsAll = flags.all === true
   // Exactly one kind of selection is required.

@@ -4,7 +4,7 @@ import { ok } from '../../../base/result.ts'
 import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import { callAdmin } from '../../session/call-admin.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { showTime } from './format.ts'
 
 type User = { readonly name: string; readonly lastUsedMs: number }
@@ -13,7 +13,7 @@ type User = { readonly name: string; readonly lastUsedMs: number }
 const USERS_MAX = 3
 
 /** Implements `aether usage`. */
-export async function usage(artifact: string | undefined, session: Session): Outcome {
+export async function usage(artifact: string | undefined, session: Session): CommandOutcome {
   const found = await callAdmin(session, ARTIFACT_REPO, getUsage, {
     artifact,
     repository: session.repository,

@@ -14,7 +14,7 @@ import { err, type Result } from '../../../base/result.ts'
 import { callApi } from '../../../client/api.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
 import type { Server } from '../../../client/server.ts'
-import { askLine } from '../../input/prompt.ts'
+import { promptLine } from '../../input/prompt.ts'
 import type { CliEnvironment } from '../../session/session.ts'
 
 /** Sign-in timeout. It leaves the user time to find a password and a second factor. */
@@ -62,7 +62,7 @@ export async function signInWithBrowser(
 
 function receiveByPaste(environment: CliEnvironment): Receiver {
   const question = 'After signing in, paste the line shown in the browser: '
-  const receive = async () => (await askLine(question, environment)).trim()
+  const receive = async () => (await promptLine(question, environment)).trim()
   return { state: randomText(), receive, close: () => {} }
 }
 

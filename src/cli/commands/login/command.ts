@@ -1,11 +1,11 @@
 import { type Command, Option } from 'commander'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import type { LoginFlags } from './login.ts'
 
 /** Adds `aether login` and `aether logout`. `run` executes a command and prints its result. */
 export function defineLogin(
   program: Command,
-  run: (work: (session: Session) => Outcome) => Promise<void>,
+  run: (work: (session: Session) => CommandOutcome) => Promise<void>,
 ): void {
   program
     .command('login')

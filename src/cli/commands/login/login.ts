@@ -16,9 +16,9 @@ import { plain } from '../../../client/plain.ts'
 import { Server } from '../../../client/server.ts'
 import { clearTextWarning } from '../../../safeguards/credentials.ts'
 import { describeGroups } from '../../../safeguards/user-text.ts'
-import { askLine, askYesNo } from '../../input/prompt.ts'
-import { keepLogin, keptLogin, userFile } from '../../session/kept-tokens.ts'
-import type { CliEnvironment, Outcome, Session } from '../../session/session.ts'
+import { promptLine, promptYesNo } from '../../input/prompt.ts'
+import { savedLogin, saveLogin, userConfigPath } from '../../session/kept-tokens.ts'
+import type { CliEnvironment, CommandOutcome, Session } from '../../session/session.ts'
 import { askNewPassword } from '../access/local-users.ts'
 import { showDay } from '../access/role.ts'
 import { type BuildFlags, buildFilesOf, checkId, setUpBuildTools } from '../setup/write-settings.ts'
@@ -33,7 +33,7 @@ export type LoginFlags = BuildFlags & {
 }
 
 /** Implements `aether login`. Saves the sign-in token for later commands, and never prints it. */
-export async function login(flags: LoginFlags, { server, environment }: Session): Outcome {
+export async function login(flags: LoginFlags, { server, environment }: Session): CommandOutcome {
   const { env, stderr } = environment
   const idError = checkId(flags.id)
   if (idError !== undefined) return err(idError)
@@ -49,7 +49,7 @@ export async function login(flags: LoginFlags, { server, environment }: Session)
       ),
     )
   }
-  const folder = userFile('', env)
+  const folder = userConfigPath('', env)
   if (folder === undefined)
     return err(
       refused('cannot store your token: no configuration directory was found', 'Set HOME.'),
@@ -61,7 +61,7 @@ export async function login(flags: LoginFlags, { server, environment }: Session)
   if (!signedIn.ok) return signedIn
   const { user, groups, warning, expiresMs, token } = signedIn.value
   try {
-    keepLogin(url, token, env)
+    saveLogin(url, token, env)
   } catch (cause) {
     return err(fileFailure(folder, cause))
   }
@@ -85,8 +85,8 @@ const SETUP_HINT =
   'To set up your builds: aether setup maven --write (or replace maven with gradle or sbt)'
 
 /** Implements `aether logout`. Revokes the saved token, and then deletes it. */
-export async function logout({ server: { url }, environment }: Session): Outcome {
-  const token = keptLogin(url, environment.env)
+export async function logout({ server: { url }, environment }: Session): CommandOutcome {
+  const token = savedLogin(url, environment.env)
   if (token === undefined) return ok({ data: {}, text: `You are not signed in to ${url}.` })
   const server = connect(url, token, environment)
   const me = await callApi(server, whoAmI)
@@ -100,7 +100,7 @@ export async function logout({ server: { url }, environment }: Session): Outcome
     const signedOut = await callApi(anonymous, signOut, { body: { token } })
     if (!signedOut.ok && (signedOut.error.statusCode ?? 500) >= 500) return signedOut
   }
-  keepLogin(url, undefined, environment.env)
+  saveLogin(url, undefined, environment.env)
   return ok({ data: {}, text: `Signed out of ${url}.` })
 }
 
@@ -150,8 +150,8 @@ async function promptAndSignIn(
     return err(badUsage('the user name is missing', 'aether login --user <name> < password-file'))
   }
   warnWithoutTls(server, environment)
-  const username = user ?? (await askLine('Name: ', environment))
-  const password = await askLine(`Password for ${username}: `, environment, { isSecret: true })
+  const username = user ?? (await promptLine('Name: ', environment))
+  const password = await promptLine(`Password for ${username}: `, environment, { isSecret: true })
   if (password === '') return err(badUsage('no password was entered'))
   return callApi(server, signInWithPassword, { body: { username, password } })
 }
@@ -165,5 +165,5 @@ async function wantsSettings(flags: LoginFlags, environment: CliEnvironment): Pr
   if (hasSettingsFlags(flags)) return true
   const files = buildFilesOf(environment.env).join(' and ')
   const question = `Save a build token in ${files} under the repository ID "${flags.id}"?`
-  return askYesNo(question, environment)
+  return promptYesNo(question, environment)
 }

@@ -20,7 +20,7 @@ import { badUsage } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import { callAdmin } from '../../session/call-admin.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 
 export type KindFlag = { readonly kind?: Infer<typeof MessagingKind> }
 export type TailFlags = KindFlag & { readonly count: number; readonly follow?: true }
@@ -28,7 +28,7 @@ export type SendFlags = KindFlag & { readonly key?: string }
 export type SubscriptionFlags = KindFlag & { readonly subscription?: string }
 
 /** Implements `aether messaging list`. */
-export async function list(session: Session): Outcome {
+export async function list(session: Session): CommandOutcome {
   const listed = await callAdmin(session, MESSAGING, listDestinations, {})
   if (!listed.ok) return listed
   const { destinations, unavailable, warnings = [] } = listed.value
@@ -44,7 +44,7 @@ export async function list(session: Session): Outcome {
 }
 
 /** Implements `aether messaging stats`. */
-export async function stats(name: string, flags: KindFlag, session: Session): Outcome {
+export async function stats(name: string, flags: KindFlag, session: Session): CommandOutcome {
   const found = await callAdmin(session, MESSAGING, getDestination, { name, ...flags })
   if (!found.ok) return found
   const { blueprint, kind, depth, sizeBytes, offsets, consumers, config } = found.value
@@ -73,7 +73,7 @@ export async function stats(name: string, flags: KindFlag, session: Session): Ou
 }
 
 /** Implements `aether messaging tail`. With `--follow --json`, prints one JSON line per message. */
-export async function tail(name: string, flags: TailFlags, session: Session): Outcome {
+export async function tail(name: string, flags: TailFlags, session: Session): CommandOutcome {
   const { follow, ...input } = flags
   let read = await callAdmin(session, MESSAGING, tailMessages, { name, ...input })
   if (read.ok && !follow) {
@@ -98,7 +98,7 @@ export async function send(
   argument: string | undefined,
   flags: SendFlags,
   session: Session,
-): Outcome {
+): CommandOutcome {
   const { stdin } = session.environment
   if (argument === undefined && stdin.isTTY) {
     return err(badUsage('the message is missing', 'Pass the message after the name, or on stdin.'))
@@ -116,7 +116,7 @@ export async function deadLetters(
   name: string,
   flags: SubscriptionFlags,
   session: Session,
-): Outcome {
+): CommandOutcome {
   const found = await callAdmin(session, MESSAGING, listDeadLetters, { name, ...flags })
   if (!found.ok) return found
   const lines = found.value.messages.map(({ subscription, error, ...message }) => {
@@ -126,7 +126,11 @@ export async function deadLetters(
 }
 
 /** Implements `aether messaging redrive`, which delivers dead letters again. */
-export async function redrive(name: string, flags: SubscriptionFlags, session: Session): Outcome {
+export async function redrive(
+  name: string,
+  flags: SubscriptionFlags,
+  session: Session,
+): CommandOutcome {
   const done = await callAdmin(session, MESSAGING, redriveDeadLetters, { name, ...flags })
   if (!done.ok) return done
   const text = `Delivering ${showCount(done.value.count, 'dead letter')} of ${done.value.name} again.`
@@ -134,7 +138,7 @@ export async function redrive(name: string, flags: SubscriptionFlags, session: S
 }
 
 /** Implements `aether messaging delete`. */
-export async function remove(name: string, flags: KindFlag, session: Session): Outcome {
+export async function remove(name: string, flags: KindFlag, session: Session): CommandOutcome {
   const done = await callAdmin(session, MESSAGING, deleteDestination, { name, ...flags })
   return done.ok ? ok({ data: done.value, text: `Deleted ${done.value.name}.` }) : done
 }

@@ -1,12 +1,12 @@
 import { type Command, Option } from 'commander'
 import { numberFlag } from '../../input/number-flag.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import type { KindFlag, SendFlags, SubscriptionFlags, TailFlags } from './messaging-admin.ts'
 
 /** Adds the `aether messaging` commands. `run` executes a command and prints its result. */
 export function defineMessaging(
   program: Command,
-  run: (work: (session: Session) => Outcome) => Promise<void>,
+  run: (work: (session: Session) => CommandOutcome) => Promise<void>,
 ): void {
   const messaging = program
     .command('messaging')

@@ -1,12 +1,12 @@
 import type { Command } from 'commander'
 import { collectFiles } from '../../input/wildcards.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import type { MigrateFlags } from './migrate.ts'
 
 /** Adds `aether migrate`. `run` executes a command and prints its result. */
 export function defineMigrate(
   program: Command,
-  run: (work: (session: Session) => Outcome) => Promise<void>,
+  run: (work: (session: Session) => CommandOutcome) => Promise<void>,
 ): void {
   program
     .command('migrate <url>')

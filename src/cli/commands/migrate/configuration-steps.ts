@@ -21,7 +21,7 @@ import {
   type RunInput,
   type RunPlan,
 } from '../../../migration/run-plan.ts'
-import { askYesNo } from '../../input/prompt.ts'
+import { promptYesNo } from '../../input/prompt.ts'
 import { warn } from '../../output/warn.ts'
 import type { Session } from '../../session/session.ts'
 import { showChanges } from '../config/show-plan.ts'
@@ -137,7 +137,7 @@ export class ConfigurationSteps {
     if (!applied.ok) return applied
     const migrated = await bringUsers(this.users, linksPath, this.#session)
     if (!migrated.ok) return migrated
-    say(this.#session, migrated.value)
+    printLines(this.#session, migrated.value)
     const users = [...this.users.record].map(
       ([name, groups]) => [USER_KEY_PREFIX + name, groups] as const,
     )
@@ -156,15 +156,15 @@ export class ConfigurationSteps {
     if (plan.changes.length === 0) return ok('none')
     const shown = await showChanges(plan, session)
     if (!shown.ok) return shown
-    say(session, ['', ...linesOf(shown.value)])
-    if (!(await askYesNo(TEXTS[kind].question, session.environment))) {
+    printLines(session, ['', ...linesOf(shown.value)])
+    if (!(await promptYesNo(TEXTS[kind].question, session.environment))) {
       const commands = kind === 'cleanup' ? plan.changes.flatMap(cleanupCommandOf) : []
-      say(session, [TEXTS[kind].waiting, ...commands.map((command) => `  Or: ${command}`)])
+      printLines(session, [TEXTS[kind].waiting, ...commands.map((command) => `  Or: ${command}`)])
       return ok('waiting')
     }
     const applied = await this.#apply(plan)
     if (!applied.ok) return applied
-    say(session, [TEXTS[kind].set])
+    printLines(session, [TEXTS[kind].set])
     return ok('set')
   }
 
@@ -179,7 +179,7 @@ export class ConfigurationSteps {
     for (const warning of applied.value.warnings) {
       if (!isPremature(warning)) warn(session, warning)
     }
-    say(session, signingSecretLines(applied.value.signingSecrets))
+    printLines(session, signingSecretLines(applied.value.signingSecrets))
     return this.#saveRecord(record)
   }
 
@@ -205,7 +205,7 @@ function cleanupCommandOf({ name, calls: [call] }: Change): readonly string[] {
 }
 
 /** Prints lines to stdout, or to stderr with `--json`, which reserves stdout for the result. */
-export function say({ json, environment }: Session, lines: readonly string[]): void {
+export function printLines({ json, environment }: Session, lines: readonly string[]): void {
   const stream = json ? environment.stderr : environment.stdout
   stream.write(lines.map((line) => `${line}\n`).join(''))
 }

@@ -37,12 +37,12 @@ import { remarksOnTarget } from '../../../migration/target-remarks.ts'
 import type { Translation } from '../../../migration/translation.ts'
 import { remarksOnExclusive, remarksOnUpstreams } from '../../../migration/upstream-remarks.ts'
 import { besideFile, writeFiles } from '../../../migration/written-files.ts'
-import { askLine, askYesNo } from '../../input/prompt.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import { promptLine, promptYesNo } from '../../input/prompt.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { showChanges } from '../config/show-plan.ts'
 import { importSource } from '../import/command.ts'
 import { ImportProgress } from '../import/progress.ts'
-import { ConfigurationSteps, say } from './configuration-steps.ts'
+import { ConfigurationSteps, printLines } from './configuration-steps.ts'
 import { withEdits } from './file-edits.ts'
 import { replay } from './replay.ts'
 
@@ -57,9 +57,9 @@ export type MigrateFlags = {
 
 type Translated = { readonly product: Product; readonly translation: Translation }
 
-export async function migrate(url: string, flags: MigrateFlags, session: Session): Outcome {
+export async function migrate(url: string, flags: MigrateFlags, session: Session): CommandOutcome {
   const sourceServer = await OtherServer.open(url, flags.user, session.environment, (question) =>
-    askLine(question, session.environment, { isSecret: true }),
+    promptLine(question, session.environment, { isSecret: true }),
   )
   if (flags.replay !== undefined) {
     // A replay also works after Nexus has been shut down.
@@ -137,7 +137,7 @@ class Migration implements Disposable {
     this.#source?.close?.()
   }
 
-  async run(): Outcome {
+  async run(): CommandOutcome {
     const session = this.#session
     const survey = await this.#survey()
     if (!survey.ok) return survey
@@ -148,7 +148,7 @@ class Migration implements Disposable {
     if (this.#flags.dryRun) return ok({ data: planned, text: 'Nothing was changed.' })
     const changeCount = steps.first.changes.length + steps.users.changes.length
     const question = `Make ${showCount(changeCount, 'change')} and copy the files?`
-    if (!this.#flags.yes && !(await askYesNo(question, session.environment))) {
+    if (!this.#flags.yes && !(await promptYesNo(question, session.environment))) {
       const next =
         'Edit the file if needed, then run the command again. --yes skips the confirmation.'
       return err({ ...refused('nothing was changed', next), data: planned })
@@ -161,7 +161,7 @@ class Migration implements Disposable {
     const copy = copied.ok ? copied.value.data : copied.error.data
     const data = { ...planned, restrictions: restrictions.value, copy }
     if (copied.ok) {
-      say(session, [copied.value.text])
+      printLines(session, [copied.value.text])
     } else if (Object(copy).comparison === undefined) {
       // The copy stopped early. A copy that finished with leftovers is still compared below.
       return err({ ...copied.error, data })
@@ -258,7 +258,7 @@ class Migration implements Disposable {
     const shown = await showChanges(steps.first, session)
     if (!shown.ok) return shown
     const requests = estimateRequests(survey)
-    say(session, [
+    printLines(session, [
       ...linesOf(shown.value),
       ...steps.users.lines,
       ...steps.waitingLines(),
@@ -332,7 +332,7 @@ class Migration implements Disposable {
    * Copies the files. Lists the files that could not be copied in a leftovers file, which the user
    * can pass to `--accept-leftovers`.
    */
-  async #copy({ source, copied }: Survey): Outcome {
+  async #copy({ source, copied }: Survey): CommandOutcome {
     const { acceptLeftovers } = this.#flags
     const flags = { repositories: copied, acceptLeftovers }
     const imported = await importSource(this.#sourceServer.url, source, flags, this.#session)
@@ -376,7 +376,10 @@ class Migration implements Disposable {
     progress.clear()
     const { repositories } = steps.first.file
     const upstreams = await remarksOnUpstreams(endpoints, repositories, repositories, session)
-    say(session, [...linesOfAnswers(comparison.result).map(plain), ...upstreams.flatMap(bulleted)])
+    printLines(session, [
+      ...linesOfAnswers(comparison.result).map(plain),
+      ...upstreams.flatMap(bulleted),
+    ])
     return ok({ answers: { ...comparison.result, durationMs, upstreams } })
   }
 }

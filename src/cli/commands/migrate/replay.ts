@@ -17,7 +17,7 @@ import { BloomFilter } from '../../../migration/import/bloom-filter.ts'
 import { StoredFiles } from '../../../migration/import/stored-files.ts'
 import { someLines } from '../../../migration/stricter.ts'
 import { TaskProgress } from '../../output/task-progress.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 
 /** A successful download in the Nexus request log. */
 type LoggedRead = {
@@ -76,7 +76,7 @@ export async function replay(
   logs: readonly string[],
   otherFormats: readonly string[],
   session: Session,
-): Outcome {
+): CommandOutcome {
   const stored = await StoredFiles.open(session.server)
   if (!stored.ok) return stored
   if (typeof stored.value === 'string') {
@@ -163,7 +163,7 @@ class Replay {
     if (this.#failed.length < LISTED_MAX) this.#failed.push({ target, isAnonymous, why })
   }
 
-  outcome(): Awaited<Outcome> {
+  outcome(): Awaited<CommandOutcome> {
     if (this.#count === 0) {
       const next = 'Specify log/request.log in the Nexus data directory, or its .gz files.'
       return err(refused('the log contains no successful reads of Maven or raw files', next))

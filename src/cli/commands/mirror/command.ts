@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import { repositoryOption, withoutServer } from '../../input/global-options.ts'
 import { collectFiles } from '../../input/wildcards.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import type { ExportFlags } from './export.ts'
 
 const PARTS_HELP = 'files written by aether mirror export'
@@ -9,7 +9,7 @@ const PARTS_HELP = 'files written by aether mirror export'
 /** Adds the `aether mirror` commands. `run` executes a command and prints its result. */
 export function defineMirror(
   program: Command,
-  run: (work: (session: Session) => Outcome) => Promise<void>,
+  run: (work: (session: Session) => CommandOutcome) => Promise<void>,
 ): void {
   const mirror = program
     .command('mirror')
@@ -53,7 +53,7 @@ export function defineMirror(
 /** Adds the commands that manage signing keys and trusted keys. */
 function defineKeyCommands(
   mirror: Command,
-  run: (work: (session: Session) => Outcome) => Promise<void>,
+  run: (work: (session: Session) => CommandOutcome) => Promise<void>,
 ): void {
   mirror
     .command('key [file]')
@@ -81,7 +81,7 @@ function defineKeyCommands(
 /** Adds the commands that record and export content on the connected side of the air gap. */
 function defineExportCommands(
   mirror: Command,
-  run: (work: (session: Session) => Outcome) => Promise<void>,
+  run: (work: (session: Session) => CommandOutcome) => Promise<void>,
 ): void {
   mirror
     .command('record <site> <command...>')

@@ -29,7 +29,7 @@ import { type Failure, fileFailure, refused } from '../../../client/failure.ts'
 import { PartWriter } from '../../../mirror/part-writer.ts'
 import { Progress } from '../../output/progress.ts'
 import { plainTable } from '../../output/table.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 
 export type ExportFlags = {
   readonly for: string
@@ -42,7 +42,7 @@ export type ExportFlags = {
  * Implements `aether mirror export`. Writes one bundle part at a time, and marks each part as sent
  * once it is on the drive.
  */
-export async function exportParts(flags: ExportFlags, session: Session): Outcome {
+export async function exportParts(flags: ExportFlags, session: Session): CommandOutcome {
   const { server } = session
   const site = await checkSiteExists(flags.for, session)
   if (!site.ok) return site
@@ -69,8 +69,8 @@ export async function exportParts(flags: ExportFlags, session: Session): Outcome
 }
 
 /** Implements `aether mirror list`. */
-export async function list(session: Session): Outcome {
-  const known = await sitesOf(session)
+export async function list(session: Session): CommandOutcome {
+  const known = await fetchSites(session)
   if (!known.ok) return known
   const sites = known.value
   if (sites.length === 0) {
@@ -185,13 +185,13 @@ async function writeEntries(
   progress.end()
 }
 
-export async function sitesOf({ server }: Session): Promise<Result<readonly Site[], Failure>> {
+export async function fetchSites({ server }: Session): Promise<Result<readonly Site[], Failure>> {
   const listed = await callRepository(server, listSites, {})
   return listed.ok ? ok(listed.value.sites) : listed
 }
 
 async function checkSiteExists(name: string, session: Session): Promise<Result<string, Failure>> {
-  const sites = await sitesOf(session)
+  const sites = await fetchSites(session)
   if (!sites.ok) return sites
   const names = sites.value.map((site) => site.name)
   if (names.includes(name)) return ok(name)

@@ -20,8 +20,8 @@ import {
 } from '../../../maven/index.ts'
 import { localProjects } from '../../../mirror/local-projects.ts'
 import { Progress } from '../../output/progress.ts'
-import type { Outcome, Session } from '../../session/session.ts'
-import { nextOf, recording } from './record.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
+import { exportHint, withRecording } from './record.ts'
 
 /** Maximum concurrent fetches: enough to hide latency. More could look like an attack upstream. */
 const FETCHES_MAX = 8
@@ -30,7 +30,7 @@ const FETCHES_MAX = 8
  * Implements `aether mirror fetch`. Makes the server fetch the artifacts listed in a file, along
  * with their POMs, parent POMs and signatures, and records them for the site.
  */
-export async function fetchList(site: string, path: string, session: Session): Outcome {
+export async function fetchList(site: string, path: string, session: Session): CommandOutcome {
   const { environment } = session
   const file = resolve(environment.cwd, path)
   const bytes = await readFile(file).catch((cause: Error) => cause)
@@ -41,7 +41,7 @@ export async function fetchList(site: string, path: string, session: Session): O
   const wanted = parseArtifactList(decodeUserText(bytes), { projects, notice })
   if (!wanted.ok) return err(refused(`${path}, ${plain(wanted.error.detail)}`, FORMATS_HINT))
   if (wanted.value.length === 0) return err(refused(`${path} lists no artifacts`, FORMATS_HINT))
-  const recorded = await recording(site, session, async (token) => {
+  const recorded = await withRecording(site, session, async (token) => {
     const server = new Server(session.server.url, token, notice)
     const fetcher = new ArtifactFetcher(server, session)
     const fetched = await fetcher.fetch(wanted.value)
@@ -58,7 +58,7 @@ export async function fetchList(site: string, path: string, session: Session): O
     const artifacts = wanted.value.length - leftOut.length
     const lines = [
       ...(leftOut.length === 0 ? [] : [`Skipped (part of the project): ${leftOut.join(', ')}`]),
-      `Recorded ${showCount(artifacts, 'artifact')} (${showCount(files, 'file')}, including related files). ${nextOf(site)}`,
+      `Recorded ${showCount(artifacts, 'artifact')} (${showCount(files, 'file')}, including related files). ${exportHint(site)}`,
     ]
     return ok({ data: { site, artifacts, files, leftOut }, text: lines.map(plain).join('\n') })
   })
@@ -99,7 +99,7 @@ class ArtifactFetcher {
     this.#server = server
     this.#repository = session.repository ?? 'public'
     this.#progress = new Progress(session, '', undefined)
-    this.#poms = new EffectivePoms({ pom: (gav) => this.#semaphore.take(() => this.#readPom(gav)) })
+    this.#poms = new EffectivePoms({ pom: (gav) => this.#semaphore.run(() => this.#readPom(gav)) })
   }
 
   async fetch(wanted: readonly Wanted[]): Promise<Result<FetchSummary, Failure>> {

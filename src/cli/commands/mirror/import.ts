@@ -1,8 +1,8 @@
 import {
-  type Examined,
   examinePart,
   importPart as importMethod,
   listMissing,
+  type PartPreview,
 } from '../../../api-types/mirror.ts'
 import { addRepository, changeRepository } from '../../../api-types/repositories.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
@@ -15,7 +15,7 @@ import { plain } from '../../../client/plain.ts'
 import { publicUrlOf } from '../../../client/public-url.ts'
 import { type Part, withPart } from '../../../mirror/part.ts'
 import { Progress } from '../../output/progress.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 
 type ImportedPart = {
   readonly path: string
@@ -23,7 +23,7 @@ type ImportedPart = {
   readonly files: number
   /** Number of files that were new to the server. */
   readonly taken: number
-  readonly refused: Examined['refused']
+  readonly refused: PartPreview['refused']
   readonly withdrawn: readonly string[]
   /** Files on the server that the part withdrew, and that were moved to the trash. */
   readonly removed: readonly string[]
@@ -32,7 +32,7 @@ type ImportedPart = {
   /** Proxy repositories of the part's files that still query their upstreams. */
   readonly online: readonly string[]
   /** Import state of the part's advisories, if it has any. `lacking` means that they were new. */
-  readonly advisories: Examined['advisories']
+  readonly advisories: PartPreview['advisories']
 }
 
 const ADVISORY_OUTCOMES = {
@@ -51,7 +51,7 @@ export async function importParts(
   paths: readonly string[],
   flags: Flags,
   session: Session,
-): Outcome {
+): CommandOutcome {
   const parts: ImportedPart[] = []
   const failures: Failure[] = []
   for (const path of paths) {
@@ -107,7 +107,7 @@ function removalLines(names: readonly string[]): readonly string[] {
 }
 
 /** Implements `aether mirror missing`. */
-export async function missing(session: Session): Outcome {
+export async function missing(session: Session): CommandOutcome {
   const read = await callRepository(session.server, listMissing, {})
   if (!read.ok) return read
   const lines = read.value.sites.flatMap(({ site, files, missing }) => [
@@ -159,7 +159,7 @@ async function importPart(
 
 /** Adds the repositories that a part's files belong to, and returns the server's warnings. */
 async function prepareRepositories(
-  { repositories, hosted = [], forSnapshots = [] }: Examined,
+  { repositories, hosted = [], forSnapshots = [] }: PartPreview,
   { server }: Session,
 ): Promise<Result<readonly string[], Failure>> {
   const warnings: string[] = []

@@ -12,12 +12,16 @@ import { type Command, redirected } from '../../../mirror/build.ts'
 import { recordBypassed } from '../../../mirror/bypassed.ts'
 import { recordSbtCache } from '../../../mirror/sbt.ts'
 import { recordWrappers } from '../../../mirror/wrappers.ts'
-import type { Outcome, Session } from '../../session/session.ts'
-import { sitesOf } from './export.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
+import { fetchSites } from './export.ts'
 
 /** Implements `aether mirror record`. Exits with the build's exit code. */
-export async function record(site: string, command: readonly string[], session: Session): Outcome {
-  const ran = await recording(site, session, (token) =>
+export async function record(
+  site: string,
+  command: readonly string[],
+  session: Session,
+): CommandOutcome {
+  const ran = await withRecording(site, session, (token) =>
     inPrivateDirectory('aether-record-', (directory) =>
       recordBuild(directory, command, token, session),
     ),
@@ -25,7 +29,7 @@ export async function record(site: string, command: readonly string[], session: 
   if (!ran.ok) return ran
   const { result, recorded } = ran.value
   const { exitCode } = result
-  const sites = await sitesOf(session)
+  const sites = await fetchSites(session)
   const files = sites.ok ? sites.value.find(({ name }) => name === site)?.files : undefined
   const isEmpty = (recorded ?? files) === 0
   const notes = [...result.notes, ...(isEmpty ? [NO_REQUESTS_NOTE] : [])]
@@ -33,7 +37,7 @@ export async function record(site: string, command: readonly string[], session: 
     ...(exitCode === 0 ? [] : [`The build failed (${exitCode}).`]),
     ...(recorded === undefined ? [] : [`This run has recorded ${showCount(recorded, 'file')}.`]),
     `${site} needs ${files ?? 'some'} files so far.`,
-    nextOf(site),
+    exportHint(site),
   ]
   const text = [...notes.map(plain), summary.join(' ')].join('\n')
   return ok({ data: { site, recorded, files, exitCode, notes }, text, exitCode })
@@ -110,7 +114,7 @@ async function recordPlugins(
 }
 
 /** Returns the hint to print after files were recorded for a site. */
-export function nextOf(site: string): string {
+export function exportHint(site: string): string {
   return `Next, as an administrator: aether mirror export --for ${shellWord(site)} -o <directory>`
 }
 
@@ -118,7 +122,7 @@ export function nextOf(site: string): string {
  * Runs `work` with a temporary token whose downloads are recorded for the site, and then revokes
  * the token. `recorded` is the number of files recorded, if the server reports it.
  */
-export async function recording<T>(
+export async function withRecording<T>(
   site: string,
   session: Session,
   work: (token: string) => Promise<Result<T, Failure>>,

@@ -5,13 +5,13 @@ import { ok } from '../../../base/result.ts'
 import { callRepository } from '../../../client/api.ts'
 import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 
 /**
  * Implements `aether mirror status` and `aether repo status`. Prints a row for each proxy
  * repository, followed by upstream errors and their fixes.
  */
-export async function status({ server }: Session): Outcome {
+export async function status({ server }: Session): CommandOutcome {
   const read = await callRepository(server, listUpstreams, {})
   if (!read.ok) return read
   const { remotes, silent } = read.value

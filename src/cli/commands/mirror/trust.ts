@@ -7,10 +7,10 @@ import { decodeUserText } from '../../../base/user-text.ts'
 import { readPublicKey } from '../../../bundle-format/index.ts'
 import { callRepository } from '../../../client/api.ts'
 import { badUsage, type Failure, fileFailure } from '../../../client/failure.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 
 /** Implements `aether mirror key` without a file. Prints the server's public signing key. */
-export async function serverKey({ server, json, environment }: Session): Outcome {
+export async function serverKey({ server, json, environment }: Session): CommandOutcome {
   const read = await callRepository(server, getSigningKey, {})
   if (!read.ok) return read
   const { publicKey } = read.value
@@ -26,7 +26,7 @@ export async function trust(
   keyOrPath: string | undefined,
   { remove = false }: { readonly remove?: boolean },
   session: Session,
-): Outcome {
+): CommandOutcome {
   const { server } = session
   if (keyOrPath === undefined) {
     if (remove) return err(badUsage('--remove needs a key', 'List them: aether mirror trust'))

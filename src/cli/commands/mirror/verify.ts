@@ -18,7 +18,7 @@ import { findDamage, type Part, withPart } from '../../../mirror/part.ts'
 import { writeAt } from '../../../mirror/part-writer.ts'
 import { damaged } from '../../../mirror/zip.ts'
 import { Progress } from '../../output/progress.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { publicKeyIn } from './trust.ts'
 
 /**
@@ -28,7 +28,7 @@ export async function verify(
   paths: readonly string[],
   trusted: string | undefined,
   session: Session,
-): Outcome {
+): CommandOutcome {
   const trustedKey = trusted === undefined ? undefined : await publicKeyIn(trusted, session)
   if (trustedKey?.ok === false) return trustedKey
   const key = trustedKey?.value
@@ -56,7 +56,7 @@ export async function approve(
   paths: readonly string[],
   keyFile: string,
   session: Session,
-): Outcome {
+): CommandOutcome {
   const key = await loadSigningKey(keyFile)
   if (!key.ok) return key
   const approved = await forEachPart(paths, async (part) => {
@@ -74,7 +74,7 @@ export async function approve(
  * Implements `aether mirror key <file>`. Creates the key file if it is missing, and prints the
  * public key for other servers to trust.
  */
-export async function key(path: string, session: Session): Outcome {
+export async function key(path: string, session: Session): CommandOutcome {
   const pair = generateKeyPairSync('ed25519')
   const pem = pair.privateKey.export({ type: 'pkcs8', format: 'pem' })
   // Only the owner may read the key file. An existing file is never overwritten.

@@ -12,9 +12,9 @@ import {
   type Stopped,
   type StopTarget,
   stopLocalNode,
-  untilEnded,
+  waitForExit,
 } from '../../../node/stop.ts'
-import type { CliEnvironment, Outcome, Report, Session } from '../../session/session.ts'
+import type { CliEnvironment, CommandOutcome, Report, Session } from '../../session/session.ts'
 
 export type StopFlags = StopTarget['flags'] & {
   readonly server: string | undefined
@@ -34,7 +34,7 @@ export async function stop(
   { server, token, node, ...flags }: StopFlags,
   environment: CliEnvironment,
   openSession: () => Promise<Result<Session, Failure>>,
-): Outcome {
+): CommandOutcome {
   const { env, stderr } = environment
   const onWait = () =>
     void stderr.write('aether: stopping; waiting for in-flight requests to finish\n')
@@ -62,7 +62,11 @@ export async function stop(
   return outcomeIfFound(local) ?? err({ ...outcome.error, next: STOP_LOCALLY_HINT })
 }
 
-async function stopServer(server: Server, nodeId: string | undefined, onWait: () => void): Outcome {
+async function stopServer(
+  server: Server,
+  nodeId: string | undefined,
+  onWait: () => void,
+): CommandOutcome {
   const accepted = await callApi(server, stopNode, { query: { node: nodeId } })
   if (!accepted.ok) {
     const { statusCode = 0 } = accepted.error
@@ -72,7 +76,7 @@ async function stopServer(server: Server, nodeId: string | undefined, onWait: ()
   }
   onWait()
   const { process, node } = accepted.value
-  const exit = await untilEnded(process)
+  const exit = await waitForExit(process)
   if (exit === 'still-running') return err(explain({ kind: exit, pid: process.pid }))
   const { url } = server
   const name = node === undefined ? url : `the node ${node}`
@@ -103,7 +107,7 @@ async function waitUntilDown(server: Server, node: string | undefined): Promise<
  * their member list is checked too.
  */
 async function isResponding(server: Server, node: string | undefined): Promise<boolean> {
-  if (!(await server.ask('GET', '/health/live')).ok) return false
+  if (!(await server.request('GET', '/health/live')).ok) return false
   const status = node === undefined ? undefined : await callApi(server, getCluster)
   if (!status?.ok) return true
   return status.value.members.some(({ id, isConnected }) => id === node && isConnected)

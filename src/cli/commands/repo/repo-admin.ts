@@ -31,12 +31,12 @@ import {
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { refusalPreview } from '../advisories/refusal-preview.ts'
 import { cleanup } from '../lifecycle/cleanup.ts'
 import { type RepoFlags, settingsOf } from './repo-settings.ts'
 import { testNewUpstream } from './repo-upstream.ts'
-import { warnOfUnreadMembers } from './unread-members.ts'
+import { warnOfUnreadableMembers } from './unread-members.ts'
 
 /**
  * Implements `aether repo add`. Without `--url`, `central` gets the URL that the local Maven uses.
@@ -45,7 +45,7 @@ export async function repoAdd(
   name: string,
   { public: joinsPublic = true, ...flags }: RepoFlags,
   session: Session,
-): Outcome {
+): CommandOutcome {
   if (!isValidName(name)) return err(invalidName(name))
   const { server, environment } = session
   const type = flags.type ?? impliedType(flags)
@@ -62,7 +62,7 @@ export async function repoAdd(
   const membership = joinsPublic ? {} : { joinsPublic }
   const body = { name, ...Object.fromEntries(explicitSettings), ...typeSetting, ...membership }
   const add = () => callRepository(server, addRepository, body)
-  const added = await warnOfUnreadMembers('public', session, add)
+  const added = await warnOfUnreadableMembers('public', session, add)
   if (!added.ok) return added
   printWarnings([added.value], session)
   const upstreamTest = type === 'proxy' ? await testNewUpstream(name, session) : undefined
@@ -80,7 +80,7 @@ export async function repoSet(
   name: string | undefined,
   flags: RepoFlags,
   session: Session,
-): Outcome {
+): CommandOutcome {
   const { server, environment } = session
   if (flags.all) return setAllOffline(name, flags, session)
   if (name === undefined) {
@@ -102,7 +102,7 @@ export async function repoSet(
   if (!exceptions.ok) return exceptions
   const changes = { ...settings.value, ...exceptions.value }
   const change = () => callRepository(server, changeRepository, { name, settings: changes })
-  const changed = await (flags.members ? warnOfUnreadMembers(name, session, change) : change())
+  const changed = await (flags.members ? warnOfUnreadableMembers(name, session, change) : change())
   if (!changed.ok) return changed
   printWarnings([changed.value], session)
   const lines = [tableOf([changed.value])]
@@ -120,7 +120,7 @@ export async function repoSet(
 const CLEANUP_RULES = ['keepVersions', 'keepAge', 'keepUsed', 'dropReleasedSnapshots']
 
 /** Implements `aether repo list`. */
-export async function repoList(session: Session): Outcome {
+export async function repoList(session: Session): CommandOutcome {
   const listed = await callRepository(session.server, listRepositories, {})
   if (!listed.ok) return listed
   printWarnings(listed.value.repositories, session)
@@ -128,7 +128,7 @@ export async function repoList(session: Session): Outcome {
 }
 
 /** Implements `aether repo remove`. */
-export async function repoRemove(name: string, session: Session): Outcome {
+export async function repoRemove(name: string, session: Session): CommandOutcome {
   if (!isValidName(name)) return err(invalidName(name))
   const removed = await callRepository(session.server, removeRepository, { name })
   if (!removed.ok) return removed
@@ -137,7 +137,11 @@ export async function repoRemove(name: string, session: Session): Outcome {
 }
 
 /** Implements `aether repo evict`. `from` limits it to the files cached from one upstream URL. */
-export async function repoEvict(name: string, from: string | undefined, session: Session): Outcome {
+export async function repoEvict(
+  name: string,
+  from: string | undefined,
+  session: Session,
+): CommandOutcome {
   if (!isValidName(name)) return err(invalidName(name))
   const evicted = await callAdmin(session, ARTIFACT_REPO, evictCopies, { name, from })
   if (!evicted.ok) return evicted
@@ -185,7 +189,7 @@ async function setAllOffline(
   name: string | undefined,
   { all: _, offline, ...others }: RepoFlags,
   { server }: Session,
-): Outcome {
+): CommandOutcome {
   if (name !== undefined || offline === undefined || Object.keys(others).length > 0) {
     return err(badUsage('--all can only be used with --offline or --no-offline'))
   }

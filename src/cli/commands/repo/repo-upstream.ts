@@ -5,10 +5,10 @@ import { callRepository } from '../../../client/api.ts'
 import { refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { warn } from '../../output/warn.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 
 /** Implements `aether repo test`, which sends a test request to a proxy's upstream. */
-export async function repoTest(name: string, { server }: Session): Outcome {
+export async function repoTest(name: string, { server }: Session): CommandOutcome {
   const tested = await callRepository(server, testUpstream, { name })
   if (!tested.ok) return tested
   const goOnline = `aether repo set ${shellWord(name)} --no-offline`
@@ -18,7 +18,7 @@ export async function repoTest(name: string, { server }: Session): Outcome {
 }
 
 /** Implements `aether repo reset`, which clears a proxy's upstream failures and cached 404s. */
-export async function repoReset(name: string, { server }: Session): Outcome {
+export async function repoReset(name: string, { server }: Session): CommandOutcome {
   const reset = await callRepository(server, resetUpstream, { name })
   if (!reset.ok) return reset
   const text = `Cleared the recorded upstream failures and cached 404s of ${name}. Maven also caches failed lookups: run it with -U.`

@@ -1,12 +1,12 @@
 import type { Command } from 'commander'
 import { ALL_SETTINGS, flagOf, type Setting } from '../../../api-types/repository-settings.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import type { RepoFlags } from './repo-settings.ts'
 
 /** Adds the `aether repo` commands. `run` executes a command and prints its result. */
 export function defineRepo(
   program: Command,
-  run: (work: (session: Session) => Outcome) => Promise<void>,
+  run: (work: (session: Session) => CommandOutcome) => Promise<void>,
 ): void {
   const repo = program
     .command('repo')

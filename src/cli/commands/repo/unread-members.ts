@@ -9,7 +9,7 @@ import type { Session } from '../../session/session.ts'
  * Runs `change`, which may add members to the group, and warns about new members that the group's
  * readers are not permitted to read. Errors in this check are ignored.
  */
-export async function warnOfUnreadMembers<Changed extends { readonly ok: boolean }>(
+export async function warnOfUnreadableMembers<Changed extends { readonly ok: boolean }>(
   group: string,
   session: Session,
   change: () => Promise<Changed>,

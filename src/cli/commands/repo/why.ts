@@ -9,7 +9,7 @@ import { plain } from '../../../client/plain.ts'
 import type { Server } from '../../../client/server.ts'
 import { readFailedRequest } from '../../../safeguards/failed-request.ts'
 import { type Reason, reasonsFor, versionDirectory } from '../../../safeguards/why.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 
 const COORDINATES = /^[^:/]+:[^:/]+:[^:/]+$/
 
@@ -17,7 +17,10 @@ const COORDINATES = /^[^:/]+:[^:/]+:[^:/]+$/
  * Implements `aether why`, which explains where a version comes from or why it is missing. `text`
  * is `group:artifact:version` or a file URL.
  */
-export async function why(text: string, { server, repository: repositoryFlag }: Session): Outcome {
+export async function why(
+  text: string,
+  { server, repository: repositoryFlag }: Session,
+): CommandOutcome {
   const request = COORDINATES.test(text) ? undefined : readFailedRequest(text)
   const artifact = request?.version
     ? `${request.groupId}:${request.artifactId}:${request.version}`
@@ -35,7 +38,7 @@ export async function why(text: string, { server, repository: repositoryFlag }: 
 }
 
 /** Implements `aether refresh`, which makes the next build query the upstreams again. */
-export async function refresh(artifact: string, { server }: Session): Outcome {
+export async function refresh(artifact: string, { server }: Session): CommandOutcome {
   if (!/^[^:]+:[^:]+$/.test(artifact)) {
     return err(badUsage(`"${artifact}" is not group:artifact`))
   }

@@ -4,7 +4,7 @@ import { type Failure, refused } from '../../../client/failure.ts'
 import { isSnapshot, parseVersionRange, type VersionRange } from '../../../maven/index.ts'
 import type { Session } from '../../session/session.ts'
 import { availableVersions } from './available.ts'
-import { missing } from './missing.ts'
+import { explainNotFound } from './missing.ts'
 
 /**
  * Replaces `LATEST`, `RELEASE` or a range such as `[1.0,2.0)` with the highest matching version, as
@@ -32,7 +32,7 @@ export async function chooseVersion(
         `${groupId}:${artifactId} has no version matching ${wanted} in the repository ${repository} of ${session.server.url}`,
         `List the versions: aether versions ${shellWord(`${groupId}:${artifactId}`)}`,
       )
-      return err(await missing(repository, session, failure))
+      return err(await explainNotFound(repository, session, failure))
     }
     const isBeforeClassifier = index === 2 && parts.length === 4 && extension.length === 0
     const extensions = isBeforeClassifier ? ['jar'] : extension

@@ -8,7 +8,7 @@ import type { Session } from '../../session/session.ts'
  * Explains a failed lookup. Returns a more specific error if the repository does not exist, and
  * `failure` otherwise.
  */
-export async function missing(
+export async function explainNotFound(
   repository: string,
   { server }: Session,
   failure: Failure,
@@ -25,7 +25,7 @@ export async function missing(
  * Explains why an artifact's file was not found. The repository or the version may be missing, or
  * the version may have only other files.
  */
-export async function missingFile(
+export async function explainMissingFile(
   wanted: string,
   coordinates: Coordinates,
   repository: string,
@@ -42,7 +42,7 @@ export async function missingFile(
   const pom = await server.read(pomUrl)
   if (!pom.ok || pom.value === undefined) {
     const next = `List the available versions: aether versions ${shellWord(artifact)}`
-    return missing(repository, session, refused(`${wanted} is not in ${location}`, next))
+    return explainNotFound(repository, session, refused(`${wanted} is not in ${location}`, next))
   }
   const message = `${artifact}:${version} has no file ${basename(artifactPath(coordinates))} in ${location}`
   const parsed = parsePom(pom.value)

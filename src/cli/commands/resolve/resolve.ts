@@ -17,16 +17,16 @@ import {
   parseCoordinates,
 } from '../../../maven/index.ts'
 import { Progress } from '../../output/progress.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { chooseVersion } from './choice.ts'
-import { missingFile } from './missing.ts'
+import { explainMissingFile } from './missing.ts'
 
 /** Implements `aether resolve`. Downloads one file of an artifact, and verifies its checksum. */
 export async function resolve(
   wanted: string,
   output: string | undefined,
   session: Session,
-): Outcome {
+): CommandOutcome {
   if (output === '-' && session.json) {
     return err(badUsage('--json and -o - cannot both write to stdout', 'Specify a file with -o.'))
   }
@@ -48,7 +48,7 @@ export async function resolve(
   const download = await session.server.open(url)
   if (!download.ok) return download
   if (download.value === undefined) {
-    return err(await missingFile(text, coordinates.value, repository, session))
+    return err(await explainMissingFile(text, coordinates.value, repository, session))
   }
   const target = output ?? basename(path)
   const received = await receive(download.value, url, target, session)

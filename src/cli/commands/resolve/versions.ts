@@ -1,12 +1,12 @@
 import { err, ok } from '../../../base/result.ts'
 import { badUsage, refused } from '../../../client/failure.ts'
 import { isSnapshot } from '../../../maven/index.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { availableVersions } from './available.ts'
-import { missing } from './missing.ts'
+import { explainNotFound } from './missing.ts'
 
 /** Implements `aether versions`, which lists an artifact's versions in ascending order. */
-export async function versions(artifact: string, session: Session): Outcome {
+export async function versions(artifact: string, session: Session): CommandOutcome {
   const [groupId = '', artifactId = '', ...more] = artifact.split(':')
   if (groupId === '' || artifactId === '' || more.length > 0) {
     return err(badUsage(`"${artifact}" is not groupId:artifactId, such as org.slf4j:slf4j-api`))
@@ -20,7 +20,7 @@ export async function versions(artifact: string, session: Session): Outcome {
       `${artifact} has no versions in the repository ${repository} of ${session.server.url}`,
       'Check the spelling, specify another --repository, or deploy it: aether deploy <jar>.',
     )
-    return err(await missing(repository, session, failure))
+    return err(await explainNotFound(repository, session, failure))
   }
   const latest = await newest(() => true)
   const release = await newest((version) => !isSnapshot(version))

@@ -5,7 +5,7 @@ import { badUsage, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { routeText } from '../../../platform/blueprint/index.ts'
 import { plainTable } from '../../output/table.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 
 /** Fetches the routes of all blueprints. */
 export function listRoutes({ server }: Session) {
@@ -13,7 +13,7 @@ export function listRoutes({ server }: Session) {
 }
 
 /** Implements `aether route list`. */
-export async function list(blueprint: string | undefined, session: Session): Outcome {
+export async function list(blueprint: string | undefined, session: Session): CommandOutcome {
   const listed = await listRoutes(session)
   if (!listed.ok) return listed
   const all = listed.value.routes
@@ -43,7 +43,7 @@ export async function test(
   path: string,
   host: string | undefined,
   { server }: Session,
-): Outcome {
+): CommandOutcome {
   if (!/^(?:\/|https?:\/\/)/i.test(path)) {
     const example = 'Example: aether route test GET /api/orders/7'
     return err(badUsage(`"${path}" is neither a path nor a URL`, example))

@@ -1,10 +1,10 @@
 import type { Command } from 'commander'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 
 /** Adds the `aether route` commands. `run` executes a command and prints its result. */
 export function defineRoute(
   program: Command,
-  run: (work: (session: Session) => Outcome) => Promise<void>,
+  run: (work: (session: Session) => CommandOutcome) => Promise<void>,
 ): void {
   const loadCommands = () => import('./route-admin.ts')
   const route = program.command('route').description('show how requests are routed to slices')

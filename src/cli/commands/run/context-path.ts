@@ -5,7 +5,7 @@ import { fetchAs } from '../../../outbound/fetch.ts'
  * given as `name=value`. A context path is the URL prefix under which the program expects all
  * requests.
  */
-export function statedContextPath(settings: readonly string[]): string | undefined {
+export function configuredContextPath(settings: readonly string[]): string | undefined {
   for (const setting of settings.toReversed()) {
     const [, name = '', path] = /^([^=]*)=((?:\/[\w.~-]+)+)\/?$/.exec(setting) ?? []
     if (CONTEXT_PATH_SETTING.test(name.replace(/[^a-z]/gi, ''))) return path
@@ -25,7 +25,7 @@ const CONTEXT_PATH_SETTING =
  * strips its prefix. Returns undefined if the program has no context path, or if the router is
  * unreachable.
  */
-export async function observedContextPath(url: string): Promise<string | undefined> {
+export async function detectContextPath(url: string): Promise<string | undefined> {
   const prefix = new URL(url).pathname.slice(0, -1)
   const page = await probe(url)
   if (page === undefined) return undefined

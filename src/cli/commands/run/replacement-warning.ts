@@ -4,11 +4,11 @@ import { shellWord } from '../../../base/shell-word.ts'
 import { callApi } from '../../../client/api.ts'
 import { plain } from '../../../client/plain.ts'
 import type { Session } from '../../session/session.ts'
-import { askBlueprint } from '../blueprint/blueprint-watch.ts'
+import { fetchBlueprintStatus } from '../blueprint/blueprint-watch.ts'
 
 /** Warns if `aether run` is about to replace a hand-written blueprint. */
 export async function warnOfReplacement(name: string, session: Session): Promise<void> {
-  const status = await askBlueprint(name, session)
+  const status = await fetchBlueprintStatus(name, session)
   if (!status.ok || status.value.state === 'deleting') return
   if (!(await isHandWritten(status.value, session))) return
   const slices = status.value.slices.map((slice) => slice.name).join(', ')

@@ -1,8 +1,8 @@
 import { shellWord } from '../../../base/shell-word.ts'
 import { plain } from '../../../client/plain.ts'
-import type { Outcome, Report, Session } from '../../session/session.ts'
+import type { CommandOutcome, Report, Session } from '../../session/session.ts'
 import { listRoutes } from '../route/route-admin.ts'
-import { isMissing, observedContextPath, statedContextPath } from './context-path.ts'
+import { configuredContextPath, detectContextPath, isMissing } from './context-path.ts'
 
 export type RouteChoice = {
   /** The blueprint's name. */
@@ -13,16 +13,16 @@ export type RouteChoice = {
    * Applies the blueprint. It is routed at `contextPath` with the prefix preserved, or at
    * `/<name>/` by default.
    */
-  readonly apply: (contextPath?: string) => Outcome
+  readonly apply: (contextPath?: string) => CommandOutcome
 }
 
 /**
  * Applies the blueprint of `aether run` with a route that reaches the program: `/<name>/`, or the
  * program's context path if it has one. Changing the route does not restart the program.
  */
-export async function applyWithWorkingRoute(choice: RouteChoice, session: Session): Outcome {
+export async function applyWithWorkingRoute(choice: RouteChoice, session: Session): CommandOutcome {
   const { name, settings, apply } = choice
-  const configuredPath = statedContextPath(settings)
+  const configuredPath = configuredContextPath(settings)
   // Keep the current route at first, so that the running version stays reachable during the
   // rollout.
   const currentPrefix = await keptPrefixOf(name, session)
@@ -37,7 +37,7 @@ export async function applyWithWorkingRoute(choice: RouteChoice, session: Sessio
   }
   const applied = await apply()
   const url = applied.ok ? urlOf(applied.value) : undefined
-  const found = url && (configuredPath ?? (await observedContextPath(url)))
+  const found = url && (configuredPath ?? (await detectContextPath(url)))
   if (!found) return applied
   const rerouted = await apply(found)
   const note = rerouted.ok

@@ -8,9 +8,9 @@ import {
   parseSliceArtifact,
   sliceNameOf,
 } from '../../../platform/blueprint/index.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { applyText } from '../blueprint/blueprint-admin.ts'
-import { askBlueprint } from '../blueprint/blueprint-watch.ts'
+import { fetchBlueprintStatus } from '../blueprint/blueprint-watch.ts'
 import { deploy } from '../deploy/deploy.ts'
 import { warnOfReplacement } from './replacement-warning.ts'
 import { applyWithWorkingRoute } from './run-route.ts'
@@ -40,7 +40,7 @@ export async function run(
   args: readonly string[],
   flags: RunFlags,
   session: Session,
-): Outcome {
+): CommandOutcome {
   const chosenName = flags.name ?? (await nameWithoutClassifier(jarOrCoordinates, session))
   const program = programOf(jarOrCoordinates, chosenName)
   if (!program.ok) return program
@@ -123,7 +123,8 @@ async function nameWithoutClassifier(file: string, session: Session): Promise<st
   const [, artifactId] = /^(.+?)-\d+(?:\.\d+)+[-.].*[a-z]/i.exec(stem) ?? []
   if (artifactId === undefined) return undefined
   const name = sliceNameOf(artifactId.replace(/[^a-z0-9]+/gi, '-'))
-  if (name === nameOf(stem) || (await askBlueprint(nameOf(stem), session)).ok) return undefined
+  if (name === nameOf(stem) || (await fetchBlueprintStatus(nameOf(stem), session)).ok)
+    return undefined
   return name
 }
 

@@ -1,12 +1,12 @@
 import type { Command } from 'commander'
 import { withoutServer } from '../../input/global-options.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import type { SalvageFlags } from './salvage.ts'
 
 /** Adds `aether salvage`. `run` executes a command and prints its result. */
 export function defineSalvage(
   program: Command,
-  run: (work: (session: Session) => Outcome) => Promise<void>,
+  run: (work: (session: Session) => CommandOutcome) => Promise<void>,
 ): void {
   withoutServer(program.command('salvage <new-directory>'))
     .description(

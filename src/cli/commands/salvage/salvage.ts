@@ -7,8 +7,8 @@ import { type CheckedFiles, checkSalvagedFiles } from '../../../maven/index.ts'
 import { makeOwnedDirectory, type Owner } from '../../../node/config/file-owner.ts'
 import { type LocalNode, settingsPathOf } from '../../../node/config/systemd-unit.ts'
 import { enterUnit } from '../../../node/config/unit-user.ts'
-import { salvageNode, startOfDivergedCopy } from '../../../node/salvage.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import { divergedCopyStartCommand, salvageNode } from '../../../node/salvage.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { localFailure } from '../cluster/local-failure.ts'
 import { describeLosses, lossesOf } from './losses.ts'
 
@@ -18,7 +18,11 @@ export type SalvageFlags = { readonly config?: string; readonly data?: string }
 const SHOWN_MAX = 20
 
 /** Implements `aether salvage`, which copies a stopped node's readable data to `target`. */
-export async function salvage(target: string, flags: SalvageFlags, session: Session): Outcome {
+export async function salvage(
+  target: string,
+  flags: SalvageFlags,
+  session: Session,
+): CommandOutcome {
   const { env, cwd, stderr } = session.environment
   let files: CheckedFiles = { intact: 0, newestMs: 0, lost: [] }
   try {
@@ -41,7 +45,7 @@ export async function salvage(target: string, flags: SalvageFlags, session: Sess
     await writeFile(report, `${describeLosses(losses, Number.POSITIVE_INFINITY)}\n`)
     const startCommand =
       losses.control === 'diverged'
-        ? startOfDivergedCopy(to)
+        ? divergedCopyStartCommand(to)
         : `aether start --data ${shellWord(to)}`
     const text = [
       describeLosses(losses, SHOWN_MAX),

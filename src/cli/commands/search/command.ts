@@ -1,10 +1,10 @@
 import type { Command } from 'commander'
 import { repositoryOption } from '../../input/global-options.ts'
 import { numberFlag } from '../../input/number-flag.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import type { SearchFlags } from './search.ts'
 
-type Run = (work: (session: Session) => Outcome) => Promise<void>
+type Run = (work: (session: Session) => CommandOutcome) => Promise<void>
 
 /** Adds `aether search`. */
 export function defineSearch(program: Command, run: Run): void {

@@ -8,7 +8,7 @@ import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { describeAffected } from '../contents/affected.ts'
 import { showTime } from '../lifecycle/format.ts'
 
@@ -22,7 +22,7 @@ export async function search(
   words: readonly string[],
   flags: SearchFlags,
   session: Session,
-): Outcome {
+): CommandOutcome {
   if (flags.reindex) {
     if (session.repository !== undefined) {
       warn(session, '--repository has no effect on --reindex, which indexes all repositories')

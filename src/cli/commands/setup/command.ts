@@ -6,13 +6,13 @@ import {
   type BuildTool,
   DEFAULT_ID,
 } from '../../../base/build-settings/snippet.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import type { SetupFlags } from './setup.ts'
 
 /** Adds `aether setup`. */
 export function defineSetup(
   program: Command,
-  run: (work: (session: Session) => Outcome) => Promise<void>,
+  run: (work: (session: Session) => CommandOutcome) => Promise<void>,
 ): void {
   program
     .command('setup')

@@ -38,8 +38,8 @@ export async function gradleChanges(request: WriteRequest): Promise<Result<Chang
       refused(`the server ID ${id} in ${dirname(path)} belongs to another server`, ID_IS_TAKEN),
     )
   }
-  const takesToken = await mayStoreToken({ path, password, server }, request)
-  if (!takesToken.ok) return takesToken
+  const storesToken = await mayStoreToken({ path, password, server }, request)
+  if (!storesToken.ok) return storesToken
   const script = initScript(oldScript.value, request)
   if (script === undefined && server === 'other' && serverUrlIn(oldScript.value) !== undefined) {
     const message = `${oldScript.value.path} would send your token to another server`
@@ -56,7 +56,7 @@ export async function gradleChanges(request: WriteRequest): Promise<Result<Chang
     return [{ ...properties.value, text: changed }, ...scripts]
   }
   const notes = scripts.map(() => 'Gradle uses this server instead of mavenCentral().')
-  return ok({ files, takesToken: takesToken.value, notes })
+  return ok({ files, storesToken: storesToken.value, notes })
 }
 
 function serverUrlIn({ text }: UserFile): string | undefined {
@@ -88,7 +88,7 @@ function initScript(
     )
     return undefined
   }
-  const isForAll = mirrorOf ? mirrorOf === ALL_EXTERNAL : /^def all = true/m.test(text)
-  const script = gradleInitScript({ id, baseUrl, urls: proxies.urls, isForAll })
+  const redirectsAll = mirrorOf ? mirrorOf === ALL_EXTERNAL : /^def all = true/m.test(text)
+  const script = gradleInitScript({ id, baseUrl, urls: proxies.urls, redirectsAll })
   return { path, text: `${script}\n`, encoding: 'latin1' }
 }

@@ -7,18 +7,18 @@ import { homeOf, type Variables } from '../../../build-tools/installations.ts'
 import { mavenHome } from '../../../build-tools/maven-central.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
-import { askYesNo } from '../../input/prompt.ts'
+import { promptYesNo } from '../../input/prompt.ts'
 import { warn } from '../../output/warn.ts'
 import type { CliEnvironment } from '../../session/session.ts'
 import {
   centralMirror,
+  conflictingMirrors,
   type Mirror,
   type MirrorPlan,
-  olderMirrors,
   REPLACED_NOTE,
   winningMirrors,
   withMirror,
-  withoutOlderMirrors,
+  withoutConflictingMirrors,
 } from './maven-mirrors.ts'
 import { describeParallel, withParallelProfile } from './maven-parallel.ts'
 import { foreignProfile, storedPasswordIn, withProfile, withToken } from './maven-settings.ts'
@@ -49,8 +49,8 @@ export async function mavenChanges(request: WriteRequest): Promise<Result<Change
   if (!chosen.ok) return chosen
   const settings = access.isParallel ? withParallelProfile(chosen.value) : chosen.value
   const stored = { path: file.value.path, ...storedPasswordIn(parsed.value, access) }
-  const takesToken = await mayStoreToken(stored, request)
-  if (!takesToken.ok) return takesToken
+  const storesToken = await mayStoreToken(stored, request)
+  if (!storesToken.ok) return storesToken
   const mirror = centralMirror(settings, plan)
   if (mirror !== undefined && mirror.id !== id) {
     const next = `If downloads require your token, change the mirror ID to ${id}.`
@@ -72,7 +72,7 @@ export async function mavenChanges(request: WriteRequest): Promise<Result<Change
     const { text } = needsNoLogin ? settings : withToken(settings, id, token)
     return [{ ...file.value, text }]
   }
-  return ok({ files, takesToken: takesToken.value, notes })
+  return ok({ files, storesToken: storesToken.value, notes })
 }
 
 /** Returns Maven's password for this server. `aether login` gives Gradle the same token. */
@@ -107,7 +107,7 @@ async function chooseSettings(
   { replaceMirror, command, environment }: WriteRequest,
 ): Promise<Result<SettingsFile, Failure>> {
   const added = withMirror(withProfile(file, plan), plan, [])
-  const conflicting = olderMirrors(file, plan)
+  const conflicting = conflictingMirrors(file, plan)
   const hasUserMirror = conflicting.some((mirror) => !mirror.isGlobal)
   const hasConflict = hasUserMirror || winningMirrors(added, plan).length > 0
   if (!hasConflict) return ok(added)
@@ -124,7 +124,7 @@ async function chooseSettings(
     )
   }
   const changed = shouldReplace
-    ? withMirror(withProfile(withoutOlderMirrors(file, plan), plan), plan, conflicting)
+    ? withMirror(withProfile(withoutConflictingMirrors(file, plan), plan), plan, conflicting)
     : withProfile(file, plan)
   for (const mirror of winningMirrors(changed, plan)) {
     const next = shouldReplace
@@ -143,7 +143,7 @@ function confirmReplacement(
   environment: CliEnvironment,
 ): Promise<boolean> {
   const mirrors = plain(conflicting.map(describeMirror).join(' and '))
-  return askYesNo(`Maven would use ${mirrors} instead of this server. Replace it?`, environment)
+  return promptYesNo(`Maven would use ${mirrors} instead of this server. Replace it?`, environment)
 }
 
 /** Describes a mirror. Credentials are removed from its URL. */

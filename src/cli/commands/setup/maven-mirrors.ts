@@ -35,7 +35,7 @@ export type MirrorPlan = MavenServer & {
 export const REPLACED_NOTE = 'Replaced by aether'
 
 /** Returns the mirrors of other servers that could intercept requests meant for this server. */
-export function olderMirrors(file: SettingsFile, plan: MirrorPlan): readonly Mirror[] {
+export function conflictingMirrors(file: SettingsFile, plan: MirrorPlan): readonly Mirror[] {
   return mirrorsOf(file, plan).filter((mirror) => isConflicting(mirror, plan))
 }
 
@@ -58,7 +58,7 @@ export function centralMirror(file: SettingsFile, plan: MirrorPlan): Mirror | un
  * Comments out the conflicting mirrors. If this server will not mirror anything, they are kept
  * instead, with this server excluded from their `<mirrorOf>`.
  */
-export function withoutOlderMirrors(file: SettingsFile, plan: MirrorPlan): SettingsFile {
+export function withoutConflictingMirrors(file: SettingsFile, plan: MirrorPlan): SettingsFile {
   const conflicting = file
     .entries('mirrors')
     .filter((each) => isUnblocked(each) && isConflicting(parseMirror(each), plan))

@@ -33,7 +33,7 @@ export async function sbtChanges(request: WriteRequest): Promise<Result<Changes,
   const isThisServer = url
     ? isSameServer(url, access.baseUrl)
     : login.get('host') === new URL(access.baseUrl).hostname
-  const takesToken = await mayStoreToken(
+  const storesToken = await mayStoreToken(
     {
       path: credentials.value.path,
       password: login.get('password'),
@@ -41,7 +41,7 @@ export async function sbtChanges(request: WriteRequest): Promise<Result<Changes,
     },
     request,
   )
-  if (!takesToken.ok) return takesToken
+  if (!storesToken.ok) return storesToken
   const configuredPath = environment.env['SBT_CREDENTIALS']
   if (configuredPath && configuredPath !== credentials.value.path && !access.mayDeploy) {
     warn(
@@ -58,7 +58,7 @@ export async function sbtChanges(request: WriteRequest): Promise<Result<Changes,
     const text = withProperties(credentials.value.text, sbtLogin(access, token))
     return [repositoriesFile, { ...credentials.value, text }]
   }
-  return ok({ files, takesToken: takesToken.value, notes: [] })
+  return ok({ files, storesToken: storesToken.value, notes: [] })
 }
 
 const SECTION_HEADER = '[repositories]'

@@ -13,21 +13,21 @@ import { callApi } from '../../../client/api.ts'
 import { badUsage, type Failure, refused } from '../../../client/failure.ts'
 import { ADMIN_TOKEN_IN_BUILDS } from '../../../safeguards/credentials.ts'
 import { warn } from '../../output/warn.ts'
-import { keptToken } from '../../session/kept-tokens.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import { savedToken } from '../../session/kept-tokens.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { checkMavenVersion, PARALLEL_OFFER } from './maven-parallel.ts'
 import { undoSetup } from './undo/undo.ts'
 import { NEW_TOKEN, type WriteRequest } from './user-files.ts'
-import { accessTo, type BuildFlags, checkId, writeSettings } from './write-settings.ts'
+import { type BuildFlags, checkId, fetchBuildAccess, writeSettings } from './write-settings.ts'
 
 export type SetupFlags = BuildFlags & { readonly write?: true; readonly undo?: true }
 
 /** Implements `aether setup`. It never prints a token. */
-export async function setup(tool: BuildTool, flags: SetupFlags, session: Session): Outcome {
+export async function setup(tool: BuildTool, flags: SetupFlags, session: Session): CommandOutcome {
   const usageError = checkFlags(tool, flags)
   if (usageError !== undefined) return err(usageError)
   if (flags.undo) return undoSetup(tool, flags.id, session.environment.env)
-  const access = await accessTo(session.server, flags)
+  const access = await fetchBuildAccess(session.server, flags)
   if (!access.ok) return access
   const snippets = setupSnippets(tool, access.value)
   const versionWarning = flags.parallel && (await checkMavenVersion(session.environment))
@@ -104,7 +104,7 @@ async function tokenFor(
   const { token } = server
   const isAdministrator = me.value.permissions.some(({ action }) => action === 'administer')
   // A node saves its admin token for the local user's commands. Builds must not get that token.
-  const isExplicitToken = token !== undefined && token !== keptToken(server.url, environment.env)
+  const isExplicitToken = token !== undefined && token !== savedToken(server.url, environment.env)
   if (isExplicitToken && isAdministrator) {
     warn(session, `${ADMIN_TOKEN_IN_BUILDS}. ${BUILD_TOKEN_HINT}`)
   }

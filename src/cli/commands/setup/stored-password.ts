@@ -1,7 +1,7 @@
 /** Decides whether `--write` may replace a password in the user's build settings. */
 import { err, ok, type Result } from '../../../base/result.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
-import { askYesNo } from '../../input/prompt.ts'
+import { promptYesNo } from '../../input/prompt.ts'
 import { warn } from '../../output/warn.ts'
 import type { WriteRequest } from './user-files.ts'
 
@@ -40,7 +40,7 @@ export async function mayStoreToken(
     ? 'is encrypted or refers to a variable'
     : 'may belong to another server'
   const problem = `password for ${access.id} in ${path} ${reason}`
-  if (await askYesNo(`The ${problem}. Replace it with your token in plain text?`, environment))
+  if (await promptYesNo(`The ${problem}. Replace it with your token in plain text?`, environment))
     return ok(true)
   if (isKeepable) {
     warn(

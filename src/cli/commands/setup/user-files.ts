@@ -27,7 +27,7 @@ export type WriteRequest = {
  */
 export type Changes = {
   readonly files: (token: string | undefined) => readonly UserFile[]
-  readonly takesToken: boolean
+  readonly storesToken: boolean
   readonly notes: readonly string[]
 }
 

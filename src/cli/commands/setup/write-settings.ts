@@ -63,7 +63,7 @@ export async function setUpBuildTools(
   flags: BuildFlags,
   environment: CliEnvironment,
 ): Promise<Result<Written, Failure>> {
-  const access = await accessTo(server, flags)
+  const access = await fetchBuildAccess(server, flags)
   if (!access.ok) return access
   const { replaceMirror, replacePassword } = flags
   const command = 'aether login --write-settings'
@@ -98,14 +98,14 @@ export async function writeSettings(
     if (!planned.ok) return planned
     changes.push(planned.value)
   }
-  const requestedToken = changes.some(({ takesToken }) => takesToken) ? request.token : undefined
+  const requestedToken = changes.some(({ storesToken }) => storesToken) ? request.token : undefined
   const found =
     requestedToken === NEW_TOKEN
       ? await newBuildToken(server)
       : ok<BuildToken>({ token: requestedToken })
   if (!found.ok) return found
   const { token, name } = found.value
-  const files = changes.flatMap((each) => each.files(each.takesToken ? token : undefined))
+  const files = changes.flatMap((each) => each.files(each.storesToken ? token : undefined))
   const backups: string[] = []
   for (const file of files) {
     const backup = await writeUserFile(file)
@@ -143,7 +143,7 @@ async function newBuildToken(server: Server): Promise<Result<BuildToken, Failure
 }
 
 /** Queries the server for the URL, permissions and proxies that this user's builds need. */
-export async function accessTo(
+export async function fetchBuildAccess(
   server: Server,
   { id, mirrorOf, parallel }: BuildFlags,
 ): Promise<Result<BuildAccess, Failure>> {

@@ -89,7 +89,7 @@ type CommentedOut = Span & { readonly xml: string; readonly element: XmlElement 
 /**
  * Finds the comments that `commentOut` created with this note. Skips comments that fail to parse.
  */
-export function commentedOut(xml: string, note: string): readonly CommentedOut[] {
+export function findCommentedOut(xml: string, note: string): readonly CommentedOut[] {
   const comments = xml.matchAll(new RegExp(`<!-- ${note}: (.*?) -->`, 'gs'))
   return [...comments].flatMap(({ 0: comment, 1: content = '', index: start }) => {
     const original = content.replace(/- (?=-)/g, '-')

@@ -5,8 +5,8 @@ import { build } from 'esbuild'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { type Failure, fileFailure, refused } from '../../../client/failure.ts'
 import { formatManifest, MANIFEST_PATH } from '../../../slice/index.ts'
-import type { CliEnvironment, Outcome } from '../../session/session.ts'
-import { bundleOptions, describeMessages, mainOf, nativePackagesIn } from './bundle.ts'
+import type { CliEnvironment, CommandOutcome } from '../../session/session.ts'
+import { bundleOptions, describeMessages, mainModulePath, nativePackagesIn } from './bundle.ts'
 import { descriptorOf } from './descriptor.ts'
 import { type JarEntry, packJar } from './jar.ts'
 import { findSlices, type SliceProject } from './project.ts'
@@ -18,7 +18,7 @@ import { findSlices, type SliceProject } from './project.ts'
 export async function buildSlices(
   folder: string,
   { environment, json }: { readonly environment: CliEnvironment; readonly json: boolean },
-): Outcome {
+): CommandOutcome {
   const { cwd, stderr } = environment
   const found = findSlices(resolve(cwd, folder), folder)
   if (!found.ok) return found
@@ -69,25 +69,28 @@ export async function buildSlice(
   )
   warnings.push(...(await describeMessages('warning', bundled.warnings, { folder, color })))
   const module = bundled.outputFiles[0].contents
-  const extra = filesOf(project)
+  const extra = readExtraFiles(project)
   if (!extra.ok) return extra
-  const main = { name: mainOf(project), contents: module }
+  const main = { name: mainModulePath(project), contents: module }
   const descriptor = await descriptorOf(project, [...extra.value, main])
   if (!descriptor.ok) return descriptor
-  return ok({ jar: await jarOf(project, module, [...extra.value, ...descriptor.value]), warnings })
+  return ok({
+    jar: await packSliceJar(project, module, [...extra.value, ...descriptor.value]),
+    warnings,
+  })
 }
 
 /**
  * Packs a slice's jar. The coordinates are stored twice: in the slice manifest for Aether, and in
  * `pom.properties`, as Maven does.
  */
-export function jarOf(
+export function packSliceJar(
   project: SliceProject,
   module: Uint8Array,
   extra: readonly JarEntry[],
 ): Promise<Buffer> {
   const { groupId, artifactId, version } = project
-  const main = mainOf(project)
+  const main = mainModulePath(project)
   const properties = `artifactId=${artifactId}\ngroupId=${groupId}\nversion=${version}\n`
   const manifest = formatManifest({ groupId, artifactId, version, main, isolation: 'process' })
   return packJar([
@@ -102,7 +105,10 @@ export function jarOf(
 }
 
 /** Reads the files that match `files` in `package.json`. Folders are included recursively. */
-export function filesOf({ folder, files }: SliceProject): Result<readonly JarEntry[], Failure> {
+export function readExtraFiles({
+  folder,
+  files,
+}: SliceProject): Result<readonly JarEntry[], Failure> {
   const names = new Set<string>()
   for (const pattern of files) {
     const found = globSync([pattern, join(pattern, '**')], { cwd: folder })

@@ -15,7 +15,7 @@ import type { SliceProject } from './project.ts'
  * Returns the module's path in the jar. It is in the same directory as the source, so relative
  * paths to other files still work.
  */
-export function mainOf({ entry, artifactId }: SliceProject): string {
+export function mainModulePath({ entry, artifactId }: SliceProject): string {
   return join(dirname(entry), `${artifactId}.mjs`)
 }
 
@@ -27,7 +27,7 @@ export function bundleOptions(project: SliceProject): BuildOptions & { metafile:
   const { folder, entry } = project
   return {
     absWorkingDir: folder,
-    entryPoints: [{ in: entry, out: mainOf(project).replace(/\.mjs$/, '') }],
+    entryPoints: [{ in: entry, out: mainModulePath(project).replace(/\.mjs$/, '') }],
     outdir: folder,
     outExtension: { '.js': '.mjs' },
     write: false,

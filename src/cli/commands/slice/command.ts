@@ -3,7 +3,7 @@ import { err } from '../../../base/result.ts'
 import { refused } from '../../../client/failure.ts'
 import { withoutServer } from '../../input/global-options.ts'
 import { numberFlag } from '../../input/number-flag.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 
 type NewFlags = { readonly java?: boolean; readonly gradle?: boolean }
 type DevFlags = { readonly debug?: boolean; readonly debugPort?: number }
@@ -11,8 +11,10 @@ type DevFlags = { readonly debug?: boolean; readonly debugPort?: number }
 /** Adds `aether slice …`, the commands for slice authors. */
 export function defineSliceCommands(
   program: Command,
-  run: (work: (session: Session) => Outcome) => Promise<void>,
-  runLocally: (work: (context: Pick<Session, 'environment' | 'json'>) => Outcome) => Promise<void>,
+  run: (work: (session: Session) => CommandOutcome) => Promise<void>,
+  runLocally: (
+    work: (context: Pick<Session, 'environment' | 'json'>) => CommandOutcome,
+  ) => Promise<void>,
 ): void {
   const slice = program
     .command('slice')
@@ -68,7 +70,7 @@ export function defineSliceCommands(
  * Runs a command that needs esbuild, and explains the failure if it is missing, as in the container
  * image.
  */
-async function withBundler(work: () => Outcome): Outcome {
+async function withBundler(work: () => CommandOutcome): CommandOutcome {
   try {
     return await work()
   } catch (cause) {

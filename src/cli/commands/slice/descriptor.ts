@@ -10,7 +10,7 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
 import { SERVICE_GROUP } from '../../../slice/index.ts'
 import { DESCRIPTOR_PATH, parseDescriptor } from '../../../slice/service/index.ts'
-import { mainOf } from './bundle.ts'
+import { mainModulePath } from './bundle.ts'
 import type { JarEntry } from './jar.ts'
 import type { SliceProject } from './project.ts'
 
@@ -76,7 +76,7 @@ async function adminTables(
       await mkdir(dirname(file), { recursive: true })
       await writeFile(file, contents)
     }
-    const main = pathToFileURL(join(directory, 'jar', mainOf(project))).href
+    const main = pathToFileURL(join(directory, 'jar', mainModulePath(project))).href
     const output = join(directory, 'admin.json')
     const args = ['--input-type=module', '--eval', DESCRIBE_SCRIPT, main, output]
     await promisify(execFile)(process.execPath, args, {

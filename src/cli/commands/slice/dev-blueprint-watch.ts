@@ -2,7 +2,7 @@ import { watch } from 'node:fs'
 import { err, type Result } from '../../../base/result.ts'
 import { type Failure, fileFailure } from '../../../client/failure.ts'
 import { blueprintFolders, type DevBlueprint } from './dev-blueprint.ts'
-import { SETTLE_MS } from './dev-java.ts'
+import { DEBOUNCE_MS } from './dev-java.ts'
 
 type ReadResult = Result<DevBlueprint, Failure>
 
@@ -27,7 +27,7 @@ export function watchBlueprints(
     watch(directory, (_, name) => {
       if (!name?.endsWith('.toml')) return
       clearTimeout(timer)
-      timer = setTimeout(() => onChange(readAgain()), SETTLE_MS)
+      timer = setTimeout(() => onChange(readAgain()), DEBOUNCE_MS)
     }).on('error', (error) => onChange(err(fileFailure(directory, error)))),
   )
   return {

@@ -7,9 +7,9 @@ import { readBlueprintTable } from '../../../platform/blueprint/index.ts'
 import {
   type Debugging,
   type DebugPort,
-  debuggable,
   debugPorts,
   type SliceTable,
+  withDebugging,
 } from './dev-debug.ts'
 import type { JavaProject } from './java-project.ts'
 import type { Project, SliceProject } from './project.ts'
@@ -91,7 +91,7 @@ export function devBlueprint(
  * Returns the parse error of a file that mentions one of the slices but is not valid TOML.
  * `devBlueprint` would silently skip such a file.
  */
-export function unreadableBlueprint(
+export function findBlueprintSyntaxError(
   folder: string,
   localProjects: readonly SourceProject[],
 ): Failure | undefined {
@@ -183,7 +183,7 @@ function settingsOf(project: Project, given: SliceTable, ports: readonly DebugPo
   // Dependencies are stored under generated coordinates, which only the uploaded POM lists.
   const classpathSetting = 'tool' in project ? { classpath: 'pom' } : {}
   const debug = ports.find(({ slice }) => slice === project.artifactId)
-  return debuggable({ ...given, ...classpathSetting, instances: 1, env }, debug)
+  return withDebugging({ ...given, ...classpathSetting, instances: 1, env }, debug)
 }
 
 function devArtifact({ artifactId }: Project): string {

@@ -46,7 +46,7 @@ export function debugPorts(
  * port. The slice becomes a singleton, so the old instance frees the port before the new one
  * starts. Its health check is removed, because a breakpoint would fail it.
  */
-export function debuggable(settings: SliceTable, debug: DebugPort | undefined): SliceTable {
+export function withDebugging(settings: SliceTable, debug: DebugPort | undefined): SliceTable {
   const { env = {} } = settings
   const hasOwnDebugPort = Object.values(env).some((value) => DEBUG_OPTION.test(String(value)))
   if (!hasOwnDebugPort && debug === undefined) return settings

@@ -18,7 +18,7 @@ export type JavaWatchOptions = {
   readonly session: Session
   /** The directory for temporary files. */
   readonly directory: string
-  readonly built: (build: Result<StoreBuild, Failure>) => void
+  readonly onBuild: (build: Result<StoreBuild, Failure>) => void
 }
 
 type Gav = { readonly group: string; readonly artifact: string; readonly version: string }
@@ -26,7 +26,7 @@ type Gav = { readonly group: string; readonly artifact: string; readonly version
 const BUILD_FILE = /^(?:pom\.xml|.*\.gradle(?:\.kts)?|gradle\.(?:properties|lockfile))$/
 
 /** Debounce delay. Editors save a file in several steps, and refactorings change many files. */
-export const SETTLE_MS = 100
+export const DEBOUNCE_MS = 100
 
 /**
  * Builds a Java slice immediately, and again whenever its build files or `src/main` change. The
@@ -67,7 +67,7 @@ export class JavaWatch {
 
   #onChange(): void {
     clearTimeout(this.#timer)
-    this.#timer = setTimeout(() => this.#enqueue(), SETTLE_MS)
+    this.#timer = setTimeout(() => this.#enqueue(), DEBOUNCE_MS)
   }
 
   /**
@@ -79,7 +79,7 @@ export class JavaWatch {
     this.#builds = this.#builds.then(async () => {
       this.#isQueued = false
       const build = await this.#build().catch(({ message }: Error) => err(refused(message)))
-      if (!this.#abort.signal.aborted) this.#options.built(build)
+      if (!this.#abort.signal.aborted) this.#options.onBuild(build)
     })
   }
 

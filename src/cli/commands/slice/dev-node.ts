@@ -8,7 +8,7 @@ import { callApi } from '../../../client/api.ts'
 import { type Failure, fileFailure, refused } from '../../../client/failure.ts'
 import { Server } from '../../../client/server.ts'
 import { readableLine } from '../../output/log-line.ts'
-import { keepToken, keptToken } from '../../session/kept-tokens.ts'
+import { savedToken, saveToken } from '../../session/kept-tokens.ts'
 import type { Session } from '../../session/session.ts'
 import { TrialProcess } from '../cluster/trial-node.ts'
 
@@ -53,7 +53,7 @@ async function startNode(
   session: Session,
 ): Promise<Result<DevNode, Failure>> {
   const { env, stderr } = session.environment
-  const previousToken = keptToken(session.server.url, env)
+  const previousToken = savedToken(session.server.url, env)
   const config = join(folder, 'node.toml')
   try {
     mkdirSync(folder, { recursive: true })
@@ -70,18 +70,18 @@ async function startNode(
     lines.push(readableLine(line))
     if (lines.length > LOG_LINES_MAX) lines.shift()
   })
-  const startup = await Promise.race([own.announced, own.ended])
+  const startup = await Promise.race([own.announced, own.exited])
   if (!('url' in startup)) return err({ ...refused('the node has exited:'), lines })
   const token = tokenOf(folder, startup.token)
   // Save the token for commands that run in other terminals.
-  if (token !== undefined) keepToken(startup.url, token, env)
+  if (token !== undefined) saveToken(startup.url, token, env)
   const stop = async () => {
     own.stop()
-    await own.ended
-    if (previousToken !== undefined) keepToken(session.server.url, previousToken, env)
+    await own.exited
+    if (previousToken !== undefined) saveToken(session.server.url, previousToken, env)
   }
   const server = new Server(startup.url, token, () => {})
-  return ok({ own: { ended: own.ended, stop }, session: { ...session, server } })
+  return ok({ own: { ended: own.exited, stop }, session: { ...session, server } })
 }
 
 /**

@@ -7,19 +7,19 @@ import { shellWord } from '../../../base/shell-word.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
 import { SERVICE_GROUP } from '../../../slice/index.ts'
 import { ownCommand } from '../../output/own-command.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { applyText, remove } from '../blueprint/blueprint-admin.ts'
 import { untilHealthy } from '../blueprint/blueprint-watch.ts'
 import { deploy } from '../deploy/deploy.ts'
-import { checkTypes, filesOf, isColoured, jarOf } from './build.ts'
-import { describeMessages, mainOf } from './bundle.ts'
+import { checkTypes, isColoured, packSliceJar, readExtraFiles } from './build.ts'
+import { describeMessages, mainModulePath } from './bundle.ts'
 import {
   DEV_GROUP,
   DEV_VERSION,
   type DevBlueprint,
   devBlueprint,
+  findBlueprintSyntaxError,
   type SourceProject,
-  unreadableBlueprint,
   usefulUrls,
 } from './dev-blueprint.ts'
 import { watchBlueprints } from './dev-blueprint-watch.ts'
@@ -39,7 +39,7 @@ export async function developSlices(
   folder: string,
   debugging: Debugging | undefined,
   session: Session,
-): Outcome {
+): CommandOutcome {
   const { cwd } = session.environment
   const home = resolve(cwd, folder)
   const own = findProjects(home, folder)
@@ -51,7 +51,7 @@ export async function developSlices(
     return err(refused(`${artifactId} is a service, so a blueprint cannot run it as a slice`, next))
   }
   const readBlueprint = () => {
-    const failure = unreadableBlueprint(home, own.value)
+    const failure = findBlueprintSyntaxError(home, own.value)
     if (failure !== undefined) return err(failure)
     const neighbours = findProjects(dirname(home), folder)
     return ok(devBlueprint(home, own.value, neighbours.ok ? neighbours.value : [], debugging))
@@ -61,14 +61,14 @@ export async function developSlices(
   const node = await openNode(join(home, '.aether'), session)
   if (!node.ok) return node
   const development = new DevLoop(node.value, blueprint.value)
-  const watch = watchBlueprints(home, readBlueprint, (read) => development.follow(read))
+  const watch = watchBlueprints(home, readBlueprint, (read) => development.updateBlueprint(read))
   const { own: ownNode } = node.value
   const signal = new Promise<void>((settle) => {
     for (const name of SIGNALS) process.once(name, () => settle())
   })
   await Promise.race([development.run(), signal, ...(ownNode === undefined ? [] : [ownNode.ended])])
   watch.dispose()
-  await development.end()
+  await development.stop()
   return ok({ data: undefined, text: '' })
 }
 
@@ -139,7 +139,7 @@ class DevLoop {
   }
 
   /** Accepts a changed blueprint, which is applied as soon as all its slices are built. */
-  follow(read: Result<DevBlueprint, Failure>): void {
+  updateBlueprint(read: Result<DevBlueprint, Failure>): void {
     if (!read.ok) {
       this.#printFailure(read)
       return
@@ -183,7 +183,7 @@ class DevLoop {
     for (const slices of [this.#watchers, this.#unbuilt, this.#pendingBuilds]) slices.delete(name)
   }
 
-  async end(): Promise<void> {
+  async stop(): Promise<void> {
     this.#abort.abort()
     const { own } = this.#node
     if (own === undefined) await remove(this.#blueprint.name, false, this.#session)
@@ -200,11 +200,11 @@ class DevLoop {
         this.#recordBuild(project, isBroken ? undefined : () => this.#store(project, build))
       })
     }
-    const built = (build: Result<StoreBuild, Failure>) => {
+    const onBuild = (build: Result<StoreBuild, Failure>) => {
       if (!build.ok) this.#printFailure(build)
       this.#recordBuild(project, build.ok ? build.value : undefined)
     }
-    return new JavaWatch({ project, session: this.#session, directory: this.#directory, built })
+    return new JavaWatch({ project, session: this.#session, directory: this.#directory, onBuild })
   }
 
   /** Records a build result. `store` is undefined if the build failed. */
@@ -284,14 +284,17 @@ class DevLoop {
   }
 
   async #store(project: SliceProject, { files }: Build): Promise<Result<unknown, Failure>> {
-    const extra = filesOf(project)
+    const extra = readExtraFiles(project)
     if (!extra.ok) return extra
-    const name = basename(mainOf(project))
+    const name = basename(mainModulePath(project))
     const module = files.find(({ path }) => basename(path) === name)
     const map = files.flatMap(({ path, contents }) =>
-      path.endsWith('.map') ? { name: `${mainOf(project)}.map`, contents } : [],
+      path.endsWith('.map') ? { name: `${mainModulePath(project)}.map`, contents } : [],
     )
-    const jar = await jarOf(project, module?.contents ?? Buffer.alloc(0), [...extra.value, ...map])
+    const jar = await packSliceJar(project, module?.contents ?? Buffer.alloc(0), [
+      ...extra.value,
+      ...map,
+    ])
     const path = join(this.#directory, `${project.artifactId}.jar`)
     writeFileSync(path, jar)
     const coordinates = {

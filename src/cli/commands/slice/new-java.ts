@@ -5,7 +5,7 @@ import { errorMessage } from '../../../base/text.ts'
 import { homeOf, type Variables } from '../../../build-tools/installations.ts'
 import { parseXml, textOf } from '../../../maven/index.ts'
 import { BUNDLED_JAVA_LIBRARY } from '../../../node/java-library.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { GRADLE, javaProjectFiles, MAVEN } from './java-template.ts'
 import { newProject } from './new.ts'
 
@@ -14,7 +14,7 @@ export function newJavaSlice(
   path: string,
   isGradle: boolean,
   { server, environment }: Session,
-): Outcome {
+): CommandOutcome {
   const { cwd, env } = environment
   return newProject(path, cwd, async (name) => ({
     files: javaProjectFiles({

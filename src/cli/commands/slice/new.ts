@@ -5,14 +5,14 @@ import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { badUsage, fileFailure, refused } from '../../../client/failure.ts'
 import { packProgram } from '../../own-package.ts'
-import type { CliEnvironment, Outcome } from '../../session/session.ts'
+import type { CliEnvironment, CommandOutcome } from '../../session/session.ts'
 import { SLICE_NAME } from './project.ts'
 import { projectFiles } from './template.ts'
 
 /**
  * Runs `aether slice new`: creates a project with a slice and its test in a new or empty folder.
  */
-export function newSlice(path: string, { cwd }: CliEnvironment): Outcome {
+export function newSlice(path: string, { cwd }: CliEnvironment): CommandOutcome {
   return newProject(path, cwd, async (name, folder) => ({
     files: projectFiles(name, await vendorAether(folder)),
     testCommand: 'npm install && npm test',
@@ -31,7 +31,7 @@ export async function newProject(
   path: string,
   cwd: string,
   prepare: (name: string, folder: string) => Promise<NewProject>,
-): Outcome {
+): CommandOutcome {
   const folder = resolve(cwd, path)
   const name = basename(folder)
   if (!SLICE_NAME.test(name)) {
@@ -69,7 +69,7 @@ export async function newProject(
  * Runs `aether slice update`: replaces a project's vendored Aether package with the running
  * version.
  */
-export async function updateSlice(path: string, { cwd }: CliEnvironment): Outcome {
+export async function updateSlice(path: string, { cwd }: CliEnvironment): CommandOutcome {
   const folder = resolve(cwd, path)
   const file = join(folder, 'package.json')
   try {

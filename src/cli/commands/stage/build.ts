@@ -14,7 +14,7 @@ import type { Variables } from '../../../build-tools/installations.ts'
 import { isMavenProgram } from '../../../build-tools/maven-command.ts'
 import {
   type BuildCommand,
-  gradleHomeIn,
+  createGradleHome,
   isGradleProgram,
   writeSecret,
 } from '../../../build-tools/run-build.ts'
@@ -34,7 +34,7 @@ const AES_KEY_BYTES = 16
  * Returns the build command, adapted to deploy to the stage. Writes temporary files, which contain
  * the token, to `directory`.
  */
-export async function deployingTo(
+export async function stagedBuild(
   target: RunTarget,
   words: readonly string[],
   session: Session,
@@ -51,7 +51,7 @@ export async function deployingTo(
   const mavenBuild = await stagedMavenBuild(target, { words, env }, session, directory)
   if (!mavenBuild.ok || isMavenProgram(program)) return mavenBuild
   // A script may start Maven or Gradle. A Gradle daemon must not outlive its temporary home.
-  const home = await gradleHomeIn(directory, env, script, (name) => name !== 'daemon')
+  const home = await createGradleHome(directory, env, script, (name) => name !== 'daemon')
   // Gradle does not store its configuration cache key behind a symbolic link, and `caches` is a
   // link in the temporary home.
   const key = env['GRADLE_ENCRYPTION_KEY'] || randomBytes(AES_KEY_BYTES).toString('base64')

@@ -2,11 +2,11 @@ import { type Command, Option } from 'commander'
 import { REFUSABLE } from '../../../api-types/repository-settings.ts'
 import type { StageChecks } from '../../../api-types/stages.ts'
 import { repositoryOption } from '../../input/global-options.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import type { RunFlags } from './run.ts'
 import type { ListFlags, OpenFlags } from './stage.ts'
 
-type Run = (work: (session: Session) => Outcome) => Promise<void>
+type Run = (work: (session: Session) => CommandOutcome) => Promise<void>
 
 /** Adds `aether stage`. */
 export function defineStage(program: Command, run: Run): void {

@@ -13,7 +13,7 @@ import { withoutProperty } from '../../../build-tools/maven-options.ts'
 import { withEntry, withServer } from '../../../build-tools/maven-settings.ts'
 import {
   type BuildCommand,
-  gradleHomeIn,
+  createGradleHome,
   inPrivateDirectory,
   isGradleProgram,
   isGradleSetting,
@@ -23,9 +23,9 @@ import { badUsage, type Failure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { escapeXml } from '../../../maven/index.ts'
 import { warn } from '../../output/warn.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { SERVER_ID } from './maven-build.ts'
-import { idIn, read } from './stage.ts'
+import { parseStageId, readStage } from './stage.ts'
 
 /** A stage, and the repository that it overlays. */
 type StageView = StageAccess & { readonly repository: string }
@@ -41,9 +41,9 @@ export async function testStage(
   stage: string,
   words: readonly string[],
   session: Session,
-): Outcome {
+): CommandOutcome {
   const { server, repository = 'public' } = session
-  const id = idIn(stage)
+  const id = parseStageId(stage)
   const url = `${server.url}/repository/${STAGE_PREFIX}${encodeURIComponent(id)}`
   const probe = await server.read(`${stageView(url, repository)}/${PROBE_PATH}`)
   if (!probe.ok) return probe
@@ -85,7 +85,7 @@ async function consumerBuild(
 ): Promise<Result<BuildCommand, Failure>> {
   const url = stageView(view.url, view.repository)
   const script = gradleStageTestScript(view, view.repository)
-  const home = await gradleHomeIn(directory, baseEnv, script, isGradleSetting)
+  const home = await createGradleHome(directory, baseEnv, script, isGradleSetting)
   const localRepository = `-Dmaven.repo.local=${join(directory, 'repository')}`
   const mavenFlags = [localRepository, '-Dmaven.build.cache.enabled=false']
   const env = {
@@ -134,7 +134,7 @@ function withStageRepository(settings: string, url: string, token: string | unde
  * Returns the staged modules found in the temporary caches, or undefined if they cannot be listed.
  */
 async function usedModules(id: string, directory: string, session: Session) {
-  const shown = await read(id, {}, session)
+  const shown = await readStage(id, {}, session)
   if (!shown.ok || shown.value.state !== 'open') return undefined
   const isCached = (name: string) => {
     const [group = '', artifact = '', version = ''] = name.split(':')

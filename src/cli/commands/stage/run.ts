@@ -14,10 +14,10 @@ import { type Failure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
-import type { Outcome, Session } from '../../session/session.ts'
-import { deployingTo, type RunTarget } from './build.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
+import { type RunTarget, stagedBuild } from './build.ts'
 import { findBypassing } from './bypassing.ts'
-import { drop, type OpenFlags, open, openInput, publish, read, reportOf } from './stage.ts'
+import { drop, type OpenFlags, open, openInput, publish, readStage, reportOf } from './stage.ts'
 
 export type RunFlags = OpenFlags & StageChecks & { readonly hold?: true }
 
@@ -26,7 +26,7 @@ export async function runStaged(
   words: readonly string[],
   flags: RunFlags,
   session: Session,
-): Outcome {
+): CommandOutcome {
   const opened = await openRun(flags, session)
   if (!opened.ok) return opened
   const { stage, target } = opened.value
@@ -35,7 +35,7 @@ export async function runStaged(
     `aether: ${plain(`deploying to stage ${stage.id}${destination}`)}\n`,
   )
   const buildResult = await inPrivateDirectory('aether-stage-', async (directory) => {
-    const build = await deployingTo(target, words, session, directory)
+    const build = await stagedBuild(target, words, session, directory)
     return build.ok ? runBuild(build.value, session) : build
   })
   const canListReleases = buildResult.ok && target.readsMarkers
@@ -104,7 +104,7 @@ async function abandon(
   stage: Stage,
   buildResult: Result<number, Failure>,
   session: Session,
-): Outcome {
+): CommandOutcome {
   const { id } = stage
   const dropped = await dropOrWarn(stage, session)
   if (!buildResult.ok) return buildResult
@@ -117,8 +117,8 @@ async function abandon(
  * Publishes or holds the stage after a successful build. A stage with problems stays open, because
  * some problems can be fixed.
  */
-async function finish(stage: Stage, flags: RunFlags, session: Session): Outcome {
-  const shown = await read(stage.id, flags.hold ? flags : {}, session)
+async function finish(stage: Stage, flags: RunFlags, session: Session): CommandOutcome {
+  const shown = await readStage(stage.id, flags.hold ? flags : {}, session)
   if (!shown.ok) return err(withStageId(shown.error, stage, flags))
   if (shown.value.state === 'open' && shown.value.files === 0) {
     return err({ ...NOTHING_DEPLOYED, data: await dropOrWarn(stage, session) })

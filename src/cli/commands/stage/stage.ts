@@ -28,7 +28,7 @@ import { PermissionIndex } from '../../../slice/index.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
-import { keptToken } from '../../session/kept-tokens.ts'
+import { savedToken } from '../../session/kept-tokens.ts'
 import type { Report, Session } from '../../session/session.ts'
 import { showTime } from '../lifecycle/format.ts'
 
@@ -54,7 +54,7 @@ export async function openInput(flags: OpenFlags, session: Session) {
  */
 async function areBuildsAnonymous({ server, environment }: Session): Promise<boolean> {
   const { url, token } = server
-  if (token === undefined || token !== keptToken(url, environment.env)) return false
+  if (token === undefined || token !== savedToken(url, environment.env)) return false
   const anonymous = await callApi(new Server(url, undefined, () => {}), whoAmI)
   const permissions = new PermissionIndex(anonymous.ok ? anonymous.value.permissions : [])
   return permissions.find('deploy', {}) !== undefined
@@ -98,11 +98,11 @@ export async function list({ all }: ListFlags, session: Session) {
 
 /** Runs `aether stage show`. Exits with 1 if the stage has problems. */
 export async function show(stage: string, checks: StageChecks, session: Session) {
-  const shown = await read(stage, checks, session)
+  const shown = await readStage(stage, checks, session)
   return shown.ok ? ok(await reportOf(shown.value, checks, session)) : shown
 }
 
-export function read(stage: string, checks: StageChecks, session: Session) {
+export function readStage(stage: string, checks: StageChecks, session: Session) {
   return callAdmin(session, ARTIFACT_REPO, showStage, inputOf(stage, checks))
 }
 
@@ -157,17 +157,17 @@ export async function publish(stage: string, checks: StageChecks, session: Sessi
 
 /** Runs `aether stage drop`. */
 export async function drop(stage: string, session: Session) {
-  const dropped = await callAdmin(session, ARTIFACT_REPO, dropStage, { id: idIn(stage) })
+  const dropped = await callAdmin(session, ARTIFACT_REPO, dropStage, { id: parseStageId(stage) })
   if (!dropped.ok) return dropped
   return ok({ data: dropped.value, text: plain(`Dropped stage ${dropped.value.id}.`) })
 }
 
 function inputOf(stage: string, { allowSnapshots, failOn, allowUnchecked }: StageChecks) {
-  return { id: idIn(stage), allowSnapshots, failOn, allowUnchecked }
+  return { id: parseStageId(stage), allowSnapshots, failOn, allowUnchecked }
 }
 
 /** Returns the stage id from an argument that is either an id or a stage URL. */
-export function idIn(stage: string): string {
+export function parseStageId(stage: string): string {
   return /stage-(\w+)\/?$/.exec(stage)?.[1] ?? stage
 }
 

@@ -8,7 +8,7 @@ import { plain } from '../../../client/plain.ts'
 import { failuresOf } from '../../../safeguards/doctor/storage.ts'
 import { plainTable } from '../../output/table.ts'
 import { callAdmin } from '../../session/call-admin.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { describeSpace } from './space.ts'
 
 const NO_OBJECT_STORE =
@@ -22,7 +22,7 @@ const OLDER_SERVER = 'the server runs an older version of artifact-repo. See aet
 const COUNTING = 'The nodes are still calculating sizes.'
 
 /** Runs `aether storage`: shows the disks, their usage, and the object store. */
-export async function status(session: Session): Outcome {
+export async function status(session: Session): CommandOutcome {
   const response = await callApi(session.server, getStorageStatus)
   if (!response.ok) return response
   const space = await callAdmin(session, ARTIFACT_REPO, getSpace, {})

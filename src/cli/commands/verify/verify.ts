@@ -14,7 +14,7 @@ import type { Failure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { table } from '../../output/table.ts'
 import { TaskProgress } from '../../output/task-progress.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import { describeUnreadable } from './unreadable.ts'
 
 type Nodes = Verification['nodes']
@@ -32,7 +32,7 @@ const SILENT_POLLS_MAX = 8
  * and is intact or repaired. The checks continue if the command is stopped, and running it again
  * attaches to them.
  */
-export async function verify(session: Session): Outcome {
+export async function verify(session: Session): CommandOutcome {
   const nodes = await runChecks(session)
   if (!nodes.ok) return nodes
   const unreadable = await callApi(session.server, getUnreadable, { query: { recount: true } })

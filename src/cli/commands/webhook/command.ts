@@ -1,12 +1,12 @@
 import { type Command, Option } from 'commander'
 import { repositoryOption } from '../../input/global-options.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 import type { WebhookFlags } from './webhook.ts'
 
 /** Adds `aether webhook …`. `run` executes a command and prints its result. */
 export function defineWebhook(
   program: Command,
-  run: (work: (session: Session) => Outcome) => Promise<void>,
+  run: (work: (session: Session) => CommandOutcome) => Promise<void>,
 ): void {
   const webhook = program
     .command('webhook')

@@ -13,7 +13,7 @@ import { refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import { warnUnlessHosted } from '../../session/hosted-repository.ts'
-import type { Outcome, Session } from '../../session/session.ts'
+import type { CommandOutcome, Session } from '../../session/session.ts'
 
 export type WebhookFlags = {
   readonly event?: WebhookEvent
@@ -26,7 +26,7 @@ export async function add(
   url: string,
   { event, group }: WebhookFlags,
   session: Session,
-): Outcome {
+): CommandOutcome {
   const { server, repository, json, environment } = session
   const body = { name, url, events: event && [event], repository, groupId: group }
   const added = await callApi(server, addWebhook, { body })
@@ -36,7 +36,7 @@ export async function add(
   return ok({ data: added.value, text: added.value.secret })
 }
 
-export async function list({ server }: Session): Outcome {
+export async function list({ server }: Session): CommandOutcome {
   const listed = await callApi(server, listWebhooks)
   if (!listed.ok) return listed
   const rows = listed.value.webhooks.map((webhook) => [
@@ -55,7 +55,7 @@ export async function list({ server }: Session): Outcome {
   })
 }
 
-export async function test(name: string, { server }: Session): Outcome {
+export async function test(name: string, { server }: Session): CommandOutcome {
   const tested = await callApi(server, testWebhook, { params: { name } })
   if (!tested.ok) return tested
   const { error } = tested.value
@@ -65,7 +65,7 @@ export async function test(name: string, { server }: Session): Outcome {
   return err(refused(`the test ping to ${name} failed: ${plain(error)}`, next))
 }
 
-export async function remove(name: string, { server }: Session): Outcome {
+export async function remove(name: string, { server }: Session): CommandOutcome {
   const removed = await callApi(server, removeWebhook, { params: { name } })
   return removed.ok ? ok({ data: removed.value, text: `${name} is removed.` }) : removed
 }

@@ -94,7 +94,7 @@ export class ChunkObjects {
 
   /** Rejects if this node is configured with a different store than the cluster uses. */
   async checkUrl(): Promise<void> {
-    const recorded = answerOf(await this.#control.get(URL_KEY))?.value
+    const recorded = valueOrThrow(await this.#control.get(URL_KEY))?.value
     this.#isUrlRecorded = recorded === this.url
     if (recorded === undefined || this.#isUrlRecorded) return
     throw new AetherError(
@@ -107,7 +107,7 @@ export class ChunkObjects {
   /** Deletes the recorded URL, so that the cluster can switch to another store later. */
   async releaseUrl(): Promise<void> {
     await this.checkUrl()
-    const found = answerOf(await this.#control.get(URL_KEY))
+    const found = valueOrThrow(await this.#control.get(URL_KEY))
     if (found === undefined) return
     await writeIf(this.#control, { kind: 'delete', key: URL_KEY }, found.revision)
   }
@@ -149,7 +149,7 @@ export class ChunkObjects {
   async installation(): Promise<string> {
     const key = INSTALLATION_KEY
     while (this.#installation === undefined) {
-      this.#installation = answerOf(await this.#control.get(key))?.value
+      this.#installation = valueOrThrow(await this.#control.get(key))?.value
       if (this.#installation !== undefined) break
       const value = randomBytes(8).toString('hex')
       await writeIf(this.#control, { kind: 'put', key, value }, 'absent')
@@ -181,7 +181,7 @@ export function describeFailure(cause: unknown): string {
 }
 
 /** Returns the value of a result, or throws an AetherError if the cluster was unavailable. */
-export function answerOf<T>(result: Result<T, Unavailable>): T {
+export function valueOrThrow<T>(result: Result<T, Unavailable>): T {
   if (result.ok) return result.value
   throw unavailableError(result.error.reason)
 }

@@ -17,10 +17,10 @@ import { SingleFlight } from '../../../base/single-flight.ts'
 import type { ObjectStore, StoredObject } from '../../../storage/s3-client/index.ts'
 import type { Report } from '../../report.ts'
 import {
-  answerOf,
   type ChunkObjects,
   type Control,
   describeFailure,
+  valueOrThrow,
   writeIf,
 } from './chunk-objects.driver.ts'
 
@@ -113,7 +113,7 @@ export class DeletionLease {
 
   /** Renews the lease if it is due, and looks for rivals. Never rejects. */
   check(): Promise<void> {
-    return this.#checks.of('', async () => {
+    return this.#checks.run('', async () => {
       const startMs = performance.now()
       const reason = await this.#findRival().catch(describeFailure)
       if (reason !== undefined && this.#failure === undefined) {
@@ -158,7 +158,7 @@ export class DeletionLease {
     // this order never mistakes this cluster's lease for a rival's.
     const listed = new Map<string, StoredObject>()
     for await (const lease of store.list(folder)) listed.set(lease.key.slice(folder.length), lease)
-    const found = answerOf(await control.get(LEASES_KEY))
+    const found = valueOrThrow(await control.get(LEASES_KEY))
     const recorded: OwnLeases = found === undefined ? { names: [] } : JSON.parse(found.value)
     const isCopy = directoryId !== undefined && recorded.directoryId !== directoryId
     const names = isCopy ? [] : recorded.names

@@ -1,5 +1,5 @@
 import type { ChunkIndex, ReferenceName } from '../references/chunk-index.driver.ts'
-import { answerOf, type ChunkObjects } from './chunk-objects.driver.ts'
+import { type ChunkObjects, valueOrThrow } from './chunk-objects.driver.ts'
 
 export type ObjectCollectorOptions = {
   readonly objects: ChunkObjects
@@ -60,7 +60,7 @@ export class ObjectCollector {
       signal.throwIfAborted()
       if (waiting.dueMs > performance.now()) break
       if (!(await mayDelete())) return
-      if (answerOf(await index.isGarbage(waiting.name))) await objects.remove(waiting.name)
+      if (valueOrThrow(await index.isGarbage(waiting.name))) await objects.remove(waiting.name)
       this.#waiting.delete(waiting)
     }
     if (performance.now() < this.#nextListingMs || !isCoordinator()) return
@@ -69,7 +69,7 @@ export class ObjectCollector {
     this.#nextListingMs = performance.now() + this.#delayMs
     for await (const name of objects.list()) {
       signal.throwIfAborted()
-      if (answerOf(await index.isGarbage(name))) this.suggest(name)
+      if (valueOrThrow(await index.isGarbage(name))) this.suggest(name)
     }
     if (this.#waiting.size < WAITING_MAX) {
       this.#nextListingMs += (DELAYS_PER_LISTING - 1) * this.#delayMs

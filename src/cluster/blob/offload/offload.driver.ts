@@ -14,7 +14,7 @@ import { Offloader, type OffloaderOptions } from './offloader.driver.ts'
 import { ReadProbe } from './read-probe.driver.ts'
 
 /** A node's external object store, with its cache and settings. */
-export type OutsideStore = {
+export type ExternalStore = {
   readonly store: ObjectStore
   readonly cache: ChunkCache
   /** True if chunks are being moved from the store back to the disks. */
@@ -25,7 +25,7 @@ export type OutsideStore = {
   readonly directoryId: string | undefined
 }
 
-export type OffloadOptions = OutsideStore &
+export type OffloadOptions = ExternalStore &
   Pick<OffloaderOptions, 'chunks' | 'catalog' | 'placement' | 'index' | 'fetcher' | 'suspect'> & {
     readonly control: Control
     readonly isCoordinator: () => boolean

@@ -7,7 +7,7 @@ import type { ChunkCache } from '../../../storage/chunk-cache.disk.ts'
 import type { Report } from '../../report.ts'
 import type { ChunkIndex, ReferenceName } from '../references/chunk-index.driver.ts'
 import type { Salvaged } from '../repair/chunk-fetcher.driver.ts'
-import { answerOf, type ChunkObjects, describeFailure } from './chunk-objects.driver.ts'
+import { type ChunkObjects, describeFailure, valueOrThrow } from './chunk-objects.driver.ts'
 
 export type OffloadedReadsOptions = {
   readonly objects: ChunkObjects
@@ -84,7 +84,7 @@ export class OffloadedReads {
     const inFlight = this.#downloads.get(key)
     if (inFlight !== undefined) return inFlight
     const download = this.#semaphore
-      .take(() => this.#trackFailure(blob, digest, this.#download(blob, digest)))
+      .run(() => this.#trackFailure(blob, digest, this.#download(blob, digest)))
       .then((outcome) => outcome ?? BUSY, unavailable)
       .finally(() => this.#downloads.delete(key))
     this.#downloads.set(key, download)
@@ -98,7 +98,7 @@ export class OffloadedReads {
   async salvage(chunk: Digest): Promise<Salvaged> {
     const { index, objects } = this.#options
     try {
-      const references = answerOf(await index.referencesOf(chunk))
+      const references = valueOrThrow(await index.referencesOf(chunk))
       const isOffloaded = references.length > 0 && references.every((it) => it.isOffloaded)
       if (isOffloaded) return ok('unneeded')
       for (const { blob, generation } of references) {
@@ -120,7 +120,7 @@ export class OffloadedReads {
     const isIntact = readsContent ? await objects.get(name) : await objects.has(name, sizeBytes)
     if (isIntact) return
     // The blob may have been deleted since the caller read the reference.
-    const references = answerOf(await index.referencesOf(name.chunk, name.blob))
+    const references = valueOrThrow(await index.referencesOf(name.chunk, name.blob))
     if (!references.some((it) => it.generation === name.generation && it.isOffloaded)) return
     if (await this.markLost(name)) return
     throw new Error(`chunk ${name.chunk} is missing or damaged in ${objects.url}`)
@@ -159,7 +159,7 @@ export class OffloadedReads {
 
   async #download(blob: Digest, chunk: Digest): Promise<Download> {
     const { index, objects, cache } = this.#options
-    const references = answerOf(await index.referencesOf(chunk, blob))
+    const references = valueOrThrow(await index.referencesOf(chunk, blob))
     const reference = references.find(({ isOffloaded }) => isOffloaded) ?? references[0]
     const name = reference
       ? { blob, generation: reference.generation, chunk }

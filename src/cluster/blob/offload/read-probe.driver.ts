@@ -56,7 +56,7 @@ export class ReadProbe {
 
   /** Probes the store, and logs when it becomes unreadable or recovers. Never rejects. */
   check(): Promise<void> {
-    return this.#checks.of('', async () => {
+    return this.#checks.run('', async () => {
       const { report } = this.#options
       const reason = await this.#read().then(() => undefined, describeFailure)
       const wasFailing = this.#failure !== undefined

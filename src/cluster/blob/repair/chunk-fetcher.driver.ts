@@ -32,7 +32,7 @@ type ReadSegment = (into: Uint8Array, index: number) => Promise<FetchOutcome>
 /**
  * Maximum number of concurrent fetches. Each has one segment in flight, or is waiting for its sync.
  */
-export const FETCHES_AT_ONCE = 8
+export const FETCH_CONCURRENCY = 8
 
 /**
  * Maximum number of queued fetches, which reads trigger. If the queue is full, the next read of the
@@ -51,7 +51,7 @@ export class ChunkFetcher {
   readonly #chunks: ChunkStore
   readonly #replication: BlobReplication | undefined
   readonly #salvage: Salvage | undefined
-  readonly #semaphore = new Semaphore(FETCHES_AT_ONCE, FETCHES_WAITING_MAX)
+  readonly #semaphore = new Semaphore(FETCH_CONCURRENCY, FETCHES_WAITING_MAX)
   readonly #rate = new RateLimit(FETCH_BYTES_PER_SECOND)
   readonly #segments = new SegmentPool()
   readonly #fetching = new Map<Digest, Promise<FetchOutcome>>()
@@ -78,7 +78,7 @@ export class ChunkFetcher {
     const inFlight = this.#fetching.get(entry.digest)
     if (inFlight !== undefined) return inFlight
     const fetching = this.#semaphore
-      .take(() => this.#fetch(entry))
+      .run(() => this.#fetch(entry))
       .then((outcome) => outcome ?? 'failed')
       // A disk failure stops the node separately, so the error is not rethrown.
       .catch(() => 'failed' as const)
@@ -121,12 +121,12 @@ export class ChunkFetcher {
   async #write(entry: ChunkEntry, read: ReadSegment): Promise<FetchOutcome> {
     if (this.#isClosed) return 'failed'
     const stage = this.#chunks.stage()
-    const memory = this.#segments.take()
+    const memory = this.#segments.acquire()
     let outcome: FetchOutcome = 'failed'
     try {
       outcome = await this.#assemble(entry, stage, memory, read)
     } finally {
-      this.#segments.give(memory)
+      this.#segments.release(memory)
       await stage.end(outcome === 'fetched' ? 'kept' : 'dropped')
     }
     return outcome

@@ -12,7 +12,7 @@ import type { ReferencedChunk } from '../chunk-reference.ts'
 import type { ChunkEntry } from '../manifest.ts'
 import type { ChunkIndex } from '../references/chunk-index.driver.ts'
 import type { ChunkCatalog } from './chunk-catalog.ts'
-import { type ChunkFetcher, FETCHES_AT_ONCE } from './chunk-fetcher.driver.ts'
+import { type ChunkFetcher, FETCH_CONCURRENCY } from './chunk-fetcher.driver.ts'
 import { ChunkInventory, emptyTally } from './chunk-inventory.ts'
 import type { MoveThrottle } from './move-throttle.driver.ts'
 
@@ -146,7 +146,7 @@ export class ChunkRepair {
     const due = PARTITIONS.filter((partition) => this.inventoryOf(partition).needsFetch(nowMs))
     if (due.length === 0) return
     const fetchedBefore = fetcher.fetched
-    await concurrently(due, FETCHES_AT_ONCE, (partition) => this.#fetchIn(partition, signal))
+    await concurrently(due, FETCH_CONCURRENCY, (partition) => this.#fetchIn(partition, signal))
     const fetched = fetcher.fetched - fetchedBefore
     if (fetched > 0) report('info', 'fetched chunks that were missing on this node', { fetched })
     const { missing, lost, isCatchingUp } = this.totals

@@ -3,7 +3,7 @@ import { concurrently } from '../../../base/concurrently.ts'
 import type { Digest, NodeId } from '../../../base/ids.ts'
 import type { NoSpace, Unavailable } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { giveBack } from '../../../base/transient.ts'
+import { freeBuffer } from '../../../base/transient.ts'
 import type { ChunkStage, StageOutcome } from '../../../storage/index.ts'
 import type { ChunkPlacement, ChunkRow } from '../chunk-placement.ts'
 import type { ChunkPeers, OutgoingChunk, SegmentRequest } from './chunk-peers.driver.ts'
@@ -116,7 +116,7 @@ export class ChunkCopies {
 
   async #waitForPending(pendingMax: number): Promise<Result<void, NoSpace | Unavailable>> {
     while (this.#copies.length - this.#firstPending > pendingMax) {
-      const onMajority = await this.#copies[this.#firstPending]?.enough
+      const onMajority = await this.#copies[this.#firstPending]?.onMajority
       if (onMajority?.ok === false) return onMajority
       this.#firstPending++
     }
@@ -165,7 +165,7 @@ class ChunkCopy {
   /**
    * Resolves with ok when the chunk is on a majority of its replicas, which may include this node.
    */
-  readonly enough: Promise<Result<void, NoSpace | Unavailable>>
+  readonly onMajority: Promise<Result<void, NoSpace | Unavailable>>
   /** Successful transfers. */
   readonly stored: { readonly to: NodeId; readonly transfer: number }[] = []
   readonly #chunk: SealedChunk
@@ -187,9 +187,9 @@ class ChunkCopy {
     const round = this.#newRound()
     const first = this.#newTransfer(others.length)
     for (const to of others) this.#attempts.set(to, this.#copyTo(to, first, round))
-    this.enough = row === undefined ? Promise.resolve(NO_ROW) : this.#awaitMajority(row, round)
+    this.onMajority = row === undefined ? Promise.resolve(NO_ROW) : this.#awaitMajority(row, round)
     // Prevent an unhandled rejection. The error is seen when the promise is awaited later.
-    this.enough.catch(() => {})
+    this.onMajority.catch(() => {})
   }
 
   /**
@@ -318,7 +318,7 @@ class ChunkCopy {
       let waiting = peers
       const answered = () => {
         waiting--
-        if (waiting === 0) giveBack(request.frame)
+        if (waiting === 0) freeBuffer(request.frame)
       }
       return { ...request, answered }
     }

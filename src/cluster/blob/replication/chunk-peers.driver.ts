@@ -11,19 +11,19 @@ import { type CallFailure, Calls, type PreparedRequest } from '../../wire/calls.
 import { CHUNK_CHANNEL, giveBackPayload, type PeerNetwork } from '../../wire/index.ts'
 import { ChunkReceiver } from './chunk-receiver.driver.ts'
 import {
+  allocateReadResponse,
   type ChunkRequest,
-  decodeHoldsAnswer,
-  decodeReadAnswer,
+  decodeHoldsResponse,
+  decodeReadResponse,
   decodeRequest,
-  decodeStoreAnswer,
+  decodeStoreResponse,
   encodeAbandon,
   encodeHolds,
   encodeKeep,
   encodeNothing,
   encodeRead,
-  encodeStoreAnswer,
-  readAnswer,
-  type StoreAnswer,
+  encodeStoreResponse,
+  type StoreResponse,
 } from './chunk-request.ts'
 
 export class ChunkPeers {
@@ -104,7 +104,7 @@ export class ChunkPeers {
   async holds(peer: NodeId, digests: readonly Digest[]): Promise<readonly boolean[] | undefined> {
     const response = await this.#calls.call(peer, encodeHolds(digests), {
       timeoutMs: STORE_TIMEOUT_MS,
-      decode: (bytes) => decodeHoldsAnswer(bytes, digests.length),
+      decode: (bytes) => decodeHoldsResponse(bytes, digests.length),
     })
     return response.ok ? response.value : undefined
   }
@@ -120,7 +120,7 @@ export class ChunkPeers {
     const sendRead = () =>
       this.#calls.call(from, encodeRead({ digest, position, length }), {
         timeoutMs: READ_TIMEOUT_MS,
-        decode: (bytes) => decodeReadAnswer(bytes, length),
+        decode: (bytes) => decodeReadResponse(bytes, length),
       })
     const response = await this.#reads.take(from, sendRead, READ_TIMEOUT_MS)
     if (!response?.ok) return 'unreached'
@@ -169,11 +169,14 @@ export class ChunkPeers {
     to: NodeId,
     request: Uint8Array | PreparedRequest,
     isStopped: () => boolean,
-  ): Promise<Result<StoreAnswer, CallFailure>> {
+  ): Promise<Result<StoreResponse, CallFailure>> {
     const deadlineMs = performance.now() + STORE_TIMEOUT_MS
     for (;;) {
       const timeoutMs = STORE_TIMEOUT_MS
-      const response = await this.#calls.call(to, request, { timeoutMs, decode: decodeStoreAnswer })
+      const response = await this.#calls.call(to, request, {
+        timeoutMs,
+        decode: decodeStoreResponse,
+      })
       const mayRetry = this.#network.isConnected(to) && performance.now() < deadlineMs
       if (response.ok || response.error.kind !== 'not-sent' || !mayRetry) return response
       await pause(QUEUE_FULL_RETRY_MS, undefined, { ref: false })
@@ -187,14 +190,14 @@ export class ChunkPeers {
       case 'store': {
         const response = this.#receiver.store(from, request)
         giveBackPayload(request.bytes)
-        return encodeStoreAnswer(await response)
+        return encodeStoreResponse(await response)
       }
       case 'abandon':
         this.#receiver.abandon(from, request.transfer)
-        return encodeStoreAnswer('unexpected')
+        return encodeStoreResponse('unexpected')
       case 'keep': {
         const isPresent = await this.#receiver.keep(from, request.transfer, request.digest)
-        return encodeStoreAnswer(isPresent ? 'stored' : 'unexpected')
+        return encodeStoreResponse(isPresent ? 'stored' : 'unexpected')
       }
       case 'holds': {
         // A copy that this node is about to remove must not count.
@@ -202,7 +205,7 @@ export class ChunkPeers {
         return Uint8Array.from(await Promise.all(held), Number)
       }
       case 'read': {
-        const { answer: response, bytes } = readAnswer(request.length)
+        const { response, bytes } = allocateReadResponse(request.length)
         const read = await this.#chunks.read(request.digest, bytes, request.position)
         return read.ok ? response : encodeNothing()
       }
@@ -263,7 +266,7 @@ class PerPeerLimiter {
       clearTimeout(timer)
       return work()
     }
-    return semaphore.take(run, promise).finally(() => clearTimeout(timer))
+    return semaphore.run(run, promise).finally(() => clearTimeout(timer))
   }
 }
 

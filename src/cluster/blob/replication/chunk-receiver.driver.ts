@@ -8,7 +8,7 @@ import {
   SegmentPool,
   type StageOutcome,
 } from '../../../storage/index.ts'
-import type { StoreAnswer, StoreRequest } from './chunk-request.ts'
+import type { StoreRequest, StoreResponse } from './chunk-request.ts'
 
 /**
  * Stores chunks that other nodes send. A chunk is staged while it arrives, and published if its
@@ -40,7 +40,7 @@ export class ChunkReceiver {
   /**
    * Stores one segment. Its bytes are copied before the call returns. Rejects if the disk fails.
    */
-  async store(from: NodeId, segment: StoreRequest): Promise<StoreAnswer> {
+  async store(from: NodeId, segment: StoreRequest): Promise<StoreResponse> {
     const name = `${segment.transfer} ${from}`
     const incoming = this.#incoming.get(name) ?? this.#begin(from, name, segment)
     if (incoming === 'busy' || incoming === 'unexpected') return incoming
@@ -51,7 +51,7 @@ export class ChunkReceiver {
       return 'unexpected'
     }
     incoming.isBusy = true
-    incoming.heardMs = performance.now()
+    incoming.lastSegmentMs = performance.now()
     const writing = this.#writeSegment(incoming, segment.bytes)
     incoming.work = writing.then(
       () => {},
@@ -125,14 +125,14 @@ export class ChunkReceiver {
       work: Promise.resolve(),
       receivedBytes: 0,
       isBusy: false,
-      heardMs: performance.now(),
+      lastSegmentMs: performance.now(),
     }
     this.#incoming.set(name, incoming)
     this.#timer ??= setInterval(() => this.#expireStale(), CHECK_MS).unref()
     return incoming
   }
 
-  async #writeSegment(incoming: IncomingChunk, bytes: Uint8Array): Promise<StoreAnswer> {
+  async #writeSegment(incoming: IncomingChunk, bytes: Uint8Array): Promise<StoreResponse> {
     const { length } = bytes
     const appended = await this.#append(incoming, bytes)
     if (!appended.ok) return appended.error.kind
@@ -149,7 +149,7 @@ export class ChunkReceiver {
    * unaligned write.
    */
   async #append({ stage, hash }: IncomingChunk, bytes: Uint8Array): Promise<Result<void, NoSpace>> {
-    const segment = this.#segments.take()
+    const segment = this.#segments.acquire()
     try {
       segment.set(bytes)
       const appending = stage.append(segment.subarray(0, bytes.length))
@@ -157,7 +157,7 @@ export class ChunkReceiver {
       hash.update(bytes)
       return await appending
     } finally {
-      this.#segments.give(segment)
+      this.#segments.release(segment)
     }
   }
 
@@ -167,9 +167,9 @@ export class ChunkReceiver {
     this.#trackCleanup(incoming.work.then(() => incoming.stage.end('dropped')))
   }
 
-  #pin(name: string, { from, stage, heardMs: lastSegmentMs }: IncomingChunk): void {
+  #pin(name: string, { from, stage, lastSegmentMs }: IncomingChunk): void {
     this.#incoming.delete(name)
-    this.#stored.set(name, { from, stage, heardMs: lastSegmentMs })
+    this.#stored.set(name, { from, stage, lastSegmentMs })
     const [oldest] = this.#stored.keys()
     if (oldest !== undefined && this.#stored.size > this.#storedMax) {
       this.#unpin(oldest, 'unknown')
@@ -194,10 +194,10 @@ export class ChunkReceiver {
   #expireStale(): void {
     const nowMs = performance.now()
     for (const [name, incoming] of [...this.#incoming]) {
-      const isIdle = !incoming.isBusy && incoming.heardMs < nowMs - IDLE_TIMEOUT_MS
+      const isIdle = !incoming.isBusy && incoming.lastSegmentMs < nowMs - IDLE_TIMEOUT_MS
       if (isIdle || !this.#isConnected(incoming.from)) this.#drop(name, incoming)
     }
-    for (const [name, { from, heardMs: lastSegmentMs }] of [...this.#stored]) {
+    for (const [name, { from, lastSegmentMs }] of [...this.#stored]) {
       const isOld = lastSegmentMs < nowMs - PIN_TIMEOUT_MS
       if (isOld || !this.#isConnected(from)) this.#unpin(name, 'unknown')
     }
@@ -226,7 +226,7 @@ const STORED_MAX = 8_192
 /** Maximum time that a stored chunk stays pinned. Only the slowest uploads take longer. */
 const PIN_TIMEOUT_MS = 3_600_000
 
-type StoredChunk = Pick<IncomingChunk, 'from' | 'stage' | 'heardMs'>
+type StoredChunk = Pick<IncomingChunk, 'from' | 'stage' | 'lastSegmentMs'>
 
 type IncomingChunk = {
   readonly from: NodeId
@@ -238,7 +238,7 @@ type IncomingChunk = {
   work: Promise<void>
   receivedBytes: number
   isBusy: boolean
-  heardMs: number
+  lastSegmentMs: number
 }
 
 function isSameChunk(incoming: IncomingChunk, { digest, sizeBytes }: StoreRequest): boolean {

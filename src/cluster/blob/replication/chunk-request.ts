@@ -70,7 +70,7 @@ export type ReadRequest = {
  *
  * Every response except `taken` ends the transfer.
  */
-export type StoreAnswer = (typeof STORE_RESPONSES)[number]
+export type StoreResponse = (typeof STORE_RESPONSES)[number]
 
 /** The store responses. The index is the wire encoding, so the order must not change. */
 const STORE_RESPONSES = ['taken', 'stored', 'busy', 'no-space', 'unexpected'] as const
@@ -119,7 +119,7 @@ export function encodeHolds(digests: readonly Digest[]): Uint8Array {
 }
 
 /** Decodes a `holds` response. Returns undefined unless it covers exactly `count` chunks. */
-export function decodeHoldsAnswer(response: Uint8Array, count: number): boolean[] | undefined {
+export function decodeHoldsResponse(response: Uint8Array, count: number): boolean[] | undefined {
   return response.length === count ? Array.from(response, (byte) => byte === 1) : undefined
 }
 
@@ -158,18 +158,18 @@ export function decodeRequest(request: Uint8Array): ChunkRequest | undefined {
   }
 }
 
-export function encodeStoreAnswer(response: StoreAnswer): Uint8Array {
+export function encodeStoreResponse(response: StoreResponse): Uint8Array {
   return Uint8Array.of(STORE_RESPONSES.indexOf(response))
 }
 
-export function decodeStoreAnswer(bytes: Uint8Array): StoreAnswer | undefined {
+export function decodeStoreResponse(bytes: Uint8Array): StoreResponse | undefined {
   return bytes.length === 1 ? STORE_RESPONSES[bytes[0] as number] : undefined
 }
 
 /** Allocates a read response for `length` bytes. The caller fills the view `bytes`. */
-export function readAnswer(length: number): { answer: Uint8Array; bytes: Uint8Array } {
+export function allocateReadResponse(length: number): { response: Uint8Array; bytes: Uint8Array } {
   const response = new Uint8Array(1 + length)
-  return { answer: response, bytes: response.subarray(1) }
+  return { response, bytes: response.subarray(1) }
 }
 
 /** Encodes the read response of a node that does not have the requested bytes. */
@@ -181,7 +181,7 @@ export function encodeNothing(): Uint8Array {
  * Decodes a read response into a view of the `length` requested bytes. Returns 'nothing' if the
  * peer does not have them, and undefined if the response is malformed.
  */
-export function decodeReadAnswer(
+export function decodeReadResponse(
   response: Uint8Array,
   length: number,
 ): Uint8Array | 'nothing' | undefined {

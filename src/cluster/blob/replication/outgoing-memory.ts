@@ -24,7 +24,7 @@ export class OutgoingMemory {
     this.#keptBytes += bytes
     return new KeptChunk((buffers) => {
       this.#keptBytes -= bytes
-      for (const memory of buffers) this.#pool.give(memory)
+      for (const memory of buffers) this.#pool.release(memory)
     })
   }
 }

@@ -11,7 +11,7 @@ export class Clients {
    * Calls `send` with a new client number, and returns the reply. A reply that arrives before
    * `send` returns is returned synchronously.
    */
-  ask(send: (client: number) => void): ClientResult | Promise<ClientResult> {
+  request(send: (client: number) => void): ClientResult | Promise<ClientResult> {
     const client = ++this.#lastClient
     let immediateResult: ClientResult | undefined
     this.#waiting.set(client, (result) => {
@@ -24,13 +24,13 @@ export class Clients {
     return promise
   }
 
-  answer({ client, result }: ClientReply): void {
+  reply({ client, result }: ClientReply): void {
     this.#waiting.get(client)?.(result)
     this.#waiting.delete(client)
   }
 
   /** Completes all waiting requests with the same result. */
-  answerAll(result: ClientResult): void {
+  replyToAll(result: ClientResult): void {
     for (const resolve of this.#waiting.values()) resolve(result)
     this.#waiting.clear()
   }

@@ -23,7 +23,7 @@ export class Placements {
   }
 
   /** Reports whether this node is the primary and the partition has other replicas or learners. */
-  isLedForOthers(partition: PartitionId): boolean {
+  leadsFollowers(partition: PartitionId): boolean {
     const row = this.of(partition)
     return row?.primary === this.#self && hasFollowers(row)
   }

@@ -27,7 +27,7 @@ export class Pulls<Fetcher> {
   /**
    * Sends the request, or queues it until a slot is free. Replaces the fetcher's queued request.
    */
-  ask(fetcher: Fetcher, request: QueuedRequest): void {
+  submit(fetcher: Fetcher, request: QueuedRequest): void {
     const current = this.#inFlight.get(fetcher)
     const { turn } = request.pull
     const repetitions = current?.turn === turn ? current.repetitions + 1 : 0
@@ -49,7 +49,7 @@ export class Pulls<Fetcher> {
   }
 
   /** Releases the slot or queue position of a finished fetch. */
-  end(fetcher: Fetcher): void {
+  release(fetcher: Fetcher): void {
     this.#waiting.delete(fetcher)
     if (this.#inFlight.delete(fetcher)) this.#sendNext()
   }

@@ -239,7 +239,7 @@ export class ReplicaHost {
 
   /** Reports whether the partition must be opened and taken over before its first use. */
   #mustOpenEagerly(partition: PartitionId): boolean {
-    if (!this.#placements.isLedForOthers(partition)) return false
+    if (!this.#placements.leadsFollowers(partition)) return false
     // There are many eventual partitions, and few of them are ever used.
     return consistencyOf(partition) === 'strong' || this.isUsed(partition)
   }
@@ -306,7 +306,7 @@ export class ReplicaHost {
     const hosted = this.#hosted[partition]
     // The partition has moved away since the caller got the replica.
     if (hosted?.replica !== replica) return err({ kind: 'not-primary' })
-    return this.#clients.ask((client) => this.#step(hosted, inputOf(client)))
+    return this.#clients.request((client) => this.#step(hosted, inputOf(client)))
   }
 
   /** Steps a replica. A replica cannot be trusted after a failed step, so the host then stops. */
@@ -331,7 +331,7 @@ export class ReplicaHost {
   ): void {
     this.#options.damaged?.(partition, reason)
     if (input.kind !== 'write') return
-    this.#clients.answer({ client: input.client, result: err({ kind: 'unavailable', reason }) })
+    this.#clients.reply({ client: input.client, result: err({ kind: 'unavailable', reason }) })
   }
 
   #perform(hosted: Hosted, effects: readonly ReplicaEffect[]): void {
@@ -347,7 +347,7 @@ export class ReplicaHost {
         }
         case 'reply':
           this.#counts.replied(effect.result)
-          this.#clients.answer(effect)
+          this.#clients.reply(effect)
           break
         case 'send':
           this.#send(hosted, effect.to, effect.message)
@@ -364,14 +364,14 @@ export class ReplicaHost {
     }
     // Report the replica as behind before its fetch deletes anything.
     if (hosted.replica.isFetching) this.#setCurrent(hosted, false)
-    else if (this.#pulls.has(hosted)) this.#pulls.end(hosted)
+    else if (this.#pulls.has(hosted)) this.#pulls.release(hosted)
   }
 
   #send(hosted: Hosted, to: NodeId, message: ReplicaMessage): void {
     this.#counts.sent(message)
     if (message.kind === 'pull' || message.kind === 'compare') {
       this.#setCurrent(hosted, false)
-      this.#pulls.ask(hosted, { to, pull: message, isUrgent: hosted.role === 'taking-over' })
+      this.#pulls.submit(hosted, { to, pull: message, isUrgent: hosted.role === 'taking-over' })
       return
     }
     if (message.kind === 'appended') this.#setCurrent(hosted, true)
@@ -404,7 +404,7 @@ export class ReplicaHost {
     this.#refusal ??= { kind: 'unavailable', reason: 'the storage of this node has failed' }
     this.#queue.clear()
     this.#ticker.stop()
-    this.#clients.answerAll(err({ kind: 'outcome-unknown', reason: this.#refusal.reason }))
+    this.#clients.replyToAll(err({ kind: 'outcome-unknown', reason: this.#refusal.reason }))
     this.#fail(error)
   }
 }

@@ -33,7 +33,7 @@ export class Scans {
     const { engine, damaged } = this.#options
     const { isStopped, step, failed } = this.#listener
     try {
-      await this.#slots.take(async () => {
+      await this.#slots.run(async () => {
         if (isStopped()) return
         const entries = await engine.scan(range)
         step(hosted, { kind: 'scanned', token, entries })

@@ -67,7 +67,7 @@ export class RepairCalls {
     this.#calls = new Calls({
       network: options.network,
       channel: REPAIR_CHANNEL,
-      limits: { asked: CALLS_MAX, served: CALLS_MAX },
+      limits: { pending: CALLS_MAX, served: CALLS_MAX },
       serve: (_from, bytes) => {
         const call = decode(CALL, bytes)
         return call && this.#respond(call)

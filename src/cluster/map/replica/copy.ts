@@ -33,7 +33,7 @@ import { readOrEmpty, type View } from './view.ts'
 export class Copy {
   readonly log: Log
   readonly #options: CopyOptions
-  readonly #out: EffectList<Pending>
+  readonly #out: EffectList<PendingCommit>
   readonly #source: Source
   /**
    * The highest promised epoch, and the highest whose promise is durable. Messages from earlier
@@ -132,7 +132,7 @@ export class Copy {
   }
 
   /** Handles the completion of the commit with this token, and returns the commit's purpose. */
-  persisted(token: number): Pending {
+  persisted(token: number): PendingCommit {
     const item = this.#out.persisted(token)
     assert(item !== undefined, 'a disk commit completed out of order, or was never requested')
     if (item.kind === 'write') this.log.settle(item.version)
@@ -276,7 +276,7 @@ export class Copy {
 
   /** Responds to another replica's fetch request. */
   respond(from: NodeId, request: FetchRequest): void {
-    if (request.epoch === this.#promised && this.isComplete) this.#source.answer(from, request)
+    if (request.epoch === this.#promised && this.isComplete) this.#source.respond(from, request)
   }
 
   /** Reads values for another replica's repair. Returns undefined while catching up. */
@@ -380,7 +380,7 @@ export type CopyOptions = {
   readonly bounds: ReplicaBounds
   /** See `ReplicaOptions.isFirstDisk`. */
   readonly isFirstDisk: boolean
-  readonly out: EffectList<Pending>
+  readonly out: EffectList<PendingCommit>
   readonly placement: () => Placement | undefined
   readonly canCompare: () => boolean
   readonly nextTurn: () => number
@@ -402,7 +402,7 @@ type FollowUp = {
 }
 
 /** The purpose of a commit that is waiting for the disk. */
-export type Pending =
+export type PendingCommit =
   | ({
       readonly kind: 'write'
       readonly version: Version

@@ -10,7 +10,7 @@ import { compareBytes, hex } from '../../../base/bytes.ts'
 import { sha256 } from '../../../base/hash.ts'
 import type { Version } from '../../../base/port.ts'
 import { isSameVersion, VERSION_NONE, writeVersion } from '../../../base/write-version.ts'
-import { type EngineEntry, type EngineRange, isCut } from '../../../storage/index.ts'
+import { type EngineEntry, type EngineRange, isTruncated } from '../../../storage/index.ts'
 import { decodeEntry } from '../entry.ts'
 import { type KeyRange, keyAfter } from '../key.ts'
 import type { ReplicaBounds } from './bound.ts'
@@ -66,7 +66,7 @@ export function windowOf(scan: EngineRange, found: readonly EngineEntry[]): KeyW
 
 /** Returns the first key that the scan did not cover. */
 export function endOfScan(scan: EngineRange, found: readonly EngineEntry[]): Uint8Array {
-  const last = isCut(scan, found) ? found.at(-1) : undefined
+  const last = isTruncated(scan, found) ? found.at(-1) : undefined
   return last === undefined ? scan.lt : keyAfter(last.key)
 }
 

@@ -20,7 +20,7 @@ import { err } from '../../../base/result.ts'
 import { compareWriteVersions, VERSION_NONE } from '../../../base/write-version.ts'
 import { type Quorums, quorumsOf } from '../quorum.ts'
 import { BOUNDS, type ReplicaBounds } from './bound.ts'
-import { Copy, type Pending } from './copy.ts'
+import { Copy, type PendingCommit } from './copy.ts'
 import type { Placement, ReplicaEffect, ReplicaInput, ReplicaStatus } from './effect.ts'
 import { EffectList } from './effect-list.ts'
 import type { Retained } from './history.ts'
@@ -35,7 +35,7 @@ import { Takeover } from './takeover.ts'
 export class Replica {
   readonly #options: ReplicaOptions
   readonly #bounds: ReplicaBounds
-  readonly #out = new EffectList<Pending>()
+  readonly #out = new EffectList<PendingCommit>()
   readonly #copy: Copy
   #placement: Placement | undefined
   #primary: Primary | undefined

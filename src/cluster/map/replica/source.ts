@@ -2,7 +2,7 @@ import { hex } from '../../../base/bytes.ts'
 import type { NodeId, PartitionId } from '../../../base/ids.ts'
 import type { Version } from '../../../base/port.ts'
 import { compareWriteVersions } from '../../../base/write-version.ts'
-import { type EngineEntry, type EngineRange, isCut } from '../../../storage/index.ts'
+import { type EngineEntry, type EngineRange, isTruncated } from '../../../storage/index.ts'
 import { decodeEntry } from '../entry.ts'
 import { keyAfter, partitionPrefix, prefixEnd } from '../key.ts'
 import { PAGE_BYTES_MAX, PULLED_BYTES_MAX, type ReplicaBounds } from './bound.ts'
@@ -37,7 +37,7 @@ export class Source {
   }
 
   /** Responds to a request, either immediately or after a scan. */
-  answer(from: NodeId, request: FetchRequest): void {
+  respond(from: NodeId, request: FetchRequest): void {
     // Ignore a resent request whose scan is still running.
     if (this.#scans.get(from)?.request.turn === request.turn) return
     const { log, bounds, scan, send } = this.#options
@@ -162,7 +162,7 @@ export class Source {
     const { since } = request
     const isNewer = ({ value }: EngineEntry) =>
       since === undefined || compareWriteVersions(decodeEntry(value).version, since) > 0
-    const next = isCut(range, found) ? found.at(-1)?.key : undefined
+    const next = isTruncated(range, found) ? found.at(-1)?.key : undefined
     return { kind: 'entries', epoch, turn, at, entries: found.filter(isNewer), next }
   }
 }

@@ -18,16 +18,16 @@ import { NODE_URL } from '../../location.ts'
 import { SecretDialog } from '../components/secret-dialog.tsx'
 import { subjectWithoutGrant } from './first-grant.tsx'
 import { readAccessLists, useLockoutReview } from './lockout.ts'
-import { EndAccessButton } from './user-actions.tsx'
+import { RevokeAccessButton } from './user-actions.tsx'
 
-export type Change = {
+export type UserChange = {
   readonly invitation?: Invitation
   readonly warning?: string | undefined
   /** The subject to offer a first grant, after the invitation is shown. */
   readonly ungranted?: string | undefined
 }
 
-type Props = { readonly onChange: (change: Change) => void }
+type Props = { readonly onChange: (change: UserChange) => void }
 
 export function AddUser({ onChange }: Props) {
   const add = async (values: FormValues) => {
@@ -90,7 +90,7 @@ export function LocalUserActions({ user, onChange }: Props & { readonly user: Us
       >
         <GroupsField groups={groups} />
       </DialogButton>
-      <EndAccessButton
+      <RevokeAccessButton
         verb="Reset"
         user={user}
         change={{ kind: 'reset-user', name }}
@@ -98,7 +98,7 @@ export function LocalUserActions({ user, onChange }: Props & { readonly user: Us
       >
         This revokes the user's password and all personal tokens, including tokens used by builds.
         You get a new password link to send to the user. Groups and grants are kept.
-      </EndAccessButton>
+      </RevokeAccessButton>
     </>
   )
 }

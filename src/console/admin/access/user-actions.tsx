@@ -43,7 +43,7 @@ type RevokeAccessProps = {
  * Button that revokes a user's access, and offers to also revoke the cluster tokens that would stay
  * valid.
  */
-export function EndAccessButton({ verb, user, change, perform, children }: RevokeAccessProps) {
+export function RevokeAccessButton({ verb, user, change, perform, children }: RevokeAccessProps) {
   const reviewLockout = useLockoutReview()
 
   const review = async (values: FormValues) => {
@@ -111,11 +111,11 @@ export function UserActions({ user, onChange }: UserProps) {
         </Button>
       )}
       {disabledMs === undefined && !isSelf && (
-        <EndAccessButton verb="Disable" user={user} perform={disable}>
+        <RevokeAccessButton verb="Disable" user={user} perform={disable}>
           The user cannot sign in or use their personal tokens until you enable them again.
-        </EndAccessButton>
+        </RevokeAccessButton>
       )}
-      <EndAccessButton
+      <RevokeAccessButton
         verb="Remove"
         user={user}
         change={{ kind: 'remove-user', name }}
@@ -124,7 +124,7 @@ export function UserActions({ user, onChange }: UserProps) {
         The user's personal tokens are revoked and their grants are removed.{' '}
         {!isLocal &&
           'The user can still sign in again, unless the identity provider denies access.'}
-      </EndAccessButton>
+      </RevokeAccessButton>
       <ProblemNotice problem={unlock.problem ?? enable.problem} />
     </>
   )

@@ -9,7 +9,7 @@ import { Time } from '../../components/time.tsx'
 import { WarningList } from '../../components/warning-list.tsx'
 import { REGULARLY } from '../refresh.ts'
 import { FirstGrantDialog } from './first-grant.tsx'
-import { AddUser, type Change, LinkDialog, LocalUserActions } from './local-users.tsx'
+import { AddUser, LinkDialog, LocalUserActions, type UserChange } from './local-users.tsx'
 import { UserActions, UserTokens } from './user-actions.tsx'
 
 export function Users() {
@@ -18,8 +18,8 @@ export function Users() {
     [],
     REGULARLY,
   )
-  const [{ invitation, warning, ungranted }, setChange] = useState<Change>({})
-  const onChange = (change: Change) => {
+  const [{ invitation, warning, ungranted }, setChange] = useState<UserChange>({})
+  const onChange = (change: UserChange) => {
     setChange(change)
     listed.reload()
   }

@@ -22,7 +22,7 @@ import { loadPanels, PanelCard } from '../services/panel-card.tsx'
 import { ApplyButton } from './apply-button.tsx'
 import { Contents } from './contents.tsx'
 import { useFindings } from './findings.tsx'
-import { currentOf, History, loadHistory } from './history.tsx'
+import { findCurrentVersion, History, loadHistory } from './history.tsx'
 import { Logs } from './logs.tsx'
 import { RestartButton } from './operation-buttons.tsx'
 import { Overview } from './overview.tsx'
@@ -43,7 +43,7 @@ export function ApplicationPage({ params: { name, tab } }: PageProps<'name' | 't
     if (status === undefined || !isAdministrator) return ''
     const versions = await loadHistory(name, signal)
     const canary = versions.find(({ revision }) => revision === status.canary?.revision)
-    return (canary ?? currentOf(versions, status))?.text ?? ''
+    return (canary ?? findCurrentVersion(versions, status))?.text ?? ''
   }
   const actions = status && (
     <>

@@ -1,6 +1,6 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { useLocation } from 'wouter-preact'
-import type { Applied, SliceChange } from '../../../api-types/blueprints.ts'
+import type { AppliedRevision, SliceChange } from '../../../api-types/blueprints.ts'
 import { queryOf, request } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { Button } from '../../components/button.tsx'
@@ -47,7 +47,10 @@ export function ApplyButton(props: ApplyProps) {
 function ApplyDialog(props: ApplyProps & { readonly onClose: () => void }) {
   const { loadText = async () => EXAMPLE, offersCanary, onApplied, onClose } = props
   const initial = useLoad(loadText, [])
-  const [checked, setChecked] = useState<{ readonly input: string; readonly plan: Applied }>()
+  const [checked, setChecked] = useState<{
+    readonly input: string
+    readonly plan: AppliedRevision
+  }>()
   const [, navigate] = useLocation()
   const submit = async ({ exact, optional }: FormValues) => {
     const text = exact('blueprint')
@@ -100,13 +103,13 @@ async function apply(
   body: string,
   canary: string | undefined,
   isDryRun: boolean,
-): Promise<Applied> {
+): Promise<AppliedRevision> {
   const path = `/api/v1/blueprints${queryOf({ canary, 'dry-run': isDryRun })}`
   const headers = { 'Content-Type': 'application/toml' }
   return (await request(path, { method: 'POST', headers, body })).json()
 }
 
-function Plan({ plan: { name, changes = [], notes = [] } }: { readonly plan: Applied }) {
+function Plan({ plan: { name, changes = [], notes = [] } }: { readonly plan: AppliedRevision }) {
   const box = useRef<HTMLDivElement>(null)
   // In a small window, the plan pushes the Apply button out of view, so scroll to it.
   useLayoutEffect(() => box.current?.closest('form')?.scrollIntoView({ block: 'end' }), [])

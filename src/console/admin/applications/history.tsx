@@ -26,7 +26,7 @@ export async function loadHistory(name: string, signal: AbortSignal): Promise<Ve
  * Finds the history entry of the running version. A version that was restored after a failure has a
  * new revision number without an entry, so it is matched by its apply time.
  */
-export function currentOf(versions: readonly Version[], status: BlueprintStatus) {
+export function findCurrentVersion(versions: readonly Version[], status: BlueprintStatus) {
   const exact = versions.find(({ revision }) => revision === status.revision)
   return exact ?? versions.find(({ appliedMs }) => appliedMs === status.appliedMs)
 }
@@ -40,7 +40,7 @@ export function History({ status, onChange }: HistoryProps) {
     [name, status.revision, canary?.revision, state],
     { keepsPrevious: true },
   )
-  const current = currentOf(history.value ?? [], status)?.revision
+  const current = findCurrentVersion(history.value ?? [], status)?.revision
   const [shown, setShown] = useState<Version>()
   const canRollBackTo = ({ revision, hasFailed }: Version) =>
     revision < status.revision && revision !== current && !hasFailed

@@ -1,6 +1,10 @@
 import type { ClusterStatus, getCluster } from '../../../api-types/cluster.ts'
-import { weakness } from '../../../api-types/cluster-strength.ts'
-import { describeCauses, describeConflicts, mayBeOff } from '../../../api-types/member-causes.ts'
+import { describeWeakness } from '../../../api-types/cluster-strength.ts'
+import {
+  describeCauses,
+  describeConflicts,
+  mayBeStopped,
+} from '../../../api-types/member-causes.ts'
 import { call } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 import { useLoad } from '../../api/use-load.ts'
@@ -54,14 +58,14 @@ export function ClusterPage() {
 
 function Health({ status }: { readonly status: ClusterStatus }) {
   if (!status.hasQuorum) return <Badge tone="bad">no quorum</Badge>
-  if (weakness(status) !== undefined) return <Badge tone="warning">degraded</Badge>
+  if (describeWeakness(status) !== undefined) return <Badge tone="warning">degraded</Badge>
   return <Badge tone="good">healthy</Badge>
 }
 
 function HealthNotice({ status }: { readonly status: ClusterStatus }) {
   const { hasQuorum, members, partitions, copies } = status
   if (!hasQuorum) {
-    const missing = members.filter((member) => member.role === 'voter' && mayBeOff(member))
+    const missing = members.filter((member) => member.role === 'voter' && mayBeStopped(member))
     return (
       <Notice tone="bad">
         <strong>No quorum.</strong> This node cannot reach a majority of the voters, so nothing can
@@ -94,7 +98,7 @@ function HealthNotice({ status }: { readonly status: ClusterStatus }) {
       </Notice>
     )
   }
-  const reason = weakness(status)
+  const reason = describeWeakness(status)
   if (reason === undefined) return null
   return (
     <Notice tone="warning">

@@ -1,4 +1,4 @@
-import { describeRefusal, firstOf } from '../../../api-types/advisories-text.ts'
+import { abbreviateList, describeRefusal } from '../../../api-types/advisories-text.ts'
 import type { previewRefusal } from '../../../api-types/advisory-methods.ts'
 import type { listGrants } from '../../../api-types/grants.ts'
 import type { listRepositories, Repository } from '../../../api-types/repositories.ts'
@@ -41,6 +41,6 @@ export async function refusalWarning(
     return `could not determine which builds this would break. ${preview.error.message}`
   const { totalVersions, versions, days } = preview.value
   if (totalVersions === 0) return undefined
-  const examples = firstOf(versions.map(({ component }) => component))
+  const examples = abbreviateList(versions.map(({ component }) => component))
   return `${describeRefusal(repository, totalVersions, days)}: ${examples}`
 }

@@ -7,7 +7,7 @@ import {
   JUSTIFICATIONS,
 } from '../../../api-types/advisories-text.ts'
 import type { dismissFinding } from '../../../api-types/advisory-methods.ts'
-import type { Checked, LocatedFinding } from '../../../api-types/findings.ts'
+import type { AdvisoryCheck, LocatedFinding } from '../../../api-types/findings.ts'
 import { libraryKeyOf, libraryOf } from '../../../api-types/upgrades-text.ts'
 import { showCount } from '../../../base/text.ts'
 import { callRepository } from '../../api/client.ts'
@@ -27,14 +27,14 @@ type Props = {
   readonly title: string
   /** The `group:artifact:version` that dismissals apply to. */
   readonly artifact: string
-  readonly checked: Checked
+  readonly checked: AdvisoryCheck
   readonly onChange: () => void
 }
 
 /** Maximum number of "Not checked" notes shown. The Contents tab lists them all. */
 const SHOWN_DOUBTS_MAX = 3
 
-export function openFindings(checked: Checked): readonly LocatedFinding[] {
+export function openFindings(checked: AdvisoryCheck): readonly LocatedFinding[] {
   return allFindings(checked).filter(({ dismissal }) => dismissal === undefined)
 }
 
@@ -42,7 +42,7 @@ export function openFindings(checked: Checked): readonly LocatedFinding[] {
  * Returns the number of open findings for a tab's badge. Returns undefined instead of 0 if anything
  * could not be checked.
  */
-export function findingCount(all: readonly Checked[]): number | undefined {
+export function findingCount(all: readonly AdvisoryCheck[]): number | undefined {
   const count = all.flatMap(openFindings).length
   if (count === 0 && all.some(({ doubts }) => doubts.length > 0)) return undefined
   return count
@@ -51,7 +51,7 @@ export function findingCount(all: readonly Checked[]): number | undefined {
 type FoundLibrary = VulnerableLibrary & { readonly findings: readonly LocatedFinding[] }
 
 /** Groups the open findings by library, most severe first. */
-function librariesOf(checked: Checked): FoundLibrary[] {
+function librariesOf(checked: AdvisoryCheck): FoundLibrary[] {
   return [...Map.groupBy(openFindings(checked), libraryKeyOf).values()].flatMap((findings) => {
     const [worst] = findings
     if (worst === undefined) return []
@@ -124,7 +124,7 @@ export function FindingsCard({ title, artifact, checked, onChange }: Props) {
 }
 
 type NoticeProps = {
-  readonly checked: Checked | undefined
+  readonly checked: AdvisoryCheck | undefined
   readonly href: string
 }
 

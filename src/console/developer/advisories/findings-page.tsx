@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import type { Dismissal } from '../../../api-types/advisories.ts'
-import { describeHosted, firstOf } from '../../../api-types/advisories-text.ts'
+import { abbreviateList, describeHosted } from '../../../api-types/advisories-text.ts'
 import type { listDismissals, undismissFinding } from '../../../api-types/advisory-methods.ts'
 import type { ListedLibrary, listFindings } from '../../../api-types/findings.ts'
 import { librariesIn } from '../../../api-types/upgrades-text.ts'
@@ -112,7 +112,7 @@ const AFFECTED_COLUMN: Column<ListedLibrary> = {
     <div class="small">
       {listed.running.length > 0 && (
         <div>
-          <Badge tone="info">running</Badge> {firstOf(listed.running)}
+          <Badge tone="info">running</Badge> {abbreviateList(listed.running)}
         </div>
       )}
       {describeHosted(listed)}

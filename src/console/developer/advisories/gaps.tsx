@@ -1,7 +1,7 @@
 import { Link } from 'wouter-preact'
 import { GAP_WORDS } from '../../../api-types/advisories-text.ts'
-import type { listGaps, PartlyKnown } from '../../../api-types/contents.ts'
-import { describeKnown, describeWorstDoubt } from '../../../api-types/contents-text.ts'
+import type { listGaps, PartlyAnalysedVersion } from '../../../api-types/contents.ts'
+import { describeAnalysed, describeWorstDoubt } from '../../../api-types/contents-text.ts'
 import { callRepository } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { Badge, Empty, Loaded } from '../../components/feedback.tsx'
@@ -26,7 +26,7 @@ export function Gaps() {
     <Loaded from={listed}>
       {({ versions, coverage, isIndexing }) => (
         <>
-          <p class="faint small">{describeKnown(coverage, isIndexing)}</p>
+          <p class="faint small">{describeAnalysed(coverage, isIndexing)}</p>
           <Card>
             <Table
               label="Gaps"
@@ -51,7 +51,7 @@ export function Gaps() {
 
 const TONES = { aborted: 'bad', unread: 'warning', unidentified: 'neutral' } as const
 
-const COLUMNS: readonly Column<PartlyKnown>[] = [
+const COLUMNS: readonly Column<PartlyAnalysedVersion>[] = [
   {
     title: 'Gap',
     cell: ({ worstGap }) => <Badge tone={TONES[worstGap]}>{GAP_WORDS[worstGap]}</Badge>,

@@ -1,9 +1,9 @@
 import { useRef, useState } from 'preact/hooks'
 import { OSV_EXPORT_URL, unreadableWarning } from '../../../api-types/advisories-text.ts'
 import type {
+  AdvisoryUpdate,
   downloadAdvisories,
   getAdvisoryStatus,
-  Updated,
 } from '../../../api-types/advisory-methods.ts'
 import { showCount } from '../../../base/text.ts'
 import { callRepository, queryOf, request } from '../../api/client.ts'
@@ -94,9 +94,9 @@ function SourceFields({ onFile }: { readonly onFile: (file: File | undefined) =>
   )
 }
 
-async function upload(file: File | undefined, force: true | undefined): Promise<Updated> {
+async function upload(file: File | undefined, force: true | undefined): Promise<AdvisoryUpdate> {
   if (file === undefined) throw new Error('Choose a file or a URL.')
   const path = `/api/v1/advisories${queryOf({ name: file.name, force })}`
   const response = await request(path, { method: 'PUT', body: file })
-  return (await readResult(response)) as Updated
+  return (await readResult(response)) as AdvisoryUpdate
 }

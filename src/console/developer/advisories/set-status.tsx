@@ -1,16 +1,16 @@
 /** Notices about the loaded advisory set, shown on every page that has findings. */
 import { Link, useLocation } from 'wouter-preact'
-import type { SetStatus } from '../../../api-types/advisories.ts'
-import { staleness } from '../../../api-types/advisories-text.ts'
+import type { AdvisorySetStatus } from '../../../api-types/advisories.ts'
+import { stalenessWarning } from '../../../api-types/advisories-text.ts'
 import { showCount } from '../../../base/text.ts'
 import { Advice } from '../../components/advice.tsx'
 import { Empty, Notice } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
 import { Time } from '../../components/time.tsx'
 
-export function SetAge({ status }: { readonly status: SetStatus }) {
+export function SetAge({ status }: { readonly status: AdvisorySetStatus }) {
   const { records, source, checkedMs, newestMs } = status
-  const staleWarning = staleness(status, Date.now())
+  const staleWarning = stalenessWarning(status, Date.now())
   const age = (
     <>
       {showCount(records, 'advisory', 'advisories')} from {source}, as of <Time ms={checkedMs} />.

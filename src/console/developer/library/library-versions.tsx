@@ -1,5 +1,5 @@
 import { Link } from 'wouter-preact'
-import { firstOf } from '../../../api-types/advisories-text.ts'
+import { abbreviateList } from '../../../api-types/advisories-text.ts'
 import type { Library, LibraryVersion } from '../../../api-types/library.ts'
 import { queryOf } from '../../api/client.ts'
 import { Badge } from '../../components/feedback.tsx'
@@ -62,7 +62,7 @@ const USED_BY_COLUMN: Column<LibraryVersion> = {
   title: 'Used by',
   cell: ({ usedBy, totalUsedBy }) => {
     const names = usedBy.map((name) => name.slice(name.indexOf(':') + 1))
-    return <span title={usedBy.join(', ')}>{firstOf(names, 3, totalUsedBy)}</span>
+    return <span title={usedBy.join(', ')}>{abbreviateList(names, 3, totalUsedBy)}</span>
   },
 }
 

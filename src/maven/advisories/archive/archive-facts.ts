@@ -6,7 +6,13 @@ import { decodeUserText } from '../../../base/user-text.ts'
 import { parseSbom, unlistedComponentsOf } from '../../dependencies/lists/sbom-list.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
 import { decodeXml } from '../../model/xml.ts'
-import { isFileOf, isIndexable, organisationOf, ownAmong, parseGav } from '../contents/names.ts'
+import {
+  findByFileName,
+  isFileOf,
+  isIndexable,
+  organisationOf,
+  parseGav,
+} from '../contents/names.ts'
 import { Unreadable } from './byte-reader.ts'
 import { classNameOf, packageOf } from './class-file.ts'
 
@@ -66,7 +72,7 @@ export class ArchiveFacts {
   /**
    * Reports whether `addEntry` needs the entry's complete content, and not only its first bytes.
    */
-  needsWhole(entry: string): boolean {
+  needsAllBytes(entry: string): boolean {
     if (PROPERTIES.test(entry) || SBOM.test(entry)) return true
     const isOutermost = this.path.length === 0
     return isOutermost && POM.test(entry)
@@ -76,9 +82,10 @@ export class ArchiveFacts {
   addEntry(entry: string, bytes: Uint8Array): void {
     if (entry.endsWith('.class')) this.addClass(entry, bytes)
     if (entry === MANIFEST) this.#addManifest(bytes)
-    if (!this.needsWhole(entry)) return
+    if (!this.needsAllBytes(entry)) return
     if (bytes.length > METADATA_BYTES_MAX) throw new Unreadable('is too large')
-    if (PROPERTIES.test(entry)) this.#declared.add(detached(formatGav(parsePomProperties(bytes))))
+    if (PROPERTIES.test(entry))
+      this.#declared.add(copySubstring(formatGav(parsePomProperties(bytes))))
     else if (SBOM.test(entry)) this.#addSbom(bytes)
     else this.#addPom(entry, bytes)
   }
@@ -111,7 +118,7 @@ export class ArchiveFacts {
       const sameOrganisation = roots.filter(
         ({ groupId }) => organisationOf(groupId) === organisationOf(name),
       )
-      return ownAmong(sameOrganisation, fileName) ?? sameOrganisation[0]
+      return findByFileName(sameOrganisation, fileName) ?? sameOrganisation[0]
     }
     // Build tools write the project's own classes first.
     const [firstPackage] = this.#packages
@@ -119,7 +126,7 @@ export class ArchiveFacts {
       all.find((it) => isFileOf(it, fileName)) ??
       rootInOrganisationOf(this.#startClass ?? this.#mainClass) ??
       rootInOrganisationOf(firstPackage) ??
-      ownAmong(all, fileName) ??
+      findByFileName(all, fileName) ??
       (this.#declared.size === 1 ? all[0] : undefined)
     // Drop the XML declaration: the text is stored as UTF-8, whatever encoding it declares.
     return own && { artifact: formatGav(own), text: own.text.replace(/^<\?xml[^>]*>/, '') }
@@ -129,13 +136,13 @@ export class ArchiveFacts {
     const lines = decodeUserText(head).replace(/\r?\n /g, '')
     const start = /^Start-Class: ([\w.$]{1,500})/m.exec(lines)?.[1]
     const main = /^Main-Class: ([\w.$]{1,500})/m.exec(lines)?.[1]
-    this.#startClass = start && detached(start)
-    this.#mainClass = main && detached(main)
+    this.#startClass = start && copySubstring(start)
+    this.#mainClass = main && copySubstring(main)
   }
 
   #addSbom(bytes: Uint8Array): void {
-    const { listed, fault } = listedIn(bytes)
-    for (const gav of listed) this.#listed.add(detached(formatGav(gav)))
+    const { listed, fault } = sbomComponentsOf(bytes)
+    for (const gav of listed) this.#listed.add(copySubstring(formatGav(gav)))
     if (fault !== undefined) throw new Unreadable(fault)
   }
 
@@ -153,7 +160,7 @@ export class ArchiveFacts {
  * Returns the Maven components of an SBOM, except test dependencies. If the list may be incomplete,
  * `fault` gives the reason.
  */
-export function listedIn(sbom: Uint8Array): { listed: Gav[]; fault?: string } {
+export function sbomComponentsOf(sbom: Uint8Array): { listed: Gav[]; fault?: string } {
   let unusableCount = 0
   const content = decodeUserText(sbom)
   const parsed = parseSbom(content, () => unusableCount++, true)
@@ -175,7 +182,7 @@ export function listedIn(sbom: Uint8Array): { listed: Gav[]; fault?: string } {
 }
 
 /** Copies a substring. In V8, a substring keeps the whole original string in memory. */
-export function detached(part: string): string {
+export function copySubstring(part: string): string {
   return text(utf8(part.toWellFormed()))
 }
 

@@ -23,7 +23,7 @@ export type Inflate = (packed: Pieces, format: 'deflate' | 'gzip') => Pieces
 export class Unreadable extends Error {}
 
 export const DAMAGED = 'is damaged'
-export const CUT_OFF = 'is truncated or damaged'
+export const TRUNCATED_OR_DAMAGED = 'is truncated or damaged'
 
 export class ByteReader {
   readonly #pieces: AsyncIterator<Uint8Array>
@@ -83,7 +83,7 @@ export class ByteReader {
     while (this.#position < end && (await this.peek(1)).length > 0) {
       yield this.take(end - this.#position)
     }
-    if (end !== Infinity && this.#position < end) throw new Unreadable(CUT_OFF)
+    if (end !== Infinity && this.#position < end) throw new Unreadable(TRUNCATED_OR_DAMAGED)
   }
 
   async close(): Promise<void> {

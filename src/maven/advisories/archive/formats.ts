@@ -85,7 +85,7 @@ function isTar(head: Uint8Array): boolean {
  * Reports whether the name has an archive extension. Such a file is a gap if its content is not an
  * archive. A name is never a reason to skip a file.
  */
-export function promisesArchive(name: string): boolean {
+export function hasArchiveExtension(name: string): boolean {
   return /\.(?:[jwerasnk]ar|[hj]pi|zip|jmod|tar(?:\.(?:gz|xz|bz2|zst|br))?|t[gbx]z2?|7z|rpm|deb|msi|dmg|iso)$/i.test(
     name,
   )

@@ -9,7 +9,7 @@ import { createHash } from 'node:crypto'
 import type { Inventory } from '../../../api-types/contents.ts'
 import { showCount } from '../../../base/text.ts'
 import { organisationOf } from '../contents/names.ts'
-import { ArchiveFacts, detached, METADATA_BYTES_MAX } from './archive-facts.ts'
+import { ArchiveFacts, copySubstring, METADATA_BYTES_MAX } from './archive-facts.ts'
 import {
   type ArchiveEntry,
   ByteReader,
@@ -18,7 +18,7 @@ import {
   type Pieces,
   Unreadable,
 } from './byte-reader.ts'
-import { formatOf, HEAD_BYTES, promisesArchive } from './formats.ts'
+import { formatOf, HEAD_BYTES, hasArchiveExtension } from './formats.ts'
 import { seekZipRecord, zipEntries } from './zip-entries.ts'
 
 export type InventoryParts = {
@@ -151,7 +151,7 @@ class Scan {
     gzipDepth: number,
   ): Promise<ArchiveFacts | undefined> {
     const { name, path, parent } = location
-    const headBytes = parent?.needsWhole(name) ? METADATA_BYTES_MAX + 1 : HEAD_BYTES
+    const headBytes = parent?.needsAllBytes(name) ? METADATA_BYTES_MAX + 1 : HEAD_BYTES
     const head = await reader.peek(headBytes)
     const format = formatOf(head)
     if (format.kind === 'gzip') return this.#gunzip(reader, location, gzipDepth + 1)
@@ -192,7 +192,7 @@ class Scan {
     }
     if (!isText && formatOf(head).kind === 'script') {
       this.#addGap(path, 'was not scanned: it is a script with binary data')
-    } else if (promisesArchive(name)) {
+    } else if (hasArchiveExtension(name)) {
       this.#addGap(path, 'is not a zip or tar file')
     } else if (parent !== undefined) {
       this.#updateFacts(parent, (facts) => facts.addEntry(name, head))
@@ -233,7 +233,7 @@ class Scan {
   }
 
   async #readEntry(entry: ArchiveEntry, parent: ArchiveFacts): Promise<void> {
-    const name = detached(entry.name.slice(-NAME_LENGTH_MAX)) || '(no name)'
+    const name = copySubstring(entry.name.slice(-NAME_LENGTH_MAX)) || '(no name)'
     const path = [...parent.path, name]
     await this.#readOrAddGap(path, () => this.#readFile(entry.content, { name, path, parent }))
   }

@@ -5,10 +5,10 @@ import { Pax } from 'tar/pax'
 import {
   type ArchiveEntry,
   type ByteReader,
-  CUT_OFF,
   DAMAGED,
   discard,
   type Pieces,
+  TRUNCATED_OR_DAMAGED,
   Unreadable,
 } from './byte-reader.ts'
 
@@ -34,7 +34,7 @@ async function* inflate(packed: Pieces, format: 'deflate' | 'gzip'): Pieces {
       else if (isDone()) return
       else await change.promise
     }
-    throw new Unreadable(CUT_OFF)
+    throw new Unreadable(TRUNCATED_OR_DAMAGED)
   }
   try {
     let inputBytes = 0
@@ -89,7 +89,7 @@ async function* tarEntries(reader: ByteReader): AsyncGenerator<ArchiveEntry> {
     }
     await discard(reader.until(nextHeaderPosition))
   }
-  if (!isAtEndMarker) throw new Unreadable(CUT_OFF)
+  if (!isAtEndMarker) throw new Unreadable(TRUNCATED_OR_DAMAGED)
 }
 
 function parseHeader(block: Uint8Array, extended: Pax | undefined): Header {
@@ -97,7 +97,7 @@ function parseHeader(block: Uint8Array, extended: Pax | undefined): Header {
   try {
     header = new Header(Buffer.from(block), 0, extended)
   } catch {
-    throw new Unreadable(CUT_OFF)
+    throw new Unreadable(TRUNCATED_OR_DAMAGED)
   }
   const { cksumValid, size = 0 } = header
   if (!cksumValid || !Number.isSafeInteger(size) || size < 0) throw new Unreadable(DAMAGED)

@@ -21,11 +21,11 @@ import {
 import {
   type ArchiveEntry,
   type ByteReader,
-  CUT_OFF,
   DAMAGED,
   discard,
   type Inflate,
   type Pieces,
+  TRUNCATED_OR_DAMAGED,
   Unreadable,
 } from './byte-reader.ts'
 
@@ -105,7 +105,7 @@ export async function* zipEntries(
     if (length === undefined) break
     const ahead = await reader.peek(length + SMALL_STORED_BYTES)
     const header = parseLocalHeader(ahead)
-    if (header === undefined) throw new Unreadable(CUT_OFF)
+    if (header === undefined) throw new Unreadable(TRUNCATED_OR_DAMAGED)
     reader.take(length)
     const data = new EntryData(reader, header)
     const small = data.takeSmall(ahead.subarray(length, length + SMALL_STORED_BYTES))
@@ -126,7 +126,7 @@ function isRecordStart(signature: number): boolean {
 async function skipEndRecords(reader: ByteReader): Promise<void> {
   const bytes = await reader.peek(TAIL_BYTES)
   const at = signatureOf(bytes) === END_64.signature ? END_64.bytes + END_64.locatorBytes : 0
-  if (bytes.length < at + END.bytes) throw new Unreadable(CUT_OFF)
+  if (bytes.length < at + END.bytes) throw new Unreadable(TRUNCATED_OR_DAMAGED)
   const commentBytes = viewOf(bytes).getUint16(at + 20, true)
   reader.take(at + END.bytes + commentBytes)
 }
@@ -165,9 +165,9 @@ async function fingerprintOfDirectory(reader: ByteReader): Promise<number> {
   const bytes = await reader.peek(END_64.bytes)
   const [end, lengthOffset] = signatureOf(bytes) === END_64.signature ? [END_64, 40] : [END, 12]
   const isEnd = signatureOf(bytes) === end.signature && bytes.length >= end.bytes
-  if (!isEnd) throw new Unreadable(CUT_OFF)
+  if (!isEnd) throw new Unreadable(TRUNCATED_OR_DAMAGED)
   const declaredBytes = viewOf(bytes).getUint32(lengthOffset, true)
-  if (declaredBytes !== reader.position - start) throw new Unreadable(CUT_OFF)
+  if (declaredBytes !== reader.position - start) throw new Unreadable(TRUNCATED_OR_DAMAGED)
   return fingerprint
 }
 
@@ -216,7 +216,7 @@ class EntryData {
     while (this.#descriptorBytes === undefined) {
       const ahead = await this.#reader.peek(SMALL_STORED_BYTES)
       if (this.#findEnd(ahead)) break
-      if (ahead.length < SMALL_STORED_BYTES) throw new Unreadable(CUT_OFF)
+      if (ahead.length < SMALL_STORED_BYTES) throw new Unreadable(TRUNCATED_OR_DAMAGED)
       // Keep the last bytes buffered, because the descriptor may begin in them.
       yield this.#reader.take(ahead.length - 2 * DESCRIPTOR.bytes)
     }

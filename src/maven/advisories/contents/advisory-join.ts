@@ -3,12 +3,12 @@
  * findings.
  */
 import type { Dismissal, Finding, Severity } from '../../../api-types/advisories.ts'
-import { NO_ADVISORIES, staleness } from '../../../api-types/advisories-text.ts'
+import { NO_ADVISORIES, stalenessWarning } from '../../../api-types/advisories-text.ts'
 import type { Contents } from '../../../api-types/contents.ts'
 import { type Advisory, affects } from '../osv/advisory.ts'
 import { attributionOf } from '../osv/attribution.ts'
 import type { Matcher } from '../osv/matcher.ts'
-import type { Wanted } from './affected.ts'
+import type { WantedLibrary } from './affected.ts'
 import { referenceOf, type SbomOptions } from './cyclonedx.ts'
 import { parseGav } from './names.ts'
 
@@ -16,7 +16,7 @@ import { parseGav } from './names.ts'
  * Returns one entry per affected library. It matches the versions that any of the advisories
  * affects.
  */
-export function librariesOf(advisories: readonly Advisory[]): Wanted[] {
+export function librariesOf(advisories: readonly Advisory[]): WantedLibrary[] {
   const packages = advisories.flatMap((advisory) => advisory.packages)
   const byName = Map.groupBy(packages, ({ name }) => name)
   return Array.from(byName, ([name, entries]) => {
@@ -38,7 +38,7 @@ export function findingsForSbom(
   if (status === undefined) return { timeMs, notes: [['warning', NO_ADVISORIES]] }
   const own = components.find(({ evidence }) => evidence === 'itself')
   const findings = matcher.findings(components, own)
-  const stale = staleness(status, timeMs)
+  const stale = stalenessWarning(status, timeMs)
   const credits = new Set(findings.map(({ advisory }) => attributionOf(advisory.id)))
   return {
     timeMs,

@@ -6,7 +6,7 @@ import { compareVersions } from '../../model/version.ts'
 import { type Ids, idsOf, type Scope } from '../../policy/access/scope.ts'
 import { parseBlockTarget } from '../../policy/blocks/blocks.ts'
 import { type Paging, pageOf } from '../../search/details/paging.ts'
-import { withChecksum } from '../../search/ranking.ts'
+import { findByChecksum } from '../../search/ranking.ts'
 import type { SearchParts } from '../../search/search.ts'
 import type { ArtifactKey } from '../../store/partition-key.ts'
 import { orRefusal, orThrow } from '../../store/read-failure.ts'
@@ -16,7 +16,7 @@ import { type DownloadParts, recentDownloads } from './recent-downloads.ts'
 import { suspectClasses } from './suspect-classes.ts'
 
 /** A library to search for, with a filter for its versions. */
-export type Wanted = Ids & { readonly includes: (version: string) => boolean }
+export type WantedLibrary = Ids & { readonly includes: (version: string) => boolean }
 
 export type AffectedParts = DownloadParts & { readonly contents: ContentsService }
 
@@ -31,7 +31,7 @@ export async function parseWanted(
   { space, refresh }: SearchParts,
   scope: Scope,
   text: string,
-): Promise<Result<Wanted[], Refusal>> {
+): Promise<Result<WantedLibrary[], Refusal>> {
   const target = parseBlockTarget(text)
   if (!target.ok) {
     const explanation = 'is neither a library nor an advisory ID such as CVE-2021-44228'
@@ -41,7 +41,7 @@ export async function parseWanted(
     return ok([{ ...idsOf(target.value.artifactDirectory), includes: target.value.includes }])
   }
   await refresh()
-  const found = await withChecksum(space, scope, target.value.hex)
+  const found = await findByChecksum(space, scope, target.value.hex)
   if (!found.ok) return found
   if (found.value.length === 0) {
     return err(
@@ -64,7 +64,7 @@ export async function parseWanted(
 export function findAffected(
   parts: AffectedParts,
   scope: Scope,
-  wanted: readonly Wanted[],
+  wanted: readonly WantedLibrary[],
   paging: Paging,
 ): Promise<Result<Affected, Refusal>> {
   return orRefusal(affectedBy(parts, scope, wanted, paging))
@@ -73,7 +73,7 @@ export function findAffected(
 async function affectedBy(
   parts: AffectedParts,
   scope: Scope,
-  wanted: readonly Wanted[],
+  wanted: readonly WantedLibrary[],
   paging: Paging,
 ): Promise<Affected> {
   const { principal } = scope
@@ -109,7 +109,10 @@ async function affectedBy(
   }
 }
 
-function matchesIn({ components, unidentified }: Contents, wanted: readonly Wanted[]): Match[] {
+function matchesIn(
+  { components, unidentified }: Contents,
+  wanted: readonly WantedLibrary[],
+): Match[] {
   const fileNameMatches = unidentified.flatMap(({ artifactId, version, ...rest }): Match[] =>
     artifactId && version ? [{ ...rest, artifactId, version, evidence: 'file-name' }] : [],
   )
@@ -125,7 +128,7 @@ function matchesIn({ components, unidentified }: Contents, wanted: readonly Want
 }
 
 type HostedQuery = {
-  readonly wanted: readonly Wanted[]
+  readonly wanted: readonly WantedLibrary[]
   /** Latest version of each artifact that has versions, keyed by `nameOf`. */
   readonly latest: ReadonlyMap<string, string>
   readonly paging: Paging
@@ -159,7 +162,7 @@ async function findHosted(contents: ContentsService, scope: Scope, query: Hosted
 function rowsOf(holders: readonly Holder[], latest: string | undefined): AffectedVersions[] {
   const sorted = holders.toSorted((a, b) => compareVersions(b.version, a.version))
   const byRow = Map.groupBy(sorted, ({ holding, version }) => {
-    const occurrenceKey = JSON.stringify([holding.groupId, holding.artifactId, holding.ways])
+    const occurrenceKey = JSON.stringify([holding.groupId, holding.artifactId, holding.occurrences])
     // Remove the holder's own version from the file names, so that its versions compare equal.
     return `${holding.version} ${occurrenceKey.replaceAll(`-${version}.`, '')}`
   })

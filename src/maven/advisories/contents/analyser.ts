@@ -1,7 +1,7 @@
 /**
  * Determines the libraries that a version, a running slice or a local jar contains and depends on.
  */
-import { firstOf } from '../../../api-types/advisories-text.ts'
+import { abbreviateList } from '../../../api-types/advisories-text.ts'
 import type { Inventory } from '../../../api-types/contents.ts'
 import { utf8 } from '../../../base/bytes.ts'
 import { isEmptyPom } from '../../dependencies/declared-pom.ts'
@@ -19,13 +19,13 @@ import { type Analysis, type Gap, joinPlaces } from './analysis.ts'
 import { AnalysisDraft } from './analysis-draft.ts'
 import { inputsOf, isRange } from './analysis-inputs.ts'
 import { gradleDifferences } from './gradle-differences.ts'
-import { Identifier, type IdentifierParts } from './identifier.ts'
+import { type IdentifierParts, LibraryIdentifier } from './identifier.ts'
 import type { StoredArchive } from './inventories.ts'
 import { isIndexable, parseGav } from './names.ts'
 import { ownPackages } from './packages.ts'
 import { type RuntimeDependency, runtimeDependenciesOf } from './runtime-dependencies.ts'
 
-export type Subject = {
+export type AnalysisSubject = {
   /** The subject's coordinates. Undefined for a jar that does not declare any. */
   readonly own: Gav | undefined
   /** Inventories of the subject's own files. */
@@ -49,7 +49,7 @@ export type Subject = {
  */
 export async function analyse(
   parts: IdentifierParts,
-  subject: Subject,
+  subject: AnalysisSubject,
 ): Promise<{ analysis: Analysis; missing: readonly Gav[] }> {
   return new Analyser(parts, subject).run()
 }
@@ -63,12 +63,12 @@ export function hasOwnLibraries({ archives }: Inventory): boolean {
 
 class Analyser {
   readonly #parts: IdentifierParts
-  readonly #subject: Subject
+  readonly #subject: AnalysisSubject
   readonly #draft = new AnalysisDraft()
   readonly #dependencies: RuntimeDependency[] = []
   readonly #consulted: Coordinates[] = []
 
-  constructor(parts: IdentifierParts, subject: Subject) {
+  constructor(parts: IdentifierParts, subject: AnalysisSubject) {
     this.#parts = parts
     this.#subject = subject
   }
@@ -89,7 +89,7 @@ class Analyser {
       ...this.#dependencies.map(({ file, places }) => ({ ...file, places })),
       ...listed,
     ]
-    const identifier = new Identifier(this.#parts, draft, expected)
+    const identifier = new LibraryIdentifier(this.#parts, draft, expected)
     // Attribute classes only to libraries that will be reported as components.
     const builtWith = classPath === undefined ? expected : listed
     for (const each of inventories) await identifier.addFile(each, { chain: [], own, builtWith })
@@ -148,7 +148,7 @@ class Analyser {
   }
 
   /** Adds the dependencies, and the libraries that are bundled in their jars. */
-  async #addDependencies(identifier: Identifier): Promise<void> {
+  async #addDependencies(identifier: LibraryIdentifier): Promise<void> {
     const { libraries, inventories } = this.#parts
     const { classPath } = this.#subject
     const { components } = this.#draft
@@ -196,7 +196,7 @@ class Analyser {
     for (const { file } of dependencies) {
       this.#draft.addAwaited(`${file.artifactId}:${file.version}`)
     }
-    const names = firstOf(dependencies.map(({ file }) => formatGav(file)))
+    const names = abbreviateList(dependencies.map(({ file }) => formatGav(file)))
     const text =
       dependencies.length === 1
         ? `the jar of ${names} is not here, so its bundled libraries are unknown`
@@ -207,7 +207,7 @@ class Analyser {
   async #missingPoms(): Promise<Gav[]> {
     const { libraries } = this.#parts
     const { components, gaps } = this.#draft
-    const missing = gaps.flatMap(({ text }) => libraries.missingIn(text)).map(parseGav)
+    const missing = gaps.flatMap(({ text }) => libraries.missingPomsIn(text)).map(parseGav)
     for (const { artifactId, version } of missing.filter(isIndexable)) {
       this.#draft.addAwaited(`${artifactId}:${baseVersionOf(version)}`)
     }

@@ -2,7 +2,7 @@
 import type { Component, Unidentified } from '../../../api-types/contents.ts'
 import { showCount } from '../../../base/text.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
-import { type Analysis, type Gap, type Placed, worstFirst } from './analysis.ts'
+import { type Analysis, type Gap, type WithPlaces, worstFirst } from './analysis.ts'
 import { isIndexable } from './names.ts'
 
 /**
@@ -27,12 +27,12 @@ const TOO_MANY_LIBRARIES: Gap = {
 
 export class AnalysisDraft {
   /** Occurrences of each library by its coordinates, at most one per kind of evidence. */
-  readonly #libraries = new Map<string, Placed<Component>[]>()
-  readonly #unidentified: Placed<Unidentified>[] = []
+  readonly #libraries = new Map<string, WithPlaces<Component>[]>()
+  readonly #unidentified: WithPlaces<Unidentified>[] = []
   readonly #gaps = new Map<string, Gap>()
   readonly #awaited = new Set<string>()
 
-  get components(): Placed<Component>[] {
+  get components(): WithPlaces<Component>[] {
     return [...this.#libraries.values()].flat()
   }
 
@@ -40,7 +40,7 @@ export class AnalysisDraft {
     return worstFirst([...this.#gaps.values()])
   }
 
-  add(gav: Gav, occurrence: Placed<Pick<Component, 'evidence' | 'chain' | 'sha1'>>): void {
+  add(gav: Gav, occurrence: WithPlaces<Pick<Component, 'evidence' | 'chain' | 'sha1'>>): void {
     const { groupId, artifactId, version } = gav
     const name = formatGav(gav)
     const occurrences = this.#libraries.get(name) ?? []
@@ -53,7 +53,7 @@ export class AnalysisDraft {
     }
   }
 
-  addUnidentified(item: Placed<Unidentified>): void {
+  addUnidentified(item: WithPlaces<Unidentified>): void {
     if (this.#unidentified.length === LIBRARIES_MAX) this.addGap(TOO_MANY_LIBRARIES)
     else this.#unidentified.push(item)
   }

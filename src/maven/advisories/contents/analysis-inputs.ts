@@ -3,7 +3,7 @@ import { sha256Hex } from '../../../base/hash.ts'
 import { type Coordinates, formatCoordinates } from '../../model/coordinates.ts'
 import { parseVersionRange } from '../../model/version-range.ts'
 import { fileOfKind } from '../../read/stored-versions.ts'
-import type { Input } from './analysis.ts'
+import type { AnalysisInput } from './analysis.ts'
 import { isIndexable } from './names.ts'
 import type { StoredLibraries } from './stored-libraries.ts'
 
@@ -16,10 +16,10 @@ const DIGEST_LENGTH = 16
 export async function inputsOf(
   libraries: StoredLibraries,
   consulted: readonly Coordinates[],
-): Promise<Input[]> {
+): Promise<AnalysisInput[]> {
   const unique = new Map(consulted.filter(isResolvable).map((it) => [formatCoordinates(it), it]))
   const sorted = [...unique].sort(([a], [b]) => (a < b ? -1 : 1))
-  const inputs: Input[] = []
+  const inputs: AnalysisInput[] = []
   for (const [, coordinates] of sorted) inputs.push(await inputOf(libraries, coordinates))
   return inputs
 }
@@ -30,7 +30,7 @@ export async function inputsOf(
  */
 export async function areCurrent(
   libraries: StoredLibraries,
-  inputs: readonly Input[] = [],
+  inputs: readonly AnalysisInput[] = [],
 ): Promise<boolean> {
   for (const recorded of inputs) {
     const { digest, repository } = await inputOf(libraries, recorded)
@@ -48,7 +48,7 @@ function isResolvable(wanted: Coordinates): boolean {
   return isIndexable(isRange(wanted) ? { ...wanted, version: '1' } : wanted)
 }
 
-async function inputOf(libraries: StoredLibraries, wanted: Coordinates): Promise<Input> {
+async function inputOf(libraries: StoredLibraries, wanted: Coordinates): Promise<AnalysisInput> {
   const { groupId, artifactId, version, extension, classifier } = wanted
   const input = { groupId, artifactId, version, extension, ...(classifier && { classifier }) }
   const isInRange = parseVersionRange(version)

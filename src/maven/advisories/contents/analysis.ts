@@ -17,24 +17,24 @@ import { placesIn } from '../../search/version-terms.ts'
  * An item that is visible only to callers who may read all of its `places`, besides the analysed
  * version. `places` is a comma-separated list of `<repository>` or `<repository>/<groupId>`.
  */
-export type Placed<T> = T & { readonly places?: string | undefined }
+export type WithPlaces<T> = T & { readonly places?: string | undefined }
 
 /** Something that the analysis could not read or identify. The default `weight` is `unread`. */
-export type Gap = Placed<{ readonly text: string; readonly weight?: GapWeight | undefined }>
+export type Gap = WithPlaces<{ readonly text: string; readonly weight?: GapWeight | undefined }>
 
 export type Analysis = {
   /** The libraries found. A library appears once for each kind of evidence. */
-  readonly components: readonly Placed<Component>[]
-  readonly unidentified: readonly Placed<Unidentified>[]
+  readonly components: readonly WithPlaces<Component>[]
+  readonly unidentified: readonly WithPlaces<Unidentified>[]
   readonly gaps: readonly Gap[]
   /** Each `artifactId:version` that may change the result once it is stored. `*` is any version. */
   readonly awaited: readonly string[]
   /** Absent in analyses that were stored by releases before 0.6.0. */
-  readonly inputs?: readonly Input[] | undefined
+  readonly inputs?: readonly AnalysisInput[] | undefined
 }
 
 /** A dependency file that an analysis looked up, or a version range that it resolved. */
-export type Input = Coordinates & {
+export type AnalysisInput = Coordinates & {
   /** Digest of the file, or of the versions in the range. Absent for a missing file. */
   readonly digest?: string
   readonly repository?: string
@@ -55,7 +55,7 @@ export function joinPlaces(...all: readonly (string | undefined)[]): string | un
   return listOf(names.map((name) => name.replace(/\/.*/, '')))
 }
 
-export function mayRead(principal: Principal, { places }: Placed<object>): boolean {
+export function mayRead(principal: Principal, { places }: WithPlaces<object>): boolean {
   return places === undefined || placesIn(places).every((place) => principal.may('read', place))
 }
 
@@ -76,9 +76,11 @@ export function worstGapOf({ unidentified, gaps }: Analysis): GapWeight | undefi
  * the result is not mistaken for complete.
  */
 export function visibleTo(principal: Principal, analysis: Analysis): Contents {
-  const isVisible = (item: Placed<object>) => mayRead(principal, item)
+  const isVisible = (item: WithPlaces<object>) => mayRead(principal, item)
   const libraries = [...Map.groupBy(analysis.components, formatGav).values()]
-  const components = libraries.flatMap((occurrences) => merged(occurrences.filter(isVisible)) ?? [])
+  const components = libraries.flatMap(
+    (occurrences) => mergeOccurrences(occurrences.filter(isVisible)) ?? [],
+  )
   // List whole jars, which have a checksum, before loose classes: they are the bigger risk.
   const unidentified = analysis.unidentified
     .filter(isVisible)
@@ -104,7 +106,9 @@ export function visibleTo(principal: Principal, analysis: Analysis): Contents {
  * Merges the occurrences of a library into the one with the strongest evidence. If a bundled
  * library is also a transitive dependency, `neededBy` is its dependency chain.
  */
-export function merged(occurrences: readonly Placed<Component>[]): Component | undefined {
+export function mergeOccurrences(
+  occurrences: readonly WithPlaces<Component>[],
+): Component | undefined {
   const [best] = occurrences.toSorted(
     (a, b) => EVIDENCE.indexOf(a.evidence) - EVIDENCE.indexOf(b.evidence),
   )
@@ -116,6 +120,6 @@ export function merged(occurrences: readonly Placed<Component>[]): Component | u
   return { ...withoutPlaces(best), ...(isBundled && transitive && { neededBy: transitive.chain }) }
 }
 
-function withoutPlaces<T extends object>({ places: _, ...item }: Placed<T>): T {
+function withoutPlaces<T extends object>({ places: _, ...item }: WithPlaces<T>): T {
   return item as T
 }

@@ -37,10 +37,10 @@ export function contentsMethods(
 ): readonly AdminMethod[] {
   // Search all repositories, because a library's POM may be in any of them.
   const addLicences = (principal: Principal, contents: api.Contents) =>
-    catalog().within(principal, undefined, (all) => withLicences(parts().store, all, contents))
+    catalog().withScope(principal, undefined, (all) => withLicences(parts().store, all, contents))
 
   const contentsOf = (principal: Principal, input: z.output<typeof api.getContents.input>) =>
-    catalog().within(principal, input.repository, async (scope) => {
+    catalog().withScope(principal, input.repository, async (scope) => {
       const contents = await service().ofVersion(scope, input)
       return contents.ok ? addLicences(principal, contents.value) : contents
     })
@@ -48,7 +48,7 @@ export function contentsMethods(
   const targetOf = async (principal: Principal, text: string) => {
     const isKnownAdvisory = Boolean(parts().advisories.matcher?.set.find(text).length)
     if (!isKnownAdvisory && !ADVISORY_ID.test(text)) {
-      const wanted = await catalog().within(principal, undefined, (all) =>
+      const wanted = await catalog().withScope(principal, undefined, (all) =>
         parseWanted(catalog().search, all, text),
       )
       return wanted.ok ? ok({ wanted: wanted.value }) : wanted
@@ -69,14 +69,14 @@ export function contentsMethods(
       const { wanted, ...advisoryInfo } = target.value
       await flushDownloads()
       const sources = { contents: service(), downloads, nowMs: store.nowMs() }
-      const found = await catalog().within(principal, input.repository, (scope) =>
+      const found = await catalog().withScope(principal, input.repository, (scope) =>
         findAffected(sources, scope, wanted, input),
       )
       return found.ok ? ok({ ...advisoryInfo, ...found.value }) : found
     }),
     defineAdminMethod(api.getContents, (input, { principal }) => contentsOf(principal, input)),
     defineAdminMethod(api.getRunningContents, ({ blueprint }, { principal }) =>
-      catalog().within(principal, undefined, async (scope) => {
+      catalog().withScope(principal, undefined, async (scope) => {
         const running = await service().running(scope, blueprint)
         if (!running.ok) return running
         const slices = []

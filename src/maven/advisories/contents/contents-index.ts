@@ -23,7 +23,14 @@ import type { LocationIndex } from '../../store/location-index.ts'
 import type { ArtifactKey } from '../../store/partition-key.ts'
 import { orRefusal, orThrow, ReadFailure } from '../../store/read-failure.ts'
 import { CONTENTS_FORMAT } from '../archive/inventory.ts'
-import { ContentsStore, HOLDS, READS, SUMMARY, type Summary, summaryKey } from './contents-store.ts'
+import {
+  ContentsStore,
+  type ContentsSummary,
+  HOLDS,
+  READS,
+  SUMMARY,
+  summaryKey,
+} from './contents-store.ts'
 import { type ContentsUpdateParts, updateContents } from './contents-update.ts'
 import { DependentVersions } from './dependent-versions.ts'
 import type { Inventories } from './inventories.ts'
@@ -58,7 +65,10 @@ const CATCH_UP_WAIT_MS = 500
 const INCOMPLETE_NAMES_MAX = 100
 
 /** An artifact with its catalog entry (`line`), its summary in this index, or both. */
-type ArtifactState = ArtifactKey & { readonly line?: CatalogEntry; readonly summary?: Summary }
+type ArtifactState = ArtifactKey & {
+  readonly line?: CatalogEntry
+  readonly summary?: ContentsSummary
+}
 
 type IndexState = {
   readonly coverage: Coverage
@@ -99,7 +109,7 @@ export class ContentsIndex {
       libraries: (repository) => this.#sharedLibraries(repository),
       pause: () => this.#pause(),
       onMissing: (poms, holder) =>
-        this.#fetcher.want(poms, idsOf(holder.artifactDirectory).groupId),
+        this.#fetcher.enqueue(poms, idsOf(holder.artifactDirectory).groupId),
     }
     this.#indexer = new Indexer(parts, {
       update: (request) => orRefusal(updateContents(updateParts, request)),
@@ -282,9 +292,9 @@ export class ContentsIndex {
     const hosted = new Set(this.#parts.repositories.hosted().map(({ name }) => name))
     const [lines, summarized] = await Promise.all([
       this.#parts.catalog.select((it) => it.versions > 0 && hosted.has(it.repository)),
-      this.store.everywhere(SUMMARY, ({ rest, value }) => {
+      this.store.scanAllBuckets(SUMMARY, ({ rest, value }) => {
         const [artifactDirectory = '', repository = ''] = rest.split(':')
-        return { artifactDirectory, repository, summary: decodeJson<Summary>(value) }
+        return { artifactDirectory, repository, summary: decodeJson<ContentsSummary>(value) }
       }),
     ])
     const all = new Map<string, ArtifactState>()
@@ -354,7 +364,7 @@ function isOutdated({ line, summary }: ArtifactState): boolean {
 }
 
 /** Counts the versions that are indexed in the current format. */
-function countIndexed(summary: Summary | undefined): number {
+function countIndexed(summary: ContentsSummary | undefined): number {
   return summary?.format === CONTENTS_FORMAT ? summary.versions - (summary.outdated ?? 0) : 0
 }
 

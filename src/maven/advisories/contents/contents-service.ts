@@ -21,7 +21,7 @@ import {
 } from '../../read/stored-versions.ts'
 import { withPublicUpstreams } from '../../repositories/public-proxies.ts'
 import type { Member } from '../../repositories/repository.ts'
-import { notHere } from '../../search/details/artifact-details.ts'
+import { notFoundRefusal } from '../../search/details/artifact-details.ts'
 import { orRefusal, ReadFailure } from '../../store/read-failure.ts'
 import { readWholeVersion } from '../../store/whole-versions.ts'
 import { analyse } from './analyser.ts'
@@ -190,7 +190,9 @@ export class ContentsService {
     const libraries = new StoredLibraries(this.#parts)
     const { inventories } = this.#parts
     const packagesOfLibrary = async ({ groupId, artifactId }: Ids) => {
-      const versions = sortVersions((await libraries.everywhere({ groupId, artifactId })).keys())
+      const versions = sortVersions(
+        (await libraries.filesInAllRepositories({ groupId, artifactId })).keys(),
+      )
       for (const version of versions.slice(-VERSIONS_TRIED_MAX).reverse()) {
         const gav = { groupId, artifactId, version }
         const jar = fileOfKind(await libraries.files(gav), 'jar')
@@ -217,8 +219,8 @@ export class ContentsService {
    * Filters `g:a` names to the libraries that occur in the index. Much cheaper than calling
    * `holdings` for each.
    */
-  occurring(libraries: Iterable<string>): AsyncResult<readonly string[]> {
-    return orRefusal(this.index.store.withPostings(HOLDS, libraries))
+  filterIndexed(libraries: Iterable<string>): AsyncResult<readonly string[]> {
+    return orRefusal(this.index.store.namesWithPostings(HOLDS, libraries))
   }
 
   holdings(
@@ -264,7 +266,7 @@ export class ContentsService {
         return ok({ origin, own: { groupId, artifactId, version }, content })
       }
     }
-    return err(notHere(name))
+    return err(notFoundRefusal(name))
   }
 
   /**
@@ -281,7 +283,7 @@ export class ContentsService {
       const indexed = await index.analysis(key, own.version, entry)
       if (indexed !== undefined && (await areCurrent(libraries, indexed.inputs))) return indexed
     }
-    if (entry?.hasInventories) inventories.remember(await index.inventories(key, own.version))
+    if (entry?.hasInventories) inventories.addToCache(await index.inventories(key, own.version))
     await refresh()
     const work = async () => {
       const { subject } = await subjectOf(this.#parts, own, content)
@@ -311,7 +313,7 @@ export class ContentsService {
     work: (libraries: StoredLibraries) => Promise<T>,
     libraries = new StoredLibraries(this.#parts),
   ) {
-    const result = await this.#analysisSlots.take(() => work(libraries))
+    const result = await this.#analysisSlots.run(() => work(libraries))
     if (result !== undefined) return result
     throw new ReadFailure(refusal('unavailable', 'Too many jars are being analysed. Try again.'))
   }

@@ -34,14 +34,14 @@ import { BUCKETS, bucketOf, postingKey } from '../../search/index-store.ts'
 import type { ArtifactKey } from '../../store/partition-key.ts'
 import { orThrow, ReadFailure } from '../../store/read-failure.ts'
 import { pagesIn } from '../../store/walk.ts'
-import type { Analysis, Placed } from './analysis.ts'
+import type { Analysis, WithPlaces } from './analysis.ts'
 import { organisationOf } from './names.ts'
 
 /**
  * Index state of an artifact. `versions`, `files` and `updatedMs` equal the catalog's values when
  * the artifact is fully indexed.
  */
-export type Summary = {
+export type ContentsSummary = {
   readonly versions: number
   readonly files: number
   readonly updatedMs: number
@@ -178,7 +178,7 @@ function mapChain<T extends { chain: readonly string[] }>(item: T, from: string,
 }
 
 /** One occurrence of a library in a list. The value of a `holds` posting is an array of these. */
-export type Way = Placed<Pick<Component, 'evidence' | 'chain'>>
+export type Occurrence = WithPlaces<Pick<Component, 'evidence' | 'chain'>>
 
 /** Returns the operations that write a list's `holds`, `awaits` and `reads` postings. */
 export function postingsOfList(key: ArtifactKey, digest: string, list: Analysis): MapOperation[] {
@@ -198,7 +198,7 @@ export function postingsOfList(key: ArtifactKey, digest: string, list: Analysis)
     Map.groupBy([...list.components, ...fileNameMatches, ...classes], formatGav),
     ([name, all]) => {
       const occurrences = all.map(
-        ({ evidence, chain, places }): Way => ({ evidence, chain, places }),
+        ({ evidence, chain, places }): Occurrence => ({ evidence, chain, places }),
       )
       return { term: `${HOLDS}${name}`, value: encodeJson(occurrences) }
     },
@@ -213,7 +213,7 @@ export function postingsOfList(key: ArtifactKey, digest: string, list: Analysis)
   })
 }
 
-export function pack(value: object): Uint8Array {
+export function compressJson(value: object): Uint8Array {
   return gzipSync(encodeJson(value))
 }
 
@@ -231,9 +231,9 @@ export class ContentsStore {
     this.#space = space
   }
 
-  async summary(key: ArtifactKey): Promise<Summary | undefined> {
+  async summary(key: ArtifactKey): Promise<ContentsSummary | undefined> {
     const value = await this.#get(key, summaryKey(key))
-    return value && decodeJson<Summary>(value)
+    return value && decodeJson<ContentsSummary>(value)
   }
 
   /** Reads a version's analysis. Returns undefined if a newer analysis has replaced its lists. */
@@ -252,7 +252,7 @@ export class ContentsStore {
   }
 
   async versions(key: ArtifactKey): Promise<Map<string, VersionEntry>> {
-    const entries = await this.below(key, 'version')
+    const entries = await this.entriesOf(key, 'version')
     return new Map(entries.map(({ rest, value }) => [rest, decodeJson<VersionEntry>(value)]))
   }
 
@@ -275,7 +275,7 @@ export class ContentsStore {
   }
 
   /** Returns the artifact's entries of one kind. `rest` is the version or the digest. */
-  below(key: ArtifactKey, kind: 'version' | 'list') {
+  entriesOf(key: ArtifactKey, kind: 'version' | 'list') {
     return this.#scan(bucketOf(key.artifactDirectory), contentsKey(kind, key, ''), (it) => it)
   }
 
@@ -283,7 +283,7 @@ export class ContentsStore {
    * Maps the entries with `prefix` in all buckets through `read`, and omits undefined results. Raw
    * entries are released page by page, because there may be one for every artifact.
    */
-  async everywhere<T>(prefix: string, read: (entry: Scanned) => T | undefined): Promise<T[]> {
+  async scanAllBuckets<T>(prefix: string, read: (entry: Scanned) => T | undefined): Promise<T[]> {
     return (await Promise.all(BUCKETS.map((bucket) => this.#scan(bucket, prefix, read)))).flat()
   }
 
@@ -291,7 +291,7 @@ export class ContentsStore {
    * Returns the names that have a posting of this kind. A name is an artifactId for `AWAITS`, and
    * otherwise `g:a` or `g:a:v`. Names that sort between two adjacent keys cost no further read.
    */
-  async withPostings(kind: PostingKind, names: Iterable<string>): Promise<string[]> {
+  async namesWithPostings(kind: PostingKind, names: Iterable<string>): Promise<string[]> {
     const prefixes = Array.from(names, (name) => `${kind}${name}:`).sort()
     const found = new Set<string>()
     const search = async (bucket: string) => {

@@ -22,11 +22,11 @@ import { type Analysis, worstGapOf } from './analysis.ts'
 import { areCurrent } from './analysis-inputs.ts'
 import {
   type ContentsStore,
+  type ContentsSummary,
+  compressJson,
   contentsKey,
   listsOf,
-  pack,
   postingsOfList,
-  type Summary,
   summaryKey,
   UNPACKED_BYTES_MAX,
   type VersionEntry,
@@ -172,7 +172,7 @@ class ContentsUpdate {
   async #analyse(version: string, content: VersionContent, indexed: VersionEntry | undefined) {
     const { index, inventories } = this.#parts
     if (indexed?.hasInventories && !this.#request.isRebuilt) {
-      inventories.remember(await index.inventories(this.#key, version))
+      inventories.addToCache(await index.inventories(this.#key, version))
     }
     const own = { ...idsOf(this.#key.artifactDirectory), version }
     const { subject, scanned } = await subjectOf(this.#parts, own, content)
@@ -196,7 +196,7 @@ class ContentsUpdate {
     for (const [digest, list] of lists) {
       if (this.#lists.has(digest)) continue
       await this.#write([
-        { kind: 'put', sortKey: contentsKey('list', key, digest), value: pack(list) },
+        { kind: 'put', sortKey: contentsKey('list', key, digest), value: compressJson(list) },
         ...postingsOfList(key, digest, list),
       ])
       this.#lists.add(digest)
@@ -223,7 +223,7 @@ class ContentsUpdate {
   async #finish(): Promise<void> {
     const { index } = this.#parts
     const mayHaveOrphans = this.#request.isRebuilt || this.#writer.wasInterrupted
-    const storedLists = mayHaveOrphans ? await index.below(this.#key, 'list') : []
+    const storedLists = mayHaveOrphans ? await index.entriesOf(this.#key, 'list') : []
     const storedDigests = storedLists.map(({ rest }) => rest)
     const inUse = this.#listsInUse()
     for (const digest of new Set([...this.#lists, ...storedDigests])) {
@@ -292,7 +292,7 @@ function entryOf(
   }
 }
 
-function summaryOf(byVersion: ReadonlyMap<string, VersionEntry>): Summary {
+function summaryOf(byVersion: ReadonlyMap<string, VersionEntry>): ContentsSummary {
   const entries = [...byVersion.values()]
   const count = (weight: GapWeight) => entries.filter(({ worstGap }) => worstGap === weight).length
   const catalogued = entries.filter(({ files }) => files > 0)
@@ -321,6 +321,6 @@ function summaryOf(byVersion: ReadonlyMap<string, VersionEntry>): Summary {
 function packInventories(scanned: ReadonlyMap<string, Inventory>): Uint8Array | undefined {
   const fatJars = [...scanned].filter(([, it]) => it.archives.length > 1 || it.packages.length > 1)
   if (fatJars.length === 0 || encodeJson(fatJars).length > UNPACKED_BYTES_MAX) return undefined
-  const packed = pack(fatJars)
+  const packed = compressJson(fatJars)
   return packed.length <= VALUE_BYTES_MAX ? packed : undefined
 }

@@ -5,7 +5,7 @@
 import { Batcher } from '../../../base/batcher.ts'
 import { idsOf } from '../../policy/access/scope.ts'
 import type { UpdateRequest } from '../../search/artifact-update.ts'
-import { UPDATES_AT_ONCE_MAX } from '../../search/indexer.ts'
+import { CONCURRENT_UPDATES_MAX } from '../../search/indexer.ts'
 import {
   AWAITS,
   type ContentsStore,
@@ -27,10 +27,10 @@ export class DependentVersions {
     const batcherOf = (kind: PostingKind) =>
       new Batcher<string, boolean>({
         run: async (names) => {
-          const found = await index.withPostings(kind, names)
+          const found = await index.namesWithPostings(kind, names)
           return names.map((name) => found.includes(name))
         },
-        itemsMax: UPDATES_AT_ONCE_MAX,
+        itemsMax: CONCURRENT_UPDATES_MAX,
         gather: () => sleep(0),
       })
     this.#index = index
@@ -87,7 +87,7 @@ export class DependentVersions {
     prefix: string,
     matches: (fields: readonly string[]) => boolean,
   ): Promise<UpdateRequest[]> {
-    const postings = await this.#index.everywhere(prefix, ({ rest }) => {
+    const postings = await this.#index.scanAllBuckets(prefix, ({ rest }) => {
       const fields = rest.split(':')
       const [artifactDirectory = '', repository = '', list = ''] = fields.slice(-3)
       return matches(fields) ? { artifactDirectory, repository, list } : undefined

@@ -10,7 +10,7 @@ import { artifactDirectoryOf } from '../../policy/access/scope.ts'
 import { fileOfKind, type VersionFile } from '../../read/stored-versions.ts'
 import { orThrow } from '../../store/read-failure.ts'
 import type { ArtifactStore } from '../../store/store.ts'
-import { type Gap, joinPlaces, type Placed } from './analysis.ts'
+import { type Gap, joinPlaces, type WithPlaces } from './analysis.ts'
 import { isIndexable } from './names.ts'
 import type { RuntimeDependency } from './runtime-dependencies.ts'
 import type { StoredLibraries } from './stored-libraries.ts'
@@ -18,7 +18,7 @@ import type { StoredLibraries } from './stored-libraries.ts'
 /**
  * Reads the runtime requests from a version's Gradle module metadata. Rejects with `ReadFailure`.
  */
-export async function moduleAmong(
+export async function readModuleRequests(
   store: ArtifactStore,
   files: readonly VersionFile[],
 ): Promise<readonly ModuleRequest[] | 'absent' | 'damaged'> {
@@ -39,7 +39,7 @@ export async function gradleDifferences(
 ): Promise<Gap[]> {
   const chosen = Map.groupBy(dependencies, ({ file }) => artifactDirectoryOf(file))
   const gaps: Gap[] = []
-  const compare = (request: ModuleRequest, { places }: Placed<object>) => {
+  const compare = (request: ModuleRequest, { places }: WithPlaces<object>) => {
     const byMaven = chosen.get(artifactDirectoryOf(request)) ?? []
     const files = byMaven.map(({ file }) => file)
     const text = differenceOf(request, files)
@@ -53,7 +53,7 @@ export async function gradleDifferences(
   for (const request of requests) compare(request, {})
   for (const { file, declared, placesBelow: places } of dependencies) {
     for (const gav of declared) compare({ ...gav, kind: 'constraint', isStrict: false }, { places })
-    const module = await moduleAmong(libraries.store, await libraries.files(file))
+    const module = await readModuleRequests(libraries.store, await libraries.files(file))
     if (module === 'damaged') {
       const text = `the module metadata of ${formatGav(file)} is damaged or too large`
       gaps.push({ text, places })

@@ -10,8 +10,14 @@ import { decodeJson } from '../../../base/json.ts'
 import { formatGav } from '../../model/coordinates.ts'
 import { type Ids, idsOf, type Scope } from '../../policy/access/scope.ts'
 import type { ArtifactKey } from '../../store/partition-key.ts'
-import { mayRead, merged } from './analysis.ts'
-import { type ContentsStore, HOLDS, summaryKey, type Way, withVersion } from './contents-store.ts'
+import { mayRead, mergeOccurrences } from './analysis.ts'
+import {
+  type ContentsStore,
+  HOLDS,
+  type Occurrence,
+  summaryKey,
+  withVersion,
+} from './contents-store.ts'
 
 /** A library version that occurs in one stored list of a hosted artifact. */
 export type Holding = Ids & {
@@ -19,7 +25,7 @@ export type Holding = Ids & {
   readonly artifact: ArtifactKey
   readonly list: string
   /** The occurrences that the caller may see. Never empty. */
-  readonly ways: readonly Way[]
+  readonly occurrences: readonly Occurrence[]
 }
 
 /** A hosted version that contains a library. `updatedMs` is the time of its newest file. */
@@ -58,16 +64,16 @@ export async function holdingsOf(
 ): Promise<Holding[]> {
   const isIncluded = new Map<string, boolean>()
   // Most postings of a library have one of a few values, so decode each value once and share it.
-  const occurrencesByJson = new Map<string, readonly Way[]>()
+  const occurrencesByJson = new Map<string, readonly Occurrence[]>()
   const decodeOccurrences = (value: Uint8Array) => {
     const json = text(value)
     const occurrences =
       occurrencesByJson.get(json) ??
-      decodeJson<Way[]>(value).filter((occurrence) => mayRead(scope.principal, occurrence))
+      decodeJson<Occurrence[]>(value).filter((occurrence) => mayRead(scope.principal, occurrence))
     if (occurrencesByJson.size < CACHED_OCCURRENCES_MAX) occurrencesByJson.set(json, occurrences)
     return occurrences
   }
-  return index.everywhere(`${HOLDS}${groupId}:${artifactId}:`, ({ rest, value }) => {
+  return index.scanAllBuckets(`${HOLDS}${groupId}:${artifactId}:`, ({ rest, value }) => {
     const [version = '', artifactDirectory = '', repository = '', list = ''] = rest.split(':')
     const artifact = { artifactDirectory, repository }
     if (!isIncluded.has(version)) isIncluded.set(version, includes(version))
@@ -75,7 +81,7 @@ export async function holdingsOf(
     const occurrences = decodeOccurrences(value)
     return occurrences.length === 0
       ? undefined
-      : { groupId, artifactId, version, artifact, list, ways: occurrences }
+      : { groupId, artifactId, version, artifact, list, occurrences }
   })
 }
 
@@ -119,17 +125,17 @@ export function holdersIn({ versions, ...shared }: HolderGroup): Holder[] {
 function mergeHoldings(holdings: readonly Holding[]): readonly Holding[] {
   if (holdings.length < 2) return holdings
   return [...Map.groupBy(holdings, formatGav).values()].flatMap(([first, ...others]) =>
-    first ? { ...first, ways: [first, ...others].flatMap((it) => it.ways) } : [],
+    first ? { ...first, occurrences: [first, ...others].flatMap((it) => it.occurrences) } : [],
   )
 }
 
 /** Returns the library match, with the chain that leads from the holder to the library. */
 export function matchOf({ holding, version: holderVersion }: Holder): Match {
-  const { groupId, artifactId, version, ways: occurrences } = holding
+  const { groupId, artifactId, version, occurrences } = holding
   const components = occurrences.map((occurrence) =>
     withVersion({ groupId, artifactId, version, ...occurrence }, holderVersion),
   )
-  const best = merged(components)
+  const best = mergeOccurrences(components)
   assert(best !== undefined, 'an indexed library has no dependency path')
   return { ...best, groupId: groupId || undefined }
 }

@@ -16,21 +16,21 @@ import { formatGav, type Gav } from '../../model/coordinates.ts'
 import { baseVersionOf } from '../../model/version.ts'
 import { artifactDirectoryOf } from '../../policy/access/scope.ts'
 import { fileOfKind } from '../../read/stored-versions.ts'
-import { joinPlaces, type Placed } from './analysis.ts'
+import { joinPlaces, type WithPlaces } from './analysis.ts'
 import type { AnalysisDraft } from './analysis-draft.ts'
 import type { Inventories } from './inventories.ts'
 import {
+  findByFileName,
   isFileOf,
   isIndexable,
   isSameArtifact,
   organisationOf,
-  ownAmong,
   parseFileName,
   parseGav,
   shortPackage,
 } from './names.ts'
 import { isNamedAfter, isWithin, ownPackages } from './packages.ts'
-import type { Copy, StoredLibraries } from './stored-libraries.ts'
+import type { StoredCopy, StoredLibraries } from './stored-libraries.ts'
 
 export type IdentifierParts = {
   readonly libraries: StoredLibraries
@@ -38,7 +38,7 @@ export type IdentifierParts = {
 }
 
 /** The context of an archive: the chain that leads to it, and the permissions needed to see it. */
-export type Position = Placed<{
+export type ArchivePosition = WithPlaces<{
   readonly chain: readonly string[]
   /** The coordinates under which the archive is stored or required. */
   readonly own?: Gav | undefined
@@ -50,7 +50,7 @@ export type Position = Placed<{
 type Archive = Inventory['archives'][number]
 
 /** Coordinates that identify an archive as a whole, with the evidence for them. */
-type Identity = Placed<
+type Identity = WithPlaces<
   Gav & { readonly evidence: Evidence; readonly isFromUpstream?: boolean | undefined }
 >
 
@@ -69,23 +69,23 @@ const LIBRARY_FILE = /(?<!-(?:sources|javadoc))\.jar$/i
  */
 const PACKAGES_NAMED_MAX = 500
 
-export class Identifier {
+export class LibraryIdentifier {
   readonly #parts: IdentifierParts
   readonly #draft: AnalysisDraft
-  readonly #expected: Placed<Gav>[]
+  readonly #expected: WithPlaces<Gav>[]
 
   /**
    * `expected` lists the dependencies and SBOM components. They supply the groupId of a jar that is
    * known only by its file name.
    */
-  constructor(parts: IdentifierParts, draft: AnalysisDraft, expected: readonly Placed<Gav>[]) {
+  constructor(parts: IdentifierParts, draft: AnalysisDraft, expected: readonly WithPlaces<Gav>[]) {
     this.#parts = parts
     this.#draft = draft
     this.#expected = [...expected]
   }
 
   /** Adds a file with all its nested archives and gaps. Rejects with `ReadFailure`. */
-  async addFile(inventory: Inventory, position: Position): Promise<void> {
+  async addFile(inventory: Inventory, position: ArchivePosition): Promise<void> {
     const { chain: parentChain, places } = position
     for (const [index, gap] of inventory.gaps.entries()) {
       const weight = inventory.isAborted && index === 0 ? 'aborted' : undefined
@@ -108,7 +108,11 @@ export class Identifier {
     }
   }
 
-  async #addArchive(archive: Archive, copies: readonly Copy[], position: Position): Promise<void> {
+  async #addArchive(
+    archive: Archive,
+    copies: readonly StoredCopy[],
+    position: ArchivePosition,
+  ): Promise<void> {
     const { chain, places, own, builtWith = [] } = position
     const declared = archive.declared
       .map(parseGav)
@@ -191,7 +195,7 @@ export class Identifier {
   #addUnidentifiedArchive(
     archive: Archive,
     unknownPackages: readonly string[],
-    { chain, places }: Position,
+    { chain, places }: ArchivePosition,
   ): boolean {
     const name = chain.at(-1) ?? ''
     const suggested = parseFileName(name)
@@ -207,7 +211,10 @@ export class Identifier {
     return true
   }
 
-  #addUnidentifiedClasses(unknownPackages: readonly string[], { chain, places }: Position): void {
+  #addUnidentifiedClasses(
+    unknownPackages: readonly string[],
+    { chain, places }: ArchivePosition,
+  ): void {
     for (const [organisation, all] of Map.groupBy(unknownPackages, organisationOf)) {
       this.#draft.addUnidentified({
         chain: [...chain, `classes in ${organisation}`],
@@ -237,8 +244,8 @@ export async function storedPackages(
  */
 function isOverruled(
   declared: Gav,
-  copies: readonly Copy[],
-  { own, isFromUpstream }: Position,
+  copies: readonly StoredCopy[],
+  { own, isFromUpstream }: ArchivePosition,
 ): boolean {
   if (own !== undefined && isSameArtifact(declared, own)) {
     const version = baseVersionOf(declared.version).replace(/-SNAPSHOT$/, '')
@@ -256,13 +263,13 @@ function isOverruled(
  */
 function identitiesOf(
   declared: readonly Gav[],
-  copies: readonly Copy[],
-  position: Position,
+  copies: readonly StoredCopy[],
+  position: ArchivePosition,
 ): Identity[] {
   const { own, chain, isFromUpstream } = position
   const name = chain.at(-1) ?? ''
-  const named = own ?? ownAmong(declared, name)
-  const isNamed = (copy: Copy) => named !== undefined && formatGav(copy) === formatGav(named)
+  const named = own ?? findByFileName(declared, name)
+  const isNamed = (copy: StoredCopy) => named !== undefined && formatGav(copy) === formatGav(named)
   const identities: Identity[] = []
   if (named !== undefined) {
     const namedCopies = copies.filter(isNamed)
@@ -278,7 +285,7 @@ function identitiesOf(
     const upstream = versions.filter((it) => it.isFromUpstream)
     const candidates =
       upstream.length > 0 ? upstream : versions.filter((it) => !isSameArtifact(it, own))
-    const copy = ownAmong(candidates, name) ?? candidates[0]
+    const copy = findByFileName(candidates, name) ?? candidates[0]
     if (copy && !candidates.some(isNamed)) identities.push({ ...copy, evidence: 'checksum' })
   }
   return identities

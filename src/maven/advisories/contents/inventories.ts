@@ -66,7 +66,7 @@ export class Inventories {
   /**
    * Adds inventories to the cache, each with its file's SHA-256. Ignores those in another format.
    */
-  remember(inventories: Iterable<readonly [string, Inventory]>): void {
+  addToCache(inventories: Iterable<readonly [string, Inventory]>): void {
     for (const [digest, each] of inventories) {
       if (each.format === CONTENTS_FORMAT) this.#cache.set(`${digest}:${each.name}`, each)
     }
@@ -78,8 +78,8 @@ export class Inventories {
    */
   async of(archive: StoredArchive): Promise<Inventory> {
     const key = `${archive.digest}:${archive.name}`
-    const read = async () => this.#cache.get(key) ?? this.#scans.take(() => this.#scan(archive))
-    const inventory = await this.#inFlight.of(key, read)
+    const read = async () => this.#cache.get(key) ?? this.#scans.run(() => this.#scan(archive))
+    const inventory = await this.#inFlight.run(key, read)
     if (inventory !== undefined) return inventory
     throw new ReadFailure(refusal('unavailable', 'Too many jars are being read. Try again.'))
   }
@@ -91,7 +91,7 @@ export class Inventories {
         sizeBytes,
         pieces: copyPieces(pieces(this.#store.blobs, from)),
       })
-      this.remember([[digest, inventory]])
+      this.addToCache([[digest, inventory]])
       return inventory
     } catch (cause) {
       if (!(cause instanceof ReadFailure) || cause.refusal.kind !== 'corrupt') throw cause

@@ -9,11 +9,11 @@ import { artifactDirectoryOf } from '../../policy/access/scope.ts'
 import { readVersion } from '../../read/stored-versions.ts'
 import { orThrow } from '../../store/read-failure.ts'
 import { CONTENTS_FORMAT } from '../archive/inventory.ts'
-import type { Subject } from './analyser.ts'
+import type { AnalysisSubject } from './analyser.ts'
 import { mayRead } from './analysis.ts'
 import type { IdentifierParts } from './identifier.ts'
-import { isSameArtifact, ownAmong, parseGav } from './names.ts'
-import { descriptionsOf } from './version-subject.ts'
+import { findByFileName, isSameArtifact, parseGav } from './names.ts'
+import { readVersionDescriptors } from './version-subject.ts'
 
 /** A file on the caller's machine. `as` holds the coordinates that the caller states for it. */
 export type LocalFile = { readonly inventory: Inventory; readonly as?: Gav | undefined }
@@ -26,7 +26,7 @@ export async function localSubjectOf(
   { libraries, inventories }: IdentifierParts,
   principal: Principal,
   { inventory, as }: LocalFile,
-): Promise<Subject> {
+): Promise<AnalysisSubject> {
   const { name, sha1, pom, archives, format = 0 } = inventory
   const stated = as ?? (pom && parseGav(pom.artifact))
   const allCopies = sha1 ? await libraries.copiesOf(sha1) : []
@@ -36,11 +36,11 @@ export async function localSubjectOf(
   const others = as ? [] : copies.filter((it) => it.isFromUpstream || !isSameArtifact(it, stated))
   const copy =
     copies.find((it) => stated && formatGav(it) === formatGav(stated)) ??
-    ownAmong(others, name) ??
+    findByFileName(others, name) ??
     others[0]
   const key = copy && { repository: copy.repository, artifactDirectory: artifactDirectoryOf(copy) }
   const files = key ? orThrow(await readVersion(libraries.store, key, copy.version)) : []
-  const { gaps, ...descriptors } = await descriptionsOf(
+  const { gaps, ...descriptors } = await readVersionDescriptors(
     { store: libraries.store, inventories },
     files,
   )

@@ -39,7 +39,7 @@ export function parseFileName(path: string): Omit<Gav, 'groupId'> | undefined {
 }
 
 /** Returns the declared library that the file is named after, if any. */
-export function ownAmong<T extends Gav>(declared: readonly T[], path: string): T | undefined {
+export function findByFileName<T extends Gav>(declared: readonly T[], path: string): T | undefined {
   const stem = stemOf(path)
   const named = declared
     .filter(({ artifactId }) => stem.includes(artifactId))
@@ -77,10 +77,10 @@ export const SHARED_ROOT =
  */
 export function organisationOf(name: string): string {
   if (SHARED_ROOT.test(name)) return firstSegments(name, 3)
-  return firstSegments(name, isDomain(name) ? 2 : 1)
+  return firstSegments(name, isReverseDomain(name) ? 2 : 1)
 }
 
-export function isDomain(name: string): boolean {
+export function isReverseDomain(name: string): boolean {
   return /^(?:[a-z]{2,3}|info|javax?|jakarta)\./.test(name)
 }
 

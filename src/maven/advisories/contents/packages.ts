@@ -1,6 +1,6 @@
 /** Heuristics that attribute Java packages to libraries by name. */
 import type { Ids } from '../../policy/access/scope.ts'
-import { isDomain, organisationOf, SHARED_ROOT } from './names.ts'
+import { isReverseDomain, organisationOf, SHARED_ROOT } from './names.ts'
 
 /**
  * Packages of popular libraries that differ from their groupId. Keys are `groupId` or
@@ -69,9 +69,10 @@ function belongsToOrganisation({ groupId, artifactId }: Ids, name: string): bool
   const packageOrganisation = organisationOf(name)
   if (groupOrganisation === packageOrganisation) return true
   const word = lastWordOf(packageOrganisation)
-  if (!isDomain(name)) return [...groupId.split('.'), artifactId].map(lastWordOf).includes(word)
+  if (!isReverseDomain(name))
+    return [...groupId.split('.'), artifactId].map(lastWordOf).includes(word)
   const [sharedRoot = ''] = SHARED_ROOT.exec(name) ?? []
-  const hasCompatibleRoot = !isDomain(groupId) || groupId.startsWith(sharedRoot)
+  const hasCompatibleRoot = !isReverseDomain(groupId) || groupId.startsWith(sharedRoot)
   return hasCompatibleRoot && lastWordOf(groupOrganisation).startsWith(word)
 }
 

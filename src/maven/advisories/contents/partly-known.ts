@@ -1,15 +1,15 @@
 /** Lists the hosted versions that have gaps. */
 import { GAP_WEIGHTS } from '../../../api-types/advisories-text.ts'
-import type { PartlyKnown } from '../../../api-types/contents.ts'
+import type { PartlyAnalysedVersion } from '../../../api-types/contents.ts'
 import { describeDoubts } from '../../../api-types/contents-text.ts'
 import type { Principal } from '../../../slice/index.ts'
 import { formatGav } from '../../model/coordinates.ts'
 import { idsOf } from '../../policy/access/scope.ts'
 import type { ArtifactKey } from '../../store/partition-key.ts'
 import { visibleTo } from './analysis.ts'
-import type { ContentsStore, Summary } from './contents-store.ts'
+import type { ContentsStore, ContentsSummary } from './contents-store.ts'
 
-export type SummarisedArtifact = ArtifactKey & { readonly summary: Summary }
+export type SummarisedArtifact = ArtifactKey & { readonly summary: ContentsSummary }
 
 /**
  * Returns up to `limit` versions, ordered by worst gap and then by most recent deploy. Rejects with
@@ -19,9 +19,9 @@ export async function partlyKnownVersions(
   index: ContentsStore,
   artifacts: readonly SummarisedArtifact[],
   { principal, limit }: { readonly principal: Principal; readonly limit: number },
-): Promise<PartlyKnown[]> {
+): Promise<PartlyAnalysedVersion[]> {
   const latestFirst = artifacts.toSorted((a, b) => b.summary.updatedMs - a.summary.updatedMs)
-  const found: PartlyKnown[] = []
+  const found: PartlyAnalysedVersion[] = []
   for (const worstGap of GAP_WEIGHTS) {
     for (const key of latestFirst.filter(({ summary }) => summary.byWorstGap?.[worstGap])) {
       if (found.length === limit) return found

@@ -49,7 +49,7 @@ export class PomFetcher {
    * organisation are never requested from an upstream, which would leak internal names: while a
    * repository is being imported, its own libraries are missing too.
    */
-  want(poms: readonly Gav[], groupId?: string): void {
+  enqueue(poms: readonly Gav[], groupId?: string): void {
     for (const gav of poms.filter(isIndexable)) {
       if (this.#queue.size >= QUEUE_LENGTH_MAX) break
       const isInternal =
@@ -87,7 +87,7 @@ export class PomFetcher {
     if (wasFetched) {
       const bytes = await readDescriptor(store, found.value)
       const pom = bytes.ok && bytes.value ? parseDeclaredPom(bytes.value) : undefined
-      if (pom?.ok && pom.value.parent !== undefined) this.want([pom.value.parent])
+      if (pom?.ok && pom.value.parent !== undefined) this.enqueue([pom.value.parent])
     }
     const hasQueriedUpstream = proxies.length > 0 && (!found.ok || wasFetched)
     if (hasQueriedUpstream) await sleep(PAUSE_MS)

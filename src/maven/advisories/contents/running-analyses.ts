@@ -16,7 +16,7 @@ import { areCurrent } from './analysis-inputs.ts'
 import type { ContentsStore } from './contents-store.ts'
 import type { Inventories, StoredArchive } from './inventories.ts'
 import type { StoredLibraries } from './stored-libraries.ts'
-import { descriptionsOf } from './version-subject.ts'
+import { readVersionDescriptors } from './version-subject.ts'
 
 export type Jars = Pick<RunningBuild, 'jar' | 'classPath'>
 
@@ -67,17 +67,17 @@ export class RunningAnalyses {
   async #analyse({ jar, classPath }: Jars, libraries: StoredLibraries): Promise<Analysis> {
     const { index, inventories } = this.#parts
     const own = gavOf(jar)
-    const files = (await libraries.everywhere(own, own.version)).get(own.version) ?? []
+    const files = (await libraries.filesInAllRepositories(own, own.version)).get(own.version) ?? []
     // The version may have been deleted or replaced by a newer build, so match by digest.
     const stored = newestBuild(files).find((it) => it.stored.record.sums.sha256 === jar.digest)
     if (stored !== undefined) {
       const key = { repository: stored.repository, artifactDirectory: artifactDirectoryOf(own) }
-      inventories.remember(await index.inventories(key, own.version))
+      inventories.addToCache(await index.inventories(key, own.version))
     }
     const name = stored ? inventories.archiveOf(stored).name : `${own.artifactId}.jar`
     const inventory = await inventories.of(archiveOf(jar, name))
     const siblings = files.filter(({ repository }) => repository === stored?.repository)
-    const { pom, gradle, sboms, gaps } = await descriptionsOf(this.#parts, siblings)
+    const { pom, gradle, sboms, gaps } = await readVersionDescriptors(this.#parts, siblings)
     const pinned = classPath?.map((each) => {
       const gav = gavOf(each)
       return { gav, archive: archiveOf(each, `${gav.artifactId}.jar`) }

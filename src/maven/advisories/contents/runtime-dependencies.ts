@@ -8,11 +8,11 @@ import type { ModuleRequest } from '../../dependencies/gradle-module.ts'
 import { scopesOf } from '../../dependencies/scopes.ts'
 import { type Coordinates, formatGav, type Gav } from '../../model/coordinates.ts'
 import { baseVersionOf, isSnapshot } from '../../model/version.ts'
-import { joinPlaces, type Placed } from './analysis.ts'
+import { joinPlaces, type WithPlaces } from './analysis.ts'
 import { isIndexable, isSameArtifact, parseGav } from './names.ts'
 import type { StoredLibraries } from './stored-libraries.ts'
 
-export type RuntimeDependency = Placed<{
+export type RuntimeDependency = WithPlaces<{
   readonly file: Coordinates
   /** `g:a:v` of each ancestor, starting with the direct dependency. */
   readonly chain: readonly string[]
@@ -23,7 +23,7 @@ export type RuntimeDependency = Placed<{
 
 export type RuntimeDependencies = {
   readonly dependencies: readonly RuntimeDependency[]
-  readonly gaps: readonly Placed<{ readonly text: string }>[]
+  readonly gaps: readonly WithPlaces<{ readonly text: string }>[]
   /** `artifactId:version` of each SNAPSHOT dependency. */
   readonly changing: readonly string[]
   /** The POMs and ranges on which the result depends. */

@@ -23,7 +23,7 @@ import { checksumTerm, postingsOf } from '../../search/index-store.ts'
 import { hasChecksum } from '../../search/search.ts'
 import { orThrow } from '../../store/read-failure.ts'
 import type { ArtifactStore } from '../../store/store.ts'
-import { type Input, joinPlaces, mayRead } from './analysis.ts'
+import { type AnalysisInput, joinPlaces, mayRead } from './analysis.ts'
 import { isSameArtifact } from './names.ts'
 
 export type LibraryParts = ResolverParts & { readonly space: MapSpace }
@@ -38,7 +38,7 @@ type LibraryView = {
 }
 
 /** A stored version that contains a file with a given checksum. */
-export type Copy = Gav & {
+export type StoredCopy = Gav & {
   readonly repository: string
   readonly places: string
   readonly isFromUpstream: boolean
@@ -72,7 +72,9 @@ export class StoredLibraries implements PomSource {
   readonly #files = new LRUCache<string, Promise<readonly VersionFile[]>>({
     max: CACHE_ENTRIES_MAX,
   })
-  readonly #copies = new LRUCache<string, Promise<readonly Copy[]>>({ max: CACHE_ENTRIES_MAX })
+  readonly #copies = new LRUCache<string, Promise<readonly StoredCopy[]>>({
+    max: CACHE_ENTRIES_MAX,
+  })
   /** Place of each requested POM, by its coordinates. The value is undefined for a missing POM. */
   readonly #places = new Map<string, string | undefined>()
 
@@ -95,7 +97,7 @@ export class StoredLibraries implements PomSource {
   }
 
   /** Reports whether the input was a cached upstream file that has since been evicted. */
-  async isEvicted(input: Input): Promise<boolean> {
+  async isEvicted(input: AnalysisInput): Promise<boolean> {
     const { repository, extension, classifier } = input
     if (repository === undefined || !this.isFromUpstream({ repository })) return false
     if (!this.#mayRead(repository)) return false
@@ -103,7 +105,7 @@ export class StoredLibraries implements PomSource {
   }
 
   /** Reads an artifact's files by version from all repositories, ignoring the resolution rules. */
-  async everywhere(ids: Omit<Gav, 'version'>, onlyVersion?: string) {
+  async filesInAllRepositories(ids: Omit<Gav, 'version'>, onlyVersion?: string) {
     const { store, repositories: all } = this.#parts
     const names = [...all.hosted(), ...all.proxies()].map(({ name }) => name)
     const repositories = names.filter((name) => name !== UNINDEXED)
@@ -127,7 +129,7 @@ export class StoredLibraries implements PomSource {
   }
 
   /** Returns a bounded sample of the versions that have a file with this SHA-1 or SHA-256. */
-  copiesOf(hex: string): Promise<readonly Copy[]> {
+  copiesOf(hex: string): Promise<readonly StoredCopy[]> {
     const cached = this.#copies.get(hex) ?? this.#findCopies(hex)
     this.#copies.set(hex, cached)
     return cached
@@ -147,7 +149,7 @@ export class StoredLibraries implements PomSource {
   }
 
   /** Returns the coordinates in an error message whose POMs were requested and are missing. */
-  missingIn(fault: string): string[] {
+  missingPomsIn(fault: string): string[] {
     const names = fault.match(/[\w.-]+:[\w.-]+:[^\s:]*[^\s:,)]/g) ?? []
     return names.filter((name) => this.#places.has(name) && this.#places.get(name) === undefined)
   }
@@ -185,9 +187,9 @@ export class StoredLibraries implements PomSource {
     return members.every(({ name }) => this.#mayRead(this.#placeIn(name, groupId))) ? versions : []
   }
 
-  async #findCopies(hex: string): Promise<readonly Copy[]> {
+  async #findCopies(hex: string): Promise<readonly StoredCopy[]> {
     const { store, space } = this.#parts
-    const copies: Copy[] = []
+    const copies: StoredCopy[] = []
     let postingCount = 0
     for await (const found of postingsOf(space, `${checksumTerm(hex)}:`)) {
       postingCount += 1

@@ -52,7 +52,7 @@ export async function suspectClasses(
     const group = artifactGroups.find((it) =>
       it.versions.some(({ version }) => version === highest),
     )
-    const occurrence = group?.holding.ways[0]
+    const occurrence = group?.holding.occurrences[0]
     if (group === undefined || occurrence === undefined) return []
     return {
       holder: `${group.groupId}:${group.artifactId}`,

@@ -13,11 +13,11 @@ import {
 import { bytesOf } from '../../store/content.ts'
 import { orThrow } from '../../store/read-failure.ts'
 import type { ArtifactStore } from '../../store/store.ts'
-import { listedIn, METADATA_BYTES_MAX } from '../archive/archive-facts.ts'
-import { promisesArchive } from '../archive/formats.ts'
-import type { Subject } from './analyser.ts'
+import { METADATA_BYTES_MAX, sbomComponentsOf } from '../archive/archive-facts.ts'
+import { hasArchiveExtension } from '../archive/formats.ts'
+import type { AnalysisSubject } from './analyser.ts'
 import type { Gap } from './analysis.ts'
-import { moduleAmong } from './gradle-differences.ts'
+import { readModuleRequests } from './gradle-differences.ts'
 import type { Inventories, StoredArchive } from './inventories.ts'
 
 type Parts = { readonly store: ArtifactStore; readonly inventories: Inventories }
@@ -38,9 +38,9 @@ export async function subjectOf(
   parts: Parts,
   own: Gav | undefined,
   { files, others }: VersionContent,
-): Promise<{ subject: Subject; scanned: ReadonlyMap<string, Inventory> }> {
+): Promise<{ subject: AnalysisSubject; scanned: ReadonlyMap<string, Inventory> }> {
   const { inventories } = parts
-  const { gaps, ...descriptors } = await descriptionsOf(parts, files, others)
+  const { gaps, ...descriptors } = await readVersionDescriptors(parts, files, others)
   const pomFile = fileOfKind(files, 'pom')
   const buildFiles = newestBuild(files)
   const scanned = new Map<string, Inventory>()
@@ -70,12 +70,12 @@ export async function subjectOf(
 
 /** Sorts archives first, so that the pages of a deployed site do not push them past `FILES_MAX`. */
 function archivesFirst(files: readonly PlacedFile[]): readonly PlacedFile[] {
-  const precedence = ({ place }: PlacedFile) => (promisesArchive(place.path) ? 0 : 1)
+  const precedence = ({ place }: PlacedFile) => (hasArchiveExtension(place.path) ? 0 : 1)
   return files.toSorted((a, b) => precedence(a) - precedence(b))
 }
 
 /** Reads the POM, the Gradle module metadata and the SBOMs among the files. */
-export async function descriptionsOf(
+export async function readVersionDescriptors(
   { store, inventories }: Parts,
   files: readonly VersionFile[],
   others: readonly PlacedFile[] = [],
@@ -83,7 +83,7 @@ export async function descriptionsOf(
   const pomFile = fileOfKind(files, 'pom')
   const pom = pomFile && orThrow(await readDescriptor(store, pomFile))
   const gaps: Gap[] = pomFile && !pom ? [{ text: 'its POM is damaged or too large' }] : []
-  const module = await moduleAmong(store, files)
+  const module = await readModuleRequests(store, files)
   if (module === 'damaged') gaps.push({ text: 'its module metadata is damaged or too large' })
   const expectsModule = pom !== undefined && hasGradleMarker(pom)
   if (module === 'absent' && expectsModule) {
@@ -107,5 +107,5 @@ async function readSbom(store: ArtifactStore, { sizeBytes, source }: StoredArchi
   if (sizeBytes > METADATA_BYTES_MAX) return { listed: [], fault: 'is too large' }
   const bytes = await bytesOf(store.blobs, await source())
   if (!bytes.ok && bytes.error.kind === 'corrupt') return { listed: [], fault: 'is damaged' }
-  return listedIn(orThrow(bytes))
+  return sbomComponentsOf(orThrow(bytes))
 }

@@ -2,7 +2,7 @@
  * Sends alerts for new advisories that affect running applications or recent releases, and counts
  * the findings in running applications.
  */
-import { commonName, firstOf, SEVERITIES } from '../../../api-types/advisories-text.ts'
+import { abbreviateList, commonName, SEVERITIES } from '../../../api-types/advisories-text.ts'
 import type { Job, Jobs } from '../../../base/jobs.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { type AuditRecorder, createPrincipal, type Metrics } from '../../../slice/index.ts'
@@ -18,7 +18,7 @@ import type { SetRecord } from '../osv/records.ts'
 import { loadIndex } from '../osv/set-index.ts'
 import type { SetUpdate } from '../osv/set-update.ts'
 import { findAll } from './finding-list.ts'
-import { type Alert, findNews } from './new-findings.ts'
+import { type Alert, findNewAlerts } from './new-findings.ts'
 
 export type AlertsOptions = {
   readonly advisories: AdvisoryStore
@@ -145,7 +145,7 @@ export class Alerts {
         releasedSinceMs: updatedMs - RECENT_RELEASE_MS,
         signal,
       }
-      const alerts = await findNews(contents, matcher, query)
+      const alerts = await findNewAlerts(contents, matcher, query)
       if (signal.aborted) return ok(undefined)
       await Promise.all(alerts.map((alert) => this.#send(alert)))
     }
@@ -169,7 +169,7 @@ export class Alerts {
       by: SERVER.name,
       action: 'alert',
       subject: `advisory ${commonName(advisory)}`,
-      detail: `${advisory.severity}, in ${firstOf([...new Set(hits)], 10)}`,
+      detail: `${advisory.severity}, in ${abbreviateList([...new Set(hits)], 10)}`,
       alert,
     })
   }

@@ -3,13 +3,13 @@ import type { Finding } from '../../../api-types/advisories.ts'
 import { allFindings, commonName, SEVERITIES } from '../../../api-types/advisories-text.ts'
 import type { Component, Contents } from '../../../api-types/contents.ts'
 import { describeChain, describeDoubts } from '../../../api-types/contents-text.ts'
-import type { Checked } from '../../../api-types/findings.ts'
+import type { AdvisoryCheck } from '../../../api-types/findings.ts'
 import { showCount } from '../../../base/text.ts'
 import { formatGav } from '../../model/coordinates.ts'
 import { compareAdvisories } from '../osv/advisory-set.ts'
 import type { Matcher } from '../osv/matcher.ts'
 
-export function check(matcher: Matcher, contents: Contents): Checked {
+export function checkContents(matcher: Matcher, contents: Contents): AdvisoryCheck {
   const { components, worstGap } = contents
   const itself = components.find(({ evidence }) => evidence === 'itself')
   const chains = new Map(components.map((it) => [formatGav(it), describeChain(it)]))
@@ -54,7 +54,7 @@ export function isOpen({ dismissal }: Finding): boolean {
  * Returns a warning about the artifact's open findings and unread content, or undefined if there
  * are none.
  */
-export function warningOn(artifact: string, checked: Checked): string | undefined {
+export function warningOn(artifact: string, checked: AdvisoryCheck): string | undefined {
   const { worstGap, doubts } = checked
   const isUnread = worstGap === 'aborted' || worstGap === 'unread'
   const sentences = [

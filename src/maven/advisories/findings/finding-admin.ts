@@ -3,7 +3,7 @@
  * page.
  */
 
-import type { SetStatus } from '../../../api-types/advisories.ts'
+import type { AdvisorySetStatus } from '../../../api-types/advisories.ts'
 import { type Contents, listGaps } from '../../../api-types/contents.ts'
 import type { Infer } from '../../../api-types/endpoint.ts'
 import * as api from '../../../api-types/findings.ts'
@@ -24,7 +24,7 @@ import { orRefusal } from '../../store/read-failure.ts'
 import { isIndexable, parseGav } from '../contents/names.ts'
 import { describeLibrary, type LibraryParts } from '../library/library-versions.ts'
 import type { Matcher } from '../osv/matcher.ts'
-import { check } from './checked.ts'
+import { checkContents } from './checked.ts'
 import { findAll } from './finding-list.ts'
 
 export type FindingsOptions = Pick<LibraryParts, 'advisories' | 'contents' | 'repositories'>
@@ -57,7 +57,7 @@ export function findingMethods(options: () => LibraryParts): AdminMethod[] {
     { principal, repository }: { principal: Principal; repository?: string | undefined },
     unchecked: T,
     work: (matcher: Matcher, scope: Scope) => AsyncResult<T>,
-  ): AsyncResult<T & { advisories?: SetStatus | undefined }> {
+  ): AsyncResult<T & { advisories?: AdvisorySetStatus | undefined }> {
     const scope = scopeOf(options().repositories, principal, repository)
     if (!scope.ok) return scope
     const matcher = await options().advisories.current()
@@ -76,7 +76,7 @@ export function findingMethods(options: () => LibraryParts): AdminMethod[] {
         const defaultParts = repository === undefined ? BOTH : HOSTED
         const parts = running ? RUNNING : defaultParts
         const find = () => orRefusal(findAll(options().contents, matcher, { scope, parts, signal }))
-        const pending = running ? find() : listings.take(find)
+        const pending = running ? find() : listings.run(find)
         const found = (await pending) ?? err(BUSY)
         if (signal.aborted) return err(refusal('unavailable', 'The node is stopping. Try again.'))
         if (!found.ok) return found
@@ -94,7 +94,7 @@ export function findingMethods(options: () => LibraryParts): AdminMethod[] {
     defineAdminMethod(listGaps, async ({ repository, limit }, { principal }) => {
       const scope = scopeOf(options().repositories, principal, repository)
       if (!scope.ok) return scope
-      return (await listings.take(() => options().contents.gaps(scope.value, limit))) ?? err(BUSY)
+      return (await listings.run(() => options().contents.gaps(scope.value, limit))) ?? err(BUSY)
     }),
 
     defineAdminMethod(getLibrary, async (input, { principal }) => {
@@ -104,8 +104,11 @@ export function findingMethods(options: () => LibraryParts): AdminMethod[] {
     }),
 
     defineAdminMethod(api.checkVersion, ({ repository, ...version }, { principal }) =>
-      withMatcher<api.Checked>({ principal, repository }, NOT_CHECKED, async (matcher, scope) =>
-        checkResult(matcher, await options().contents.ofCheckedVersion(scope, version)),
+      withMatcher<api.AdvisoryCheck>(
+        { principal, repository },
+        NOT_CHECKED,
+        async (matcher, scope) =>
+          checkResult(matcher, await options().contents.ofCheckedVersion(scope, version)),
       ),
     ),
 
@@ -117,7 +120,7 @@ export function findingMethods(options: () => LibraryParts): AdminMethod[] {
       if (as !== undefined && !(isIndexable(as) && formatGav(as) === name)) {
         return err(refusal('invalid', `"${name}" is not group:artifact:version.`))
       }
-      return withMatcher<api.Checked>(call, NOT_CHECKED, async (matcher, scope) =>
+      return withMatcher<api.AdvisoryCheck>(call, NOT_CHECKED, async (matcher, scope) =>
         checkResult(
           matcher,
           await options().contents.ofLocalFile(scope, { inventory: inventory.value, as }),
@@ -130,7 +133,7 @@ export function findingMethods(options: () => LibraryParts): AdminMethod[] {
         const running = await options().contents.running(scope, blueprint)
         if (!running.ok) return running
         const slices = running.value.slices.map(({ contents, ...slice }) => {
-          return { ...slice, ...check(matcher, contents) }
+          return { ...slice, ...checkContents(matcher, contents) }
         })
         return ok({ slices })
       }),
@@ -151,7 +154,7 @@ const CONFLICTING_FILTERS = refusal(
 )
 
 function checkResult(matcher: Matcher, contents: Result<Contents, Refusal>) {
-  return contents.ok ? ok(check(matcher, contents.value)) : contents
+  return contents.ok ? ok(checkContents(matcher, contents.value)) : contents
 }
 
 async function readInventory({ body }: AdminCall): AsyncResult<api.SentInventory> {

@@ -14,7 +14,7 @@ import type { ContentsService } from '../contents/contents-service.ts'
 import type { HolderGroup } from '../contents/holdings.ts'
 import { compareAdvisories } from '../osv/advisory-set.ts'
 import type { Matcher } from '../osv/matcher.ts'
-import { check, isOpen } from './checked.ts'
+import { checkContents, isOpen } from './checked.ts'
 import { hostedHolders } from './hosted-holders.ts'
 import { ARTIFACTS_SHOWN, LibraryTally } from './library-tally.ts'
 
@@ -48,7 +48,7 @@ export async function findAll(
   const running = parts.includes('running') ? orThrow(await contents.running(scope)) : undefined
   for (const slice of running?.slices ?? []) {
     const name = `${slice.blueprint}.${slice.slice}`
-    const checked = check(matcher, slice.contents)
+    const checked = checkContents(matcher, slice.contents)
     for (const { where: _, ...finding } of allFindings(checked)) tally.addRunning(finding, name)
     byLibrary.addRunning(allFindings(checked).filter(isOpen), name)
     if (checked.doubts.length > 0) runningIncomplete.add(name)

@@ -35,7 +35,7 @@ export async function* hostedHolders(
   const names = [...set.packages('low')]
   // A name with an empty groupId finds the unidentified jars that have such a file name.
   const namesWithoutGroup = new Set(names.map((name) => name.slice(name.indexOf(':'))))
-  const libraries = orThrow(await contents.occurring([...names, ...namesWithoutGroup]))
+  const libraries = orThrow(await contents.filterIndexed([...names, ...namesWithoutGroup]))
   let holdings: Holding[] = []
   for (const [index, name] of libraries.entries()) {
     if (signal.aborted) return

@@ -15,7 +15,7 @@ import { parseGav } from '../contents/names.ts'
 import { namesOf } from '../osv/advisory.ts'
 import { type AdvisorySet, compareAdvisories } from '../osv/advisory-set.ts'
 import type { Matcher } from '../osv/matcher.ts'
-import { check, isOpen } from './checked.ts'
+import { checkContents, isOpen } from './checked.ts'
 import { hostedHolders } from './hosted-holders.ts'
 
 export type Alert = {
@@ -24,7 +24,7 @@ export type Alert = {
   readonly released: AdvisoryAlert['released'][number][]
 }
 
-export type NewsQuery = {
+export type NewAlertsQuery = {
   readonly scope: Scope
   readonly baseline: AdvisorySet
   readonly releasedSinceMs: number
@@ -32,10 +32,10 @@ export type NewsQuery = {
 }
 
 /** Returns one alert per advisory with new findings, worst first. Rejects with `ReadFailure`. */
-export async function findNews(
+export async function findNewAlerts(
   contents: ContentsService,
   matcher: Matcher,
-  { scope, baseline, releasedSinceMs, signal }: NewsQuery,
+  { scope, baseline, releasedSinceMs, signal }: NewAlertsQuery,
 ): Promise<Alert[]> {
   // A finding is new if a known advisory was extended to this version. It is not new if it is only
   // a second advisory for a known vulnerability.
@@ -56,7 +56,7 @@ export async function findNews(
 
   const { slices } = orThrow(await contents.running(scope))
   for (const { blueprint, slice, artifact, contents } of slices) {
-    for (const finding of allFindings(check(matcher, contents)).filter(isNew)) {
+    for (const finding of allFindings(checkContents(matcher, contents)).filter(isNew)) {
       alertOf(finding.advisory).running.push({ blueprint, slice, artifact, ...hitOf(finding) })
     }
   }

@@ -3,7 +3,7 @@
  * and has a time limit.
  */
 
-import { staleness } from '../../../api-types/advisories-text.ts'
+import { stalenessWarning } from '../../../api-types/advisories-text.ts'
 import type { Contents } from '../../../api-types/contents.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
@@ -13,7 +13,7 @@ import { type Refusal, refusal } from '../../model/refusal.ts'
 import { type Scope, scopeOf } from '../../policy/access/scope.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { Matcher } from '../osv/matcher.ts'
-import { check, warningOn } from './checked.ts'
+import { checkContents, warningOn } from './checked.ts'
 import type { FindingsOptions } from './finding-admin.ts'
 
 export type WarningsOptions = FindingsOptions & {
@@ -90,7 +90,7 @@ export class FindingWarnings {
       if (deadline.aborted) return err(TIMED_OUT)
       const contents = await read(scope.value)
       if (!contents.ok) return contents
-      const warning = warningOn(artifact, check(matcher.value, contents.value))
+      const warning = warningOn(artifact, checkContents(matcher.value, contents.value))
       if (warning !== undefined) warnings.set(artifact, warning)
     }
     return ok(this.#formatWarnings(warnings, matcher.value))
@@ -98,7 +98,7 @@ export class FindingWarnings {
 
   #formatWarnings(warnings: ReadonlyMap<string, string>, { status }: Matcher): string[] {
     const [first] = warnings.keys()
-    const stale = status && staleness(status, this.#options.store.nowMs())
+    const stale = status && stalenessWarning(status, this.#options.store.nowMs())
     const omittedCount = warnings.size - WARNINGS_MAX
     const lines = [...warnings.values()].slice(0, WARNINGS_MAX)
     if (omittedCount > 0) {

@@ -1,5 +1,5 @@
 /** The admin methods behind `aether advisories` and `aether repo set --refuse … --dry-run`. */
-import type { AdvisoryDetails, Updated } from '../../../api-types/advisory-methods.ts'
+import type { AdvisoryDetails, AdvisoryUpdate } from '../../../api-types/advisory-methods.ts'
 import * as api from '../../../api-types/advisory-methods.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import {
@@ -12,12 +12,12 @@ import { type Refusal, refusal } from '../../model/refusal.ts'
 import type { DownloadStore } from '../../policy/usage/download-store.ts'
 import { detailsOf } from './advisory-details.ts'
 import { thresholdOf } from './advisory-policy.ts'
-import { type AdvisoryUpdates, AUDITED, auditDetailOf } from './advisory-updates.ts'
+import { type AdvisoryUpdates, AUDIT_SUBJECT, auditDetailOf } from './advisory-updates.ts'
 import { type DismissalOptions, dismissalMethods } from './dismissal-admin.ts'
 import { exemptionMethods } from './exemption-admin.ts'
 import { OsvExport } from './osv-export.ts'
 import { previewRefusals } from './refusal-preview.ts'
-import { shownUrl } from './set-download.ts'
+import { urlWithoutQuery } from './set-download.ts'
 
 type Options = DismissalOptions & {
   readonly downloads: DownloadStore
@@ -79,17 +79,21 @@ function updateMethods(options: () => Options, updates: () => AdvisoryUpdates): 
   /**
    * Audits a successful update. After a failure, adds to the error which advisories remain in use.
    */
-  const finish = async (updated: Result<Updated, Refusal>, source: string, call: AdminCall) => {
+  const finish = async (
+    updated: Result<AdvisoryUpdate, Refusal>,
+    source: string,
+    call: AdminCall,
+  ) => {
     if (!updated.ok) {
       const hasSet = options().advisories.records.set !== undefined
       return err(failedUpdate(updated.error, source, hasSet))
     }
-    await call.audit(AUDITED, { detail: auditDetailOf(updated.value) })
+    await call.audit(AUDIT_SUBJECT, { detail: auditDetailOf(updated.value) })
     return updated
   }
   return [
     defineAdminMethod(api.downloadAdvisories, async (request, call) =>
-      finish(await updates().download.download(request, call), shownUrl(request.url), call),
+      finish(await updates().download.download(request, call), urlWithoutQuery(request.url), call),
     ),
 
     defineAdminMethod(api.uploadAdvisories, async ({ name, force }, call) => {

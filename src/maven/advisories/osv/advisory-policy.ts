@@ -60,9 +60,9 @@ export class AdvisoryPolicy {
     const { matcher } = this.#advisories
     for (const library of librariesWithCodeIn(layout)) {
       if (matcher === undefined) return LOADING
-      const findings = refusedFor(matcher, library, threshold)
+      const findings = blockingFindings(matcher, library, threshold)
       if (findings.length === 0) continue
-      const fixedIn = nextServed(matcher, library, threshold)
+      const fixedIn = nextAllowedVersion(matcher, library, threshold)
       return refusalOf(repository, library, findings, fixedIn)
     }
     return undefined
@@ -86,7 +86,7 @@ export function thresholdOf(refuse: readonly string[] | undefined): Severity | u
 /**
  * Returns the findings that block a version, worst first. An exemption never covers malicious code.
  */
-export function refusedFor(matcher: Matcher, library: Gav, threshold: Severity): Finding[] {
+export function blockingFindings(matcher: Matcher, library: Gav, threshold: Severity): Finding[] {
   return openFindings(matcher, library, matcher.isExempt(library) ? 'malicious' : threshold)
 }
 
@@ -100,7 +100,7 @@ function openFindings(matcher: Matcher, library: Gav, threshold: Severity): Find
  * Returns the first fixed version that is not blocked itself, or undefined if an advisory has no
  * fix.
  */
-export function nextServed(
+export function nextAllowedVersion(
   matcher: Matcher,
   library: Gav,
   threshold: Severity,

@@ -51,7 +51,7 @@ export class AdvisoryStore {
    * The set itself is loaded in the background.
    */
   open(): Promise<void> {
-    return this.#follower.follow(PREFIX, () => this.#follower.answer(() => this.read()))
+    return this.#follower.follow(PREFIX, () => this.#follower.requestWithRetry(() => this.read()))
   }
 
   close(): void {

@@ -1,5 +1,5 @@
 /** Wires up advisory uploads and downloads, and runs the daily download. */
-import type { Updated } from '../../../api-types/advisory-methods.ts'
+import type { AdvisoryUpdate } from '../../../api-types/advisory-methods.ts'
 import type { Job, Jobs } from '../../../base/jobs.ts'
 import { showCount } from '../../../base/text.ts'
 import type { AuditRecorder, InlineContext } from '../../../slice/index.ts'
@@ -68,15 +68,22 @@ export class AdvisoryUpdates {
     const updated = await this.download.downloadIfDue(signal)
     if (updated.ok && updated.value?.isChanged) {
       const detail = auditDetailOf(updated.value)
-      await this.#options.audit.record({ by: 'aether', action: 'update', subject: AUDITED, detail })
+      await this.#options.audit.record({
+        by: 'aether',
+        action: 'update',
+        subject: AUDIT_SUBJECT,
+        detail,
+      })
     }
     return updated
   }
 }
 
 /** The subject of an update in the audit log. */
-export const AUDITED = 'advisories'
+export const AUDIT_SUBJECT = 'advisories'
 
-export function auditDetailOf({ advisories: { records, source, isDaily } }: Updated): string {
+export function auditDetailOf({
+  advisories: { records, source, isDaily },
+}: AdvisoryUpdate): string {
   return `${showCount(records, 'record')} from ${source}${isDaily ? '; updated daily' : ''}`
 }

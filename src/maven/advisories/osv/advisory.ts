@@ -41,7 +41,7 @@ export function affects({ intervals, versions }: AffectedPackage, version: strin
 
 export function isWithin(interval: Interval, version: string): boolean {
   const { introduced, fixed, lastAffected, limit, isSemver } = interval
-  const compare = orderOf(isSemver)
+  const compare = versionComparator(isSemver)
   if (fixed !== undefined && compare(version, fixed) >= 0) return false
   if (lastAffected !== undefined && compare(version, lastAffected) > 0) return false
   if (limit !== undefined && compare(version, limit) >= 0) return false
@@ -56,7 +56,7 @@ export function fixOf(affected: AffectedPackage, version: string): string | unde
     .sort(compareVersions)[0]
 }
 
-export function orderOf(isSemver: boolean | undefined): (a: string, b: string) => number {
+export function versionComparator(isSemver: boolean | undefined): (a: string, b: string) => number {
   return isSemver ? compareAsSemver : compareVersions
 }
 

@@ -72,7 +72,7 @@ async function dismiss(
   const artifact = parseArtifactSelector(input.artifact)
   if (!artifact.ok) return artifact
   const timeMs = store.wallMs()
-  const untilMs = endOf(input.until, timeMs)
+  const untilMs = parseDismissalExpiry(input.until, timeMs)
   if (!untilMs.ok) return untilMs
   const matcher = await advisories.current()
   if (!matcher.ok) return matcher
@@ -156,7 +156,7 @@ const NO_RANGES = refusal(
 /**
  * Parses an expiry, given as a duration or as a date. A date expires at the end of that day in UTC.
  */
-export function endOf(until: string, nowMs: number): Result<number, Refusal> {
+export function parseDismissalExpiry(until: string, nowMs: number): Result<number, Refusal> {
   const dayMs = /^\d{4}-\d\d-\d\d$/.test(until) ? Date.parse(until) : Number.NaN
   const isDay = !Number.isNaN(dayMs) && new Date(dayMs).toISOString().startsWith(until)
   const endMs = isDay ? dayMs + DAY_MS : nowMs + (parseDuration(until) ?? Number.NaN)
@@ -199,11 +199,11 @@ async function visibleDismissals(
 ): Promise<Result<readonly Dismissal[], Refusal>> {
   const records = await options.advisories.read()
   if (!records.ok) return records
-  return visibleOf(options, principal, records.value.dismissals, (it) => it.artifact)
+  return filterVisibleDecisions(options, principal, records.value.dismissals, (it) => it.artifact)
 }
 
 /** Filters dismissals or exemptions to those whose artifact the principal may see, oldest first. */
-export async function visibleOf<T extends { readonly timeMs: number }>(
+export async function filterVisibleDecisions<T extends { readonly timeMs: number }>(
   options: DismissalOptions,
   principal: Principal,
   decisions: readonly T[],

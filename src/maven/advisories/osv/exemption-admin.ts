@@ -9,7 +9,11 @@ import { type AdminCall, type AdminMethod, defineAdminMethod } from '../../../sl
 import { formatGav } from '../../model/coordinates.ts'
 import { refusal } from '../../model/refusal.ts'
 import { isIndexable, parseGav } from '../contents/names.ts'
-import { type DismissalOptions, endOf, visibleOf } from './dismissal-admin.ts'
+import {
+  type DismissalOptions,
+  filterVisibleDecisions,
+  parseDismissalExpiry,
+} from './dismissal-admin.ts'
 import type { Matcher } from './matcher.ts'
 import { exemptionKey } from './records.ts'
 
@@ -42,7 +46,7 @@ export function exemptionMethods(options: () => DismissalOptions): AdminMethod[]
     defineAdminMethod(api.listExemptions, async (_, { principal }) => {
       const records = await options().advisories.read()
       if (!records.ok) return records
-      const visible = await visibleOf(
+      const visible = await filterVisibleDecisions(
         options(),
         principal,
         records.value.exemptions,
@@ -70,7 +74,7 @@ async function exempt(
     )
   }
   const timeMs = store.wallMs()
-  const untilMs = endOf(input.until, timeMs)
+  const untilMs = parseDismissalExpiry(input.until, timeMs)
   if (!untilMs.ok) return untilMs
   const matcher = await advisories.current()
   if (!matcher.ok) return matcher

@@ -1,5 +1,5 @@
 /** Matches components against the advisories, and applies the active dismissals. */
-import type { Exemption, Finding, SetStatus } from '../../../api-types/advisories.ts'
+import type { AdvisorySetStatus, Exemption, Finding } from '../../../api-types/advisories.ts'
 import { NO_ADVISORIES } from '../../../api-types/advisories-text.ts'
 import type { Upgrade } from '../../../api-types/findings.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
@@ -13,7 +13,7 @@ import type { Dismissals } from './dismissals.ts'
 export type MatcherOptions = {
   readonly set: AdvisorySet
   /** Undefined if no advisories are loaded. `set` is then empty. */
-  readonly status: SetStatus | undefined
+  readonly status: AdvisorySetStatus | undefined
   readonly dismissals: Dismissals
   readonly exemptions?: readonly Exemption[]
   readonly nowMs: () => number
@@ -21,7 +21,7 @@ export type MatcherOptions = {
 
 export class Matcher {
   readonly set: AdvisorySet
-  readonly status: SetStatus | undefined
+  readonly status: AdvisorySetStatus | undefined
   readonly dismissals: Dismissals
   readonly #exemptUntilMs: ReadonlyMap<string, number>
   readonly #nowMs: () => number

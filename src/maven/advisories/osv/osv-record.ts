@@ -8,7 +8,7 @@ import {
   type AffectedPackage,
   type Interval,
   isWithin,
-  orderOf,
+  versionComparator,
 } from './advisory.ts'
 import { cvssScore } from './cvss.ts'
 
@@ -132,7 +132,7 @@ const EVENT_ORDER = ['fixed', 'introduced', 'last_affected'] as const
 
 /** Converts a range's events, which may come in any order, to intervals. */
 function intervalsOf(events: readonly Event[], isSemver: true | undefined): Interval[] {
-  const compare = orderOf(isSemver)
+  const compare = versionComparator(isSemver)
   const limits = events.flatMap((event) => event.limit ?? [])
   const limit = limits.includes('*') ? undefined : limits.sort(compare).at(-1)
   const steps = EVENT_ORDER.flatMap((kind) =>

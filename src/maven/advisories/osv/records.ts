@@ -1,5 +1,5 @@
 /** The advisory records in the control state. All of them are included in backups. */
-import type { Dismissal, Exemption, SetStatus } from '../../../api-types/advisories.ts'
+import type { AdvisorySetStatus, Dismissal, Exemption } from '../../../api-types/advisories.ts'
 import { sha256Hex } from '../../../base/hash.ts'
 import type { ControlEntry, Revision, StoredBlob } from '../../../base/port.ts'
 
@@ -11,17 +11,17 @@ const DISMISSAL_PREFIX = `${PREFIX}dismissal/`
 /** Key prefix of exemptions. A 0.4.0 node ignores these keys, and keeps denying the downloads. */
 const EXEMPTION_PREFIX = `${PREFIX}exemption/`
 
-export type KeptBlob = Pick<StoredBlob, 'digest' | 'reference' | 'sizeBytes'>
+export type RetainedBlob = Pick<StoredBlob, 'digest' | 'reference' | 'sizeBytes'>
 
 /** The record of the current advisory set. An update replaces the whole record. */
-export type SetRecord = Omit<SetStatus, 'isDaily' | 'failure'> & {
+export type SetRecord = Omit<AdvisorySetStatus, 'isDaily' | 'failure'> & {
   /** The unmodified OSV export. */
-  readonly archive: KeptBlob
-  readonly index: KeptBlob
+  readonly archive: RetainedBlob
+  readonly index: RetainedBlob
   /**
    * Index of an earlier set, kept until the alerts for the advisories added since then are sent.
    */
-  readonly baseline?: KeptBlob | undefined
+  readonly baseline?: RetainedBlob | undefined
   /** Time at which a node began to send the alerts. */
   readonly announcingMs?: number | undefined
   /** Source URL and ETag of the export, for conditional requests. */
@@ -69,7 +69,7 @@ export function dismissalKey({ advisory, artifact }: Dismissal): string {
   return DISMISSAL_PREFIX + sha256Hex(`${advisory} ${artifact}`).slice(0, 32)
 }
 
-export function statusOf(set: SetRecord, download: DownloadRecord | undefined): SetStatus {
+export function statusOf(set: SetRecord, download: DownloadRecord | undefined): AdvisorySetStatus {
   const { records, source, updatedMs, checkedMs, newestMs, attribution } = set
   const isDaily = download?.isDaily ?? false
   const status = { records, source, updatedMs, checkedMs, newestMs, attribution, isDaily }

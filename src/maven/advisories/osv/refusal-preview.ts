@@ -9,7 +9,7 @@ import { parseArtifactSelector } from '../../model/selector.ts'
 import type { DownloadStore } from '../../policy/usage/download-store.ts'
 import { dayOf } from '../../policy/usage/downloads.ts'
 import { forEachOf, type Stream } from '../../store/walk.ts'
-import { nextServed, refusedFor } from './advisory-policy.ts'
+import { blockingFindings, nextAllowedVersion } from './advisory-policy.ts'
 import type { Matcher } from './matcher.ts'
 
 /**
@@ -76,12 +76,12 @@ async function deniedVersionsOf(
       .reduce((sum, [, [jarCount]]) => sum + jarCount, 0)
     if (counted.value.repository !== repository || jarDownloads === 0) continue
     const library = { groupId, artifactId, version }
-    const [worst] = refusedFor(matcher, library, threshold)
+    const [worst] = blockingFindings(matcher, library, threshold)
     if (worst === undefined) continue
     refused.push({
       component: formatGav(library),
       advisory: worst.advisory,
-      fixedIn: nextServed(matcher, library, threshold),
+      fixedIn: nextAllowedVersion(matcher, library, threshold),
       downloads: jarDownloads,
       lastUsedMs: counts.lastMs,
       users: counts.users.filter(({ lastMs }) => lastMs >= sinceMs).map((user) => user.name),

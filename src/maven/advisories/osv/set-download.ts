@@ -1,5 +1,5 @@
 /** Downloads the advisories on an administrator's request, and daily if that is enabled. */
-import type { Updated } from '../../../api-types/advisory-methods.ts'
+import type { AdvisoryUpdate } from '../../../api-types/advisory-methods.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { retryOnConflict } from '../../../base/retry-on-conflict.ts'
 import type { Remotes } from '../../../slice/index.ts'
@@ -30,7 +30,7 @@ export type SetDownloadOptions = {
 }
 
 /** Returns the URL for display. The query is removed, because it may contain a secret. */
-export function shownUrl(url: string): string {
+export function urlWithoutQuery(url: string): string {
   const { origin, pathname } = new URL(url)
   return origin + pathname
 }
@@ -46,7 +46,10 @@ export class SetDownload {
    * Downloads and loads the advisories. A new URL is saved for later downloads only after a
    * success.
    */
-  async download(request: DownloadRequest, run: UpdateRun): Promise<Result<Updated, Refusal>> {
+  async download(
+    request: DownloadRequest,
+    run: UpdateRun,
+  ): Promise<Result<AdvisoryUpdate, Refusal>> {
     const { url, daily } = request
     const { username, password } = new URL(url)
     if (username !== '' || password !== '') return err(WITH_CREDENTIALS)
@@ -82,7 +85,7 @@ export class SetDownload {
    * Runs the daily download if it is due and this node claims it first. Otherwise returns
    * undefined.
    */
-  async downloadIfDue(signal: AbortSignal): Promise<Result<Updated | undefined, Refusal>> {
+  async downloadIfDue(signal: AbortSignal): Promise<Result<AdvisoryUpdate | undefined, Refusal>> {
     const { advisories, nowMs } = this.#options
     const claimed = await this.#updateRecord((download) => {
       // Use the absolute difference, because the time may come from a clock that was ahead.
@@ -98,7 +101,10 @@ export class SetDownload {
     return this.download({ url: claimed.value.url }, { signal })
   }
 
-  async #fetch({ url, force }: DownloadRequest, run: UpdateRun): Promise<Result<Updated, Refusal>> {
+  async #fetch(
+    { url, force }: DownloadRequest,
+    run: UpdateRun,
+  ): Promise<Result<AdvisoryUpdate, Refusal>> {
     const { advisories, update, remotes } = this.#options
     // Download unconditionally if the stored set cannot be loaded, even if the source is unchanged.
     const isIntact = (await advisories.current()).ok
@@ -122,7 +128,7 @@ export class SetDownload {
       const { etag } = response.value.headers
       const bytes = this.#untilDeadline(body, run)
       const from = etag === undefined ? undefined : { url, etag }
-      return await update.replace({ bytes, source: shownUrl(url), origin: from, force }, run)
+      return await update.replace({ bytes, source: urlWithoutQuery(url), origin: from, force }, run)
     } finally {
       discard()
     }

@@ -1,5 +1,5 @@
 /** Replaces the advisory set atomically. */
-import type { Updated } from '../../../api-types/advisory-methods.ts'
+import type { AdvisoryUpdate } from '../../../api-types/advisory-methods.ts'
 import type { Digest } from '../../../base/ids.ts'
 import type { BlobExpectation } from '../../../base/port.ts'
 import { showBytes } from '../../../base/quantity.ts'
@@ -11,7 +11,7 @@ import { type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { AdvisoryStore } from './advisory-store.ts'
 import { OsvExport } from './osv-export.ts'
-import { type KeptBlob, SET_KEY, type SetRecord, statusOf } from './records.ts'
+import { type RetainedBlob, SET_KEY, type SetRecord, statusOf } from './records.ts'
 import { type BuiltIndex, buildIndex, type IndexRun } from './set-index.ts'
 
 /** Size limit of an export, fifty times that of OSV's Maven export. */
@@ -55,10 +55,10 @@ export class SetUpdate {
   /**
    * Replaces the set. After any error except `outcome-unknown`, the previous set remains in use.
    */
-  async replace(newSet: NewSet, run: UpdateRun): Promise<Result<Updated, Refusal>> {
-    const storedBlobs: KeptBlob[] = []
+  async replace(newSet: NewSet, run: UpdateRun): Promise<Result<AdvisoryUpdate, Refusal>> {
+    const storedBlobs: RetainedBlob[] = []
     const updated =
-      (await this.#updateSlots.take(() => this.#replace(newSet, run, storedBlobs))) ?? err(BUSY)
+      (await this.#updateSlots.run(() => this.#replace(newSet, run, storedBlobs))) ?? err(BUSY)
     if (!updated.ok && updated.error.kind !== 'outcome-unknown') await this.release(storedBlobs)
     // Load the new set, so that the caller's next request already uses it.
     if (updated.ok) await this.#options.advisories.current()
@@ -66,7 +66,7 @@ export class SetUpdate {
   }
 
   /** Records that the source has nothing newer than the export with this digest. */
-  async confirm(digest: Digest): Promise<Result<Updated, Refusal>> {
+  async confirm(digest: Digest): Promise<Result<AdvisoryUpdate, Refusal>> {
     const changed = await this.change((set) =>
       set?.archive.digest === digest
         ? ok({ ...set, checkedMs: this.#options.store.nowMs() })
@@ -98,7 +98,7 @@ export class SetUpdate {
     })
   }
 
-  async release(blobs: readonly KeptBlob[]): Promise<void> {
+  async release(blobs: readonly RetainedBlob[]): Promise<void> {
     const { store } = this.#options
     for (const { digest, reference } of blobs) await store.blobs.release(digest, reference)
   }
@@ -106,8 +106,8 @@ export class SetUpdate {
   async #replace(
     newSet: NewSet,
     { signal, progress }: UpdateRun,
-    storedBlobs: KeptBlob[],
-  ): Promise<Result<Updated, Refusal>> {
+    storedBlobs: RetainedBlob[],
+  ): Promise<Result<AdvisoryUpdate, Refusal>> {
     const { store, sleep } = this.#options
     const expected = { maxBytes: EXPORT_BYTES_MAX, ...(newSet.digest && { digest: newSet.digest }) }
     const archive = await this.#put(newSet.bytes, expected, storedBlobs)
@@ -145,7 +145,7 @@ export class SetUpdate {
     return changed.ok ? ok(this.#describeChange(changed.value, unreadable)) : changed
   }
 
-  #describeChange({ before, after }: Change, unreadable: number): Updated {
+  #describeChange({ before, after }: Change, unreadable: number): AdvisoryUpdate {
     return {
       advisories: statusOf(after, this.#options.advisories.records.download?.value),
       isChanged: before?.archive.digest !== after.archive.digest,
@@ -157,8 +157,8 @@ export class SetUpdate {
   async #put(
     bytes: AsyncIterable<Uint8Array>,
     expected: BlobExpectation,
-    storedBlobs: KeptBlob[],
-  ): Promise<Result<KeptBlob, Refusal>> {
+    storedBlobs: RetainedBlob[],
+  ): Promise<Result<RetainedBlob, Refusal>> {
     const put = await this.#options.store.blobs.put(bytes, expected)
     if (put.ok) {
       const { digest, reference, sizeBytes } = put.value
@@ -191,7 +191,7 @@ function noAdvisoriesError({ unreadable }: BuiltIndex): Refusal {
   return refusal('invalid', `It contains no Maven advisories${skipped}.`)
 }
 
-function blobsOf(set: SetRecord | undefined): KeptBlob[] {
+function blobsOf(set: SetRecord | undefined): RetainedBlob[] {
   return [set?.archive, set?.index, set?.baseline].filter((blob) => blob !== undefined)
 }
 

@@ -13,7 +13,7 @@ import type { Refusal } from '../../model/refusal.ts'
 import { versionName } from '../../model/selector.ts'
 import { baseVersionOf } from '../../model/version.ts'
 import { artifactDirectoryOf, idsOf, UNINDEXED } from '../../policy/access/scope.ts'
-import { type StageStore, stagesUnderWay } from '../../repositories/stage-store.ts'
+import { activeStages, type StageStore } from '../../repositories/stage-store.ts'
 import type { Amount } from '../../store/entry-move.ts'
 import { partitionKeyOf } from '../../store/partition-key.ts'
 import {
@@ -90,7 +90,7 @@ export class Candidates {
   }
 
   /** Protects the versions that air-gapped sites need. Must be called before `add`. */
-  spare(siteByVersion: ReadonlyMap<string, string>): void {
+  protect(siteByVersion: ReadonlyMap<string, string>): void {
     this.#siteByVersion = siteByVersion
   }
 
@@ -177,7 +177,7 @@ export class Candidates {
       const needs = await this.#needsOf(dependent, dependent.entries)
       return needs.ok ? ok({ dependent, needs: needs.value }) : needs
     }
-    const stages = await stagesUnderWay(this.#parts)
+    const stages = await activeStages(this.#parts)
     if (!stages.ok) return yield stages
     this.#stored.addStages(stages.value)
     // Scan stages first, so that a stage published during the scan is found in its destination.

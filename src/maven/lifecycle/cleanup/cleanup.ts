@@ -116,7 +116,7 @@ export class Cleanup {
     const { repository, cause } = this.#options
     const sites = await neededBySites(this.#parts, repository.name)
     if (!sites.ok) return sites
-    this.#candidates.spare(sites.value)
+    this.#candidates.protect(sites.value)
     const counted = await this.#rules.readCountedTimes()
     if (!counted.ok) return counted
     const found = await this.#findCandidates()

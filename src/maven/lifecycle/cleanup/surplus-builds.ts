@@ -130,7 +130,7 @@ export class SurplusBuilds {
       onNeeded({ artifact: versionName(artifactDirectory, baseVersion), reason: IN_USE })
       return ok([])
     }
-    const complete = new Set(all.order.offered.map(({ version }) => version))
+    const complete = new Set(all.order.finished.map(({ version }) => version))
     for (const [build, files] of Map.groupBy(surplus, ({ fileVersion }) => fileVersion)) {
       const artifact = versionName(artifactDirectory, build)
       const isRunning = await isInUse(artifact)

@@ -68,7 +68,7 @@ export class Promotion {
       const plans = planned.value.toSorted((a, b) => a.level - b.level)
       const files = plans.flatMap(({ own, others }) => [own, ...others]).flatMap((it) => it.files)
       const { bytes } = amountOf(files.filter(isNew))
-      const fits = bytes > 0 ? await this.#parts.admission.checkRoom(to, bytes) : ok(undefined)
+      const fits = bytes > 0 ? await this.#parts.admission.checkQuota(to, bytes) : ok(undefined)
       if (!fits.ok) return fits
       const written = isDryRun ? ok('checked') : await this.#write(request, plans, bytes)
       if (!written.ok) return written

@@ -15,7 +15,7 @@ import type { ArtifactStore, Entry } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
 import { firstOf, type VersionFiles, versionsIn } from '../../store/walk.ts'
 import type { Admission } from '../../write/admission.ts'
-import type { Actor, WayIn } from '../../write/entry-points.ts'
+import type { Actor, AdmissionEntryPoint } from '../../write/entry-points.ts'
 import type { CopiedFile } from './version-copy.ts'
 
 export type PlanParts = {
@@ -24,10 +24,10 @@ export type PlanParts = {
   readonly admission: Admission
 }
 
-export type Copying = {
+export type CopyRequest = {
   readonly from: HostedRepository
   readonly to: HostedRepository
-  readonly actor: Actor<WayIn>
+  readonly actor: Actor<AdmissionEntryPoint>
 }
 
 /** The files of a version, or the files of a directory outside Maven's layout. */
@@ -58,7 +58,7 @@ const MODULE_CONCURRENCY = 32
 
 export async function planModule(
   { store, tree, admission }: PlanParts,
-  { from, to, actor }: Copying,
+  { from, to, actor }: CopyRequest,
   module: SourceModule,
 ): Promise<Result<ModulePlan, Refusal>> {
   const { artifactDirectory, version } = module

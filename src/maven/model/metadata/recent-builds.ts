@@ -20,7 +20,7 @@ const OPEN_BUILDS = 8
 
 /** Omits the old builds that affect no result. `facts` must cover only `baseVersion`. */
 export function withoutOldBuilds(facts: RecentFacts, baseVersion: string): RecentFacts {
-  const { builds, offered, newest } = new SnapshotBuilds(facts, {
+  const { builds, finished, newest } = new SnapshotBuilds(facts, {
     groupId: '',
     artifactId: '',
     baseVersion,
@@ -33,7 +33,7 @@ export function withoutOldBuilds(facts: RecentFacts, baseVersion: string): Recen
   const omitted = new Set(old.map(({ version }) => version))
   const relevant = [
     ...relevantFiles(old.flatMap(({ files }) => files)),
-    ...lastOfEachEnding(offered.filter(isOld).flatMap(({ files }) => files)),
+    ...lastOfEachEnding(finished.filter(isOld).flatMap(({ files }) => files)),
     ...facts.files.filter(({ quarantined }) => quarantined),
   ]
   for (const { fileVersion } of relevant) omitted.delete(fileVersion)

@@ -54,14 +54,14 @@ export class SnapshotBuilds {
     this.#literalFiles = readable.filter(({ snapshot }) => snapshot?.kind === 'literal')
     this.#builds = buildsOf(readable)
     this.#finished = this.#builds.filter(
-      (build) => build.isOfServer || isFinished(build.files, markOf.get(build.version)),
+      (build) => build.isServerAssigned || isFinished(build.files, markOf.get(build.version)),
     )
     const finishedFiles = new Map<string, CurrentFile>()
     let newest: Build | undefined
     for (const build of this.#finished) {
       for (const fact of build.files) finishedFiles.set(endingOf(fact), { fact, build })
       const hasRequiredFiles =
-        !build.isOfServer || isComplete([...finishedFiles.values()].map(({ fact }) => fact))
+        !build.isServerAssigned || isComplete([...finishedFiles.values()].map(({ fact }) => fact))
       if (hasRequiredFiles) newest = build
     }
     this.#newest = newest ?? this.#builds.at(-1)
@@ -79,8 +79,8 @@ export class SnapshotBuilds {
   }
 
   /** All builds and the finished builds, oldest first, and the build that the metadata names. */
-  get order(): { builds: readonly Build[]; offered: readonly Build[]; newest: Build | undefined } {
-    return { builds: this.#builds, offered: this.#finished, newest: this.#newest }
+  get order(): { builds: readonly Build[]; finished: readonly Build[]; newest: Build | undefined } {
+    return { builds: this.#builds, finished: this.#finished, newest: this.#newest }
   }
 
   /**
@@ -104,7 +104,9 @@ export class SnapshotBuilds {
 
   /** Returns all files of a server-assigned build, both its own and the inherited files. */
   inheritedBy(version: string): readonly FileFact[] {
-    const at = this.#finished.findIndex((build) => build.isOfServer && build.version === version)
+    const at = this.#finished.findIndex(
+      (build) => build.isServerAssigned && build.version === version,
+    )
     const files = newestFilesByEnding(this.#finished.slice(0, at + 1))
     return Array.from(files.values(), ({ fact }) => fact)
   }
@@ -205,7 +207,7 @@ export type Build = Extract<SnapshotName, { readonly kind: 'timestamped' }> & {
   /** The timestamped version in the build's file names. */
   readonly version: string
   readonly files: readonly FileFact[]
-  readonly isOfServer: boolean
+  readonly isServerAssigned: boolean
   /**
    * Timestamp that orders the build: its own timestamp or its arrival time, whichever is earlier.
    */
@@ -222,7 +224,7 @@ export function buildsOf(facts: readonly FileFact[]): readonly Build[] {
       if (snapshot?.kind !== 'timestamped') return []
       const arrived = buildTime(Math.min(...files.map(({ timeMs }) => timeMs)))
       const since = snapshot.timestamp < arrived ? snapshot.timestamp : arrived
-      return [{ ...snapshot, version, files, isOfServer: files.some(isAssigned), since }]
+      return [{ ...snapshot, version, files, isServerAssigned: files.some(isAssigned), since }]
     })
     .sort(compareBuilds)
 }
@@ -239,7 +241,9 @@ function publicationsOf(builds: readonly Build[]): readonly (readonly Build[])[]
     const buildEndings = build.files.map(endingOf)
     const last = publications.at(-1)
     const continues =
-      build.isOfServer && last?.[0]?.isOfServer && !buildEndings.some((it) => endings.has(it))
+      build.isServerAssigned &&
+      last?.[0]?.isServerAssigned &&
+      !buildEndings.some((it) => endings.has(it))
     if (continues) last.push(build)
     else {
       publications.push([build])

@@ -32,7 +32,7 @@ export class BlockStore {
 
   /** Starts following the control state. Resolves once this node enforces all blocks. */
   open(): Promise<void> {
-    return this.#follower.follow(PREFIX, () => this.#follower.answer(() => this.list()))
+    return this.#follower.follow(PREFIX, () => this.#follower.requestWithRetry(() => this.list()))
   }
 
   close(): void {

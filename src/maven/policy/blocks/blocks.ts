@@ -124,7 +124,7 @@ export class Blocks {
   }
 
   /** Reports whether these checksums are enough to rule out a checksum block. */
-  canClear(sums: Partial<Sums>): boolean {
+  canRuleOut(sums: Partial<Sums>): boolean {
     return this.#algorithms.every((algorithm) => sums[algorithm] !== undefined)
   }
 
@@ -141,7 +141,7 @@ export class Blocks {
   }
 
   /** Reports whether any version or file of the artifact could be blocked. */
-  mayConcern(artifactDirectory: string): boolean {
+  mayAffect(artifactDirectory: string): boolean {
     return this.hasChecksums || this.#byArtifact.has(artifactDirectory)
   }
 

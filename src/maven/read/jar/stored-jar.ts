@@ -51,7 +51,7 @@ export class JarReader {
   }
 
   async read(file: JarFile): Promise<Result<StoredJar, Refusal>> {
-    const jar = await this.#reads.take(() => this.#read(file))
+    const jar = await this.#reads.run(() => this.#read(file))
     return jar ?? err(refusal('unavailable', 'Too many jars are being opened. Try again.'))
   }
 

@@ -64,7 +64,7 @@ export async function describeArtifact(
   const newest = await newestVersion(parts.reader, scope, { artifactDirectory, repositories })
   if (!newest.ok) return newest
   const latest = newest.value ?? latestUsable(policy, found.value)
-  if (latest === undefined) return err(notHere(request.artifact))
+  if (latest === undefined) return err(notFoundRefusal(request.artifact))
   const page = pageOf(sortVersions(found.value.keys()).reverse(), request)
   if (!page.ok) return page
   const versions = page.value.items.map((version) => {
@@ -108,7 +108,9 @@ export async function findVersion(
   const found = await readVersions(store, scope.placesOf(selector.value.artifactDirectory), version)
   if (!found.ok) return found
   const files = found.value.get(version)
-  return files === undefined ? err(notHere(name)) : ok({ ...selector.value, version, files })
+  return files === undefined
+    ? err(notFoundRefusal(name))
+    : ok({ ...selector.value, version, files })
 }
 
 export async function describeVersion(
@@ -205,7 +207,7 @@ async function deploymentsOf(
   )
 }
 
-export function notHere(name: string): Refusal {
+export function notFoundRefusal(name: string): Refusal {
   return refusal(
     'not-found',
     `${name} was not found. To search for it: aether search ${shellWord(name)}`,

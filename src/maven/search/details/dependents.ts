@@ -12,7 +12,7 @@ import { dependencyTerm, type Posting, postingsOf } from '../index-store.ts'
 import type { SearchParts } from '../search.ts'
 import { placesIn } from '../version-terms.ts'
 import { parseArtifact } from './artifact-details.ts'
-import { FOREIGN_CURSOR, type Paging } from './paging.ts'
+import { INVALID_CURSOR, type Paging } from './paging.ts'
 
 /** The character after `:`. Appended to a cursor, it makes a scan skip that artifact's postings. */
 const AFTER_COLON = ';'
@@ -36,7 +36,7 @@ export async function listDependents(
   if (utf8(parsed.value.path).length > NAME_BYTES_MAX) {
     return err(refusal('invalid', 'These coordinates are too long to be indexed.'))
   }
-  if (after !== undefined && !checkPath(after.replace(':', '/')).ok) return err(FOREIGN_CURSOR)
+  if (after !== undefined && !checkPath(after.replace(':', '/')).ok) return err(INVALID_CURSOR)
   const isIndexing = await parts.refresh()
   const prefix = `${dependencyTerm(parsed.value.groupId, parsed.value.artifactId, version)}:`
   const highest = new Map<string, Posting>()

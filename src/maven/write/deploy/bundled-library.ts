@@ -62,8 +62,8 @@ export class BundledLibrary {
   /**
    * Deploys the missing library files. Fails with `not-found` if the node was built without them.
    */
-  supply(): Promise<Result<void, Refusal>> {
-    return this.#inFlight.of('', () => this.#deployMissing())
+  deployMissing(): Promise<Result<void, Refusal>> {
+    return this.#inFlight.run('', () => this.#deployMissing())
   }
 
   async #deployMissing(): Promise<Result<void, Refusal>> {

@@ -25,7 +25,7 @@ export const SEND_THE_FILE = refusal(
  * first. It succeeds if the server already has a large file with that checksum. Otherwise the
  * client gets a 404, and sends the whole file.
  */
-export async function knownBody(
+export async function findBodyByChecksum(
   blobs: BlobStore,
   { sha256 }: AnnouncedSums,
   principal: Principal,

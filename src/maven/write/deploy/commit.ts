@@ -34,7 +34,7 @@ export async function commitFiles(
     const written = await parts.admission.admit({ actor, repository, writes, writer })
     return written.ok && written.value === 'conflict' ? 'conflict' : written
   })
-  for (const file of files) await file.end()
+  for (const file of files) await file.releaseUnlessRecorded()
   if (!admitted.ok) return admitted
   if (layout.kind === 'artifact' && layout.snapshot?.kind === 'literal') {
     const { artifactDirectory, baseVersion, coordinates } = layout

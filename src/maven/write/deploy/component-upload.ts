@@ -22,7 +22,7 @@ import type { ArtifactStore } from '../../store/store.ts'
 import type { Admission } from '../admission.ts'
 import { clientActor } from '../entry-points.ts'
 import { checksumText } from './checksum-upload.ts'
-import { about, type Deployer, type ReceivedFile } from './deployer.ts'
+import { type Deployer, type ReceivedFile, withFileName } from './deployer.ts'
 import { RAW_FIELD, RAW_FILE, rawPathOf } from './raw-form.ts'
 import { type Content, readBody } from './request-body.ts'
 import type { UploadRequest } from './upload.ts'
@@ -97,7 +97,7 @@ export class ComponentUpload {
     const allowed = this.#checkVersion()
     if (!allowed.ok) return allowed
     const content = await this.#parts.deployer.receiveBody(body)
-    if (!content.ok) return err(about(name, content.error))
+    if (!content.ok) return err(withFileName(name, content.error))
     this.#files.set(name, content.value)
     this.#unstored.add(content.value)
     return ok(undefined)
@@ -144,7 +144,7 @@ export class ComponentUpload {
         layout.kind === 'checksum'
           ? await this.#applyChecksum(request, layout, content, files)
           : this.#parts.admission.check(destination, layout)
-      if (!accepted.ok) return err(about(name, accepted.error))
+      if (!accepted.ok) return err(withFileName(name, accepted.error))
       if (layout.kind !== 'checksum') files.set(path, { request, content, name })
     }
     return ok({ repository: destination.repository, files: [...files.values()] })
@@ -182,7 +182,7 @@ export class ComponentUpload {
   }
 
   /** Releases the files that were not stored. Call it exactly once, even if the form failed. */
-  async end(): Promise<void> {
+  async releaseUnstored(): Promise<void> {
     for (const content of this.#unstored) await this.#parts.store.release(content)
   }
 
@@ -233,7 +233,7 @@ export class ComponentUpload {
     const assets = new Map<string, Asset>()
     for (const { name, content, kind } of files.toSorted(compareStoreOrder)) {
       const path = pathOf({ ...project.value, ...kind })
-      if (!path.ok) return err(about(name, path.error))
+      if (!path.ok) return err(withFileName(name, path.error))
       const other = assets.get(path.value)?.name
       if (other !== undefined) return duplicatePath(other, name, path.value)
       assets.set(path.value, { name, content, kind })

@@ -53,7 +53,7 @@ export class FileUpload implements Upload {
     if (!found.ok) return found
     const existing = found.value?.record
     if (existing === undefined) {
-      const fits = await parts.admission.checkRoom(request.repository, request.sizeBytes ?? 0)
+      const fits = await parts.admission.checkQuota(request.repository, request.sizeBytes ?? 0)
       return fits.ok ? ok(new FileUpload(parts, request, undefined)) : fits
     }
     const allowed = await checkReplacement(parts, request, existing)
@@ -100,7 +100,7 @@ export class FileUpload implements Upload {
       const recorded = before && isStage(repository) ? await this.#recordRedeploy(before) : stored
       return recorded.ok ? ok(stored.value[0] as Stored) : recorded
     }
-    await file.end()
+    await file.releaseUnlessRecorded()
     return this.#acceptIfIdentical(digest, this.#refusal)
   }
 

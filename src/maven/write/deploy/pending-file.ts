@@ -73,7 +73,7 @@ export class PendingFile {
   }
 
   /** Releases the content, unless a record may refer to it. Call it exactly once. */
-  async end(): Promise<void> {
+  async releaseUnlessRecorded(): Promise<void> {
     if (!this.keepsBlob) await this.#parts.store.release(this.#received.content)
   }
 

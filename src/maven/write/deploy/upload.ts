@@ -11,7 +11,7 @@ import type { Precondition } from '../../store/precondition.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
 import type { Admission, AdmissionRequest } from '../admission.ts'
-import type { Actor, WayIn } from '../entry-points.ts'
+import type { Actor, AdmissionEntryPoint } from '../entry-points.ts'
 import type { Remover } from '../trash/remover.ts'
 
 export type DeployerParts = {
@@ -29,7 +29,7 @@ export type UploadRequest = {
   readonly path: string
   /** Announced size. Undefined if the client did not send one. */
   readonly sizeBytes: number | undefined
-  readonly actor: Actor<WayIn>
+  readonly actor: Actor<AdmissionEntryPoint>
   /** Writer for the file's record. Defaults to the store. */
   readonly writer?: AdmissionRequest['writer']
   /** The file's history on another server. It is stored only if the file is new here. */

@@ -8,7 +8,11 @@ import type { HostedRepository, Member } from '../../repositories/repository.ts'
 import { readEntries } from '../../store/entry-move.ts'
 import type { FactSource } from '../../store/facts.ts'
 import { partitionKeyOf } from '../../store/partition-key.ts'
-import { checkPrecondition, notConditional, type Precondition } from '../../store/precondition.ts'
+import {
+  checkPrecondition,
+  type Precondition,
+  preconditionUnsupported,
+} from '../../store/precondition.ts'
 import { completeKey, decodeRecord } from '../../store/record.ts'
 import type { ArtifactStore, Entry } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
@@ -130,7 +134,7 @@ export class Remover {
     options: RemoveOptions,
   ): Promise<Result<Removed, Refusal>> {
     const { artifactDirectory, baseVersion: version, directory: path, fileVersion } = layout
-    if (options.precondition !== undefined) return err(notConditional())
+    if (options.precondition !== undefined) return err(preconditionUnsupported())
     if (layout.snapshot === undefined) {
       return this.removeArtifact(repository, { artifactDirectory, version, path }, options)
     }
@@ -210,7 +214,7 @@ export class Remover {
   ): Promise<Result<Removed, Refusal>> {
     let total = NOTHING_REMOVED
     const done = await forEachOf(versions, async (whole) => {
-      if (options.precondition !== undefined) return err(notConditional())
+      if (options.precondition !== undefined) return err(preconditionUnsupported())
       // Remove the files that define the version last, so that a retried delete still finds the
       // rest.
       for (const part of partsOfVersion(artifactDirectory, whole).toReversed()) {

@@ -97,7 +97,7 @@ const PROTOCOL_OVERHEAD_BYTES = 256
 export function encodeMembership(membership: Membership): Uint8Array {
   const writer = new WireWriter()
   encodeMessage(writer, MEMBERSHIP_FIELDS, membership, LAYOUT)
-  return writer.whole()
+  return writer.toBytes()
 }
 
 export function decodeMembership(bytes: Uint8Array): Membership {

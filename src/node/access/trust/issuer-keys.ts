@@ -43,7 +43,7 @@ export class IssuerKeys {
    * Returns the issuer's keys. Waits for a fetch only if `keyId` is not cached. The error is a
    * sentence fragment that gives the reason.
    */
-  async including(keyId: string | undefined): Promise<Result<Keys, string>> {
+  async keysFor(keyId: string | undefined): Promise<Result<Keys, string>> {
     const isKnown = () => this.#keys.some((key) => keyId === undefined || key['kid'] === keyId)
     const nowMs = Date.now()
     const isDue = !isKnown() || nowMs - this.#fetchedMs > REFRESH_MS

@@ -45,12 +45,12 @@ export class JobTokens implements TokenVerifier {
     if (rules().length === 0) return ok(undefined)
     const job = isExchangedToken(token)
       ? await exchanged.read(token, rules(), Date.now())
-      : await this.readOwnToken(token)
+      : await this.verifyOidcToken(token)
     return job.ok ? ok(job.value && this.#credentialOf(job.value)) : job
   }
 
   /** Verifies a job's OIDC token. Returns undefined for any other kind of token. */
-  async readOwnToken(token: string): Promise<Result<Job | undefined, Problem>> {
+  async verifyOidcToken(token: string): Promise<Result<Job | undefined, Problem>> {
     const decoded = await decode(token)
     if (decoded === undefined) return ok(undefined)
     // The claims are not verified yet: they only select the rules whose keys are tried.
@@ -89,9 +89,7 @@ export class JobTokens implements TokenVerifier {
     keyId: string | undefined,
   ): Promise<Result<void, Problem>> {
     const keys =
-      configuredKeys === undefined
-        ? await this.#keysOf(issuer).including(keyId)
-        : ok(configuredKeys)
+      configuredKeys === undefined ? await this.#keysOf(issuer).keysFor(keyId) : ok(configuredKeys)
     if (!keys.ok) {
       const detail = `The keys of ${issuer} cannot be fetched right now: ${keys.error}.`
       return err({ status: 503, title: 'Issuer unavailable', detail })

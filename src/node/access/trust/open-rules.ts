@@ -128,7 +128,7 @@ export function whyOpenToStrangers({ issuer, claims }: TrustRule): string | unde
 }
 
 /** Returns a warning for a stored rule that is too broad to be accepted as a new rule. */
-export function warningOn(rule: TrustRule): string | undefined {
+export function trustRuleWarning(rule: TrustRule): string | undefined {
   const reason = whyOpenToStrangers(rule)
   return (
     reason &&

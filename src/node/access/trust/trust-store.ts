@@ -1,7 +1,7 @@
 import { TrustRule } from '../../../api-types/trust.ts'
 import type { Unavailable } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { type ControlAccess, ControlTable, type NoAnswer } from '../control-table.ts'
+import { type ControlAccess, ControlTable, type Unconfirmed } from '../control-table.ts'
 
 const PREFIX = 'access/trust/'
 
@@ -33,7 +33,7 @@ export class TrustStore {
   }
 
   /** Adds a rule. Returns false if a rule with this name already exists. */
-  async add(rule: TrustRule): Promise<Result<boolean, NoAnswer>> {
+  async add(rule: TrustRule): Promise<Result<boolean, Unconfirmed>> {
     const key = PREFIX + rule.name
     const written = await this.#table.write(
       [{ kind: 'put', key, value: JSON.stringify(rule) }],
@@ -44,7 +44,7 @@ export class TrustStore {
   }
 
   /** Removes a rule and returns it. Returns undefined if it does not exist. */
-  async remove(name: string): Promise<Result<TrustRule | undefined, NoAnswer>> {
+  async remove(name: string): Promise<Result<TrustRule | undefined, Unconfirmed>> {
     const rules = await this.list()
     if (!rules.ok) return rules
     const rule = rules.value.find((each) => each.name === name)

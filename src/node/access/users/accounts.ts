@@ -20,7 +20,7 @@ import type { AuthorizationRequest, AuthorizationResponse, OidcProvider } from '
 import { whyOpenToAnyone } from './open-issuers.ts'
 import { makeLoginToken, makePersonalTokenText } from './personal-tokens.ts'
 import type { SignInSettings } from './settings.ts'
-import type { Sender, SignInAttempts } from './sign-in-attempts.ts'
+import type { SignInAttempts, SignInOrigin } from './sign-in-attempts.ts'
 import { suspendIfUnconfirmed, UNCONFIRMED_MS_MAX } from './suspension.ts'
 import { afterSignIn, type UserRefusal, withoutToken, withToken } from './user.ts'
 import { type UserRecord, type UserStore, userIdOf } from './user-store.ts'
@@ -172,7 +172,7 @@ export class Accounts {
   }
 
   async #signIn(
-    sender: Sender,
+    sender: SignInOrigin,
     authenticate: () => Promise<SignInResult>,
   ): Promise<Result<SignedIn, AccountRefusal>> {
     const account = await this.#options.attempts.run(sender, authenticate)

@@ -20,7 +20,7 @@ const MS_FROM_1601_TO_1970 = 11_644_473_600_000
 const PERMANENTLY_LOCKED = '000001010000Z'
 
 /** Returns an attribute's values, with binary values in hex. The name is case-insensitive. */
-export function textsOf(entry: Entry, attribute: string): string[] {
+export function attributeValues(entry: Entry, attribute: string): string[] {
   const wanted = attribute.toLowerCase()
   return Object.entries(entry)
     .filter(([name]) => name.toLowerCase() === wanted)
@@ -33,7 +33,10 @@ export function textsOf(entry: Entry, attribute: string): string[] {
  * the same name. Falls back to the DN if the entry has no UUID.
  */
 export function accountIdOf(entry: Entry): string {
-  const [id = entry.dn] = [...textsOf(entry, 'entryUUID'), ...textsOf(entry, 'objectGUID')]
+  const [id = entry.dn] = [
+    ...attributeValues(entry, 'entryUUID'),
+    ...attributeValues(entry, 'objectGUID'),
+  ]
   return `ldap ${id.toLowerCase()}`
 }
 
@@ -46,7 +49,7 @@ export function isLdapAccountId(subject: string): boolean {
  * count, because anyone can cause one.
  */
 export function isDisabled(entry: Entry, nowMs: number): boolean {
-  const first = (attribute: string) => textsOf(entry, attribute)[0] ?? ''
+  const first = (attribute: string) => attributeValues(entry, attribute)[0] ?? ''
   const expires = Number(first('accountExpires'))
   const hasExpired = expires > 0 && expires / 10_000 - MS_FROM_1601_TO_1970 <= nowMs
   return (

@@ -1,6 +1,6 @@
 import { type Client, type Entry, EqualityFilter, escapeFilter, Filter } from 'ldapts'
 import { normalUserName } from './identity-provider.ts'
-import { textsOf } from './ldap-entry.ts'
+import { attributeValues } from './ldap-entry.ts'
 import type { LdapSettings } from './settings.ts'
 
 /** User attributes that identify the primary group, which does not list its members. */
@@ -40,7 +40,9 @@ export async function findGroups(
   }
 
   // `memberUid` is case-sensitive, so also search for the name as the directory spells it.
-  const storedNames = textsOf(user, userAttribute).filter((each) => normalUserName(each) === name)
+  const storedNames = attributeValues(user, userAttribute).filter(
+    (each) => normalUserName(each) === name,
+  )
   const spellings = new Set([...storedNames, name])
   const directFilters = [...spellings].map((it) => expandFilter(groupFilter, user.dn, it))
   const direct = await search(anyOf(directFilters))
@@ -52,7 +54,7 @@ export async function findGroups(
     const parents = await search(anyOf(parentFilters))
     pending.push(...parents)
   }
-  return [...found.values()].flatMap((group) => textsOf(group, 'cn'))
+  return [...found.values()].flatMap((group) => attributeValues(group, 'cn'))
 }
 
 function expandFilter(groupFilter: string, dn: string, name: string): string {
@@ -64,11 +66,11 @@ function anyOf(filters: readonly string[]): string {
 }
 
 function primaryGroupFilters(user: Entry): (string | Filter)[] {
-  const filters: (string | Filter)[] = textsOf(user, 'gidNumber').map(
+  const filters: (string | Filter)[] = attributeValues(user, 'gidNumber').map(
     (gid) => escapeFilter`(&(objectClass=posixGroup)(gidNumber=${gid}))`,
   )
-  const [sid] = textsOf(user, 'objectSid')
-  const [relativeId] = textsOf(user, 'primaryGroupID')
+  const [sid] = attributeValues(user, 'objectSid')
+  const [relativeId] = attributeValues(user, 'primaryGroupID')
   if (sid === undefined || relativeId === undefined) return filters
   // The group's SID is the user's SID with the group's relative id in the last four bytes.
   const value = Buffer.from(sid, 'hex')

@@ -18,10 +18,10 @@ import {
 } from './identity-provider.ts'
 import {
   accountIdOf,
+  attributeValues,
   isDisabled,
   isLdapAccountId,
   STATUS_ATTRIBUTES,
-  textsOf,
 } from './ldap-entry.ts'
 import { findGroups, PRIMARY_GROUP_ATTRIBUTES } from './ldap-groups.ts'
 import type { LdapSettings } from './settings.ts'
@@ -90,7 +90,7 @@ export class LdapProvider implements IdentityProvider {
     // Require an exact match: directories also match other spellings of a name, and each spelling
     // would become a separate user.
     const [entry, other] = searchEntries.filter((each) =>
-      textsOf(each, userAttribute).map(normalUserName).includes(name),
+      attributeValues(each, userAttribute).map(normalUserName).includes(name),
     )
     if (other !== undefined) throw new Error(`several entries have this ${userAttribute}`)
     return entry

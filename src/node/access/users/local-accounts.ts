@@ -4,7 +4,7 @@ import type { SignedIn } from '../../../api-types/users.ts'
 import { assert } from '../../../base/assert.ts'
 import { Mutex } from '../../../base/mutex.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { type ControlAccess, ControlTable, type NoAnswer } from '../control-table.ts'
+import { type ControlAccess, ControlTable, type Unconfirmed } from '../control-table.ts'
 import { digestOf } from '../credential.ts'
 import { hashPassword, matchesHash } from '../password-hash.ts'
 import type { ClientAddress } from './client-address.ts'
@@ -13,8 +13,8 @@ import {
   afterReset,
   type Link,
   type LocalUserRefusal,
+  nameTakenRefusal,
   newLocalUser,
-  refusalOfTaken,
   requireLink,
   requireLocal,
   withGroups,
@@ -36,7 +36,7 @@ export type LocalAccountsOptions = {
   readonly onChange: () => void
 }
 
-export type LocalRefusal = LocalUserRefusal | AttemptRefusal | UserRefusal | NoAnswer
+export type LocalRefusal = LocalUserRefusal | AttemptRefusal | UserRefusal | Unconfirmed
 
 type Invitation = { readonly user: UserRecord; readonly code: string; readonly expiresMs: number }
 
@@ -94,7 +94,7 @@ export class LocalAccounts {
       if (!marked.ok && marked.error.kind !== 'conflict') return err(marked.error)
     }
     return this.#invite(name, (user, link) =>
-      user === undefined ? ok(newLocalUser(name, groups, link)) : err(refusalOfTaken(user)),
+      user === undefined ? ok(newLocalUser(name, groups, link)) : err(nameTakenRefusal(user)),
     )
   }
 

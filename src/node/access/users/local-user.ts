@@ -27,7 +27,7 @@ export function newLocalUser(name: string, groups: readonly string[], link: Link
   }
 }
 
-export function refusalOfTaken({ local }: UserRecord): LocalUserRefusal {
+export function nameTakenRefusal({ local }: UserRecord): LocalUserRefusal {
   return { kind: local === undefined ? 'provider-has-name' : 'user-exists' }
 }
 

@@ -5,14 +5,17 @@ import { isPrintableName, type Membership, normalUserName } from './identity-pro
 import { DEFAULT_GROUPS_CLAIM, type OidcSettings } from './settings.ts'
 
 /** Reports whether all claims that the settings use are present. If not, query UserInfo. */
-export function isComplete(claims: Claims, settings: OidcSettings): boolean {
+export function hasConfiguredClaims(claims: Claims, settings: OidcSettings): boolean {
   const { usernameClaim, groupsClaim, requiredClaims } = settings
   const names = [usernameClaim, groupsClaim, ...requiredClaims.map(({ name }) => name)]
   return names.every((name) => claimAt(claims, name) !== undefined)
 }
 
 /** Returns the normalized user name. The error is a sentence fragment that gives the reason. */
-export function nameIn(claims: Claims, { usernameClaim }: OidcSettings): Result<string, string> {
+export function userNameOf(
+  claims: Claims,
+  { usernameClaim }: OidcSettings,
+): Result<string, string> {
   const claim = claimAt(claims, usernameClaim)
   const name = typeof claim === 'string' ? normalUserName(claim) : ''
   if (!isPrintableName(name)) {

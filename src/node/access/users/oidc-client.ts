@@ -9,7 +9,7 @@ export type Tokens = oidc.TokenEndpointResponse & oidc.TokenEndpointResponseHelp
  * Token endpoint response. `usedFallback` is true if the provider rejected the client secret in the
  * header, but accepted it in the body.
  */
-export type Granted = { readonly tokens: Tokens; readonly isByFallback: boolean }
+export type GrantResult = { readonly tokens: Tokens; readonly usedFallback: boolean }
 
 /** OIDC client for one provider, configured from the provider's discovery metadata. */
 export class OidcClient {
@@ -49,18 +49,18 @@ export class OidcClient {
    * Basic header, which Google and GitLab do not decode. If the client is rejected, the request is
    * therefore retried with the secret in the body.
    */
-  async grant(send: (config: oidc.Configuration) => Promise<Tokens>): Promise<Granted> {
+  async grant(send: (config: oidc.Configuration) => Promise<Tokens>): Promise<GrantResult> {
     const fallback = this.#fallback
     if (fallback === undefined || !this.#prefersFallback) {
       try {
-        return { tokens: await send(this.config), isByFallback: false }
+        return { tokens: await send(this.config), usedFallback: false }
       } catch (cause) {
         if (fallback === undefined || !isClientRejected(cause)) throw cause
       }
     }
     const tokens = await send(fallback)
     this.#prefersFallback = true
-    return { tokens, isByFallback: true }
+    return { tokens, usedFallback: true }
   }
 }
 

@@ -18,7 +18,7 @@ const NON_USER_ERRORS = [
  * `invalid_grant` (RFC 6749 §5.2), but Dex returns `invalid_request`, and Entra ID
  * `interaction_required`.
  */
-export function isRefusal(cause: unknown): boolean {
+export function isRefreshTokenRejected(cause: unknown): boolean {
   if (!(cause instanceof oidc.ResponseBodyError)) return false
   if (cause.error === 'invalid_grant' || cause.error === 'access_denied') return true
   return cause.status === 400 && !NON_USER_ERRORS.includes(cause.error)
@@ -28,7 +28,7 @@ export function isRefusal(cause: unknown): boolean {
 const MISMATCHES = ['OAUTH_INVALID_RESPONSE', 'OAUTH_JWT_CLAIM_COMPARISON_FAILED']
 
 /** Reports whether the sign-in was rejected, as opposed to a provider or configuration error. */
-export function isRejection(cause: unknown): boolean {
+export function isSignInRejected(cause: unknown): boolean {
   if (cause instanceof oidc.ClientError) return MISMATCHES.includes(cause.code ?? '')
   if (cause instanceof oidc.ResponseBodyError) return cause.error === 'invalid_grant'
   return cause instanceof oidc.AuthorizationResponseError
@@ -41,7 +41,7 @@ const DESCRIPTION_LENGTH_MAX = 300
  * Describes an error as a one-line sentence fragment. Drops the extra lines that Entra ID adds,
  * whose ids differ in every response.
  */
-export function describe(cause: unknown): string {
+export function describeOidcError(cause: unknown): string {
   if (cause instanceof oidc.WWWAuthenticateChallengeError) {
     const error = cause.cause[0]?.parameters.error ?? 'invalid_client'
     return `the provider returned ${error} with HTTP status ${cause.status}`

@@ -10,9 +10,9 @@ import {
   type SignInFailure,
   type SignInResult,
 } from './identity-provider.ts'
-import { admit, isComplete, nameIn } from './oidc-claims.ts'
+import { admit, hasConfiguredClaims, userNameOf } from './oidc-claims.ts'
 import { OidcClient, type Tokens } from './oidc-client.ts'
-import { describe, isRefusal, isRejection } from './oidc-errors.ts'
+import { describeOidcError, isRefreshTokenRejected, isSignInRejected } from './oidc-errors.ts'
 import { GOOGLE, whyOpenToAnyone } from './open-issuers.ts'
 import type { OidcSettings } from './settings.ts'
 
@@ -65,7 +65,7 @@ export class OidcProvider implements IdentityProvider {
       })
       return ok(url.href)
     } catch (cause) {
-      return err({ kind: 'unavailable', reason: describe(cause) })
+      return err({ kind: 'unavailable', reason: describeOidcError(cause) })
     }
   }
 
@@ -78,18 +78,18 @@ export class OidcProvider implements IdentityProvider {
         expectedNonce: await oidc.calculatePKCECodeChallenge(codeVerifier),
         pkceCodeVerifier: codeVerifier,
       }
-      const { tokens, isByFallback } = await client.grant((config) =>
+      const { tokens, usedFallback } = await client.grant((config) =>
         oidc.authorizationCodeGrant(config, new URL(callbackUrl), checks),
       )
       // Reject settings that let anyone sign in, but only if the fallback was needed. Without the
       // fallback such settings work in released versions, so they only cause a warning.
-      const whyOpen = isByFallback ? whyOpenToAnyone(settings) : undefined
+      const whyOpen = usedFallback ? whyOpenToAnyone(settings) : undefined
       if (whyOpen !== undefined) return err({ kind: 'unavailable', reason: whyOpen })
       const sub = tokens.claims()?.sub ?? ''
       const claims = await this.#claimsOf(client, tokens, sub)
       const membership = admit(claims, settings)
       if (!membership.ok) return err({ kind: 'rejected', reason: membership.error })
-      const name = nameIn(claims, settings)
+      const name = userNameOf(claims, settings)
       if (!name.ok) return err({ kind: 'rejected', reason: name.error })
       return ok({
         ...membership.value,
@@ -98,7 +98,10 @@ export class OidcProvider implements IdentityProvider {
         refreshToken: await this.#encryptRefreshToken(tokens),
       })
     } catch (cause) {
-      return err({ kind: isRejection(cause) ? 'rejected' : 'unavailable', reason: describe(cause) })
+      return err({
+        kind: isSignInRejected(cause) ? 'rejected' : 'unavailable',
+        reason: describeOidcError(cause),
+      })
     }
   }
 
@@ -124,8 +127,8 @@ export class OidcProvider implements IdentityProvider {
       if (!membership.ok) return { kind: 'refused', reason: membership.error, refreshToken }
       return { kind: 'active', ...membership.value, refreshToken }
     } catch (cause) {
-      const kind = isRefusal(cause) ? 'refused' : 'unavailable'
-      return { kind, reason: describe(cause), refreshToken }
+      const kind = isRefreshTokenRejected(cause) ? 'refused' : 'unavailable'
+      return { kind, reason: describeOidcError(cause), refreshToken }
     }
   }
 
@@ -141,7 +144,7 @@ export class OidcProvider implements IdentityProvider {
   async #claimsOf({ config }: OidcClient, tokens: Tokens, sub: string): Promise<Claims> {
     const claims: Claims = tokens.claims() ?? {}
     const hasUserInfo = config.serverMetadata().userinfo_endpoint !== undefined
-    if (!hasUserInfo || isComplete(claims, this.#settings)) return claims
+    if (!hasUserInfo || hasConfiguredClaims(claims, this.#settings)) return claims
     return { ...(await oidc.fetchUserInfo(config, tokens.access_token, sub)), ...claims }
   }
 

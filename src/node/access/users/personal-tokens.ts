@@ -15,7 +15,7 @@ import {
 import { type Credential, digestOf, expiredToken, type TokenVerifier } from '../credential.ts'
 import type { AccessPolicy } from '../policy.ts'
 import { makeTokenText, type TokenRecord } from '../token.ts'
-import { suspendIfUnconfirmed, suspensionOf } from './suspension.ts'
+import { suspendIfUnconfirmed, suspensionReason } from './suspension.ts'
 import { type UserRecord, type UserStore, userIdOf } from './user-store.ts'
 
 export type PersonalTokensOptions = {
@@ -88,7 +88,7 @@ export class PersonalTokens implements TokenVerifier {
     const { expiresMs = 0 } = token
     const nowMs = Date.now()
     if (expiresMs <= nowMs) return err(expiredToken(expiresMs, SIGN_IN_AGAIN))
-    const reason = suspensionOf(suspendIfUnconfirmed(user, this.#options.recheckMs, nowMs))
+    const reason = suspensionReason(suspendIfUnconfirmed(user, this.#options.recheckMs, nowMs))
     if (reason !== undefined) return err(suspended(reason))
     this.#options.onUse(sha256)
     const cacheMs = isCurrent ? CACHE_LIFETIME_MS : FALLBACK_LIFETIME_MS

@@ -4,7 +4,7 @@ import { err, ok } from '../../../base/result.ts'
 import type { Log } from '../../../slice/index.ts'
 import { isExpired } from '../token.ts'
 import { type AccountStatus, GROUPS_MISSING, type IdentityProvider } from './identity-provider.ts'
-import { afterCheck, suspendIfUnconfirmed, suspensionOf } from './suspension.ts'
+import { afterCheck, suspendIfUnconfirmed, suspensionReason } from './suspension.ts'
 import type { UserChange, UserRecord, UserStore } from './user-store.ts'
 
 export type RecheckOptions = {
@@ -146,7 +146,7 @@ export class Recheck {
     if (before === undefined || after === undefined) return
     const { audit, log } = this.#options
     const { name: user, groups, warning } = after
-    const reason = suspensionOf(after)
+    const reason = suspensionReason(after)
     if (reason === undefined && before.leftMs !== undefined) {
       await audit('reinstate', `user:${user}`)
     }

@@ -8,7 +8,7 @@ import type { UserRecord } from './user-store.ts'
 export type AttemptRefusal = RateLimited | { readonly kind: 'rejected'; readonly reason: string }
 
 /** Origin of a sign-in attempt. `user` is the stored record for `name`, if there is one. */
-export type Sender = {
+export type SignInOrigin = {
   readonly address: ClientAddress
   readonly name?: string
   readonly user?: UserRecord | undefined
@@ -29,7 +29,7 @@ export class SignInAttempts {
 
   /** Runs `attempt` unless the rate limit is exceeded. Only `rejected` errors count as failures. */
   async run<T, E extends { readonly kind: string; readonly reason?: string }>(
-    { address, name, user }: Sender,
+    { address, name, user }: SignInOrigin,
     attempt: () => Promise<Result<T, E>>,
   ): Promise<Result<T, E | RateLimited>> {
     // Each node counts in memory. An unlock changes the key, which resets the count on all nodes.

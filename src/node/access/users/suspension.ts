@@ -17,7 +17,7 @@ const UNCONFIRMED =
   'the identity provider has not confirmed the account as active in the last seven days'
 
 /** Returns the reason for a suspension as a sentence fragment; undefined if not suspended. */
-export function suspensionOf({ leftMs, suspendedBecause }: UserRecord): string | undefined {
+export function suspensionReason({ leftMs, suspendedBecause }: UserRecord): string | undefined {
   if (leftMs === undefined) return undefined
   return suspendedBecause ?? 'the session at the identity provider has expired or was revoked'
 }

@@ -83,7 +83,7 @@ function blobRoute(source: ClusterSource): Route {
   // The buffers are reused across chunks, and can be garbage-collected between backups.
   let pool = new WeakRef<Uint8Array[]>([])
   return rawRoute(backup.readBlob, async ({ query, exchange: { response } }) => {
-    const isSent = await sending.take(async () => {
+    const isSent = await sending.run(async () => {
       const buffers = pool.deref() ?? []
       pool = new WeakRef(buffers)
       const buffer = buffers.pop() ?? new Uint8Array(CHUNK_BYTES_MAX)

@@ -63,7 +63,7 @@ function readRoutes(platform: Platform): Route[] {
       const found = platform.statuses().find((it) => it.name === name)
       if (found === undefined) return unknown(name)
       // Wait for the router, since a client that sees "healthy" sends requests immediately.
-      if (found.state === 'healthy') await platform.routes.untilTaken()
+      if (found.state === 'healthy') await platform.routes.waitUntilApplied()
       const instances = found.instances.map(async (instance) => {
         if (!STATES_WITH_LOG.has(instance.state)) return instance
         const { id, reason } = instance

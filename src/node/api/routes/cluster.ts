@@ -14,7 +14,7 @@ import { err, ok } from '../../../base/result.ts'
 import type { Cluster } from '../../../cluster/cluster.driver.ts'
 import type { ClusterAdmin, ClusterStatus } from '../../../cluster/membership/index.ts'
 import type { Services } from '../../../platform/services/services.driver.ts'
-import { unanswered } from '../api-refusal.ts'
+import { clusterFailure } from '../api-refusal.ts'
 import {
   addRefusal,
   drainRefusal,
@@ -94,7 +94,7 @@ export function clusterRoutes(
 
     route(acceptLoss, async () => {
       const refusal = await admin.data.acceptLoss()
-      return refusal ? err(unanswered(refusal, 'Try again.')) : statusResponse(admin.status())
+      return refusal ? err(clusterFailure(refusal, 'Try again.')) : statusResponse(admin.status())
     }),
   ]
 }

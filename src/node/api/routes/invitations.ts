@@ -1,7 +1,7 @@
 import { createInvitation } from '../../../api-types/invitations.ts'
 import { err } from '../../../base/result.ts'
 import type { Invitations, InviteRefusal } from '../../joining/invitations.ts'
-import { type ApiRefusal, conflict, unanswered } from '../api-refusal.ts'
+import { type ApiRefusal, clusterFailure, conflict } from '../api-refusal.ts'
 import { type Route, route } from '../route.ts'
 
 export type Inviter = Pick<Invitations, 'invite'>
@@ -38,6 +38,6 @@ function inviteRefusal(refusal: InviteRefusal): ApiRefusal {
         'Upgrade them; aether cluster status shows their versions.',
       )
     default:
-      return unanswered(refusal, 'Try again.')
+      return clusterFailure(refusal, 'Try again.')
   }
 }

@@ -14,7 +14,7 @@ import { err, ok } from '../../../base/result.ts'
 import type { Platform } from '../../../platform/platform.driver.ts'
 import { LAST_BACKUP } from '../../backup/control-keys.ts'
 import { HISTORY_STEP_MS, HISTORY_WINDOW_MS } from '../../metrics/request-history.ts'
-import { conflict, unanswered } from '../api-refusal.ts'
+import { clusterFailure, conflict } from '../api-refusal.ts'
 import { type Route, route } from '../route.ts'
 import { FILES } from './s3-keys.ts'
 
@@ -28,26 +28,26 @@ const START_TIMEOUT_MS = 5_000
 export function nodeReportRoutes(platform: Platform, control: ControlStore): Route[] {
   return [
     route(getRequestHistory, async () => {
-      const { told, silent } = await platform.askAll<NodeHistory>('requests')
-      const nodes = told.map(({ node, answer }) => ({ node, ...answer }))
+      const { responses, silent } = await platform.askAll<NodeHistory>('requests')
+      const nodes = responses.map(({ node, answer }) => ({ node, ...answer }))
       const nowMs = Date.now()
       return ok({ nowMs, stepMs: HISTORY_STEP_MS, windowMs: HISTORY_WINDOW_MS, nodes, silent })
     }),
 
     route(getJobs, async () => {
-      const { told, silent } = await platform.askAll<readonly JobStatus[]>('jobs')
-      const jobs = told.flatMap(({ node, answer }) => answer.map((job) => ({ ...job, node })))
+      const { responses, silent } = await platform.askAll<readonly JobStatus[]>('jobs')
+      const jobs = responses.flatMap(({ node, answer }) => answer.map((job) => ({ ...job, node })))
       return ok({ jobs, silent })
     }),
 
     route(getStorageStatus, async () => {
-      const { told, silent } = await platform.askAll<StorageReport>('storage')
-      return ok({ nodes: told.map(({ node, answer }) => ({ node, ...answer })), silent })
+      const { responses, silent } = await platform.askAll<StorageReport>('storage')
+      return ok({ nodes: responses.map(({ node, answer }) => ({ node, ...answer })), silent })
     }),
 
     route(getDiagnostics, async () => {
-      const { told, silent } = await platform.askAll<NodeDiagnostics>('diagnostics')
-      const nodes = told.map(({ node, answer }) => ({ node, ...answer }))
+      const { responses, silent } = await platform.askAll<NodeDiagnostics>('diagnostics')
+      const nodes = responses.map(({ node, answer }) => ({ node, ...answer }))
       return ok({ nodes, silent, oldS3Keys: platform.clientKeys.withPrevious(FILES) })
     }),
 
@@ -55,7 +55,7 @@ export function nodeReportRoutes(platform: Platform, control: ControlStore): Rou
       const started = await platform.ask<boolean>(node as NodeId, 'start-backup', START_TIMEOUT_MS)
       if (!started.ok) {
         const reason = `${node} is not a member, is down, or runs an older version`
-        return err(unanswered({ kind: 'unavailable', reason }, 'See aether cluster status'))
+        return err(clusterFailure({ kind: 'unavailable', reason }, 'See aether cluster status'))
       }
       if (started.value) return ok({ node })
       const next = `To schedule backups, run on ${node}: aether backup setup <directory>`
@@ -64,9 +64,11 @@ export function nodeReportRoutes(platform: Platform, control: ControlStore): Rou
 
     route(getBackupStatus, async () => {
       const last = await control.get(LAST_BACKUP)
-      if (!last.ok) return err(unanswered(last.error, 'Try again.'))
-      const { told, silent } = await platform.askAll<readonly ScheduleStatus[]>('backups')
-      const schedules = told.flatMap(({ node, answer }) => answer.map((it) => ({ node, ...it })))
+      if (!last.ok) return err(clusterFailure(last.error, 'Try again.'))
+      const { responses, silent } = await platform.askAll<readonly ScheduleStatus[]>('backups')
+      const schedules = responses.flatMap(({ node, answer }) =>
+        answer.map((it) => ({ node, ...it })),
+      )
       return ok({ lastMs: last.value && Number(last.value.value), schedules, silent })
     }),
   ]

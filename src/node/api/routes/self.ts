@@ -19,7 +19,7 @@ import { platformRefusal } from '../platform-refusal.ts'
 import { readJson } from '../request.ts'
 import { type Route, route } from '../route.ts'
 
-export type SelfParts = {
+export type SelfRouteParts = {
   readonly platform: Platform
   readonly sliceMetrics: SliceMetrics
   readonly routeMetrics: RouteMetrics
@@ -29,7 +29,7 @@ export type SelfParts = {
  * Returns the routes with which an instance reads its configuration and reports its metrics, routes
  * and traffic.
  */
-export function selfRoutes({ platform, sliceMetrics, routeMetrics }: SelfParts): Route[] {
+export function selfRoutes({ platform, sliceMetrics, routeMetrics }: SelfRouteParts): Route[] {
   return [
     route(getSelf, ({ params, principal }) => {
       const instance = instanceAt(platform, params.port, principal)

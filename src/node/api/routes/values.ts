@@ -4,7 +4,7 @@ import type { RequestId } from '../../../base/ids.ts'
 import type { Unavailable } from '../../../base/port.ts'
 import type { Result } from '../../../base/result.ts'
 import type { Exchange, Principal } from '../../../slice/index.ts'
-import { type Answered, type ApiRefusal, badRequest, notFound } from '../api-refusal.ts'
+import { type ApiRefusal, badRequest, type HandlerResult, notFound } from '../api-refusal.ts'
 import {
   clientRequestId,
   conditionOf,
@@ -29,7 +29,7 @@ export function valueRoutes<Path extends string, Key, V>(
   newRequestId: () => RequestId,
 ): Route[] {
   type Request = { params: PathParams<Path>; exchange: Exchange }
-  const withKey = (serve: (exchange: Exchange, key: Key) => Answered) => {
+  const withKey = (serve: (exchange: Exchange, key: Key) => HandlerResult) => {
     return ({ params, exchange }: Request) => {
       if (exchange.request.url?.includes('?')) return HAS_QUERY
       const key = store.keyOf(params, exchange.principal)

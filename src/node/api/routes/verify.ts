@@ -3,14 +3,14 @@ import type { Unavailable } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { MemberCheck, Unreadable, Verifier } from '../../../cluster/verify/index.ts'
 import { FILE_SPACE, fileOfRecord, recordName } from '../../backup/record-name.ts'
-import { unanswered } from '../api-refusal.ts'
+import { clusterFailure } from '../api-refusal.ts'
 import { type Route, route } from '../route.ts'
 
 const UPGRADE_ALL_NODES = 'Upgrade and start all nodes: see aether cluster status.'
 
 export function verifyRoutes(verifier: Verifier): Route[] {
   const respond = (nodes: Result<readonly MemberCheck[], Unavailable>) =>
-    nodes.ok ? ok({ nodes: nodes.value }) : err(unanswered(nodes.error, UPGRADE_ALL_NODES))
+    nodes.ok ? ok({ nodes: nodes.value }) : err(clusterFailure(nodes.error, UPGRADE_ALL_NODES))
   return [
     route(startVerification, async () => respond(await verifier.start())),
 
@@ -20,7 +20,7 @@ export function verifyRoutes(verifier: Verifier): Route[] {
       const found = await verifier.unreadable([FILE_SPACE], query.recount === true)
       return found.ok
         ? ok(describeUnreadable(found.value))
-        : err(unanswered(found.error, UPGRADE_ALL_NODES))
+        : err(clusterFailure(found.error, UPGRADE_ALL_NODES))
     }),
   ]
 }

@@ -10,7 +10,7 @@ import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import type { Webhook } from '../../audit/webhook.ts'
 import { WEBHOOKS_MAX, type WebhookRefusal, type Webhooks } from '../../audit/webhooks.ts'
-import { type ApiRefusal, conflict, notFound, unanswered } from '../api-refusal.ts'
+import { type ApiRefusal, clusterFailure, conflict, notFound } from '../api-refusal.ts'
 import { type Route, route } from '../route.ts'
 
 export function webhookRoutes(webhooks: Webhooks): Route[] {
@@ -62,7 +62,7 @@ function refusalOf(refusal: WebhookRefusal): ApiRefusal {
         `There is no such webhook; existing webhooks: ${refusal.names.join(', ') || 'none'}.`,
       )
     default:
-      return unanswered(refusal, SEE_WEBHOOKS)
+      return clusterFailure(refusal, SEE_WEBHOOKS)
   }
 }
 

@@ -41,7 +41,7 @@ export class Cgroup {
   /**
    * Moves `pid` into the cgroup, and reports whether that succeeded. Future children inherit it.
    */
-  take(pid: number): boolean {
+  addProcess(pid: number): boolean {
     return this.#write('cgroup.procs', pid)
   }
 

@@ -21,12 +21,12 @@ export class Pressure {
    * Sets the pressure to high until usage has been low for `COOLDOWN_MS`. Call it when a program
    * starts, since startup uses all available CPU.
    */
-  rise(): void {
+  raise(): void {
     this.#last = undefined
   }
 
   /** Records a sample of each instance's total CPU time. */
-  measured(cpuMs: ReadonlyMap<string, number>, atMs: number): void {
+  recordSample(cpuMs: ReadonlyMap<string, number>, atMs: number): void {
     const last = this.#last
     this.#last = { cpuMs, atMs }
     let usedMs = 0

@@ -9,7 +9,7 @@ import { setPriority } from 'node:os'
  * Makes a process nice, and the OOM killer's first choice. This is permanent, since only root could
  * undo it. Niceness matters only where the kernel does not schedule by session or cgroup.
  */
-export function putLast(pid: number): void {
+export function deprioritize(pid: number): void {
   attempt(() => setPriority(pid, NICENESS))
   attempt(() => writeFileSync(`/proc/${pid}/oom_score_adj`, '1000'))
 }
@@ -18,7 +18,7 @@ export function putLast(pid: number): void {
  * Lowers or restores the CPU priority of the session of `pid`. Returns false if the call must be
  * retried: without root, Linux allows one such change per 100 ms system-wide.
  */
-export function weighSession(pid: number, isYielding: boolean): boolean {
+export function setSessionPriority(pid: number, isYielding: boolean): boolean {
   const niceness = isYielding ? NICENESS : 0
   return attempt(() => writeFileSync(`/proc/${pid}/autogroup`, `${niceness}`)) !== 'EAGAIN'
 }

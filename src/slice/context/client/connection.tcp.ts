@@ -153,7 +153,7 @@ export class NodeConnection {
       const upgraded = await requestUpgrade(target, CONTEXT_PROTOCOL)
       if ('socket' in upgraded) {
         loggedStatus = 503
-        await this.#runChannel(upgraded.socket, upgraded.first)
+        await this.#runChannel(upgraded.socket, upgraded.head)
       } else if ('status' in upgraded && upgraded.status !== loggedStatus) {
         loggedStatus = upgraded.status
         log.warn({ status: upgraded.status }, "the node rejected this service's connection")

@@ -32,7 +32,7 @@ export type BlobReferences = {
   ): Promise<Result<boolean, Unavailable | OutcomeUnknown | NoSpace>>
 }
 
-export type BlobParts = {
+export type BlobHandlersOptions = {
   readonly blobs: BlobStore
   readonly references: BlobReferences
   readonly namespace: Namespace
@@ -49,12 +49,12 @@ const MISSING = err({ kind: 'missing' } as const)
 
 /** Handles the blob requests of one connection, limited to blobs that its service references. */
 export class BlobHandlers {
-  readonly #parts: BlobParts
+  readonly #parts: BlobHandlersOptions
   /** Uploads by id. The value is undefined until the store has started the upload. */
   readonly #uploads = new Map<number, PartialBlob | undefined>()
   readonly #readers = new Map<number, PieceReader>()
 
-  constructor(parts: BlobParts) {
+  constructor(parts: BlobHandlersOptions) {
     this.#parts = parts
   }
 

@@ -4,7 +4,7 @@ import { ChangeSignal } from '../../../base/change-signal.ts'
 import { err, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { systemClock } from '../../../base/system-clock.driver.ts'
-import { isWorthAnother, type Outcome, unsent } from '../../calls/link.driver.ts'
+import { type CallOutcome, isRetryable, unsent } from '../../calls/link.driver.ts'
 import { challengeOf } from '../../challenge.http.ts'
 import type { AdminCall, AdminRefusal, Exchange, Problem } from '../../index.ts'
 import { CONTEXT_PROTOCOL } from '../protocol.ts'
@@ -88,7 +88,7 @@ export class ServiceConnections {
    * Runs a blueprint's call in the service's newest process on this node. Retries until the
    * deadline as long as the method has not run, or is idempotent.
    */
-  async callMethod(service: string, request: MethodRequest): Promise<Outcome> {
+  async callMethod(service: string, request: MethodRequest): Promise<CallOutcome> {
     const heldBytes = () => this.#callBytes.get(service) ?? 0
     const bytes = request.input.length + CALL_OVERHEAD_BYTES
     if (heldBytes() + bytes > CALLS_BYTES_MAX) {
@@ -100,15 +100,15 @@ export class ServiceConnections {
     return outcome
   }
 
-  async #callWithRetries(service: string, request: MethodRequest): Promise<Outcome> {
+  async #callWithRetries(service: string, request: MethodRequest): Promise<CallOutcome> {
     const endMs = performance.now() + request.waitMs
     // A later attempt that did not run must not hide an earlier attempt that may have run.
-    let uncertain: Outcome | undefined
+    let uncertain: CallOutcome | undefined
     for (let attempt = 1; ; attempt++) {
       const methods = this.#connectionsOf(service).findLast((it) => it.methods)?.methods
       const waitMs = Math.max(0, endMs - performance.now())
       const outcome = (await methods?.call({ ...request, waitMs })) ?? notRunning(service)
-      if (outcome.ok || !isWorthAnother(outcome)) return outcome
+      if (outcome.ok || !isRetryable(outcome)) return outcome
       if (outcome.error.kind === 'outcome-unknown') uncertain = outcome
       const pauseMs = backOffMs(CALL_BACK_OFF, attempt)
       // Give up early enough for the failure to reach the caller before its own timeout.
@@ -144,7 +144,7 @@ export class ServiceConnections {
   }
 }
 
-function notRunning(service: string): Outcome {
+function notRunning(service: string): CallOutcome {
   const see = `see: aether logs ${shellWord(service)}`
   return unsent('no-instance', `${service} is not running on this node; ${see}`)
 }

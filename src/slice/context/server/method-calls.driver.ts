@@ -1,5 +1,5 @@
 import { errorMessage } from '../../../base/text.ts'
-import { LATE, type Outcome, unsent } from '../../calls/link.driver.ts'
+import { type CallOutcome, TIMED_OUT, unsent } from '../../calls/link.driver.ts'
 import { type Channel, encode } from '../channel.tcp.ts'
 import type { MethodRequest } from '../replies.ts'
 
@@ -21,20 +21,20 @@ export class MethodCalls {
   }
 
   /** Makes one attempt, which completes by the deadline. Never rejects. */
-  async call(request: MethodRequest): Promise<Outcome> {
+  async call(request: MethodRequest): Promise<CallOutcome> {
     if (this.#pending >= PENDING_MAX || this.#channel.unsentBytes > UNSENT_BYTES_MAX) {
       return unsent('overloaded', 'the service cannot keep up with incoming calls')
     }
-    const deadline = Promise.withResolvers<Outcome>()
-    using _timer = setTimeout(() => deadline.resolve(LATE), request.waitMs)
+    const deadline = Promise.withResolvers<CallOutcome>()
+    using _timer = setTimeout(() => deadline.resolve(TIMED_OUT), request.waitMs)
     return await Promise.race([this.#send(request), deadline.promise])
   }
 
-  async #send(request: MethodRequest): Promise<Outcome> {
+  async #send(request: MethodRequest): Promise<CallOutcome> {
     const mayRepeat = this.#idempotent.includes(request.method)
     this.#pending++
     try {
-      const reply = await this.#channel.call<Outcome>('methods.call', encode({ json: request }))
+      const reply = await this.#channel.call<CallOutcome>('methods.call', encode({ json: request }))
       const detail = 'the connection to the service was lost'
       return reply?.json ?? { ok: false, error: { kind: 'outcome-unknown', detail }, mayRepeat }
     } catch (cause) {

@@ -1,7 +1,7 @@
 import { afterAll, expect, test } from 'vitest'
 import {
-  observedContextPath,
-  statedContextPath,
+  configuredContextPath,
+  detectContextPath,
 } from '../../../../src/cli/commands/run/context-path.ts'
 import { Place } from '../../../routing/place.ts'
 import { freePort } from '../../../support/fixture/port.ts'
@@ -16,7 +16,7 @@ test.each([
   ['SERVER_SERVLET_CONTEXT_PATH=/', undefined],
   ['--management.endpoints.web.base-path=/manage', undefined],
 ])('%s sets the context path %s', (setting, path) => {
-  expect(statedContextPath(['A=/a', setting, '--debug'])).toBe(path)
+  expect(configuredContextPath(['A=/a', setting, '--debug'])).toBe(path)
 })
 
 const page = (link: string) => `<link href="${link}">`
@@ -42,9 +42,9 @@ test.each<[string, Record<string, string>, string | undefined]>([
     else response.writeHead(302, { Location: answer }).end()
   })
   const { port } = await place.router(program)
-  expect(await observedContextPath(`http://127.0.0.1:${port}/shop/`)).toBe(expected)
+  expect(await detectContextPath(`http://127.0.0.1:${port}/shop/`)).toBe(expected)
 })
 
 test('a router that cannot be reached shows no context path', async () => {
-  expect(await observedContextPath(`http://127.0.0.1:${await freePort()}/shop/`)).toBeUndefined()
+  expect(await detectContextPath(`http://127.0.0.1:${await freePort()}/shop/`)).toBeUndefined()
 })

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { BUILD_TOOLS, DEFAULT_ID } from '../../../../src/base/build-settings/snippet.ts'
 import { setupSnippets } from '../../../../src/base/build-setup.ts'
-import { keepToken } from '../../../../src/cli/session/kept-tokens.ts'
+import { saveToken } from '../../../../src/cli/session/kept-tokens.ts'
 import { Actor, startCompany } from '../../../node/access/fixture.ts'
 import { startServer } from '../../../support/fixture/server.ts'
 
@@ -185,11 +185,11 @@ test("the administrator's token that a node has kept does not get into builds", 
   const open = await startServer()
   onTestFinished(() => open.stop())
   const { user, read } = userWith({}, new Actor(open.url))
-  keepToken(open.url, open.token, user.env)
+  saveToken(open.url, open.token, user.env)
   await user.ok('setup maven --write')
   expect(read(SETTINGS)).not.toContain('<server>')
   const closed = new Actor(company.admin.url)
-  keepToken(closed.url, company.admin.token, closed.env)
+  saveToken(closed.url, company.admin.token, closed.env)
   expect((await closed.run('setup maven --write')).stderr).toContain('aether token create')
 })
 

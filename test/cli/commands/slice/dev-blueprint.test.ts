@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import {
   devBlueprint,
-  unreadableBlueprint,
+  findBlueprintSyntaxError,
   usefulUrls,
 } from '../../../../src/cli/commands/slice/dev-blueprint.ts'
 import { findSlices, type SliceProject } from '../../../../src/cli/commands/slice/project.ts'
@@ -110,7 +110,7 @@ test('each debugged slice has a port, and ends before its next version starts', 
 test('a blueprint that is no TOML is named with its line, if it is for the slice', () => {
   const above = folder()
   writeFileSync(join(above, 'other.toml'), 'a = ')
-  expect(unreadableBlueprint(above, slicesIn(above))).toBeUndefined()
+  expect(findBlueprintSyntaxError(above, slicesIn(above))).toBeUndefined()
   writeFileSync(join(above, 'system.toml'), FILE.replace('= 3', '= {'))
-  expect(unreadableBlueprint(above, slicesIn(above)).message).toMatch(/system.toml, line \d/)
+  expect(findBlueprintSyntaxError(above, slicesIn(above)).message).toMatch(/system.toml, line \d/)
 })

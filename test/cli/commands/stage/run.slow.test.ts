@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { keepToken } from '../../../../src/cli/session/kept-tokens.ts'
+import { saveToken } from '../../../../src/cli/session/kept-tokens.ts'
 import { chainOf, uploadsOf } from '../../../maven/stages/release.ts'
 import { Actor, pomPath, startCompany } from '../../../node/access/fixture.ts'
 import { startServer } from '../../../support/fixture/server.ts'
@@ -174,7 +174,7 @@ test("on loopback, builds without a token fill the stage of the node's own user"
   const local = await startServer()
   onTestFinished(() => local.stop())
   const user = new Actor(local.url)
-  keepToken(local.url, local.token, user.env)
+  saveToken(local.url, local.token, user.env)
   const own = await user.json('stage open')
   expect(await user.deploy('com.shop:a:1', `stage-${own.id}`)).toBe(201)
   const other = await (await user.createToken('ci --role deploy')).json('stage open')

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import { VALUE_BYTES_MAX } from '../../../../src/base/port.ts'
 import {
+  compressJson,
   joinLists,
   listsOf,
-  pack,
 } from '../../../../src/maven/advisories/contents/contents-store.ts'
 import { parseGav } from '../../../../src/maven/advisories/contents/names.ts'
 import { noise } from '../../protocol/client.ts'
@@ -30,6 +30,6 @@ test('a list that is too long for one value is stored in several', () => {
     needed(`g:a${at}:2`, noise(150, `${at}`).toString('hex')),
   )
   const lists = [...listsOf(analysisOf(components), '1').values()]
-  expect(Math.max(...lists.map((list) => pack(list).length))).toBeLessThan(VALUE_BYTES_MAX)
+  expect(Math.max(...lists.map((list) => compressJson(list).length))).toBeLessThan(VALUE_BYTES_MAX)
   expect(joinLists(lists, '1').components).toHaveLength(components.length)
 })

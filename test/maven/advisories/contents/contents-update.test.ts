@@ -40,7 +40,7 @@ async function openIndex() {
   const deploy = (name: string, needs: string[]) =>
     put(`${stemOf(name)}.pom`, pomOf(name, { needs }))
   const entriesOf = async (name: string) => {
-    const entries = await new ContentsStore(map.space(name)).everywhere('', (entry) => entry)
+    const entries = await new ContentsStore(map.space(name)).scanAllBuckets('', (entry) => entry)
     return entries.map(({ rest, value }) => `${rest}=${Buffer.from(value).toString('latin1')}`)
   }
   return { ...opened, update, deploy, entriesOf }
@@ -78,7 +78,7 @@ test('tells which of many libraries have a posting', async () => {
   await deploy('com.acme:app:1', ['x:lib:1', 'x:lib-more:1', 'z:last:1'])
   await update('kept', KEY)
   const asked = ['z:last', 'x:li', 'x:lib', 'x:lib-less', 'x:lib-more', 'a:first', 'zz:beyond']
-  const found = await new ContentsStore(map.space('kept')).withPostings(HOLDS, asked)
+  const found = await new ContentsStore(map.space('kept')).namesWithPostings(HOLDS, asked)
   expect(found.sort()).toEqual(['x:lib', 'x:lib-more', 'z:last'])
 })
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { nextServed } from '../../../../src/maven/advisories/osv/advisory-policy.ts'
+import { nextAllowedVersion } from '../../../../src/maven/advisories/osv/advisory-policy.ts'
 import { AdvisorySet } from '../../../../src/maven/advisories/osv/advisory-set.ts'
 import { cvssScore } from '../../../../src/maven/advisories/osv/cvss.ts'
 import { Dismissals } from '../../../../src/maven/advisories/osv/dismissals.ts'
@@ -124,8 +124,8 @@ test('a refusal names a fix that is not refused itself', () => {
     record('X-2', 'CRITICAL', ranged('introduced 2', 'fixed 3')),
     record('X-3', 'LOW', ranged('introduced 0')),
   ])
-  expect(nextServed(matcher, gav('g:a:1'), 'high')).toBe('3')
-  expect(nextServed(matcher, gav('g:a:1'), 'low')).toBeUndefined()
+  expect(nextAllowedVersion(matcher, gav('g:a:1'), 'high')).toBe('3')
+  expect(nextAllowedVersion(matcher, gav('g:a:1'), 'low')).toBeUndefined()
 })
 
 test('findings come worst first: malicious ones, then by rating or CVSS', () => {

@@ -28,7 +28,7 @@ export class Network {
   }
 
   get(remote, path) {
-    return this.#pools.get(remote.url).take(() => this.#follow(remote, path))
+    return this.#pools.get(remote.url).run(() => this.#follow(remote, path))
   }
 
   async #follow(remote, path, redirectedTo?) {

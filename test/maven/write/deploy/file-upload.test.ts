@@ -34,10 +34,10 @@ test('holds a file to the checksum that came before it', async () => {
   expect(await repository.put(JAR, 'content')).toBe('created')
   expect(await repository.put(other, 'damaged')).toBe('created')
   const place = { partitionKey: 'r/com/acme/app', path: JAR }
-  expect(repository.store.known(place)?.record).toMatchObject({
+  expect(repository.store.peekFile(place)?.record).toMatchObject({
     verified: ['sha1'],
     mismatched: [],
   })
-  const damaged = repository.store.known({ ...place, path: other })
+  const damaged = repository.store.peekFile({ ...place, path: other })
   expect(damaged?.record).toMatchObject({ verified: [], mismatched: ['sha1'] })
 })

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { answerDelete } from '../../../../src/maven/http/delete.http.ts'
+import { handleDelete } from '../../../../src/maven/http/delete.http.ts'
 import { parseLayout } from '../../../../src/maven/model/layout.ts'
 import { newRemovalCause } from '../../../../src/maven/write/removal.ts'
 import { createPrincipal } from '../../../../src/slice/index.ts'
@@ -133,7 +133,7 @@ test('a DELETE that fails halfway leaves an audit entry for what it took', async
   const principal = createPrincipal({ name: 'alice', isAnonymous: false, permissions })
   const exchange = { principal, request: { headers: {}, socket: {} } }
   const target = { repository: 'r', path: 'g' }
-  const refused = await answerDelete(opened, exchange, target)
+  const refused = await handleDelete(opened, exchange, target)
   expect(refused).toMatchObject({ kind: 'unavailable' })
   expect(events.filter(({ action }) => action === 'delete')).toMatchObject([
     { by: 'alice', subject: 'r/g/a/1', artifact: { artifactId: 'a', version: '1' } },

@@ -10,7 +10,7 @@ async function open() {
     issuer.close()
   })
   const keys = new IssuerKeys(issuer.url, { warn: () => {} })
-  const idsFor = async (keyId: string) => (await keys.including(keyId)).value?.map(({ kid }) => kid)
+  const idsFor = async (keyId: string) => (await keys.keysFor(keyId)).value?.map(({ kid }) => kid)
   return { issuer, idsFor }
 }
 

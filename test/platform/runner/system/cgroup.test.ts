@@ -67,7 +67,7 @@ test('a runner makes no groups in a container, or with cgroup v1', () => {
 test('the node moves into a leaf, and nothing is written outside of the unit', () => {
   const { host, tree } = delegatedUnit()
   tree.enableControllers()
-  Cgroup.make(tree, 'aether-1-shop.web.1', 2 ** 20).take(72)
+  Cgroup.make(tree, 'aether-1-shop.web.1', 2 ** 20).addProcess(72)
   expect(host.read(`${UNIT}/aether-node/cgroup.procs`)).toBe('71')
   expect(host.read(`${UNIT}/cgroup.subtree_control`)).toBe('+memory')
   expect(host.read(`${UNIT}/aether-1-shop.web.1/memory.max`)).toBe('1048576')

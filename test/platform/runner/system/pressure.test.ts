@@ -12,7 +12,7 @@ function machine() {
       for (const [id, load] of Object.entries(loads)) {
         totals.set(id, (totals.get(id) ?? 0) + load * 1_000)
       }
-      pressure.measured(new Map(totals), nowMs)
+      pressure.recordSample(new Map(totals), nowMs)
     }
     return pressure.isHigh
   }
@@ -43,7 +43,7 @@ test('is not lowered by an instance whose time has gone back', () => {
 test('rises when it is told to, and needs five calm seconds again', () => {
   const { pressure, pass } = machine()
   expect(pass(10, { a: 0 })).toBe(false)
-  pressure.rise()
+  pressure.raise()
   expect(pressure.isHigh).toBe(true)
   expect(pass(5, { a: 0 })).toBe(true)
   expect(pass(1, { a: 0 })).toBe(false)

@@ -1,5 +1,5 @@
 /** Holds what the nodes say against what is on their disks. */
-import { weakness } from '../../../../src/api-types/cluster-strength.ts'
+import { describeWeakness } from '../../../../src/api-types/cluster-strength.ts'
 import { hex } from '../../../../src/base/bytes.ts'
 import { isDamage } from '../../../../src/base/fault.ts'
 import { sha256 } from '../../../../src/base/hash.ts'
@@ -41,7 +41,7 @@ export class Inspector {
       const overdue = await this.#overdueDefect()
       for (const machine of this.#site.machines) {
         const status = machine.process?.isPaused ? undefined : this.#site.statusAt(machine)
-        if (status === undefined || weakness(status) !== undefined) continue
+        if (status === undefined || describeWeakness(status) !== undefined) continue
         if (overdue !== undefined) fail('true-status', `${machine.id} says full, but ${overdue}`)
         this.goodStatuses++
       }

@@ -1,5 +1,5 @@
 /** What happens in the life of a cluster. Each event begins at full strength. */
-import { weakness } from '../../../../src/api-types/cluster-strength.ts'
+import { describeWeakness } from '../../../../src/api-types/cluster-strength.ts'
 import { fail } from '../property.ts'
 import { FAULTS } from './fault.ts'
 import { isIntact } from './inspector.ts'
@@ -185,7 +185,7 @@ function expectStop({ site }: Lifecycle, machine: Machine): Promise<void> {
 
 function expectReport({ site }: Lifecycle, machines: readonly Machine[], expected: RegExp) {
   return site.until('reported-loss', () => {
-    const said = machines.flatMap((machine) => site.statusAt(machine) ?? []).map(weakness)
+    const said = machines.flatMap((machine) => site.statusAt(machine) ?? []).map(describeWeakness)
     return expected.test(said.join()) ? undefined : `the status says: ${said}`
   })
 }

@@ -199,7 +199,7 @@ export class Machine {
       freeSpace: () => disk.freeSpace(),
       diskWaitMs: () => cluster.disk.waitMs,
       health: () => cluster.health(),
-      say: (current) => cluster.setVitals(current),
+      publish: (current) => cluster.setVitals(current),
     })
     await vitals.start()
     await cluster.start()

@@ -1,5 +1,5 @@
 /** The machines of a simulated cluster, and what their nodes say of it. */
-import { weakness } from '../../../../src/api-types/cluster-strength.ts'
+import { describeWeakness } from '../../../../src/api-types/cluster-strength.ts'
 import type { NodeId } from '../../../../src/base/ids.ts'
 import type { ClusterStatus } from '../../../../src/cluster/membership/index.ts'
 import type { PartitionTable } from '../../../../src/cluster/partition/index.ts'
@@ -99,7 +99,7 @@ export class Site {
     if (status === undefined) return machine.fault?.message ?? 'it has not started'
     if (status.members.length !== this.machines.length) return 'it knows other members'
     const moves = status.partitions?.moves && 'partitions move'
-    return machine.notReadyReason() ?? weakness(status) ?? moves
+    return machine.notReadyReason() ?? describeWeakness(status) ?? moves
   }
 
   #nextAddress(): string {

@@ -1,13 +1,13 @@
 import { logicalLines } from '../../../../base/properties.ts'
 import { hasProperty, propertiesIn, withoutProperties } from '../gradle-properties.ts'
-import { TOKEN_USER, type Undone, type Versions } from './undone.ts'
+import { type FileVersions, TOKEN_USER, type UndoResult } from './undone.ts'
 
 /** Removes Aether's login from a properties file, and restores the login that it replaced. */
 export function undoLogin(
-  { text, original }: Versions,
+  { text, original }: FileVersions,
   userKey: string,
   keys: readonly string[],
-): Undone {
+): UndoResult {
   const properties = propertiesIn(text)
   if (properties.get(userKey) !== TOKEN_USER) return { text, steps: [] }
   const kept = withoutProperties(text, keys)

@@ -6,14 +6,14 @@ import { escapeXml } from '../../../../maven/index.ts'
 import { REPLACED_NOTE } from '../maven-mirrors.ts'
 import { isActivated, repositoriesIn } from '../maven-settings.ts'
 import { SettingsFile, textIn } from '../settings-file.ts'
-import { commentedOut, replace, setChild, type XmlElement } from '../xml-edit.ts'
-import { PUBLIC_PATH, TOKEN_USER, type Undone, type Versions } from './undone.ts'
+import { findCommentedOut, replace, setChild, type XmlElement } from '../xml-edit.ts'
+import { type FileVersions, PUBLIC_PATH, TOKEN_USER, type UndoResult } from './undone.ts'
 
 /** Returns the reverted file. The error is a clause that the caller embeds in its message. */
 export function undoMavenSettings(
-  { text, original }: Versions,
+  { text, original }: FileVersions,
   id: string,
-): Result<Undone, string> {
+): Result<UndoResult, string> {
   const parsed = SettingsFile.parse(text)
   if (!parsed.ok) return parsed
   const backup = SettingsFile.parse(original)
@@ -32,7 +32,7 @@ class MavenUndo {
     this.#id = id
   }
 
-  run(): Undone {
+  run(): UndoResult {
     const hadToken = this.#undoLogin()
     const profile = this.#file.entry('profiles', this.#id)
     if (profile !== undefined && isAetherProfile(profile)) this.#removeProfile(this.#id)
@@ -88,7 +88,7 @@ class MavenUndo {
   #restoreReplaced(): void {
     const hasOtherMirror = this.#file.entries('mirrors').some(isAetherSource)
     // Edit the last comment first, so that the offsets of the others stay valid.
-    for (const comment of commentedOut(this.#file.text, REPLACED_NOTE).toReversed()) {
+    for (const comment of findCommentedOut(this.#file.text, REPLACED_NOTE).toReversed()) {
       const { element, xml } = comment
       const id = textIn(element, 'id')
       const isIdTaken = this.#file.entry(`${element.name}s`, id) !== undefined

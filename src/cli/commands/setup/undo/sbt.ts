@@ -1,11 +1,11 @@
 import { SBT_CENTRAL } from '../../../../base/build-settings/sbt.ts'
 import { DEFAULT_REPOSITORIES } from '../sbt-files.ts'
-import { PUBLIC_PATH, type Undone, type Versions } from './undone.ts'
+import { type FileVersions, PUBLIC_PATH, type UndoResult } from './undone.ts'
 
 const AETHER_LINE = new RegExp(`^\\s*(\\w+): \\S+${PUBLIC_PATH}(?:, allowInsecureProtocol)?\\s*$`)
 
 /** Removes the server from `~/.sbt/repositories`, and restores the lines that it replaced. */
-export function undoSbtRepositories({ text, original }: Versions, id: string): Undone {
+export function undoSbtRepositories({ text, original }: FileVersions, id: string): UndoResult {
   const isServerLine = (line: string) => AETHER_LINE.exec(line)?.[1] === id
   const lines = linesOf(text)
   if (!lines.some(isServerLine)) return { text, steps: [] }

@@ -10,28 +10,28 @@ import { err, ok, type Result } from '../../../../base/result.ts'
 import { homeOf, type Variables } from '../../../../build-tools/installations.ts'
 import { type Failure, refused } from '../../../../client/failure.ts'
 import { plain } from '../../../../client/plain.ts'
-import type { Outcome } from '../../../session/session.ts'
+import type { CommandOutcome } from '../../../session/session.ts'
 import { gradlePropertiesPath } from '../gradle-files.ts'
 import { mavenSettingsPath } from '../maven-files.ts'
 import { firstBackupOf, readUserFile, type UserFile, writeOrDelete } from '../user-files.ts'
 import { undoLogin } from './login.ts'
 import { undoMavenSettings } from './maven.ts'
 import { undoSbtRepositories } from './sbt.ts'
-import type { Undone, Versions } from './undone.ts'
+import type { FileVersions, UndoResult } from './undone.ts'
 
 /** A file and the function that reverts it. The error is a clause for use in a message. */
 type Reversal = {
   readonly path: string
-  readonly undo: (versions: Versions) => Result<Undone, string>
+  readonly undo: (versions: FileVersions) => Result<UndoResult, string>
 }
 
-type Change = Undone & UserFile
+type Change = UndoResult & UserFile
 
 const TOKEN_STILL_VALID_NOTE =
   'The token is still valid, and the saved copies contain it. To revoke it, see aether token list.'
 
 /** Reverts the settings of one build tool. Changes nothing unless all files can be read. */
-export async function undoSetup(tool: BuildTool, id: string, env: Variables): Outcome {
+export async function undoSetup(tool: BuildTool, id: string, env: Variables): CommandOutcome {
   const changes: Change[] = []
   for (const reversal of reversalsFor(tool, id, env)) {
     const change = await planChange(reversal)
@@ -74,7 +74,7 @@ function reversalsFor(tool: BuildTool, id: string, env: Variables): readonly Rev
 function gradleReversals(id: string, env: Variables): readonly Reversal[] {
   const path = gradlePropertiesPath(env)
   const keys = [...Object.keys(gradleLogin(id, '')), `${id}ServerUrl`]
-  const undoScript = ({ text }: Versions): Undone =>
+  const undoScript = ({ text }: FileVersions): UndoResult =>
     text.startsWith(INIT_SCRIPT_TITLE)
       ? { text: '', steps: ['removed the init script'] }
       : { text, steps: [] }

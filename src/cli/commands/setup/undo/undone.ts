@@ -1,5 +1,5 @@
 /** The current text of a settings file, and its text before `--write`. */
-export type Versions = {
+export type FileVersions = {
   readonly text: string
   /**
    * Text of the first backup, or empty if there is none. If `--write` created the file, the backup
@@ -9,7 +9,7 @@ export type Versions = {
 }
 
 /** The result of reverting one settings file. */
-export type Undone = {
+export type UndoResult = {
   /** The reverted text. Empty if the file should be deleted. */
   readonly text: string
   /** Descriptions of the changes, to print for the user. */

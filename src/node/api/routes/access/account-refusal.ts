@@ -1,6 +1,12 @@
 import type { AccountRefusal } from '../../../access/users/accounts.ts'
 import { OWN_TOKENS_MAX } from '../../../access/users/user.ts'
-import { type ApiRefusal, badRequest, conflict, notFound, unanswered } from '../../api-refusal.ts'
+import {
+  type ApiRefusal,
+  badRequest,
+  clusterFailure,
+  conflict,
+  notFound,
+} from '../../api-refusal.ts'
 
 export const SEE_USERS = 'See the users: aether user list'
 
@@ -12,7 +18,7 @@ export const NO_PROVIDER = conflict(
 
 const SEE_TOKENS = 'See your tokens: aether token list --personal'
 
-export function refusalOfAccount(refusal: AccountRefusal): ApiRefusal {
+export function accountRefusal(refusal: AccountRefusal): ApiRefusal {
   const { kind } = refusal
   switch (refusal.kind) {
     case 'rejected':
@@ -84,7 +90,7 @@ export function refusalOfAccount(refusal: AccountRefusal): ApiRefusal {
     case 'unknown-token':
       return { problem: { ...notFound('You have no such token.').problem, kind, next: SEE_TOKENS } }
     default:
-      return unanswered(refusal, 'Try again.')
+      return clusterFailure(refusal, 'Try again.')
   }
 }
 

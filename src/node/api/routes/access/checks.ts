@@ -1,6 +1,6 @@
 /** Checks and warnings that the access control routes share. */
 import type { IncomingMessage } from 'node:http'
-import { storesBehind } from '../../../../api-types/group-members.ts'
+import { leafRepositories } from '../../../../api-types/group-members.ts'
 import { listRepositories } from '../../../../api-types/repositories.ts'
 import type { ScopedRole } from '../../../../api-types/tokens.ts'
 import { err, ok, type Result } from '../../../../base/result.ts'
@@ -8,9 +8,9 @@ import type { Feature } from '../../../../cluster/index.ts'
 import type { Platform } from '../../../../platform/platform.driver.ts'
 import { waitForFeature } from '../../../../platform/state/wait-for-feature.driver.ts'
 import type { AccessControl } from '../../../access/access-control.ts'
-import { faultOfRole } from '../../../access/rule-faults.ts'
+import { validateRole } from '../../../access/rule-faults.ts'
 import { type InlineService, readMethod } from '../../admin/read-method.ts'
-import { type ApiRefusal, badRequest, notFound, unanswered } from '../../api-refusal.ts'
+import { type ApiRefusal, badRequest, clusterFailure, notFound } from '../../api-refusal.ts'
 
 export type AccessRouteParts = {
   readonly access: AccessControl
@@ -30,14 +30,17 @@ export async function requireUpgrade(
 ): Promise<ApiRefusal | undefined> {
   if (await waitForFeature(() => access.isKnownByAll(feature))) return undefined
   const reason = 'Some nodes are down, or run an Aether version that does not support this feature'
-  return unanswered({ kind: 'unavailable', reason }, 'See their versions: aether cluster status')
+  return clusterFailure(
+    { kind: 'unavailable', reason },
+    'See their versions: aether cluster status',
+  )
 }
 
 export function checkRole(scoped: ScopedRole): ApiRefusal | undefined {
-  return refusalFor(faultOfRole(scoped))
+  return badRequestIfInvalid(validateRole(scoped))
 }
 
-export function refusalFor(message: string | undefined): ApiRefusal | undefined {
+export function badRequestIfInvalid(message: string | undefined): ApiRefusal | undefined {
   return message === undefined ? undefined : badRequest(message)
 }
 
@@ -70,10 +73,10 @@ export async function membersOf(
   const all = (await readMethod(repository, listRepositories, {}))?.repositories
   if (all === undefined) {
     const reason = 'The repositories cannot be listed right now'
-    return err(unanswered({ kind: 'unavailable', reason }, 'Try again.'))
+    return err(clusterFailure({ kind: 'unavailable', reason }, 'Try again.'))
   }
   const names = all.map((each) => each.name)
-  if (names.includes(name)) return ok(storesBehind(all, name))
+  if (names.includes(name)) return ok(leafRepositories(all, name))
   return err(
     notFound(`There is no repository '${name}'. Available repositories: ${names.join(', ')}.`),
   )

@@ -16,28 +16,28 @@ import {
   targetOf,
 } from '../../../../slice/index.ts'
 import { GRANTS_MAX } from '../../../access/grant-store.ts'
-import { faultOfGrant } from '../../../access/rule-faults.ts'
+import { validateGrant } from '../../../access/rule-faults.ts'
 import { normalUserName } from '../../../access/users/identity-provider.ts'
-import { type ApiRefusal, conflict, notFound, unanswered } from '../../api-refusal.ts'
+import { type ApiRefusal, clusterFailure, conflict, notFound } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
 import {
   type AccessRouteParts,
+  badRequestIfInvalid,
   checkRepositories,
   joinWarnings,
   membersOf,
   openAccessWarning,
-  refusalFor,
   requireUpgrade,
 } from './checks.ts'
-import { rightsOf, splitSubject } from './subjects.ts'
-import { warningOnTarget } from './targets.ts'
+import { permissionsOfSubject, splitSubject } from './subjects.ts'
+import { unmatchedTargetWarning } from './targets.ts'
 
 export function grantRoutes(parts: AccessRouteParts): Route[] {
   const { access } = parts
   return [
     route(listGrants, async () => {
       const all = await access.grants.list()
-      if (!all.ok) return err(unanswered(all.error, 'Try again.'))
+      if (!all.ok) return err(clusterFailure(all.error, 'Try again.'))
       const [grants, artifactGrants] = splitByArtifact(all.value)
       return ok({ grants, artifactGrants })
     }),
@@ -49,16 +49,18 @@ export function grantRoutes(parts: AccessRouteParts): Route[] {
       if (refusal !== undefined) return err(refusal)
       // An unknown token or trust rule is an error. An unknown user, group or blueprint only causes
       // a warning, because it can get grants before its first sign-in or start.
-      const subjectAccess = await rightsOf(parts, grant.subject)
+      const subjectAccess = await permissionsOfSubject(parts, grant.subject)
       if (!subjectAccess.ok) return subjectAccess
       const added = await access.grants.add(grant)
       if (!added.ok) {
-        return err(added.error.kind === 'too-many' ? TOO_MANY : unanswered(added.error, SEE_GRANTS))
+        return err(
+          added.error.kind === 'too-many' ? TOO_MANY : clusterFailure(added.error, SEE_GRANTS),
+        )
       }
       if (added.value) await audit(describeGrant(grant))
       const warning = joinWarnings(
         whyNotInEffect(parts, grant) ?? subjectAccess.value.warning,
-        await warningOnTarget(parts.repository, grant),
+        await unmatchedTargetWarning(parts.repository, grant),
         openAccessWarning(access),
       )
       return ok({ grant, isNew: added.value, warning })
@@ -67,7 +69,7 @@ export function grantRoutes(parts: AccessRouteParts): Route[] {
     route(removeGrant, async ({ query, audit }) => {
       const grant = normalGrant(query)
       const removed = await access.grants.remove(grant)
-      if (!removed.ok) return err(unanswered(removed.error, SEE_GRANTS))
+      if (!removed.ok) return err(clusterFailure(removed.error, SEE_GRANTS))
       if (!removed.value) {
         const { problem } = notFound(`There is no grant ${describeGrant(grant)}.`)
         return err({ problem: { ...problem, next: `${SEE_GRANTS} '${grant.subject}'` } })
@@ -80,14 +82,16 @@ export function grantRoutes(parts: AccessRouteParts): Route[] {
       const refusal = await requireUpgrade(access, 'required-tokens')
       if (refusal !== undefined) return err(refusal)
       const set = await access.tokenRequirement.set(isRequired)
-      return set.ok ? ok({ anonymous: access.anonymous }) : err(unanswered(set.error, 'Try again.'))
+      return set.ok
+        ? ok({ anonymous: access.anonymous })
+        : err(clusterFailure(set.error, 'Try again.'))
     }),
 
     route(checkAccess, async ({ query }) => {
       const { subject, action, repository, groupId } = normalGrant(query)
       const current = await access.grants.list()
-      if (!current.ok) return err(unanswered(current.error, 'Try again.'))
-      const subjectAccess = await rightsOf(parts, subject)
+      if (!current.ok) return err(clusterFailure(current.error, 'Try again.'))
+      const subjectAccess = await permissionsOfSubject(parts, subject)
       if (!subjectAccess.ok) return subjectAccess
       const members =
         repository === undefined ? ok([undefined]) : await membersOf(parts, repository)
@@ -132,5 +136,5 @@ function normalGrant(grant: Grant): Grant {
 
 async function checkGrant(parts: AccessRouteParts, grant: Grant): Promise<ApiRefusal | undefined> {
   const repositories = grant.repository === undefined ? [] : [grant.repository]
-  return refusalFor(faultOfGrant(grant)) ?? checkRepositories(parts, repositories)
+  return badRequestIfInvalid(validateGrant(grant)) ?? checkRepositories(parts, repositories)
 }

@@ -2,7 +2,7 @@ import type { Route } from '../../route.ts'
 import type { AccessRouteParts } from './checks.ts'
 import { grantRoutes } from './grants.ts'
 import { localUserRoutes } from './local-users.ts'
-import { ownRoutes } from './own-account.ts'
+import { ownAccountRoutes } from './own-account.ts'
 import { signInRoutes } from './sign-in.ts'
 import { tokenRoutes } from './tokens.ts'
 import { trustRoutes } from './trust.ts'
@@ -17,7 +17,7 @@ export function accessRoutes(parts: AccessRouteParts): Route[] {
     ...grantRoutes(parts),
     ...trustRoutes(parts),
     ...signInRoutes(parts.access),
-    ...ownRoutes(parts),
+    ...ownAccountRoutes(parts),
     ...userRoutes(parts.access),
     ...localUserRoutes(parts),
   ]

@@ -11,12 +11,12 @@ import type { AccessControl } from '../../../access/access-control.ts'
 import { clientAddressOf } from '../../../access/users/client-address.ts'
 import { normalUserName } from '../../../access/users/identity-provider.ts'
 import type { LocalRefusal } from '../../../access/users/local-accounts.ts'
-import { refusalOfTaken } from '../../../access/users/local-user.ts'
+import { nameTakenRefusal } from '../../../access/users/local-user.ts'
 import { showUser } from '../../../access/users/user.ts'
 import { userIdOf } from '../../../access/users/user-store.ts'
-import { type ApiRefusal, conflict, unanswered } from '../../api-refusal.ts'
+import { type ApiRefusal, clusterFailure, conflict } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
-import { NO_PROVIDER, refusalOfAccount } from './account-refusal.ts'
+import { accountRefusal, NO_PROVIDER } from './account-refusal.ts'
 import { type AccessRouteParts, joinWarnings, openAccessWarning, requireUpgrade } from './checks.ts'
 import { describeUser, unknownUser } from './users.ts'
 
@@ -24,7 +24,7 @@ import { describeUser, unknownUser } from './users.ts'
 export function localUserRoutes({ access, publicUrlFor }: AccessRouteParts): Route[] {
   const { localAccounts, users } = access
   const refusalFor = async (name: string, refusal: LocalRefusal) =>
-    refusal.kind === 'unknown-user' ? await unknownUser(users, name) : refusalOfAccount(refusal)
+    refusal.kind === 'unknown-user' ? await unknownUser(users, name) : accountRefusal(refusal)
   return [
     route(addUser, async ({ body, exchange, audit }) => {
       const name = normalUserName(body.name)
@@ -32,7 +32,7 @@ export function localUserRoutes({ access, publicUrlFor }: AccessRouteParts): Rou
         (await requireUpgrade(access, 'local-users')) ?? (await requireFreeName(access, name))
       if (refusal !== undefined) return err(refusal)
       const added = await localAccounts.add(name, body.groups)
-      if (!added.ok) return err(refusalOfAccount(added.error))
+      if (!added.ok) return err(accountRefusal(added.error))
       const { groups } = added.value.user
       await audit(`user:${name} (groups: ${groups.join(', ')})`)
       const warning = joinWarnings(
@@ -69,7 +69,7 @@ export function localUserRoutes({ access, publicUrlFor }: AccessRouteParts): Rou
       if (login === undefined) return err(NO_PROVIDER)
       const address = clientAddressOf(exchange.request)
       const changed = await localAccounts.changePassword(login, body, address)
-      if (!changed.ok) return err(refusalOfAccount(changed.error))
+      if (!changed.ok) return err(accountRefusal(changed.error))
       await audit(`password for user:${login.user}`)
       return ok({ user: login.user })
     }),
@@ -85,9 +85,9 @@ async function requireFreeName(
   name: string,
 ): Promise<ApiRefusal | undefined> {
   const [user, granted] = await Promise.all([users.get(userIdOf(name)), grants.list()])
-  if (!user.ok) return unanswered(user.error, 'Try again.')
-  if (user.value !== undefined) return refusalOfAccount(refusalOfTaken(user.value))
-  if (!granted.ok) return unanswered(granted.error, 'Try again.')
+  if (!user.ok) return clusterFailure(user.error, 'Try again.')
+  if (user.value !== undefined) return accountRefusal(nameTakenRefusal(user.value))
+  if (!granted.ok) return clusterFailure(granted.error, 'Try again.')
   const subject = `user:${name}`
   if (!granted.value.some((grant) => grant.subject === subject)) return undefined
   return conflict(

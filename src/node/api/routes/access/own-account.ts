@@ -11,13 +11,13 @@ import { err, ok } from '../../../../base/result.ts'
 import { maySomewhere, type Principal } from '../../../../slice/index.ts'
 import { showToken } from '../../../access/token.ts'
 import { userIdOf } from '../../../access/users/user-store.ts'
-import { badRequest, unanswered } from '../../api-refusal.ts'
+import { badRequest, clusterFailure } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
-import { NO_PROVIDER, refusalOfAccount } from './account-refusal.ts'
+import { accountRefusal, NO_PROVIDER } from './account-refusal.ts'
 import { type AccessRouteParts, checkRepositories, checkRole } from './checks.ts'
 
 /** Returns the routes with which users view their own account and manage their personal tokens. */
-export function ownRoutes(parts: AccessRouteParts): Route[] {
+export function ownAccountRoutes(parts: AccessRouteParts): Route[] {
   const { accounts, users, lastUse } = parts.access
   return [
     route(whoAmI, ({ principal, exchange }) => {
@@ -43,7 +43,7 @@ export function ownRoutes(parts: AccessRouteParts): Route[] {
         users.get(userIdOf(`${login?.user}`)),
         lastUse.all(),
       ])
-      if (!user.ok) return err(unanswered(user.error, 'Try again.'))
+      if (!user.ok) return err(clusterFailure(user.error, 'Try again.'))
       const lastUses = times.ok ? times.value : undefined
       const tokens = (user.value?.tokens ?? []).map((it) => showToken(it, lastUses))
       return ok({ tokens, isLocalUser: user.value?.local && true })
@@ -55,7 +55,7 @@ export function ownRoutes(parts: AccessRouteParts): Route[] {
       const refusal = body.role === 'release' ? NOT_PERSONAL : checkRole(body)
       if (refusal !== undefined) return err(refusal)
       const created = await accounts.createToken(login.user, body)
-      if (!created.ok) return err(refusalOfAccount(created.error))
+      if (!created.ok) return err(accountRefusal(created.error))
       await audit(`personal token ${body.name} (${describeRole(body)})`)
       return ok({ ...created.value, warning: await noAccessWarning(parts, principal, body) })
     }),
@@ -63,7 +63,7 @@ export function ownRoutes(parts: AccessRouteParts): Route[] {
     route(revokeOwnToken, async ({ principal: { login }, params: { name } }) => {
       if (login === undefined) return err(NO_PROVIDER)
       const revoked = await accounts.revokeToken(login.user, name)
-      return revoked.ok ? revoked : err(refusalOfAccount(revoked.error))
+      return revoked.ok ? revoked : err(accountRefusal(revoked.error))
     }),
   ]
 }

@@ -17,7 +17,7 @@ import { normalUserName } from '../../../access/users/identity-provider.ts'
 import type { ApiRefusal } from '../../api-refusal.ts'
 import { queryOf } from '../../request.ts'
 import { type ApiRequest, type Route, rawRoute, route } from '../../route.ts'
-import { NO_PROVIDER, refusalOfAccount } from './account-refusal.ts'
+import { accountRefusal, NO_PROVIDER } from './account-refusal.ts'
 import { requireUpgrade } from './checks.ts'
 
 /** Returns the sign-in routes for `aether login` and the console. */
@@ -44,7 +44,7 @@ export function signInRoutes(access: AccessControl): Route[] {
 
     route(startSignIn, async ({ query }) => {
       const url = await accounts.authorizationUrl(query)
-      return url.ok ? ok({ url: url.value }) : err(refusalOfAccount(url.error))
+      return url.ok ? ok({ url: url.value }) : err(accountRefusal(url.error))
     }),
 
     rawRoute(signInCallback, ({ query: { state }, exchange }) =>
@@ -57,7 +57,7 @@ export function signInRoutes(access: AccessControl): Route[] {
 
     route(signOut, async ({ body: { token }, audit }) => {
       const revoked = await accounts.revokeByText(token)
-      if (!revoked.ok) return err(refusalOfAccount(revoked.error))
+      if (!revoked.ok) return err(accountRefusal(revoked.error))
       if (revoked.value === undefined) return ok({ isRevoked: false })
       await audit(`personal token ${revoked.value.name}`, { by: `user:${revoked.value.user}` })
       return ok({ isRevoked: true })
@@ -77,7 +77,7 @@ async function signIn(
   const upgradeRefusal = await requireUpgrade(access)
   if (upgradeRefusal !== undefined) return err(upgradeRefusal)
   const signedIn = await attempt(access.accounts, address)
-  if (!signedIn.ok) return err(refusalOfAccount(signedIn.error))
+  if (!signedIn.ok) return err(accountRefusal(signedIn.error))
   const { user, name, groups } = signedIn.value
   await audit(`personal token ${name} (groups: ${groups.join(', ')})`, { by: `user:${user}` })
   return signedIn

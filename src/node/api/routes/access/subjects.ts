@@ -4,20 +4,20 @@ import { suggestNear } from '../../../../base/nearest.ts'
 import { err, ok, type Result } from '../../../../base/result.ts'
 import type { AccessControl } from '../../../access/access-control.ts'
 import { isExpired } from '../../../access/token.ts'
-import { warningOn } from '../../../access/trust/open-rules.ts'
-import { suspensionOf } from '../../../access/users/suspension.ts'
+import { trustRuleWarning } from '../../../access/trust/open-rules.ts'
+import { suspensionReason } from '../../../access/users/suspension.ts'
 import { userIdOf } from '../../../access/users/user-store.ts'
-import { type ApiRefusal, notFound, unanswered } from '../../api-refusal.ts'
+import { type ApiRefusal, clusterFailure, notFound } from '../../api-refusal.ts'
 import type { AccessRouteParts } from './checks.ts'
 
-export type Rights = {
+export type SubjectPermissions = {
   readonly permissions: readonly ExplainedPermission[]
   readonly note?: string | undefined
   /** Sentence fragment that warns that the subject matches nobody, or more than it should. */
   readonly warning?: string | undefined
 }
 
-type PermissionsResult = Promise<Result<Rights, ApiRefusal>>
+type PermissionsResult = Promise<Result<SubjectPermissions, ApiRefusal>>
 
 export function splitSubject(subject: string): { readonly kind: string; readonly name: string } {
   const [kind = '', ...name] = subject.split(':')
@@ -25,7 +25,7 @@ export function splitSubject(subject: string): { readonly kind: string; readonly
 }
 
 /** Returns the permissions that a request from this subject would have. */
-export async function rightsOf(
+export async function permissionsOfSubject(
   { access, platform }: AccessRouteParts,
   subject: string,
 ): PermissionsResult {
@@ -34,7 +34,7 @@ export async function rightsOf(
   switch (kind) {
     case 'token': {
       const tokens = await access.tokens.list()
-      if (!tokens.ok) return err(unanswered(tokens.error, 'Try again.'))
+      if (!tokens.ok) return err(clusterFailure(tokens.error, 'Try again.'))
       const token = tokens.value.find((each) => each.name === name)
       if (token === undefined) return err(unknownSubject('token', name, tokens.value))
       if (isExpired(token, Date.now())) {
@@ -44,10 +44,10 @@ export async function rightsOf(
     }
     case 'trust': {
       const rules = await access.trust.list()
-      if (!rules.ok) return err(unanswered(rules.error, 'Try again.'))
+      if (!rules.ok) return err(clusterFailure(rules.error, 'Try again.'))
       const rule = rules.value.find((each) => each.name === name)
       if (rule === undefined) return err(unknownSubject('trust rule', name, rules.value))
-      return ok({ permissions: policy.ofRole(subject, rule), warning: warningOn(rule) })
+      return ok({ permissions: policy.ofRole(subject, rule), warning: trustRuleWarning(rule) })
     }
     case 'user':
       return permissionsOfUser(access, name)
@@ -80,7 +80,7 @@ const ONLY_ON_LOOPBACK =
 async function permissionsOfUser(access: AccessControl, name: string): PermissionsResult {
   const { accounts, users, policy } = access
   const user = await users.get(userIdOf(name))
-  if (!user.ok) return err(unanswered(user.error, 'Try again.'))
+  if (!user.ok) return err(clusterFailure(user.error, 'Try again.'))
   if (user.value === undefined) {
     const note = `${name} has never signed in, so their groups are not known.`
     const warning = await noMatchWarning(access, `user:${name}`)
@@ -89,7 +89,7 @@ async function permissionsOfUser(access: AccessControl, name: string): Permissio
   if (user.value.disabledMs !== undefined) {
     return ok({ permissions: [], warning: `${name} is disabled` })
   }
-  const reason = suspensionOf(accounts.current(user.value))
+  const reason = suspensionReason(accounts.current(user.value))
   if (reason !== undefined)
     return ok({ permissions: [], warning: `${name} is suspended: ${reason}` })
   const note = `The groups of ${name}: ${user.value.groups.join(', ') || 'none'}.`

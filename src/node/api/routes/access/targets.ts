@@ -11,7 +11,7 @@ const ENTRIES_MAX = 1_000
  * Returns a warning if the grant matches nothing. Returns undefined if it matches, or if that
  * cannot be determined now.
  */
-export async function warningOnTarget(
+export async function unmatchedTargetWarning(
   service: InlineService,
   { repository, groupId: target }: Grant,
 ): Promise<string | undefined> {

@@ -9,11 +9,11 @@ import {
 import { err, ok } from '../../../../base/result.ts'
 import { shellWord } from '../../../../base/shell-word.ts'
 import type { Principal } from '../../../../slice/index.ts'
-import type { NoAnswer } from '../../../access/control-table.ts'
+import type { Unconfirmed } from '../../../access/control-table.ts'
 import { hashPassword } from '../../../access/password-hash.ts'
 import { isRestricted, showToken } from '../../../access/token.ts'
 import type { NameTaken } from '../../../access/token-store.ts'
-import { type ApiRefusal, conflict, notFound, unanswered } from '../../api-refusal.ts'
+import { type ApiRefusal, clusterFailure, conflict, notFound } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
 import { type AccessRouteParts, checkRepositories, checkRole, requireUpgrade } from './checks.ts'
 
@@ -29,7 +29,7 @@ export function tokenRoutes(parts: AccessRouteParts): Route[] {
   return [
     route(listTokens, async () => {
       const [listed, lastUses] = await Promise.all([tokens.list(), lastUse.all()])
-      if (!listed.ok) return err(unanswered(listed.error, 'Try again.'))
+      if (!listed.ok) return err(clusterFailure(listed.error, 'Try again.'))
       // Last uses are optional: tokens must be listable and revocable while the map is unavailable.
       const times = lastUses.ok ? lastUses.value : undefined
       return ok({ tokens: listed.value.map((token) => showToken(token, times)) })
@@ -88,7 +88,7 @@ export function tokenRoutes(parts: AccessRouteParts): Route[] {
         const removed = await grants.removeAllOf(`token:${name}`)
         return removed.ok
           ? ok(showToken(revoked.value))
-          : err(unanswered(removed.error, SEE_GRANTS))
+          : err(clusterFailure(removed.error, SEE_GRANTS))
       }
       const { error } = revoked
       if (error.kind === 'unknown-token') {
@@ -97,7 +97,7 @@ export function tokenRoutes(parts: AccessRouteParts): Route[] {
         )
         return err({ problem: { ...problem, kind: error.kind } })
       }
-      if (error.kind !== 'last-administrator') return err(unanswered(error, SEE_TOKENS))
+      if (error.kind !== 'last-administrator') return err(clusterFailure(error, SEE_TOKENS))
       const detail = `'${name}' is the only administrator token that never expires: ${LOCKED_OUT}`
       const next = 'Create another token first: aether token create <name> --role admin'
       return err(conflict(error.kind, detail, next))
@@ -105,8 +105,8 @@ export function tokenRoutes(parts: AccessRouteParts): Route[] {
   ]
 }
 
-function creationRefusal(name: string, error: NameTaken | NoAnswer): ApiRefusal {
-  if (error.kind !== 'name-taken') return unanswered(error, SEE_TOKENS)
+function creationRefusal(name: string, error: NameTaken | Unconfirmed): ApiRefusal {
+  if (error.kind !== 'name-taken') return clusterFailure(error, SEE_TOKENS)
   const next =
     'Choose another name, or revoke the existing token first: ' +
     `aether token revoke ${shellWord(name)}`

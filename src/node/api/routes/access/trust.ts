@@ -8,20 +8,25 @@ import {
 import { err, ok } from '../../../../base/result.ts'
 import { shellWord } from '../../../../base/shell-word.ts'
 import { tokenOf } from '../../../access/credential.ts'
-import { faultOfTrustRule } from '../../../access/rule-faults.ts'
-import { warningOn } from '../../../access/trust/open-rules.ts'
-import { badRequest, conflict, notFound, unanswered } from '../../api-refusal.ts'
+import { validateTrustRule } from '../../../access/rule-faults.ts'
+import { trustRuleWarning } from '../../../access/trust/open-rules.ts'
+import { badRequest, clusterFailure, conflict, notFound } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
-import { type AccessRouteParts, checkRepositories, refusalFor, requireUpgrade } from './checks.ts'
+import {
+  type AccessRouteParts,
+  badRequestIfInvalid,
+  checkRepositories,
+  requireUpgrade,
+} from './checks.ts'
 
 export function trustRoutes(parts: AccessRouteParts): Route[] {
   const { access } = parts
   return [
     route(listTrustRules, async () => {
       const rules = await access.trust.list()
-      if (!rules.ok) return err(unanswered(rules.error, 'Try again.'))
+      if (!rules.ok) return err(clusterFailure(rules.error, 'Try again.'))
       const warnings = rules.value.flatMap((rule) => {
-        const text = warningOn(rule)
+        const text = trustRuleWarning(rule)
         return text === undefined ? [] : [{ rule: rule.name, text }]
       })
       return ok({ rules: rules.value, warnings })
@@ -29,12 +34,12 @@ export function trustRoutes(parts: AccessRouteParts): Route[] {
 
     route(addTrustRule, async ({ body: rule, audit }) => {
       const refusal =
-        refusalFor(faultOfTrustRule(rule)) ??
+        badRequestIfInvalid(validateTrustRule(rule)) ??
         (await checkRepositories(parts, rule.repositories)) ??
         (await requireUpgrade(access))
       if (refusal !== undefined) return err(refusal)
       const added = await access.trust.add(rule)
-      if (!added.ok) return err(unanswered(added.error, SEE_RULES))
+      if (!added.ok) return err(clusterFailure(added.error, SEE_RULES))
       const { name, issuer, claims } = rule
       if (!added.value) {
         const next =
@@ -48,7 +53,7 @@ export function trustRoutes(parts: AccessRouteParts): Route[] {
     }),
 
     route(exchangeJobToken, async ({ exchange: { request }, principal, audit }) => {
-      const job = await access.jobTokens.readOwnToken(
+      const job = await access.jobTokens.verifyOidcToken(
         tokenOf(request.headers.authorization ?? '') ?? '',
       )
       if (!job.ok) return err({ problem: job.error })
@@ -56,7 +61,7 @@ export function trustRoutes(parts: AccessRouteParts): Route[] {
       const upgradeRefusal = await requireUpgrade(access, 'job-token-exchange')
       if (upgradeRefusal !== undefined) return err(upgradeRefusal)
       const issued = await access.exchangedTokens.issue(job.value.rules, Date.now())
-      if (!issued.ok) return err(unanswered(issued.error, 'Try again.'))
+      if (!issued.ok) return err(clusterFailure(issued.error, 'Try again.'))
       await audit(`one-hour token for a job of ${principal.name}`)
       return issued
     }),
@@ -64,7 +69,7 @@ export function trustRoutes(parts: AccessRouteParts): Route[] {
     route(removeTrustRule, async ({ params: { name } }) => {
       const grantsRemoved = await access.grants.removeAllOf(`trust:${name}`)
       const removed = grantsRemoved.ok ? await access.trust.remove(name) : grantsRemoved
-      if (!removed.ok) return err(unanswered(removed.error, SEE_RULES))
+      if (!removed.ok) return err(clusterFailure(removed.error, SEE_RULES))
       if (removed.value !== undefined) return ok(removed.value)
       return err({ problem: { ...notFound('There is no such rule.').problem, next: SEE_RULES } })
     }),

@@ -13,9 +13,9 @@ import type { AccessControl } from '../../../access/access-control.ts'
 import { normalUserName } from '../../../access/users/identity-provider.ts'
 import { clusterTokensOf, showUser, unlocked } from '../../../access/users/user.ts'
 import { type UserRecord, type UserStore, userIdOf } from '../../../access/users/user-store.ts'
-import { type ApiRefusal, conflict, notFound, unanswered } from '../../api-refusal.ts'
+import { type ApiRefusal, clusterFailure, conflict, notFound } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
-import { refusalOfAccount, SEE_USERS } from './account-refusal.ts'
+import { accountRefusal, SEE_USERS } from './account-refusal.ts'
 import { requireUpgrade } from './checks.ts'
 
 /** Returns the administration routes that apply to both local and identity provider users. */
@@ -24,7 +24,7 @@ export function userRoutes(access: AccessControl): Route[] {
   return [
     route(listUsers, async () => {
       const [listed, times] = await Promise.all([users.list(), lastUse.all()])
-      if (!listed.ok) return err(unanswered(listed.error, 'Try again.'))
+      if (!listed.ok) return err(clusterFailure(listed.error, 'Try again.'))
       const lastUses = times.ok ? times.value : undefined
       const shown = listed.value.map((user) => describeUser(access, user, lastUses))
       return ok({ users: shown, warning: accounts.warning })
@@ -41,7 +41,7 @@ export function userRoutes(access: AccessControl): Route[] {
         : grantsRemoved
       return changed.ok
         ? ok(describeUser(access, user.value))
-        : err(unanswered(changed.error, SEE_USERS))
+        : err(clusterFailure(changed.error, SEE_USERS))
     }),
 
     route(disableUser, ({ params: { name }, principal }) => {
@@ -66,7 +66,7 @@ export function userRoutes(access: AccessControl): Route[] {
       const { name, tokens } = user.value
       const revoked = await accounts.revokeToken(name, params.token)
       if (revoked.ok) return revoked
-      if (revoked.error.kind !== 'unknown-token') return err(refusalOfAccount(revoked.error))
+      if (revoked.error.kind !== 'unknown-token') return err(accountRefusal(revoked.error))
       const names = tokens.map((token) => token.name).join(', ') || 'none'
       return err(notFound(`${name} has no such token. Their tokens: ${names}.`))
     }),
@@ -98,7 +98,7 @@ async function findUser(
 ): Promise<Result<UserRecord, ApiRefusal>> {
   const name = normalUserName(rawName)
   const user = await users.get(userIdOf(name))
-  if (!user.ok) return err(unanswered(user.error, SEE_USERS))
+  if (!user.ok) return err(clusterFailure(user.error, SEE_USERS))
   return user.value === undefined ? err(await unknownUser(users, name)) : ok(user.value)
 }
 
@@ -111,7 +111,7 @@ async function updateUser(
   if (refusal !== undefined) return err(refusal)
   const name = normalUserName(rawName)
   const changed = await access.users.change<never>(name, (user) => ok(user && update(user)))
-  if (!changed.ok) return err(unanswered(changed.error, SEE_USERS))
+  if (!changed.ok) return err(clusterFailure(changed.error, SEE_USERS))
   const { after } = changed.value
   return after ? ok(describeUser(access, after)) : err(await unknownUser(access.users, name))
 }
