@@ -275,7 +275,7 @@ export class RollingRestart {
         return err(`${causes} (after ${Math.round(this.#timeoutMs / 1_000)} s)`)
       }
       if (waitedMs > reminderMs) {
-        this.say(`after ${Math.round(waitedMs / 1_000)} s: ${causes}; waiting`)
+        this.print(`after ${Math.round(waitedMs / 1_000)} s: ${causes}; waiting`)
         reminderMs = waitedMs + REMINDER_MS
       }
       await sleep(POLL_MS)
