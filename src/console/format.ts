@@ -1,10 +1,10 @@
-/** How numbers and times are shown on all pages. */
+/** Number and time formatting for all console pages. */
 export { showBytes } from '../base/quantity.ts'
 export { showCount } from '../base/text.ts'
 
 const NUMBER = new Intl.NumberFormat('en', { maximumFractionDigits: 2 })
 
-/** `12,345`. */
+/** Formats a number with thousands separators, such as `12,345`. */
 export function showNumber(value: number): string {
   return NUMBER.format(value)
 }
@@ -18,24 +18,24 @@ const UNITS = [
   { name: 's', ms: 1_000 },
 ]
 
-/** In the largest unit of which there are two: `90 s`, `5 min`, `3 days`. */
+/** Formats a duration in the largest unit that fits at least twice: `90 s`, `5 min`, `3 days`. */
 export function showDuration(ms: number): string {
   const unit = UNITS.find((each) => ms >= 2 * each.ms)
   if (unit !== undefined) return `${Math.round(ms / unit.ms)} ${unit.name}`
   return `${showNumber(ms < 10 ? Math.max(0, ms) : Math.round(ms))} ms`
 }
 
-/** The clocks of browser and node differ, so times this near are not told apart. */
+/** Threshold for showing "just now". It hides clock skew between the browser and the node. */
 const JUST_NOW_MS = 10_000
 
-/** `5 min ago`, `in 3 days`. */
+/** Formats a time relative to `nowMs`, such as `5 min ago` or `in 3 days`. */
 export function showRelativeTime(timeMs: number, nowMs: number): string {
   const distanceMs = Math.abs(nowMs - timeMs)
   if (distanceMs < JUST_NOW_MS) return 'just now'
   return timeMs < nowMs ? `${showDuration(distanceMs)} ago` : `in ${showDuration(distanceMs)}`
 }
 
-/** `2026-03-01 14:05:09`, in the reader's time zone. */
+/** Formats a time in the browser's time zone, such as `2026-03-01 14:05:09`. */
 export function showDateTime(timeMs: number): string {
   const local = new Date(timeMs - new Date(timeMs).getTimezoneOffset() * 60_000)
   return local.toISOString().slice(0, 19).replace('T', ' ')

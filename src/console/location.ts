@@ -1,15 +1,15 @@
 import { useLocation, useSearch } from 'wouter-preact'
 
 /**
- * The node as the browser reaches it, without a slash at the end. Scripts are served from
- * `console/assets/`, so their own URL tells the path prefix, whatever a proxy does to it.
+ * Base URL of the node as seen by the browser, without a trailing slash. It is derived from this
+ * script's URL in `console/assets/`, so it includes any path prefix of a reverse proxy.
  */
 export const NODE_URL = new URL('../..', import.meta.url).href.replace(/\/$/, '')
 
-/** The path below which all pages are. */
+/** Path prefix of all console pages. */
 export const CONSOLE_PATH = new URL(`${NODE_URL}/console`).pathname
 
-/** A template whose values are encoded for a URL: href`/applications/${name}`. */
+/** Builds a URL from a tagged template, encoding each value: href`/applications/${name}`. */
 export function href(parts: TemplateStringsArray, ...values: readonly (string | number)[]): string {
   return String.raw({ raw: parts }, ...values.map(encodeURIComponent))
 }
@@ -19,10 +19,13 @@ export function encodePath(path: string): string {
   return path.split('/').map(encodeURIComponent).join('/')
 }
 
-/** A parameter of the page's URL as state; empty when absent. A change adds no history entry. */
+/**
+ * Exposes a query parameter as state. A missing parameter is the empty string. Setting the value
+ * adds no history entry.
+ */
 export function useQueryParameter(name: string): readonly [string, (value: string) => void] {
   const [, navigate] = useLocation()
-  // Only subscribes: its value is partly decoded, which garbles a percent sign.
+  // Called only to subscribe to changes. Its result is partly decoded, which garbles percent signs.
   useSearch()
   const set = (value: string) => {
     const query = new URLSearchParams(location.search)

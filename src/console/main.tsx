@@ -1,4 +1,4 @@
-/** The entry of the web console, which runs in the browser. */
+/** Browser entry point of the web console. */
 import { render } from 'preact'
 import { App } from './shell/app.tsx'
 

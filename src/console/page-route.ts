@@ -2,19 +2,25 @@ import type { ComponentType } from 'preact'
 import type { Session } from './api/session.ts'
 import type { IconName } from './components/icon.tsx'
 
-/** The parameters of the path are decoded. An optional one that is absent is empty. */
+/** Props of a page. Path parameters are decoded, and a missing optional parameter is empty. */
 export type PageProps<Name extends string = never> = {
   readonly params: Readonly<Record<Name, string>>
 }
 
 export type PageRoute = {
-  /** Below `/console`, such as `/applications/:name/:tab?`. `*?` takes the rest, as `rest`. */
+  /**
+   * Path pattern relative to `/console`, such as `/applications/:name/:tab?`. `*?` captures the
+   * remaining path as the parameter `rest`.
+   */
   readonly path: string
-  /** Imports the page, whose code is fetched with its first visit. */
+  /** Imports the page component. Its code is downloaded on the first visit. */
   readonly load: () => Promise<ComponentType<PageProps<string>>>
-  /** Others are asked to sign in, and do not see the link. */
+  /**
+   * Reports whether the session may view the page. If not, the link is hidden and the user is
+   * prompted to sign in.
+   */
   readonly isAllowed: (session: Session) => boolean
-  /** Its entry in the navigation, which stays marked on the pages below `href`. */
+  /** The page's navigation entry. It stays highlighted on all pages below `href`. */
   readonly link?: {
     readonly section: string
     readonly label: string

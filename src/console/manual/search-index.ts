@@ -1,6 +1,6 @@
 import MiniSearch from 'minisearch'
 
-/** The text from one heading of the manual to the next. */
+/** A section of the manual: the text from one heading to the next. */
 export type Section = {
   readonly href: string
   readonly page: string
@@ -8,16 +8,16 @@ export type Section = {
   text: string
 }
 
-/** Readers refine their query instead of scrolling further. */
+/** Maximum number of results. Readers refine their query instead of scrolling further. */
 const RESULTS_MAX = 20
 
-/** About two lines of a result. */
+/** Excerpt size in characters. It fills about two lines. */
 const EXCERPT = { length: 170, lengthBeforeMatch: 50 }
 
-/** These pages repeat the words of the guides, which should rank first. */
+/** Pages that rank lower. They repeat the words of the guides, which should come first. */
 const SECONDARY_PAGE = /^(reference-|decisions|performance)/
 
-/** Returns a search whose results have an excerpt as their text. */
+/** Indexes the sections and returns a search function. Each result's `text` is an excerpt. */
 export function indexSections(sections: readonly Section[]): (query: string) => Section[] {
   const index = new MiniSearch<Section>({
     idField: 'href',
@@ -50,8 +50,10 @@ function toSingular(word: string): string {
 }
 
 function excerpt(text: string, term: string): string {
-  const start =
-    text.lastIndexOf(' ', text.toLowerCase().indexOf(term) - EXCERPT.lengthBeforeMatch) + 1
+  const matchIndex = text.toLowerCase().indexOf(term)
+  const start = text.lastIndexOf(' ', matchIndex - EXCERPT.lengthBeforeMatch) + 1
   const end = text.indexOf(' ', start + EXCERPT.length)
-  return (start > 0 ? '… ' : '') + (end < 0 ? text.slice(start) : `${text.slice(start, end)} …`)
+  const prefix = start > 0 ? '… ' : ''
+  if (end < 0) return prefix + text.slice(start)
+  return `${prefix}${text.slice(start, end)} …`
 }

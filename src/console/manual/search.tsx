@@ -1,4 +1,4 @@
-/** The search box of the manual. It downloads the text of all pages at the first keystroke. */
+/** The manual's search box. It downloads the text of all pages on the first keystroke. */
 import { render } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { indexSections, type Section } from './search-index.ts'

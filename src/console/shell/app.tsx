@@ -12,7 +12,7 @@ import { Layout } from './layout.tsx'
 
 const ROUTES = [...DEVELOPER_ROUTES, ...ADMIN_ROUTES]
 
-/** A new grant shows in the navigation after this time. */
+/** Session refresh interval. A new grant appears in the navigation within this time. */
 const SESSION_REFRESH_MS = 30_000
 
 export function App() {

@@ -11,11 +11,12 @@ import type { PageProps, PageRoute } from '../page-route.ts'
 import { SetPassword } from './set-password.tsx'
 import { SignIn } from './sign-in.tsx'
 
-/** The page that the URL names, or what stands in for it. */
+/** Renders the page for the current URL, or else the sign-in, forbidden or not-found page. */
 export function CurrentPage({ routes }: { readonly routes: readonly PageRoute[] }) {
   const session = useSession()
   const { parser } = useRouter()
-  // Only subscribes: its path is partly decoded, and parameters must be decoded exactly once.
+  // Called only to subscribe to changes. The path that it returns is partly decoded, but parameters
+  // must be decoded exactly once.
   useLocation()
   const path = location.pathname.slice(CONSOLE_PATH.length)
   if (path === '/sign-in') return <SignIn />
@@ -24,7 +25,7 @@ export function CurrentPage({ routes }: { readonly routes: readonly PageRoute[] 
     const [isMatch, params] = matchRoute(parser, route.path, path)
     if (!isMatch) continue
     if (!route.isAllowed(session)) return session.isAnonymous ? <SignIn /> : <Forbidden />
-    return <LazyPage key={route.path} route={route} params={decoded(params)} />
+    return <LazyPage key={route.path} route={route} params={decodeParams(params)} />
   }
   return (
     <Page title="Not found">
@@ -35,7 +36,9 @@ export function CurrentPage({ routes }: { readonly routes: readonly PageRoute[] 
   )
 }
 
-function decoded(params: Readonly<Record<string, string | undefined>>): Record<string, string> {
+function decodeParams(
+  params: Readonly<Record<string, string | undefined>>,
+): Record<string, string> {
   const pairs = Object.entries(params).map(([name, value = '']) => [
     name === '*' ? 'rest' : name,
     // Unlike `decodeURIComponent`, this does not throw for a stray percent sign.

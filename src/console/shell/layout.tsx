@@ -13,7 +13,7 @@ import { SearchBox } from './search-box.tsx'
 
 type LayoutProps = { readonly routes: readonly PageRoute[]; readonly children: ComponentChildren }
 
-/** What surrounds every page: the bar with the search, and the navigation. */
+/** Renders the frame around every page: the top bar with the search box, and the navigation. */
 export function Layout({ routes, children }: LayoutProps) {
   const session = useSession()
   const [path] = useLocation()
@@ -27,7 +27,7 @@ export function Layout({ routes, children }: LayoutProps) {
     firstPath.current = undefined
     setMenuOpen(false)
     scrollTo(0, 0)
-    // As after loading a document, the keyboard goes on at the content, unless someone is typing.
+    // Move the focus to the content, as a full page load would, unless the user is typing.
     if (document.activeElement?.matches('input')) return
     main.current?.focus({ preventScroll: true })
   }, [path])
@@ -67,7 +67,7 @@ export function Layout({ routes, children }: LayoutProps) {
 type NavigationProps = {
   readonly links: readonly NonNullable<PageRoute['link']>[]
   readonly path: string
-  /** Whether the menu is open, which matters only on a phone. */
+  /** Whether the menu is open. Only small screens collapse it. */
   readonly isOpen: boolean
 }
 
@@ -99,7 +99,7 @@ function Navigation({ links, path, isOpen }: NavigationProps) {
 function Account() {
   const session = useSession()
   const [path] = useLocation()
-  const leaving = useAction(() => signOut(session).finally(announceWarnings))
+  const signOutAction = useAction(() => signOut(session).finally(announceWarnings))
   if (session.isAnonymous) {
     if (path === '/sign-in' || !session.maySomewhere('read')) return null
     return (
@@ -111,7 +111,7 @@ function Account() {
   return (
     <div class="account">
       <span class="faint">{session.name.replace(/^user:/, '')}</span>
-      <Button kind="quiet" onClick={leaving.run} isBusy={leaving.isBusy}>
+      <Button kind="quiet" onClick={signOutAction.run} isBusy={signOutAction.isBusy}>
         Sign out
       </Button>
     </div>

@@ -6,17 +6,23 @@ import { NODE_URL } from '../location.ts'
 
 const REDIRECT_URI = `${NODE_URL}/api/v1/sign-in/callback`
 
-/** In the storage of the tab, so that only the tab that began a sign-in can finish it. */
+/**
+ * Key in `sessionStorage`, which ensures that only the tab that started a sign-in can finish it.
+ */
 const PENDING_KEY = 'aether-sign-in'
 
-type Pending = { readonly state: string; readonly codeVerifier: string; readonly returnTo: string }
+type PendingSignIn = {
+  readonly state: string
+  readonly codeVerifier: string
+  readonly returnTo: string
+}
 
-/** Sends the browser to the provider. `returnTo` is the path to show afterwards. */
+/** Redirects the browser to the identity provider. `returnTo` is the path to show afterwards. */
 export async function leaveForProvider(returnTo: string): Promise<void> {
   if (!isSecureContext)
     throw new Error('Single sign-on requires HTTPS. Open this page with an https:// URL.')
-  // By the start of the state, the node knows to send the browser back to the console.
-  const pending: Pending = {
+  // The `console.` prefix of `state` makes the node redirect the browser back to the console.
+  const pending: PendingSignIn = {
     state: `console.${randomText()}`,
     codeVerifier: randomText(),
     returnTo,
@@ -32,19 +38,19 @@ export async function leaveForProvider(returnTo: string): Promise<void> {
   location.assign(url)
 }
 
-/** Whether the fragment of the URL is the answer of a provider. */
+/** Reports whether the URL fragment contains the identity provider's response. */
 export function isBackFromProvider(): boolean {
   return new URLSearchParams(location.hash.slice(1)).has('state')
 }
 
-/** Exchanges that answer for a token. */
+/** Exchanges the provider's response in the URL fragment for a token. */
 export async function finishWithProvider(): Promise<{ token: string; returnTo: string }> {
   const callbackUrl = `${REDIRECT_URI}?${location.hash.slice(1)}`
   history.replaceState(null, '', location.pathname)
   const stored = sessionStorage.getItem(PENDING_KEY)
   sessionStorage.removeItem(PENDING_KEY)
   if (stored === null) throw new Error('This sign-in was not started in this tab. Sign in again.')
-  const { state, codeVerifier, returnTo }: Pending = JSON.parse(stored)
+  const { state, codeVerifier, returnTo }: PendingSignIn = JSON.parse(stored)
   const body = { callbackUrl, state, codeVerifier }
   const { token, warning } = await call<typeof finishSignIn>('POST', '/sign-in/code', {
     body,

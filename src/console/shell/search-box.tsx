@@ -6,7 +6,7 @@ import { href, useQueryParameter } from '../location.ts'
 
 const QUERY_MAX: typeof QUERY_LENGTH_MAX = 4_096
 
-/** The search of every page. Typing shows the results; `/` moves the keyboard here. */
+/** Renders the search box on every page. Typing shows the results, and `/` focuses the box. */
 export function SearchBox() {
   const [path, navigate] = useLocation()
   const [query, setQuery] = useQueryParameter('q')
@@ -28,7 +28,7 @@ export function SearchBox() {
     return () => removeEventListener('keydown', focusOnSlash)
   }, [])
 
-  const enterResults = (event: KeyboardEvent) => {
+  const focusFirstResult = (event: KeyboardEvent) => {
     const first = document.querySelector<HTMLElement>('[data-result]')
     if (first === null || (event.key !== 'ArrowDown' && event.key !== 'Enter')) return
     event.preventDefault()
@@ -49,7 +49,7 @@ export function SearchBox() {
         value={isSearching ? query : ''}
         maxLength={QUERY_MAX}
         onInput={({ currentTarget }) => search(currentTarget.value.toWellFormed())}
-        onKeyDown={enterResults}
+        onKeyDown={focusFirstResult}
       />
       <kbd>/</kbd>
     </search>

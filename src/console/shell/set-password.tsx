@@ -11,7 +11,10 @@ import { Card, Page } from '../components/page.tsx'
 import { WarningList } from '../components/warning-list.tsx'
 import { NODE_URL } from '../location.ts'
 
-/** The page of a local user's link. Opening it uses nothing up, since mail scanners open links. */
+/**
+ * Renders the page behind a local user's password link. Opening the page does not consume the link,
+ * because mail scanners open links too.
+ */
 export function SetPassword() {
   const [, navigate] = useLocation()
   const link = parsePasswordLink(location.href)
@@ -28,7 +31,7 @@ export function SetPassword() {
   const submit = async (values: FormValues) => {
     const options = { body: { username, code, password: newPasswordOf(values) }, token: null }
     const { token } = await call<typeof setPassword>('POST', '/sign-in/new-password', options)
-    // This page is open to somebody who has no grant yet, and is their next step.
+    // The tokens page needs no grant, and creating a token is a new user's next step.
     navigate('/tokens', { replace: true })
     storeToken(token)
   }

@@ -16,64 +16,67 @@ import { announceWarnings, WarningList } from '../components/warning-list.tsx'
 import { CONSOLE_PATH, NODE_URL } from '../location.ts'
 import { finishWithProvider, isBackFromProvider, leaveForProvider } from './openid.ts'
 
-const WAYS = { provider: 'single sign-on', password: 'a password', token: 'a token' }
+const OPTION_LABELS = { provider: 'single sign-on', password: 'a password', token: 'a token' }
 
-type Way = keyof typeof WAYS
+type SignInOption = keyof typeof OPTION_LABELS
 
-/** The usual one first. */
-function waysOf({ method, hasLocalUsers }: Answer<typeof signInMethod>): readonly Way[] {
-  const provider: Way[] = method === 'oidc' ? ['provider'] : []
-  const password: Way[] = method === 'ldap' || hasLocalUsers ? ['password'] : []
+/** Returns the available sign-in options, with the default first. */
+function signInOptions({
+  method,
+  hasLocalUsers,
+}: Answer<typeof signInMethod>): readonly SignInOption[] {
+  const provider: SignInOption[] = method === 'oidc' ? ['provider'] : []
+  const password: SignInOption[] = method === 'ldap' || hasLocalUsers ? ['password'] : []
   return [...provider, ...password, 'token']
 }
 
-/** Shown at `/sign-in`, and in place of any page that needs a sign-in. */
+/** Renders the sign-in form, at `/sign-in` and in place of any page that requires signing in. */
 export function SignIn() {
   const [path, navigate] = useLocation()
-  const [chosen, setChosen] = useState<Way>()
+  const [chosen, setChosen] = useState<SignInOption>()
   const offered = useLoad(() => call<typeof signInMethod>('GET', '/sign-in', { token: null }), [])
   const returnTo: string =
     path === '/sign-in'
       ? (history.state?.from ?? `${CONSOLE_PATH}/`)
       : location.pathname + location.search
 
-  const enter = (token: string, target = returnTo) => {
+  const completeSignIn = (token: string, target = returnTo) => {
     navigate(`~${target}`, { replace: true })
     storeToken(token)
   }
-  const returning = useAction(async () => {
+  const providerCallback = useAction(async () => {
     const finished = await finishWithProvider()
-    enter(finished.token, finished.returnTo)
+    completeSignIn(finished.token, finished.returnTo)
   })
   useEffect(() => {
-    if (isBackFromProvider()) void returning.run()
+    if (isBackFromProvider()) void providerCallback.run()
   }, [])
-  if (returning.isBusy) return <Spinner />
+  if (providerCallback.isBusy) return <Spinner />
 
   return (
     <div class="sign-in">
       <Page title="Sign in">
         <Loaded from={offered}>
           {(offer) => {
-            const ways = waysOf(offer)
-            const way = chosen ?? ways[0]
+            const available = signInOptions(offer)
+            const selected = chosen ?? available[0]
             return (
               <Card>
                 {hasSessionExpired() && <Notice>Your session has expired or was revoked.</Notice>}
-                <ProblemNotice problem={returning.problem} />
-                {way === 'token' && <TokenForm onToken={enter} />}
-                {way === 'password' && <PasswordForm onToken={enter} />}
-                {way === 'provider' && (
+                <ProblemNotice problem={providerCallback.problem} />
+                {selected === 'token' && <TokenForm onToken={completeSignIn} />}
+                {selected === 'password' && <PasswordForm onToken={completeSignIn} />}
+                {selected === 'provider' && (
                   <Form
                     submit="Sign in with single sign-on"
                     onSubmit={() => leaveForProvider(returnTo)}
                   />
                 )}
-                {ways
-                  .filter((other) => other !== way)
+                {available
+                  .filter((other) => other !== selected)
                   .map((other) => (
                     <Button key={other} kind="quiet" onClick={() => setChosen(other)}>
-                      Use {WAYS[other]} instead
+                      Use {OPTION_LABELS[other]} instead
                     </Button>
                   ))}
               </Card>
@@ -92,10 +95,11 @@ type FormProps = { readonly onToken: (token: string) => void }
 function TokenForm({ onToken }: FormProps) {
   const submit = async (values: FormValues) => {
     const token = values.text('token')
-    // Other characters cannot be sent in a header.
+    // Only printable ASCII can be sent as a token in a header.
     if (!/^[\x21-\x7e]+$/.test(token)) throw new Error(UNKNOWN_TOKEN)
     await loadSession(token).catch((cause: unknown) => {
-      // The node's own words explain how to send a token, which is not what went wrong here.
+      // Replace the server's generic 401 message. It explains how to send a token, which is not the
+      // problem here.
       const { status, kind } = problemOf(cause)
       throw status === 401 && kind === undefined ? new Error(UNKNOWN_TOKEN) : cause
     })

@@ -1,4 +1,4 @@
-/** Explains a failure by the permissions of the signed-in user, and by the limits of their tokens. */
+/** Explains a failed request in terms of the user's permissions and their tokens' scopes. */
 import { Link } from 'wouter-preact'
 import { describeTokenLimit } from '../../../api-types/token-limit.ts'
 import type { listOwnTokens } from '../../../api-types/tokens.ts'
@@ -82,7 +82,10 @@ function ReadAccess({ request: { groupId, artifactId, status } }: Props) {
   )
 }
 
-/** The console cannot know which token the build has sent, so it lists each token that would fail. */
+/**
+ * Lists each of the user's tokens whose scope would deny the request, because the console cannot
+ * know which token the build sent.
+ */
 function LimitedTokens({ needed }: { readonly needed: Permission }) {
   const { me, may } = useSession()
   const isUser = me.loginToken !== undefined
@@ -92,7 +95,8 @@ function LimitedTokens({ needed }: { readonly needed: Permission }) {
     [isUser],
   )
   const limits = (value ?? []).flatMap((token) => {
-    // A build reads through a group, whose members a token may be limited to.
+    // Ignore the token's repository scope for reads: a build reads through a group, and the token
+    // may be scoped to that group's members.
     const scoped = needed.repository === undefined ? { ...token, repositories: undefined } : token
     const limit = describeTokenLimit(scoped, needed)
     return limit === undefined ? [] : [`Your token ${token.name} ${limit}.`]

@@ -15,7 +15,10 @@ type CheckProps = {
   readonly onServed: () => void
 }
 
-/** Requests the file as a build would. Only that shows whether an upstream has it, and its age. */
+/**
+ * Renders a button that requests the file as a build would. Only a real download shows whether an
+ * upstream has the file, and how old the file is.
+ */
 export function DownloadCheck({ request, reachesUpstream, onServed }: CheckProps) {
   const { groupId, artifactId, repository = 'public' } = request
   const mayRefresh = useSession().may('deploy', { groupId, artifactId })
@@ -27,7 +30,7 @@ export function DownloadCheck({ request, reachesUpstream, onServed }: CheckProps
       const artifact = `${groupId}:${artifactId}`
       await callRepository<typeof refreshArtifact>('refresh', { artifact })
     }
-    // Unlike HEAD, GET explains its errors.
+    // Use GET, because a HEAD response has no body to explain an error.
     const response = await send(filePath(repository, path))
     await response.body?.cancel()
     setServed(true)

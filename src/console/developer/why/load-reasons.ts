@@ -1,4 +1,4 @@
-/** Loads the facts from which `aether why` gives its reasons. */
+/** Loads the data needed to explain a failed download, as `aether why` does. */
 import type { browse } from '../../../api-types/catalog.ts'
 import type { listTrash } from '../../../api-types/lifecycle.ts'
 import type { explainArtifact } from '../../../api-types/repositories.ts'
@@ -15,15 +15,18 @@ import {
 import { problemOf } from '../../api/api-error.ts'
 import { callRepository } from '../../api/client.ts'
 
-/** The latest deletions are the likely cause. The trash lists the others. */
+/** Maximum deletions shown. The latest are the likely cause, and the trash lists the rest. */
 const DELETIONS_MAX = 3
 
-/** Which upstreams are queried does not depend on the version, but the method requires one. */
+/**
+ * Placeholder version. The `explain` method requires a version, but the choice of upstreams does
+ * not depend on it.
+ */
 const ANY_VERSION = '0'
 
 export type Explanation = {
   readonly reasons: readonly Reason[]
-  /** Whether a request for it would be passed to an upstream. */
+  /** Whether a request for the artifact would be forwarded to an upstream. */
   readonly reachesUpstream: boolean
 }
 

@@ -1,4 +1,4 @@
-/** The reasons of `aether why`, each with the action that fits it. */
+/** Renders the reasons that `aether why` reports, each with a matching action. */
 import { Link } from 'wouter-preact'
 import type { restoreFromTrash } from '../../../api-types/lifecycle.ts'
 import type { Deletion, Reason } from '../../../safeguards/why.ts'
@@ -13,7 +13,7 @@ import { href } from '../../location.ts'
 
 type ListProps = {
   readonly reasons: readonly Reason[]
-  /** The page of the version. */
+  /** Link to the artifact version's page. */
   readonly versionHref?: string | undefined
   readonly onRestored: () => void
 }
@@ -81,7 +81,7 @@ function RestoreButton({ deletion: { name, repository, deletion }, onRestored }:
     onRestored()
   })
   const [groupId, artifactId] = name.split(':')
-  // Only the node can tell the groupId of a path.
+  // If `name` is a path instead of coordinates, only the server can determine its groupId.
   const mayRestore =
     artifactId === undefined
       ? maySomewhere('delete', { repository })

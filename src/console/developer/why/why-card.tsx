@@ -1,4 +1,4 @@
-/** Says why a build does not get an artifact. Pages that find nothing show one of these cards. */
+/** Cards that explain why a build cannot get an artifact. Shown by pages that find nothing. */
 import type { ComponentChildren } from 'preact'
 import { Link } from 'wouter-preact'
 import {
@@ -17,14 +17,14 @@ import { DownloadCheck } from './download-check.tsx'
 import { loadDeletions, loadExplanation } from './load-reasons.ts'
 import { ReasonList } from './reason-list.tsx'
 
-type Changing = {
+type ChangeProps = {
   /** Called when the artifact has been restored or fetched. */
   readonly onChange?: (() => void) | undefined
 }
 
-type WhyProps = Changing & {
+type WhyProps = ChangeProps & {
   readonly request: FailedRequest
-  /** Follows the card, unless the artifact is in the trash. */
+  /** Content shown below the card, unless the artifact is in the trash. */
   readonly children?: ComponentChildren
 }
 
@@ -48,7 +48,7 @@ export function WhyCard({ request, onChange, children }: WhyProps) {
           <p>
             <code>{[groupId, artifactId, version ?? []].flat().join(':')}</code>
           </p>
-          <OtherServer host={request.host} />
+          <OtherHostNotice host={request.host} />
           <AccessReasons request={request} />
           {hasDownloadReasons && (
             <Loaded from={explanation}>
@@ -80,7 +80,7 @@ export function WhyCard({ request, onChange, children }: WhyProps) {
   )
 }
 
-function OtherServer({ host }: Pick<FailedRequest, 'host'>) {
+function OtherHostNotice({ host }: Pick<FailedRequest, 'host'>) {
   const ownHosts = [location.host, new URL(useSession().publicUrl).host]
   if (host === undefined || ownHosts.includes(host)) return null
   return (
@@ -91,9 +91,11 @@ function OtherServer({ host }: Pick<FailedRequest, 'host'>) {
   )
 }
 
-type PathProps = Changing & { readonly path: string; readonly repository: string }
+type PathProps = ChangeProps & { readonly path: string; readonly repository: string }
 
-/** For a file or a folder. A path outside Maven's layout can only be found in the trash. */
+/**
+ * Explains a missing file or folder. For a path outside Maven's layout, it checks only the trash.
+ */
 export function WhyForPath({ path, repository, onChange }: PathProps) {
   const subject = subjectOfPath(path)
   if (subject === undefined) return <Deletions path={path} onChange={onChange} />
@@ -101,7 +103,7 @@ export function WhyForPath({ path, repository, onChange }: PathProps) {
   return <WhyCard request={request} onChange={onChange} />
 }
 
-function Deletions({ path, onChange }: Changing & { readonly path: string }) {
+function Deletions({ path, onChange }: ChangeProps & { readonly path: string }) {
   const { value = [], reload } = useLoad((signal) => loadDeletions(path, signal), [path])
   if (value.length === 0) return null
   const onRestored = () => {
@@ -117,17 +119,17 @@ function Deletions({ path, onChange }: Changing & { readonly path: string }) {
   )
 }
 
-type SearchProps = Changing & {
+type SearchProps = ChangeProps & {
   readonly query: string
   readonly repository: string | undefined
   readonly hasHits: boolean
 }
 
-/** For a pasted URL or build error, and for coordinates that a search does not find. */
+/** Explains a pasted URL or build error, or coordinates for which a search has no hits. */
 export function WhyForSearch({ query, repository, hasHits, onChange }: SearchProps) {
-  const read = readFailedRequest(query)
-  const isFromBuild = read?.host !== undefined || /\s/.test(query)
-  if (read === undefined || (hasHits && !isFromBuild)) return null
-  const request = { ...read, repository: read.repository ?? repository }
+  const parsed = readFailedRequest(query)
+  const isFromBuild = parsed?.host !== undefined || /\s/.test(query)
+  if (parsed === undefined || (hasHits && !isFromBuild)) return null
+  const request = { ...parsed, repository: parsed.repository ?? repository }
   return <WhyCard request={request} onChange={onChange} />
 }

@@ -8,7 +8,10 @@ import { WhyCard } from './why-card.tsx'
 const NO_ARTIFACT =
   'This text names no artifact. Paste the lines with “Could not find” or “Could not transfer”, the URL of a file in a repository, or group:artifact:version.'
 
-/** The pasted text stays in the browser and out of its history, since a log may contain secrets. */
+/**
+ * Renders a form that explains a pasted build error. The text is never sent to the server or put in
+ * the browser history, because a log may contain secrets.
+ */
 export function WhyPage() {
   const [question, setQuestion] = useState<{ request: FailedRequest; count: number }>()
   const explain = ({ text }: FormValues) => {
