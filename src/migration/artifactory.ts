@@ -1,4 +1,4 @@
-/** Reads the settings of Artifactory's repositories. */
+/** Reads repository settings from Artifactory. */
 import * as z from 'zod/mini'
 import { ok, type Result } from '../base/result.ts'
 import type { Failure } from '../client/failure.ts'
@@ -15,10 +15,13 @@ const Settings = z.object({
 })
 type Settings = z.output<typeof Settings>
 
-const WITHOUT_MEMBERS =
+const UNREADABLE_MEMBERS_REMARK =
   'The members of some virtual repositories could not be read. Artifactory shows members only to administrators. In the free edition, the members must also be listed in artifactory.config.xml.'
 
-/** Adds the version policies and the virtual repositories, as far as Artifactory tells them. */
+/**
+ * Returns `stores` with their version policies, plus a group for each virtual repository. Settings
+ * that Artifactory does not expose are omitted.
+ */
 export async function withArtifactorySettings(
   server: OtherServer,
   stores: readonly NamedEntry[],
@@ -32,25 +35,30 @@ export async function withArtifactorySettings(
   const settings = settingsInDescriptor(descriptor.ok ? descriptor.value.body : Buffer.alloc(0))
   for (const key of [...stores.map(({ name }) => name), ...virtuals]) {
     if (settings.has(key)) continue
-    // Only the paid editions answer this.
-    const answer = await server.get(`api/repositories/${encodeURIComponent(key)}`)
-    if (!answer.ok) return answer
-    settings.set(key, z.safeParse(Settings, jsonIn(answer.value.body)).data ?? {})
+    // Only the paid editions support this endpoint.
+    const response = await server.get(`api/repositories/${encodeURIComponent(key)}`)
+    if (!response.ok) return response
+    settings.set(key, z.safeParse(Settings, jsonIn(response.value.body)).data ?? {})
   }
-  // A virtual repository looks into its local members first, whatever their place in its list.
+  // A virtual repository searches its local members first, regardless of their order in its list.
   const isLocal = (key: string) =>
     stores.some(({ name, type }) => name === key && type === 'hosted')
   const groups = virtuals.map((name): NamedEntry => {
     const members = settings.get(name)?.repositories ?? []
-    return { name, type: 'group', members: members.toSorted((a, b) => +isLocal(b) - +isLocal(a)) }
+    const localFirst = members.toSorted((a, b) => Number(isLocal(b)) - Number(isLocal(a)))
+    return { name, type: 'group', members: localFirst }
   })
-  if (virtuals.some((key) => !settings.get(key)?.repositories)) remarks.push(WITHOUT_MEMBERS)
+  if (virtuals.some((key) => !settings.get(key)?.repositories))
+    remarks.push(UNREADABLE_MEMBERS_REMARK)
   remarks.push(
     ...virtuals.flatMap((key) => remarksOnDeploys(key, settings, isLocal)),
     ...catalog.flatMap(remarksOnPackageType),
   )
-  const known = stores.map((each) => ({ ...each, versions: versionsOf(settings.get(each.name)) }))
-  return ok([...known, ...groups])
+  const storesWithPolicy = stores.map((each) => ({
+    ...each,
+    versions: versionPolicyOf(settings.get(each.name)),
+  }))
+  return ok([...storesWithPolicy, ...groups])
 }
 
 /** Warns if deploys to a virtual repository will fail: a group needs exactly one hosted member. */
@@ -80,13 +88,16 @@ function remarksOnPackageType({ key, type, packageType }: CatalogItem): string[]
   return [`${key} is a generic repository. Its files are copied, but not their properties.`]
 }
 
-function versionsOf({ handleReleases, handleSnapshots }: Settings = {}): NamedEntry['versions'] {
+function versionPolicyOf({
+  handleReleases,
+  handleSnapshots,
+}: Settings = {}): NamedEntry['versions'] {
   if (handleReleases === undefined && handleSnapshots === undefined) return undefined
   if (handleSnapshots === false) return 'release'
   return handleReleases === false ? 'snapshot' : 'any'
 }
 
-/** The configuration of a thousand repositories is smaller. */
+/** Maximum size of the configuration descriptor. Enough for a thousand repositories. */
 const DESCRIPTOR_BYTES_MAX = 16 * 1_024 * 1_024
 
 function settingsInDescriptor(bytes: Uint8Array): Map<string, Settings> {

@@ -1,4 +1,6 @@
-/** The repositories of Artifactory and Reposilite. Their rights and rules stay out. */
+/**
+ * Translates the repositories of Artifactory and Reposilite, without permissions or cleanup rules.
+ */
 
 import { err, ok, type Result } from '../base/result.ts'
 import { shellWord } from '../base/shell-word.ts'
@@ -19,7 +21,7 @@ import {
   withoutLogin,
 } from './translation.ts'
 
-const NOT_READ =
+const NOT_MIGRATED_REMARK =
   'Only repositories visible to this account are migrated. Their permissions, cleanup rules, filters and upstream passwords are not migrated: add grants and settings to the configuration file.'
 
 export type Product = 'Nexus' | 'Artifactory' | 'Reposilite'
@@ -28,43 +30,47 @@ export async function translateCatalog(
   server: OtherServer,
   target: Target,
 ): Promise<Result<{ product: Product; translation: Translation }, Failure>> {
-  const remarks = [NOT_READ]
-  const found = await repositoriesOf(server, target, remarks)
+  const remarks = [NOT_MIGRATED_REMARK]
+  const found = await discoverRepositories(server, target, remarks)
   if (!found.ok) return found
   const { product, seen } = found.value
-  const taken = withoutEmptyGroups(seen, ({ members = [] }) => members, remarks)
-  const names = chooseNames(taken, target, remarks)
-  const entries = taken.map(({ name, members, ...entry }): [string, RepositoryEntry] => {
-    const here = names.get(name) ?? name
+  const migrated = withoutEmptyGroups(seen, ({ members = [] }) => members, remarks)
+  const names = chooseNames(migrated, target, remarks)
+  const entries = migrated.map(({ name, members, ...entry }): [string, RepositoryEntry] => {
+    const targetName = names.get(name) ?? name
     if (members !== undefined) {
-      return [here, { ...entry, members: members.flatMap((member) => names.get(member) ?? []) }]
+      return [
+        targetName,
+        { ...entry, members: members.flatMap((member) => names.get(member) ?? []) },
+      ]
     }
-    const existing = target.repositories.get(here)
+    const existing = target.repositories.get(targetName)
     if (hasRules(existing ?? {})) {
       remarks.push(
-        `The cleanup rules of ${here} apply to the copied files, based on the dates from the source server. To keep all files, remove the rules from the migration's configuration file.`,
+        `The cleanup rules of ${targetName} apply to the copied files, based on the dates from the source server. To keep all files, remove the rules from the migration's configuration file.`,
       )
     }
-    // Where these servers tell no policy, a repository that is here already keeps its own.
+    // An existing repository keeps its cleanup rules. It also keeps its version policy if the
+    // source server reports none.
     const rules = Object.entries(existing ?? {}).filter(([key]) => CLEANUP_SETTINGS.has(key))
     const versions = entry.versions ?? (existing ? existing.versions : 'any')
-    return [here, { ...entry, ...Object.fromEntries(rules), versions }]
+    return [targetName, { ...entry, ...Object.fromEntries(rules), versions }]
   })
   const translation = { repositories: new Map(entries), grants: new Map(), names, remarks }
   return ok({ product, translation })
 }
 
-async function repositoriesOf(
+async function discoverRepositories(
   server: OtherServer,
   target: Target,
   remarks: string[],
 ): Promise<Result<{ product: Product; seen: readonly NamedEntry[] }, Failure>> {
-  let isRefused = false
+  let isDenied = false
   for (const { path, read } of CATALOGS) {
-    const answer = await server.get(path)
-    if (!answer.ok) return answer
-    isRefused ||= answer.value.status === 401 || answer.value.status === 403
-    const items = itemsOf(answer.value.status === 200 ? answer.value.body : undefined)
+    const response = await server.get(path)
+    if (!response.ok) return response
+    isDenied ||= response.value.status === 401 || response.value.status === 403
+    const items = itemsOf(response.value.status === 200 ? response.value.body : undefined)
     const cataloged = read(items)
     const stores = cataloged.map(({ name, origin }): NamedEntry => {
       const url = typeof origin === 'object' ? origin.url : undefined
@@ -79,19 +85,19 @@ async function repositoriesOf(
     const seen = await withArtifactorySettings(server, stores, items, remarks)
     return seen.ok ? ok({ product: 'Artifactory', seen: seen.value }) : seen
   }
-  return err(await whyNoCatalog(server, isRefused))
+  return err(await explainMissingCatalog(server, isDenied))
 }
 
-async function whyNoCatalog(server: OtherServer, isRefused: boolean): Promise<Failure> {
-  if (isRefused && server.user)
+async function explainMissingCatalog(server: OtherServer, isDenied: boolean): Promise<Failure> {
+  if (isDenied && server.user)
     return refused(`${server.url} rejected the password of ${server.user}`)
-  if (isRefused)
-    return refused(`${server.url} denied the request to list its repositories`, SIGN_IN)
+  if (isDenied) return refused(`${server.url} denied the request to list its repositories`, SIGN_IN)
   const message = `${server.url} is not Nexus 3, Artifactory or Reposilite`
   for (const path of ['nexus/service/rest/v1/status', 'artifactory/api/system/ping']) {
-    const answer = await server.get(path)
-    if (!answer.ok || answer.value.status !== 200 || !/^(?:OK)?$/.test(`${answer.value.body}`))
-      continue
+    const response = await server.get(path)
+    if (!response.ok || response.value.status !== 200) continue
+    const isStatusResponse = /^(?:OK)?$/.test(`${response.value.body}`)
+    if (!isStatusResponse) continue
     const url = server.url + path.slice(0, path.indexOf('/'))
     return refused(
       message,

@@ -1,26 +1,32 @@
-/** The URLs that builds use on the other server, and what is behind each. Pure. */
+/**
+ * Lists the source repositories that builds use directly, and the stores behind each. Does no I/O.
+ */
 import { METADATA_FILE } from '../maven/index.ts'
 import type { Holdings, Inventory } from './inventory.ts'
 import type { Translation } from './translation.ts'
 
-/** A repository by its name on the other server, and by that here. */
-type Named = { readonly there: string; readonly here: string }
+/** A repository's name on the source server (`there`) and in Aether (`here`). */
+type RepositoryNames = { readonly there: string; readonly here: string }
 
-export type Store = Named & { readonly isProxy: boolean; readonly holdings: Holdings }
+export type Store = RepositoryNames & { readonly isProxy: boolean; readonly holdings: Holdings }
 
-/** A group, or a repository that is in none. `stores` are in the order in which they are asked. */
-export type Endpoint = Named & { readonly stores: readonly Store[] }
+/** A group, or a repository that belongs to no group. `stores` are in resolution order. */
+export type Endpoint = RepositoryNames & { readonly stores: readonly Store[] }
 
-/** `isCopied` tells by the name here whether a repository comes along. */
+/**
+ * Returns the endpoints that have copied stores. `isCopied` takes a repository's name in Aether.
+ */
 export function endpointsOf(
   { names, repositories }: Translation,
   inventory: Inventory,
   isCopied: (name: string) => boolean,
 ): readonly Endpoint[] {
-  const namesThere = new Map([...names].map(([there, here]) => [here, there]))
+  const sourceNames = new Map([...names].map(([there, here]) => [here, there]))
   const storesOf = (here: string, seen: Set<string>): readonly Store[] => {
-    const [entry, there] = [repositories.get(here), namesThere.get(here)]
-    if (entry === undefined || there === undefined || seen.has(here) || !isCopied(here)) return []
+    const entry = repositories.get(here)
+    const there = sourceNames.get(here)
+    if (entry === undefined || there === undefined) return []
+    if (seen.has(here) || !isCopied(here)) return []
     seen.add(here)
     if (entry.members !== undefined) return entry.members.flatMap((it) => storesOf(it, seen))
     return [{ there, here, isProxy: entry.type === 'proxy', holdings: inventory.of(there) }]
@@ -32,12 +38,14 @@ export function endpointsOf(
     .filter(({ stores }) => stores.length > 0)
 }
 
-/** Each once, although it may be in several groups. */
+/** Returns the distinct stores of the endpoints. A store may belong to several groups. */
 export function storesIn(endpoints: readonly Endpoint[]): readonly Store[] {
-  return [...new Map(endpoints.flatMap(({ stores }) => stores).map((it) => [it.here, it])).values()]
+  const all = endpoints.flatMap(({ stores }) => stores)
+  const byName = new Map(all.map((store) => [store.here, store]))
+  return [...byName.values()]
 }
 
-/** `com.acme:app` for `com/acme/app`. */
+/** Converts an artifact directory to coordinates: `com/acme/app` becomes `com.acme:app`. */
 export function artifactAt(directory: string): string {
   return directory.replace(/\/(?=[^/]*$)/, ':').replaceAll('/', '.')
 }

@@ -1,4 +1,4 @@
-/** What the other server has, as far as the plan and the comparison of answers need it. */
+/** Summarizes the source server's content for the migration plan and the response comparison. */
 import { hash } from 'node:crypto'
 import { LOOKUP_FILES_MAX } from '../api-types/import.ts'
 import { checkPath, isArchetypeCatalog, isSnapshot, parseLayout } from '../maven/index.ts'
@@ -7,38 +7,44 @@ import type { StoredFiles } from './import/stored-files.ts'
 
 /** The content of one repository. */
 export class Holdings {
-  /** The directories of its artifacts. */
+  /** Artifact directories. */
   readonly artifacts = new Set<string>()
-  /** The paths of its `maven-metadata.xml` files. */
+  /** Paths of the `maven-metadata.xml` files. */
   readonly metadata = new Set<string>()
-  /** The path of a release's file, and of a SNAPSHOT's. */
+  /** Path of one release file and of one SNAPSHOT file. */
   readonly examples: { release?: string; snapshot?: string } = {}
-  /** Those of its files that are in the sample, by their paths. */
+  /** Sampled files, by path. */
   readonly sample = new Map<string, SourceFile>()
 }
 
-/** A difference that concerns one file in a hundred is likely to show in half as many. */
+/**
+ * Maximum sample size. The sample shrinks to half of this, which is still likely to reveal a
+ * difference that affects one file in a hundred.
+ */
 const SAMPLE_MAX = 600
 
-/** More are counted. */
+/** Maximum leftovers listed. Further leftovers are only counted. */
 const LEFTOVERS_MAX = 10_000
 
-/** Why the other server lists a file that it will not send; undefined if it will. */
+/** Returns the reason why the source server lists a file but will not serve it, if any. */
 export type WhyWithheld = (file: SourceFile) => string | undefined
 
 export class Inventory {
   files = 0
-  /** The files that a copy has to download. */
+  /** Number of files that the copy must download. */
   downloads = 0
   leftoverFiles = 0
-  /** What cannot be copied, as far as its name or the listing shows. */
+  /** Files that cannot be copied, judging by their names and the listing. */
   readonly leftovers: LeftOut[] = []
   readonly #holdings = new Map<string, Holdings>()
-  /** A path is in the sample if its hash is below this, so in all repositories or in none. */
-  #sampleBelow = 2 ** 32
+  /** Paths with a hash below this are sampled, so a path is sampled in all repositories or none. */
+  #sampleThreshold = 2 ** 32
   #sampled = 0
 
-  /** `existing` has the names here of those repositories that this server has already. */
+  /**
+   * Scans the source. `existing` maps source repository names to their names in Aether, for the
+   * repositories that already exist.
+   */
   static async take(
     source: Source,
     stored: StoredFiles | undefined,
@@ -48,15 +54,17 @@ export class Inventory {
   ): Promise<Inventory> {
     const inventory = new Inventory()
     const lookups: Promise<void>[] = []
-    const countDownload = async ({ repository: there = '', path }: SourceFile) => {
-      const repository = existing.get(there)
+    const countDownload = async ({ repository: sourceName = '', path }: SourceFile) => {
+      const repository = existing.get(sourceName)
       const found = repository === undefined ? undefined : await stored?.find({ repository, path })
       if (!found?.ok || found.value.sha1 === undefined) inventory.downloads += 1
     }
     for (const each of source.leftOut ?? []) inventory.#leaveOut(each)
     for await (const finding of source.findings()) {
       if ('why' in finding) inventory.#leaveOut(finding)
-      if (!('path' in finding) || !inventory.#add(finding, whyWithheld)) continue
+      if (!('path' in finding)) continue
+      const isCopyable = inventory.#add(finding, whyWithheld)
+      if (!isCopyable) continue
       lookups.push(countDownload(finding))
       if (lookups.length === LOOKUP_FILES_MAX) await Promise.all(lookups.splice(0))
       onFile(inventory.files)
@@ -65,18 +73,18 @@ export class Inventory {
     return inventory
   }
 
-  /** By the repository's name there. */
+  /** Returns the holdings of a repository, by its name on the source server. */
   of(repository: string): Holdings {
     const holdings = this.#holdings.get(repository) ?? new Holdings()
     this.#holdings.set(repository, holdings)
     return holdings
   }
 
-  /** False for a file that cannot be copied. */
+  /** Records a file. Returns false if it cannot be copied. */
   #add(file: SourceFile, whyWithheld: WhyWithheld | undefined): boolean {
     const { repository = '', path, place } = file
-    const named = checkPath(path)
-    const why = named.ok ? whyWithheld?.(file) : named.error.detail
+    const validPath = checkPath(path)
+    const why = validPath.ok ? whyWithheld?.(file) : validPath.error.detail
     if (why !== undefined) {
       this.#leaveOut({ place, why })
       return false
@@ -100,28 +108,30 @@ export class Inventory {
   }
 
   #offerToSample({ sample }: Holdings, file: SourceFile): void {
-    if (rankOf(file.path) >= this.#sampleBelow) return
+    if (hashOf(file.path) >= this.#sampleThreshold) return
     sample.set(file.path, file)
     this.#sampled += 1
     if (this.#sampled <= SAMPLE_MAX) return
-    this.#sampleBelow /= 2
+    this.#sampleThreshold /= 2
     for (const each of this.#holdings.values()) {
       for (const path of each.sample.keys()) {
-        if (rankOf(path) >= this.#sampleBelow && each.sample.delete(path)) this.#sampled -= 1
+        if (hashOf(path) < this.#sampleThreshold) continue
+        each.sample.delete(path)
+        this.#sampled -= 1
       }
     }
   }
 }
 
-/** Up to `count` of the paths, spread evenly and the same in each run. */
+/** Returns up to `count` paths, chosen by hash so that every run picks the same paths. */
 export function sampleOf(paths: Iterable<string>, count: number): readonly string[] {
-  const ranked = [...paths].map((path) => ({ path, rank: rankOf(path) }))
+  const ranked = [...paths].map((path) => ({ path, rank: hashOf(path) }))
   return ranked
     .sort((a, b) => a.rank - b.rank)
     .slice(0, count)
     .map(({ path }) => path)
 }
 
-function rankOf(path: string): number {
+function hashOf(path: string): number {
   return hash('sha1', path, 'buffer').readUInt32LE()
 }

@@ -1,4 +1,4 @@
-/** Brings the local users of another server. It tells no passwords, so each gets a link. */
+/** Migrates the source server's local users. Passwords cannot be read, so each user gets a link. */
 import { appendFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { addUser, changeUser } from '../api-types/local-users.ts'
@@ -19,46 +19,50 @@ export type MigratedUser = { readonly name: string; readonly groups: readonly st
 
 type UserChange = MigratedUser & { readonly action: 'add' | 'change' }
 
-/** By name, the groups that a run has found at the source, each on a line. */
-type BroughtUsers = ReadonlyMap<string, string>
+/** Each migrated user's groups at the source, joined by newlines, by user name. */
+type MigratedGroups = ReadonlyMap<string, string>
 
 export type UserPlan = {
   readonly changes: readonly UserChange[]
   readonly lines: readonly string[]
   readonly remarks: readonly string[]
-  /** What the next run needs as `earlier`, once the changes are made. */
-  readonly record: BroughtUsers
+  /** State to pass to the next run as `earlier`, once the changes are applied. */
+  readonly record: MigratedGroups
 }
 
-/** Only what has changed at the source since the `earlier` run, so that nothing here is undone. */
+/**
+ * Plans the user changes. Includes only what has changed at the source since the `earlier` run, so
+ * that changes made in Aether are kept.
+ */
 export async function planUsers(
   users: readonly MigratedUser[],
-  earlier: BroughtUsers,
+  earlier: MigratedGroups,
   server: Server,
 ): Promise<Result<UserPlan, Failure>> {
   const listed = await callApi(server, listUsers)
   if (!listed.ok) return listed
   const existing = new Map(listed.value.users.map((user) => [user.name, user]))
   const changes: UserChange[] = []
-  /** Those who have lost a role at the source, or are gone. */
+  /** Users who have lost a role at the source, or were removed or disabled there. */
   const demoted: string[] = []
   const remarks: string[] = []
   const record = new Map(earlier)
   for (const user of users) {
-    const here = existing.get(user.name)
+    const current = existing.get(user.name)
     const before = earlier.get(user.name)
-    if (before === undefined && here !== undefined && !isSameUser(here, user)) {
-      remarks.push(remarkOnTaken(here, user))
+    if (before === undefined && current !== undefined && !isSameUser(current, user)) {
+      remarks.push(remarkOnNameConflict(current, user))
       continue
     }
     record.set(user.name, user.groups.join('\n'))
-    if (before === undefined && here === undefined) changes.push({ action: 'add', ...user })
-    if (before === undefined || !here?.isLocal) continue
-    if (before.split('\n').some((it) => it !== '' && !user.groups.includes(it))) {
-      demoted.push(user.name)
-    }
-    const groups = mergeGroups(before.split('\n'), user.groups, here.groups)
-    if (!isSameUser(here, { ...user, groups })) changes.push({ action: 'change', ...user, groups })
+    if (before === undefined && current === undefined) changes.push({ action: 'add', ...user })
+    if (before === undefined || !current?.isLocal) continue
+    const earlierGroups = before.split('\n')
+    const hasLostGroup = earlierGroups.some((it) => it !== '' && !user.groups.includes(it))
+    if (hasLostGroup) demoted.push(user.name)
+    const groups = mergeGroups(earlierGroups, user.groups, current.groups)
+    if (!isSameUser(current, { ...user, groups }))
+      changes.push({ action: 'change', ...user, groups })
   }
   const active = new Set(users.map(({ name }) => name))
   for (const name of earlier.keys()) {
@@ -68,16 +72,19 @@ export async function planUsers(
       `The user ${name} was removed or disabled on the source server, but still exists here. To remove them: aether user remove ${shellWord(name)}`,
     )
   }
-  const ofTokens = await remarksOnTokens(demoted, server)
-  if (!ofTokens.ok) return ofTokens
-  remarks.push(...ofTokens.value)
+  const tokenRemarks = await remarksOnTokens(demoted, server)
+  if (!tokenRemarks.ok) return tokenRemarks
+  remarks.push(...tokenRemarks.value)
   const lines = changes.map((it) =>
     plain(`${it.action} user ${it.name}, ${describeGroups(it.groups)}`),
   )
   return ok({ changes, lines, remarks, record })
 }
 
-/** The script for tokens gives each its user's rights, and they do not follow the user afterwards. */
+/**
+ * Warns about the tokens of demoted users. The token script copies a user's permissions once, and
+ * later changes to the user do not affect the token.
+ */
 async function remarksOnTokens(
   users: readonly string[],
   server: Server,
@@ -95,13 +102,16 @@ async function remarksOnTokens(
   )
 }
 
-/** The name of the token for a user, unless another has taken it. */
+/** Returns the preferred token name for a user. It gets a numeric suffix if it is already taken. */
 export function tokenStemOf(userName: string): string {
   const valid = userName.toLowerCase().replace(/[^a-z0-9_-]/g, '-')
   return valid.replace(/^[_-]+/, '').slice(0, 60) || 'user'
 }
 
-/** Adds each link to the file at once, since the server tells it only once. Resolves with lines. */
+/**
+ * Applies the plan and returns the lines to print. Appends each password link to the file
+ * immediately, because the server returns it only once.
+ */
 export async function bringUsers(
   { changes }: UserPlan,
   linksPath: string,
@@ -135,26 +145,26 @@ export async function bringUsers(
     }
     links += 1
   }
-  const given = `Added ${showCount(links, 'user')}. Send each user their password link from ${linksPath}, then delete that file. The links are valid for seven days.`
-  return ok(links === 0 ? lines : [...lines, given, ...remarksOnAddress(serverUrl)])
+  const summary = `Added ${showCount(links, 'user')}. Send each user their password link from ${linksPath}, then delete that file. The links are valid for seven days.`
+  return ok(links === 0 ? lines : [...lines, summary, ...remarksOnAddress(serverUrl)])
 }
 
-/** The groups here, with those that the source has added and without those that it has taken. */
+/** Applies the source's group changes, from `before` to `now`, to the user's groups in Aether. */
 function mergeGroups(
   before: readonly string[],
   now: readonly string[],
-  here: readonly string[],
+  current: readonly string[],
 ): readonly string[] {
-  const kept = here.filter((group) => now.includes(group) || !before.includes(group))
+  const kept = current.filter((group) => now.includes(group) || !before.includes(group))
   return [...new Set([...kept, ...now.filter((group) => !before.includes(group))])]
 }
 
 function isSameUser({ isLocal, groups }: User, wanted: MigratedUser): boolean {
-  const hasAsMany = new Set(wanted.groups).size === groups.length
-  return isLocal === true && hasAsMany && groups.every((group) => wanted.groups.includes(group))
+  const hasSameCount = new Set(wanted.groups).size === groups.length
+  return isLocal === true && hasSameCount && groups.every((group) => wanted.groups.includes(group))
 }
 
-function remarkOnTaken({ name, isLocal }: User, { groups }: MigratedUser): string {
+function remarkOnNameConflict({ name, isLocal }: User, { groups }: MigratedUser): string {
   const remedy = isLocal
     ? `If both accounts belong to the same person: aether user set ${shellWord(name)} --member-of ${shellWord(groups.join(','))}`
     : 'That account belongs to the identity provider.'

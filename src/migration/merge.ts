@@ -1,19 +1,21 @@
-/** Three-way merges of configurations, in which our own changes win. Pure. */
+/** Three-way merge of configurations, in which our changes win conflicts. Does no I/O. */
 import type { RepositoryEntry } from '../configuration/configuration.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 
 export type MergedEntry = {
   readonly entry: RepositoryEntry
-  /** The settings that both sides have changed, each in another way. */
+  /** Settings that both sides have changed to different values. */
   readonly conflicts: readonly string[]
 }
 
-/** `ours` with those changes from `base` to `theirs` that undo none of ours. */
+/** Applies the changes from `base` to `theirs` onto `ours`. On a conflict, `ours` wins. */
 export function mergeEntry(base: Fields, theirs: Fields, ours: Fields): MergedEntry {
   const conflicts: string[] = []
   const merged = (key: string) => {
-    const [before, their, our] = [base[key], theirs[key], ours[key]]
+    const before = base[key]
+    const their = theirs[key]
+    const our = ours[key]
     if (isSame(before, our)) return their
     if (isSame(before, their) || isSame(their, our)) return our
     if (Array.isArray(their) && Array.isArray(our)) {
@@ -27,16 +29,19 @@ export function mergeEntry(base: Fields, theirs: Fields, ours: Fields): MergedEn
   return { entry: Object.fromEntries(fields.filter(([, it]) => it !== undefined)), conflicts }
 }
 
-/** What either side has added or removed counts. The order is theirs, unless we have changed it. */
+/**
+ * Merges lists, applying both sides' additions and removals. Uses their order unless we reordered.
+ */
 export function mergeList<T>(base: readonly T[], theirs: readonly T[], ours: readonly T[]): T[] {
-  const stays = (item: T) => !base.includes(item) || (theirs.includes(item) && ours.includes(item))
+  const isKept = (item: T) => !base.includes(item) || (theirs.includes(item) && ours.includes(item))
   const common = (list: readonly T[]) => list.filter((it) => base.includes(it) && ours.includes(it))
-  const [first, second] = isSame(common(base), common(ours)) ? [theirs, ours] : [ours, theirs]
-  const merged = first.filter(stays)
-  let at = 0
-  for (const item of second.filter(stays)) {
-    if (!merged.includes(item)) merged.splice(at, 0, item)
-    at = Math.max(at, merged.indexOf(item) + 1)
+  const isReordered = !isSame(common(base), common(ours))
+  const [first, second] = isReordered ? [ours, theirs] : [theirs, ours]
+  const merged = first.filter(isKept)
+  let insertIndex = 0
+  for (const item of second.filter(isKept)) {
+    if (!merged.includes(item)) merged.splice(insertIndex, 0, item)
+    insertIndex = Math.max(insertIndex, merged.indexOf(item) + 1)
   }
   return merged
 }
@@ -45,12 +50,12 @@ export function isSame(a: unknown, b: unknown): boolean {
   return JSON.stringify(a) === JSON.stringify(b)
 }
 
-/** Those of the fields whose names pass the test. */
+/** Returns the fields whose keys pass `test`. */
 export function pick<T extends object>(fields: T, test: (key: string) => boolean): Partial<T> {
   return Object.fromEntries(Object.entries(fields).filter(([key]) => test(key))) as Partial<T>
 }
 
-/** Takes repositories that will not exist out of the groups, and leaves out groups without any. */
+/** Removes members that will not exist from each group, and drops groups that become empty. */
 export function withExistingMembers(
   repositories: ReadonlyMap<string, RepositoryEntry>,
   existing: ReadonlyMap<string, unknown>,

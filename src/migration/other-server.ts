@@ -8,12 +8,12 @@ import { type Answer, RemoteServer, type RequestOptions } from './import/remote-
 export const SIGN_IN =
   'Sign in as an administrator of the source server: use --user <name>, or put the credentials in ~/.netrc.'
 
-/** The server that is left. It is only read. */
+/** The source server of a migration. It is never modified. */
 export class OtherServer {
-  /** Ends with a slash. */
+  /** Base URL, with a trailing slash. */
   readonly url: string
   readonly remote: RemoteServer
-  /** The name with which it is asked. */
+  /** User name sent with each request, if any. */
   readonly user: string | undefined
 
   private constructor(url: string, authorization: string | undefined, { env }: Environment) {
@@ -27,7 +27,7 @@ export class OtherServer {
     address: string,
     user: string | undefined,
     environment: Environment,
-    askSecret: (question: string) => Promise<string>,
+    promptSecret: (question: string) => Promise<string>,
   ): Promise<Result<OtherServer, Failure>> {
     const url = URL.parse(address)
     if (url === null || !/^https?:$/.test(url.protocol)) {
@@ -39,7 +39,7 @@ export class OtherServer {
         badUsage('the URL must be a plain address, without credentials or a query', SIGN_IN),
       )
     }
-    // An address from the browser has a fragment, one from a POM a repository.
+    // Drop the fragment of a URL from a browser, and the repository path of a URL from a POM.
     const root = url.origin + url.pathname.replace(/(?:\/repository\/.*|\/*)$/, '/')
     if (user === undefined) {
       return ok(
@@ -47,7 +47,7 @@ export class OtherServer {
       )
     }
     const question = `Password for ${user} at ${url.host}: `
-    const password = await askSecret(question)
+    const password = await promptSecret(question)
     if (password === '') {
       return err(
         badUsage('no password was entered', 'Type the password, or pass it on standard input.'),
@@ -57,12 +57,15 @@ export class OtherServer {
     return ok(new OtherServer(root, `Basic ${login}`, environment))
   }
 
-  /** Any answer of this address. `path` is below `url`, and percent-encoded. */
+  /**
+   * Sends a request and returns the response, regardless of its status. Fails on a redirect to
+   * another origin. `path` is relative to `url`, and percent-encoded.
+   */
   async get(path: string, options?: RequestOptions): Promise<Result<Answer, Failure>> {
     try {
-      const answer = await this.remote.ask(this.url + path, options)
-      const { origin } = new URL(answer.redirectedTo ?? this.url)
-      if (this.url.startsWith(`${origin}/`)) return ok(answer)
+      const response = await this.remote.ask(this.url + path, options)
+      const { origin } = new URL(response.redirectedTo ?? this.url)
+      if (this.url.startsWith(`${origin}/`)) return ok(response)
       return err(refused(`${this.url} redirects to ${origin}`, 'Specify the final URL.'))
     } catch (error) {
       return err({ kind: 'no-connection', message: `${this.url}: ${errorMessage(error)}` })

@@ -1,4 +1,6 @@
-/** What earlier runs have brought from another server. This server keeps it. */
+/**
+ * Reads and writes the record of what earlier runs have migrated. The record is stored in Aether.
+ */
 import {
   getMigrationRecord,
   MIGRATION_ENTRIES_MAX,
@@ -9,24 +11,28 @@ import { callRepository } from '../client/api.ts'
 import type { Failure } from '../client/failure.ts'
 import type { Server } from '../client/server.ts'
 
-/** By keys such as `repositories central`, mostly the entry as JSON. */
+/** Record entries by key, such as `repositories central`. Most values are JSON. */
 export type MigrationRecord = ReadonlyMap<string, string>
 
-/** A JSON body has at most 64 KiB, and escaping makes entries longer. */
+/**
+ * Maximum length of the entries in one request. A JSON body is limited to 64 KiB, and escaping
+ * makes entries longer.
+ */
 const REQUEST_LENGTH_MAX = 24 * 1_024
 
-/** Undefined when the server is too old to keep one. */
+/**
+ * Reads the record for a source server. Returns undefined if Aether is too old to store records.
+ */
 export async function readRecord(
   server: Server,
   source: string,
 ): Promise<Result<MigrationRecord | undefined, Failure>> {
-  const answer = await callRepository(server, getMigrationRecord, { source })
-  if (answer.ok)
-    return ok(new Map(answer.value.entries.map(([key, value]) => [`${key}`, `${value}`])))
-  return answer.error.statusCode === 404 ? ok(undefined) : answer
+  const response = await callRepository(server, getMigrationRecord, { source })
+  if (!response.ok) return response.error.statusCode === 404 ? ok(undefined) : response
+  return ok(new Map(response.value.entries.map(([key, value]) => [`${key}`, `${value}`])))
 }
 
-/** Writes the entries that differ. */
+/** Writes the entries that differ between `before` and `after`. */
 export async function updateRecord(
   server: Server,
   source: string,
@@ -39,8 +45,12 @@ export async function updateRecord(
     const value = after.get(key)
     if (value === before.get(key)) continue
     const entryLength = key.length + (value?.length ?? 0)
-    const isFull = (requests.at(-1)?.length ?? MIGRATION_ENTRIES_MAX) === MIGRATION_ENTRIES_MAX
-    if (isFull || length + entryLength > REQUEST_LENGTH_MAX) {
+    const current = requests.at(-1)
+    const hasRoom =
+      current !== undefined &&
+      current.length < MIGRATION_ENTRIES_MAX &&
+      length + entryLength <= REQUEST_LENGTH_MAX
+    if (!hasRoom) {
       requests.push([])
       length = 0
     }

@@ -1,4 +1,4 @@
-/** Translates the mirrors of Reposilite, each of which is a URL or another of its repositories. */
+/** Translates Reposilite's mirrors. A mirror is a URL or another repository on the same server. */
 import { shellWord } from '../base/shell-word.ts'
 import { repositoryNameFor } from '../maven/index.ts'
 import { itemsOf, mirrorsIn, REPOSILITE_SETTINGS } from './import/catalog.ts'
@@ -7,7 +7,7 @@ import { type NamedEntry, type Target, withoutLogin } from './translation.ts'
 
 type Mirrors = ReadonlyMap<string, readonly string[]>
 
-const NEW_URLS =
+const NEW_URLS_REMARK =
   'The URLs change: Reposilite serves /<name>/, and Aether serves /repository/<name>/. Update the URLs in builds, or rewrite them in your reverse proxy.'
 
 /** Turns each repository that mirrors local repositories and has no files into a group. */
@@ -19,7 +19,7 @@ export async function withReposiliteMirrors(
 ): Promise<readonly NamedEntry[]> {
   const settings = await server.get(REPOSILITE_SETTINGS)
   const mirrors = mirrorsIn(settings.ok ? settings.value.body : undefined)
-  remarks.push(NEW_URLS, ...remarksOnRemoteMirrors(server.url, mirrors))
+  remarks.push(NEW_URLS_REMARK, ...remarksOnRemoteMirrors(server.url, mirrors))
   const entries: NamedEntry[] = []
   for (const store of stores) {
     const { name } = store
@@ -42,21 +42,25 @@ function listLocalMirrors(name: string, mirrors: Mirrors): string[] {
   )
 }
 
-/** Returns false if the listing fails, so that the copy reports the failure. */
+/**
+ * Reports whether a repository is empty. Returns false on an error, which the copy then reports.
+ */
 async function isEmpty(server: OtherServer, name: string): Promise<boolean> {
   const listing = await server.get(`api/maven/details/${encodeURIComponent(name)}`)
   return listing.ok && listing.value.status === 200 && itemsOf(listing.value.body).length === 0
 }
 
 function remarksOnRemoteMirrors(serverUrl: string, mirrors: Mirrors): string[] {
-  const named = [...mirrors].flatMap(([name, references]) => {
+  const mirrorLines = [...mirrors].flatMap(([name, references]) => {
     const urls = references.filter((reference) => !mirrors.has(reference)).map(withoutLogin)
     return urls.length === 0 ? [] : `${name} mirrors ${urls.join(', ')}.`
   })
-  if (mirrors.size > 0 && named.length === 0) return []
+  if (mirrors.size > 0 && mirrorLines.length === 0) return []
   return [
     [
-      ...(mirrors.size > 0 ? named : ["Listing Reposilite's mirrors requires a management token."]),
+      ...(mirrors.size > 0
+        ? mirrorLines
+        : ["Listing Reposilite's mirrors requires a management token."]),
       'Add a proxy for each mirror: aether repo add <name> --url <its address>',
       'Files that Reposilite cached from a mirror are imported as if you had deployed them. Aether then treats the artifacts as yours, so builds cannot get other versions of those artifacts from upstreams.',
       `To avoid this, import those files as cached files. First add your own groupIds to the private_groups setting. Then run: aether import ${shellWord(serverUrl)} --as-cached`,

@@ -1,6 +1,6 @@
 /**
- * What one run changes: only what differs from the record of earlier runs, so that nothing is
- * undone that has happened here since. Pure.
+ * Plans the changes of one migration run. Only differences from the record of earlier runs are
+ * applied, so that changes made in Aether since then are kept. Does no I/O.
  */
 import { scryptSync } from 'node:crypto'
 import type { Grant } from '../api-types/grants.ts'
@@ -17,18 +17,18 @@ import { type Change, CLEANUP_SETTINGS, type Plan, planChanges } from '../config
 import { isSame, mergeEntry, pick, withExistingMembers } from './merge.ts'
 import type { MigrationRecord } from './record.ts'
 
-/** The changes that wait until somebody has confirmed them. */
+/** Kinds of changes that require the user's confirmation. */
 export type Confirmable = 'restrictions' | 'cleanup'
 
 export type RunInput = {
-  /** The other server's configuration, with the edits of the file. */
+  /** The source server's configuration, with the user's edits to the configuration file. */
   readonly wanted: Configuration
   readonly state: ServerState
   readonly record: MigrationRecord
   readonly variables: Variables
 }
 
-/** `record` is the one after the changes. */
+/** The planned changes. `record` is the migration record after they are applied. */
 export type RunPlan = Plan & {
   readonly record: MigrationRecord
   readonly remarks: readonly string[]
@@ -38,7 +38,7 @@ export function planRun(input: RunInput, confirmed?: Confirmable): RunPlan {
   return new RunPlanner(input, confirmed).plan()
 }
 
-/** What a confirmation adds, once the changes of `first` are made. */
+/** Plans the additional changes that a confirmation allows, assuming that `first` is applied. */
 export function planAfter(input: RunInput, first: RunPlan, confirmed: Confirmable): RunPlan {
   const repositories = new Map([...input.state.repositories, ...first.file.repositories])
   const grants = new Map([...input.state.grants, ...first.file.grants])
@@ -48,15 +48,19 @@ export function planAfter(input: RunInput, first: RunPlan, confirmed: Confirmabl
 
 const LOGIN_SETTINGS: ReadonlySet<string> = new Set(['username', 'bearer', 'header', 'password'])
 
-/** A grant that the server had before is not the migration's to revoke. */
-const [ADDED, FOUND] = ['added', 'found']
+/**
+ * Record values for grants. The migration may revoke a grant that it `added`, but not a grant that
+ * it `found` on the server.
+ */
+const ADDED = 'added'
+const FOUND = 'found'
 
 class RunPlanner {
   readonly #input: RunInput
   readonly #confirmed: Confirmable | undefined
   readonly #record: Map<string, string>
   readonly #remarks: string[] = []
-  /** The server's repositories, without the passwords that are to be sent again. */
+  /** The server's repositories, with the password removed wherever it must be sent again. */
   readonly #compared: Map<string, RepositoryEntry>
 
   constructor(input: RunInput, confirmed: Confirmable | undefined) {
@@ -69,7 +73,7 @@ class RunPlanner {
   plan(): RunPlan {
     const { wanted, state, variables } = this.#input
     const merged = [...wanted.repositories].flatMap(([name, entry]) => {
-      const after = this.#repository(name, entry)
+      const after = this.#mergeRepository(name, entry)
       return after === undefined ? [] : [[name, after] as const]
     })
     const repositories = withExistingMembers(new Map(merged), state.repositories)
@@ -82,28 +86,30 @@ class RunPlanner {
     }
     const compared = { ...state, repositories: this.#compared }
     const changes = planChanges(file, compared, { prune: false, variables })
-    // Revocations come last: whoever migrates may be an administrator by one of these grants.
+    // Revoke last, because the current user may be an administrator through one of these grants.
     const all = [...changes, ...this.#revocations(repositories)]
     return { file, state, changes: all, record: this.#record, remarks: this.#remarks }
   }
 
-  #repository(name: string, wanted: RepositoryEntry): RepositoryEntry | undefined {
+  #mergeRepository(name: string, wanted: RepositoryEntry): RepositoryEntry | undefined {
     const key = `repositories ${name}`
-    const noted = this.#record.get(key)
-    const brought = noted === undefined ? undefined : (JSON.parse(noted) as RepositoryEntry)
-    const here = this.#input.state.repositories.get(name)
-    if (brought !== undefined && here === undefined) {
+    const recordedJson = this.#record.get(key)
+    const lastMigrated =
+      recordedJson === undefined ? undefined : (JSON.parse(recordedJson) as RepositoryEntry)
+    const current = this.#input.state.repositories.get(name)
+    if (lastMigrated !== undefined && current === undefined) {
       this.#remarks.push(
         `${name} is skipped because it was removed from this server. To add it again: aether repo add`,
       )
       return undefined
     }
-    const theirs = this.#withLogin(name, this.#withoutUnconfirmed(wanted, brought, here), brought)
+    const allowed = this.#withoutUnconfirmed(wanted, lastMigrated, current)
+    const theirs = this.#withLogin(name, allowed, lastMigrated)
     this.#record.set(key, JSON.stringify(theirs))
-    if (here === undefined) return theirs
-    // The server does not know which variable had its password.
-    const ours = { ...here, password: here.password && (theirs.password ?? here.password) }
-    const base = brought ?? this.#firstBase(theirs, ours)
+    if (current === undefined) return theirs
+    // The server does not know the password's variable name, so use theirs to avoid a false change.
+    const ours = { ...current, password: current.password && (theirs.password ?? current.password) }
+    const base = lastMigrated ?? this.#firstBase(theirs, ours)
     const password = base.password && (theirs.password ?? base.password)
     const { entry, conflicts } = mergeEntry({ ...base, password }, theirs, ours)
     for (const setting of conflicts) {
@@ -116,8 +122,10 @@ class RunPlanner {
   }
 
   /**
-   * The first run for a repository that exists sets what the other server has, and leaves the rest.
-   * Only clean-up rules go, which would take copied files, and the unused members of a new server.
+   * Returns the merge base for the first migration into an existing repository. With this base, the
+   * source's settings are applied and other settings are kept, with two exceptions. Cleanup rules
+   * are removed, because they could delete copied files. So are the empty hosted members of a
+   * group, as on a new server.
    */
   #firstBase(theirs: RepositoryEntry, ours: RepositoryEntry): Partial<RepositoryEntry> {
     const { wanted, state } = this.#input
@@ -127,55 +135,60 @@ class RunPlanner {
     return { ...pick(ours, (key) => key in theirs || CLEANUP_SETTINGS.has(key)), members }
   }
 
-  /** What is not confirmed stays as it was brought, and so is offered again by the next run. */
+  /**
+   * Keeps unconfirmed settings at their last migrated values, so the next run offers them again.
+   */
   #withoutUnconfirmed(
     wanted: RepositoryEntry,
-    brought: RepositoryEntry | undefined,
-    here: RepositoryEntry | undefined,
+    lastMigrated: RepositoryEntry | undefined,
+    current: RepositoryEntry | undefined,
   ): RepositoryEntry {
-    const waiting = new Set<string>()
-    const isSetHere = [...CLEANUP_SETTINGS].every((key) =>
-      isSame(Object(wanted)[key], Object(here)[key]),
+    const unconfirmed = new Set<string>()
+    const hasSameCleanup = [...CLEANUP_SETTINGS].every((key) =>
+      isSame(Object(wanted)[key], Object(current)[key]),
     )
-    if (this.#confirmed !== 'cleanup' && !isSetHere) {
-      for (const key of CLEANUP_SETTINGS) waiting.add(key)
+    if (this.#confirmed !== 'cleanup' && !hasSameCleanup) {
+      for (const key of CLEANUP_SETTINGS) unconfirmed.add(key)
     }
-    if (this.#confirmed !== 'restrictions' && here?.type === 'hosted') {
-      if (wanted.adminOnly && !here.adminOnly) waiting.add('adminOnly')
-      const isNarrower = wanted.versions !== 'any' && wanted.versions !== here.versions
-      if (brought !== undefined && isNarrower) waiting.add('versions')
+    if (this.#confirmed !== 'restrictions' && current?.type === 'hosted') {
+      if (wanted.adminOnly && !current.adminOnly) unconfirmed.add('adminOnly')
+      const isNarrower = wanted.versions !== 'any' && wanted.versions !== current.versions
+      if (lastMigrated !== undefined && isNarrower) unconfirmed.add('versions')
     }
-    return withSettingsOf(brought, wanted, waiting)
+    return withSettingsOf(lastMigrated, wanted, unconfirmed)
   }
 
-  /** Nexus tells no password. Without it a login stays as it is; a new password is sent. */
+  /**
+   * Resolves a proxy's credentials. Nexus does not reveal passwords, so the credentials stay
+   * unchanged unless the user provides the password. A changed password is sent again.
+   */
   #withLogin(
     name: string,
     wanted: RepositoryEntry,
-    brought: RepositoryEntry | undefined,
+    lastMigrated: RepositoryEntry | undefined,
   ): RepositoryEntry {
     if (wanted.password === undefined) return wanted
-    const here = this.#input.state.repositories.get(name)
-    const hasOwn = Boolean(here?.passwordFile ?? here?.passwordVariable)
+    const current = this.#input.state.repositories.get(name)
+    const hasOwnPassword = Boolean(current?.passwordFile ?? current?.passwordVariable)
     const password = resolveSecret(wanted.password, this.#input.variables)
-    if (password === undefined || hasOwn) {
-      if (!hasOwn && here?.password === undefined) {
+    if (password === undefined || hasOwnPassword) {
+      if (!hasOwnPassword && current?.password === undefined) {
         this.#remarks.push(
           `${name}: no credentials are sent to the upstream yet. Set the environment variable ${variableOf(wanted.password)} to the password, and run the command again.`,
         )
       }
-      return withSettingsOf(brought, wanted, LOGIN_SETTINGS)
+      return withSettingsOf(lastMigrated, wanted, LOGIN_SETTINGS)
     }
     const key = `passwords ${name}`
     const digest = scryptSync(password, `${name} ${wanted.url}`, 16).toString('hex')
-    if (here !== undefined && this.#record.get(key) !== digest) {
-      this.#compared.set(name, { ...here, password: undefined })
+    if (current !== undefined && this.#record.get(key) !== digest) {
+      this.#compared.set(name, { ...current, password: undefined })
     }
     this.#record.set(key, digest)
     return wanted
   }
 
-  /** The grants that no earlier run has brought, and those that still hold. */
+  /** Returns the grants to apply: new grants, and migrated grants that still exist in Aether. */
   #grants(repositories: Configuration['repositories']): Configuration['grants'] {
     const { wanted, state } = this.#input
     const grants = new Map<string, Grant>()
@@ -185,14 +198,18 @@ class RunPlanner {
       const isHere = state.grants.has(name)
       const exists =
         !repository || repositories.has(repository) || state.repositories.has(repository)
-      if (!exists || (this.#record.has(key) && !isHere)) continue
+      const wasRevokedHere = this.#record.has(key) && !isHere
+      if (!exists || wasRevokedHere) continue
       grants.set(name, grant)
       if (!this.#record.has(key)) this.#record.set(key, isHere ? FOUND : ADDED)
     }
     return grants
   }
 
-  /** A repository that is only left out of this run, such as an offline one, keeps its grants. */
+  /**
+   * Returns the revocations for migrated grants that the source has dropped. A repository that is
+   * only skipped in this run, such as an offline repository, keeps its grants.
+   */
   #revocations(repositories: Configuration['repositories']): readonly Change[] {
     const { wanted, state, record } = this.#input
     return [...record].flatMap(([key, origin]): Change[] => {
@@ -208,7 +225,7 @@ class RunPlanner {
     })
   }
 
-  /** The entries of the file that are new, or were edited since the last run. */
+  /** Returns the section's entries that are new or edited since the last run, and records them. */
   #changed<T>(section: string, entries: ReadonlyMap<string, T>): ReadonlyMap<string, T> {
     const changed = [...entries].filter(
       ([name, entry]) => this.#record.get(`${section} ${name}`) !== JSON.stringify(entry),
@@ -219,7 +236,7 @@ class RunPlanner {
   }
 }
 
-/** `entry` with the values that `other` has for these settings. */
+/** Returns `entry` with the given settings taken from `other`. */
 function withSettingsOf(
   other: RepositoryEntry | undefined,
   entry: RepositoryEntry,

@@ -1,4 +1,6 @@
-/** What this server does more strictly than the other, and would surprise builds. */
+/**
+ * Handles the cases in which Aether is stricter than the source server, which could break builds.
+ */
 
 import { listClaims } from '../api-types/claims.ts'
 import { shareCommand } from '../api-types/claims-text.ts'
@@ -11,16 +13,18 @@ import { artifactAt, type Endpoint, holdsArtifact, storesIn } from './endpoints.
 import type { Inventory } from './inventory.ts'
 import type { Translation } from './translation.ts'
 
-/** A screenful. */
+/** Maximum lines shown, about one screen. */
 const SHOWN_MAX = 20
 
-/** Indented lines, with the number of those that are left out. */
+/** Indents the first lines, and appends the number of omitted lines. `count` is the total. */
 export function someLines(lines: readonly string[], count = lines.length): readonly string[] {
   const more = count > SHOWN_MAX ? [`and ${count - SHOWN_MAX} more`] : []
   return [...lines.slice(0, SHOWN_MAX), ...more].map((line) => `  ${line}`)
 }
 
-/** A repository takes all versions if it has some that its policy would refuse here. */
+/**
+ * Relaxes the version policy of each repository that contains versions which Aether would reject.
+ */
 export function fittedToContent(translation: Translation, inventory: Inventory): Translation {
   const repositories = new Map(translation.repositories)
   const remarks = [...translation.remarks]
@@ -39,8 +43,9 @@ export function fittedToContent(translation: Translation, inventory: Inventory):
 }
 
 /**
- * No upstream is asked for what a hosted repository has. Which of that is a library of others shows
- * in the copies of the proxies: asking an upstream would tell it internal names.
+ * Warns about hosted artifacts, which Aether never requests from upstreams. Third-party libraries
+ * are detected from the proxies' cached files, because querying an upstream would leak internal
+ * names.
  */
 export async function remarksOnClaims(
   endpoints: readonly Endpoint[],
@@ -49,13 +54,15 @@ export async function remarksOnClaims(
   const stores = storesIn(endpoints)
   const proxies = stores.filter(({ isProxy }) => isProxy)
   if (proxies.length === 0) return []
-  const own = new Set(stores.flatMap((it) => (it.isProxy ? [] : [...it.holdings.artifacts])))
+  const hostedArtifacts = new Set(
+    stores.flatMap((it) => (it.isProxy ? [] : [...it.holdings.artifacts])),
+  )
   const fetchedGroups = new Set(
     proxies.flatMap(({ holdings }) => [...holdings.artifacts].map(groupAt)),
   )
   const commands: string[] = []
   const claimed: string[] = []
-  for (const directory of [...own].sort()) {
+  for (const directory of [...hostedArtifacts].sort()) {
     const target = artifactAt(directory)
     const holders = proxies.filter((proxy) => holdsArtifact(proxy, directory))
     if (holders.length === 0) {
@@ -69,29 +76,37 @@ export async function remarksOnClaims(
   }
   const remark = (head: string, lines: readonly string[]) =>
     lines.length === 0 ? [] : [[head, ...lines].join('\n  ')]
-  return [...remark(HIDING, commands), ...remark(CLAIMED, byOrganisation(claimed))]
+  return [
+    ...remark(HIDDEN_VERSIONS_REMARK, commands),
+    ...remark(CLAIMED_REMARK, byOrganisation(claimed)),
+  ]
 }
 
-const HIDING =
+const HIDDEN_VERSIONS_REMARK =
   'These artifacts are both hosted and available through a proxy, as with a patched library. In Aether, builds cannot get upstream versions of a hosted artifact. Each command below allows the upstream versions of one library. After the migration, run the commands for third-party libraries:'
 
-const CLAIMED =
+const CLAIMED_REMARK =
   'These groupIds and artifacts were found only in hosted repositories, so Aether never requests them from upstreams. That protects your own names. If one belongs to a third party, see "A patched library" on the manual page "Proxy repositories".'
 
 function groupAt(directory: string): string {
   return artifactAt(directory).replace(/:.*/, '')
 }
 
-/** A line for all that begin alike, so that a foreign name stands out among hundreds of own ones. */
+/**
+ * Returns one line per name prefix, so that a third-party name stands out among hundreds of
+ * internal names.
+ */
 function byOrganisation(names: readonly string[]): readonly string[] {
-  const alike = Map.groupBy(new Set(names), (name) => name.split(/[.:]/, 2).join('.'))
-  return [...alike].map(([start, all]) =>
-    all.length > ALIKE_MAX ? `${all.length} names that begin with ${start}` : all.join(', '),
+  const byPrefix = Map.groupBy(new Set(names), (name) => name.split(/[.:]/, 2).join('.'))
+  return [...byPrefix].map(([prefix, all]) =>
+    all.length > NAMES_PER_PREFIX_MAX
+      ? `${all.length} names that begin with ${prefix}`
+      : all.join(', '),
   )
 }
 
-/** As many as fit into a line. */
-const ALIKE_MAX = 3
+/** Maximum names listed per prefix, so that they fit on one line. */
+const NAMES_PER_PREFIX_MAX = 3
 
 const REALMS: Readonly<Record<Product, string>> = {
   Nexus: 'Sonatype Nexus Repository Manager',
@@ -100,8 +115,9 @@ const REALMS: Readonly<Record<Product, string>> = {
 }
 
 export async function remarksOnRealm(product: Product, server: Server): Promise<readonly string[]> {
-  const answer = await callApi(server, signInMethod)
-  const realm = (answer.ok && answer.value.realm) || 'aether'
+  const response = await callApi(server, signInMethod)
+  const configuredRealm = response.ok ? response.value.realm : undefined
+  const realm = configuredRealm || 'aether'
   if (realm === REALMS[product]) return []
   return [
     `Ivy and sbt send a password only if the realm in their credentials matches the server's realm, which is "${realm}" here. To keep existing credentials working, add this to aether.toml on each node:\n  realm = "${REALMS[product]}"`,

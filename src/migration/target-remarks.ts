@@ -8,7 +8,10 @@ import type { Plan } from '../configuration/plan.ts'
 import { describePermission } from '../slice/index.ts'
 import { someLines } from './stricter.ts'
 
-/** Remarks on what this server has already: rights that reach the new files, and files of its own. */
+/**
+ * Warns about existing permissions in Aether that will cover the copied files, and about existing
+ * files that the new permissions and rules will cover.
+ */
 export async function remarksOnTarget(
   { file, state }: Plan,
   server: Server,
@@ -18,33 +21,36 @@ export async function remarksOnTarget(
   if (!anonymous.ok) return anonymous
   const tokens = await callApi(server, listTokens)
   if (!tokens.ok) return tokens
-  const isReached = (name: string | undefined) => name === undefined || file.repositories.has(name)
-  const reaches = ({ role, repositories }: ScopedRole) =>
-    role !== 'admin' && (repositories?.some(isReached) ?? true)
-  const named = [
+  const coversMigrated = (name: string | undefined) =>
+    name === undefined || file.repositories.has(name)
+  const roleCoversMigrated = ({ role, repositories }: ScopedRole) =>
+    role !== 'admin' && (repositories?.some(coversMigrated) ?? true)
+  const descriptions = [
     ...anonymous.value.permissions
       .filter(({ source }) => !source.includes('grant'))
       .map((each) => `anybody may ${describePermission(each)}, via ${each.source}`),
     ...[...state.grants]
       .filter(
         ([key, it]) =>
-          !file.grants.has(key) && it.action !== 'administer' && isReached(it.repository),
+          !file.grants.has(key) && it.action !== 'administer' && coversMigrated(it.repository),
       )
       .map(([key, { subject }]) =>
         subject.startsWith('token:')
           ? `the token ${subject.slice('token:'.length)}`
           : `the grant ${key}`,
       ),
-    ...tokens.value.tokens.filter(reaches).map(({ name }) => `the token ${name}`),
-    ...[...state.trust.values()].filter(reaches).map(({ name }) => `the trust rule ${name}`),
+    ...tokens.value.tokens.filter(roleCoversMigrated).map(({ name }) => `the token ${name}`),
+    ...[...state.trust.values()]
+      .filter(roleCoversMigrated)
+      .map(({ name }) => `the trust rule ${name}`),
   ]
-  const rights = [...new Set(named)]
+  const distinct = [...new Set(descriptions)]
   const filled = [...state.filled].filter((name) => file.repositories.has(name))
   const remarks = [
-    rights.length > 0 &&
+    distinct.length > 0 &&
       [
         "This server's existing permissions also apply to the copied files:",
-        ...someLines(rights),
+        ...someLines(distinct),
       ].join('\n'),
     filled.length > 0 &&
       `The new permissions and rules also apply to the existing files in: ${filled.join(', ')}.`,

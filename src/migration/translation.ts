@@ -4,33 +4,36 @@ import { repositoryNameFor } from '../maven/index.ts'
 import type { WhyWithheld } from './inventory.ts'
 import type { MigratedUser } from './local-users.ts'
 
-/** What another server's configuration becomes here. */
+/** A source server's configuration, translated for Aether. */
 export type Translation = Pick<Configuration, 'repositories' | 'grants'> & {
-  /** The name here, by the name there. */
+  /** Repository names in Aether, by their names on the source server. */
   readonly names: ReadonlyMap<string, string>
-  /** What differs or has no counterpart, and what to do. A remark may have several lines. */
+  /**
+   * Notes on differences and unsupported settings, with advice. A remark may span several lines.
+   */
   readonly remarks: readonly string[]
   readonly users?: readonly MigratedUser[]
   readonly whyWithheld?: WhyWithheld
-  /** Commands that make a token for each local user. */
+  /** Shell commands that create a token for each local user. */
   readonly tokenCommands?: readonly string[]
 }
 
-/** A repository of the other server, under its name there. */
+/** A repository's settings, with its name on the source server. */
 export type NamedEntry = RepositoryEntry & { readonly name: string }
 
-/** The repositories of this server, whose names may be taken. */
+/** Aether's existing repositories, whose names may conflict with migrated names. */
 export type Target = Pick<ServerState, 'repositories' | 'declared'>
 
-/** The nodes run what is in it. */
+/** Reserved repository name. Nodes run the artifacts in this repository. */
 const RESERVED = 'infra'
 
-/** Of the 63 characters of a name, these leave room for a number. */
+/** Maximum name length before a numeric suffix is added. A name has at most 63 characters. */
 const STEM_LENGTH_MAX = 60
 
 /**
- * Names for the repositories of another server. Old URLs find a name that was only lower-cased and
- * had its dots replaced. One that is taken for another type gets a number, the same in each run.
+ * Chooses an Aether name for each source repository. Old URLs keep working if a name is only
+ * lower-cased or has its dots replaced. A name that conflicts, such as with a repository of another
+ * type, gets a numeric suffix that is the same in every run.
  */
 export function chooseNames(
   repositories: readonly { readonly name: string; readonly type: RepositoryType }[],
@@ -38,11 +41,11 @@ export function chooseNames(
   remarks: string[],
 ): Map<string, string> {
   const names = new Map<string, string>()
-  const unchangedFirst = repositories.toSorted(
-    (a, b) =>
-      Number(repositoryNameFor(a.name) !== a.name) - Number(repositoryNameFor(b.name) !== b.name) ||
-      (a.name < b.name ? -1 : 1),
-  )
+  const isRenamed = (name: string) => repositoryNameFor(name) !== name
+  const unchangedFirst = repositories.toSorted((a, b) => {
+    if (isRenamed(a.name) !== isRenamed(b.name)) return isRenamed(a.name) ? 1 : -1
+    return a.name < b.name ? -1 : 1
+  })
   const taken = new Set([RESERVED, ...target.declared])
   for (const { name, type } of unchangedFirst) {
     const valid =
@@ -63,7 +66,7 @@ export function chooseNames(
   return names
 }
 
-/** Leaves out the groups that would have no members, also once such a group is left out. */
+/** Removes groups without members, repeatedly, since removing a group can make another empty. */
 export function withoutEmptyGroups<T extends { readonly name: string; readonly type: string }>(
   repositories: readonly T[],
   membersOf: (group: T) => readonly string[],
@@ -84,7 +87,7 @@ export function withoutEmptyGroups<T extends { readonly name: string; readonly t
   )
 }
 
-/** An upstream's address may have a login, which belongs into no file. */
+/** Removes credentials, which must not be written to a file, and trailing slashes from a URL. */
 export function withoutLogin(url: string): string {
   return url.replace(/(?<=:\/\/)[^/]*@/, '').replace(/\/+$/, '')
 }

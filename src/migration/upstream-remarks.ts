@@ -1,4 +1,4 @@
-/** What the upstreams of the migrated proxies mean for the builds that use their groups. */
+/** Checks the upstreams of migrated proxies, and warns how they will affect builds. */
 import { proposeExclusive } from '../api-types/exclusive-text.ts'
 import { getUpstreamChecksum } from '../api-types/repositories.ts'
 import { shellWord } from '../base/shell-word.ts'
@@ -13,18 +13,23 @@ import { type Endpoint, storesIn } from './endpoints.ts'
 
 type Repositories = Configuration['repositories']
 
-/** `outage`: a group skips an upstream that has no credentials. `error`: any other failure. */
-type Failure = { readonly kind: 'outage' | 'denial' | 'error'; readonly why: string }
+/**
+ * A failed upstream request. A group skips an upstream without credentials during an `outage`. A
+ * `denial` is a denied request, and an `error` is any other failure.
+ */
+type UpstreamFailure = { readonly kind: 'outage' | 'denial' | 'error'; readonly why: string }
 
-/** A name that tells an upstream nothing. */
+/** Fallback path for probing an upstream. It is public, so it leaks no internal name. */
 const NEUTRAL_PATH = 'org/apache/maven/maven/3.0/maven-3.0.pom'
 
-/** A repository for SNAPSHOTs rejects `NEUTRAL_PATH` with these, and a group continues. */
+/**
+ * Statuses with which a SNAPSHOT repository rejects `NEUTRAL_PATH`. A group continues after them.
+ */
 const VERSION_POLICY_STATUSES = [400, 409]
 
 /**
- * Names the proxies whose upstreams fail, each with its command. The server tests the proxies in
- * `existing`, and this machine tests the others.
+ * Returns a remark with fix commands for each proxy whose upstream fails. The server probes the
+ * proxies in `existing`, and this machine probes the others.
  */
 export async function remarksOnUpstreams(
   endpoints: readonly Endpoint[],
@@ -38,11 +43,11 @@ export async function remarksOnUpstreams(
     if (entry?.type !== 'proxy' || entry.offline) return []
     const path = holdings.examples.release ?? holdings.examples.snapshot ?? NEUTRAL_PATH
     const isKnown = existing.get(here)?.url === entry.url
-    const ofServer = isKnown ? await failureOnServer(server, here, path) : undefined
-    if (isKnown && ofServer === undefined) return []
-    // The server's error does not say which kind of failure it has.
+    const serverFailure = isKnown ? await failureOnServer(server, here, path) : undefined
+    if (isKnown && serverFailure === undefined) return []
+    // Probe locally too, because the server's error does not include the kind of failure.
     const local = await localFailure(remotes, entry, path)
-    const why = ofServer ?? local?.why
+    const why = serverFailure ?? local?.why
     if (why === undefined) return []
     const affected = endpoints.filter(({ stores }) => stores.some((store) => store.here === here))
     const groups = affected.map((endpoint) => endpoint.here).join(', ')
@@ -56,19 +61,20 @@ export async function remarksOnUpstreams(
 }
 
 function consequenceOf(
-  kind: Failure['kind'] | undefined,
+  kind: UpstreamFailure['kind'] | undefined,
   entry: RepositoryEntry,
   groups: string,
 ): string {
-  const stops = `so ${groups} could not fetch new libraries from it or from the members after it.`
-  if (hasCredentials(entry)) return `Aether does not skip an upstream with credentials, ${stops}`
+  const consequence = `so ${groups} could not fetch new libraries from it or from the members after it.`
+  if (hasCredentials(entry))
+    return `Aether does not skip an upstream with credentials, ${consequence}`
   switch (kind) {
     case 'outage':
       return `Aether skips it, but ${groups} would return 503 instead of 404 for files that no other member has.`
     case 'denial':
-      return `Aether does not skip an upstream that denies requests, ${stops}`
+      return `Aether does not skip an upstream that denies requests, ${consequence}`
     case 'error':
-      return `Aether does not skip an upstream after such an error, ${stops}`
+      return `Aether does not skip an upstream after such an error, ${consequence}`
     case undefined:
       return `The same request succeeds from this machine, so check the server's network. Until then, ${groups} cannot fetch new libraries from this upstream.`
   }
@@ -87,12 +93,12 @@ async function failureOnServer(server: Server, repository: string, path: string)
   return response.ok ? undefined : response.error.message.replace(/\.? \(\d{3} for .*/, '')
 }
 
-/** Requests the file without credentials, which this machine may not have. */
+/** Probes the upstream from this machine, without credentials, which may be unavailable here. */
 async function localFailure(
   remotes: HttpRemotes,
   entry: RepositoryEntry,
   path: string,
-): Promise<Failure | undefined> {
+): Promise<UpstreamFailure | undefined> {
   const { url = '', httpProxy, certificateAuthority, notFoundStatuses = [] } = entry
   const response = await remotes.get({ url, httpProxy, certificateAuthority }, encodePath(path))
   if (!response.ok) {
@@ -115,7 +121,10 @@ async function localFailure(
   }
 }
 
-/** Names the proxies with credentials that would keep their artifacts from a group's other proxies. */
+/**
+ * Warns about proxies with credentials whose artifacts would not be requested from a group's other
+ * proxies.
+ */
 export function remarksOnExclusive(
   endpoints: readonly Endpoint[],
   repositories: Repositories,

@@ -1,4 +1,4 @@
-/** The files that a migration leaves for its administrator. */
+/** Writes the configuration file and the token script that a migration produces. */
 
 import { hash } from 'node:crypto'
 import { readFile, writeFile } from 'node:fs/promises'
@@ -11,19 +11,20 @@ import { plain } from '../client/plain.ts'
 import { writeConfiguration } from '../configuration/write-file.ts'
 import type { Translation } from './translation.ts'
 
-const ORIGINAL = '# aether migrate finds your edits by comparing with this copy. Do not edit it.'
+const ORIGINAL_HEADER =
+  '# aether migrate finds your edits by comparing with this copy. Do not edit it.'
 
-/** The configuration as the other server had it when the file was written. */
+/** Returns the path of the unedited copy of a configuration file, which is used to detect edits. */
 export function originalOf(path: string): string {
   return `${path}.orig`
 }
 
-/** Such as `nexus.tokens.sh` beside `nexus.toml`. */
+/** Returns a sibling path with another ending, such as `nexus.tokens.sh` for `nexus.toml`. */
 export function besideFile(path: string, ending: string): string {
   return `${path.replace(/\.toml$/, '')}.${ending}`
 }
 
-/** Writes the configuration, and the script for local users. Resolves with a line on each. */
+/** Writes the configuration file and the token script. Returns a status line for each file. */
 export async function writeFiles(
   path: string,
   { repositories, grants, remarks, tokenCommands = [] }: Translation,
@@ -52,11 +53,14 @@ export async function writeFiles(
   ]
   const tokens = await writeUnlessEdited(script, `${lines.join('\n')}\n`, environment.cwd)
   if (!tokens.ok) return tokens
-  const users = `The script creates the tokens that builds need. After the migration, keep only the lines for CI accounts, and run: sh ${shellWord(script)}`
-  return ok([configuration.value, `${tokens.value} ${users}`])
+  const scriptAdvice = `The script creates the tokens that builds need. After the migration, keep only the lines for CI accounts, and run: sh ${shellWord(script)}`
+  return ok([configuration.value, `${tokens.value} ${scriptAdvice}`])
 }
 
-/** The first line has a checksum of the others, which tells whether somebody has edited them. */
+/**
+ * Writes a file unless the user has edited it, which is detected by a checksum in the first line.
+ * Also writes the body to `copy`, if given.
+ */
 async function writeUnlessEdited(
   path: string,
   body: string,
@@ -69,14 +73,16 @@ async function writeUnlessEdited(
     const old = await readFile(resolve(cwd, path), 'utf8').catch((error) =>
       error.code === 'ENOENT' ? undefined : Promise.reject(error),
     )
-    if (old !== undefined && old !== stamped(old.slice(old.indexOf('\n') + 1))) {
+    const withoutFirstLine = (text: string) => text.slice(text.indexOf('\n') + 1)
+    const isEdited = old !== undefined && old !== stamped(withoutFirstLine(old))
+    if (isEdited) {
       const effect = copy
         ? "Your edits are applied on top of the source server's current configuration."
         : ''
       return ok(`${path} was modified locally and was not overwritten. ${effect}`.trim())
     }
     await writeFile(resolve(cwd, path), stamped(body), { flush: true })
-    if (copy) await writeFile(resolve(cwd, copy), `${ORIGINAL}\n${body}`, { flush: true })
+    if (copy) await writeFile(resolve(cwd, copy), `${ORIGINAL_HEADER}\n${body}`, { flush: true })
     return ok(`Wrote ${path}.`)
   } catch (error) {
     return err(fileFailure(path, error))

@@ -1,4 +1,7 @@
-/** Asks both servers what builds ask, and names each difference with what mends it. */
+/**
+ * Sends typical build requests to both the source server and Aether, and reports each difference in
+ * the responses with a suggested fix.
+ */
 import { explainArtifact } from '../../api-types/repositories.ts'
 import { concurrently } from '../../base/concurrently.ts'
 import { shellWord } from '../../base/shell-word.ts'
@@ -19,34 +22,35 @@ import { type MetadataDifference, metadataDifferences } from './metadata-differe
 import type { OwnAnswer, OwnReads } from './own-reads.ts'
 import { askedFor, type Questions, questionsFor } from './questions.ts'
 
-/** The JSON document lists no more; all are counted. */
+/** Maximum differences listed in the JSON output. Further differences are only counted. */
 const LISTED_MAX = 1_000
 
 export type AnswerDifference = {
   readonly repository: string
   readonly path: string
   readonly why: string
-  /** What mends it. */
+  /** Suggested fix. */
   readonly next: string
 }
 
-/** The outcome, as the JSON document has it. */
+/** Result of the comparison, in the format of the JSON output. */
 export type ComparedAnswers = {
   metadata: number
   files: number
   anonymous: number
-  /** Questions that the other server has left unanswered. */
+  /** Number of requests that could not be compared because the source server failed. */
   unanswered: number
   differentAnswers: number
   readonly different: AnswerDifference[]
 }
 
-type AnswersParts = {
+type ComparisonParts = {
   readonly remote: RemoteServer
-  /** The address on the other server that the name of a repository follows. */
+  /** URL prefix on the source server to which a repository name is appended. */
   readonly repositoriesUrl: string
   readonly reads: OwnReads
-  readonly onAsked: (questions: number) => void
+  /** Called with the number of comparisons completed so far. */
+  readonly onAsked: (count: number) => void
 }
 
 export class AnswerComparison {
@@ -58,54 +62,69 @@ export class AnswerComparison {
     differentAnswers: 0,
     different: [],
   }
-  readonly #parts: AnswersParts
-  /** The groups in which an anonymous difference was found. One tells enough. */
+  readonly #parts: ComparisonParts
+  /** Groups with a reported difference in anonymous access. One report per group is enough. */
   readonly #anonymousDifferences = new Set<string>()
 
-  constructor(parts: AnswersParts) {
+  constructor(parts: ComparisonParts) {
     this.#parts = parts
   }
 
   async compare(endpoints: readonly Endpoint[]): Promise<void> {
-    const questions = endpoints.map((endpoint) => ({ endpoint, ...questionsFor(endpoint) }))
+    const endpointPaths = endpoints.map((endpoint) => ({ endpoint, ...questionsFor(endpoint) }))
     const byPath = (kind: keyof Questions) =>
       Map.groupBy(
-        questions.flatMap((each) => each[kind].map((path) => ({ path, endpoint: each.endpoint }))),
+        endpointPaths.flatMap((each) =>
+          each[kind].map((path) => ({ path, endpoint: each.endpoint })),
+        ),
         ({ path }) => path,
       )
-    await concurrently(byPath('metadata'), 2 * REQUESTS_MAX, async ([path, asked]) => {
-      // Groups share members, whose documents are read once.
+    await concurrently(byPath('metadata'), 2 * REQUESTS_MAX, async ([path, requests]) => {
+      // Groups can share members, so cache each member's metadata to read it only once.
       const documents = new Map<string, readonly Metadata[]>()
-      for (const { endpoint } of asked) {
-        await this.#ask('metadata', endpoint, path, () => this.#metadata(endpoint, path, documents))
+      for (const { endpoint } of requests) {
+        await this.#runComparison('metadata', endpoint, path, () =>
+          this.#compareMetadata(endpoint, path, documents),
+        )
       }
     })
     await concurrently(
       [...byPath('files').values()].flat(),
       2 * REQUESTS_MAX,
-      ({ endpoint, path }) => this.#ask('files', endpoint, path, () => this.#file(endpoint, path)),
+      ({ endpoint, path }) =>
+        this.#runComparison('files', endpoint, path, () => this.#compareFile(endpoint, path)),
     )
     await concurrently(
       [...byPath('anonymous').values()].flat(),
       REQUESTS_MAX,
       ({ endpoint, path }) =>
-        this.#ask('anonymous', endpoint, path, () => this.#anonymous(endpoint, path)),
+        this.#runComparison('anonymous', endpoint, path, () =>
+          this.#compareAnonymous(endpoint, path),
+        ),
     )
     this.result.different.sort((a, b) =>
       `${a.repository}/${a.path}`.localeCompare(`${b.repository}/${b.path}`),
     )
   }
 
-  /** What the copy has left out is named by the copy, and is not asked for. */
-  async #ask(kind: keyof Questions, { here }: Endpoint, path: string, ask: () => Promise<void>) {
+  /**
+   * Runs one comparison and counts it. Skips a path that would leak its name to an upstream, such
+   * as a file that was not copied. The copy step already reports those files.
+   */
+  async #runComparison(
+    kind: keyof Questions,
+    { here }: Endpoint,
+    path: string,
+    compare: () => Promise<void>,
+  ) {
     const { result } = this
     if ((await this.#parts.reads.reach(here, path)) !== 'safe') return
     try {
-      await ask()
+      await compare()
       result[kind] += 1
     } catch (error) {
       result.unanswered += 1
-      this.#note(
+      this.#report(
         here,
         path,
         `it was not compared: ${errorMessage(error)}`,
@@ -115,66 +134,73 @@ export class AnswerComparison {
     this.#parts.onAsked(result.metadata + result.files + result.anonymous)
   }
 
-  async #metadata(endpoint: Endpoint, path: string, documents: Map<string, readonly Metadata[]>) {
+  async #compareMetadata(
+    endpoint: Endpoint,
+    path: string,
+    documents: Map<string, readonly Metadata[]>,
+  ) {
     const theirs: Metadata[] = []
     for (const name of askedFor(endpoint, path)) {
-      const read = documents.get(name) ?? (await this.#theirMetadata(name, path))
+      const read = documents.get(name) ?? (await this.#fetchSourceMetadata(name, path))
       documents.set(name, read)
       theirs.push(...read)
     }
     if (theirs.length === 0) return
-    const answer = await this.#ours(endpoint, path)
-    const ours = answer.status === 200 ? parseMetadataHint(answer.body) : undefined
-    if (!ours?.ok && answer.status !== 404) return this.#noteRefusal(endpoint, path, answer)
+    const response = await this.#fetchFromAether(endpoint, path)
+    const ours = response.status === 200 ? parseMetadataHint(response.body) : undefined
+    if (!ours?.ok && response.status !== 404)
+      return this.#reportErrorResponse(endpoint, path, response)
     for (const difference of metadataDifferences(theirs, ours?.ok ? ours.value : NO_METADATA)) {
       const { why, next } = await this.#describe(endpoint, path, difference)
-      this.#note(endpoint.here, path, why, next)
+      this.#report(endpoint.here, path, why, next)
     }
   }
 
-  async #theirMetadata(repository: string, path: string): Promise<readonly Metadata[]> {
-    const { status, body } = await this.#parts.remote.ask(this.#urlThere(repository, path))
+  async #fetchSourceMetadata(repository: string, path: string): Promise<readonly Metadata[]> {
+    const { status, body } = await this.#parts.remote.ask(this.#sourceUrl(repository, path))
     if (status === 404) return []
     if (status !== 200) throw new Error(`the source server returned ${status}`)
     const metadata = parseMetadataHint(body)
     return metadata.ok ? [metadata.value] : []
   }
 
-  /** The listing of the other server has its checksums, so that is not asked. */
-  async #file(endpoint: Endpoint, path: string): Promise<void> {
+  /**
+   * Compares a file's SHA-1 in Aether with the source's. The source listing usually includes the
+   * checksum, so the source server needs no request.
+   */
+  async #compareFile(endpoint: Endpoint, path: string): Promise<void> {
     const [first] = endpoint.stores.flatMap(({ there, holdings }) => {
       const file = holdings.sample.get(path)
       return file === undefined ? [] : { there, file }
     })
-    const answer = await this.#ours(endpoint, `${path}.sha1`)
-    if (answer.status !== 200) return this.#noteRefusal(endpoint, path, answer)
-    if (first === undefined || (await sha1Of(first.file)).sha1 === String(answer.body)) return
+    const response = await this.#fetchFromAether(endpoint, `${path}.sha1`)
+    if (response.status !== 200) return this.#reportErrorResponse(endpoint, path, response)
+    if (first === undefined || (await sha1Of(first.file)).sha1 === String(response.body)) return
     const why = `the file in Aether differs from the file in ${first.there} on the source server`
-    this.#note(endpoint.here, path, why, whyCommand(endpoint, path))
+    this.#report(endpoint.here, path, why, whyCommand(endpoint, path))
   }
 
-  async #anonymous(endpoint: Endpoint, path: string): Promise<void> {
+  async #compareAnonymous(endpoint: Endpoint, path: string): Promise<void> {
     const isMetadata = path.endsWith(METADATA_FILE)
-    const asked = isMetadata ? path : `${path}.sha1`
+    const requestPath = isMetadata ? path : `${path}.sha1`
     const options = { method: 'HEAD', isAnonymous: true } as const
-    const there = await this.#parts.remote.ask(this.#urlThere(endpoint.there, path), options)
-    const [here, whole] = [
-      await this.#ours(endpoint, asked, true),
-      await this.#ours(endpoint, asked),
-    ]
-    const isPart = here.status === 200 && !here.body.equals(whole.body)
-    const isDenied = [401, 403].includes(there.status)
-    const isSame = isDenied
-      ? here.status !== 200
-      : there.status !== 200 || (here.status === 200 && !isPart)
-    if (isSame || whole.status !== 200 || this.#anonymousDifferences.has(endpoint.here)) return
+    const source = await this.#parts.remote.ask(this.#sourceUrl(endpoint.there, path), options)
+    const anonymous = await this.#fetchFromAether(endpoint, requestPath, true)
+    const signedIn = await this.#fetchFromAether(endpoint, requestPath)
+    const isServed = anonymous.status === 200
+    const isPartial = isServed && !anonymous.body.equals(signedIn.body)
+    const isDenied = [401, 403].includes(source.status)
+    const allowsMore = isDenied && isServed
+    const allowsLess = source.status === 200 && (!isServed || isPartial)
+    if (!allowsMore && !allowsLess) return
+    if (signedIn.status !== 200 || this.#anonymousDifferences.has(endpoint.here)) return
     this.#anonymousDifferences.add(endpoint.here)
-    const got = isPart ? 'different content than a signed-in user' : here.status
-    const why = `an anonymous build gets ${there.status} from the source server, but Aether gives it ${got}`
+    const got = isPartial ? 'different content than a signed-in user' : anonymous.status
+    const why = `an anonymous build gets ${source.status} from the source server, but Aether gives it ${got}`
     const challenge = `aether repo set ${shellWord(endpoint.here)} --challenge-anonymous`
     const isGroup = endpoint.stores[0]?.here !== endpoint.here
     const next = isDenied && isGroup ? challenge : 'aether access check anonymous read'
-    this.#note(endpoint.here, path, why, next)
+    this.#report(endpoint.here, path, why, next)
   }
 
   async #describe(endpoint: Endpoint, path: string, difference: MetadataDifference) {
@@ -184,11 +210,11 @@ export class AnswerComparison {
     switch (difference.kind) {
       case 'lacks': {
         const next = await this.#remedyFor(endpoint, artifactDirectory, difference.versions.at(-1))
-        return { why: `it is missing ${someNames(difference.versions)}`, next }
+        return { why: `it is missing ${abbreviateNames(difference.versions)}`, next }
       }
       case 'adds': {
         const next = `If builds must not use one of these extra versions, block the version: aether block ${shellWord(withVersion(difference.versions.at(-1)))} --reason <why>`
-        return { why: `it also lists ${someNames(difference.versions)}`, next }
+        return { why: `it also lists ${abbreviateNames(difference.versions)}`, next }
       }
       case 'release':
         return {
@@ -197,7 +223,7 @@ export class AnswerComparison {
         }
       case 'lacks-plugins':
         return {
-          why: `it is missing the plugin prefixes ${someNames(difference.prefixes)}`,
+          why: `it is missing the plugin prefixes ${abbreviateNames(difference.prefixes)}`,
           next: 'Deploy these plugins again, or call them by their coordinates.',
         }
       case 'build':
@@ -220,24 +246,25 @@ export class AnswerComparison {
     if (!source.ok) return why
     const { blocked, spared } = source.value
     if (blocked) return `aether unblock ${shellWord(blocked.target)}`
-    // An upstream that never had the artifact must not be offered an internal one.
+    // Suggest only a proxy that has the artifact. Sharing it with any other upstream could leak an
+    // internal name.
     const supplier = spared.find(({ repository }) =>
       stores.some((store) => store.here === repository && holdsArtifact(store, directory)),
     )
     return supplier?.remedy ?? why
   }
 
-  #ours({ here }: Endpoint, path: string, isAnonymous = false): Promise<OwnAnswer> {
+  #fetchFromAether({ here }: Endpoint, path: string, isAnonymous = false): Promise<OwnAnswer> {
     const { reads } = this.#parts
     return reads.get(reads.server.urlOf(here, path), isAnonymous)
   }
 
-  #urlThere(repository: string, path: string): string {
+  #sourceUrl(repository: string, path: string): string {
     return `${this.#parts.repositoriesUrl}${encodePath(`${repository}/${path}`)}`
   }
 
-  #noteRefusal(endpoint: Endpoint, path: string, { status, why }: OwnAnswer): void {
-    this.#note(
+  #reportErrorResponse(endpoint: Endpoint, path: string, { status, why }: OwnAnswer): void {
+    this.#report(
       endpoint.here,
       path,
       `it returns ${status} here. ${why}`.trim(),
@@ -245,7 +272,7 @@ export class AnswerComparison {
     )
   }
 
-  #note(repository: string, path: string, why: string, next: string): void {
+  #report(repository: string, path: string, why: string, next: string): void {
     const { result } = this
     result.differentAnswers += 1
     if (result.different.length < LISTED_MAX) result.different.push({ repository, path, why, next })
@@ -261,23 +288,23 @@ function whyCommand({ here }: Endpoint, path: string): string {
   return `aether why ${shellWord(artifact)} --repository ${shellWord(here)}`
 }
 
-/** As many as fit into a line. */
+/** Maximum names listed, so that they fit on one line. */
 const NAMES_MAX = 5
 
-function someNames(names: readonly string[]): string {
+function abbreviateNames(names: readonly string[]): string {
   const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : ''
   return names.slice(-NAMES_MAX).join(', ') + more
 }
 
 export function linesOfAnswers(answers: ComparedAnswers): readonly string[] {
   const { metadata, files, anonymous, differentAnswers, different } = answers
-  const asked = `${showCount(metadata, 'metadata file')}, ${showCount(files, 'other file')} and ${showCount(anonymous, 'anonymous request')}`
+  const counts = `${showCount(metadata, 'metadata file')}, ${showCount(files, 'other file')} and ${showCount(anonymous, 'anonymous request')}`
   const outcome = differentAnswers === 0 ? 'all are the same.' : `${differentAnswers} differ.`
   const lines = different.map(
     ({ repository, path, why, next }) => `${repository}/${path}: ${why}\n    ${next}`,
   )
   return [
-    `Compared ${asked} on both servers: ${outcome}`,
+    `Compared ${counts} on both servers: ${outcome}`,
     ...someLines(lines, differentAnswers).flatMap((line) => line.split('\n')),
   ]
 }

@@ -11,19 +11,24 @@ import { parseLayout, parseMetadataHint } from '../../maven/index.ts'
 import { jsonIn } from '../import/catalog.ts'
 import type { StoredFiles } from '../import/stored-files.ts'
 
-/** `status` is 0 without an answer. `why` is the server's sentence for any other than 200. */
+/**
+ * A response from Aether. `status` is 0 if the request failed. `why` is the error message for any
+ * status other than 200.
+ */
 export type OwnAnswer = { readonly status: number; readonly body: Buffer; readonly why: string }
 
 /**
- * Whether a repository can be asked for a path. `unknown`: no member has the name, so an upstream
- * would learn it. `hosted`: a hosted member serves it, but its group would ask upstreams too.
+ * Whether a path can be requested from a repository without leaking its name to an upstream.
+ * - `safe`: the request leaks nothing.
+ * - `hosted`: a hosted member serves the path, but the group would also query its upstreams.
+ * - `unknown`: no member has the name, so an upstream would learn it.
  */
 export type Reach = 'safe' | 'hosted' | 'unknown'
 
-/** A request may wait for several upstreams. */
+/** Request timeout. It is long because one request may wait for several upstreams. */
 const TIMEOUT_MS = 120_000
 
-/** Reads this server as builds do: once, without retries. Nothing counts as a use. */
+/** Reads from Aether as a build does, without retries. The reads are not counted as downloads. */
 export class OwnReads {
   readonly server: Server
   readonly #stored: StoredFiles
@@ -44,7 +49,10 @@ export class OwnReads {
     return this.#repositories.some(({ name }) => name === repository)
   }
 
-  /** Ask anonymously only for checksums and metadata: those are never counted. */
+  /**
+   * Sends a GET request. Use `isAnonymous` only for checksums and metadata, which are never counted
+   * as downloads.
+   */
   async get(url: string, isAnonymous = false): Promise<OwnAnswer> {
     const { authorization, ...headers } = this.server.headers
     try {
@@ -57,13 +65,18 @@ export class OwnReads {
         timeout: { request: TIMEOUT_MS },
       })
       const body = Buffer.from(rawBody)
-      return { status, body, why: status === 200 ? '' : `${Object(jsonIn(body)).detail ?? ''}` }
+      if (status === 200) return { status, body, why: '' }
+      const { detail } = Object(jsonIn(body))
+      return { status, body, why: `${detail ?? ''}` }
     } catch (error) {
       return { status: 0, body: Buffer.alloc(0), why: errorMessage(error) }
     }
   }
 
-  /** What a hosted repository has is claimed, and what a proxy has is known to its upstream. */
+  /**
+   * Determines whether a request would leak the path to an upstream. Hosted artifacts are safe
+   * because they are claimed, and cached artifacts because the upstream already knows them.
+   */
   async reach(repository: string, path: string): Promise<Reach> {
     const stores = leafRepositories(this.#repositories, repository)
     const isProxy = (store: string) =>
@@ -80,7 +93,9 @@ export class OwnReads {
     return this.#reachByMetadata(holders, layout.artifactDirectory, layout.path)
   }
 
-  /** A hosted directory is that of an artifact only if it lists versions. */
+  /**
+   * Decides by the hosted metadata: a directory is a claimed artifact only if it lists versions.
+   */
   async #reachByMetadata(
     hosted: readonly string[],
     directory: string,

@@ -1,26 +1,34 @@
 /**
- * What builds ask, and whom to ask for it. A group of the other server passes requests on to its
- * upstreams, so it gets only names that one of its proxies has; its hosted members get the rest.
- * Pure.
+ * Chooses the requests with which the two servers are compared. Does no I/O.
+ *
+ * A group on the source server forwards requests to its upstreams. To avoid leaking internal names,
+ * a group is queried only for names that one of its proxies has. Other names are requested directly
+ * from its hosted members.
  */
 import { METADATA_FILE, parseLayout } from '../../maven/index.ts'
 import { type Endpoint, holdsArtifact, type Store } from '../endpoints.ts'
 import { sampleOf } from '../inventory.ts'
 
-/** Of the lists that only one proxy of a group has. Each makes both servers ask its upstream. */
-const PROXY_LISTS_MAX = 100
+/**
+ * Sample size for metadata files that only one proxy of a group has. Each request makes both
+ * servers query that proxy's upstream.
+ */
+const PROXY_METADATA_MAX = 100
 
-/** For each group. Rights are on whole repositories or groups, so a few show a difference. */
+/**
+ * Sample size for anonymous requests per group. Permissions cover whole repositories or groupIds,
+ * so a few requests reveal a difference.
+ */
 const ANONYMOUS_MAX = 10
 
-/** What is asked of one group. */
+/** Paths to request from one endpoint, by kind of comparison. */
 export type Questions = {
   readonly metadata: readonly string[]
   readonly files: readonly string[]
   readonly anonymous: readonly string[]
 }
 
-/** At most so many requests go to the other server. */
+/** Returns an upper bound on the number of requests to the source server. */
 export function requestsFor(endpoints: readonly Endpoint[]): number {
   const urls = new Set<string>()
   for (const endpoint of endpoints) {
@@ -34,29 +42,32 @@ export function requestsFor(endpoints: readonly Endpoint[]): number {
 
 export function questionsFor(endpoint: Endpoint): Questions {
   const { stores } = endpoint
-  const lists = new Set(stores.flatMap(({ holdings }) => [...holdings.metadata]))
-  const isOfOneProxy = (path: string) => {
-    const [first, second] = stores.filter((store) => holds(store, path))
+  const metadataPaths = new Set(stores.flatMap(({ holdings }) => [...holdings.metadata]))
+  const isOnlyInOneProxy = (path: string) => {
+    const [first, second] = stores.filter((store) => contributesTo(store, path))
     return first?.isProxy === true && second === undefined
   }
   const metadata = [
-    ...[...lists].filter((path) => !isOfOneProxy(path)),
-    ...sampleOf([...lists].filter(isOfOneProxy), PROXY_LISTS_MAX),
+    ...[...metadataPaths].filter((path) => !isOnlyInOneProxy(path)),
+    ...sampleOf([...metadataPaths].filter(isOnlyInOneProxy), PROXY_METADATA_MAX),
   ]
   const files = [...new Set(stores.flatMap(({ holdings }) => [...holdings.sample.keys()]))]
-  // A group asks its members for a file in their order, and stops at the first that has it.
-  const staysInside = (path: string) => {
+  // A group searches its members in order, and stops at the first member that has the file.
+  const isSafeToRequest = (path: string) => {
     const first = stores.find((it) => it.isProxy || it.holdings.sample.has(path))
     return first?.holdings.sample.has(path) || isPublic(endpoint, path)
   }
-  const artifacts = files.filter((it) => parseLayout(it).kind === 'artifact' && staysInside(it))
-  const open = metadata.filter((path) => askedFor(endpoint, path)[0] === endpoint.there)
-  const anonymous = [...sampleOf(artifacts, ANONYMOUS_MAX), ...sampleOf(open, ANONYMOUS_MAX)]
+  const artifacts = files.filter((it) => parseLayout(it).kind === 'artifact' && isSafeToRequest(it))
+  const publicMetadata = metadata.filter((path) => askedFor(endpoint, path)[0] === endpoint.there)
+  const anonymous = [
+    ...sampleOf(artifacts, ANONYMOUS_MAX),
+    ...sampleOf(publicMetadata, ANONYMOUS_MAX),
+  ]
   return { metadata, files, anonymous }
 }
 
-/** Whether the store has a say in this metadata. */
-function holds(store: Store, path: string): boolean {
+/** Reports whether the store contributes to the metadata file at `path`. */
+function contributesTo(store: Store, path: string): boolean {
   if (store.holdings.metadata.has(path)) return true
   return store.holdings.artifacts.has(path.slice(0, -METADATA_FILE.length - 1))
 }
@@ -66,9 +77,9 @@ function isPublic({ stores }: Endpoint, path: string): boolean {
   return stores.some((store) => store.isProxy && holdsArtifact(store, artifactDirectory))
 }
 
-/** The repositories of the other server that are asked for this metadata. */
+/** Returns the source repositories from which to request the metadata file at `path`. */
 export function askedFor(endpoint: Endpoint, path: string): readonly string[] {
   const { there, stores } = endpoint
-  if (stores.some((store) => store.isProxy && holds(store, path))) return [there]
+  if (stores.some((store) => store.isProxy && contributesTo(store, path))) return [there]
   return stores.filter(({ holdings }) => holdings.metadata.has(path)).map((store) => store.there)
 }

@@ -1,8 +1,8 @@
 import { hash } from 'node:crypto'
 
 /**
- * A set of names in 16 MB, however many they are. It takes a foreign name for a known one less
- * than once in a billion with a million names, and twice in a thousand with ten million.
+ * A probabilistic set of names with a fixed size of 16 MB. The false positive rate is below one in
+ * a billion for a million names, and two in a thousand for ten million.
  */
 export class BloomFilter {
   readonly #bits = new Uint8Array(2 ** 24)
@@ -20,7 +20,7 @@ export class BloomFilter {
   }
 }
 
-/** Eight numbers of 27 bits. */
+/** Hashes a name to eight bit positions of 27 bits each. */
 function bitsOf(name: string): readonly number[] {
   const digest = hash('sha256', name, 'buffer')
   return Array.from({ length: 8 }, (_, index) => digest.readUInt32LE(4 * index) >>> 5)

@@ -1,19 +1,19 @@
 import * as z from 'zod/mini'
 import type { Origin } from './source.ts'
 
-/** A repository of a server that says which it has. */
+/** A repository from a source server's catalog, which is the server's list of its repositories. */
 export type Cataloged = {
   readonly name: string
-  /** The address below that of the server. */
+  /** Path relative to the server's base URL. */
   readonly path: string
   readonly origin: Origin
-  /** A raw repository of Nexus, or a generic repository of Artifactory: copied only if named. */
+  /** Set for a raw Nexus or generic Artifactory repository, which is copied only on request. */
   readonly plainFormat?: 'raw' | 'generic' | undefined
-  /** Where Reposilite lists it as JSON, also below the server's address. */
+  /** Path of Reposilite's JSON listing, relative to the server's base URL. */
   readonly details?: string
 }
 
-/** Where servers list their repositories, below their own address, and how. */
+/** Catalog path, relative to the base URL, and parser for each supported server. */
 export const CATALOGS: readonly {
   readonly path: string
   readonly read: (list: readonly CatalogItem[]) => readonly Cataloged[]
@@ -23,7 +23,7 @@ export const CATALOGS: readonly {
   { path: 'api/maven/details', read: readReposilite },
 ]
 
-/** Only what is needed of each entry; any part can be missing. */
+/** The fields of a catalog entry that the import uses. Any of them can be missing. */
 export type CatalogItem = {
   readonly name?: string
   readonly key?: string
@@ -34,7 +34,7 @@ export type CatalogItem = {
   readonly attributes?: { readonly proxy?: { readonly remoteUrl?: string } }
 }
 
-/** Undefined for a page, or anything else that is no JSON. */
+/** Parses a document as JSON. Returns undefined for anything else, such as an HTML page. */
 export function jsonIn(document: Uint8Array | undefined): unknown {
   try {
     return JSON.parse(Buffer.from(document ?? []).toString())
@@ -43,16 +43,17 @@ export function jsonIn(document: Uint8Array | undefined): unknown {
   }
 }
 
-/** The entries of a catalog; none when the document is something else. */
+/** Returns the entries of a catalog, or an empty list if the document is not a catalog. */
 export function itemsOf(document: Uint8Array | undefined): readonly CatalogItem[] {
   const value = jsonIn(document)
   const list = Array.isArray(value) ? value : (value as { files?: unknown } | null)?.files
-  return Array.isArray(list) ? list.filter((item) => typeof item === 'object' && item !== null) : []
+  if (!Array.isArray(list)) return []
+  return list.filter((item) => typeof item === 'object' && item !== null)
 }
 
 export const NEXUS_FORMATS: readonly string[] = ['maven2', 'raw']
 
-/** Groups have nothing of their own. */
+/** Parses a Nexus catalog. Groups are skipped, because they store no files. */
 function readNexus(list: readonly CatalogItem[]): readonly Cataloged[] {
   return list.flatMap(({ name, type, format, attributes }) => {
     if (name === undefined || !NEXUS_FORMATS.includes(format ?? '') || type === 'group') return []
@@ -69,7 +70,7 @@ function readNexus(list: readonly CatalogItem[]): readonly Cataloged[] {
   })
 }
 
-/** Checks a package type of Artifactory, whose oldest versions report none. */
+/** Reports whether an Artifactory package type is supported. The oldest versions report no type. */
 export function isSupportedPackageType(packageType = 'Maven'): boolean {
   return /maven|gradle|ivy|sbt|generic/i.test(packageType)
 }
@@ -84,7 +85,7 @@ function readArtifactory(list: readonly CatalogItem[]): readonly Cataloged[] {
   })
 }
 
-/** Reposilite keeps what it has fetched among the files that were deployed. */
+/** Parses a Reposilite catalog. Reposilite stores cached and deployed files together. */
 function readReposilite(list: readonly CatalogItem[]): readonly Cataloged[] {
   return list.flatMap(({ name, type }) =>
     name === undefined || type !== 'DIRECTORY'
@@ -93,7 +94,7 @@ function readReposilite(list: readonly CatalogItem[]): readonly Cataloged[] {
   )
 }
 
-/** Only a token that manages Reposilite may read this. */
+/** Path of Reposilite's Maven settings. Reading them requires a management token. */
 export const REPOSILITE_SETTINGS = 'api/settings/domain/maven'
 
 const ReposiliteSettings = z.object({
@@ -102,7 +103,10 @@ const ReposiliteSettings = z.object({
   ),
 })
 
-/** By repository, the URLs and repositories that it mirrors; empty for another document. */
+/**
+ * Returns the URLs and repositories that each Reposilite repository mirrors. The map is empty if
+ * the document has another format.
+ */
 export function mirrorsIn(settings: Uint8Array | undefined): Map<string, readonly string[]> {
   const { repositories = [] } = z.safeParse(ReposiliteSettings, jsonIn(settings)).data ?? {}
   return new Map(

@@ -1,4 +1,4 @@
-/** Compares every path and checksum of the other server with this one, after the copy. */
+/** Compares every path and checksum on the source server with Aether after the copy. */
 import * as z from 'zod/mini'
 import { ok, type Result } from '../../base/result.ts'
 import type { Failure } from '../../client/failure.ts'
@@ -6,21 +6,21 @@ import type { Server } from '../../client/server.ts'
 import { parseLayout } from '../../maven/index.ts'
 import { BloomFilter } from './bloom-filter.ts'
 
-/** The JSON document lists no more of each kind; all are counted. */
+/** Maximum files of each kind listed in the JSON output. Further files are only counted. */
 const LISTED_MAX = 1_000
 
 export type Difference = { readonly file: string; readonly why: string }
 
-/** The outcome, as the JSON document has it. */
+/** Result of the comparison, in the format of the JSON output. */
 export type Compared = {
-  /** Without the metadata of hosted repositories, which each server makes for itself. */
+  /** Number of files compared. Excludes hosted metadata, which each server generates itself. */
   files: number
-  /** Files of the other server that are not here, or have other bytes here. */
+  /** Number of source files that are missing from Aether or have different content. */
   differentFiles: number
   readonly different: Difference[]
-  /** Files that differ too, but were changed here, or were accepted as leftovers. */
+  /** Number of differing files that were changed in Aether or accepted as leftovers. */
   excusedFiles: number
-  /** Files of the hosted repositories here that the other server lacks. */
+  /** Number of files in Aether's hosted repositories that are missing from the source server. */
   extraFiles: number
   readonly extra: string[]
   readonly durationMs?: number
@@ -43,11 +43,12 @@ export class Comparison {
   readonly #seen = new BloomFilter()
   readonly #hosted = new Set<string>()
 
-  /** The other server has a file that belongs in this hosted repository. */
+  /** Records that the source server has a file that belongs in the hosted `repository`. */
   expect(repository: string, path: string): void {
     this.#hosted.add(repository)
     const layout = parseLayout(path)
-    // A file with a literal SNAPSHOT name is stored as a build, under a name of ours.
+    // Aether stores a file with a literal SNAPSHOT name as a timestamped build, so expect the whole
+    // directory instead.
     const isRenamed = layout.kind === 'artifact' && layout.snapshot?.kind === 'literal'
     this.#seen.add(`${repository}/${isRenamed ? layout.directory : path}`)
   }
@@ -64,15 +65,17 @@ export class Comparison {
     if (result.different.length < LISTED_MAX) result.different.push(difference)
   }
 
-  /** Finds what only this server has, such as a version that was deleted there since a first run. */
+  /**
+   * Finds files that only Aether has, such as a version deleted at the source since an earlier run.
+   */
   async findExtra(server: Server): Promise<Result<void, Failure>> {
     for (const repository of this.#hosted) {
       const query = new URLSearchParams({ repository })
       for (let hasMore = true; hasMore; ) {
-        const answer = await server.request('GET', `/service/rest/v1/assets?${query}`)
-        if (!answer.ok) return answer
-        const { items, continuationToken } = Page.parse(answer.value)
-        for (const { path } of items) this.#noteIfExtra(repository + path)
+        const response = await server.request('GET', `/service/rest/v1/assets?${query}`)
+        if (!response.ok) return response
+        const { items, continuationToken } = Page.parse(response.value)
+        for (const { path } of items) this.#recordIfExtra(repository + path)
         query.set('continuationToken', continuationToken ?? '')
         hasMore = continuationToken !== null
       }
@@ -80,7 +83,7 @@ export class Comparison {
     return ok(undefined)
   }
 
-  #noteIfExtra(name: string): void {
+  #recordIfExtra(name: string): void {
     if (this.#seen.has(name) || this.#seen.has(name.slice(0, name.lastIndexOf('/')))) return
     this.result.extraFiles += 1
     if (this.result.extra.length < LISTED_MAX) this.result.extra.push(name)

@@ -18,24 +18,24 @@ type CopiesParts = {
   readonly targets: Targets
   /** The names of the server's `proxy` repositories. */
   readonly proxies: readonly string[]
-  /** `--repository` was given. */
+  /** Whether `--repository` was given. */
   readonly isNamed: boolean
-  /** `--as-cached` was given. */
+  /** Whether `--as-cached` was given. */
   readonly asCached: boolean
 }
 
-/** A file with what was found out of its origin. */
+/** A source file after its origin has been determined. */
 export type Sorted = {
   readonly file: SourceFile
-  /** For a copy: the hosted repository in which an earlier import would have put it. */
+  /** Set for a cached copy: the hosted repository where an earlier import would have put it. */
   readonly earlier?: { readonly repository: string; readonly sha1: string }
 }
 
-/** Artifacts that an import deploys, and for which upstreams are no longer asked. */
+/** Artifacts whose upstream versions are hidden because the import deploys them. */
 export type Hidden = {
-  /** The artifacts that an upstream has too, as `group:name`, with its repository. */
+  /** Deployed artifacts, as `group:name`, that a proxy repository's upstream also has. */
   readonly artifacts: readonly { readonly artifact: string; readonly repository: string }[]
-  /** Repositories whose upstreams were not asked or did not answer, and the groups in doubt. */
+  /** Proxies whose upstreams were not queried or did not respond, and the unverified groupIds. */
   readonly unchecked: {
     readonly repositories: readonly string[]
     readonly groups: readonly string[]
@@ -43,20 +43,22 @@ export type Hidden = {
 }
 
 /**
- * Distinguishes copies of other servers' files from own artifacts where the source does not:
- * Reposilite keeps both in one directory, and Gradle's cache does not name origins. A copy that is
- * deployed makes its artifact our own, and so hides all other versions. Upstreams are asked only
- * with `--as-cached` and for what a build has fetched: any other name may be confidential.
+ * Distinguishes cached copies of upstream files from the user's own artifacts when the source does
+ * not. Reposilite stores both in one directory, and Gradle's cache records no origins.
+ *
+ * Deploying a cached copy would claim its artifact and hide all other upstream versions. Upstreams
+ * are queried only with `--as-cached` or for files that a build has fetched, because any other name
+ * may be confidential.
  */
 export class Copies {
   readonly #parts: CopiesParts
   readonly #checksums: UpstreamChecksums
-  /** By `group:name` and version, the repository whose upstream has its POM. */
+  /** Proxy repository whose upstream has the POM, by `group:name` and then by version. */
   readonly #sources = new Map<string, Map<string, Promise<string | undefined>>>()
   readonly #published = new Map<string, string>()
-  /** The directories of the artifacts, by their names. */
+  /** Directory of each deployed artifact, by `group:name`. */
   readonly #deployed = new Map<string, string>()
-  /** The directories of the artifacts and groups that have lost a twin, by their names. */
+  /** Directory of each artifact and groupId from which a duplicate was deleted, by claim target. */
   readonly #moved = new Map<string, string>()
   readonly #ownGroups = new Map<string, Promise<boolean>>()
 
@@ -65,19 +67,20 @@ export class Copies {
     this.#checksums = new UpstreamChecksums(parts.server)
   }
 
-  async sort(given: SourceFile): Promise<Sorted> {
-    const layout = parseLayout(given.path)
-    if (layout.kind !== 'artifact') return { file: given }
+  async sort(original: SourceFile): Promise<Sorted> {
+    const layout = parseLayout(original.path)
+    if (layout.kind !== 'artifact') return { file: original }
     const { coordinates } = layout
-    const file = given.origin === 'fetched' ? await this.#withOrigin(given, coordinates) : given
+    const file =
+      original.origin === 'fetched' ? await this.#withOrigin(original, coordinates) : original
     const target = this.#parts.targets.of(file)
     if ('missing' in target || target.origin !== undefined) return { file }
     const { asCached } = this.#parts
     const remote = asCached ? await this.#sourceOf(coordinates) : undefined
     const sha1 = remote && (await this.#checksums.of(remote, file.path))
-    // A file that cannot be read is reported by its upload.
-    const own = sha1 ? await sha1Of(file).catch(() => undefined) : undefined
-    if (remote && sha1 && sha1 === own?.sha1) {
+    // Ignore read errors here. The upload reports them.
+    const local = sha1 ? await sha1Of(file).catch(() => undefined) : undefined
+    if (remote && sha1 && sha1 === local?.sha1) {
       const earlier = { repository: target.repository, sha1 }
       const sum = { algorithm: 'sha1', value: sha1 } as const
       const open = async () => ({ ...(await file.open()), sum })
@@ -87,7 +90,9 @@ export class Copies {
     return { file }
   }
 
-  /** Deletes the deployed twin of a copy that is in its `proxy` repository now. */
+  /**
+   * Deletes the duplicate that an earlier import deployed, after the copy is stored in its proxy.
+   */
   async removeEarlier({ file, earlier }: Sorted): Promise<Result<unknown, Failure>> {
     if (earlier === undefined) return ok(undefined)
     const { server } = this.#parts
@@ -102,7 +107,7 @@ export class Copies {
     return server.request('DELETE', `/repository/${earlier.repository}/${encodePath(file.path)}`)
   }
 
-  /** Ends the claims that the twins have made, where no deployed file is left. */
+  /** Removes the claims created by deleted duplicates, wherever no deployed file remains. */
   async endClaims(): Promise<Failure | undefined> {
     const { server, targets } = this.#parts
     for (const [target, directory] of this.#moved) {
@@ -110,14 +115,17 @@ export class Copies {
         targets.hosted().map((name) => server.stat(server.urlOf(name, `${directory}/`))),
       )
       if (found.some((each) => !each.ok || each.value !== undefined)) continue
-      const ended = await callRepository(server, removeClaim, { target })
-      // 404: it has no claim, or the server is older and stores none.
-      if (!ended.ok && ended.error.statusCode !== 404) return ended.error
+      const removed = await callRepository(server, removeClaim, { target })
+      // A 404 means that there is no claim, or that the server is too old to store claims.
+      if (!removed.ok && removed.error.statusCode !== 404) return removed.error
     }
     return undefined
   }
 
-  /** Besides what upstreams have told, it goes by the copies that the proxies have. */
+  /**
+   * Lists the deployed artifacts that hide upstream versions, based on upstream responses and on
+   * the files that the proxies have cached.
+   */
   async hidden(): Promise<Hidden> {
     const { stored, proxies, asCached } = this.#parts
     await concurrently(this.#deployed, LOOKUP_FILES_MAX, async ([artifact, directory]) => {
@@ -129,47 +137,57 @@ export class Copies {
       const repository = this.#published.get(artifact)
       return repository === undefined ? [] : [{ artifact, repository }]
     })
-    const repositories = [...(asCached ? this.#checksums.unanswered : proxies)].sort()
+    const uncheckedProxies = asCached ? this.#checksums.unanswered : proxies
+    const repositories = [...uncheckedProxies].sort()
     const unknown =
       repositories.length === 0 ? [] : deployed.filter((it) => !this.#published.has(it))
     const groups = [...new Set(unknown.map((artifact) => artifact.replace(/:.*/, '')))]
     return { artifacts, unchecked: { repositories, groups } }
   }
 
-  /** Chooses the repository for a file that a build has fetched from somewhere. */
+  /** Determines the origin of a file that a build fetched from an unknown repository. */
   async #withOrigin(file: SourceFile, coordinates: Coordinates): Promise<SourceFile> {
     const { proxies, isNamed } = this.#parts
     if (isNamed) return { ...file, origin: undefined }
     const [only] = proxies
-    if (only === undefined || (await this.#isOwn(coordinates.groupId))) {
+    if (only === undefined || (await this.#isOwnGroup(coordinates.groupId))) {
       return { ...file, origin: 'deployed' }
     }
     const remote = proxies.length === 1 ? only : await this.#sourceOf(coordinates)
     return { ...file, origin: { remote: remote ?? 'central' } }
   }
 
-  /** A cached file in a group that was only deployed to would open that group to upstreams. */
-  #isOwn(groupId: string): Promise<boolean> {
+  /**
+   * Reports whether a groupId exists only in hosted repositories. Caching a file under such a
+   * groupId would allow upstream requests for it.
+   */
+  #isOwnGroup(groupId: string): Promise<boolean> {
     const { stored, targets, proxies } = this.#parts
-    const has = async (repositories: readonly string[]) =>
-      Boolean((await stored?.holdersOf(groupId.replaceAll('.', '/'), repositories))?.length)
-    const isOwn = async () => (await has(targets.hosted())) && !(await has(proxies))
+    const existsIn = async (repositories: readonly string[]) => {
+      const holders = await stored?.holdersOf(groupId.replaceAll('.', '/'), repositories)
+      return Boolean(holders?.length)
+    }
+    const isOwn = async () => (await existsIn(targets.hosted())) && !(await existsIn(proxies))
     const known = this.#ownGroups.get(groupId) ?? isOwn()
     this.#ownGroups.set(groupId, known)
     return known
   }
 
-  /** The repository whose upstream has this version. */
+  /** Returns the proxy repository whose upstream has this version. The result is cached. */
   async #sourceOf(coordinates: Coordinates): Promise<string | undefined> {
     const { version } = coordinates
     const name = nameOf(coordinates)
     const versions = this.#sources.get(name) ?? new Map<string, Promise<string | undefined>>()
     this.#sources.set(name, versions)
-    if (!versions.has(version)) versions.set(version, this.#ask(coordinates))
+    if (!versions.has(version)) versions.set(version, this.#queryUpstreams(coordinates))
     return versions.get(version)
   }
 
-  async #ask({ groupId, artifactId, version }: Coordinates): Promise<string | undefined> {
+  async #queryUpstreams({
+    groupId,
+    artifactId,
+    version,
+  }: Coordinates): Promise<string | undefined> {
     const pom = { groupId, artifactId, version, extension: 'pom' }
     for (const repository of this.#parts.proxies) {
       if ((await this.#checksums.of(repository, artifactPath(pom))) === undefined) continue

@@ -6,47 +6,52 @@ import { fileFailure } from '../../client/failure.ts'
 import type { Child, FileTree, Listed } from './file-tree.ts'
 import type { LeftOut, Opened } from './source.ts'
 
-/** Text, or bytes where a name is not UTF-8. */
+/** A file system path: a string, or bytes if a name is not valid UTF-8. */
 type Path = string | Buffer
 
-type At = {
+type LocalAddress = {
   readonly path: Path
-  /** The real directories behind the symbolic links that were followed. */
+  /** Real paths of the symbolic links followed so far, used to detect cycles. */
   readonly links: readonly string[]
 }
 
 type Kind = 'directory' | 'file' | LeftOut
 
-/** Smaller files are read at once, which is much faster than a stream. */
+/** Maximum size of a file that is read in one call, which is much faster than a stream. */
 const WHOLE_BYTES_MAX = 256 * 1_024
 
-/** That of `node:fs/promises` makes a file handle, which costs more than reading a small file. */
+/**
+ * Wraps the callback API, because `node:fs/promises` creates a file handle, which costs more than
+ * reading a small file.
+ */
 const readFile = promisify(readFileThen)
 
-/** Files on this machine. */
-export class DirectoryTree implements FileTree<At> {
-  readonly root: Child<At>
+/** A file tree in the local file system. */
+export class DirectoryTree implements FileTree<LocalAddress> {
+  readonly root: Child<LocalAddress>
 
   constructor(path: string) {
     this.root = { name: '', place: path, at: { path, links: [] } }
   }
 
-  async list(directory: Child<At>): Promise<Listed<At>> {
+  async list(directory: Child<LocalAddress>): Promise<Listed<LocalAddress>> {
     const listed = {
-      directories: [] as Child<At>[],
-      files: [] as Child<At>[],
+      directories: [] as Child<LocalAddress>[],
+      files: [] as Child<LocalAddress>[],
       leftOut: [] as LeftOut[],
     }
     try {
       for (const { name, isLink, kind } of await entriesOf(directory.at.path)) {
         const child = childOf(directory, name)
-        const [found, at] = isLink ? await follow(directory, child) : [kind, child.at]
-        if (found === 'directory') listed.directories.push({ ...child, at })
-        else if (found === 'file') listed.files.push(child)
-        else
-          listed.leftOut.push(
-            found ?? { place: child.place, why: 'it is neither a file nor a directory' },
-          )
+        const [found, at] = isLink ? await followLink(directory, child) : [kind, child.at]
+        if (found === 'directory') {
+          listed.directories.push({ ...child, at })
+        } else if (found === 'file') {
+          listed.files.push(child)
+        } else {
+          const why = 'it is neither a file nor a directory'
+          listed.leftOut.push(found ?? { place: child.place, why })
+        }
       }
     } catch (error) {
       listed.leftOut.push({ place: directory.place, why: reasonOf(error) })
@@ -54,7 +59,7 @@ export class DirectoryTree implements FileTree<At> {
     return listed
   }
 
-  async read({ at }: Child<At>, bytesMax: number): Promise<Uint8Array | undefined> {
+  async read({ at }: Child<LocalAddress>, bytesMax: number): Promise<Uint8Array | undefined> {
     try {
       return (await stat(at.path)).size > bytesMax ? undefined : await readFile(at.path)
     } catch {
@@ -62,13 +67,13 @@ export class DirectoryTree implements FileTree<At> {
     }
   }
 
-  async open({ at }: Child<At>): Promise<Opened> {
+  async open({ at }: Child<LocalAddress>): Promise<Opened> {
     const { size: sizeBytes, mtimeMs: modifiedMs } = await stat(at.path)
     return { sizeBytes, sum: undefined, modifiedMs, bytes: () => bytesOf(at.path, sizeBytes) }
   }
 }
 
-/** In words, as for all files that commands are given. */
+/** Describes a file error in the same words as other commands, without the `<path>: ` prefix. */
 export function reasonOf(error: unknown): string {
   return fileFailure('', error).message.slice(2)
 }
@@ -87,18 +92,22 @@ async function entriesOf(path: Path): Promise<readonly Entry[]> {
     .map((entry) => ({
       name: entry.name,
       isLink: entry.isSymbolicLink(),
-      kind: entry.isDirectory()
-        ? ('directory' as const)
-        : entry.isFile()
-          ? ('file' as const)
-          : undefined,
+      kind: kindOf(entry),
     }))
     .sort((a, b) => Buffer.compare(Buffer.from(a.name), Buffer.from(b.name)))
 }
 
-/** Names in Latin-1 become what they look like, and letters of macOS composed ones. */
-function childOf({ place, at }: Child<At>, name: Path): Child<At> {
-  const text = textOf(name).normalize('NFC')
+function kindOf(entry: { isDirectory(): boolean; isFile(): boolean }): Entry['kind'] {
+  if (entry.isDirectory()) return 'directory'
+  return entry.isFile() ? 'file' : undefined
+}
+
+/**
+ * Builds a directory entry. Decodes a name that is not UTF-8 as Latin-1, and composes the
+ * decomposed characters that macOS uses.
+ */
+function childOf({ place, at }: Child<LocalAddress>, name: Path): Child<LocalAddress> {
+  const text = decodeName(name).normalize('NFC')
   const isText = typeof name === 'string' && typeof at.path === 'string'
   const path = isText
     ? `${at.path}${sep}${name}`
@@ -106,22 +115,25 @@ function childOf({ place, at }: Child<At>, name: Path): Child<At> {
   return { name: text, place: `${place}${sep}${text}`, at: { ...at, path } }
 }
 
-function textOf(name: Path): string {
+function decodeName(name: Path): string {
   if (typeof name === 'string') return name
   const text = name.toString('utf8')
   return text.includes('\uFFFD') ? name.toString('latin1') : text
 }
 
-/** The target of a symbolic link, unless it leads back to an ancestor. */
-async function follow(from: Child<At>, link: Child<At>): Promise<[Kind | undefined, At]> {
+/** Resolves a symbolic link. Leaves out a link that is broken or that forms a cycle. */
+async function followLink(
+  from: Child<LocalAddress>,
+  link: Child<LocalAddress>,
+): Promise<[Kind | undefined, LocalAddress]> {
   const { path, links } = link.at
   try {
     const target = await stat(path)
     if (!target.isDirectory()) return [target.isFile() ? 'file' : undefined, link.at]
     const real = await realpath(path)
-    const around = `${await realpath(from.at.path)}${sep}`
-    const isEndless = links.includes(real) || around.startsWith(`${real}${sep}`)
-    if (!isEndless) return ['directory', { path, links: [...links, real] }]
+    const parent = `${await realpath(from.at.path)}${sep}`
+    const isCycle = links.includes(real) || parent.startsWith(`${real}${sep}`)
+    if (!isCycle) return ['directory', { path, links: [...links, real] }]
     return [{ place: link.place, why: `it links back to ${real}` }, link.at]
   } catch (error) {
     return [{ place: link.place, why: reasonOf(error) }, link.at]

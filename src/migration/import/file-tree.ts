@@ -1,21 +1,21 @@
 import type { LeftOut, Opened, Summary } from './source.ts'
 
-/** Directories and files somewhere. `At` is how that place addresses them. */
+/** A local or remote tree of directories and files. `At` is the tree's address type. */
 export interface FileTree<At> {
   readonly root: Child<At>
-  /** What is in a directory, ascending by name; what cannot be read is left out. */
+  /** Lists a directory, sorted by name. Unreadable entries are reported in `leftOut`. */
   list(directory: Child<At>): Promise<Listed<At>>
-  /** A small file, whole; undefined when it is larger than `bytesMax` or cannot be read. */
+  /** Reads a whole file. Returns undefined if it exceeds `bytesMax` or cannot be read. */
   read(file: Child<At>, bytesMax: number): Promise<Uint8Array | undefined>
-  /** The result has a checksum if the source names one. */
+  /** Opens a file. The result includes a checksum if the source provides one. */
   open(file: Child<At>): Promise<Opened>
-  /** For trees in which that costs less than `open`. */
+  /** Returns a file's size and checksum. Implemented only where this is cheaper than `open`. */
   summary?(file: Child<At>): Promise<Summary>
 }
 
 export type Child<At> = {
   readonly name: string
-  /** The whole path or address, for people. */
+  /** Full path or URL, for display. */
   readonly place: string
   readonly at: At
 }

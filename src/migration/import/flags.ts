@@ -4,10 +4,10 @@ export type ImportFlags = {
   readonly dryRun?: boolean
   readonly asCached?: boolean
   readonly overwrite?: boolean
-  /** The path of a file that names what may stay behind. */
+  /** Path of a file that lists the source files whose import may fail. */
   readonly acceptLeftovers?: string | undefined
-  /** The other server with its login; by default that is in `~/.netrc`. */
+  /** Client for the source server, with credentials. The default credentials are in `~/.netrc`. */
   readonly remote?: RemoteServer
-  /** Only these repositories of the other server are copied, each to the one named here. */
+  /** Target repository by source repository name. If set, only these repositories are copied. */
   readonly repositories?: ReadonlyMap<string, string>
 }

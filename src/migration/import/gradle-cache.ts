@@ -2,46 +2,52 @@ import { isSnapshot, parseLayout } from '../../maven/index.ts'
 import type { Child, FileTree } from './file-tree.ts'
 import type { Finding } from './source.ts'
 
-/** A directory in Gradle's cache, whose files lie in `group/name/version/<their SHA-1>/`. */
+/** A directory in Gradle's cache, which stores files in `group/name/version/<SHA-1>/`. */
 export type CachePosition<At> = {
   readonly directory: Child<At>
-  /** As much of group, name and version as leads to it. */
+  /** The leading components of group, name and version that identify the directory. */
   readonly names: readonly string[]
 }
 
-/** The directories from the user's home down to Gradle's cached files. */
-const WAY = ['.gradle', 'caches', 'modules-2', 'files-2.1']
+/** Path from the user's home directory to Gradle's cached files. */
+const CACHE_PATH = ['.gradle', 'caches', 'modules-2', 'files-2.1']
 
-/** Older versions of Gradle leave out leading zeros. */
+/** Name of a checksum directory. Older Gradle versions omit leading zeros. */
 const SHA1 = /^[0-9a-f]{32,40}$/
 
-/** Group, name and version. */
+/** Directory levels above the checksum directories: group, name and version. */
 const LEVELS = 3
 
-/** Gradle leaves empty directories behind when it cleans up. */
+/** Subdirectories probed per level. One is too few, since Gradle's cleanup leaves empty ones. */
 const SAMPLES_MAX = 3
 
 const MODULE_BYTES_MAX = 4 * 1_024 * 1_024
 
-/** Finds Gradle's cache at or below the root, or around it. `above` is the root's own path. */
+/**
+ * Finds Gradle's cache at or below the tree's root, or detects that the root is inside the cache.
+ * `rootPath` contains the segments of the root's own path.
+ */
 export async function gradleCacheIn<At>(
   tree: FileTree<At>,
-  above: readonly string[],
+  rootPath: readonly string[],
 ): Promise<CachePosition<At> | undefined> {
   let directory = tree.root
-  for (const name of WAY) {
+  for (const name of CACHE_PATH) {
     const { directories } = await tree.list(directory)
     const next = directories.find((each) => each.name === name)
-    if (next !== undefined && name === WAY.at(-1)) return { directory: next, names: [] }
+    if (next !== undefined && name === CACHE_PATH.at(-1)) return { directory: next, names: [] }
     directory = next ?? directory
   }
-  const depth = await depthOfSums(tree, tree.root, 0)
+  const depth = await versionDepth(tree, tree.root, 0)
   if (depth === undefined) return undefined
-  return { directory: tree.root, names: above.slice(above.length - (LEVELS - depth)) }
+  return { directory: tree.root, names: rootPath.slice(rootPath.length - (LEVELS - depth)) }
 }
 
-/** How many levels below the directory the versions are; undefined in any other layout. */
-async function depthOfSums<At>(
+/**
+ * Returns the depth at which version directories contain checksum directories, or undefined if the
+ * layout is not Gradle's.
+ */
+async function versionDepth<At>(
   tree: FileTree<At>,
   directory: Child<At>,
   depth: number,
@@ -49,17 +55,18 @@ async function depthOfSums<At>(
   const { directories } = await tree.list(directory)
   for (const child of directories.slice(0, SAMPLES_MAX)) {
     if (SHA1.test(child.name)) {
-      // In Maven's layout this is a version, as JitPack makes them, and its files contain it.
+      // JitPack uses commit hashes as versions in Maven's layout, but then the file names contain
+      // the hash too.
       const { files } = await tree.list(child)
       if (files.length > 0 && !files.some(({ name }) => name.includes(child.name))) return depth
     }
-    const found = depth < LEVELS ? await depthOfSums(tree, child, depth + 1) : undefined
+    const found = depth < LEVELS ? await versionDepth(tree, child, depth + 1) : undefined
     if (found !== undefined) return found
   }
   return undefined
 }
 
-/** The files of the cache under their paths in Maven's layout. */
+/** Yields the cached files with their paths in Maven's layout. */
 export async function* filesOfCache<At>(
   tree: FileTree<At>,
   { directory, names }: CachePosition<At>,
@@ -93,7 +100,7 @@ async function filesOfVersion<At>(
   const base = `${group.replaceAll('.', '/')}/${name}/${version}`
   for (const { file, sha1 } of cached) {
     const { place } = file
-    const path = resolved(base, urls.get(file.name) ?? file.name)
+    const path = resolveUrl(base, urls.get(file.name) ?? file.name)
     if (isSnapshot(version)) {
       found.push({
         place,
@@ -114,7 +121,10 @@ type Module = {
   readonly variants: readonly { readonly files?: readonly { name: string; url: string }[] }[]
 }
 
-/** Gradle stores a file under the `name` in the version's `.module`, which may not be its `url`. */
+/**
+ * Maps cached file names to published names. Gradle caches a file under the `name` in the version's
+ * `.module` file, which may differ from its `url`.
+ */
 async function publishedNames<At>(
   tree: FileTree<At>,
   cached: readonly Cached<At>[],
@@ -130,8 +140,8 @@ async function publishedNames<At>(
   }
 }
 
-/** A `url` may lead into the directory of another version, as Guava's do. */
-function resolved(base: string, url: string): string {
+/** Resolves a `url` against `base`. It may point to another version's directory, as in Guava. */
+function resolveUrl(base: string, url: string): string {
   const [, sibling] = /^\.\.\/(.+)$/.exec(url) ?? []
   return sibling === undefined ? `${base}/${url}` : base.replace(/[^/]+$/, () => sibling)
 }

@@ -1,4 +1,6 @@
-/** The history of files as other servers keep it beside them, and as it is sent to ours. */
+/**
+ * Reads file history from the sidecar files of other servers, and converts it to upload headers.
+ */
 import {
   DEPLOYED_BY_LENGTH_MAX,
   type FileHistory,
@@ -8,15 +10,19 @@ import { decodeUserText } from '../../base/user-text.ts'
 import { childrenOf, parseXml, textOf, type XmlElement } from '../../maven/index.ts'
 import type { Child, FileTree } from './file-tree.ts'
 
-/** The description of a file has some dozen lines. */
+/** Maximum size of a sidecar file, which normally has a few dozen lines. */
 const BYTES_MAX = 64 * 1_024
 
-/** No Maven repository is older. Archives and images without dates have 1970 or 1980. */
+/**
+ * Earliest plausible date: no Maven repository is older. Archives and images without timestamps use
+ * 1970 or 1980.
+ */
 const EARLIEST_MS = Date.UTC(2001, 0)
 
 /**
- * The date that a file gets here; undefined without a plausible one. A copy gets the earlier date:
- * its server records when it fetched the file, and gives the file the upstream's date.
+ * Returns the date to store for a file, or undefined if no date is plausible. A cached copy gets
+ * the earlier of the two dates: the source server records the fetch time, but sets the modification
+ * time to the upstream's date.
  */
 export function dateOf(
   { deployedMs }: FileHistory,
@@ -24,10 +30,15 @@ export function dateOf(
   isCopy: boolean,
 ): number | undefined {
   const times = [deployedMs ?? 0, modifiedMs ?? 0].filter((each) => each >= EARLIEST_MS)
-  return (isCopy ? times.sort((a, b) => a - b) : times).map(Math.floor)[0]
+  if (isCopy) times.sort((a, b) => a - b)
+  const [timeMs] = times
+  return timeMs === undefined ? undefined : Math.floor(timeMs)
 }
 
-/** A missing date, or one in the future, counts as now. The headers also mark a file as imported. */
+/**
+ * Returns the history headers for an upload, which also mark the file as imported. A missing or
+ * future date is replaced by the current time.
+ */
 export function historyHeaders(
   history: FileHistory,
   modifiedMs: number | undefined,
@@ -35,7 +46,7 @@ export function historyHeaders(
 ): Readonly<Record<string, string>> {
   const { deployedBy = '', downloadedMs } = history
   const timeMs = dateOf(history, modifiedMs, isCopy) ?? Date.now()
-  const format = (someMs: number) => new Date(Math.min(someMs, Date.now())).toISOString()
+  const format = (epochMs: number) => new Date(Math.min(epochMs, Date.now())).toISOString()
   const name = deployedBy.slice(0, DEPLOYED_BY_LENGTH_MAX).replace(/\p{C}/gu, '')
   const downloaded = downloadedMs === 0 ? 'never' : downloadedMs && format(downloadedMs)
   return {
@@ -45,12 +56,12 @@ export function historyHeaders(
   }
 }
 
-/** Milliseconds since 1970 from their decimal text; undefined for anything else, and for 0. */
+/** Parses a decimal Unix time in milliseconds. Returns undefined for 0 and for invalid text. */
 export function millisecondsIn(text: unknown): number | undefined {
   return /^[1-9]\d{0,13}$/.test(String(text)) ? Number(text) : undefined
 }
 
-/** From a file's JSON in `.nexus/attributes` of Nexus 2. */
+/** Reads a file's history from its JSON document in Nexus 2's `.nexus/attributes` directory. */
 export async function historyOfNexus2<At>(
   tree: FileTree<At>,
   file: Child<At>,
@@ -69,7 +80,9 @@ export async function historyOfNexus2<At>(
   }
 }
 
-/** From the directory `<file>.artifactory-metadata` of an export of Artifactory. */
+/**
+ * Reads a file's history from the `<file>.artifactory-metadata` directory of an Artifactory export.
+ */
 export async function historyOfArtifactory<At>(
   tree: FileTree<At>,
   directory: Child<At>,
@@ -78,15 +91,18 @@ export async function historyOfArtifactory<At>(
     'artifactory-file',
     'artifactory.stats',
   ])
-  const [more] = childrenOf(file, 'additionalInfo')
+  const [additionalInfo] = childrenOf(file, 'additionalInfo')
   return {
     deployedMs: millisecondsIn(textOf(file, 'lastModified')),
-    deployedBy: textOf(more, 'modifiedBy') || textOf(more, 'createdBy'),
+    deployedBy: textOf(additionalInfo, 'modifiedBy') || textOf(additionalInfo, 'createdBy'),
     downloadedMs: millisecondsIn(textOf(stats, 'lastDownloaded')),
   }
 }
 
-/** The documents in such a directory, each in a file that is named after its root element. */
+/**
+ * Parses the XML documents in an `.artifactory-metadata` directory, one for each of `roots`. Each
+ * file is named after its root element.
+ */
 export async function describedByArtifactory<At>(
   tree: FileTree<At>,
   directory: Child<At>,

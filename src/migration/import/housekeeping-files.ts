@@ -3,17 +3,17 @@ import type { Child, FileTree } from './file-tree.ts'
 import type { Origin } from './source.ts'
 
 /**
- * What programs keep for themselves among the files of a repository: clients, servers, and what
- * shows directories.
+ * Reports whether a name is a bookkeeping file of a build tool, a repository server or a file
+ * browser.
  */
 export function isHousekeepingFile(name: string): boolean {
-  return NOTES.has(name) || NOTE.test(name)
+  return HOUSEKEEPING_NAMES.has(name) || HOUSEKEEPING_PATTERN.test(name)
 }
 
-/** In these, Maven notes for each file of the directory from which repository it is. */
+/** Files in which Maven records the origin repository of each file in a directory. */
 const TRACKERS = ['_remote.repositories', '_maven.repositories']
 
-const NOTES: ReadonlySet<string> = new Set([
+const HOUSEKEEPING_NAMES: ReadonlySet<string> = new Set([
   ...TRACKERS,
   'resolver-status.properties',
   'm2e-lastUpdated.properties',
@@ -29,17 +29,20 @@ const NOTES: ReadonlySet<string> = new Set([
   'desktop.ini',
 ])
 
-/** Coursier's are hidden files such as `.lib-1.0.jar__sha1` and `.lib-1.0.pom.checked`. */
-const NOTE =
+/**
+ * Matches temporary and status files, including Coursier's hidden files such as
+ * `.lib-1.0.jar__sha1` and `.lib-1.0.pom.checked`.
+ */
+const HOUSEKEEPING_PATTERN =
   /\.(?:lastUpdated|artifactory-metadata|part|part\.lock|tmp)$|^\..+(?:__\w+|\.(?:checked|computed|error))$/
 
-/** The lines for a directory's files are short; the largest directories have some thousand. */
+/** Maximum size of a tracker file. It has one short line per file, and a few thousand at most. */
 const TRACKER_BYTES_MAX = 4 * 1_024 * 1_024
 
 /**
- * How the files of a directory came there, in a local repository of Maven. The lines are
- * `app-1.0.jar>central=`, and `app-1.0.jar>=` for what was installed (maven-resolver's
- * EnhancedLocalRepositoryManager). Undefined elsewhere.
+ * Reads the origin of each file in a directory of a local Maven repository. Returns undefined if
+ * the directory has no tracker file. A line is `app-1.0.jar>central=` for a downloaded file, and
+ * `app-1.0.jar>=` for an installed file (see maven-resolver's EnhancedLocalRepositoryManager).
  */
 export async function originsIn<At>(
   tree: FileTree<At>,
@@ -51,7 +54,7 @@ export async function originsIn<At>(
   const origins = new Map<string, Origin>()
   for (const line of parseProperties(bytes).keys()) {
     const [, name = line, remote] = /^(.*)>(.*)$/.exec(line) ?? []
-    // What was installed last replaced what was fetched.
+    // An install overwrites a downloaded file, so the install entry takes precedence.
     if (remote === '' || !origins.has(name)) origins.set(name, remote ? { remote } : 'deployed')
   }
   return origins

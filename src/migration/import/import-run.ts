@@ -13,10 +13,15 @@ import type { Finding, LeftOut, Skipped, Source, SourceFile } from './source.ts'
 import { mayBeCopy, type Targets } from './target.ts'
 import { type ImportUpload, type Taken, UPLOADS_MAX } from './upload.ts'
 
-/** Files of a directory that are worked on at once: some batches, so that none waits for another. */
+/**
+ * Local files processed concurrently. Enough for several batches, so that their uploads overlap.
+ */
 const LOCAL_FILES_MAX = 4 * BATCH_FILES_MAX
 
-/** Counting reads the source's directories a second time, which a short import does not need. */
+/**
+ * Number of files after which counting the total starts. Counting lists the source a second time,
+ * which a short import does not need.
+ */
 const COUNT_AFTER_FILES = 500
 
 type RunParts = {
@@ -30,18 +35,18 @@ type RunParts = {
   readonly isAccepted: IsAccepted
 }
 
-/** The steps of one import. Each resolves with what has ended it early, if anything has. */
+/** The steps of one import. Each step returns the failure that stopped it, if any. */
 export class ImportRun {
   readonly #parts: RunParts
-  /** Telling copies from own files may ask the server, and its upstreams. */
-  readonly #asking = concurrencyLimit(UPLOADS_MAX)
+  /** Limits concurrent classification of files, which may query the server and its upstreams. */
+  readonly #limitLookups = concurrencyLimit(UPLOADS_MAX)
   #isCopying = false
 
   constructor(parts: RunParts) {
     this.#parts = parts
   }
 
-  /** With `isDryRun` it only finds out where the files would go. */
+  /** Copies all files. With `isDryRun`, it only determines their target repositories. */
   async copy(isDryRun: boolean): Promise<Failure | undefined> {
     const { source, report, progress } = this.#parts
     progress.begin('listing')
@@ -51,24 +56,29 @@ export class ImportRun {
       return fileFailure(`the file list cannot be written to ${tmpdir()}`, error)
     }
     progress.begin('copying')
-    const note = (finding: LeftOut | Skipped) =>
-      'skipped' in finding ? report.skip(finding) : report.add(finding, { missing: finding.why })
-    source.leftOut?.forEach(note)
+    const onNotImported = (finding: LeftOut | Skipped) => {
+      if ('skipped' in finding) report.skip(finding)
+      else report.add(finding, { missing: finding.why })
+    }
+    source.leftOut?.forEach(onNotImported)
     this.#isCopying = true
     const filesMax = source.isLocal ? LOCAL_FILES_MAX : UPLOADS_MAX
-    const failure = await forEachFile(source.findings(), filesMax, note, async (file) => {
-      const taken = await this.#take(file, isDryRun)
-      if (!taken.ok) return taken
-      if ('skipped' in taken.value) report.skip(taken.value)
-      else report.add(file, taken.value)
+    const failure = await forEachFile(source.findings(), filesMax, onNotImported, async (file) => {
+      const outcome = await this.#importFile(file, isDryRun)
+      if (!outcome.ok) return outcome
+      if ('skipped' in outcome.value) report.skip(outcome.value)
+      else report.add(file, outcome.value)
       if (progress.total === undefined && report.files === COUNT_AFTER_FILES) void this.#count()
-      return taken
+      return outcome
     })
     this.#isCopying = false
     return failure
   }
 
-  /** `findings` are those of the source as it is now, with what was deployed during the copy. */
+  /**
+   * Compares the source with Aether. `findings` should be current, so that they include files
+   * deployed during the copy.
+   */
   async compare(findings: AsyncIterable<Finding>): Promise<Failure | undefined> {
     const { server, source, copies, targets, upload, report, progress, isAccepted } = this.#parts
     const comparison = new Comparison()
@@ -76,12 +86,12 @@ export class ImportRun {
     progress.begin('comparing')
     progress.total = report.files
     let done = 0
-    const note = (finding: LeftOut | Skipped) => {
+    const onNotImported = (finding: LeftOut | Skipped) => {
       if ('skipped' in finding) return
       comparison.add({ file: finding.place, why: finding.why }, isAccepted(finding.place))
     }
-    source.leftOut?.forEach(note)
-    const failure = await forEachFile(findings, UPLOADS_MAX, note, async (found) => {
+    source.leftOut?.forEach(onNotImported)
+    const failure = await forEachFile(findings, UPLOADS_MAX, onNotImported, async (found) => {
       const { file } = await copies.sort(found)
       const target = targets.of(file)
       done += 1
@@ -105,22 +115,22 @@ export class ImportRun {
     return undefined
   }
 
-  async #take(found: SourceFile, isDryRun: boolean): Promise<Result<Taken, Failure>> {
+  async #importFile(found: SourceFile, isDryRun: boolean): Promise<Result<Taken, Failure>> {
     const { copies, targets, upload } = this.#parts
-    const sorted = await this.#asking(() => copies.sort(found))
+    const classified = await this.#limitLookups(() => copies.sort(found))
     if (isDryRun) {
-      const named = checkPath(found.path)
-      if (!named.ok) return ok({ missing: named.error.detail })
-      const target = targets.of(sorted.file)
+      const validPath = checkPath(found.path)
+      if (!validPath.ok) return ok({ missing: validPath.error.detail })
+      const target = targets.of(classified.file)
       return ok('missing' in target ? target : { ...target, isNew: true, sizeBytes: 0 })
     }
-    const taken = await upload.take(sorted.file)
-    if (!taken.ok || !('repository' in taken.value)) return taken
-    const removed = await this.#asking(() => copies.removeEarlier(sorted))
-    return removed.ok ? taken : removed
+    const outcome = await upload.take(classified.file)
+    if (!outcome.ok || !('repository' in outcome.value)) return outcome
+    const removed = await this.#limitLookups(() => copies.removeEarlier(classified))
+    return removed.ok ? outcome : removed
   }
 
-  /** Runs beside the copy, and gives up when that ends first. */
+  /** Counts the source files for the progress display. Stops if the copy finishes first. */
   async #count(): Promise<void> {
     let total = 0
     for await (const finding of this.#parts.source.findings()) {
@@ -132,49 +142,51 @@ export class ImportRun {
 }
 
 /**
- * Works on many files at once, and on the metadata of a directory after all files in it. The copies
- * of a proxy are stored before the next repository begins, since a deploy claims a group of which
- * there are none. Ends with the failure that stopped it, if one did.
+ * Processes up to `filesMax` files concurrently, and returns the failure that stopped it, if any.
+ *
+ * A directory's metadata is processed after all files in that directory. A proxy's cached files are
+ * finished before the next repository starts, because a deploy claims its groupId unless that
+ * groupId has cached files.
  */
 async function forEachFile(
   findings: AsyncIterable<Finding>,
   filesMax: number,
-  note: (finding: LeftOut | Skipped) => void,
+  onNotImported: (finding: LeftOut | Skipped) => void,
   work: (file: SourceFile) => Promise<Result<unknown, Failure>>,
 ): Promise<Failure | undefined> {
-  const underWay = new Map<Promise<void>, string>()
-  let next = Promise.withResolvers<void>()
+  const inFlight = new Map<Promise<void>, string>()
+  let slotFreed = Promise.withResolvers<void>()
   let failure: Failure | undefined
   let last: SourceFile | undefined
   const run = async (file: SourceFile) => {
     const { path } = file
     if (path.endsWith(METADATA_FILE)) {
       const directory = path.slice(0, -METADATA_FILE.length)
-      const inside = [...underWay].filter(([, other]) => other.startsWith(directory))
+      const inside = [...inFlight].filter(([, other]) => other.startsWith(directory))
       await Promise.all(inside.map(([done]) => done))
     }
-    const worked = failure === undefined ? await work(file) : err(failure)
-    if (!worked.ok) failure ??= worked.error
+    const result = failure === undefined ? await work(file) : err(failure)
+    if (!result.ok) failure ??= result.error
   }
   for await (const finding of findings) {
     if (failure !== undefined) break
     if (!('path' in finding)) {
-      note(finding)
+      onNotImported(finding)
       continue
     }
     if (last?.repository !== finding.repository && mayBeCopy(last))
-      await Promise.all(underWay.keys())
+      await Promise.all(inFlight.keys())
     last = finding
     const done = run(finding).finally(() => {
-      underWay.delete(done)
-      next.resolve()
+      inFlight.delete(done)
+      slotFreed.resolve()
     })
-    underWay.set(done, finding.path)
-    while (underWay.size >= filesMax) {
-      await next.promise
-      next = Promise.withResolvers()
+    inFlight.set(done, finding.path)
+    while (inFlight.size >= filesMax) {
+      await slotFreed.promise
+      slotFreed = Promise.withResolvers()
     }
   }
-  await Promise.all(underWay.keys())
+  await Promise.all(inFlight.keys())
   return failure
 }

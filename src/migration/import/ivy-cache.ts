@@ -1,13 +1,11 @@
 import type { Child, FileTree } from './file-tree.ts'
 
-/** `~/.ivy2`, its `cache`, an organisation, a module. */
+/** Maximum search depth: from `~/.ivy2` through `cache` and an organisation to a module. */
 const DEPTH_MAX = 3
 
 const SAMPLES_MAX = 2
 
-/**
- * Whether the tree is the cache of Ivy or of an old sbt, where each module has `ivydata-` files.
- */
+/** Reports whether the tree is the cache of Ivy or an old sbt, by looking for `ivydata-` files. */
 export async function isIvyCache<At>(
   tree: FileTree<At>,
   directory: Child<At> = tree.root,
@@ -15,7 +13,8 @@ export async function isIvyCache<At>(
 ): Promise<boolean> {
   const { directories, files } = await tree.list(directory)
   if (files.some(({ name }) => /^ivydata-.+\.properties$/.test(name))) return true
-  for (const child of depth < DEPTH_MAX ? directories.slice(0, SAMPLES_MAX) : []) {
+  if (depth >= DEPTH_MAX) return false
+  for (const child of directories.slice(0, SAMPLES_MAX)) {
     if (await isIvyCache(tree, child, depth + 1)) return true
   }
   return false

@@ -5,15 +5,17 @@ import { decodeUserText } from '../../base/user-text.ts'
 import { type Failure, fileFailure } from '../../client/failure.ts'
 import { plain } from '../../client/plain.ts'
 
-/** A file that is not taken, as it is printed, and as `--accept-leftovers` reads it. */
+/**
+ * Formats the line for a file that was not imported. `--accept-leftovers` reads the same format.
+ */
 export function leftoverLine(place: string, why: string): string {
   return `${plain(place)}: ${plain(why)}`
 }
 
-/** Whether the file at this place may stay behind. */
+/** Reports whether the user has accepted that the file at this path or URL is not imported. */
 export type IsAccepted = (place: string) => boolean
 
-/** Reads the file of `--accept-leftovers`. A line names a place, with its reason or without. */
+/** Reads the `--accept-leftovers` file. Each line has a path or URL, and optionally a reason. */
 export async function readAccepted(
   path: string | undefined,
   cwd: string,
@@ -23,7 +25,7 @@ export async function readAccepted(
   if (!bytes.ok) return err(fileFailure(path, bytes.error))
   const places = new Set<string>()
   for (const line of decodeUserText(bytes.value).split(/\r?\n/)) {
-    // A place may have the separator in its name.
+    // A path may itself contain the separator, so accept every possible split of the line.
     for (const { index } of line.matchAll(/: |\s*$/g)) places.add(line.slice(0, index))
   }
   return ok((place) => places.has(plain(place)))

@@ -11,37 +11,45 @@ import type { LeftOut, Opened, Origin, Summary } from './source.ts'
 import type { Position } from './tree.ts'
 
 /**
- * Where a directory is listed, and where its files are: Nexus has two addresses for them. A file
- * has only the second.
+ * URLs of a directory's listing and of its files, which differ on Nexus. For a file, only `files`
+ * is used.
  */
-type At = {
+type ListingAddress = {
   readonly listing: string
   readonly files: string
   readonly depth: number
-  /** The listing is Reposilite's JSON. */
+  /** Whether the listing is Reposilite's JSON instead of HTML. */
   readonly isDetails?: boolean
-  /** A request for metadata would make the server ask its upstreams for that name. */
+  /**
+   * Whether to skip metadata, because requesting it would leak the name to the server's upstreams.
+   */
   readonly skipsMetadata?: boolean
 }
 
 type Repositories = {
-  readonly positions: readonly Position<At>[]
+  readonly positions: readonly Position<ListingAddress>[]
   readonly leftOut: readonly LeftOut[]
-  /** Raw repositories that were not asked for. */
+  /** URLs of the raw and generic repositories that were not requested. */
   readonly others: readonly string[]
 }
 
-/** No group is nested deeper, but some servers show a directory in itself for ever. */
+/**
+ * Maximum directory depth. No groupId is deeper, but some servers list a directory inside itself.
+ */
 const DEPTH_MAX = 50
 
-/** The files below a server's address, found by the links in its listings. */
-export class ListingTree implements FileTree<At> {
-  readonly root: Child<At>
+/** A file tree on an HTTP server, discovered by following the links in directory listings. */
+export class ListingTree implements FileTree<ListingAddress> {
+  readonly root: Child<ListingAddress>
   readonly remote: RemoteServer
 
   readonly #catalog: readonly Cataloged[]
 
-  private constructor(remote: RemoteServer, root: Child<At>, catalog: readonly Cataloged[]) {
+  private constructor(
+    remote: RemoteServer,
+    root: Child<ListingAddress>,
+    catalog: readonly Cataloged[],
+  ) {
     this.remote = remote
     this.root = root
     this.#catalog = catalog
@@ -54,29 +62,31 @@ export class ListingTree implements FileTree<At> {
   ): Promise<Result<ListingTree, Failure>> {
     const url = URL.parse(from)
     if (url === null || url.search !== '' || url.username !== '') {
-      return err(badUsage('the URL must be a plain address, without credentials or a query', LOGIN))
+      return err(
+        badUsage('the URL must be a plain address, without credentials or a query', LOGIN_HINT),
+      )
     }
     const address = url.href.replace(/\/*$/, '/')
     const remote = signedIn ?? new RemoteServer(await netrcAuthorization(url.hostname, env), env)
     try {
-      // The address of a server that has a catalog may lead on to its user interface.
+      // Check for a catalog first, because such a server's base URL may redirect to its web UI.
       const catalog = await catalogAt(address, remote)
       const root = catalog.length > 0 ? rootAt(address) : await directoryAt(address, remote)
       return ok(new ListingTree(remote, root, catalog))
     } catch (error) {
-      return err(refused(`${address}: ${errorMessage(error)}`, LOGIN))
+      return err(refused(`${address}: ${errorMessage(error)}`, LOGIN_HINT))
     }
   }
 
   /**
-   * The repositories that the server itself lists, or the `wanted` ones of them. Undefined when the
-   * address is that of one repository.
+   * Returns the repositories in the server's catalog, limited to `wanted` if given. Returns
+   * undefined if the URL points to a single repository.
    */
   async repositories(wanted?: readonly string[]): Promise<Repositories | undefined> {
     const found = this.#catalog
     if (found.length === 0 && wanted === undefined) return undefined
     const rootUrl = this.root.at.files
-    const positions: Position<At>[] = []
+    const positions: Position<ListingAddress>[] = []
     const leftOut = (wanted ?? [])
       .filter((name) => !found.some((each) => each.name === name))
       .map((name) => ({
@@ -86,15 +96,19 @@ export class ListingTree implements FileTree<At> {
     const settings = found[0]?.details && this.remote.read(rootUrl + REPOSILITE_SETTINGS)
     const mirrors = mirrorsIn(settings ? await settings.catch(() => undefined) : undefined)
     for (const { name, path, origin, plainFormat, details } of found) {
-      if (!(wanted?.includes(name) ?? plainFormat === undefined)) continue
+      const isWanted = wanted === undefined ? plainFormat === undefined : wanted.includes(name)
+      if (!isWanted) continue
       const skipsMetadata = mirrors.get(name)?.length !== 0
       try {
-        const ofReposilite = { listing: rootUrl + details, isDetails: true, skipsMetadata }
-        const known =
-          plainFormat === 'raw' ? { listing: browseUrl(rootUrl, name) } : details && ofReposilite
-        const directory = known
-          ? rootAt(rootUrl + path, known)
-          : await directoryAt(rootUrl + path, this.remote)
+        const url = rootUrl + path
+        let directory: Child<ListingAddress>
+        if (plainFormat === 'raw') {
+          directory = rootAt(url, { listing: browseUrl(rootUrl, name) })
+        } else if (details) {
+          directory = rootAt(url, { listing: rootUrl + details, isDetails: true, skipsMetadata })
+        } else {
+          directory = await directoryAt(url, this.remote)
+        }
         positions.push({ repository: name, directory, path: [], origin })
       } catch (error) {
         leftOut.push({ place: rootUrl + path, why: errorMessage(error) })
@@ -106,15 +120,18 @@ export class ListingTree implements FileTree<At> {
     return { positions, leftOut, others }
   }
 
-  /** Undefined unless the position is the root of a repository of Nexus 3. */
-  nexusRepositoryAt({ directory: { at }, origin }: Position<At>): NexusRepository | undefined {
+  /** Returns the Nexus 3 repository whose root is the position, if any. */
+  nexusRepositoryAt({
+    directory: { at },
+    origin,
+  }: Position<ListingAddress>): NexusRepository | undefined {
     return at.listing === at.files ? undefined : nexusRepositoryAt(at.files, origin)
   }
 
-  async list({ place, at }: Child<At>): Promise<Listed<At>> {
+  async list({ place, at }: Child<ListingAddress>): Promise<Listed<ListingAddress>> {
     const leftOut: LeftOut[] = []
-    const directories = new Map<string, Child<At>>()
-    const files = new Map<string, Child<At>>()
+    const directories = new Map<string, Child<ListingAddress>>()
+    const files = new Map<string, Child<ListingAddress>>()
     try {
       const body = await this.remote.read(at.listing)
       if (body.includes('There may be additional items to display')) {
@@ -123,7 +140,10 @@ export class ListingTree implements FileTree<At> {
           why: 'Nexus returns an incomplete listing: import a copy of its blob store instead',
         })
       }
-      for (const child of at.isDetails ? inDetails(body, place, at) : inPage(body, place, at)) {
+      const children = at.isDetails
+        ? parseJsonListing(body, place, at)
+        : parseHtmlListing(body, place, at)
+      for (const child of children) {
         if (child.place.endsWith('/')) directories.set(child.name, child)
         else files.set(child.name, child)
       }
@@ -137,10 +157,10 @@ export class ListingTree implements FileTree<At> {
       })
       directories.clear()
     }
-    return { directories: sorted(directories), files: sorted(files), leftOut }
+    return { directories: sortedByName(directories), files: sortedByName(files), leftOut }
   }
 
-  async read({ at }: Child<At>, bytesMax: number): Promise<Uint8Array | undefined> {
+  async read({ at }: Child<ListingAddress>, bytesMax: number): Promise<Uint8Array | undefined> {
     try {
       const bytes = await this.remote.read(at.files)
       return bytes.length > bytesMax ? undefined : bytes
@@ -149,23 +169,25 @@ export class ListingTree implements FileTree<At> {
     }
   }
 
-  open({ at }: Child<At>): Promise<Opened> {
+  open({ at }: Child<ListingAddress>): Promise<Opened> {
     return this.remote.open(at.files)
   }
 
-  summary({ at }: Child<At>): Promise<Summary> {
+  summary({ at }: Child<ListingAddress>): Promise<Summary> {
     return this.remote.summary(at.files)
   }
 }
 
-const LOGIN =
+const LOGIN_HINT =
   'If the server requires a password, add this line to ~/.netrc: machine <host> login <name> password <password>'
 
 const NEXUS_LISTING = /\/service\/rest\/repository\/browse\/[^/]+\/$/
 
-/** Empty when the address is not that of a server which lists its repositories. */
+/**
+ * Returns the repositories in the catalog at `address`, or an empty list if there is no catalog.
+ */
 async function catalogAt(address: string, remote: RemoteServer): Promise<readonly Cataloged[]> {
-  // A proxy would pass these paths on to its upstream.
+  // Do not probe inside a repository: a proxy would forward the requests to its upstream.
   if (nexusRepositoryAt(address) !== undefined) return []
   for (const { path, read } of CATALOGS) {
     const { status, body } = await remote.ask(address + path)
@@ -184,15 +206,20 @@ function browseUrl(rootUrl: string, repository: string): string {
   return `${rootUrl}service/rest/repository/browse/${repository}/`
 }
 
-function rootAt(address: string, more: Partial<At> = {}): Child<At> {
-  return { name: '', place: address, at: { listing: address, files: address, depth: 0, ...more } }
+function rootAt(address: string, overrides: Partial<ListingAddress> = {}): Child<ListingAddress> {
+  return {
+    name: '',
+    place: address,
+    at: { listing: address, files: address, depth: 0, ...overrides },
+  }
 }
 
 /**
- * At the address of a Maven repository Nexus has only a link to its listing. A raw one has its
- * `index.html` there, or nothing.
+ * Returns the root directory at `address`. Nexus lists files at a separate URL: a Maven
+ * repository's own URL only links to that listing, and a raw repository's URL serves its
+ * `index.html` or nothing.
  */
-async function directoryAt(address: string, remote: RemoteServer): Promise<Child<At>> {
+async function directoryAt(address: string, remote: RemoteServer): Promise<Child<ListingAddress>> {
   const page = await remote.read(address).then(ok, err)
   const listing = page.ok && linksIn(page.value, address).find((link) => NEXUS_LISTING.test(link))
   if (listing) return rootAt(address, { listing })
@@ -204,42 +231,60 @@ async function directoryAt(address: string, remote: RemoteServer): Promise<Child
   return rootAt(address)
 }
 
-function inPage(page: Buffer, around: string, at: At): readonly Child<At>[] {
-  return linksIn(page, at.listing).flatMap((link) => childAt(link, around, at) ?? [])
+function parseHtmlListing(
+  page: Buffer,
+  parentPlace: string,
+  at: ListingAddress,
+): readonly Child<ListingAddress>[] {
+  return linksIn(page, at.listing).flatMap((link) => childAt(link, parentPlace, at) ?? [])
 }
 
-function inDetails(details: Buffer, around: string, at: At): readonly Child<At>[] {
+function parseJsonListing(
+  details: Buffer,
+  parentPlace: string,
+  at: ListingAddress,
+): readonly Child<ListingAddress>[] {
   return itemsOf(details).flatMap(({ name, type }) => {
     if (name === undefined || (at.skipsMetadata && name.startsWith(METADATA_FILE))) return []
-    const [encoded, slash] = [encodePath(name), type === 'DIRECTORY' ? '/' : '']
-    const [listing, files] = [`${at.listing}/${encoded}`, at.files + encoded + slash]
+    const encoded = encodePath(name)
+    const slash = type === 'DIRECTORY' ? '/' : ''
+    const listing = `${at.listing}/${encoded}`
+    const files = at.files + encoded + slash
     const below = { ...at, listing, files, depth: at.depth + 1 }
-    return { name: name.normalize('NFC'), place: around + name + slash, at: below }
+    return { name: name.normalize('NFC'), place: parentPlace + name + slash, at: below }
   })
 }
 
-/** The absolute addresses of all links, without those that sort a listing. */
+/**
+ * Returns the absolute URLs of a page's links, except links with a query or fragment (sort links).
+ */
 function linksIn(page: Buffer, base: string): readonly string[] {
-  return [
-    ...String(page).matchAll(/<a\s[^>]*?href\s*=\s*(?:"([^"]*)"|'([^']*)'|([^\s>]+))/gi),
-  ].flatMap(([, double, single, bare]) => {
+  const anchors = String(page).matchAll(/<a\s[^>]*?href\s*=\s*(?:"([^"]*)"|'([^']*)'|([^\s>]+))/gi)
+  return [...anchors].flatMap(([, double, single, bare]) => {
     const href = (double ?? single ?? bare ?? '').replaceAll('&amp;', '&').replaceAll('&#x27;', "'")
     const url = URL.parse(href, base)
     return url === null || url.search !== '' || url.hash !== '' ? [] : [url.href]
   })
 }
 
-/** What a link means in the listing of a directory; undefined when it leads elsewhere. */
-function childAt(link: string, around: string, at: At): Child<At> | undefined {
+/**
+ * Converts a link in a listing to a directory entry. Returns undefined if it is no direct child.
+ */
+function childAt(
+  link: string,
+  parentPlace: string,
+  at: ListingAddress,
+): Child<ListingAddress> | undefined {
   const base = [at.listing, at.files].find((each) => link.startsWith(each))
   const [, encoded, slash = ''] = /^([^/]+)(\/?)$/.exec(link.slice(base?.length)) ?? []
   if (base === undefined || encoded === undefined) return undefined
-  const name = decoded(encoded)
-  const [listing = '', files = ''] = [at.listing, at.files].map((each) => each + encoded + slash)
-  return { name, place: around + name + slash, at: { listing, files, depth: at.depth + 1 } }
+  const name = decodeSegment(encoded)
+  const listing = at.listing + encoded + slash
+  const files = at.files + encoded + slash
+  return { name, place: parentPlace + name + slash, at: { listing, files, depth: at.depth + 1 } }
 }
 
-function decoded(segment: string): string {
+function decodeSegment(segment: string): string {
   try {
     return decodeURIComponent(segment).normalize('NFC')
   } catch {
@@ -247,6 +292,8 @@ function decoded(segment: string): string {
   }
 }
 
-function sorted(children: ReadonlyMap<string, Child<At>>): readonly Child<At>[] {
+function sortedByName(
+  children: ReadonlyMap<string, Child<ListingAddress>>,
+): readonly Child<ListingAddress>[] {
   return [...children.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
 }

@@ -1,4 +1,4 @@
-/** The files of a running Nexus 3, from its API, which has their checksums and their history. */
+/** Lists the files of a running Nexus 3 through its assets API, with checksums and history. */
 import * as z from 'zod/mini'
 import { concurrently } from '../../base/concurrently.ts'
 import { errorMessage } from '../../base/text.ts'
@@ -9,7 +9,7 @@ import { REQUESTS_MAX, type RemoteServer, WHOLE_BYTES_MAX } from './remote-serve
 import type { Finding, LeftOut, Origin, Source, SourceFile } from './source.ts'
 import { Spool } from './spool.ts'
 
-/** A repository of a Nexus. Both addresses end with a slash. */
+/** A Nexus repository. Both URLs end with a slash. */
 export type NexusRepository = {
   readonly name: string
   readonly rootUrl: string
@@ -17,7 +17,9 @@ export type NexusRepository = {
   readonly origin: Origin
 }
 
-/** Older versions lack all but the path. `lastDownloaded` is null for "never". */
+/**
+ * A file in the assets API. Older versions send only `path`. A null `lastDownloaded` means never.
+ */
 const Asset = z.object({
   path: z.string(),
   format: z.nullish(z.string()),
@@ -32,10 +34,13 @@ type Asset = z.output<typeof Asset>
 
 const Page = z.object({ items: z.array(Asset), continuationToken: z.nullish(z.string()) })
 
-/** `token` asks for this page again. */
-type Listed = { readonly assets: readonly Asset[]; readonly token: string | undefined }
+/** One page of assets. `token` is the continuation token that requests this page again. */
+type AssetPage = { readonly assets: readonly Asset[]; readonly token: string | undefined }
 
-/** Whether the server lists the assets of this repository, and with `format` that it has some. */
+/**
+ * Reports whether the assets API works for the repository. With `format`, the repository must also
+ * contain assets of that format.
+ */
 export async function hasAssets(
   remote: RemoteServer,
   repository: NexusRepository,
@@ -46,8 +51,9 @@ export async function hasAssets(
 }
 
 /**
- * Lists all assets into temporary files before the first is copied. That gives their number, puts
- * the metadata last, and reads each last download before our own download replaces it.
+ * Lists all assets into temporary files before the copy starts. This provides the total count,
+ * allows metadata to be copied last, and captures each last download time before the import's own
+ * download overwrites it.
  */
 export class NexusAssets implements Pick<Source, 'findings' | 'list' | 'findAgain' | 'close'> {
   readonly #lists: readonly AssetList[]
@@ -73,11 +79,11 @@ export class NexusAssets implements Pick<Source, 'findings' | 'list' | 'findAgai
 
   async #listAll(onListed: (files: number) => void): Promise<number> {
     let count = 0
-    const note = () => {
+    const countAsset = () => {
       count += 1
       onListed(count)
     }
-    await concurrently(this.#lists, REQUESTS_MAX, (list) => list.read(note))
+    await concurrently(this.#lists, REQUESTS_MAX, (list) => list.read(countAsset))
     return count
   }
 
@@ -94,32 +100,34 @@ class AssetList {
   readonly #remote: RemoteServer
   readonly #repository: NexusRepository
   /** The URLs of all listed files outside Maven's layout. */
-  readonly #others: BloomFilter
+  readonly #pathsOutsideLayout: BloomFilter
   readonly #files = new Spool<Asset>()
   readonly #metadata = new Spool<Asset>()
   /** The paths of the checksum files outside Maven's layout. */
   readonly #checksums = new Spool<string>()
-  #last: Listed | LeftOut = { assets: [], token: undefined }
+  #lastPage: AssetPage | LeftOut = { assets: [], token: undefined }
 
   constructor(remote: RemoteServer, repository: NexusRepository, others: BloomFilter) {
     this.#remote = remote
     this.#repository = repository
-    this.#others = others
+    this.#pathsOutsideLayout = others
   }
 
   async read(onListed: () => void): Promise<void> {
     const { url, origin } = this.#repository
     for await (const page of pagesOf(this.#remote, this.#repository)) {
-      this.#last = page
-      for (const asset of 'assets' in page ? page.assets : []) {
+      this.#lastPage = page
+      if (!('assets' in page)) continue
+      for (const asset of page.assets) {
         const path = pathOf(asset)
-        const isOther = parseLayout(checksumExtension(path)?.target ?? path).kind === 'other'
-        if (isOther) this.#others.add(url + path)
+        const targetPath = checksumExtension(path)?.target ?? path
+        const isOutsideLayout = parseLayout(targetPath).kind === 'other'
+        if (isOutsideLayout) this.#pathsOutsideLayout.add(url + path)
         if (isWanted(asset)) {
           const spool = path.endsWith(METADATA_FILE) ? this.#metadata : this.#files
           spool.add(asset)
           onListed()
-        } else if (isOther && typeof origin !== 'object' && !isOfNexus(path)) {
+        } else if (isOutsideLayout && typeof origin !== 'object' && !isNexusInternal(path)) {
           this.#checksums.add(path)
         }
       }
@@ -133,20 +141,23 @@ class AssetList {
     }
     for await (const path of this.#checksums.values()) {
       const target = checksumExtension(path)?.target
-      if (this.#others.has(url + target)) continue
+      if (this.#pathsOutsideLayout.has(url + target)) continue
       yield {
         place: url + encodePath(path),
         why: `it is a checksum for ${target}, which is missing`,
       }
     }
-    if ('why' in this.#last) yield this.#last
+    if ('why' in this.#lastPage) yield this.#lastPage
   }
 
-  /** Nexus lists assets in the order of their creation, so new ones follow the last page. */
+  /**
+   * Yields the assets created since `read`. Nexus lists assets in creation order, so listing
+   * resumes at the last page.
+   */
   async *newFindings(): AsyncGenerator<Finding> {
-    if ('why' in this.#last) return
-    const known = new Set(this.#last.assets.map(({ path }) => path))
-    for await (const page of pagesOf(this.#remote, this.#repository, this.#last.token)) {
+    if ('why' in this.#lastPage) return
+    const known = new Set(this.#lastPage.assets.map(({ path }) => path))
+    for await (const page of pagesOf(this.#remote, this.#repository, this.#lastPage.token)) {
       if ('why' in page) return yield page
       for (const asset of page.assets.filter((it) => isWanted(it) && !known.has(it.path))) {
         yield fileOf(this.#remote, this.#repository, asset)
@@ -159,12 +170,12 @@ class AssetList {
   }
 }
 
-/** A failure is the last page. */
+/** Yields the pages of a repository's assets. An error is yielded as a final `LeftOut`. */
 async function* pagesOf(
   remote: RemoteServer,
   { name, rootUrl, url }: NexusRepository,
   first?: string,
-): AsyncGenerator<Listed | LeftOut> {
+): AsyncGenerator<AssetPage | LeftOut> {
   let token = first
   try {
     do {
@@ -187,25 +198,25 @@ function pathOf({ path }: Asset): string {
   return path.replace(/^\/+/, '')
 }
 
-/** Such as its indexes. */
-function isOfNexus(path: string): boolean {
+/** Reports whether a path is internal to Nexus, such as an index. */
+function isNexusInternal(path: string): boolean {
   return isHousekeepingFile(path.split('/')[0] ?? '')
 }
 
-/** This server makes its own checksums and indexes. */
+/** Reports whether an asset should be copied. Aether generates its own checksums and indexes. */
 function isWanted(asset: Asset): boolean {
-  return checksumExtension(asset.path) === undefined && !isOfNexus(pathOf(asset))
+  return checksumExtension(asset.path) === undefined && !isNexusInternal(pathOf(asset))
 }
 
 function fileOf(remote: RemoteServer, repository: NexusRepository, asset: Asset): SourceFile {
   const { name, origin } = repository
-  const given = pathOf(asset)
-  const url = repository.url + encodePath(given)
+  const assetPath = pathOf(asset)
+  const url = repository.url + encodePath(assetPath)
   const sizeBytes = asset.fileSize ?? 0
-  // Metadata changes with each deploy, and a proxy refreshes it when it is asked for it.
-  const sha1 = given.endsWith(METADATA_FILE) ? undefined : asset.checksum?.sha1
+  // Ignore the listed checksum of metadata, which changes on each deploy or proxy refresh.
+  const sha1 = assetPath.endsWith(METADATA_FILE) ? undefined : asset.checksum?.sha1
   const sum = sha1 === undefined ? undefined : ({ algorithm: 'sha1', value: sha1 } as const)
-  // Clean-up policies go by the later one.
+  // Nexus cleanup policies use the later of the two times.
   const storedMs = Math.max(timeOf(asset.lastModified), timeOf(asset.blobCreated)) || undefined
   const history = {
     deployedMs: storedMs,
@@ -214,7 +225,7 @@ function fileOf(remote: RemoteServer, repository: NexusRepository, asset: Asset)
   }
   return {
     repository: name,
-    path: given.normalize('NFC'),
+    path: assetPath.normalize('NFC'),
     origin,
     place: url,
     history: async () => history,

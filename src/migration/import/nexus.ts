@@ -5,33 +5,34 @@ import { millisecondsIn } from './history.ts'
 import type { Finding, SourceFile } from './source.ts'
 
 /**
- * Where blobs are, from a blob store, from the directory of all stores, or from the data directory
- * of Nexus. Below `content` each blob has its bytes in `<id>.bytes` and what is known of it in
- * `<id>.properties`, in directories by hash (`vol-01/chap-02`) or by time (`2025/02/04/13/45`), as
- * the source of Nexus 3 writes them (FileBlobStore, BlobAttributesSupport, and two
- * LocationStrategies).
+ * Paths to a blob store's `content` directory, starting from that directory, from a blob store,
+ * from the directory of all stores, or from the Nexus data directory.
+ *
+ * Each blob consists of `<id>.bytes` and `<id>.properties`, in subdirectories by hash
+ * (`vol-01/chap-02`) or by time (`2025/02/04/13/45`). See FileBlobStore, BlobAttributesSupport and
+ * the two LocationStrategy classes in the Nexus 3 source.
  */
-const WAYS = [[], [/^content$/], [/./, /^content$/], [/^blobs$/, /./, /^content$/]]
+const CONTENT_PATHS = [[], [/^content$/], [/./, /^content$/], [/^blobs$/, /./, /^content$/]]
 
-const BLOBS = /^(?:vol-\d\d|20\d\d)$/
+const BLOB_DIRECTORY = /^(?:vol-\d\d|20\d\d)$/
 
-/** Uploads under way, and files that belong to no repository. */
-const NOT_BLOBS: ReadonlySet<string> = new Set(['tmp', 'directpath'])
+/** Directories with uploads in progress, and with files that belong to no repository. */
+const IGNORED_DIRECTORIES: ReadonlySet<string> = new Set(['tmp', 'directpath'])
 
-/** Such a file has some dozen lines. */
+/** Maximum size of a blob's properties file, which normally has a few dozen lines. */
 const PROPERTIES_BYTES_MAX = 1_024 * 1_024
 
-/** Descriptions that are read concurrently. */
-const READ_MAX = 32
+/** Maximum properties files read concurrently. */
+const CONCURRENT_READS_MAX = 32
 
-/** The `content` of all blob stores; none when the tree is something else. */
+/** Returns the `content` directory of each Nexus blob store in the tree. */
 export async function blobStoresIn<At>(tree: FileTree<At>): Promise<readonly Child<At>[]> {
   const found: Child<At>[] = []
-  for (const way of WAYS) {
+  for (const contentPath of CONTENT_PATHS) {
     let reached = [tree.root]
-    for (const name of way) reached = await childrenOf(tree, reached, name)
+    for (const name of contentPath) reached = await childrenOf(tree, reached, name)
     for (const each of reached) {
-      if ((await childrenOf(tree, [each], BLOBS)).length > 0) found.push(each)
+      if ((await childrenOf(tree, [each], BLOB_DIRECTORY)).length > 0) found.push(each)
     }
   }
   return found
@@ -46,7 +47,9 @@ async function childrenOf<At>(
   return listed.flatMap(({ directories }) => directories.filter((each) => name.test(each.name)))
 }
 
-/** The files of all repositories, as far as they are not deleted; metadata comes last. */
+/**
+ * Yields the files of all repositories in the blob stores, except deleted files. Metadata is last.
+ */
 export async function* blobsIn<At>(
   tree: FileTree<At>,
   stores: readonly Child<At>[],
@@ -65,30 +68,36 @@ async function* blobsBelow<At>(tree: FileTree<At>, directory: Child<At>): AsyncG
   const { directories, files, leftOut } = await tree.list(directory)
   yield* leftOut
   for (const child of directories) {
-    if (!NOT_BLOBS.has(child.name)) yield* blobsBelow(tree, child)
+    if (!IGNORED_DIRECTORIES.has(child.name)) yield* blobsBelow(tree, child)
   }
-  const bytes = new Map(files.map((file) => [file.name, file]))
-  const described = files.filter(({ name }) => name.endsWith('.properties'))
-  for (let at = 0; at < described.length; at += READ_MAX) {
-    const some = described.slice(at, at + READ_MAX)
-    const read = some.map((file) => blobOf(tree, file, bytes))
-    for (const found of await Promise.all(read)) if (found !== undefined) yield found
+  const filesByName = new Map(files.map((file) => [file.name, file]))
+  const propertiesFiles = files.filter(({ name }) => name.endsWith('.properties'))
+  for (let at = 0; at < propertiesFiles.length; at += CONCURRENT_READS_MAX) {
+    const batch = propertiesFiles.slice(at, at + CONCURRENT_READS_MAX)
+    const blobs = await Promise.all(batch.map((file) => blobOf(tree, file, filesByName)))
+    for (const found of blobs) {
+      if (found !== undefined) yield found
+    }
   }
 }
 
-/** Undefined for a deleted blob and for a checksum, which the server computes. */
+/**
+ * Reads a blob's properties. Returns undefined for deleted blobs, and for checksum files, which
+ * Aether computes itself.
+ */
 async function blobOf<At>(
   tree: FileTree<At>,
-  description: Child<At>,
+  propertiesFile: Child<At>,
   files: ReadonlyMap<string, Child<At>>,
 ): Promise<Finding | undefined> {
-  const { place, name } = description
-  const text = await tree.read(description, PROPERTIES_BYTES_MAX)
+  const { place, name } = propertiesFile
+  const text = await tree.read(propertiesFile, PROPERTIES_BYTES_MAX)
   if (text === undefined) return { place, why: 'it cannot be read' }
-  const known = parseProperties(text)
-  const path = known.get('@BlobStore.blob-name')?.replace(/^\/+/, '')
-  const repository = known.get('@Bucket.repo-name')
-  if (known.has('deleted') || (path !== undefined && checksumExtension(path) !== undefined)) return
+  const properties = parseProperties(text)
+  const path = properties.get('@BlobStore.blob-name')?.replace(/^\/+/, '')
+  const repository = properties.get('@Bucket.repo-name')
+  if (properties.has('deleted')) return undefined
+  if (path !== undefined && checksumExtension(path) !== undefined) return undefined
   if (path === undefined || repository === undefined) {
     return {
       place,
@@ -98,7 +107,7 @@ async function blobOf<At>(
   const bytes = files.get(name.replace(/properties$/, 'bytes'))
   if (bytes === undefined)
     return { place, why: `the contents of ${repository}/${path} are missing` }
-  const value = known.get('sha1')
+  const value = properties.get('sha1')
   const open: SourceFile['open'] = async () => {
     const sum = value === undefined ? undefined : ({ algorithm: 'sha1', value } as const)
     return { ...(await tree.open(bytes)), sum }
@@ -110,8 +119,8 @@ async function blobOf<At>(
     place: `${repository}/${path} (${bytes.place})`,
     open,
     history: async () => ({
-      deployedMs: millisecondsIn(known.get('creationTime')),
-      deployedBy: known.get('@BlobStore.created-by'),
+      deployedMs: millisecondsIn(properties.get('creationTime')),
+      deployedBy: properties.get('@BlobStore.created-by'),
     }),
   }
 }

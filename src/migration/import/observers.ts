@@ -1,19 +1,19 @@
-/** What a running import tells the command, which prints it. */
+/** Interfaces through which a running import reports progress and results to the command. */
 import type { Compared } from './comparison.ts'
 import type { Skipped } from './source.ts'
 import type { Taken } from './upload.ts'
 
 export type Progress = {
-  /** The files of the present step. */
+  /** Number of files in the current step, if known. */
   total: number | undefined
   begin(step: 'listing' | 'copying' | 'comparing'): void
   show(done: number): void
 }
 
 export type Results = {
-  /** Set when the comparison of both servers has come to its end. */
+  /** Result of comparing both servers. Set once the comparison is complete. */
   compared: Compared | undefined
-  /** How many files have been taken, or found missing. */
+  /** Number of files that have been imported or have failed so far. */
   readonly files: number
   add(file: { readonly place: string }, taken: Exclude<Taken, { skipped: string }>): void
   skip(skipped: Pick<Skipped, 'skipped'>): void

@@ -9,31 +9,34 @@ import type { RemoteResponse } from '../../slice/index.ts'
 import { concurrencyLimit } from './concurrency-limit.ts'
 import type { KnownSum, Opened, Summary } from './source.ts'
 
-/** The other server has more to do than this. */
+/** Maximum concurrent requests. It is low because the source server is still serving builds. */
 export const REQUESTS_MAX = 6
 
-/** Nexus takes long to list the users of a large directory. */
+/** Request timeout. Nexus is slow to list the users of a large LDAP directory. */
 const TIMEOUT_MS = 120_000
 
 const ATTEMPTS_MAX = 3
 const BACK_OFF = { firstMs: 250, maxMs: 60_000 }
 
-/** A server that wants a longer pause is asked again by the next run. */
+/** Longest `Retry-After` to wait for. After a longer one, the request is left to the next run. */
 const PAUSE_MS_MAX = 2 * 60_000
 
-/** Of a balancer whose server is busy or restarting. Nexus answers 500 for a lost blob. */
-const BUSY: ReadonlySet<number> = new Set([502, 503, 504])
+/**
+ * Statuses that are retried: a load balancer returns them while its server is busy or restarting.
+ * 500 is not retried, because Nexus returns it for a lost blob.
+ */
+const BUSY_STATUSES: ReadonlySet<number> = new Set([502, 503, 504])
 
-/** Files up to this size come with the first request for them. */
+/** Maximum size of a file that `open` downloads with its first request. */
 export const WHOLE_BYTES_MAX = 256 * 1_024
 
-/** A listing of 100,000 entries, or all privileges of a large Nexus, are smaller. */
+/** Maximum document size. Enough for a listing of 100,000 entries or a large Nexus's privileges. */
 const DOCUMENT_BYTES_MAX = 128 * 1_024 * 1_024
 
-/** After so many requests in a row without any answer, the rest would fail too. */
-const SILENT_MAX = 20
+/** Consecutive requests without a response after which the server is considered down. */
+const CONSECUTIVE_FAILURES_MAX = 20
 
-/** The other server has stopped answering. */
+/** Thrown when the source server has stopped responding. */
 export class ServerGone extends Error {}
 
 export type Answer = Pick<RemoteResponse, 'status' | 'headers' | 'redirectedTo'> & {
@@ -43,33 +46,37 @@ export type Answer = Pick<RemoteResponse, 'status' | 'headers' | 'redirectedTo'>
 export type RequestOptions = { readonly method?: 'GET' | 'HEAD'; readonly isAnonymous?: boolean }
 
 /**
- * The server from which files are imported, reached as an upstream is: through HTTP proxies, and by
- * redirects, which get no password on another host. It is only read; failures reject.
+ * Read-only HTTP client for the source server of an import. Like an upstream client, it uses HTTP
+ * proxies and follows redirects, without sending the password to other hosts. Its methods reject on
+ * failure.
  */
 export class RemoteServer {
-  /** How many it has sent. */
+  /** Number of requests sent. */
   requests = 0
   readonly #remotes: HttpRemotes
   readonly #authorization: string | undefined
   readonly #limited = concurrencyLimit(REQUESTS_MAX)
-  #silent = 0
-  /** A pause that the server has asked for holds for all requests. */
-  #restUntilMs = 0
+  #consecutiveFailures = 0
+  /** End of a pause requested by `Retry-After`. The pause applies to all requests. */
+  #pausedUntilMs = 0
 
   constructor(authorization: string | undefined, env: Environment['env']) {
     this.#remotes = new HttpRemotes(VERSION, env)
     this.#authorization = authorization
   }
 
-  /** An answer of any status, whole. */
+  /** Sends a request and returns the buffered response, regardless of its status. */
   ask(url: string, options: RequestOptions = {}): Promise<Answer> {
     return this.#limited(async () => {
-      const answer = await this.#send(url, options)
-      return { ...answer, body: await wholeOf(answer.body) }
+      const response = await this.#send(url, options)
+      return { ...response, body: await readAll(response.body) }
     })
   }
 
-  /** A listing or another document. A redirect would lead to a page that lists something else. */
+  /**
+   * Reads a listing or other document. Rejects on a redirect, whose target would be a different
+   * page.
+   */
   async read(url: string): Promise<Buffer> {
     const { status, redirectedTo, body } = await this.ask(url)
     if (redirectedTo !== undefined) throw new Error(`it redirects to ${withoutQuery(redirectedTo)}`)
@@ -77,26 +84,26 @@ export class RemoteServer {
     return body
   }
 
-  /** What the server says of a file without sending it. */
+  /** Returns a file's size and checksum from a HEAD request. */
   async summary(url: string): Promise<Summary> {
-    const answer = await this.ask(url, { method: 'HEAD' })
-    const fault = faultOf(url, answer)
-    if (fault !== undefined) throw new Error(fault)
-    return { sizeBytes: Number(answer.headers['content-length'] ?? 0), sum: sumIn(answer) }
+    const response = await this.ask(url, { method: 'HEAD' })
+    const problem = whyNotFile(url, response)
+    if (problem !== undefined) throw new Error(problem)
+    return { sizeBytes: Number(response.headers['content-length'] ?? 0), sum: checksumIn(response) }
   }
 
   open(url: string): Promise<Opened> {
     return this.#limited(async () => {
-      const answer = await this.#download(url)
-      const sizeBytes = Number(answer.headers['content-length'] ?? Number.NaN)
-      const sum = sumIn(answer)
-      const modifiedMs = Date.parse(answer.headers['last-modified'] ?? '') || undefined
+      const response = await this.#download(url)
+      const sizeBytes = Number(response.headers['content-length'] ?? Number.NaN)
+      const sum = checksumIn(response)
+      const modifiedMs = Date.parse(response.headers['last-modified'] ?? '') || undefined
       if (sizeBytes > WHOLE_BYTES_MAX) {
-        // It may be there already, or have to wait for its turn.
-        answer.discard()
+        // Download the body later: Aether may already have the file, or its upload may be queued.
+        response.discard()
         return { sizeBytes, sum, modifiedMs, bytes: () => this.bytes(url) }
       }
-      const whole = await wholeOf(answer.body)
+      const whole = await readAll(response.body)
       return { sizeBytes: whole.length, sum, modifiedMs, bytes: () => streamOf([whole]) }
     })
   }
@@ -106,64 +113,66 @@ export class RemoteServer {
   }
 
   async #download(url: string): Promise<RemoteResponse> {
-    const answer = await this.#send(url, {})
-    const fault = faultOf(url, answer)
-    if (fault === undefined) {
-      return { ...answer, body: resumedBody(answer, (range) => this.#attempt(url, {}, range)) }
+    const response = await this.#send(url, {})
+    const problem = whyNotFile(url, response)
+    if (problem === undefined) {
+      return { ...response, body: resumedBody(response, (range) => this.#attempt(url, {}, range)) }
     }
-    answer.discard()
-    throw new Error(fault)
+    response.discard()
+    throw new Error(problem)
   }
 
-  /** Resolves when the last attempt's answer has begun. */
+  /** Sends a request with retries. Resolves once the final response's headers have arrived. */
   async #send(url: string, options: RequestOptions): Promise<RemoteResponse> {
     for (let attempt = 1; ; attempt++) {
-      while (Date.now() < this.#restUntilMs) await setTimeout(this.#restUntilMs - Date.now())
-      const answered = await this.#attempt(url, options)
+      while (Date.now() < this.#pausedUntilMs) await setTimeout(this.#pausedUntilMs - Date.now())
+      const result = await this.#attempt(url, options)
       const isLast = attempt === ATTEMPTS_MAX
-      if (answered.ok) {
-        this.#silent = 0
-        const answer = answered.value
-        if (isLast || !(isRateLimit(answer) || BUSY.has(answer.status))) return answer
-        const pauseMs = retryAfterMsOf(answer, Date.now()) ?? 0
-        if (pauseMs > PAUSE_MS_MAX) return answer
-        answer.discard()
-        this.#restUntilMs = Math.max(this.#restUntilMs, Date.now() + pauseMs)
+      if (result.ok) {
+        this.#consecutiveFailures = 0
+        const response = result.value
+        if (isLast) return response
+        const isRetryable = isRateLimit(response) || BUSY_STATUSES.has(response.status)
+        if (!isRetryable) return response
+        const pauseMs = retryAfterMsOf(response, Date.now()) ?? 0
+        if (pauseMs > PAUSE_MS_MAX) return response
+        response.discard()
+        this.#pausedUntilMs = Math.max(this.#pausedUntilMs, Date.now() + pauseMs)
       } else if (isLast) {
-        const { reason } = answered.error
-        this.#silent += 1
-        if (this.#silent < SILENT_MAX) throw new Error(reason)
+        const { reason } = result.error
+        this.#consecutiveFailures += 1
+        if (this.#consecutiveFailures < CONSECUTIVE_FAILURES_MAX) throw new Error(reason)
         throw new ServerGone(`${new URL(url).origin} is not responding: ${reason}`)
       }
       await setTimeout(backOffMs(BACK_OFF, attempt))
     }
   }
 
-  #attempt(url: string, { method, isAnonymous }: RequestOptions, more = {}) {
+  #attempt(url: string, { method, isAnonymous }: RequestOptions, extraHeaders = {}) {
     const { origin, pathname, search } = new URL(url)
     const authorization = isAnonymous ? undefined : this.#authorization
-    const headers = { ...more, ...(authorization && { authorization }) }
+    const headers = { ...extraHeaders, ...(authorization && { authorization }) }
     this.requests += 1
     const remote = { url: origin, timeoutMs: TIMEOUT_MS }
     return this.#remotes.get(remote, pathname.slice(1) + search, headers, method)
   }
 }
 
-/** Why an answer is not the file, as a clause. */
-function faultOf(url: string, answer: Omit<Answer, 'body'>): string | undefined {
-  const { status, headers, redirectedTo } = answer
+/** Returns the reason why a response does not contain the requested file, if any. */
+function whyNotFile(url: string, response: Omit<Answer, 'body'>): string | undefined {
+  const { status, headers, redirectedTo } = response
   if (status !== 200) return `the server returned ${status}`
   const isPage = headers['content-type']?.startsWith('text/html') && !/\.html?$/i.test(url)
   if (redirectedTo === undefined || !isPage) return undefined
   return `it redirects to the page ${withoutQuery(redirectedTo)}, which may be a login page`
 }
 
-/** The query of a signed URL is a secret. */
+/** Removes the query and fragment from a URL, because a signed URL's query is a secret. */
 function withoutQuery(url: string): string {
   return url.replace(/[?#].*/, '')
 }
 
-async function wholeOf(body: AsyncIterable<Uint8Array>): Promise<Buffer> {
+async function readAll(body: AsyncIterable<Uint8Array>): Promise<Buffer> {
   const pieces: Uint8Array[] = []
   let sizeBytes = 0
   for await (const piece of body) {
@@ -176,8 +185,8 @@ async function wholeOf(body: AsyncIterable<Uint8Array>): Promise<Buffer> {
   return Buffer.concat(pieces)
 }
 
-/** In the header that Artifactory and others send, or in the ETag of Nexus. */
-function sumIn({ headers }: Pick<Answer, 'headers'>): KnownSum | undefined {
+/** Reads the SHA-1 from `x-checksum-sha1` (Artifactory and others) or from the ETag (Nexus). */
+function checksumIn({ headers }: Pick<Answer, 'headers'>): KnownSum | undefined {
   const value =
     headers['x-checksum-sha1'] || /\{SHA1\{([0-9a-f]+)\}\}/.exec(headers['etag'] ?? '')?.[1]
   return value && /^[0-9a-f]{40}$/i.test(value) ? { algorithm: 'sha1', value } : undefined

@@ -3,43 +3,45 @@ import type { Child, FileTree } from './file-tree.ts'
 import { isHousekeepingFile } from './housekeeping-files.ts'
 import type { Position } from './tree.ts'
 
-/** Most POMs are much smaller, and one is enough. */
+/** Maximum POM size. Larger POMs are skipped, since any one POM is enough. */
 const POM_BYTES_MAX = 1_024 * 1_024
 
-/** Some POMs contradict their path; the first one that matches it decides. */
+/** Maximum POMs examined. Some POMs do not match their path, so the first match decides. */
 const POMS_MAX = 50
 
-/** Where so many directories have no POM, there is hardly one. */
+/** Maximum directories searched. If so many contain no POM, the tree probably has none. */
 const LISTINGS_MAX = 2_000
 
 export type RepositoryRoots<At> = {
   readonly positions: readonly Position<At>[]
-  /** What lies around several repositories, and belongs to none. */
+  /** Files and directories beside the repositories that belong to none of them. */
   readonly others: readonly string[]
 }
 
 /**
- * Finds the repositories in a tree: its root is one, is a directory in one, or has several side by
- * side, as servers keep them. A POM decides, since its coordinates are the end of its path.
+ * Finds the repository roots in a tree. The tree's root may be a repository, a directory inside a
+ * repository, or an ancestor of several sibling repositories, as on a server. The case is detected
+ * from a POM, whose path must end with its coordinates.
  */
 export async function findRepositoryRoots<At>(tree: FileTree<At>): Promise<RepositoryRoots<At>> {
   const root = { repository: undefined, directory: tree.root }
   let count = 0
   for await (const { path, facts } of pomsIn(tree)) {
-    const whole = pathOf(path, facts)
-    const [longer, shorter] = whole.length > path.length ? [whole, path] : [path, whole]
+    const expected = expectedPathOf(path, facts)
+    const [longer, shorter] = expected.length > path.length ? [expected, path] : [path, expected]
     const above = longer.slice(0, longer.length - shorter.length)
-    const fits = [...above, ...shorter].join('/') === longer.join('/')
-    if (fits && longer === path && above.length > 0) return sideBySide(tree, above)
-    if (fits) return { positions: [{ ...root, path: above }], others: [] }
+    const isMatch = [...above, ...shorter].join('/') === longer.join('/')
+    const isRepositoryBelowRoot = path.length > expected.length
+    if (isMatch && isRepositoryBelowRoot) return siblingRepositories(tree, above)
+    if (isMatch) return { positions: [{ ...root, path: above }], others: [] }
     count += 1
     if (count === POMS_MAX) break
   }
   return { positions: [{ ...root, path: [] }], others: [] }
 }
 
-/** The path that a POM must have in its repository; empty when it lacks coordinates. */
-function pathOf(path: readonly string[], facts: PomFacts): readonly string[] {
+/** Returns a POM's expected path in its repository, or an empty path if coordinates are missing. */
+function expectedPathOf(path: readonly string[], facts: PomFacts): readonly string[] {
   const { groupId, artifactId } = facts
   const version = path.at(-2) ?? facts.version
   const name = path.at(-1) ?? ''
@@ -50,9 +52,9 @@ function pathOf(path: readonly string[], facts: PomFacts): readonly string[] {
 type Pom = { readonly path: readonly string[]; readonly facts: PomFacts }
 
 async function* pomsIn<At>(tree: FileTree<At>): AsyncGenerator<Pom> {
-  const waiting = [{ directory: tree.root, path: [] as readonly string[] }]
+  const stack = [{ directory: tree.root, path: [] as readonly string[] }]
   for (let count = 0; count < LISTINGS_MAX; count++) {
-    const next = waiting.pop()
+    const next = stack.pop()
     if (next === undefined) return
     const { directories, files } = await tree.list(next.directory)
     const file = files.find(({ name }) => name.endsWith('.pom'))
@@ -61,25 +63,25 @@ async function* pomsIn<At>(tree: FileTree<At>): AsyncGenerator<Pom> {
     if (file !== undefined && pom?.ok) yield { path: [...next.path, file.name], facts: pom.value }
     for (const directory of directories.toReversed()) {
       if (isHousekeepingFile(directory.name)) continue
-      waiting.push({ directory, path: [...next.path, directory.name] })
+      stack.push({ directory, path: [...next.path, directory.name] })
     }
   }
 }
 
-/** `above` leads to one of the repositories. */
-async function sideBySide<At>(
+/** Returns the repository at the path `above` and its sibling directories as repository roots. */
+async function siblingRepositories<At>(
   tree: FileTree<At>,
   above: readonly string[],
 ): Promise<RepositoryRoots<At>> {
   const others: string[] = []
-  let around: Child<At> = tree.root
+  let parent: Child<At> = tree.root
   for (const name of above.slice(0, -1)) {
-    const { directories, files } = await tree.list(around)
+    const { directories, files } = await tree.list(parent)
     for (const child of [...directories, ...files])
       if (child.name !== name) others.push(child.place)
-    around = directories.find((each) => each.name === name) ?? around
+    parent = directories.find((each) => each.name === name) ?? parent
   }
-  const { directories, files } = await tree.list(around)
+  const { directories, files } = await tree.list(parent)
   others.push(...files.map(({ place }) => place))
   const repositories = directories.filter(({ name }) => !isHousekeepingFile(name))
   const positions = repositories.map((directory) => {

@@ -1,54 +1,59 @@
 import type { FileHistory } from '../../api-types/import.ts'
 import type { ChecksumAlgorithm } from '../../maven/index.ts'
 
-/**
- * What a place from which files are imported has, in an order in which a version's metadata follows
- * its files.
- */
+/** A directory or server to import from. It yields a version's files before its metadata. */
 export type Source = {
-  /** What it was recognised as, such as `a blob store of Nexus`. */
+  /** Description of the detected source type, such as `a Maven repository`. */
   readonly kind: string
-  /** The source is one repository, whose name may mean nothing. */
+  /** Whether the source is a single repository, whose name may be arbitrary. */
   readonly isSingle: boolean
-  /** Its files are on this machine, and none is held open while it waits for its turn. */
+  /** Whether the files are local, and therefore not held open while they are queued. */
   readonly isLocal?: boolean
-  /** It has whole repositories, so a file that it lacks is a difference. */
+  /**
+   * Whether the source has complete repositories, so that an extra file in Aether is a difference.
+   */
   readonly isWhole?: boolean
-  /** Call it first; it lists once. Resolves with the number of findings; rejects when they cannot be kept. */
+  /**
+   * Lists the source once and returns the number of findings. Call it before `findings`. Rejects if
+   * the list cannot be stored.
+   */
   readonly list?: (onListed: (files: number) => void) => Promise<number>
   readonly findings: () => AsyncIterable<Finding>
-  /** A running server's files as they are by now, in any order. */
+  /** Yields the current files of a running server, including newly added files, in any order. */
   readonly findAgain?: () => AsyncIterable<Finding>
   readonly close?: () => void
-  /** What its files lack, as a sentence. */
+  /** Warning about information that the imported files will be missing. */
   readonly warning?: string | undefined
   /** Repositories that cannot be read at all. */
   readonly leftOut?: readonly LeftOut[]
-  /** What lies beside the repositories and belongs to none. */
+  /** Files and directories beside the repositories that belong to none of them. */
   readonly others?: readonly string[]
 }
 
 export type Finding = SourceFile | LeftOut | Skipped
 
-/** A file of a repository elsewhere. */
+/** A file in a source repository. */
 export type SourceFile = {
-  /** The name that the repository has there, as far as it is known. */
+  /** Repository name at the source, if known. */
   readonly repository: string | undefined
   /** The file's path in the repository. */
   readonly path: string
   readonly origin: Origin
-  /** How people find it. */
+  /** Full path or URL, for display. */
   readonly place: string
   open(): Promise<Opened>
-  /** Present where this costs less than `open`. */
+  /** Returns the size and checksum. Present only where this is cheaper than `open`. */
   readonly summary?: (() => Promise<Summary>) | undefined
-  /** Present where a server has kept records of the file. */
+  /** Returns the deploy and download history. Present only if the source server recorded it. */
   readonly history?: (() => Promise<FileHistory>) | undefined
 }
 
 /**
- * How a file came to where it is: deployed or installed there, fetched from the remote repository
- * of that name or from one that is not named, or not known.
+ * How a file got into the source.
+ * - `deployed`: deployed or installed there.
+ * - `Remote`: fetched from the named remote repository.
+ * - `fetched`: fetched from an unknown repository.
+ * - undefined: unknown.
  */
 export type Origin = 'deployed' | Remote | 'fetched' | undefined
 
@@ -56,20 +61,20 @@ export type Remote = { readonly remote: string; readonly url?: string }
 
 export type Summary = {
   readonly sizeBytes: number
-  /** A checksum that was kept beside the file, in hex. */
+  /** Checksum provided by the source, in hex. */
   readonly sum: KnownSum | undefined
 }
 
 export type Opened = Summary & {
-  /** The date of the file itself, which counts unless its history has one. */
+  /** The file's modification time. Used if its history has no date. */
   readonly modifiedMs?: number | undefined
-  /** Can be called again. */
+  /** Streams the content. May be called more than once. */
   readonly bytes: () => AsyncIterable<Uint8Array>
 }
 
 export type KnownSum = { readonly algorithm: ChecksumAlgorithm; readonly value: string }
 
-/** A file that is of no use in a repository. `skipped` is a clause about all of its kind. */
+/** A file that is skipped on purpose. `skipped` is the reason, phrased for all such files. */
 export type Skipped = { readonly place: string; readonly skipped: string }
 
 /** A file or directory that cannot be imported. */

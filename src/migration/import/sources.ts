@@ -1,4 +1,4 @@
-/** Recognises what a directory or a URL has. */
+/** Detects the type of import source at a directory or URL. */
 import { stat } from 'node:fs/promises'
 import { basename, resolve, sep } from 'node:path'
 import { err, ok, type Result } from '../../base/result.ts'
@@ -24,12 +24,12 @@ export async function sourceAt(
   flags: ImportFlags,
   { environment }: Caller,
 ): Promise<Result<Source, Failure>> {
-  if (/^https?:/i.test(from)) return serverAt(from, flags, environment.env)
-  const found = await directoryAt(from, resolve(environment.cwd, from))
+  if (/^https?:/i.test(from)) return openServer(from, flags, environment.env)
+  const found = await openDirectory(from, resolve(environment.cwd, from))
   return found.ok ? ok({ ...found.value, isLocal: true }) : found
 }
 
-async function serverAt(
+async function openServer(
   from: string,
   { remote, repositories }: ImportFlags,
   env: Caller['environment']['env'],
@@ -41,25 +41,26 @@ async function serverAt(
   const isSingle = catalog === undefined
   const root = { repository: basename(from), directory: tree.root, path: [] }
   const { leftOut, others } = catalog ?? { leftOut: [], others: [] }
-  const positions = copiesFirst(catalog?.positions ?? [root])
+  const positions = proxiesFirst(catalog?.positions ?? [root])
   const kind = kindOf(isSingle ? [] : positions)
-  const ofNexus = positions.flatMap((position) => tree.nexusRepositoryAt(position) ?? [])
-  const [first] = ofNexus
-  if (first && ofNexus.length === positions.length && (await hasAssets(tree.remote, first))) {
-    const { list, findings, findAgain, close } = new NexusAssets(tree.remote, ofNexus)
+  const nexusRepositories = positions.flatMap((position) => tree.nexusRepositoryAt(position) ?? [])
+  const [first] = nexusRepositories
+  const isAllNexus = nexusRepositories.length === positions.length
+  if (first && isAllNexus && (await hasAssets(tree.remote, first))) {
+    const { list, findings, findAgain, close } = new NexusAssets(tree.remote, nexusRepositories)
     return ok({ kind, isSingle, isWhole: true, leftOut, others, list, findings, findAgain, close })
   }
   const findings = () => filesOf(tree, positions)
   const source = isSingle
     ? await repositoriesIn(tree, from)
     : { kind, isSingle, isWhole: true, leftOut, others, findings }
-  return ok({ ...source, findAgain: source.findings, warning: first && WITHOUT_API })
+  return ok({ ...source, findAgain: source.findings, warning: first && NO_ASSETS_API_WARNING })
 }
 
-const WITHOUT_API =
+const NO_ASSETS_API_WARNING =
   'Nexus does not respond at /service/rest/v1/assets, so files are imported without their publisher and last download time.'
 
-async function directoryAt(from: string, directory: string): Promise<Result<Source, Failure>> {
+async function openDirectory(from: string, directory: string): Promise<Result<Source, Failure>> {
   try {
     if (!(await stat(directory)).isDirectory()) {
       return err(refused(`${from} is a file`, 'Unpack it, and specify the directory.'))
@@ -86,12 +87,14 @@ async function repositoriesIn<At>(tree: FileTree<At>, from: string): Promise<Sou
   const { positions, others } = await findRepositoryRoots(tree)
   const [only] = positions
   const isSingle = only !== undefined && only.repository === undefined
-  const named = isSingle ? [{ ...only, repository: basename(from) }] : copiesFirst(positions)
+  const named = isSingle ? [{ ...only, repository: basename(from) }] : proxiesFirst(positions)
   return { kind: kindOf(positions), isSingle, findings: () => filesOf(tree, named), others }
 }
 
-/** A deploy claims its group against the upstreams, unless a proxy has copies of it. */
-function copiesFirst<At>(positions: readonly Position<At>[]): readonly Position<At>[] {
+/**
+ * Sorts proxies first, because a deploy claims its groupId unless a proxy has cached files in it.
+ */
+function proxiesFirst<At>(positions: readonly Position<At>[]): readonly Position<At>[] {
   return positions.toSorted((a, b) => Number(mayBeCopy(b)) - Number(mayBeCopy(a)))
 }
 

@@ -4,27 +4,28 @@ import { join } from 'node:path'
 
 const BLOCK_BYTES = 64 * 1_024
 
-/** A list that may be too long for memory, as JSON lines in a temporary file. */
+/** A list that may be too large for memory, stored as JSON lines in a temporary file. */
 export class Spool<Value> {
   #file: { readonly directory: string; readonly descriptor: number } | undefined
 
-  /** Throws when the file cannot be written. */
+  /** Appends a value. Throws if the file cannot be written. */
   add(value: Value): void {
-    this.#file ??= create()
+    this.#file ??= createTemporaryFile()
     writeFileSync(this.#file.descriptor, `${JSON.stringify(value)}\n`)
   }
 
-  /** In the order in which they were added. */
+  /** Yields the values in insertion order. */
   async *values(): AsyncGenerator<Value> {
     if (this.#file === undefined) return
     const { descriptor } = this.#file
     const block = Buffer.alloc(BLOCK_BYTES)
     const decoder = new TextDecoder()
     let rest = ''
-    for (let at = 0; ; at += BLOCK_BYTES) {
-      const length = readSync(descriptor, block, 0, BLOCK_BYTES, at)
+    for (let offset = 0; ; offset += BLOCK_BYTES) {
+      const length = readSync(descriptor, block, 0, BLOCK_BYTES, offset)
       if (length === 0) return
-      const lines = (rest + decoder.decode(block.subarray(0, length), { stream: true })).split('\n')
+      const text = rest + decoder.decode(block.subarray(0, length), { stream: true })
+      const lines = text.split('\n')
       rest = lines.pop() ?? ''
       for (const line of lines) yield JSON.parse(line) as Value
     }
@@ -38,10 +39,10 @@ export class Spool<Value> {
   }
 }
 
-function create() {
+function createTemporaryFile() {
   const directory = mkdtempSync(join(tmpdir(), 'aether-import-'))
   const descriptor = openSync(join(directory, 'list'), 'w+')
-  // The file lives as long as its descriptor, so an interrupted import leaves nothing behind.
+  // An unlinked file exists until it is closed, so an interrupted import leaves nothing behind.
   if (process.platform !== 'win32') rmSync(directory, { recursive: true })
   return { directory, descriptor }
 }

@@ -6,22 +6,22 @@ import { callRepository } from '../../client/api.ts'
 import type { Failure } from '../../client/failure.ts'
 import type { Server } from '../../client/server.ts'
 
-type Asked = {
+type Lookup = {
   readonly repository: string
   readonly path: string
   downloadedMs?: number | undefined
 }
 
-/** `sha1` is undefined if the server lacks the file. */
+/** Result of a file lookup. `sha1` is undefined if the file is missing from the server. */
 export type StoredFile = PathDetails & { readonly sha1: string | undefined }
 
-type Answer = Result<StoredFile, Failure>
+type LookupResult = Result<StoredFile, Failure>
 
-/** Asks the server which files it has. Questions that come together share one request. */
+/** Looks up which files Aether has stored. Concurrent lookups are batched into one request. */
 export class StoredFiles {
   readonly #server: Server
-  readonly #batcher = new Batcher<Asked, Answer>({
-    run: (files) => this.#ask(files),
+  readonly #batcher = new Batcher<Lookup, LookupResult>({
+    run: (files) => this.#lookUpBatch(files),
     itemsMax: LOOKUP_FILES_MAX,
     gather: setImmediate,
   })
@@ -30,35 +30,41 @@ export class StoredFiles {
     this.#server = server
   }
 
-  /** Or a sentence on why an import into this server can neither keep dates nor compare. */
+  /**
+   * Returns an instance, or a message that explains why this server cannot preserve timestamps. In
+   * that case the import cannot compare files either.
+   */
   static async open(server: Server): Promise<Result<StoredFiles | string, Failure>> {
-    const answer = await callRepository(server, lookUpFiles, { files: [] })
-    if (answer.ok && answer.value.keepsHistory) return ok(new StoredFiles(server))
-    if (answer.ok || answer.error.statusCode === 404) {
+    const response = await callRepository(server, lookUpFiles, { files: [] })
+    if (response.ok && response.value.keepsHistory) return ok(new StoredFiles(server))
+    if (response.ok || response.error.statusCode === 404) {
       return ok('To preserve file timestamps, first upgrade Aether on all nodes.')
     }
-    const isRefused = answer.error.statusCode === 401 || answer.error.statusCode === 403
-    return isRefused ? ok('Only an administrator can preserve file timestamps.') : answer
+    const isDenied = response.error.statusCode === 401 || response.error.statusCode === 403
+    return isDenied ? ok('Only an administrator can preserve file timestamps.') : response
   }
 
-  /** It asks no upstream. The server notes `downloadedMs`. */
-  find(file: Asked): Promise<Answer> {
+  /** Looks up a file without querying upstreams. The server also records `downloadedMs`. */
+  find(file: Lookup): Promise<LookupResult> {
     return this.#batcher.add(file)
   }
 
-  /** Those of the repositories with such a directory. Its listing would make a proxy ask for it. */
+  /**
+   * Returns the repositories that contain the directory. Uses a lookup, because a directory listing
+   * would make a proxy query its upstream.
+   */
   async holdersOf(directory: string, repositories: readonly string[]): Promise<readonly string[]> {
     const path = `${directory}/`
     const found = await Promise.all(
       repositories.map((repository) => this.find({ repository, path })),
     )
-    return repositories.filter((_, at) => found[at]?.ok && found[at].value.isDirectory)
+    return repositories.filter((_, index) => found[index]?.ok && found[index].value.isDirectory)
   }
 
-  async #ask(files: readonly Asked[]): Promise<readonly Answer[]> {
-    const answer = await callRepository(this.#server, lookUpFiles, { files })
-    if (!answer.ok) return files.map(() => answer)
-    const { sha1s, details } = answer.value
-    return files.map((_, at) => ok({ ...details?.[at], sha1: sha1s[at] ?? undefined }))
+  async #lookUpBatch(files: readonly Lookup[]): Promise<readonly LookupResult[]> {
+    const response = await callRepository(this.#server, lookUpFiles, { files })
+    if (!response.ok) return files.map(() => response)
+    const { sha1s, details } = response.value
+    return files.map((_, index) => ok({ ...details?.[index], sha1: sha1s[index] ?? undefined }))
   }
 }

@@ -5,18 +5,18 @@ import type { Child, FileTree } from './file-tree.ts'
 import { describedByArtifactory } from './history.ts'
 import type { KnownSum, SourceFile, Summary } from './source.ts'
 
-/** A checksum file has one line. */
+/** Maximum size of a checksum file, which normally has one line. */
 const BYTES_MAX = 64 * 1_024
 
 /**
- * The checksum that is kept beside a file: in a `.sha1` or another checksum file, or in the
- * description that Artifactory exports. Undefined when there is none that can be read.
+ * Reads a file's checksum from a sidecar file such as `.sha1`, or from the metadata directory of an
+ * Artifactory export. Returns undefined if no checksum is readable.
  */
 export async function sumBeside<At>(
   tree: FileTree<At>,
   { name }: Child<At>,
   files: ReadonlyMap<string, Child<At>>,
-  described: Child<At> | undefined,
+  artifactoryMetadata: Child<At> | undefined,
 ): Promise<KnownSum | undefined> {
   for (const algorithm of CHECKSUM_ALGORITHMS) {
     const file = files.get(`${name}.${algorithm}`)
@@ -24,31 +24,34 @@ export async function sumBeside<At>(
     const sum = bytes && parseChecksumFile(decodeUserText(bytes), algorithm)
     if (sum?.ok) return { algorithm, value: sum.value }
   }
-  return described && sumDescribed(tree, described)
+  return artifactoryMetadata && readArtifactoryChecksum(tree, artifactoryMetadata)
 }
 
-async function sumDescribed<At>(
+async function readArtifactoryChecksum<At>(
   tree: FileTree<At>,
   directory: Child<At>,
 ): Promise<KnownSum | undefined> {
   const [file] = await describedByArtifactory(tree, directory, ['artifactory-file'])
-  const [more] = childrenOf(file, 'additionalInfo')
-  const [list] = childrenOf(childrenOf(more, 'checksumsInfo')[0], 'checksums')
+  const [additionalInfo] = childrenOf(file, 'additionalInfo')
+  const [list] = childrenOf(childrenOf(additionalInfo, 'checksumsInfo')[0], 'checksums')
   const sum = childrenOf(list, 'checksum').find((each) => textOf(each, 'type') === 'sha1')
   const value = textOf(sum, 'actual')
   return value && /^[0-9a-f]{40}$/i.test(value) ? { algorithm: 'sha1', value } : undefined
 }
 
-/** The size and SHA-1 of a file, which is read only if its source names no SHA-1. May reject. */
+/**
+ * Returns a file's size and SHA-1. Hashes the content only if the source provides no SHA-1. Rejects
+ * if the file cannot be read.
+ */
 export async function sha1Of(file: SourceFile): Promise<{ sizeBytes: number; sha1: string }> {
-  const named = ({ sizeBytes, sum }: Summary) =>
+  const providedSha1 = ({ sizeBytes, sum }: Summary) =>
     sum?.algorithm === 'sha1' ? { sizeBytes, sha1: sum.value.toLowerCase() } : undefined
-  // Some servers refuse HEAD.
+  // Some servers reject HEAD requests.
   const summary = await file.summary?.().catch(() => undefined)
-  const known = summary && named(summary)
+  const known = summary && providedSha1(summary)
   if (known !== undefined) return known
   const opened = await file.open()
-  return named(opened) ?? { sizeBytes: opened.sizeBytes, sha1: await hashOf(opened.bytes()) }
+  return providedSha1(opened) ?? { sizeBytes: opened.sizeBytes, sha1: await hashOf(opened.bytes()) }
 }
 
 async function hashOf(bytes: AsyncIterable<Uint8Array>): Promise<string> {

@@ -3,34 +3,34 @@ import { shellWord } from '../../base/shell-word.ts'
 import { isSnapshot, parseLayout, repositoryNameFor } from '../../maven/index.ts'
 import type { Remote, SourceFile } from './source.ts'
 
-/** A repository of the server, as it lists them. */
+/** A repository in Aether, as listed by the server. */
 export type Known = Pick<Repository, 'name' | 'type' | 'versions' | 'url' | 'keepAge' | 'keepUsed'>
 
 /**
- * Where a file goes; `origin` is the address of the server from which it is a copy. Or why nothing
- * takes it.
+ * Destination of a file, or the reason why it has none. For a cached copy, `origin` is the
+ * upstream's URL.
  */
 export type Target =
   | { readonly repository: string; readonly origin?: string }
   | { readonly missing: string; readonly next: string }
 
-/** The repositories that every server has. Only administrators can list the others. */
+/** Repositories that exist on every server. Only administrators can list the others. */
 export const USUAL: readonly Known[] = [
   { name: 'releases', type: 'hosted', versions: 'release' },
   { name: 'snapshots', type: 'hosted', versions: 'snapshot' },
 ]
 
-/** Names that other servers give to what is deployed to them, and to what they keep of others. */
-const DEPLOYED = /release|snapshot|^internal$|^private$|local|third.?party/i
-const FETCHED = /central|jcenter|(?:cache|remote|proxy)$/i
+/** Typical names of hosted and of proxy repositories on other servers. */
+const HOSTED_NAME = /release|snapshot|^internal$|^private$|local|third.?party/i
+const PROXY_NAME = /central|jcenter|(?:cache|remote|proxy)$/i
 
-/** Whether a repository of the source is a proxy, by its origin or else by its name. */
+/** Reports whether a source repository looks like a proxy, by its origin or else by its name. */
 export function mayBeCopy(of: Partial<Pick<SourceFile, 'repository' | 'origin'>> = {}): boolean {
   const { repository = '', origin } = of
-  return origin === undefined ? FETCHED.test(repository) : typeof origin === 'object'
+  return origin === undefined ? PROXY_NAME.test(repository) : typeof origin === 'object'
 }
 
-/** Finds the repository for each file. */
+/** Chooses the target repository for each imported file. */
 export class Targets {
   readonly #known: readonly Known[]
   readonly #named: Known | undefined
@@ -38,9 +38,10 @@ export class Targets {
   readonly #chosen: ReadonlyMap<string, string>
 
   /**
-   * `named` is the user's choice for files whose own repository the server does not have. With
-   * `isSingle` the name of that does not have to mean anything, and `named` goes first. `chosen` has the targets of
-   * repositories by their names in the source, and wins over everything else.
+   * Creates the mapping from source files to the `known` repositories.
+   * - `named` is the user's choice for files whose source repository has no namesake in Aether.
+   * - `isSingle` means that the source's name may be arbitrary, so `named` is preferred.
+   * - `chosen` maps source repository names to targets, and overrides everything else.
    */
   constructor(
     known: readonly Known[],
@@ -55,64 +56,70 @@ export class Targets {
     this.#isSingle = isSingle
   }
 
-  /** The names of the hosted repositories. */
+  /** Returns the names of the hosted repositories. */
   hosted(): readonly string[] {
     return this.#known.filter(({ type }) => type === 'hosted').map(({ name }) => name)
   }
 
-  /** `versions` are those that a metadata file names. */
+  /**
+   * Returns the target of a file. For a metadata file, `versions` are the versions that it lists.
+   */
   of({ path, repository, origin }: SourceFile, versions: readonly string[] = []): Target {
-    const decided = this.#known.find(({ name }) => name === this.#chosen.get(repository ?? ''))
-    if (decided?.type === 'proxy') return copyIn(decided)
-    if (decided !== undefined) return { repository: decided.name }
-    if (typeof origin === 'object') return this.#copyOf(origin)
-    const kind = isOfSnapshot(path, versions) ? 'snapshot' : 'release'
+    const explicit = this.#known.find(({ name }) => name === this.#chosen.get(repository ?? ''))
+    if (explicit?.type === 'proxy') return copyIn(explicit)
+    if (explicit !== undefined) return { repository: explicit.name }
+    if (typeof origin === 'object') return this.#proxyTargetFor(origin)
+    const kind = belongsToSnapshot(path, versions) ? 'snapshot' : 'release'
     const ownName = repositoryNameFor(repository ?? '')
-    const same = this.#known.find(({ name }) => name === ownName)
-    const candidates = this.#isSingle && this.#named ? [this.#named] : [same, this.#named]
-    const chosen = candidates.find((each) => each?.type === 'hosted' && takes(each, kind))
+    const namesake = this.#known.find(({ name }) => name === ownName)
+    const candidates = this.#isSingle && this.#named ? [this.#named] : [namesake, this.#named]
+    const chosen = candidates.find((each) => each?.type === 'hosted' && acceptsVersions(each, kind))
     if (origin === undefined) {
       const proxy = candidates.find((each) => each?.type === 'proxy')
       if (proxy !== undefined) return copyIn(proxy)
-      if (chosen === undefined && repository && FETCHED.test(repository))
-        return this.#copyOf({ remote: repository })
+      if (chosen === undefined && repository && PROXY_NAME.test(repository))
+        return this.#proxyTargetFor({ remote: repository })
     }
-    const isOwn = origin === 'deployed' || this.#isSingle || DEPLOYED.test(repository ?? '')
-    const found = chosen ?? (isOwn ? this.#usual(kind) : undefined)
+    const isOwn = origin === 'deployed' || this.#isSingle || HOSTED_NAME.test(repository ?? '')
+    const found = chosen ?? (isOwn ? this.#defaultRepository(kind) : undefined)
     if (found !== undefined) return { repository: found.name }
-    if (same?.type === 'group')
-      return { missing: `${repository} is a group here`, next: OF_MEMBERS }
+    if (namesake?.type === 'group')
+      return { missing: `${repository} is a group here`, next: IMPORT_MEMBERS_HINT }
     return {
       missing: `the server has no repository ${repository}`,
       next: `Add it with aether repo add ${shellWord(ownName)} --type hosted. For a proxy of another server, use --url <its address> instead of --type.`,
     }
   }
 
-  /** Repositories with the names of Nexus are there only if somebody wants them. */
-  #usual(kind: string): Known | undefined {
+  /**
+   * Returns the default hosted repository. Nexus-style names are preferred, because they exist only
+   * if someone created them on purpose.
+   */
+  #defaultRepository(kind: string): Known | undefined {
     const names = [`maven-${kind}s`, `${kind}s`]
-    const own = this.#known.filter((each) => each.type === 'hosted' && takes(each, kind))
+    const own = this.#known.filter((each) => each.type === 'hosted' && acceptsVersions(each, kind))
     return names.map((name) => own.find((each) => each.name === name)).find(Boolean)
   }
 
-  #copyOf({ remote, url }: Remote): Target {
-    const plain = plainName(remote)
+  #proxyTargetFor({ remote, url }: Remote): Target {
+    const plain = normalizeProxyName(remote)
     const proxies = this.#known.filter(({ type }) => type === 'proxy')
     const found =
       proxies.find((each) => url !== undefined && isSameAddress(each.url, url)) ??
       proxies.find(({ name }) => name === remote) ??
-      proxies.find(({ name }) => plainName(name) === plain)
+      proxies.find(({ name }) => normalizeProxyName(name) === plain)
     if (found !== undefined) return copyIn(found)
     if (this.#named?.type === 'proxy') return copyIn(this.#named)
     const address = url ?? (plain === 'central' ? undefined : '<its address>')
+    const urlFlag = address === undefined ? '' : ` --url ${shellWord(address)}`
     return {
       missing: `they were cached from ${remote}, which is not configured on this server`,
-      next: `aether repo add ${shellWord(plain)}${address === undefined ? '' : ` --url ${shellWord(address)}`}, or specify the correct repository with --repository.`,
+      next: `aether repo add ${shellWord(plain)}${urlFlag}, or specify the correct repository with --repository.`,
     }
   }
 }
 
-const OF_MEMBERS = 'Its files are imported through its member repositories.'
+const IMPORT_MEMBERS_HINT = 'Its files are imported through its member repositories.'
 
 function copyIn({ name, url = '' }: Known): Target {
   return { repository: name, origin: url }
@@ -122,16 +129,19 @@ function isSameAddress(one: string | undefined, other: string): boolean {
   return one?.replace(/\/+$/, '') === other.replace(/\/+$/, '')
 }
 
-/** `maven-central` of Nexus, `central-cache` of Artifactory and `central` of Maven are the same. */
-function plainName(name: string): string {
+/**
+ * Normalizes a proxy name, so that `maven-central` (Nexus), `central-cache` (Artifactory) and
+ * `central` (Maven) are equal.
+ */
+function normalizeProxyName(name: string): string {
   return name.toLowerCase().replace(/^maven-|-(?:cache|remote|proxy)$/g, '')
 }
 
-function takes({ versions = 'any' }: Known, kind: string): boolean {
+function acceptsVersions({ versions = 'any' }: Known, kind: string): boolean {
   return versions === 'any' || versions === kind
 }
 
-function isOfSnapshot(path: string, versions: readonly string[]): boolean {
+function belongsToSnapshot(path: string, versions: readonly string[]): boolean {
   if (versions.length > 0) return versions.every(isSnapshot)
   const layout = parseLayout(path)
   if (layout.kind === 'artifact') return isSnapshot(layout.baseVersion)

@@ -7,21 +7,21 @@ import { sumBeside } from './sum.ts'
 
 /** A directory in a repository. */
 export type Position<At> = {
-  /** As in `SourceFile`. */
+  /** Repository name at the source, if known. */
   readonly repository: string | undefined
   readonly directory: Child<At>
   /** The directory's path in the repository. */
   readonly path: readonly string[]
-  /** The origin of all files below, unless they name their own. */
+  /** Default origin of all files in and below the directory. */
   readonly origin?: Origin
-  /** The twin of the directory below `.nexus/attributes`, where Nexus 2 describes its files. */
+  /** The matching directory under `.nexus/attributes`, where Nexus 2 stores file attributes. */
   readonly attributes?: Child<At> | undefined
 }
 
-/** The directories of a place far away are listed this many ahead. */
-const AHEAD = 4
+/** Number of subdirectory listings to prefetch, which hides the latency of a remote tree. */
+const PREFETCHED_LISTINGS = 4
 
-/** All files at and below the position, a directory's metadata after everything else in it. */
+/** Yields all files in and below a directory. Its metadata comes after its other contents. */
 export async function* filesBelow<At>(
   tree: FileTree<At>,
   position: Position<At>,
@@ -30,14 +30,19 @@ export async function* filesBelow<At>(
   const listed = await listing
   yield* listed.leftOut
   const attributes = await attributesOf(tree, position, listed)
-  const twins = byName(attributes?.directories ?? [])
+  const attributeDirectories = byName(attributes?.directories ?? [])
   const directories = listed.directories.filter(({ name }) => !isHousekeepingFile(name))
-  const listings = directories.slice(0, AHEAD).map((each) => tree.list(each))
+  const listings = directories.slice(0, PREFETCHED_LISTINGS).map((each) => tree.list(each))
   for (const [index, directory] of directories.entries()) {
-    const next = directories[index + AHEAD]
+    const next = directories[index + PREFETCHED_LISTINGS]
     if (next !== undefined) listings.push(tree.list(next))
     const path = [...position.path, directory.name]
-    const below = { ...position, directory, path, attributes: twins.get(directory.name) }
+    const below = {
+      ...position,
+      directory,
+      path,
+      attributes: attributeDirectories.get(directory.name),
+    }
     yield* filesBelow(tree, below, listings.shift())
   }
   yield* await filesIn(tree, position, listed, byName(attributes?.files ?? []))
@@ -48,10 +53,10 @@ async function attributesOf<At>(
   { attributes }: Position<At>,
   { directories }: Listed<At>,
 ): Promise<Listed<At> | undefined> {
-  const own = directories.find(({ name }) => name === '.nexus')
-  const inside = own && (await tree.list(own)).directories
-  const twin = inside?.find(({ name }) => name === 'attributes') ?? attributes
-  return twin && tree.list(twin)
+  const nexusDirectory = directories.find(({ name }) => name === '.nexus')
+  const inside = nexusDirectory && (await tree.list(nexusDirectory)).directories
+  const attributeDirectory = inside?.find(({ name }) => name === 'attributes') ?? attributes
+  return attributeDirectory && tree.list(attributeDirectory)
 }
 
 function byName<At>(children: readonly Child<At>[]): ReadonlyMap<string, Child<At>> {
@@ -60,7 +65,7 @@ function byName<At>(children: readonly Child<At>[]): ReadonlyMap<string, Child<A
 
 async function filesIn<At>(
   tree: FileTree<At>,
-  { repository, path, origin: common }: Position<At>,
+  { repository, path, origin: defaultOrigin }: Position<At>,
   listed: Listed<At>,
   attributes: ReadonlyMap<string, Child<At>>,
 ): Promise<readonly Finding[]> {
@@ -73,36 +78,38 @@ async function filesIn<At>(
   for (const file of listed.files) {
     const { name, place } = file
     const target = checksumExtension(name)?.target
-    if (isHousekeepingFile(name) || (target !== undefined && files.has(target))) continue
+    if (isHousekeepingFile(name)) continue
     if (target !== undefined) {
+      if (files.has(target)) continue
       found.push({ place, why: `it is a checksum for ${target}, which is missing` })
       continue
     }
     const [isMetadata, remote] = METADATA.exec(name) ?? []
-    const ofArtifactory = directories.get(`${name}.artifactory-metadata`)
-    const ofNexus = attributes.get(name)
+    const artifactoryMetadata = directories.get(`${name}.artifactory-metadata`)
+    const nexusAttributes = attributes.get(name)
     const withSum = async <Known extends Summary>(known: Known): Promise<Known> => {
       if (known.sum !== undefined || isMetadata) return known
-      return { ...known, sum: await sumBeside(tree, file, files, ofArtifactory) }
+      return { ...known, sum: await sumBeside(tree, file, files, artifactoryMetadata) }
     }
-    const as = (origin: Origin, named = name): SourceFile => ({
+    const toSourceFile = (origin: Origin, targetName = name): SourceFile => ({
       repository,
-      path: [...path, named].join('/'),
+      path: [...path, targetName].join('/'),
       origin,
       place,
       open: async () => withSum(await tree.open(file)),
       summary: summaryOf && (async () => withSum(await summaryOf(file))),
-      history: ofArtifactory
-        ? () => historyOfArtifactory(tree, ofArtifactory)
-        : ofNexus && (() => historyOfNexus2(tree, ofNexus)),
+      history: artifactoryMetadata
+        ? () => historyOfArtifactory(tree, artifactoryMetadata)
+        : nexusAttributes && (() => historyOfNexus2(tree, nexusAttributes)),
     })
-    if (isMetadata) metadata.push(as(originOf(remote) ?? common, METADATA_FILE))
-    else if (!isCopyOfBuild(name, files, origins)) found.push(as(origins?.get(name) ?? common))
+    if (isMetadata) metadata.push(toSourceFile(originOf(remote) ?? defaultOrigin, METADATA_FILE))
+    else if (!isCopyOfBuild(name, files, origins))
+      found.push(toSourceFile(origins?.get(name) ?? defaultOrigin))
   }
   return [...found, ...metadata]
 }
 
-/** Local repositories and caches name metadata after the repository from which it is. */
+/** Matches metadata file names. Local repositories and caches append the origin repository's id. */
 const METADATA = /^maven-metadata(?:-(.+))?\.xml$/
 
 function originOf(remote: string | undefined): Origin {
@@ -111,8 +118,8 @@ function originOf(remote: string | undefined): Origin {
 }
 
 /**
- * Maven keeps the newest build that it has fetched under the literal SNAPSHOT name too, and notes
- * no origin for that copy.
+ * Reports whether a file is Maven's local duplicate of a timestamped SNAPSHOT build. Maven also
+ * stores the newest downloaded build under the literal SNAPSHOT name, and records no origin for it.
  */
 function isCopyOfBuild(
   name: string,

@@ -24,26 +24,28 @@ import type { StoredFile, StoredFiles } from './stored-files.ts'
 import { sha1Of } from './sum.ts'
 import type { Target, Targets } from './target.ts'
 
-/** Larger files are streamed, and sent only when the server lacks them. */
+/**
+ * Maximum size of a buffered upload. Larger files are streamed, and only if the server needs them.
+ */
 const SMALL_BYTES_MAX = 256 * 1_024
 
 /**
- * The server syncs the files that arrive together at once, so many at a time are much faster than
- * one after the other.
+ * Maximum concurrent uploads. The server syncs concurrent uploads to disk together, which is much
+ * faster than syncing them one by one.
  */
 export const UPLOADS_MAX = 64
 
-/** More large files at once are not faster, and make the server's disk seek. */
-const LARGE_MAX = 6
+/** Maximum concurrent large uploads. More are not faster, and cause disk seeks on the server. */
+const LARGE_UPLOADS_MAX = 6
 
-/** A larger one is no metadata. */
+/** Maximum size of a metadata file. No valid metadata is larger. */
 const METADATA_BYTES_MAX = 64 * 1_024 * 1_024
 
 export type Taken =
   | { readonly repository: string; readonly isNew: boolean; readonly sizeBytes: number }
-  /** It would undo something that has happened here. A clause about all of its kind. */
+  /** Skipped, since the import would undo a change in Aether. The reason covers all such files. */
   | { readonly skipped: string }
-  /** The server does not have it now. */
+  /** The file could not be imported, with the reason. */
   | { readonly missing: string; readonly next?: string | undefined }
 
 const DELETED_HERE = 'they were previously imported, then deleted from this server'
@@ -51,12 +53,12 @@ const CHANGED_HERE = 'they were previously imported, then replaced on this serve
 
 export const LOCAL_CHANGES: readonly string[] = [DELETED_HERE, CHANGED_HERE]
 
-/** `isKept`: the difference is a change that was made here. */
+/** A difference between source and Aether. `isKept` is true for a deliberate change in Aether. */
 type FileDifference = { readonly why: string; readonly isKept?: boolean }
 
-type Found = Extract<Target, { repository: string }>
+type ResolvedTarget = Extract<Target, { repository: string }>
 
-/** Brings files to the server, each to the repository in which it belongs. */
+/** Uploads each source file to its target repository. */
 export class ImportUpload {
   readonly #server: Server
   readonly #small: SmallUploads
@@ -64,15 +66,15 @@ export class ImportUpload {
   readonly #stored: StoredFiles | undefined
   readonly #overwrites: boolean
   readonly #batches: FileBatches | undefined
-  /** For what holds a file or a connection of its own. */
-  readonly #single = concurrencyLimit(UPLOADS_MAX)
-  readonly #large = concurrencyLimit(LARGE_MAX)
-  /** What has ended the import. */
+  /** Limits operations that hold their own open file or connection. */
+  readonly #limitSingle = concurrencyLimit(UPLOADS_MAX)
+  readonly #limitLarge = concurrencyLimit(LARGE_UPLOADS_MAX)
+  /** The failure that stopped the import, if any. */
   #failure: Failure | undefined
 
   /**
-   * Without `stored`, files are sent one by one and without their history, and small ones again in
-   * each run.
+   * Without `stored`, files are uploaded individually and without history, and small files are
+   * uploaded again in every run.
    */
   constructor(
     server: Server,
@@ -89,45 +91,51 @@ export class ImportUpload {
     this.#targets = targets
   }
 
-  /** An error means that the following files would fail too. */
+  /** Imports one file. Returns an error only if the remaining files would fail too. */
   async take(file: SourceFile): Promise<Result<Taken, Failure>> {
-    const named = checkPath(file.path)
-    if (!named.ok) return ok({ missing: named.error.detail })
+    const validPath = checkPath(file.path)
+    if (!validPath.ok) return ok({ missing: validPath.error.detail })
     try {
       const target = this.#targets.of(file)
       const isCopy = 'repository' in target && target.origin !== undefined
-      if (file.path.endsWith(METADATA_FILE) && !isCopy) return await this.#takeMetadata(file)
-      return 'missing' in target ? ok(target) : await this.#takeFile(file, target)
+      if (file.path.endsWith(METADATA_FILE) && !isCopy) return await this.#importMetadata(file)
+      return 'missing' in target ? ok(target) : await this.#importFile(file, target)
     } catch (error) {
-      return error instanceof ServerGone ? err(gone(error)) : ok({ missing: reasonOf(error) })
+      return error instanceof ServerGone
+        ? err(toConnectionFailure(error))
+        : ok({ missing: reasonOf(error) })
     }
   }
 
-  /** How the server's file differs from the source's, as a clause; undefined if it does not. */
+  /**
+   * Describes how the file in Aether differs from the source file. Returns undefined if they match.
+   */
   async difference(
     file: SourceFile,
-    target: Found,
+    target: ResolvedTarget,
   ): Promise<Result<FileDifference | undefined, Failure>> {
-    const named = checkPath(file.path)
-    if (!named.ok) return ok({ why: named.error.detail })
+    const validPath = checkPath(file.path)
+    if (!validPath.ok) return ok({ why: validPath.error.detail })
     const { repository } = target
     const stored = (await this.#stored?.find({ repository, path: file.path })) ?? ok(NOT_STORED)
     if (!stored.ok) return stored
-    const here = stored.value.sha1
-    if (here !== undefined && isRefreshed(file, target)) return ok(undefined)
+    const storedSha1 = stored.value.sha1
+    if (storedSha1 !== undefined && isRefreshed(file, target)) return ok(undefined)
     try {
-      const there = here && (await sha1Of(file)).sha1
-      if (here !== undefined && there === here) return ok(undefined)
-      const why = here
-        ? `its SHA-1 is ${there} at the source, and ${here} in ${repository}`
+      const sourceSha1 = storedSha1 && (await sha1Of(file)).sha1
+      if (storedSha1 !== undefined && sourceSha1 === storedSha1) return ok(undefined)
+      const why = storedSha1
+        ? `its SHA-1 is ${sourceSha1} at the source, and ${storedSha1} in ${repository}`
         : `it is not in ${repository}`
       return ok({ why, isKept: (await this.#localChange(file, stored.value)) !== undefined })
     } catch (error) {
-      return error instanceof ServerGone ? err(gone(error)) : ok({ why: reasonOf(error) })
+      return error instanceof ServerGone
+        ? err(toConnectionFailure(error))
+        : ok({ why: reasonOf(error) })
     }
   }
 
-  async #takeFile(file: SourceFile, target: Found): Promise<Result<Taken, Failure>> {
+  async #importFile(file: SourceFile, target: ResolvedTarget): Promise<Result<Taken, Failure>> {
     const { path } = file
     if (this.#stored === undefined) return this.#send(path, await file.open(), target)
     const { repository } = target
@@ -136,7 +144,7 @@ export class ImportUpload {
     if (!stored.ok) return stored
     if (stored.value.sha1 !== undefined) {
       if (isRefreshed(file, target)) return ok({ repository, isNew: false, sizeBytes: 0 })
-      const { sha1, sizeBytes } = await this.#single(() => sha1Of(file))
+      const { sha1, sizeBytes } = await this.#limitSingle(() => sha1Of(file))
       if (sha1 === stored.value.sha1) return ok({ repository, isNew: false, sizeBytes })
     }
     const skipped = await this.#localChange(file, stored.value)
@@ -146,34 +154,41 @@ export class ImportUpload {
     return isConflict && isImmutable(parseLayout(path)) ? ok(conflict(path, repository)) : sent
   }
 
-  /** What a file that the server lacks would undo. One that is newer than a deleted one is new. */
+  /**
+   * Describes the delete or deploy in Aether that importing the file would undo, if any. A source
+   * file that is newer than the removed file counts as new.
+   */
   async #localChange(file: SourceFile, stored: StoredFile): Promise<string | undefined> {
     const { isDeployedHere, removedUpToMs } = stored
     if (this.#overwrites) return undefined
     if (isDeployedHere && !isImmutable(parseLayout(file.path))) return CHANGED_HERE
     if (removedUpToMs === undefined) return undefined
     const history = (await file.history?.()) ?? {}
-    const timeMs =
-      dateOf(history, undefined, false) ?? dateOf({}, (await file.open()).modifiedMs, false) ?? 0
+    let timeMs = dateOf(history, undefined, false)
+    if (timeMs === undefined) {
+      const { modifiedMs } = await file.open()
+      timeMs = dateOf({}, modifiedMs, false) ?? 0
+    }
     if (timeMs > removedUpToMs) return undefined
     return isDeployedHere ? CHANGED_HERE : DELETED_HERE
   }
 
   /**
-   * The metadata of an artifact may name releases and SNAPSHOTs, which are in two repositories
-   * here.
+   * Imports a metadata file. If it lists both releases and SNAPSHOTs, it is sent to the target
+   * repository of each.
    */
-  async #takeMetadata(file: SourceFile): Promise<Result<Taken, Failure>> {
+  async #importMetadata(file: SourceFile): Promise<Result<Taken, Failure>> {
     const opened = await file.open()
     if (opened.sizeBytes > METADATA_BYTES_MAX) return ok({ missing: 'it is too large' })
-    const bytes = await wholeOf(opened)
+    const bytes = await readAll(opened)
     const hint = parseMetadataHint(bytes)
     const versions = hint.ok ? hint.value.versions : []
     const isMixed = versions.some(isSnapshot) && !versions.every(isSnapshot)
-    const named = isMixed ? [versions.filter(isSnapshot), []] : [versions]
-    let taken: Taken = { missing: 'it has no repository' }
-    for (const some of named) {
-      const target = this.#targets.of(file, some)
+    // An empty list selects the target by the file's path, which is the repository for releases.
+    const versionLists = isMixed ? [versions.filter(isSnapshot), []] : [versions]
+    let outcome: Taken = { missing: 'it has no repository' }
+    for (const versionList of versionLists) {
+      const target = this.#targets.of(file, versionList)
       if ('missing' in target) return ok(target)
       const sent = await this.#send(
         file.path,
@@ -181,15 +196,15 @@ export class ImportUpload {
         target,
       )
       if (!sent.ok) return sent
-      taken = sent.value
+      outcome = sent.value
     }
-    return ok(taken)
+    return ok(outcome)
   }
 
   async #send(
     path: string,
     opened: Opened,
-    { repository, origin }: Found,
+    { repository, origin }: ResolvedTarget,
     history?: FileHistory,
   ): Promise<Result<Taken, Failure>> {
     const { sizeBytes, sum } = opened
@@ -199,40 +214,46 @@ export class ImportUpload {
       ...(history && historyHeaders(history, opened.modifiedMs, origin !== undefined)),
       ...(origin === undefined ? {} : { 'aether-origin': origin }),
     }
-    const isBatched = sizeBytes <= BATCH_FILE_BYTES_MAX && origin === undefined && isOfVersion(path)
+    const isBatched =
+      sizeBytes <= BATCH_FILE_BYTES_MAX && origin === undefined && isVersionFile(path)
     const batches = isBatched ? this.#batches : undefined
-    const bytes = batches && (await wholeOf(opened))
+    const bytes = batches && (await readAll(opened))
     const isNew = bytes && (await batches.put({ repository, path, headers }, bytes))
     if (isNew !== undefined) return ok({ repository, isNew, sizeBytes })
     const url = this.#server.urlOf(repository, path)
     const isLarge = sizeBytes > SMALL_BYTES_MAX
-    // Asking a copy of another server for a file would make it fetch the file.
-    const mayAsk =
-      this.#stored === undefined && origin === undefined && (isLarge || isLiteral(path))
-    if (mayAsk) {
-      const known = await this.#single(() => this.#unlessFailed(() => this.#has(url, opened)))
+    // Never probe a proxy repository, because it would fetch the file from its upstream.
+    const shouldProbe =
+      this.#stored === undefined && origin === undefined && (isLarge || isLiteralSnapshot(path))
+    if (shouldProbe) {
+      const known = await this.#limitSingle(() =>
+        this.#unlessFailed(() => this.#hasSameContent(url, opened)),
+      )
       if (!known.ok) return known
       if (known.value) return ok({ repository, isNew: false, sizeBytes })
     }
     const put = async () =>
       isLarge
         ? this.#stream(url, path, opened, headers)
-        : this.#small.put(url, bytes ?? (await wholeOf(opened)), headers)
-    const limited = isLarge ? this.#large : this.#single
+        : this.#small.put(url, bytes ?? (await readAll(opened)), headers)
+    const limited = isLarge ? this.#limitLarge : this.#limitSingle
     const sent = await limited(() => this.#unlessFailed(put))
     if (sent.ok) return ok({ repository, isNew: sent.value, sizeBytes })
-    return isOfFile(sent.error) ? ok({ missing: reasonIn(sent.error) }) : sent
+    return isFileSpecific(sent.error) ? ok({ missing: reasonIn(sent.error) }) : sent
   }
 
-  /** A thousand files may wait for their turn, and each would repeat its attempts. */
+  /**
+   * Runs a request unless the import has failed. Otherwise up to a thousand queued files would each
+   * go through all their retries.
+   */
   async #unlessFailed<T>(request: () => Promise<Result<T, Failure>>): Promise<Result<T, Failure>> {
     if (this.#failure !== undefined) return err(this.#failure)
-    const answer = await request()
-    if (!answer.ok && !isOfFile(answer.error)) this.#failure ??= answer.error
-    return answer
+    const response = await request()
+    if (!response.ok && !isFileSpecific(response.error)) this.#failure ??= response.error
+    return response
   }
 
-  /** Rejects when the file cannot be read, which does not concern the following ones. */
+  /** Streams a large file. Rejects if the file is unreadable, which does not affect other files. */
   async #stream(
     url: string,
     path: string,
@@ -256,10 +277,11 @@ export class ImportUpload {
     return sent.ok ? ok(isWanted) : sent
   }
 
-  /** Whether the server has the same bytes under this name already. */
-  async #has(url: string, { sum, bytes }: Opened): Promise<Result<boolean, Failure>> {
+  /** Reports whether the server already has identical content at `url`. */
+  async #hasSameContent(url: string, { sum, bytes }: Opened): Promise<Result<boolean, Failure>> {
     const stat = await this.#server.stat(url)
-    if (!stat.ok || stat.value === undefined) return stat.ok ? ok(false) : stat
+    if (!stat.ok) return stat
+    if (stat.value === undefined) return ok(false)
     const { sha1, sha256 } = stat.value
     if (sum?.algorithm === 'sha1' && sha1 !== undefined) return ok(sum.value === sha1)
     const hash = createHash('sha256')
@@ -270,12 +292,18 @@ export class ImportUpload {
 
 const NOT_STORED: StoredFile = { sha1: undefined }
 
-/** A copy that can change is refreshed from its upstream, so any version of it will do. */
-function isRefreshed({ path }: SourceFile, { origin }: Found): boolean {
+/**
+ * Reports whether the file is a mutable cached copy. The proxy refreshes such a file from its
+ * upstream, so any version is acceptable.
+ */
+function isRefreshed({ path }: SourceFile, { origin }: ResolvedTarget): boolean {
   return origin !== undefined && !isImmutable(parseLayout(path))
 }
 
-/** The server advises to delete the version, whose imported files would then not come back. */
+/**
+ * Returns the outcome for conflicting content. It replaces the server's advice to delete the whole
+ * version, because the version's other imported files would not be imported again.
+ */
 function conflict(path: string, repository: string): Taken {
   const command = `aether delete ${shellWord(path)} --repository ${shellWord(repository)}`
   return {
@@ -283,28 +311,28 @@ function conflict(path: string, repository: string): Taken {
   }
 }
 
-function gone({ message }: ServerGone): Failure {
+function toConnectionFailure({ message }: ServerGone): Failure {
   return { kind: 'no-connection', message }
 }
 
-/** These refusals are about the file; others would meet all that follow. */
-function isOfFile({ statusCode = 0, message }: Failure): boolean {
+/** Reports whether a failure affects only this file, and not all following files. */
+function isFileSpecific({ statusCode = 0, message }: Failure): boolean {
   if (statusCode === 403) return message.startsWith('Blocked: ')
   return [400, 409, 412, 413].includes(statusCode)
 }
 
-/** The reason of a failure, without the request that its message begins with. */
+/** Returns a failure's message without the trailing status and request. */
 function reasonIn({ message }: Failure): string {
   return message.replace(/ \(\d{3} for PUT .*\)$/, '')
 }
 
-/** Whether the server stores the file as a part of a version, and under this name. */
-function isOfVersion(path: string): boolean {
-  return parseLayout(path).kind === 'artifact' && !isLiteral(path)
+/** Reports whether the server stores the file as part of a version, under the same name. */
+function isVersionFile(path: string): boolean {
+  return parseLayout(path).kind === 'artifact' && !isLiteralSnapshot(path)
 }
 
-/** An upload under a literal SNAPSHOT name makes a new build each time. */
-function isLiteral(path: string): boolean {
+/** Reports whether the name is a literal SNAPSHOT name. Each such upload creates a new build. */
+function isLiteralSnapshot(path: string): boolean {
   return /-SNAPSHOT[^/]*$/.test(path)
 }
 
@@ -312,7 +340,7 @@ function headersOf(sum: KnownSum | undefined): Readonly<Record<string, string>> 
   return sum === undefined ? {} : { [`x-checksum-${sum.algorithm}`]: sum.value }
 }
 
-async function wholeOf({ bytes }: Opened): Promise<Uint8Array> {
+async function readAll({ bytes }: Opened): Promise<Uint8Array> {
   const pieces: Uint8Array[] = []
   for await (const piece of bytes()) pieces.push(piece)
   const [only] = pieces

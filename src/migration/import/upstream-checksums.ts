@@ -3,15 +3,15 @@ import { Semaphore } from '../../base/semaphore.ts'
 import { callRepository } from '../../client/api.ts'
 import type { Server } from '../../client/server.ts'
 
-/** Enough to hide the delay of an upstream; more would look like an attack to it. */
+/** Maximum concurrent requests. Enough to hide upstream latency without looking like an attack. */
 const REQUESTS_MAX = 8
 
-/** After so many failures in a row an upstream is down, or wants fewer requests. */
+/** Consecutive failures after which an upstream is assumed to be down or rate limiting. */
 const FAILURES_MAX = 3
 
-/** Asks, through the server, which files the upstreams of its `proxy` repositories have. */
+/** Queries the upstreams of Aether's proxy repositories for checksums, through the server. */
 export class UpstreamChecksums {
-  /** The repositories whose upstreams have left a question unanswered. */
+  /** Repositories for which at least one upstream query failed. */
   readonly unanswered = new Set<string>()
   readonly #server: Server
   readonly #requests = new Semaphore(REQUESTS_MAX, Number.POSITIVE_INFINITY)
@@ -21,16 +21,23 @@ export class UpstreamChecksums {
     this.#server = server
   }
 
-  /** The file's SHA-1 there; undefined when there is no such file, or no answer. */
+  /**
+   * Returns the file's SHA-1 at the upstream. Returns undefined if it is missing or the query
+   * fails.
+   */
   of(repository: string, path: string): Promise<string | undefined> {
     return this.#requests.run(async () => {
       const failures = () => this.#failures.get(repository) ?? 0
       if (failures() >= FAILURES_MAX) return undefined
       const file = { repository, path }
-      const answer = await callRepository(this.#server, getUpstreamChecksum, file)
-      this.#failures.set(repository, answer.ok ? 0 : failures() + 1)
-      if (!answer.ok) this.unanswered.add(repository)
-      return (answer.ok && answer.value.sha1) || undefined
+      const response = await callRepository(this.#server, getUpstreamChecksum, file)
+      if (!response.ok) {
+        this.#failures.set(repository, failures() + 1)
+        this.unanswered.add(repository)
+        return undefined
+      }
+      this.#failures.set(repository, 0)
+      return response.value.sha1 || undefined
     })
   }
 }

@@ -1,4 +1,4 @@
-/** Who gets the rights of a Nexus here: groups for its roles, its local users, and their tokens. */
+/** Translates Nexus roles and users into Aether groups, grants, local users and tokens. */
 
 import type { Grant } from '../../api-types/grants.ts'
 import { LocalUserName } from '../../api-types/local-users.ts'
@@ -12,10 +12,10 @@ import type { Nexus } from './api.ts'
 import { matchOfSelector } from './content-selector.ts'
 import type { NexusRights, Rights } from './rights.ts'
 
-/** Nexus lists no more users of a directory. */
+/** Maximum number of LDAP users that Nexus lists. */
 const LISTED_USERS_MAX = 100
 
-/** Every Nexus has it. No build should use it. */
+/** Nexus's built-in administrator. It gets no token, because builds should not use it. */
 const BUILT_IN_ADMIN = 'admin'
 
 export class NexusAccounts {
@@ -23,11 +23,11 @@ export class NexusAccounts {
   readonly #rights: NexusRights
   readonly #remarks: string[]
   readonly #anonymousRoles: readonly string[]
-  /** The active ones, without the anonymous user. */
+  /** Active local users, excluding the anonymous user. */
   readonly #localUsers: readonly { readonly userId: string; readonly roles: readonly string[] }[]
   readonly #areRolesGroups: boolean
-  /** Whose rights miss repositories that are added later. */
-  readonly #missingLater: string[] = []
+  /** Users and roles whose grants do not cover repositories that are added later. */
+  readonly #notCoveringFuture: string[] = []
 
   constructor(nexus: Nexus, rights: NexusRights, remarks: string[]) {
     this.#nexus = nexus
@@ -35,7 +35,8 @@ export class NexusAccounts {
     this.#remarks = remarks
     const { enabled, userId } = nexus.anonymous
     const user = nexus.localUsers.find((each) => each.userId === userId)
-    this.#anonymousRoles = enabled && user && isActive(user) ? (user.roles ?? []) : []
+    const allowsAnonymous = enabled && user !== undefined && isActive(user)
+    this.#anonymousRoles = allowsAnonymous ? (user.roles ?? []) : []
     this.#localUsers = nexus.localUsers
       .filter((each) => isActive(each) && each.userId !== userId)
       .map((each) => ({ userId: each.userId, roles: (each.roles ?? []).toSorted() }))
@@ -47,36 +48,44 @@ export class NexusAccounts {
   grants(): readonly Grant[] {
     const { roles, ldapServers, ldapUsers } = this.#nexus
     const anonymous = this.#rightsOf('Anonymous users', this.#anonymousRoles).permissions
-    const held = new Set(this.#localUsers.flatMap((user) => user.roles))
-    const ofGroups = roles
-      .filter(({ id, readOnly }) => held.has(id) || (this.#areRolesGroups && !readOnly))
+    const assignedRoles = new Set(this.#localUsers.flatMap((user) => user.roles))
+    const groupGrants = roles
+      .filter(({ id, readOnly }) => assignedRoles.has(id) || (this.#areRolesGroups && !readOnly))
       .flatMap(({ id }) =>
         grantsTo(`group:${this.#groupOf(id)}`, this.#rightsOf(`The role ${id}`, [id])),
       )
-    const ofCombinations = this.#localUsers.flatMap((user) => {
+    const combinationGrants = this.#localUsers.flatMap((user) => {
       const { group, permissions } = this.#combinationOf(user.roles)
       return permissions.map((permission) => ({ subject: `group:${group}`, ...permission }))
     })
-    // What a user has through a group has to end when they leave it.
-    const ofUsers = ldapUsers.filter(isActive).flatMap(({ userId, roles, externalRoles }) => {
-      const given = (roles ?? []).filter((role) => !externalRoles?.includes(role))
-      return grantsTo(`user:${normalUserName(userId)}`, this.#rightsOf(`The user ${userId}`, given))
+    // Skip roles that come from LDAP groups: those permissions must stop when the user leaves.
+    const userGrants = ldapUsers.filter(isActive).flatMap(({ userId, roles, externalRoles }) => {
+      const directRoles = (roles ?? []).filter((role) => !externalRoles?.includes(role))
+      return grantsTo(
+        `user:${normalUserName(userId)}`,
+        this.#rightsOf(`The user ${userId}`, directRoles),
+      )
     })
-    if (ofGroups.length > 0 && ldapServers.length === 0) this.#remarks.push(ROLES_ARE_GROUPS)
-    if (ldapUsers.length >= LISTED_USERS_MAX) this.#remarks.push(MORE_USERS)
+    if (groupGrants.length > 0 && ldapServers.length === 0)
+      this.#remarks.push(ROLES_ARE_GROUPS_REMARK)
+    if (ldapUsers.length >= LISTED_USERS_MAX) this.#remarks.push(MORE_USERS_REMARK)
     this.#remarkOnPrivileges()
-    const ofAnonymous = anonymous.map((permission) => ({ subject: 'anonymous', ...permission }))
-    const grants = [...ofAnonymous, ...ofGroups, ...ofCombinations, ...ofUsers]
-    this.#remarkOnLaterRepositories(grants)
+    const anonymousGrants = anonymous.map((permission) => ({ subject: 'anonymous', ...permission }))
+    const grants = [...anonymousGrants, ...groupGrants, ...combinationGrants, ...userGrants]
+    this.#remarkOnFutureRepositories(grants)
     return grants
   }
 
-  /** Whether Nexus answers anonymous requests at this repository's URL. `name` is that there. */
+  /**
+   * Reports whether Nexus allows anonymous reads at a repository's URL. `name` is the Nexus name.
+   */
   anonymousReads(name: string): boolean {
     return this.#rights.readsAt(name, this.#anonymousRoles)
   }
 
-  /** The local users, in the groups to which `grants` gives the rights of their roles. */
+  /**
+   * Returns the local users, each in the groups to which `grants` gives their roles' permissions.
+   */
   users(): readonly MigratedUser[] {
     const taken = new Set(this.#nexus.ldapUsers.map(({ userId }) => normalUserName(userId)))
     return this.#localUsers.flatMap(({ userId, roles }) => {
@@ -95,30 +104,39 @@ export class NexusAccounts {
     })
   }
 
-  /** For each local user, the commands that make a token with the same rights. Repeatable. */
+  /** Returns idempotent shell commands that create a token with each local user's permissions. */
   tokenCommands(): readonly string[] {
     const taken = new Set(['admin', 'anonymous'])
     const commands = this.#localUsers.flatMap(({ userId, roles }) => {
       const { isAdmin, permissions } = this.#rightsOf(`The user ${userId}`, roles)
       if (userId === BUILT_IN_ADMIN || permissions.length === 0) return []
-      const title = `# ${plain(userId)}${isAdmin ? ' is an administrator in Nexus, but the token created for this user below gets only the deploy permission' : ''}`
+      const adminNote = isAdmin
+        ? ' is an administrator in Nexus, but the token created for this user below gets only the deploy permission'
+        : ''
+      const title = `# ${plain(userId)}${adminNote}`
       const granted = isAdmin ? [{ action: 'deploy' } as const] : permissions
       return ['', title, ...commandsFor(tokenNameOf(userId, taken), granted)]
     })
     return commands.length === 0 ? [] : [...SCRIPT_HEAD, ...commands]
   }
 
-  /** Where the groups of the directory are no roles, one of a role's name must get no rights. */
+  /**
+   * Returns the group name for a role. If Nexus does not map LDAP groups to roles, the name gets a
+   * prefix, so that an LDAP group with the same name gains no permissions.
+   */
   #groupOf(role: string): string {
     return this.#areRolesGroups ? role : `nexus-${role}`
   }
 
-  /** What roles allow only together, as when one may read and another may write. */
+  /**
+   * Returns the permissions that the roles grant only in combination, such as when one role may
+   * read and another may write, and a group name for that combination.
+   */
   #combinationOf(roles: readonly string[]) {
     const rightsOf = (ids: readonly string[]) => this.#rights.of(ids, this.#anonymousRoles)
-    const apart = new PermissionIndex(roles.flatMap((id) => rightsOf([id]).permissions))
+    const individual = new PermissionIndex(roles.flatMap((id) => rightsOf([id]).permissions))
     const permissions = rightsOf(roles).permissions.filter(
-      (each) => apart.find(each.action, targetOf(each)) === undefined,
+      (each) => individual.find(each.action, targetOf(each)) === undefined,
     )
     return { group: this.#groupOf(roles.join('+')), permissions }
   }
@@ -130,17 +148,17 @@ export class NexusAccounts {
         `${who} may not ${rights.withheld.join(', ')} in Aether. These permissions were not migrated, because they would give more access than in Nexus: in Aether, deploy includes read, and delete includes deploy and read. To grant the permissions anyway: aether grant`,
       )
     }
-    if (rights.missesLater) this.#missingLater.push(who)
+    if (rights.missesLater) this.#notCoveringFuture.push(who)
     return rights
   }
 
-  #remarkOnLaterRepositories(grants: readonly Grant[]): void {
+  #remarkOnFutureRepositories(grants: readonly Grant[]): void {
     if (grants.some(({ action, repository }) => action !== 'administer' && !repository)) {
-      this.#remarks.push(ON_ALL)
+      this.#remarks.push(ALL_REPOSITORIES_REMARK)
     }
-    if (this.#missingLater.length === 0) return
-    const listed = this.#missingLater.map((who) => `  ${who}`)
-    this.#remarks.push([ON_TODAYS, ...listed].join('\n'))
+    if (this.#notCoveringFuture.length === 0) return
+    const listed = this.#notCoveringFuture.map((who) => `  ${who}`)
+    this.#remarks.push([EXISTING_REPOSITORIES_REMARK, ...listed].join('\n'))
   }
 
   #remarkOnPrivileges(): void {
@@ -161,7 +179,7 @@ export class NexusAccounts {
         `The privilege ${name} refers to content selectors by a pattern, so it is not migrated. Add equivalent grants.`,
       )
     }
-    if (realms.includes('DefaultRole')) this.#remarks.push(DEFAULT_ROLE)
+    if (realms.includes('DefaultRole')) this.#remarks.push(DEFAULT_ROLE_REMARK)
   }
 }
 
@@ -171,21 +189,21 @@ const SCRIPT_HEAD = [
   'exists() { aether token list | grep "^$1 " >/dev/null; }',
 ]
 
-const ON_ALL =
+const ALL_REPOSITORIES_REMARK =
   "A permission on all repositories also applies to future repositories, this server's existing repositories, and build caches. Anyone who can read all repositories can also read the metrics and the cluster status."
 
-const ON_TODAYS =
+const EXISTING_REPOSITORIES_REMARK =
   'The following users and roles get grants only on the repositories that exist now. Their Nexus permissions cover a repository group or all Maven repositories. In Aether, these become one grant for each repository. To grant access to a repository that you add later: aether grant <who> read --repository <name>'
 
-const ROLES_ARE_GROUPS =
+const ROLES_ARE_GROUPS_REMARK =
   'The permissions of each Nexus role are granted to the user group with the same name. Before you configure [sign_in], check the groups with these names at your identity provider. Their members will get these permissions.'
 
-const MORE_USERS = `Nexus lists at most ${LISTED_USERS_MAX} LDAP users. Roles assigned directly to the remaining users are not migrated. To grant their permissions: aether grant user:<name>`
+const MORE_USERS_REMARK = `Nexus lists at most ${LISTED_USERS_MAX} LDAP users. Roles assigned directly to the remaining users are not migrated. To grant their permissions: aether grant user:<name>`
 
-const DEFAULT_ROLE =
+const DEFAULT_ROLE_REMARK =
   'Nexus gives a default role to all signed-in users, but does not report which role. Look up that role in Nexus, and grant its permissions to "authenticated", which stands for all signed-in users.'
 
-/** `changepassword` can sign in too. */
+/** Reports whether a user can sign in, which includes the status `changepassword`. */
 function isActive({ status }: { readonly status: string }): boolean {
   return status !== 'disabled' && status !== 'locked'
 }
@@ -204,18 +222,19 @@ function tokenNameOf(userId: string, taken: Set<string>): string {
 }
 
 /**
- * A token's role has to be on something, so it is on one of the places. Grants name them all, since
- * a token of an earlier run may have its role on another.
+ * Returns the commands that create a token and grant it the permissions. A token needs a role, so
+ * the role is scoped to the first permission. The grants still cover every permission, because a
+ * token from an earlier run may have a different scope.
  */
 function commandsFor(token: string, permissions: readonly Permission[]): readonly string[] {
   const command = (words: readonly string[], permission: Permission) => {
     const { repository, groupId } = permission
-    const limit = isForArtifact(permission) ? '--artifact' : '--group'
-    const place = [
+    const scopeFlag = isForArtifact(permission) ? '--artifact' : '--group'
+    const scopeFlags = [
       ...(repository === undefined ? [] : ['--repository', repository]),
-      ...(groupId === undefined ? [] : [limit, groupId]),
+      ...(groupId === undefined ? [] : [scopeFlag, groupId]),
     ]
-    return ['aether', ...words, ...place].map(shellWord).join(' ')
+    return ['aether', ...words, ...scopeFlags].map(shellWord).join(' ')
   }
   const first = permissions.find((each) => !isForArtifact(each))
   if (first === undefined) return []

@@ -1,4 +1,6 @@
-/** The configuration of a Nexus 3 as its REST API gives it: only the fields that are translated. */
+/**
+ * Reads a Nexus 3 configuration from its REST API. The schemas cover only the translated fields.
+ */
 
 import * as z from 'zod/mini'
 import { err, ok, type Result } from '../../base/result.ts'
@@ -10,7 +12,7 @@ import { type OtherServer, SIGN_IN } from '../other-server.ts'
 const Text = z.nullish(z.string())
 const Texts = z.nullish(z.array(z.string()))
 const Count = z.nullish(z.number())
-const Switch = z.nullish(z.boolean())
+const Flag = z.nullish(z.boolean())
 
 function section<Shape extends z.core.$ZodLooseShape>(shape: Shape) {
   return z.nullish(z.object(shape))
@@ -27,8 +29,8 @@ const Repository = z.object({
   group: section({ memberNames: Texts }),
   proxy: section({ remoteUrl: z.string(), metadataMaxAge: Count }),
   httpClient: section({
-    blocked: Switch,
-    connection: section({ timeout: Count, useTrustStore: Switch }),
+    blocked: Flag,
+    connection: section({ timeout: Count, useTrustStore: Flag }),
     authentication: section({ type: Text, username: Text }),
   }),
   routingRuleName: Text,
@@ -36,7 +38,7 @@ const Repository = z.object({
 
 const CleanupPolicy = z.object({
   name: z.string(),
-  /** In days. */
+  /** Age in days. */
   criteriaLastBlobUpdated: Count,
   criteriaLastDownloaded: Count,
   criteriaReleaseType: Text,
@@ -48,7 +50,7 @@ const CleanupPolicy = z.object({
 const Privilege = z.object({
   name: z.string(),
   type: z.string(),
-  readOnly: Switch,
+  readOnly: Flag,
   format: Text,
   repository: Text,
   actions: Texts,
@@ -61,7 +63,7 @@ const User = z.object({
   source: z.string(),
   status: z.string(),
   roles: Texts,
-  /** Those of `roles` that come from groups of the directory. */
+  /** The subset of `roles` that comes from LDAP groups. */
   externalRoles: Texts,
 })
 
@@ -70,16 +72,16 @@ const LdapServer = z.object({
   protocol: z.string(),
   host: z.string(),
   port: z.number(),
-  useTrustStore: Switch,
+  useTrustStore: Flag,
   searchBase: z.string(),
   authScheme: Text,
   authUsername: Text,
   userBaseDn: Text,
-  userSubtree: Switch,
+  userSubtree: Flag,
   userObjectClass: Text,
   userIdAttribute: Text,
   userLdapFilter: Text,
-  ldapGroupsAsRoles: Switch,
+  ldapGroupsAsRoles: Flag,
   groupType: Text,
   groupBaseDn: Text,
   groupObjectClass: Text,
@@ -88,28 +90,28 @@ const LdapServer = z.object({
   groupMemberFormat: Text,
 })
 
-const Answers = z.object({
+const Responses = z.object({
   repositories: z.array(Repository),
   routingRules: z.array(z.object({ name: z.string(), mode: z.string(), matchers: Texts })),
-  roles: z.array(z.object({ id: z.string(), readOnly: Switch, privileges: Texts, roles: Texts })),
+  roles: z.array(z.object({ id: z.string(), readOnly: Flag, privileges: Texts, roles: Texts })),
   privileges: z.array(Privilege),
   selectors: z.array(z.object({ name: z.string(), expression: z.string() })),
   localUsers: z.array(User),
   anonymous: z.object({ enabled: z.boolean(), userId: Text }),
   realms: z.array(z.string()),
-  // Not each edition has these.
+  // Not every Nexus edition has these endpoints.
   cleanupPolicies: z._default(z.array(CleanupPolicy), []),
   ldapServers: z._default(z.array(LdapServer), []),
   ldapUsers: z._default(z.array(User), []),
 })
 
-export type Nexus = z.output<typeof Answers>
+export type Nexus = z.output<typeof Responses>
 export type NexusRepository = z.output<typeof Repository>
 export type NexusCleanupPolicy = z.output<typeof CleanupPolicy>
 export type NexusPrivilege = z.output<typeof Privilege>
 export type NexusLdapServer = z.output<typeof LdapServer>
 
-/** Below `service/rest`. Only the paid edition has the clean-up policies below `v1`. */
+/** API paths relative to `service/rest`. Only the paid edition has cleanup policies under `v1`. */
 export const NEXUS_PATHS: Readonly<Record<keyof Nexus, string>> = {
   repositories: 'v1/repositorySettings',
   routingRules: 'v1/routing-rules',
@@ -125,20 +127,20 @@ export const NEXUS_PATHS: Readonly<Record<keyof Nexus, string>> = {
 }
 
 export async function readNexus(server: OtherServer): Promise<Result<Nexus, Failure>> {
-  const answers: Record<string, unknown> = {}
+  const responses: Record<string, unknown> = {}
   for (const [name, path] of Object.entries(NEXUS_PATHS)) {
-    const answer = await server.get(`service/rest/${path}`)
-    if (!answer.ok) return answer
-    const { status } = answer.value
+    const response = await server.get(`service/rest/${path}`)
+    if (!response.ok) return response
+    const { status } = response.value
     if (status === 401 || status === 403) {
       const who = server.user ?? 'an anonymous user'
       const why = status === 401 && server.user ? 'rejected the password of' : `hides ${path} from`
       return err(refused(`Nexus ${why} ${who}`, SIGN_IN))
     }
-    if (status === 200) answers[name] = jsonIn(answer.value.body) ?? null
+    if (status === 200) responses[name] = jsonIn(response.value.body) ?? null
     else if (status !== 404) return err(refused(`Nexus returned ${status} for ${path}`))
   }
-  const nexus = z.safeParse(Answers, answers)
+  const nexus = z.safeParse(Responses, responses)
   if (nexus.success) return ok(nexus.data)
   const [name, ...field] = nexus.error.issues[0]?.path ?? []
   const what = `${NEXUS_PATHS[name as keyof Nexus]} ${field.join('.')}`.trim()

@@ -1,12 +1,15 @@
-/** Clean-up rules that take no version which the policies of Nexus would keep. */
+/**
+ * Translates Nexus cleanup policies into rules that never delete a version that Nexus would keep.
+ */
 import type { SettingValues } from '../../api-types/repository-settings.ts'
 import type { Nexus, NexusCleanupPolicy } from './api.ts'
 
 type Versions = NonNullable<SettingValues['versions']>
 
 /**
- * Nexus deletes what meets all criteria of any one policy. Our rules are like one policy, so of
- * several only one is taken, which deletes less than all of them.
+ * Returns the cleanup settings for a repository. Nexus deletes a version if it meets all criteria
+ * of any one policy. Aether's rules equal a single policy, so only one is migrated, which deletes
+ * less than all policies together.
  */
 export function cleanupRulesOf(
   policyNames: readonly string[],
@@ -14,18 +17,18 @@ export function cleanupRulesOf(
   { cleanupPolicies }: Nexus,
   remark: (text: string) => void,
 ): SettingValues {
-  let taken: NexusCleanupPolicy | undefined
-  // Old versions of Nexus write None for no policy.
+  let migrated: NexusCleanupPolicy | undefined
+  // Old Nexus versions use the name `None` for no policy.
   for (const name of policyNames.filter((each) => each !== 'None').sort()) {
     const policy = cleanupPolicies.find((each) => each.name === name)
-    const second =
-      taken &&
-      `an Aether repository can have only one cleanup policy, and ${taken.name} was migrated instead`
+    const onlyOneReason =
+      migrated &&
+      `an Aether repository can have only one cleanup policy, and ${migrated.name} was migrated instead`
     const reason =
       policy === undefined
         ? 'Nexus does not return the policy definition'
-        : (whyNot(policy, versions) ?? second)
-    if (reason === undefined) taken = policy
+        : (whyUnsupported(policy, versions) ?? onlyOneReason)
+    if (reason === undefined) migrated = policy
     else {
       const next = 'To preview your own cleanup rules: aether repo set --dry-run'
       remark(`the cleanup policy ${name} is skipped: ${reason}. ${next}`)
@@ -33,17 +36,18 @@ export function cleanupRulesOf(
   }
   const days = (count: number | null | undefined) => (count ? `${count}d` : undefined)
   return {
-    keepAge: days(taken?.criteriaLastBlobUpdated),
-    keepUsed: days(taken?.criteriaLastDownloaded),
-    keepVersions: taken?.retain || undefined,
+    keepAge: days(migrated?.criteriaLastBlobUpdated),
+    keepUsed: days(migrated?.criteriaLastDownloaded),
+    keepVersions: migrated?.retain || undefined,
   }
 }
 
-function whyNot(policy: NexusCleanupPolicy, versions: Versions): string | undefined {
+function whyUnsupported(policy: NexusCleanupPolicy, versions: Versions): string | undefined {
   const { criteriaAssetRegex, criteriaReleaseType, retain, sortBy } = policy
   if (criteriaAssetRegex) return `it selects files by the regular expression ${criteriaAssetRegex}`
-  const only = { RELEASES: 'release', PRERELEASES: 'snapshot' }[criteriaReleaseType ?? '']
-  if (criteriaReleaseType && only !== versions) {
+  const releaseType = criteriaReleaseType ?? ''
+  const requiredVersions = { RELEASES: 'release', PRERELEASES: 'snapshot' }[releaseType]
+  if (criteriaReleaseType && requiredVersions !== versions) {
     return `the policy applies only to ${criteriaReleaseType.toLowerCase()}, but the repository is not limited to ${criteriaReleaseType.toLowerCase()}`
   }
   if (retain && sortBy && sortBy.toLowerCase() !== 'version')

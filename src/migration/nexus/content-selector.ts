@@ -1,4 +1,4 @@
-/** Reads the expression of a content selector of Nexus (CSEL). */
+/** Parses Nexus content selector expressions (CSEL). */
 import {
   anyOf,
   bothOf,
@@ -12,38 +12,45 @@ import {
 
 const TOKEN = /"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|[\w.]+|[=!][=~^$]|&&|\|\||\S/g
 
-/** Directories of a Maven repository of which the expression selects every file. Never more. */
+/**
+ * Returns the directories in which the expression selects every file. The result may cover less
+ * than the expression, but never more.
+ */
 export function matchOfSelector(expression: string): PathMatch {
   const tokens = [...(expression.match(TOKEN) ?? [])]
-  let isUnderstood = true
-  const takes = (...words: string[]) =>
-    words.includes(tokens[0] ?? '') && tokens.shift() !== undefined
+  let isValid = true
+  /** Consumes the next token if it is one of `words`, and reports whether it did. */
+  const accept = (...words: string[]) => {
+    if (!words.includes(tokens[0] ?? '')) return false
+    tokens.shift()
+    return true
+  }
 
   function disjunction(): PathMatch {
     const matches = [conjunction()]
-    while (takes('or', '||')) matches.push(conjunction())
+    while (accept('or', '||')) matches.push(conjunction())
     return anyOf(matches)
   }
 
   function conjunction(): PathMatch {
     let match = operand()
-    while (takes('and', '&&')) match = bothOf(match, operand())
+    while (accept('and', '&&')) match = bothOf(match, operand())
     return match
   }
 
   function operand(): PathMatch {
-    if (takes('(')) {
+    if (accept('(')) {
       const match = disjunction()
-      isUnderstood &&= takes(')')
+      isValid &&= accept(')')
       return match
     }
     const [field = '', operator = '', text = ''] = tokens.splice(0, 3)
-    isUnderstood &&= /^[=!]/.test(operator) && /^["']/.test(text)
+    isValid &&= /^[=!]/.test(operator) && /^["']/.test(text)
     return matchOfComparison(`${field} ${operator}`, text.slice(1, -1).replaceAll('\\\\', '\\'))
   }
 
   const match = disjunction()
-  return isUnderstood && tokens.length === 0 ? match : UNKNOWN
+  return isValid && tokens.length === 0 ? match : UNKNOWN
 }
 
 function matchOfComparison(comparison: string, text: string): PathMatch {

@@ -1,15 +1,18 @@
 import { stringify } from 'smol-toml'
 import type { NexusLdapServer } from './api.ts'
 
-/** The `[sign_in.ldap]` section for the first directory of a Nexus, and how it differs. */
+/**
+ * Returns a remark with the `[sign_in.ldap]` section for Nexus's first LDAP server, and with the
+ * ways in which Aether behaves differently.
+ */
 export function remarksOnLdap([server, ...others]: readonly NexusLdapServer[]): readonly string[] {
   if (server === undefined) return []
   const { protocol, authScheme, groupIdAttribute, ldapGroupsAsRoles, userSubtree } = server
   const section = stringify({ sign_in: { ldap: settingsOf(server) } }).trim()
   const differences = [
-    isBound(server) &&
+    hasBindUser(server) &&
       'Nexus does not reveal the LDAP bind password. Write that password into the file specified by bind_password_file.',
-    isBound(server) &&
+    hasBindUser(server) &&
       authScheme?.toLowerCase() !== 'simple' &&
       `Aether sends the password with an LDAP simple bind instead of ${authScheme}.`,
     protocol.toLowerCase() === 'ldap' && 'The LDAP server must support StartTLS.',
@@ -19,7 +22,7 @@ export function remarksOnLdap([server, ...others]: readonly NexusLdapServer[]): 
     ldapGroupsAsRoles &&
       'Group membership includes the primary group and nested groups, anywhere in the subtree of group_base.',
     ldapGroupsAsRoles &&
-      isStatic(server) &&
+      hasStaticGroups(server) &&
       groupIdAttribute?.toLowerCase() !== 'cn' &&
       `Aether identifies LDAP groups by cn instead of ${groupIdAttribute}: check the group names in the grants.`,
     others.length > 0 &&
@@ -31,23 +34,25 @@ export function remarksOnLdap([server, ...others]: readonly NexusLdapServer[]): 
 
 function settingsOf(server: NexusLdapServer): object {
   const { protocol, host, port, searchBase, userBaseDn, userObjectClass, userLdapFilter } = server
-  const below = (relative: string | null | undefined) =>
+  const absoluteDn = (relative: string | null | undefined) =>
     relative ? `${relative},${searchBase}` : searchBase
   return {
     url: `${protocol.toLowerCase()}://${host}:${port}`,
-    base: below(userBaseDn),
-    ...(isBound(server) && {
+    base: absoluteDn(userBaseDn),
+    ...(hasBindUser(server) && {
       bind_dn: server.authUsername,
       bind_password_file: '/etc/aether/ldap.secret',
     }),
     user_attribute: server.userIdAttribute || 'uid',
     user_filter: allOf(`objectClass=${userObjectClass || '*'}`, userLdapFilter),
-    group_base: below(isStatic(server) ? server.groupBaseDn : undefined),
-    ...(isStatic(server) && { group_filter: groupFilterOf(server) }),
+    group_base: absoluteDn(hasStaticGroups(server) ? server.groupBaseDn : undefined),
+    ...(hasStaticGroups(server) && { group_filter: groupFilterOf(server) }),
   }
 }
 
-/** A member is written as a DN, such as `uid=${username},ou=people,…`, or as the user's name. */
+/**
+ * Builds the group filter. A member is a DN, such as `uid=${username},ou=people,…`, or a user name.
+ */
 function groupFilterOf(server: NexusLdapServer): string {
   const { groupObjectClass, groupMemberAttribute, groupMemberFormat } = server
   const member = (groupMemberFormat || '{dn}')
@@ -59,18 +64,19 @@ function groupFilterOf(server: NexusLdapServer): string {
   )
 }
 
-/** Nexus takes a filter with its parentheses or without. */
+/** Combines two LDAP filters with AND. Nexus accepts a filter with or without parentheses. */
 function allOf(first: string, second: string | null | undefined): string {
   const other = second?.trim()
   if (!other) return `(${first})`
-  return `(&(${first})${other.startsWith('(') ? other : `(${other})`})`
+  const parenthesized = other.startsWith('(') ? other : `(${other})`
+  return `(&(${first})${parenthesized})`
 }
 
-function isBound({ authScheme, authUsername }: NexusLdapServer): boolean {
+function hasBindUser({ authScheme, authUsername }: NexusLdapServer): boolean {
   return Boolean(authUsername) && authScheme?.toLowerCase() !== 'none'
 }
 
-/** Static groups list their members. Dynamic ones are named by the user's `memberOf`. */
-function isStatic({ groupType }: NexusLdapServer): boolean {
+/** Reports whether groups list their members. Dynamic groups come from the user's `memberOf`. */
+function hasStaticGroups({ groupType }: NexusLdapServer): boolean {
   return groupType?.toLowerCase() === 'static'
 }

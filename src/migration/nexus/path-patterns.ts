@@ -1,20 +1,23 @@
-/** Which groups of artifacts the path patterns of Nexus mean. */
+/** Converts Nexus path patterns to groupIds. */
 
 /**
- * `directories` are matched with all that is below them, and are written as groupIds. `exact`: that
- * is all. `open-ended`: so are those whose last name merely begins alike. `unknown`: so is more.
+ * The directories that a pattern matches, including their subdirectories, written as groupIds.
+ * `fit` describes what else the pattern matches:
+ * - `exact`: nothing else.
+ * - `open-ended`: also directories whose last segment starts with the same text.
+ * - `unknown`: possibly any other path.
  */
 export type PathMatch = {
   readonly directories: readonly string[]
   readonly fit: 'exact' | 'open-ended' | 'unknown'
 }
 
-/** The directory that has all others. */
+/** The root directory, which contains all others. */
 export const ROOT = ''
 
 export const UNKNOWN: PathMatch = { directories: [], fit: 'unknown' }
 
-/** All paths that begin with this text, such as `/com/acme/`. */
+/** Converts a path prefix, such as `/com/acme/`. */
 export function matchOfPrefix(prefix: string): PathMatch {
   if (prefix === '' || prefix === '/') return { directories: [ROOT], fit: 'exact' }
   const [, path, slash] = /^\/((?:[\w-]+\/)*[\w-]*[a-z0-9])(\/?)$/i.exec(prefix) ?? []
@@ -22,12 +25,14 @@ export function matchOfPrefix(prefix: string): PathMatch {
   return { directories: [path.replaceAll('/', '.')], fit: slash ? 'exact' : 'open-ended' }
 }
 
-/** One whole path. That of a directory is only there to let people browse down to their files. */
+/**
+ * Converts an exact path. A directory path grants no files, since it only lets users browse there.
+ */
 export function matchOfPath(path: string): PathMatch {
   return /^(?:\/[\w-]*)*$/.test(path) ? { directories: [], fit: 'exact' } : UNKNOWN
 }
 
-/** A regular expression for a whole path, such as `^/com/(acme|example)/.*`. */
+/** Converts a regular expression that matches a whole path, such as `^/com/(acme|example)/.*`. */
 export function matchOfRegex(regex: string): PathMatch {
   const matches = alternativesOf(regex)?.map((alternative) => {
     const text = alternative.replace(/^\^|\$$/g, '').replace(/\\([/-])/g, '$1')
@@ -59,27 +64,34 @@ function loosestOf(matches: readonly PathMatch[]): PathMatch['fit'] {
   return (['unknown', 'open-ended'] as const).find((fit) => fits.includes(fit)) ?? 'exact'
 }
 
-/** More than anybody writes by hand. Each group multiplies them. */
+/**
+ * Maximum alternatives to expand. Each regex group multiplies them, but no handwritten pattern has
+ * this many.
+ */
 const ALTERNATIVES_MAX = 1_000
 
-/** The expression with its groups multiplied out; undefined if it has more than plain choices. */
+/** Matches lookarounds and flags, repeated groups, character classes, and most escapes. */
+const UNSUPPORTED_SYNTAX = /\(\?(?!:)|\)(?:[*+{]|\?[?+])|\[|\\[^/.-]/
+
+/**
+ * Expands the groups of a regular expression into a list of alternatives. Returns undefined if it
+ * uses anything beyond simple alternation, or has too many alternatives.
+ */
 function alternativesOf(regex: string): readonly string[] | undefined {
-  if (/\(\?(?!:)|\)(?:[*+{]|\?[?+])|\[|\\[^/.-]/.test(regex)) return undefined
-  const open = [`(${regex})`]
-  const done: string[] = []
-  for (let text = open.shift(); text !== undefined; text = open.shift()) {
+  if (UNSUPPORTED_SYNTAX.test(regex)) return undefined
+  const pending = [`(${regex})`]
+  const expanded: string[] = []
+  for (let text = pending.shift(); text !== undefined; text = pending.shift()) {
     const innermost = /\((?:\?:)?([^()]*)\)(\??)/.exec(text)
-    if (innermost === null) done.push(text)
+    if (innermost === null) expanded.push(text)
     else {
       const [whole, choices = '', isOptional] = innermost
-      const [before, after] = [
-        text.slice(0, innermost.index),
-        text.slice(innermost.index + whole.length),
-      ]
+      const before = text.slice(0, innermost.index)
+      const after = text.slice(innermost.index + whole.length)
       const all = [...choices.split('|'), ...(isOptional ? [''] : [])]
-      open.push(...all.map((choice) => before + choice + after))
+      pending.push(...all.map((choice) => before + choice + after))
     }
-    if (open.length + done.length > ALTERNATIVES_MAX) return undefined
+    if (pending.length + expanded.length > ALTERNATIVES_MAX) return undefined
   }
-  return done
+  return expanded
 }

@@ -1,4 +1,4 @@
-/** The settings that the repositories of a Nexus get here. */
+/** Translates the settings of Nexus repositories into Aether settings. */
 import { REPOSITORY_SETTINGS, type SettingValues } from '../../api-types/repository-settings.ts'
 import { type RepositoryEntry, secretReference } from '../../configuration/configuration.ts'
 import { repositoryEntry } from '../../configuration/entries.ts'
@@ -11,16 +11,16 @@ import { anyOf, matchOfRegex, ROOT } from './path-patterns.ts'
 
 const VERSIONS = { RELEASE: 'release', SNAPSHOT: 'snapshot' } as const
 
-const REPLACEABLE =
+const REPLACEABLE_REMARK =
   "Nexus does not allow replacing files. In Aether, anyone with deploy permission can replace files that do not follow Maven's layout, such as Ivy files. To prevent that, set admin_only on this repository."
 
-const SANDBOXED =
+const SANDBOXED_REMARK =
   "Aether serves this repository's HTML pages in a sandbox, so they cannot use browser storage or submit forms."
 
-const IVY_DIRECTORIES =
+const IVY_DIRECTORIES_REMARK =
   "a grant in Aether can cover more than in Nexus. A grant on com.acme covers both Maven's directory /com/acme/ and Ivy's directory /com.acme/. A Nexus content selector for /com/acme/ covers only Maven's directory."
 
-/** `names` has the repositories that come along. */
+/** Translates one repository. `names` maps each migrated repository to its name in Aether. */
 export function entryOfRepository(
   repository: NexusRepository,
   nexus: Nexus,
@@ -49,8 +49,8 @@ export function entryOfRepository(
     return repositoryEntry({ type, versions, ...connection, ...routing })
   }
   if (format === 'raw') {
-    remark(SANDBOXED)
-    if (storage?.writePolicy === 'ALLOW_ONCE') remark(REPLACEABLE)
+    remark(SANDBOXED_REMARK)
+    if (storage?.writePolicy === 'ALLOW_ONCE') remark(REPLACEABLE_REMARK)
     if (cleanup?.policyNames?.length) remark("Aether's cleanup rules remove only Maven versions.")
     return repositoryEntry({ type, versions, adminOnly: isReadOnly(repository) })
   }
@@ -58,21 +58,24 @@ export function entryOfRepository(
     remark('Nexus allows redeploying a release. In Aether, the release must be deleted first.')
   }
   if (maven?.layoutPolicy === 'PERMISSIVE') {
-    if (storage?.writePolicy === 'ALLOW_ONCE') remark(REPLACEABLE)
-    if (nexus.selectors.length > 0) remark(IVY_DIRECTORIES)
+    if (storage?.writePolicy === 'ALLOW_ONCE') remark(REPLACEABLE_REMARK)
+    if (nexus.selectors.length > 0) remark(IVY_DIRECTORIES_REMARK)
   }
   const rules = cleanupRulesOf(cleanup?.policyNames ?? [], versions, nexus, remark)
   return repositoryEntry({ type, versions, adminOnly: isReadOnly(repository), ...rules })
 }
 
-/** Nexus answers 404 for what a repository took before its version policy was narrowed. */
+/**
+ * Returns a check for files that Nexus lists but serves as 404, because they were deployed before
+ * the repository's version policy was narrowed.
+ */
 export function withheldByPolicy(repositories: readonly NexusRepository[]): WhyWithheld {
   const policies = new Map(repositories.map(({ name, maven }) => [name, maven?.versionPolicy]))
   return ({ repository = '', path }) => {
     const layout = parseLayout(path)
     if (layout.kind !== 'artifact') return undefined
-    const refusing = layout.baseVersion.endsWith('SNAPSHOT') ? 'RELEASE' : 'SNAPSHOT'
-    if (policies.get(repository) !== refusing) return undefined
+    const rejectingPolicy = layout.baseVersion.endsWith('SNAPSHOT') ? 'RELEASE' : 'SNAPSHOT'
+    if (policies.get(repository) !== rejectingPolicy) return undefined
     return (
       'Nexus does not serve the file because of the version policy. ' +
       'To copy the file, set the version policy of the Nexus repository to Mixed'
@@ -92,7 +95,7 @@ function connectionOf(
   const { blocked, connection, authentication } = httpClient ?? {}
   const [, minutesMax] = REPOSITORY_SETTINGS.metadataMaxAgeMinutes.range
   const [, secondsMax] = REPOSITORY_SETTINGS.timeoutSeconds.range
-  // A negative age means that it is never asked for again.
+  // In Nexus, a negative age means that metadata is never refreshed.
   const minutes = (proxy?.metadataMaxAge ?? 0) < 0 ? minutesMax : proxy?.metadataMaxAge
   const url = withoutLogin(proxy?.remoteUrl ?? '')
   if (connection?.useTrustStore) {
@@ -120,8 +123,9 @@ function connectionOf(
 }
 
 /**
- * A routing rule keeps internal names from other servers, against dependency confusion. Where it
- * cannot be kept, the proxy asks nobody until an administrator has decided.
+ * Translates a routing rule, which protects against dependency confusion by keeping internal names
+ * from upstreams. If the rule cannot be translated safely, the proxy is set to offline until an
+ * administrator decides.
  */
 function routingOf(
   { routingRuleName }: NexusRepository,
@@ -134,19 +138,19 @@ function routingOf(
   const { directories, fit } = anyOf(matchers.map(matchOfRegex))
   const inexact = matchers.filter((matcher) => matchOfRegex(matcher).fit !== 'exact').join('  ')
   const difference = `the routing rule ${rule.name} cannot be converted exactly to a list of groupIds: ${inexact}\n`
-  const isAll = directories.includes(ROOT)
+  const matchesAll = directories.includes(ROOT)
   if (rule.mode === 'ALLOW') {
-    if (isAll) return {}
-    const isClosed = directories.length === 0
+    if (matchesAll) return {}
+    const allowsNothing = directories.length === 0
     if (fit !== 'exact') {
-      const effect = isClosed
+      const effect = allowsNothing
         ? 'The proxy is set to offline'
         : `The upstream is queried only for ${directories.join(', ')}`
       remark(`${difference}${effect}. Add any other groupIds that you need to the allow setting.`)
     }
-    return isClosed ? { offline: true } : { allow: directories }
+    return allowsNothing ? { offline: true } : { allow: directories }
   }
-  if (isAll) return { offline: true }
+  if (matchesAll) return { offline: true }
   if (fit === 'unknown') {
     remark(
       `${difference}The proxy is set to offline, so that it cannot fetch blocked files. In the deny setting, list the groupIds to block. Then remove the offline setting.`,

@@ -1,4 +1,4 @@
-/** What the roles of a Nexus allow, as permissions that never allow more. */
+/** Translates Nexus roles into Aether permissions that never allow more than Nexus does. */
 import {
   type Action,
   describePermission,
@@ -12,34 +12,39 @@ import { matchOfSelector } from './content-selector.ts'
 import { ROOT } from './path-patterns.ts'
 import { isReadOnly } from './repositories.ts'
 
-/** The actions of Nexus that count. A deploy by Maven needs `edit`, not `add`. */
+/** The relevant Nexus actions. A Maven deploy requires `edit`, not `add`. */
 type NexusAction = 'browse' | 'read' | 'edit' | 'delete'
 
-type Named = Pick<NexusRepository, 'name' | 'format'>
+type RepositoryRef = Pick<NexusRepository, 'name' | 'format'>
 
 const MAVEN = 'maven2'
 
-/** Only a privilege on `*` allows something here. */
-const ALL_OF_MAVEN: Named = { name: '*', format: MAVEN }
+/** Stands for all Maven repositories. Only a privilege on the repository `*` matches it. */
+const ALL_OF_MAVEN: RepositoryRef = { name: '*', format: MAVEN }
 
 export type Rights = {
   readonly isAdmin: boolean
-  /** With the repositories' names here. */
+  /** Permissions, using Aether's repository names. */
   readonly permissions: readonly Permission[]
-  /** What Nexus allows and we cannot without allowing more, such as `deploy com.acme in a`. */
+  /**
+   * Nexus permissions omitted because they would allow too much, such as `deploy com.acme in a`.
+   */
   readonly withheld: readonly string[]
-  /** A right on a group or on all Maven repositories has become a list of today's. */
+  /**
+   * Whether a privilege on a group or on all Maven repositories became grants on the current
+   * repositories only.
+   */
   readonly missesLater: boolean
 }
 
 export class NexusRights {
   readonly #nexus: Nexus
   readonly #names: ReadonlyMap<string, string>
-  /** Those that come along. */
+  /** The migrated repositories. */
   readonly #repositories: readonly NexusRepository[]
   readonly #privileges: ReadonlyMap<string, NexusPrivilege>
 
-  /** `names` has the repositories that come along. */
+  /** `names` maps each migrated repository to its name in Aether. */
   constructor(nexus: Nexus, names: ReadonlyMap<string, string>) {
     this.#nexus = nexus
     this.#names = names
@@ -48,17 +53,22 @@ export class NexusRights {
   }
 
   /**
-   * Of somebody with these roles. Here deploying includes reading, and deleting includes both, so
-   * each is granted only where Nexus allows all of it, or anybody may read there.
+   * Returns the permissions of a user with these roles. In Aether, deploy includes read, and delete
+   * includes both. Each is therefore granted only where Nexus allows all included actions.
+   * Anonymous read access counts as read.
    */
   of(roles: readonly string[], anonymousRoles: readonly string[] = []): Rights {
     const privileges = this.privilegesOf(roles)
-    const read = this.#where('read', privileges)
-    const open = this.#where('read', this.privilegesOf(anonymousRoles))
-    const edit = this.#where('edit', privileges)
-    const deletes = this.#where('delete', privileges)
-    const deploy = common('deploy', edit, [...read, ...open])
-    const permissions = strongest([...common('delete', deletes, deploy), ...deploy, ...read])
+    const read = this.#scopesAllowing('read', privileges)
+    const anonymousRead = this.#scopesAllowing('read', this.privilegesOf(anonymousRoles))
+    const edit = this.#scopesAllowing('edit', privileges)
+    const deletes = this.#scopesAllowing('delete', privileges)
+    const deploy = intersectScopes('deploy', edit, [...read, ...anonymousRead])
+    const permissions = withoutRedundant([
+      ...intersectScopes('delete', deletes, deploy),
+      ...deploy,
+      ...read,
+    ])
     const index = new PermissionIndex(permissions)
     const withheld = [...withAction('delete', deletes), ...withAction('deploy', edit)]
       .filter((each) => index.find(each.action, targetOf(each)) === undefined)
@@ -70,28 +80,35 @@ export class NexusRights {
     return { isAdmin, permissions, withheld: [...new Set(withheld)], missesLater }
   }
 
-  /** Whether these roles may read anything at the repository's own URL. `name` is that in Nexus. */
+  /**
+   * Reports whether the roles may read anything at a repository's URL. `name` is the Nexus name.
+   */
   readsAt(name: string, roles: readonly string[]): boolean {
     const repository = this.#repositories.find((each) => each.name === name)
     const privileges = this.privilegesOf(roles)
     return repository !== undefined && privileges.some((it) => allows(it, repository, 'read'))
   }
 
-  /** The repositories of which these roles cannot list and read every file, by their names there. */
+  /**
+   * Returns the Nexus names of the repositories in which the roles cannot list and read all files.
+   */
   hiddenFrom(roles: readonly string[]): readonly string[] {
     const privileges = this.privilegesOf(roles)
-    const isWhole = (repository: Named, action: NexusAction) =>
+    const allowsEverywhere = (repository: RepositoryRef, action: NexusAction) =>
       privileges.some((each) => !each.contentSelector && allows(each, repository, action))
     return this.#repositories
-      .filter((it) => it.type !== 'group' && !(isWhole(it, 'read') && isWhole(it, 'browse')))
+      .filter(
+        (it) =>
+          it.type !== 'group' && !(allowsEverywhere(it, 'read') && allowsEverywhere(it, 'browse')),
+      )
       .map(({ name }) => name)
   }
 
-  /** With those of the roles that they contain. */
+  /** Returns the privileges of the roles, including those of nested roles. */
   privilegesOf(roles: readonly string[]): readonly NexusPrivilege[] {
     const reached = new Set(roles)
     const names = new Set<string>()
-    // A set also visits what is added while it is iterated.
+    // Iterating over a Set also visits the elements that are added during the loop.
     for (const id of reached) {
       const role = this.#nexus.roles.find((each) => each.id === id)
       for (const inner of role?.roles ?? []) reached.add(inner)
@@ -100,8 +117,11 @@ export class NexusRights {
     return [...names].flatMap((name) => this.#privileges.get(name) ?? [])
   }
 
-  /** The places where the privileges allow the action, each as a permission to read. */
-  #where(action: NexusAction, privileges: readonly NexusPrivilege[]): readonly Permission[] {
+  /** Returns the scopes in which the privileges allow the action, each as a read permission. */
+  #scopesAllowing(
+    action: NexusAction,
+    privileges: readonly NexusPrivilege[],
+  ): readonly Permission[] {
     const listed = this.#repositories.flatMap((repository) => {
       if (action !== 'read' && isReadOnly(repository)) return []
       const groupIds = this.#groupIdsIn(repository, action, privileges)
@@ -109,7 +129,7 @@ export class NexusRights {
         groupIds.map((groupId) => ({ action: 'read', repository: store, groupId }) as const),
       )
     })
-    // Here a right on all reaches the raw repositories too, which Nexus may keep closed.
+    // In Aether, a permission on all repositories includes raw ones, where Nexus may deny it.
     const others = this.#repositories.filter((it) => it.format !== MAVEN && it.type !== 'group')
     const everywhere = this.#groupIdsIn(ALL_OF_MAVEN, action, privileges).filter((groupId) =>
       others.every((repository) => {
@@ -117,19 +137,26 @@ export class NexusRights {
         return allowed.includes(undefined) || allowed.includes(groupId)
       }),
     )
-    return strongest([
+    return withoutRedundant([
       ...everywhere.map((groupId) => ({ action: 'read', groupId }) as const),
       ...listed,
     ])
   }
 
-  #groupIdsIn(repository: Named, action: NexusAction, privileges: readonly NexusPrivilege[]) {
+  #groupIdsIn(
+    repository: RepositoryRef,
+    action: NexusAction,
+    privileges: readonly NexusPrivilege[],
+  ) {
     return privileges
       .filter((privilege) => allows(privilege, repository, action))
       .flatMap((privilege) => this.#groupIdsOf(privilege))
   }
 
-  /** Reading a group of Nexus gives the files of its members. */
+  /**
+   * Returns the Aether names of the stores behind a repository. Read access to a Nexus group covers
+   * the files of its members.
+   */
   #storesBehind(name: string): readonly string[] {
     const reached = new Set([name])
     const stores: string[] = []
@@ -143,36 +170,43 @@ export class NexusRights {
     return stores
   }
 
-  /** Undefined stands for all. A path does not tell whether it ends at a group or an artifact. */
+  /**
+   * Returns the groupIds and artifacts that a privilege covers, where undefined means all. A
+   * selector path may end at either a groupId or an artifact, so both are returned.
+   */
   #groupIdsOf({ type, contentSelector }: NexusPrivilege): readonly (string | undefined)[] {
     if (type !== 'repository-content-selector') return [undefined]
     const selector = this.#nexus.selectors.find(({ name }) => name === contentSelector)
     return matchOfSelector(selector?.expression ?? '').directories.flatMap((directory) => {
       if (directory === ROOT) return [undefined]
       const artifact = directory.replace(/\.(?=[^.]*$)/, ':')
-      return artifact === directory || BELOW_DOMAIN.test(directory)
-        ? [directory]
-        : [directory, artifact]
+      const isGroupOnly = artifact === directory || SECOND_LEVEL_DOMAIN.test(directory)
+      return isGroupOnly ? [directory] : [directory, artifact]
     })
   }
 }
 
-/** Such as `com.acme`: nobody has the groupId `com`. */
-const BELOW_DOMAIN = /^(?:com|org|net|[a-z]{2})\.[^.]+$/
+/** Matches names such as `com.acme`, which cannot be artifacts because `com` is not a groupId. */
+const SECOND_LEVEL_DOMAIN = /^(?:com|org|net|[a-z]{2})\.[^.]+$/
 
-function allows(privilege: NexusPrivilege, of: Named, action: NexusAction): boolean {
+function allows(privilege: NexusPrivilege, of: RepositoryRef, action: NexusAction): boolean {
   const { type, format, repository, actions, pattern } = privilege
   if (type === 'wildcard')
     return implies(pattern, 'nexus', 'repository-view', of.format, of.name, action)
   if (type !== 'repository-view' && type !== 'repository-content-selector') return false
-  const named = (actions ?? []).map((each) => (each === 'ALL' ? '*' : each.toLowerCase()))
-  const isOf = (given: unknown, wanted: string) => given === '*' || given === wanted
+  const actionNames = (actions ?? []).map((each) => (each === 'ALL' ? '*' : each.toLowerCase()))
+  const matches = (given: unknown, wanted: string) => given === '*' || given === wanted
   return (
-    isOf(format, of.format) && isOf(repository, of.name) && named.some((it) => isOf(it, action))
+    matches(format, of.format) &&
+    matches(repository, of.name) &&
+    actionNames.some((it) => matches(it, action))
   )
 }
 
-/** A wildcard permission of Apache Shiro: a part lists names or is `*`, and so are missing parts. */
+/**
+ * Reports whether an Apache Shiro wildcard permission implies `wanted`. Each part is a list of
+ * names or `*`, and missing trailing parts count as `*`.
+ */
 function implies(pattern: string | null | undefined, ...wanted: readonly string[]): boolean {
   if (!pattern) return false
   return pattern
@@ -184,24 +218,29 @@ function implies(pattern: string | null | undefined, ...wanted: readonly string[
     })
 }
 
-function withAction(action: Action, places: readonly Permission[]): readonly Permission[] {
-  return places.map((place) => ({ ...place, action }))
+function withAction(action: Action, scopes: readonly Permission[]): readonly Permission[] {
+  return scopes.map((scope) => ({ ...scope, action }))
 }
 
-function common(action: Action, these: readonly Permission[], those: readonly Permission[]) {
+function intersectScopes(
+  action: Action,
+  left: readonly Permission[],
+  right: readonly Permission[],
+) {
   return withAction(
     action,
-    these.flatMap((a) => those.flatMap((b) => intersect(a, b) ?? [])),
+    left.flatMap((a) => right.flatMap((b) => intersect(a, b) ?? [])),
   )
 }
 
-/** Without those that another one includes. */
-function strongest(permissions: readonly Permission[]): readonly Permission[] {
+/** Removes the permissions that another permission includes. */
+function withoutRedundant(permissions: readonly Permission[]): readonly Permission[] {
   const unique = new Map(permissions.map((each) => [describePermission(each), each]))
   const includes = (outer: Permission, [text, inner]: [string, Permission]) => {
     const both = outer === inner ? undefined : intersect(outer, inner)
     return both !== undefined && describePermission(both) === text
   }
   const all = [...unique.values()]
-  return [...unique].filter((it) => !all.some((outer) => includes(outer, it))).map(([, it]) => it)
+  const kept = [...unique].filter((entry) => !all.some((outer) => includes(outer, entry)))
+  return kept.map(([, permission]) => permission)
 }

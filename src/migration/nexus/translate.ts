@@ -1,4 +1,7 @@
-/** The translation of a Nexus. Where nothing fits exactly, it allows less and deletes less. Pure. */
+/**
+ * Translates a Nexus configuration. Where there is no exact equivalent, the result allows less and
+ * deletes less. Does no I/O.
+ */
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Failure, refused } from '../../client/failure.ts'
 import { grantsByKey } from '../../configuration/configuration.ts'
@@ -11,13 +14,13 @@ import { remarksOnLdap } from './ldap.ts'
 import { entryOfRepository, withheldByPolicy } from './repositories.ts'
 import { NexusRights } from './rights.ts'
 
-const OF_ALL_RIGHTS =
+const PERMISSIONS_REMARK =
   'Anyone who may read an artifact can also list and search for it. This applies in the repository that stores the artifact, and in any group repository. Only administrators manage the server.'
 
-const UNKNOWN_ACCOUNT =
+const UNKNOWN_ACCOUNT_REMARK =
   'The permissions of the migration account could not be checked, because Nexus does not list that account. Make sure that the account may read and browse everything: files that it cannot see are neither copied nor reported as missing.'
 
-/** `user` is the account by which Nexus was asked. */
+/** Translates the configuration. `user` is the Nexus account that was used to read it. */
 export function translateNexus(
   nexus: Nexus,
   target: Target,
@@ -25,23 +28,23 @@ export function translateNexus(
 ): Result<Translation, Failure> {
   const remarks: string[] = []
   const all = nexus.repositories.toSorted((a, b) => (a.name < b.name ? -1 : 1))
-  const maven = all.filter(({ format }) => NEXUS_FORMATS.includes(format))
-  const others = all.filter(({ format }) => !NEXUS_FORMATS.includes(format))
-  if (others.length > 0) {
-    const names = others.map(({ name, format }) => `${name} (${format})`).join(', ')
+  const supported = all.filter(({ format }) => NEXUS_FORMATS.includes(format))
+  const unsupported = all.filter(({ format }) => !NEXUS_FORMATS.includes(format))
+  if (unsupported.length > 0) {
+    const names = unsupported.map(({ name, format }) => `${name} (${format})`).join(', ')
     remarks.push(`Aether supports only Maven and raw repositories. Not migrated: ${names}.`)
   }
-  for (const { name } of maven.filter(({ online }) => !online)) {
+  for (const { name } of supported.filter(({ online }) => !online)) {
     remarks.push(`${name} is skipped because it is offline. Bring it online, and migrate again.`)
   }
-  const online = maven.filter((repository) => repository.online)
-  const taken = withoutEmptyGroups(online, ({ group }) => group?.memberNames ?? [], remarks)
-  const names = chooseNames(taken, target, remarks)
+  const online = supported.filter((repository) => repository.online)
+  const migrated = withoutEmptyGroups(online, ({ group }) => group?.memberNames ?? [], remarks)
+  const names = chooseNames(migrated, target, remarks)
   const rights = new NexusRights(withDeploysOfTarget(nexus, names, target), names)
   const account = [...nexus.localUsers, ...nexus.ldapUsers].find(({ userId }) => userId === user)
-  if (account === undefined) remarks.push(UNKNOWN_ACCOUNT)
-  const unread = account === undefined ? [] : rights.hiddenFrom(account.roles ?? [])
-  const hidden = [...new Set([...unlistedRepositories(nexus), ...unread])]
+  if (account === undefined) remarks.push(UNKNOWN_ACCOUNT_REMARK)
+  const unreadable = account === undefined ? [] : rights.hiddenFrom(account.roles ?? [])
+  const hidden = [...new Set([...unlistedRepositories(nexus), ...unreadable])]
   if (hidden.length > 0) {
     return err(
       refused(
@@ -52,23 +55,27 @@ export function translateNexus(
   }
   const accounts = new NexusAccounts(nexus, rights, remarks)
   const repositories = new Map(
-    taken.map((each) => {
+    migrated.map((each) => {
       const entry = entryOfRepository(each, nexus, names, remarks)
-      const isClosed = each.type === 'group' && !accounts.anonymousReads(each.name)
-      return [names.get(each.name) ?? '', isClosed ? { ...entry, challengeAnonymous: true } : entry]
+      const deniesAnonymous = each.type === 'group' && !accounts.anonymousReads(each.name)
+      return [
+        names.get(each.name) ?? '',
+        deniesAnonymous ? { ...entry, challengeAnonymous: true } : entry,
+      ]
     }),
   )
   const grants = grantsByKey(accounts.grants())
   const users = accounts.users()
   const tokenCommands = accounts.tokenCommands()
-  remarks.push(OF_ALL_RIGHTS, ...remarksOnLdap(nexus.ldapServers))
-  const whyWithheld = withheldByPolicy(taken)
+  remarks.push(PERMISSIONS_REMARK, ...remarksOnLdap(nexus.ldapServers))
+  const whyWithheld = withheldByPolicy(migrated)
   return ok({ repositories, grants, names, remarks, users, whyWithheld, tokenCommands })
 }
 
 /**
- * A repository may be read-only just for the switch. Its rights to deploy count until it is
- * restricted here too, so that CI accounts keep them.
+ * Treats a read-only Nexus repository as writable while its Aether counterpart accepts deploys. The
+ * repository may be read-only only for the cutover, and CI accounts must keep their deploy
+ * permissions.
  */
 function withDeploysOfTarget(
   nexus: Nexus,
@@ -76,24 +83,24 @@ function withDeploysOfTarget(
   target: Target,
 ): Nexus {
   const repositories = nexus.repositories.map((each) => {
-    const here = target.repositories.get(names.get(each.name) ?? '')
-    const isOpenHere = here?.type === 'hosted' && !here.adminOnly
-    if (!isOpenHere || each.storage?.writePolicy !== 'DENY') return each
+    const counterpart = target.repositories.get(names.get(each.name) ?? '')
+    const acceptsDeploys = counterpart?.type === 'hosted' && !counterpart.adminOnly
+    if (!acceptsDeploys || each.storage?.writePolicy !== 'DENY') return each
     return { ...each, storage: { writePolicy: 'ALLOW_ONCE' } }
   })
   return { ...nexus, repositories }
 }
 
 /**
- * Nexus answers 200 and leaves out what the account may not see. But it makes privileges for each
- * repository, and lists those without a filter.
+ * Returns the repositories that are hidden from the account. Nexus silently omits them from its
+ * repository list, but its privilege list is unfiltered and has entries for every repository.
  */
 function unlistedRepositories(nexus: Nexus): readonly string[] {
   const shown = new Set(nexus.repositories.map(({ name }) => name))
-  const existing = nexus.privileges.flatMap(({ type, readOnly, format, repository }) =>
-    type === 'repository-view' && readOnly && NEXUS_FORMATS.includes(format ?? '')
-      ? (repository ?? [])
-      : [],
-  )
+  const existing = nexus.privileges.flatMap(({ type, readOnly, format, repository }) => {
+    const isBuiltInView = type === 'repository-view' && readOnly
+    if (!isBuiltInView || !NEXUS_FORMATS.includes(format ?? '')) return []
+    return repository ?? []
+  })
   return existing.filter((name) => name !== '*' && !shown.has(name))
 }
