@@ -22,7 +22,7 @@ import type { Failure } from '../client/failure.ts'
 import { gradleScript } from './gradle-script.ts'
 import { sbtVariables } from './sbt.ts'
 
-/** Through which repository a build resolves while it is recorded. */
+/** The repository through which a build resolves its dependencies while it is recorded. */
 export type Recorded = {
   readonly baseUrl: string
   readonly repository: string
@@ -31,22 +31,24 @@ export type Recorded = {
 }
 
 export type Command = BuildCommand & {
-  /** If the command is Maven: the same for the same project, without goals. */
+  /** For a Maven command: the same command for the same project, without its goals. */
   readonly maven: readonly string[] | undefined
-  /** Where Maven keeps what it has resolved. */
+  /** Path of the build's local Maven repository. */
   readonly localRepository: string
 }
 
 /** The id of our mirror in Maven's settings. */
 export const MIRROR_ID = 'aether-record'
 
-/** A module that Maven restores from a build cache asks for none of its dependencies. */
+/** Disables Maven's build cache, because a restored module downloads none of its dependencies. */
 const SKIP_CACHE = '-Dmaven.build.cache.skipCache=true'
 
 /**
- * Lets the command's build resolve through one repository, with local ones that are empty, so that
- * it has to ask for all that it uses. Repositories in directories and the user's other settings
- * hold. `directory` is for its files, which contain the token; `cwd` is where the command runs.
+ * Rewrites a build command so that it resolves everything through one repository, starting with
+ * empty local caches. File-based repositories and the user's other settings still apply.
+ *
+ * `directory` receives the generated files, which contain the token. `cwd` is the command's working
+ * directory.
  */
 export async function redirected(
   words: readonly string[],
@@ -56,38 +58,42 @@ export async function redirected(
   cwd = '.',
 ): Promise<Result<Command, Failure>> {
   const [program = '', ...args] = words
-  const given = await readMavenCommand({ words, env }, cwd)
-  if (!given.ok) return given
-  const { isMaven } = given.value
+  const parsed = await readMavenCommand({ words, env }, cwd)
+  if (!parsed.ok) return parsed
+  const { isMaven } = parsed.value
   const conflict = isMaven ? undefined : checkScript(words, cwd, [USER_SETTINGS, GLOBAL_SETTINGS])
   if (conflict !== undefined) return err(conflict)
-  const usualFlags = wordsIn(env['MAVEN_ARGS'])
+  const environmentFlags = withoutOverriddenFlags(wordsIn(env['MAVEN_ARGS']))
   const localRepository = join(directory, 'repository')
-  const settings = await settingsFlags(given.value, recorded, directory)
+  const settings = await settingsFlags(parsed.value, recorded, directory)
   const maven = [...settings, SKIP_CACHE, `-Dmaven.repo.local=${localRepository}`]
   const url = `${recorded.baseUrl}/repository/${recorded.repository}`
   const script = gradleScript(url, recorded.token)
   return ok({
-    words: isMaven ? [program, ...maven, ...withoutReplaced(args)] : words,
-    maven: isMaven ? [program, ...maven, ...choosingProject(withoutReplaced(args))] : undefined,
+    words: isMaven ? [program, ...maven, ...withoutOverriddenFlags(args)] : words,
+    maven: isMaven ? [program, ...maven, ...projectFlags(withoutOverriddenFlags(args))] : undefined,
     localRepository,
     env: {
       ...env,
       ...(await sbtVariables(env, { ...recorded, id: MIRROR_ID }, directory)),
       GRADLE_USER_HOME: await createGradleHome(directory, env, script, isGradleSetting),
-      // Maven 3.9 and later read it when a script starts them.
-      MAVEN_ARGS: [...(isMaven ? [] : maven), ...withoutReplaced(usualFlags)].join(' '),
+      // Maven 3.9 and later read this variable, which covers a Maven that is started by a script.
+      MAVEN_ARGS: (isMaven ? environmentFlags : [...maven, ...environmentFlags]).join(' '),
     },
   })
 }
 
-/** The flags with which Maven uses copies of these settings with our mirror instead of others. */
+/**
+ * Writes copies of the Maven settings in which our mirror replaces all others. Returns the flags
+ * that select those copies.
+ */
 async function settingsFlags(
   { userSettings, globalSettings }: MavenCommand,
   { baseUrl, repository, token }: Recorded,
   directory: string,
 ): Promise<readonly string[]> {
-  const [userCopy, globalCopy] = [join(directory, 'settings.xml'), join(directory, 'global.xml')]
+  const userCopy = join(directory, 'settings.xml')
+  const globalCopy = join(directory, 'global.xml')
   // `*` would replace `file:` repositories too.
   const mirror = mirrorLines({ id: MIRROR_ID, baseUrl }, ALL_EXTERNAL, repository).join('')
   const mirrored = withEntry(withoutMirrors(userSettings.text), 'mirrors', mirror)
@@ -97,24 +103,27 @@ async function settingsFlags(
 }
 
 /**
- * Without the user's own settings, local repository and offline mode. Build servers name a filled
- * repository, with which nothing would be recorded.
+ * Removes the flags for settings files, the local repository, the build cache and offline mode. CI
+ * servers often pass a populated local repository, with which nothing would be recorded.
  */
-function withoutReplaced(args: readonly string[]): readonly string[] {
+function withoutOverriddenFlags(args: readonly string[]): readonly string[] {
   const withoutSettings = [USER_SETTINGS, GLOBAL_SETTINGS].reduce(withoutOption, args)
   const properties = ['maven.repo.local', 'maven.build.cache.skipCache']
   const kept = properties.reduce(withoutProperty, withoutSettings)
   return kept.filter((arg) => arg !== '-o' && arg !== '--offline')
 }
 
-/** The flags that name the POM, its profiles and its properties. */
-function choosingProject(args: readonly string[]): readonly string[] {
+/** Returns only the flags that select the POM, its profiles and its properties. */
+function projectFlags(args: readonly string[]): readonly string[] {
   const takesValue = (arg = '') => /^(?:-[fPD]|--(?:file|activate-profiles|define))$/.test(arg)
   const hasValue = (arg: string) => /^(?:-[PD]|--(?:file|activate-profiles|define)=)/.test(arg)
   return args.filter((arg, at) => takesValue(arg) || takesValue(args[at - 1]) || hasValue(arg))
 }
 
-/** Proxies and the offline mode would keep Maven from the server too. */
+/**
+ * Removes mirrors from Maven settings. Also removes proxies, offline mode and the local repository,
+ * which would keep requests from reaching the server.
+ */
 function withoutMirrors(settings: string): string {
   return settings.replace(
     /<(mirrors|proxies|offline|localRepository)\b[^>]*?(?:\/>|>[\s\S]*?<\/\1\s*>)/g,

@@ -1,8 +1,9 @@
 import { redirectWithToken } from '../base/build-settings/gradle-init-script.ts'
 
 /**
- * An init script that points all remote Maven repositories of a build at `url`, wherever they are
- * declared. They keep their order and their filters, and those in directories stay as they are.
+ * Returns a Gradle init script that redirects all of a build's remote Maven repositories to `url`,
+ * wherever they are declared. Their order and filters are kept, and file-based repositories are
+ * unchanged.
  */
 export function gradleScript(url: string, token: string): string {
   return `${redirectWithToken(url, token)}

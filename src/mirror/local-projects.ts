@@ -9,28 +9,32 @@ import {
   type XmlElement,
 } from '../maven/index.ts'
 
-/** More than the largest builds have; modules that name each other end here. */
+/** Maximum POM files read. It exceeds the largest builds, and bounds cyclic module references. */
 const MODULES_MAX = 2_000
 
 const POM_BYTES_MAX = 2 * 1_024 * 1_024
 
-/** The Maven projects in these directories, with all their modules. */
+/** Returns the Maven projects in the directories, including all their modules. */
 export async function localProjects(directories: readonly string[]): Promise<readonly Project[]> {
   const projects: Project[] = []
   const properties = new Map<string, string>()
   const files = new Set(directories.map((directory) => join(directory, 'pom.xml')))
   for (const file of files) {
-    const pom = await pomIn(file)
+    const pom = await readPom(file)
     if (pom === undefined) continue
     const [parent] = childrenOf(pom, 'parent')
-    const [groupId, version] = ['groupId', 'version'].map((name) =>
-      // As `${revision}`, which the first POM defines for all modules.
-      (textOf(pom, name) ?? textOf(parent, name))?.replace(/\$\{([^}]+)\}/g, (_, key: string) => {
-        const value = textOf(childrenOf(pom, 'properties')[0], key) ?? properties.get(key) ?? ''
-        properties.set(key, value)
-        return value
-      }),
-    )
+    // Values are remembered, because the root POM may define `${revision}` for all modules.
+    const resolveProperty = (_: string, key: string) => {
+      const value = textOf(childrenOf(pom, 'properties')[0], key) ?? properties.get(key) ?? ''
+      properties.set(key, value)
+      return value
+    }
+    const coordinate = (name: string) => {
+      const text = textOf(pom, name) ?? textOf(parent, name)
+      return text?.replace(/\$\{([^}]+)\}/g, resolveProperty)
+    }
+    const groupId = coordinate('groupId')
+    const version = coordinate('version')
     if (groupId && version) projects.push({ groupId, version })
     for (const module of textsOf(childrenOf(pom, 'modules')[0], 'module')) {
       const path = join(file, '..', module)
@@ -40,7 +44,7 @@ export async function localProjects(directories: readonly string[]): Promise<rea
   return projects
 }
 
-async function pomIn(file: string): Promise<XmlElement | undefined> {
+async function readPom(file: string): Promise<XmlElement | undefined> {
   const bytes = await readFile(file).catch(() => undefined)
   const children = ['parent', 'groupId', 'version', 'properties', 'modules']
   const pom = bytes && parseXml(bytes, { root: 'project', bytesMax: POM_BYTES_MAX, children })

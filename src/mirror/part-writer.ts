@@ -4,17 +4,21 @@ import { crc32 } from 'node:zlib'
 import { renameDurably } from '../base/durable-file.disk.ts'
 import { centralDirectory, localHeader, type ZipEntry } from '../bundle-format/index.ts'
 
-/** Small writes are joined: a medium takes few large ones much faster. */
+/**
+ * Write buffer size. Removable media handle a few large writes much faster than many small writes.
+ */
 const BLOCK_BYTES = 1_024 * 1_024
 
-/** Writes a part as it arrives. It has its name only once it is whole and on the medium. */
+/**
+ * Streams a bundle part to disk. The file gets its final name only once it is complete and synced.
+ */
 export class PartWriter {
   readonly #path: string
   readonly #file: FileHandle
   readonly #entries: ZipEntry[] = []
   readonly #block = Buffer.allocUnsafe(BLOCK_BYTES)
-  #filled = 0
-  /** The offset of the next byte. */
+  #bufferedBytes = 0
+  /** File offset of the next byte to write. */
   #offset = 0
 
   private constructor(path: string, file: FileHandle) {
@@ -23,7 +27,7 @@ export class PartWriter {
   }
 
   static async create(path: string): Promise<PartWriter> {
-    return new PartWriter(path, await open(partial(path), 'w'))
+    return new PartWriter(path, await open(partialPath(path), 'w'))
   }
 
   async add(name: string, bytes: Uint8Array): Promise<void> {
@@ -33,7 +37,7 @@ export class PartWriter {
     await this.#write(bytes)
   }
 
-  /** Adds a file of this size and gives its SHA-256 in hex. */
+  /** Adds a file from a stream, and returns its SHA-256 in hex. */
   async addFrom(name: string, sizeBytes: number, pieces: AsyncIterable<Uint8Array>) {
     const offset = this.#offset
     const sum = createHash('sha256')
@@ -55,31 +59,31 @@ export class PartWriter {
     await this.#flush()
     await this.#file.sync()
     await this.#file.close()
-    await renameDurably(partial(this.#path), this.#path)
+    await renameDurably(partialPath(this.#path), this.#path)
   }
 
-  /** Removes what was written. */
+  /** Deletes the partial file. */
   async discard(): Promise<void> {
     await this.#file.close().catch(() => {})
-    await rm(partial(this.#path), { force: true }).catch(() => {})
+    await rm(partialPath(this.#path), { force: true }).catch(() => {})
   }
 
   async #write(bytes: Uint8Array): Promise<void> {
-    if (this.#filled + bytes.length > BLOCK_BYTES) await this.#flush()
+    if (this.#bufferedBytes + bytes.length > BLOCK_BYTES) await this.#flush()
     if (bytes.length > BLOCK_BYTES) {
       await writeAt(this.#file, bytes, this.#offset)
     } else {
-      this.#block.set(bytes, this.#filled)
-      this.#filled += bytes.length
+      this.#block.set(bytes, this.#bufferedBytes)
+      this.#bufferedBytes += bytes.length
     }
     this.#offset += bytes.length
   }
 
-  /** Replaces bytes, which may still be in memory. */
+  /** Overwrites earlier bytes, either in the buffer or in the file. */
   async #rewrite(bytes: Uint8Array, offset: number): Promise<void> {
-    const written = this.#offset - this.#filled
-    if (offset >= written) {
-      this.#block.set(bytes, offset - written)
+    const flushedBytes = this.#offset - this.#bufferedBytes
+    if (offset >= flushedBytes) {
+      this.#block.set(bytes, offset - flushedBytes)
       return
     }
     await this.#flush()
@@ -87,13 +91,13 @@ export class PartWriter {
   }
 
   async #flush(): Promise<void> {
-    const block = this.#block.subarray(0, this.#filled)
-    await writeAt(this.#file, block, this.#offset - this.#filled)
-    this.#filled = 0
+    const block = this.#block.subarray(0, this.#bufferedBytes)
+    await writeAt(this.#file, block, this.#offset - this.#bufferedBytes)
+    this.#bufferedBytes = 0
   }
 }
 
-/** Writes all bytes; a full medium may take only the first of them at once. */
+/** Writes all bytes at `offset`. It loops because a write to a nearly full disk may be partial. */
 export async function writeAt(file: FileHandle, bytes: Uint8Array, offset: number): Promise<void> {
   for (let done = 0; done < bytes.length; ) {
     const { bytesWritten } = await file.write(bytes, done, bytes.length - done, offset + done)
@@ -101,6 +105,6 @@ export async function writeAt(file: FileHandle, bytes: Uint8Array, offset: numbe
   }
 }
 
-function partial(path: string): string {
+function partialPath(path: string): string {
   return `${path}.partial`
 }

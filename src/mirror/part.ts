@@ -18,14 +18,14 @@ import {
 import { type Failure, refused } from '../client/failure.ts'
 import { damaged, StoredZip } from './zip.ts'
 
-/** An opened part. Its manifest is intact; its files have not been compared with it. */
+/** An open bundle part. Its manifest is valid, but its files have not been verified against it. */
 export type Part = {
   readonly path: string
   readonly zip: StoredZip
   readonly manifest: Manifest
-  /** The manifest and its signature as they are in the file. */
+  /** Raw text of the manifest and of its signature. */
   readonly texts: { readonly manifest: string; readonly signature: string | undefined }
-  /** The public keys that have signed it. Whether to trust them is up to the caller. */
+  /** Public keys that signed the manifest. The caller decides whether to trust them. */
   readonly signers: readonly string[]
 }
 
@@ -37,7 +37,7 @@ export async function withPart<T>(
   const zip = await StoredZip.open(path)
   if (!zip.ok) return zip
   try {
-    const part = await read(path, zip.value)
+    const part = await readPart(path, zip.value)
     return part.ok ? await work(part.value) : part
   } catch (cause) {
     if (cause instanceof Error && !('code' in cause)) return damaged(path, cause.message)
@@ -47,7 +47,7 @@ export async function withPart<T>(
   }
 }
 
-async function read(path: string, zip: StoredZip): Promise<Result<Part, Failure>> {
+async function readPart(path: string, zip: StoredZip): Promise<Result<Part, Failure>> {
   const bytes = await zip.document(MANIFEST, MANIFEST_BYTES_MAX)
   if (bytes === undefined) {
     const next = 'To create a bundle, run: aether mirror export'
@@ -63,8 +63,7 @@ async function read(path: string, zip: StoredZip): Promise<Result<Part, Failure>
 }
 
 /**
- * The first difference between a part's files and its manifest, as a clause; undefined when there
- * is none.
+ * Verifies a part's files against its manifest. Describes the first mismatch, or returns undefined.
  */
 export async function findDamage(
   { zip, manifest }: Part,
@@ -78,9 +77,9 @@ export async function findDamage(
     expected.set(ADVISORIES, sha256).set(NOTICE, sha256Hex(notice))
   }
   const known = new Set([...expected.keys(), MANIFEST, SIGNATURE])
-  const stranger = [...zip.entries.keys()].find((name) => !known.has(name))
-  if (stranger !== undefined)
-    return `the part contains ${stranger}, which its manifest does not list`
+  const unlisted = [...zip.entries.keys()].find((name) => !known.has(name))
+  if (unlisted !== undefined)
+    return `the part contains ${unlisted}, which its manifest does not list`
   let doneBytes = 0
   for (const [name, sha256] of expected) {
     if (!zip.entries.has(name)) return `${name} is missing`

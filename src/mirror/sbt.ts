@@ -1,4 +1,4 @@
-/** Records sbt, which resolves itself, its plugins and a build's libraries with coursier. */
+/** Records the downloads of sbt, which uses Coursier to fetch itself, plugins and libraries. */
 import { glob } from 'node:fs/promises'
 import { join, sep } from 'node:path'
 import { sbtLogin, sbtRepositoryLine } from '../base/build-settings/sbt.ts'
@@ -12,29 +12,32 @@ type Source = Pick<BuildAccess, 'id' | 'baseUrl' | 'realm'> & {
   readonly token: string
 }
 
-/** With these sbt has empty caches, and asks only this repository, whatever the build names. */
+/**
+ * Returns environment variables that give sbt empty caches and make it use only this repository,
+ * regardless of the build's own resolvers.
+ */
 export async function sbtVariables(
   env: Variables,
   source: Source,
   directory: string,
 ): Promise<Variables> {
-  const at = (name: string) => join(directory, 'sbt', name)
+  const sbtPath = (name: string) => join(directory, 'sbt', name)
   const login = Object.entries(sbtLogin(source, source.token)).map((entry) => entry.join('='))
-  await writeSecret(at('credentials'), `${login.join('\n')}\n`)
+  await writeSecret(sbtPath('credentials'), `${login.join('\n')}\n`)
   const line = sbtRepositoryLine(source, source.repository)
-  await writeSecret(at('repositories'), `[repositories]\nlocal\n${line}\n`)
+  await writeSecret(sbtPath('repositories'), `[repositories]\nlocal\n${line}\n`)
   const properties = Object.entries({
     'sbt.override.build.repos': 'true',
-    'sbt.repository.config': at('repositories'),
-    'sbt.boot.credentials': at('credentials'),
-    'sbt.boot.directory': at('boot'),
-    'sbt.ivy.home': at('ivy'),
-    'sbt.global.zinc': at('zinc'),
-    'sbt.coursier.home': at('coursier'),
+    'sbt.repository.config': sbtPath('repositories'),
+    'sbt.boot.credentials': sbtPath('credentials'),
+    'sbt.boot.directory': sbtPath('boot'),
+    'sbt.ivy.home': sbtPath('ivy'),
+    'sbt.global.zinc': sbtPath('zinc'),
+    'sbt.coursier.home': sbtPath('coursier'),
   }).map(([name, value]) => `-D${name}=${value}`)
   return {
     SBT_OPTS: [env['SBT_OPTS'] ?? [], properties].flat().join(' '),
-    SBT_CREDENTIALS: at('credentials'),
+    SBT_CREDENTIALS: sbtPath('credentials'),
     COURSIER_CACHE: cacheIn(directory),
   }
 }
@@ -44,8 +47,9 @@ function cacheIn(directory: string): string {
 }
 
 /**
- * Coursier sends its token only when it is asked for one, so a server that lets anyone read has
- * noted nothing. Asks again for each file of its cache, and for each that it notes as missing.
+ * Requests every file in Coursier's cache again, including the files marked as missing, so that the
+ * server records them. Coursier sends its token only after a challenge, so a server that allows
+ * anonymous reads has recorded nothing.
  */
 export async function recordSbtCache(directory: string, recorder: Recorder): Promise<void> {
   const { server, repository } = recorder
@@ -56,7 +60,7 @@ export async function recordSbtCache(directory: string, recorder: Recorder): Pro
     if (!file.isFile() || !folder.includes(root)) continue
     const name = file.name.replace(/^\.(.*)\.error$/, '$1')
     const path = folder.slice(folder.indexOf(root) + root.length) + name
-    // Coursier encodes some characters of a URL, such as the plus sign, in the names of its files.
+    // Coursier percent-encodes some characters in its file names, such as the plus sign.
     if (!name.includes('__')) await has(server, repository, decodeURIComponent(path))
   }
 }

@@ -6,19 +6,19 @@ import type { Server } from '../client/server.ts'
 import { upstreamsOf } from '../client/upstreams.ts'
 import { checkPath } from '../maven/index.ts'
 
-/** Where the files of a build are recorded: `server` has the token of the recording. */
+/** Destination for recording a build's files. `server` authenticates with the recording's token. */
 export type Recorder = { readonly server: Server; readonly repository: string }
 
 export type Wrappers = {
-  /** `mvnw` can get its Maven from the server. */
+  /** Whether `mvnw` can download its Maven distribution from the server. */
   readonly hasMaven: boolean
-  /** What the user has to know or do, a line each. */
+  /** Messages for the user, one per line. */
   readonly notes: readonly string[]
 }
 
 /**
- * Notes the distributions that the project's `mvnw` and `gradlew` download. A build does not ask
- * for them through its repositories, and mostly has them already.
+ * Records the distributions that the project's `mvnw` and `gradlew` download. A build does not
+ * request them through its repositories, and usually has them cached.
  */
 export async function recordWrappers(
   program: string,
@@ -27,40 +27,40 @@ export async function recordWrappers(
 ): Promise<Wrappers> {
   const name = basename(program)
   const root = /^(?:mvn|gradle)w/.test(name) ? dirname(resolve(cwd, program)) : cwd
-  const maven = name.startsWith('gradle') ? undefined : await propertiesIn(root, MAVEN)
-  const gradle = name.startsWith('mvn') ? undefined : await propertiesIn(root, GRADLE)
-  const ofMaven = maven && (await recordMaven(maven, recorder))
+  const maven = name.startsWith('gradle') ? undefined : await propertiesIn(root, MAVEN_PROPERTIES)
+  const gradle = name.startsWith('mvn') ? undefined : await propertiesIn(root, GRADLE_PROPERTIES)
+  const mavenResult = maven && (await recordMaven(maven, recorder))
   const gradleUrl = gradle?.get('distributionUrl')?.trim()
-  const ofGradle = gradleUrl && (await recordGradle(gradleUrl, recorder))
-  const notes = [ofMaven?.note, ofGradle].flatMap((note) => note || [])
-  return { hasMaven: ofMaven?.isRecorded === true, notes }
+  const gradleNote = gradleUrl && (await recordGradle(gradleUrl, recorder))
+  const notes = [mavenResult?.note, gradleNote].flatMap((note) => note || [])
+  return { hasMaven: mavenResult?.isRecorded === true, notes }
 }
 
-const MAVEN = '.mvn/wrapper/maven-wrapper.properties'
-const GRADLE = 'gradle/wrapper/gradle-wrapper.properties'
+const MAVEN_PROPERTIES = '.mvn/wrapper/maven-wrapper.properties'
+const GRADLE_PROPERTIES = 'gradle/wrapper/gradle-wrapper.properties'
 
-const INSIDE = '<air-gapped server>/repository'
+const AIR_GAPPED_URL = '<air-gapped server>/repository'
 
 async function recordMaven(
   properties: ReadonlyMap<string, string>,
   { server, repository }: Recorder,
 ): Promise<{ readonly isRecorded: boolean; readonly note: string } | undefined> {
-  // With MVNW_REPOURL the wrapper keeps this part of each address.
+  // With MVNW_REPOURL set, the wrapper keeps this part of each URL.
   const [distribution, wrapper] = ['distributionUrl', 'wrapperUrl'].map(
     (key) => /\/((?:org\/apache\/maven|io\/takari)\/\S+)/.exec(properties.get(key) ?? '')?.[1],
   )
   if (!properties.has('distributionUrl')) return undefined
   if (distribution === undefined || !(await has(server, repository, distribution))) {
-    const why = `'${repository}' does not have the file specified by distributionUrl in ${MAVEN}`
+    const why = `'${repository}' does not have the file specified by distributionUrl in ${MAVEN_PROPERTIES}`
     return {
       isRecorded: false,
       note: `The Maven distribution for mvnw was not recorded for export: ${why}.`,
     }
   }
-  // On a machine without unzip the wrapper asks for the tarball instead.
+  // On a machine without unzip, the wrapper downloads the tarball instead.
   await has(server, repository, distribution.replace(/\.zip$/, '.tar.gz'))
   if (wrapper !== undefined) await has(server, repository, wrapper)
-  const note = `The Maven distribution for mvnw was recorded for export. In the air-gapped network, set MVNW_REPOURL=${INSIDE}/public`
+  const note = `The Maven distribution for mvnw was recorded for export. In the air-gapped network, set MVNW_REPOURL=${AIR_GAPPED_URL}/public`
   return { isRecorded: true, note }
 }
 
@@ -69,30 +69,31 @@ async function recordGradle(
   { server, repository }: Recorder,
 ): Promise<string | undefined> {
   const url = URL.parse(address)
-  // A distribution in the project travels with it.
+  // A distribution that is stored in the project is copied with the project.
   if (url === null || !url.protocol.startsWith('http')) return undefined
-  const plain = `${url.origin}${url.pathname}`
+  const plainUrl = `${url.origin}${url.pathname}`
   const upstreams = await upstreamsOf(server)
-  const places = (upstreams.ok ? upstreams.value : [])
-    .filter((upstream) => plain.startsWith(`${upstream.url}/`))
-    .map((upstream) => ({ name: upstream.name, path: plain.slice(upstream.url.length + 1) }))
-  // The project may name this server already, or the one inside.
+  const candidates = (upstreams.ok ? upstreams.value : [])
+    .filter((upstream) => plainUrl.startsWith(`${upstream.url}/`))
+    .map((upstream) => ({ name: upstream.name, path: plainUrl.slice(upstream.url.length + 1) }))
+  // The URL may already point to this server, or to the air-gapped server.
   const [, name, path] = /\/repository\/([^/]+)\/(.+)$/.exec(url.pathname) ?? []
-  if (name !== undefined && path !== undefined) places.push({ name, path })
-  places.push({ name: repository, path: basename(url.pathname) })
-  for (const place of places) {
-    if (!(await has(server, place.name, place.path))) continue
-    const setting = `distributionUrl=${INSIDE}/${place.name}/${place.path}`
-    return `The Gradle distribution for gradlew was recorded for export. In the air-gapped network, set this in ${GRADLE}: ${setting}`
+  if (name !== undefined && path !== undefined) candidates.push({ name, path })
+  candidates.push({ name: repository, path: basename(url.pathname) })
+  for (const candidate of candidates) {
+    if (!(await has(server, candidate.name, candidate.path))) continue
+    const setting = `distributionUrl=${AIR_GAPPED_URL}/${candidate.name}/${candidate.path}`
+    return `The Gradle distribution for gradlew was recorded for export. In the air-gapped network, set this in ${GRADLE_PROPERTIES}: ${setting}`
   }
-  const add = `aether repo add gradle --url ${shellWord(plain.slice(0, plain.lastIndexOf('/')))}`
-  return `The Gradle distribution for gradlew was not recorded for export. The file ${plain} is not in any repository. Repeat this command after you add a proxy for it: ${add}`
+  const add = `aether repo add gradle --url ${shellWord(plainUrl.slice(0, plainUrl.lastIndexOf('/')))}`
+  return `The Gradle distribution for gradlew was not recorded for export. The file ${plainUrl} is not in any repository. Repeat this command after you add a proxy for it: ${add}`
 }
 
-/** Asking for a file notes it for the site. */
+/** Requests a file, which records it for the site, and reports whether the file exists. */
 export async function has(server: Server, repository: string, path: string): Promise<boolean> {
-  const found = checkPath(path).ok ? await server.stat(server.urlOf(repository, path)) : undefined
-  return found?.ok === true && found.value !== undefined
+  if (!checkPath(path).ok) return false
+  const found = await server.stat(server.urlOf(repository, path))
+  return found.ok && found.value !== undefined
 }
 
 function propertiesIn(root: string, path: string) {

@@ -5,16 +5,18 @@ import { errorMessage } from '../base/text.ts'
 import type { ZipEntry } from '../bundle-format/index.ts'
 import { type Failure, fileFailure, refused } from '../client/failure.ts'
 
-/** Read ahead, so that small files cost no access each. */
+/** Read-ahead size, so that small files do not each need a disk read. */
 const BLOCK_BYTES = 1_024 * 1_024
 
-/** A part has at most 10,000 files and some documents. */
+/** Maximum zip entries. A part has at most 10,000 files and a few documents. */
 const ENTRIES_MAX = 20_000
 
 /** The length of a local header without its name and extra field. */
 const LOCAL_HEADER_BYTES = 30
 
-/** Reads zip files whose files are stored as they are, one file at a time. */
+const LOCAL_HEADER_SIGNATURE = 0x04034b50
+
+/** Reads a zip file with uncompressed (stored) entries, one entry at a time. */
 export class StoredZip {
   readonly entries: ReadonlyMap<string, ZipEntry>
   readonly #file: FileHandle
@@ -31,23 +33,27 @@ export class StoredZip {
   }
 
   /**
-   * The bytes of a file, in pieces that nobody reuses. Throws when the part is cut off or its
-   * headers contradict each other.
+   * Streams an entry's content. The yielded buffers are never reused. Throws if the zip file is
+   * truncated or its headers are inconsistent.
    */
   async *bytesOf(name: string): AsyncGenerator<Buffer, undefined> {
     const entry = this.entries.get(name)
     if (entry === undefined) throw new Error(`${name} is missing`)
-    const header = await this.#at(entry.offset, LOCAL_HEADER_BYTES)
-    if (header.readUInt32LE(0) !== 0x04034b50) throw new Error(`${name} has an invalid ZIP header`)
-    const start = header.readUInt16LE(26) + header.readUInt16LE(28) + LOCAL_HEADER_BYTES
+    const header = await this.#readAt(entry.offset, LOCAL_HEADER_BYTES)
+    if (header.readUInt32LE(0) !== LOCAL_HEADER_SIGNATURE) {
+      throw new Error(`${name} has an invalid ZIP header`)
+    }
+    const nameBytes = header.readUInt16LE(26)
+    const extraFieldBytes = header.readUInt16LE(28)
+    const start = LOCAL_HEADER_BYTES + nameBytes + extraFieldBytes
     for (let at = 0; at < entry.sizeBytes; ) {
-      const piece = await this.#at(entry.offset + start + at, 1, entry.sizeBytes - at)
+      const piece = await this.#readAt(entry.offset + start + at, 1, entry.sizeBytes - at)
       at += piece.length
       yield piece
     }
   }
 
-  /** A small file as a whole; undefined when there is none. */
+  /** Reads a small entry into memory. Returns undefined if the entry is missing. */
   async document(name: string, bytesMax: number): Promise<Buffer | undefined> {
     const entry = this.entries.get(name)
     if (entry === undefined) return undefined
@@ -61,8 +67,8 @@ export class StoredZip {
     await this.#file.close()
   }
 
-  /** At least `bytesMin` and at most `bytesMax` bytes from there. */
-  async #at(offset: number, bytesMin: number, bytesMax = bytesMin): Promise<Buffer> {
+  /** Reads at least `bytesMin` and at most `bytesMax` bytes at `offset`. */
+  async #readAt(offset: number, bytesMin: number, bytesMax = bytesMin): Promise<Buffer> {
     const { start, bytes } = this.#block
     const from = offset - start
     if (from < 0 || from + bytesMin > bytes.length) {
@@ -77,8 +83,8 @@ export class StoredZip {
 }
 
 /**
- * The file's list of its entries. Refuses names that lead elsewhere or come twice, and whatever was
- * packed by other programs.
+ * Reads the central directory. Rejects duplicate names, names that escape the archive, and
+ * compressed entries, which indicate that another program repacked the file.
  */
 async function entriesOf(path: string): Promise<Result<ReadonlyMap<string, ZipEntry>, Failure>> {
   const entries = new Map<string, ZipEntry>()
