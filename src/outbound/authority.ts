@@ -6,14 +6,14 @@ const PEM_CERTIFICATE = /-----BEGIN [A-Z0-9 ]*CERTIFICATE-----[^-]+-----END [A-Z
 
 /**
  * Builds a TLS context that trusts a private CA in addition to the default CAs, which include
- * `NODE_EXTRA_CA_CERTS`. `source` is PEM text, or the path of a PEM or DER file. Keep the result:
- * building it parses more than a hundred certificates.
+ * `NODE_EXTRA_CA_CERTS`. `source` is PEM text, or the path of a PEM or DER file. Cache the result,
+ * because building it parses more than a hundred certificates.
  */
 export async function trustAuthority(source: string): Promise<SecureContext> {
   const content = source.includes('-----BEGIN') ? Buffer.from(source) : await readFile(source)
   return createSecureContext({
     ca: [...getCACertificates('default'), ...parseCertificates(content)],
-    // Companies often hand out their issuing CA instead of the root.
+    // Companies often distribute their intermediate CA instead of the root.
     allowPartialTrustChain: true,
   })
 }
@@ -28,7 +28,7 @@ function parseCertificates(content: Buffer): string[] {
   }
 }
 
-/** Tells whether an error code means that no trusted CA has signed the server's certificate. */
+/** Reports whether an error code means that no trusted CA signed the server's certificate. */
 export function isUnknownAuthority(code: string | undefined): boolean {
   return /SELF_SIGNED_CERT|^UNABLE_TO_(VERIFY_LEAF_SIGNATURE|GET_ISSUER_CERT)/.test(code ?? '')
 }

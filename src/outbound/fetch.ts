@@ -13,8 +13,9 @@ type FetchOptions = {
 }
 
 /**
- * Sends an occasional, small request through the transport, because the global `fetch` takes no
- * agent. Follows no redirect. Like `fetch`, it reports a network error as a `TypeError`.
+ * Sends a request through the transport, because the global `fetch` accepts no agent. Intended for
+ * small, occasional requests. Does not follow redirects. Like `fetch`, it reports a network error
+ * as a `TypeError`.
  */
 export async function fetchAs(
   client: Client,
@@ -24,7 +25,7 @@ export async function fetchAs(
   const transport = new Transport(client)
   const bytes = body ? await new Response(body).bytes() : undefined
   const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>()
-  // A request that waits for a tunnel does not report its abort.
+  // A request that is waiting for a proxy tunnel emits no error when it is aborted.
   const abort = () => reject(signal?.reason)
   signal?.addEventListener('abort', abort)
   try {

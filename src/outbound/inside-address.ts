@@ -1,11 +1,10 @@
 import { BlockList, isIP } from 'node:net'
 
 /**
- * Addresses that lead to this machine, its network or the services of a cloud's host, by the
- * registries of special-purpose addresses (RFC 6890). IPv4 addresses in the notation of IPv6 are
- * among them.
+ * Internal address ranges: this machine, private networks and cloud metadata services, from the
+ * special-purpose address registries (RFC 6890). They also match IPv4 addresses in IPv6 notation.
  */
-const INSIDE = new BlockList()
+const INTERNAL_RANGES = new BlockList()
 for (const [network, prefix] of [
   ['0.0.0.0', 8],
   ['10.0.0.0', 8],
@@ -16,7 +15,7 @@ for (const [network, prefix] of [
   ['192.168.0.0', 16],
   ['198.18.0.0', 15],
 ] as const) {
-  INSIDE.addSubnet(network, prefix, 'ipv4')
+  INTERNAL_RANGES.addSubnet(network, prefix, 'ipv4')
 }
 for (const [network, prefix] of [
   ['::', 127],
@@ -24,12 +23,12 @@ for (const [network, prefix] of [
   ['fc00::', 7],
   ['fe80::', 10],
 ] as const) {
-  INSIDE.addSubnet(network, prefix, 'ipv6')
+  INTERNAL_RANGES.addSubnet(network, prefix, 'ipv6')
 }
 
-/** Whether an IP address can be reached only from within; undefined when the text is a name. */
+/** Reports whether `host` is an internal IP address. Returns undefined for a host name. */
 export function isInsideAddress(host: string): boolean | undefined {
   const address = host.replace(/^\[(.*)\]$/, '$1')
   const family = isIP(address)
-  return family === 0 ? undefined : INSIDE.check(address, family === 6 ? 'ipv6' : 'ipv4')
+  return family === 0 ? undefined : INTERNAL_RANGES.check(address, family === 6 ? 'ipv6' : 'ipv4')
 }

@@ -1,23 +1,24 @@
 import { BlockList, isIP } from 'node:net'
 
 /**
- * Whether `NO_PROXY` exempts a URL from the HTTP proxy. It is read as curl does: entries are
+ * Reports whether `NO_PROXY` exempts a URL from the HTTP proxy. The rules are curl's: entries are
  * separated by commas or spaces, a name covers its subdomains, an address may have a prefix length,
- * and no name is resolved. Node's forms count too: `*.corp`, `host:port`, `10.0.0.1-10.0.0.9`.
+ * and names are not resolved. Node's forms are supported too: `*.corp`, `host:port` and
+ * `10.0.0.1-10.0.0.9`.
  */
 export function isExemptFromProxy(noProxy: string, { protocol, hostname, port }: URL): boolean {
   const host = withoutBrackets(hostname).replace(/\.$/, '')
-  const ownPort = port || (protocol === 'https:' ? '443' : '80')
+  const urlPort = port || (protocol === 'https:' ? '443' : '80')
   const entries = noProxy.toLowerCase().split(/[\s,]+/)
   return entries.some((entry) => {
-    const [, pattern = entry, wantedPort = ownPort] = WITH_PORT.exec(entry) ?? []
-    if (wantedPort !== ownPort) return false
+    const [, pattern = entry, entryPort = urlPort] = WITH_PORT.exec(entry) ?? []
+    if (entryPort !== urlPort) return false
     if (pattern === '*') return true
     return isIP(host) === 0 ? coversName(pattern, host) : coversAddress(pattern, host)
   })
 }
 
-/** An IPv6 address has a port only after brackets. */
+/** Matches `host:port`. An IPv6 address must be in brackets to have a port. */
 const WITH_PORT = /^(\[.*\]|[^:]*):(\d+)$/
 
 function coversName(pattern: string, host: string): boolean {
@@ -36,7 +37,7 @@ function coversAddress(pattern: string, address: string): boolean {
     if (prefix === undefined) covered.addRange(first, last, family)
     else covered.addSubnet(first, Number(prefix), family)
   } catch {
-    // A prefix that is too long, or a range that runs backwards, covers nothing.
+    // An oversized prefix or a reversed range matches nothing.
     return false
   }
   return covered.check(address, family)

@@ -1,15 +1,17 @@
-/** Decides whether a request uses an HTTP proxy, and which. */
+/** Selects the HTTP proxy, if any, for an outbound request. */
 import { isExemptFromProxy } from './no-proxy.ts'
 
-/** Enables the proxy variables for the clients that connect directly by default. */
+/** Variable that enables the proxy variables for clients that connect directly by default. */
 const OPT_IN = 'AETHER_USE_ENV_PROXY'
 
-/** A proxy would connect to its own machine instead of ours. */
+/**
+ * Hosts that are never proxied, because a proxy would connect to its own machine instead of ours.
+ */
 const LOOPBACK = 'localhost, 127.0.0.0/8, 0.0.0.0, ::1, ::, ::ffff:127.0.0.0/104'
 
 export type Variables = Readonly<Record<string, string | undefined>>
 
-/** `upstream` includes advisory downloads and the source of a migration. */
+/** Kind of HTTP client. `upstream` includes advisory downloads and a migration's source server. */
 export type Client = 'upstream' | 'webhook' | 'openid' | 'command-line' | 's3'
 
 export type ProxyRules = {
@@ -44,7 +46,10 @@ export function listProxyHosts({ env, httpProxy }: ProxyRules): string[] {
   })
 }
 
-/** Keeps each client's released default, so that an upgrade reroutes no traffic. */
+/**
+ * Reports whether a client honors the proxy variables. Each client keeps its default from earlier
+ * releases, so that an upgrade does not reroute traffic.
+ */
 function usesVariables(client: Client, env: Variables): boolean {
   if (client === 'upstream' || client === 'webhook') return true
   if (/^(1|true)$/i.test(env[OPT_IN]?.trim() ?? '')) return true
@@ -53,7 +58,10 @@ function usesVariables(client: Client, env: Variables): boolean {
   return hasNodeSwitch && client !== 's3'
 }
 
-/** Accepts `proxy:3128`, as curl does. Errors omit the value, which may contain a password. */
+/**
+ * Parses a proxy URL. Accepts `proxy:3128`, as curl does. Errors omit the value, which may contain
+ * a password.
+ */
 function parseProxy(source: string, value: string): ProxyChoice {
   if (value === '') return { kind: 'direct' }
   const url = URL.parse(value.includes('://') ? value : `http://${value}`)

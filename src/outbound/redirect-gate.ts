@@ -3,51 +3,51 @@ import type { LookupFunction } from 'node:net'
 import { isInsideAddress } from './inside-address.ts'
 
 /**
- * Refuses redirects that give away what is protected: to plain HTTP, and from a server out in the
- * world to one in here. Names are judged by the address to which the connection is then opened.
+ * Rejects unsafe redirects: from HTTPS to HTTP, and from a public server to an internal address
+ * (SSRF). A host name is checked against the resolved address that the connection actually uses.
  */
 export class RedirectGate {
   readonly #remote: URL
   readonly #proxies: ReadonlySet<string>
-  #isRemoteInside: boolean | undefined
+  #isRemoteInternal: boolean | undefined
 
   /**
-   * `proxies` are the hosts of HTTP proxies: they may be in here, and look up the names of the
-   * servers behind them.
+   * `proxies` are the host names of HTTP proxies. They may be internal, and they resolve the
+   * target's name themselves.
    */
   constructor(remote: URL, proxies: ReadonlySet<string> = new Set()) {
     this.#remote = remote
     this.#proxies = proxies
-    this.#isRemoteInside = isInsideAddress(remote.hostname)
+    this.#isRemoteInternal = isInsideAddress(remote.hostname)
   }
 
-  /** Throws when a redirect to there is not to be followed. */
+  /** Throws if a redirect to the URL must not be followed. */
   check({ protocol, hostname, origin }: URL): void {
     if (this.#remote.protocol === 'https:' && protocol !== 'https:') {
       throw new Error(`it redirects from HTTPS to ${origin}`)
     }
-    const isInside = isInsideAddress(hostname) === true || this.#proxies.has(hostname)
-    this.#refuseInside(hostname, isInside)
+    const isInternal = isInsideAddress(hostname) === true || this.#proxies.has(hostname)
+    this.#rejectInternal(hostname, isInternal)
   }
 
-  /** Looks a name up for a connection, and fails for one that is not to be opened. */
+  /** Resolves a host name for a connection, and fails if the address is forbidden. */
   readonly lookup: LookupFunction = (hostname, options, callback) => {
     lookup(hostname, options, (error, address, family) => {
       if (error !== null || this.#proxies.has(hostname)) return callback(error, address, family)
       const addresses = Array.isArray(address) ? address.map((each) => each.address) : [address]
-      const isInside = addresses.some((each) => isInsideAddress(each) === true)
-      if (hostname === this.#remote.hostname) this.#isRemoteInside = isInside
+      const isInternal = addresses.some((each) => isInsideAddress(each) === true)
+      if (hostname === this.#remote.hostname) this.#isRemoteInternal = isInternal
       try {
-        this.#refuseInside(hostname, isInside)
+        this.#rejectInternal(hostname, isInternal)
         callback(null, address, family)
-      } catch (refused) {
-        callback(refused as Error, address, family)
+      } catch (rejection) {
+        callback(rejection as Error, address, family)
       }
     })
   }
 
-  #refuseInside(hostname: string, isInside: boolean): void {
-    if (!isInside || this.#isRemoteInside === true) return
+  #rejectInternal(hostname: string, isInternal: boolean): void {
+    if (!isInternal || this.#isRemoteInternal === true) return
     throw new Error(`it redirects to ${hostname}, an internal network address`)
   }
 }

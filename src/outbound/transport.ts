@@ -1,4 +1,4 @@
-/** The connections of every HTTP request that leaves a node or the command line. */
+/** Manages the connections for all outbound HTTP requests of a node or the command line. */
 import { lookup } from 'node:dns'
 import http, { type AgentOptions, type ClientRequest, type RequestOptions } from 'node:http'
 import https from 'node:https'
@@ -8,10 +8,10 @@ import { isUnknownAuthority } from './authority.ts'
 import { type Client, type ProxyRules, selectProxy, type Variables } from './proxy-selection.ts'
 import { TunnelAgent } from './tunnel-agent.ts'
 
-/** glibc waits five seconds for each name server, so this allows for two that do not respond. */
+/** DNS timeout. glibc waits five seconds per name server, so this allows for two failed servers. */
 export const LOOKUP_TIMEOUT_MS = 12_000
 
-/** Covers the connection to the proxy, CONNECT, and the TLS handshake with the server. */
+/** Timeout for connecting to the proxy, the CONNECT request, and the server's TLS handshake. */
 const TUNNEL_TIMEOUT_MS = 15_000
 
 export type TransportOptions = {
@@ -19,7 +19,7 @@ export type TransportOptions = {
   readonly httpProxy?: string | undefined
   readonly authority?: SecureContext | undefined
   readonly tunnelTimeoutMs?: number
-  /** Without it, each request has a connection of its own. */
+  /** Connection pool settings. Without them, each request opens its own connection. */
   readonly pool?: Pick<AgentOptions, 'maxSockets' | 'timeout'>
   /**
    * A server on this machine. Its requests go to `address`, without a proxy. They never leave the
@@ -43,7 +43,7 @@ export class Transport {
     this.#options = options
   }
 
-  /** Returns the proxy for a URL, if it has one. Throws if the proxy's setting is invalid. */
+  /** Returns the proxy to use for a URL, if any. Throws if the proxy setting is invalid. */
   proxyFor(target: URL): string | undefined {
     const choice = selectProxy(this.rules, target)
     if (choice.kind === 'invalid') throw new Error(choice.reason)
@@ -84,7 +84,7 @@ export class Transport {
     return hint === undefined ? reason : `${reason}. ${hint}`
   }
 
-  /** Closes pooled connections. When a firewall has dropped one, it has usually dropped all. */
+  /** Closes all idle connections. A firewall that has dropped one has usually dropped them all. */
   closeIdle(): void {
     for (const agent of this.#allAgents()) {
       for (const socket of Object.values(agent.freeSockets).flat()) socket?.destroy()
@@ -112,7 +112,7 @@ export class Transport {
 
   #createAgents(proxy: string | undefined): Agents {
     const { pool, authority, tunnelTimeoutMs = TUNNEL_TIMEOUT_MS } = this.#options
-    // Node gets no NO_PROXY, because it reads that variable differently from curl.
+    // NO_PROXY is not passed to Node, which interprets it differently from curl.
     const proxyEnv = proxy === undefined ? undefined : { HTTP_PROXY: proxy, HTTPS_PROXY: proxy }
     const plain = { ...pool, keepAlive: pool !== undefined, proxyEnv }
     const secure = { ...plain, secureContext: authority }
@@ -124,7 +124,7 @@ export class Transport {
   }
 }
 
-/** Says which proxy a request used, or why it ignored a proxy. The sentence has no full stop. */
+/** Describes which proxy a request used, or why it ignored a proxy, without a final period. */
 export function describeRoute(rules: ProxyRules, url: string | URL): string | undefined {
   const choice = selectProxy(rules, new URL(url))
   if (choice.kind === 'proxy') return `The request used the HTTP proxy ${choice.url.host}`

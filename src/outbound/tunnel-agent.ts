@@ -2,7 +2,7 @@ import type { ClientRequest } from 'node:http'
 import { Agent, type AgentOptions, type RequestOptions } from 'node:https'
 import type { Duplex } from 'node:stream'
 
-/** The interface between a request and its agent, which Node's type declarations leave out. */
+/** Declares the methods between a request and its agent, which Node's type declarations omit. */
 declare module 'node:http' {
   interface Agent {
     addRequest(request: ClientRequest, options: RequestOptions): void
@@ -13,15 +13,19 @@ declare module 'node:http' {
 }
 
 /**
- * Reaches HTTPS servers through an HTTP proxy, and adds two limits to Node's agent. Node neither
- * counts a tunnel towards `maxSockets` while it is opening, nor limits the time of its handshake.
+ * An agent that reaches HTTPS servers through an HTTP proxy. It adds two limits that Node's agent
+ * is missing: tunnels that are still opening count towards `maxSockets`, and the handshake has a
+ * timeout.
  */
 export class TunnelAgent extends Agent {
   readonly #timeoutMs: number
   readonly #queue: [ClientRequest, RequestOptions][] = []
   #freeSlots: number
 
-  /** `options.proxyEnv` must name a proxy for all hosts: Node calls back only for a tunnel. */
+  /**
+   * `options.proxyEnv` must set a proxy for all hosts, because Node invokes the `createConnection`
+   * callback only for a tunnel.
+   */
   constructor({ maxSockets = Infinity, ...options }: AgentOptions, timeoutMs: number) {
     super(options)
     this.#freeSlots = maxSockets
@@ -67,7 +71,10 @@ export class TunnelAgent extends Agent {
   }
 }
 
-/** The error code for an HTTP proxy's own decision. With a 5xx it could not reach the server. */
+/**
+ * Error code for a tunnel that the proxy denied. Not used for 5xx, which means that the proxy could
+ * not reach the server.
+ */
 export const TUNNEL_DENIED = 'ERR_TUNNEL_DENIED'
 
 function describeRejection(error: Error & { readonly statusCode?: number }): Error {
