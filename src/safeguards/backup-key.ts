@@ -1,4 +1,4 @@
-/** What both clients say about the key of scheduled backups. */
+/** Message about the key of scheduled backups, shared by the CLI and the console. */
 export function backupKeyReminder(keyFile: string): string {
   return `Copy the key ${keyFile} to another machine. Without it, users, tokens, repository settings and secrets cannot be restored.`
 }

@@ -1,4 +1,4 @@
-/** What both clients say about tokens and passwords. */
+/** Messages about tokens and passwords, shared by the CLI and the console. */
 import type { Token } from '../api-types/tokens.ts'
 import type { User } from '../api-types/users.ts'
 import { shellWord } from '../base/shell-word.ts'
@@ -13,11 +13,11 @@ export const ADMIN_TOKEN_IN_BUILDS =
 
 /** Explains why a build with this new cluster token may get 403 for its dependencies. */
 export function limitedReadingNote({ name, groupIds, repositories }: Token): string | undefined {
-  if ((groupIds ?? repositories) === undefined) return undefined
+  if (groupIds === undefined && repositories === undefined) return undefined
   return `The token's scope also limits what it can read. To let builds read their other dependencies: aether grant token:${shellWord(name)} read`
 }
 
-/** Names the cluster tokens that outlive the removal, reset or disabling of their creator. */
+/** Warns about cluster tokens that stay valid after their creator is removed, reset or disabled. */
 export function remainingTokensWarning({ name, clusterTokens = [] }: User): string | undefined {
   if (clusterTokens.length === 0) return undefined
   const tokens = clusterTokens.map((token) => `${token.name} (${token.role})`).join(', ')

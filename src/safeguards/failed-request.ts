@@ -1,12 +1,12 @@
-/** Reads what a build requested from its error message, from a URL or from coordinates. */
+/** Extracts a build's failed request from an error message, a URL or coordinates. */
 import { artifactPath, baseVersionOf, parseCoordinates, readLayout } from '../maven/model/index.ts'
 
 export type FailedRequest = {
   readonly groupId: string
   readonly artifactId: string
-  /** Absent for the list of versions, and for a range. */
+  /** Requested version. Undefined for a version range, and for a request for the version list. */
   readonly version?: string | undefined
-  /** The file's path in the repository, if the text tells which file it is. */
+  /** The file's path in the repository, if the text identifies a file. */
   readonly path?: string | undefined
   readonly repository?: string | undefined
   /** The host and port of the URL, without its credentials. */
@@ -18,8 +18,8 @@ export type FailedRequest = {
 type Subject = Pick<FailedRequest, 'groupId' | 'artifactId' | 'version' | 'path'>
 
 /**
- * What Maven, Gradle and sbt print before the coordinates that failed. A message also names the
- * project and the plugin, and a log the downloads that succeeded.
+ * Phrases that Maven, Gradle and sbt print before the failed coordinates. They are needed because a
+ * log also contains the coordinates of the project, of plugins and of successful downloads.
  */
 const BEFORE_COORDINATES = [
   'Could not (?:find|transfer|resolve)(?: artifact| metadata)?',
@@ -33,7 +33,7 @@ const BEFORE_COORDINATES = [
   'The POM for',
 ].join('|')
 
-/** Maven repeats a cached failure with the coordinates first. */
+/** Matches Maven's message for a cached failure, which starts with the coordinates. */
 const CACHED_FAILURE = /(?<!\S)(?=\S+ was not found in )/
 
 const COORDINATES = /([\w.-]+:[^\s:][^\s']*)/
@@ -47,23 +47,25 @@ const ANY_URL = /https?:\/\/[^\s'"()<>]+/
 const DEPLOY = /Failed to deploy|Failed to publish|Could not PUT/
 const STATUS = /(?:status(?: code)?|return code is):? ([45]\d\d)\b|\(([45]\d\d)\)/i
 
-/** Of the colours in a CI log. */
+/** Matches ANSI colour codes, as found in CI logs. */
 const COLOUR = /\p{Cc}\[[\d;]*m/gu
 
-/** Returns the first failure of a log; undefined if the text names no artifact. */
+/** Parses the first failure in a log. Returns undefined if the text identifies no artifact. */
 export function readFailedRequest(pasted: string): FailedRequest | undefined {
   const text = pasted.replace(COLOUR, '').trim()
   const failure = FAILURE.exec(text)
-  const rest = text.slice(failure?.index ?? Math.max(0, text.search(FAILED_URL)))
-  const url = URL.canParse(urlIn(rest)) ? new URL(urlIn(rest)) : undefined
+  const failureIndex = failure?.index ?? Math.max(0, text.search(FAILED_URL))
+  const rest = text.slice(failureIndex)
+  const urlText = urlIn(rest)
+  const url = URL.canParse(urlText) ? new URL(urlText) : undefined
   const [, repository, path = ''] = /\/repository\/([\w-]+)\/?(.*)/.exec(url?.pathname ?? '') ?? []
   const subject =
     failure?.[1] === undefined
       ? (subjectOfPath(decodePath(path)) ?? subjectOfCoordinates(text))
       : subjectOfCoordinates(failure[1].replace(/[.,:]$/, ''))
   if (subject === undefined) return undefined
-  const [, before, after] = STATUS.exec(rest) ?? []
-  const status = Number(before ?? after) || undefined
+  const [, labeledStatus, parenthesizedStatus] = STATUS.exec(rest) ?? []
+  const status = Number(labeledStatus ?? parenthesizedStatus) || undefined
   return { ...subject, repository, host: url?.host, isDeploy: DEPLOY.test(text), status }
 }
 
@@ -79,22 +81,22 @@ function decodePath(path: string): string {
   }
 }
 
-/** Reads the path of a file, or of a version's directory. */
+/** Extracts the coordinates from the path of a file or of a version directory. */
 export function subjectOfPath(path: string): Subject | undefined {
   const parsed = readLayout(path)
   const layout = parsed.kind === 'checksum' ? parsed.target : parsed
   if (layout.kind === 'artifact') {
     const { groupId, artifactId } = layout.coordinates
-    return checked({ groupId, artifactId, version: layout.baseVersion, path })
+    return ifValid({ groupId, artifactId, version: layout.baseVersion, path })
   }
   if (layout.kind === 'metadata') {
     const { level } = layout
-    if (level.kind !== 'version') return level.artifact && checked({ ...level.artifact, path })
+    if (level.kind !== 'version') return level.artifact && ifValid({ ...level.artifact, path })
     const { groupId, artifactId, baseVersion } = level
-    return checked({ groupId, artifactId, version: baseVersion, path })
+    return ifValid({ groupId, artifactId, version: baseVersion, path })
   }
   const [, group = '', artifactId = '', version] = /^(.+)\/([^/]+)\/(\d[^/]*)\/?$/.exec(path) ?? []
-  return checked({ groupId: group.replaceAll('/', '.'), artifactId, version })
+  return ifValid({ groupId: group.replaceAll('/', '.'), artifactId, version })
 }
 
 function subjectOfCoordinates(text: string): Subject | undefined {
@@ -104,15 +106,17 @@ function subjectOfCoordinates(text: string): Subject | undefined {
   // `name:version` has no groupId.
   if (others.length === 0 && /^\d/.test(artifactId)) return undefined
   const isDynamic = /^[[(]|\+$|^(?:LATEST|RELEASE|latest\.\w+)$/.test(others.at(-1) ?? '')
-  if (others.length === 0 || isDynamic) return checked({ groupId, artifactId })
+  if (others.length === 0 || isDynamic) return ifValid({ groupId, artifactId })
   const coordinates = parseCoordinates(name)
   if (!coordinates.ok) return undefined
   const path = others.length > 1 ? artifactPath(coordinates.value) : undefined
   return { groupId, artifactId, version: baseVersionOf(coordinates.value.version), path }
 }
 
-/** Rejects what Maven would not accept, such as dot segments in a path. */
-function checked(subject: Subject): Subject | undefined {
+/**
+ * Returns `subject` if its coordinates are valid in Maven, which excludes dot segments in a path.
+ */
+function ifValid(subject: Subject): Subject | undefined {
   const { groupId, artifactId, version = '1' } = subject
   return parseCoordinates(`${groupId}:${artifactId}:${version}`).ok ? subject : undefined
 }

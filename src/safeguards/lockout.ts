@@ -1,4 +1,4 @@
-/** Keeps administrators from ending their own access by accident. */
+/** Keeps administrators from accidentally locking themselves out. */
 import type { Grant } from '../api-types/grants.ts'
 import type { Token } from '../api-types/tokens.ts'
 import type { User } from '../api-types/users.ts'
@@ -8,7 +8,7 @@ export type AccessChange =
   | { readonly kind: 'set-groups'; readonly name: string; readonly groups: readonly string[] }
   | { readonly kind: 'revoke-grants'; readonly grants: readonly Grant[] }
 
-/** What the permission to administer comes from. */
+/** The lists that determine who is an administrator. */
 export type AccessLists = {
   readonly users: readonly User[]
   readonly tokens: readonly Token[]
@@ -16,8 +16,8 @@ export type AccessLists = {
 }
 
 /**
- * Returns a clause if the change ends the access of `caller`, which is the name that `/me` reports.
- * Clients then ask for a confirmation.
+ * Returns a warning if the change would lock out `caller`, which is the name that `/me` reports.
+ * Clients then prompt for confirmation.
  */
 export async function lockoutWarning(
   change: AccessChange,
@@ -27,14 +27,14 @@ export async function lockoutWarning(
   switch (change.kind) {
     case 'revoke-token':
       return change.name === caller
-        ? `you are signed in with this token, so revoking it locks you out. ${NO_WAY_BACK}`
+        ? `you are signed in with this token, so revoking it locks you out. ${RECOVERY_NOTE}`
         : undefined
     case 'remove-user':
       return subjectOf(change.name) === caller
-        ? `this is your own account. ${NO_WAY_BACK}`
+        ? `this is your own account. ${RECOVERY_NOTE}`
         : undefined
     case 'reset-user':
-      return subjectOf(change.name) === caller ? OWN_RESET : undefined
+      return subjectOf(change.name) === caller ? OWN_RESET_WARNING : undefined
     case 'set-groups': {
       if (subjectOf(change.name) !== caller) return undefined
       const lists = await readLists()
@@ -53,9 +53,9 @@ export async function lockoutWarning(
   }
 }
 
-const NO_WAY_BACK = 'Only another administrator can restore your access'
+const RECOVERY_NOTE = 'Only another administrator can restore your access'
 
-const OWN_RESET =
+const OWN_RESET_WARNING =
   'this is your own account. You will be signed out, and will need the new link to sign in again'
 
 function subjectOf(userName: string): string {
@@ -68,7 +68,7 @@ function lossOfPermission(
   after: AccessLists,
 ): string | undefined {
   if (!isAdministrator(caller, before) || isAdministrator(caller, after)) return undefined
-  return `this removes your own administrator permission. ${NO_WAY_BACK}`
+  return `this removes your own administrator permission. ${RECOVERY_NOTE}`
 }
 
 function isAdministrator(name: string, { users, tokens, grants }: AccessLists): boolean {

@@ -1,8 +1,8 @@
-/** What both clients say about a repository that was just added. */
+/** Messages about a newly added repository, shared by the CLI and the console. */
 import type { Deployed } from '../api-types/repositories.ts'
 import { shellWord } from '../base/shell-word.ts'
 
-/** The usual name of the proxy of Maven Central, whose URL the local Maven knows. */
+/** Conventional name of the Maven Central proxy. The local Maven installation knows its URL. */
 export const CENTRAL = 'central'
 
 /** Returns the command that lets every signed-in user read a repository. */
@@ -16,7 +16,7 @@ export const CACHE_WRITERS_NOTE =
 export const JOINS_PUBLIC_NOTE =
   'This repository is a member of the group public, so every build that uses that group can download its files.'
 
-/** More groups than these would not be read by anybody. */
+/** Maximum groupIds listed. Nobody would read a longer list. */
 const GROUPS_MAX = 10
 
 /** Lists the deployed artifacts that a new proxy does not fetch: a heading, then indented lines. */
@@ -26,8 +26,10 @@ export function textOfDeployed(
 ): readonly string[] {
   const groups = Map.groupBy(artifacts, (artifact) => artifact.replace(/:.*/, ''))
   if (groups.size === 0) return []
-  const lines = [...groups].map(([group, own]) =>
-    own.length === 1 ? `  ${own[0]}` : `  ${group} (${own.length} artifacts)`,
+  const lines = [...groups].map(([group, groupArtifacts]) =>
+    groupArtifacts.length === 1
+      ? `  ${groupArtifacts[0]}`
+      : `  ${group} (${groupArtifacts.length} artifacts)`,
   )
   const hidden = groups.size - GROUPS_MAX
   if (hidden > 0) lines.splice(GROUPS_MAX, hidden, `  and ${hidden} more groups`)

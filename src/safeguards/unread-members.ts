@@ -6,29 +6,33 @@ import { shellWord } from '../base/shell-word.ts'
 type Repositories = readonly Pick<Repository, 'name' | 'members'>[]
 
 /**
- * A grant names no group, so whoever has read all members of one gets nothing of a new member.
- * Returns a sentence for each of them.
+ * Returns a warning for each subject that could read all members of a group, but cannot read a new
+ * member. Grants apply to the members and not to the group, so they do not extend to new members.
  */
 export function unreadMembers(
   group: string,
   { before, after }: { readonly before: Repositories; readonly after: Repositories },
   grants: readonly Grant[],
 ): readonly string[] {
-  const earlier = leafRepositories(before, group)
-  const joined = leafRepositories(after, group).filter((name) => !earlier.includes(name))
-  const whole = grants.filter(({ groupId }) => groupId === undefined)
-  const bySubject = Map.groupBy(whole, ({ subject }) => subject)
-  const reads = (subject: string, name: string) =>
-    [subject, 'anonymous', ...(subject === 'anonymous' ? [] : ['authenticated'])]
+  const oldMembers = leafRepositories(before, group)
+  const newMembers = leafRepositories(after, group).filter((name) => !oldMembers.includes(name))
+  const repositoryGrants = grants.filter(({ groupId }) => groupId === undefined)
+  const bySubject = Map.groupBy(repositoryGrants, ({ subject }) => subject)
+  const canRead = (subject: string, name: string) => {
+    const subjects = subject === 'anonymous' ? [subject] : [subject, 'anonymous', 'authenticated']
+    return subjects
       .flatMap((each) => bySubject.get(each) ?? [])
-      .some(({ repository = name }) => repository === name)
+      .some(({ repository }) => repository === undefined || repository === name)
+  }
   const readers = [...bySubject]
-    .filter(([, own]) => own.some(({ repository = '' }) => earlier.includes(repository)))
+    .filter(([, subjectGrants]) =>
+      subjectGrants.some(({ repository = '' }) => oldMembers.includes(repository)),
+    )
     .map(([subject]) => subject)
-    .filter((subject) => earlier.every((name) => reads(subject, name)))
-  return joined.flatMap((name) =>
+    .filter((subject) => oldMembers.every((name) => canRead(subject, name)))
+  return newMembers.flatMap((name) =>
     readers
-      .filter((subject) => !reads(subject, name))
+      .filter((subject) => !canRead(subject, name))
       .map(
         (subject) =>
           `${subject} cannot read ${name}, but can read the other repositories in the group ${group}. To grant access: aether grant ${shellWord(subject)} read --repository ${shellWord(name)}`,

@@ -2,7 +2,10 @@ export function describeGroups(groups: readonly string[]): string {
   return groups.length === 0 ? 'in no group' : `in the groups ${groups.join(', ')}`
 }
 
-/** Administrators often work on the server itself, at an address that nobody else can open. */
+/**
+ * Warns if the URL is a loopback address. Administrators often work on the server itself, with a
+ * URL that nobody else can open.
+ */
 export function remarksOnAddress(serverUrl: string): readonly string[] {
   return isLoopbackUrl(serverUrl)
     ? [

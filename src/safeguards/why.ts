@@ -1,4 +1,6 @@
-/** The reasons that `aether why` and the console give for a version, the decisive reason first. */
+/**
+ * Builds the reasons that `aether why` and the console show for a version, decisive reason first.
+ */
 import type { BrowseEntry } from '../api-types/catalog.ts'
 import type { Infer } from '../api-types/endpoint.ts'
 import type { listTrash } from '../api-types/lifecycle.ts'
@@ -8,9 +10,9 @@ export type Deletion = Infer<typeof listTrash.output>['items'][number]
 
 export type WhyFacts = {
   readonly source: ArtifactSource
-  /** The trash's entries for the version. */
+  /** Trash entries for the version. */
   readonly deletions: readonly Deletion[]
-  /** The files of the version's directory, in all repositories that the caller may read. */
+  /** Files in the version's directory, across all repositories that the caller may read. */
   readonly files: readonly Pick<BrowseEntry, 'repositories'>[]
 }
 
@@ -37,7 +39,7 @@ export function reasonsFor({ source, deletions, files }: WhyFacts): readonly Rea
     const text = `${repository} failed on ${showUtc(timeMs)}: ${reason}`
     return { kind: 'failed', repository, text }
   })
-  // An upstream is no remedy for a version that this server has, or can restore.
+  // Do not suggest an upstream for a version that is hosted here or can be restored.
   const needsUpstream = found === undefined ? !isExplained : found.url !== undefined
   return [...reasons, originReason(source), ...failures, ...skipReasons(source, needsUpstream)]
 }
@@ -56,7 +58,7 @@ export function skipReasons({ spared }: ArtifactSource, withRemedies: boolean): 
   }))
 }
 
-/** Returns a clause that names the upstreams that builds reach. */
+/** Describes which upstreams builds will query, as part of a sentence. */
 export function describeUpstreams({ asked }: ArtifactSource): string {
   if (asked.length === 0) return 'Aether will not search any upstream'
   return `builds will try to get it from ${asked.join(' or ')}`

@@ -25,7 +25,7 @@ import {
 } from './security-checks.ts'
 import { checkUpstreams } from './upstream-checks.ts'
 
-/** The names are part of `--json`. A check that does not apply to the server has no finding. */
+/** All checks, by the names used in `--json` output. An inapplicable check returns no findings. */
 const CHECKLIST: Readonly<Record<string, Check>> = {
   tls: checkTls,
   'cluster-tls': checkClusterTls,
@@ -54,10 +54,11 @@ const CHECKLIST: Readonly<Record<string, Check>> = {
 
 export type NamedFinding = Finding & { readonly check: string }
 
-/** The findings of all checks, each once. */
+/** Runs all checks and returns their findings, without duplicates. */
 export function runChecklist(facts: Facts): NamedFinding[] {
   const findings = Object.entries(CHECKLIST).flatMap(([check, run]) =>
     run(facts).map((finding) => ({ check, ...finding })),
   )
-  return [...new Map(findings.map((finding) => [JSON.stringify(finding), finding])).values()]
+  const distinct = new Map(findings.map((finding) => [JSON.stringify(finding), finding]))
+  return [...distinct.values()]
 }

@@ -1,12 +1,12 @@
-/** What the guard against dependency confusion keeps from builds. */
+/** Checks whether the protection against dependency confusion hides files that builds need. */
 import { shareCommand, shareOneArtifactCommand } from '../../api-types/claims-text.ts'
 import type { Facts } from './facts.ts'
 import { type Finding, given, notChecked, orGood, warning } from './finding.ts'
 
-/** More would bury the other checks. */
-const NAMED_MAX = 5
+/** Maximum claims reported. More would bury the findings of other checks. */
+const REPORTED_MAX = 5
 
-const LIST = 'aether claim list'
+const LIST_COMMAND = 'aether claim list'
 
 export function checkClaims(facts: Facts): Finding[] {
   if (!hasProxies(facts)) return []
@@ -16,31 +16,32 @@ export function checkClaims(facts: Facts): Finding[] {
     ]
   }
   return given(facts.claims, ({ claims, isComplete }) => {
-    // The copies of an artifact that was shared on purpose say nothing against its group's claim.
-    const opened = new Set(
-      claims.flatMap((it) =>
-        it.kind === 'artifact' && it.sharedWith.length > 0 ? it.target.split(':', 1) : [],
-      ),
+    // Skip a groupId that has a deliberately shared artifact, whose cached files are expected.
+    const sharedGroups = new Set(
+      claims
+        .filter(({ kind, sharedWith }) => kind === 'artifact' && sharedWith.length > 0)
+        .flatMap(({ target }) => target.split(':', 1)),
     )
     const hiding = claims
-      .filter(({ target }) => !opened.has(target))
-      .flatMap(({ target, kind, hides }) =>
-        hides.map((upstream) =>
+      .filter(({ target }) => !sharedGroups.has(target))
+      .flatMap(({ target, kind, hides }) => {
+        const commandFor = kind === 'group' ? shareOneArtifactCommand : shareCommand
+        return hides.map((upstream) =>
           warning(
             `the claim on ${target} hides the upstream versions in ${upstream}`,
-            `if you own this groupId, add it to the private_groups setting; otherwise, allow the upstream versions: ${(kind === 'group' ? shareOneArtifactCommand : shareCommand)(target, upstream)}`,
+            `if you own this groupId, add it to the private_groups setting; otherwise, allow the upstream versions: ${commandFor(target, upstream)}`,
           ),
-        ),
-      )
-    const findings = hiding.slice(0, NAMED_MAX)
-    if (hiding.length > NAMED_MAX)
+        )
+      })
+    const findings = hiding.slice(0, REPORTED_MAX)
+    if (hiding.length > REPORTED_MAX)
       findings.push(
         warning(
           'more claims hide upstream versions from builds; only the first ones are shown',
-          LIST,
+          LIST_COMMAND,
         ),
       )
-    if (!isComplete) findings.push(notChecked('some claims were not checked', LIST))
+    if (!isComplete) findings.push(notChecked('some claims were not checked', LIST_COMMAND))
     return orGood(findings, 'no claim hides upstream versions of a cached library')
   })
 }
@@ -54,7 +55,10 @@ export function checkStoppedCopies(facts: Facts): Finding[] {
   })
 }
 
-/** Services are upgraded after their nodes. */
+/**
+ * Reports whether the repository service is too old to list claims. Services are upgraded after
+ * nodes.
+ */
 function isServiceOld({ claims }: Facts): boolean {
   return !claims.ok && claims.error.statusCode === 404
 }

@@ -2,7 +2,7 @@ import type { ClusterStatus } from '../../api-types/cluster.ts'
 import { CLOCK_OFFSET_MAX_MS } from '../../base/deletion-clock.ts'
 import { roughDuration } from '../../base/duration.ts'
 
-/** A line about clocks that differ or have jumped; none while all that are known agree. */
+/** Returns a status line about clock skew or a clock jump, or no line if the known clocks agree. */
 export function describeClocks({ clocks, hasQuorum }: ClusterStatus): string[] {
   if (clocks === undefined || !hasQuorum) return []
   const { isKnown, offsets, jump } = clocks
@@ -20,14 +20,14 @@ export function describeClocks({ clocks, hasQuorum }: ClusterStatus): string[] {
       `clock: ${how}. Aether tracks the time both with and without the jump ${wait}. It uses the earlier time to decide which data has expired. Check the machine's date.`,
     ]
   }
-  const wrong = offsets
+  const skewed = offsets
     .filter(({ aheadMs }) => Math.abs(aheadMs) > CLOCK_OFFSET_MAX_MS)
     .map(({ node, aheadMs }) => {
       return `${node} is ${roughDuration(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead' : 'behind'}`
     })
-  if (wrong.length === 0) return []
+  if (skewed.length === 0) return []
   const next = 'Check time synchronization on each machine.'
   return [
-    `clocks: out of sync (${wrong.join(', ')}). Age-based deletion uses the time that most nodes agree on. ${next}`,
+    `clocks: out of sync (${skewed.join(', ')}). Age-based deletion uses the time that most nodes agree on. ${next}`,
   ]
 }

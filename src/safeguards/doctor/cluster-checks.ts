@@ -1,4 +1,4 @@
-/** Whether the settings of the nodes make one cluster, also after the loss of a disk. */
+/** Checks that the nodes' settings form a single cluster, even after a node loses its disk. */
 import { describeSettingDifferences } from '../../api-types/member-causes.ts'
 import type { Facts } from './facts.ts'
 import { type Finding, OLD_SERVER, onEachNode, orGood, problem, THEN_RESTART } from './finding.ts'

@@ -1,4 +1,4 @@
-/** Whether data would survive: backups, copies, clocks, disks, limits and versions. */
+/** Checks of data safety: backups, replicas, clocks, disks, limits and versions. */
 import { describeWeakness } from '../../api-types/cluster-strength.ts'
 import { roughDuration } from '../../base/duration.ts'
 import { showBytes } from '../../base/quantity.ts'
@@ -20,18 +20,21 @@ import {
 } from './finding.ts'
 import { failuresOf } from './storage.ts'
 
-const STATUS = 'aether cluster status'
+const STATUS_COMMAND = 'aether cluster status'
 
-/** A backup is overdue when it has missed two turns; without a schedule, two days. */
-const USUAL_BACKUP_INTERVAL_MS = 86_400_000
+/** Backup interval assumed without a schedule. A backup is overdue after two intervals. */
+const DEFAULT_BACKUP_INTERVAL_MS = 86_400_000
 
-/** Fewer copies do not survive the loss of a node with a majority left. */
+/** Minimum replicas. With fewer, losing one node leaves no majority. */
 const COPIES_MIN = 3
 
-/** Leaves days, not hours, to enlarge a disk. */
+/** Free disk fraction below which to warn. It leaves days, not hours, to enlarge a disk. */
 const FREE_SHARE_MIN = 0.15
 
-/** A quarter of them are for connections: 4,096, enough for some hundred builds at once. */
+/**
+ * Minimum open file limit. A quarter is used for connections, and 4,096 connections are enough for
+ * a few hundred concurrent builds.
+ */
 const OPEN_FILES_MIN = 16_384
 
 const SET_UP_BACKUPS = 'aether backup setup <directory on another disk, or s3://bucket>'
@@ -57,7 +60,7 @@ export function checkBackup(facts: Facts): Finding[] {
     const ageMs = facts.nowMs - lastMs
     const summary = `the last backup started ${roughDuration(ageMs)} ago`
     const intervals = schedules.map(({ everyMs }) => everyMs)
-    const everyMs = intervals.length > 0 ? Math.min(...intervals) : USUAL_BACKUP_INTERVAL_MS
+    const everyMs = intervals.length > 0 ? Math.min(...intervals) : DEFAULT_BACKUP_INTERVAL_MS
     return [ageMs > 2 * everyMs ? problem(summary, create) : good(summary), ...findings]
   })
 }
@@ -73,13 +76,13 @@ export function checkBackupKey(facts: Facts): Finding[] {
         'move the key file out of the data directory, and set key_file in [backup] to the new path'
       return problem(`${keyFile} is inside the data directory, and would be lost with it`, next)
     }
-    const wanted = schedules.find((schedule) => schedule.node === node)?.keyId
-    if (wanted === undefined)
+    const expectedKeyId = schedules.find((schedule) => schedule.node === node)?.keyId
+    if (expectedKeyId === undefined)
       return notChecked(
         `the backup key was not checked, because the node has not read any backup in ${directory}`,
         verify,
       )
-    if (keyId === wanted) return good(`${keyFile} matches the key of the latest backup`)
+    if (keyId === expectedKeyId) return good(`${keyFile} matches the key of the latest backup`)
     return problem(
       `${keyFile} does not match the key of the latest backup`,
       `replace ${keyFile} with your saved copy of the backup key, then run: ${verify}`,
@@ -95,7 +98,7 @@ export function checkBackupKey(facts: Facts): Finding[] {
 export function checkCopies({ cluster }: Facts): Finding[] {
   return given(cluster, (status) => {
     const reason = describeWeakness(status)
-    if (reason !== undefined) return [problem(reason, STATUS)]
+    if (reason !== undefined) return [problem(reason, STATUS_COMMAND)]
     const holders = status.members.filter(({ replicas }) => replicas > 0).length
     const copies = Math.min(holders, status.partitions?.replicas ?? COPIES_MIN)
     if (copies >= COPIES_MIN) return [good(`all data has ${copies} copies`)]
@@ -112,15 +115,20 @@ export function checkClocks({ cluster }: Facts): Finding[] {
       return [
         notChecked(
           'clocks were not compared, because too few nodes report their clock time',
-          STATUS,
+          STATUS_COMMAND,
         ),
       ]
-    const [fault] = describeClocks(status)
-    if (fault !== undefined) {
-      return [problem(fault.replace(/^clocks?: /, ''), 'on each machine: timedatectl set-ntp true')]
+    const [clockProblem] = describeClocks(status)
+    if (clockProblem !== undefined) {
+      return [
+        problem(
+          clockProblem.replace(/^clocks?: /, ''),
+          'on each machine: timedatectl set-ntp true',
+        ),
+      ]
     }
     if (members.length === 1) return [good('no clock jumps were detected')]
-    // The last report of a member that has gone down still counts for a minute.
+    // Exclude members that are down, whose last clock report stays valid for a minute.
     const isUp = (node: string) => members.some(({ id, state }) => id === node && state !== 'down')
     const compared = clocks.offsets.map(({ node }) => node).filter(isUp)
     const others = members.map(({ id }) => id).filter((id) => !compared.includes(id))
@@ -168,7 +176,10 @@ export function checkLimits(facts: Facts): Finding[] {
   const growth = given(facts.repositories, ({ repositories }) => {
     const hosted = repositories.filter((it) => it.type === 'hosted' && !it.adminOnly && !it.quota)
     const proxies = repositories.filter((it) => it.type === 'proxy' && !it.storageBytesMax)
-    return [...unlimited(hosted, '--quota'), ...unlimited(proxies, '--storage-bytes-max')]
+    return [
+      ...warnIfUnlimited(hosted, '--quota'),
+      ...warnIfUnlimited(proxies, '--storage-bytes-max'),
+    ]
   })
   return orGood(
     [...files, ...growth],
@@ -176,7 +187,10 @@ export function checkLimits(facts: Facts): Finding[] {
   )
 }
 
-function unlimited(repositories: readonly { readonly name: string }[], flag: string): Finding[] {
+function warnIfUnlimited(
+  repositories: readonly { readonly name: string }[],
+  flag: string,
+): Finding[] {
   if (repositories.length === 0) return []
   const names = repositories.map(({ name }) => name).join(', ')
   const next = `for each: aether repo set <name> ${shellWord(flag)} <size>`
@@ -196,26 +210,27 @@ export function checkJobs({ jobs }: Facts): Finding[] {
 }
 
 export function checkVersions({ diagnostics, services }: Facts): Finding[] {
-  const ofNodes = given(diagnostics, ({ nodes, silent }) => {
+  const nodeFindings = given(diagnostics, ({ nodes, silent }) => {
     const versions = [...new Set(nodes.map(({ version }) => version))]
     const listed = nodes.map(({ node, version }) => `${node} runs ${version}`).join(', ')
     const mixed = warning(listed, `install the same version on all nodes, ${THEN_RESTART}`)
     return [...(versions.length > 1 ? [mixed] : []), ...unanswered(silent)]
   })
-  const ofServices = given(services, (listed) =>
+  const serviceFindings = given(services, (listed) =>
     listed.services.flatMap(({ name, version, newer, failure, state }) => {
       if (state === 'FAILED')
         return problem(`${name} ${version} has failed`, `aether logs ${shellWord(name)}`)
       if (newer === undefined) return []
-      const tried = failure?.version === newer ? `, but failed to start on ${failure.node}` : ''
+      const failureNote =
+        failure?.version === newer ? `, but failed to start on ${failure.node}` : ''
       return warning(
-        `${name} is at ${version}, and ${newer} is available${tried}`,
+        `${name} is at ${version}, and ${newer} is available${failureNote}`,
         `aether infra upgrade ${shellWord(name)}`,
       )
     }),
   )
   return orGood(
-    [...ofNodes, ...ofServices],
+    [...nodeFindings, ...serviceFindings],
     'all nodes run the same version, and all services are up to date',
   )
 }

@@ -11,7 +11,7 @@ import type { getStorageStatus } from '../../api-types/storage.ts'
 import type { listTokens } from '../../api-types/tokens.ts'
 import { ok, type Result } from '../../base/result.ts'
 
-/** Why a request failed. Both clients report their errors in this form. */
+/** A failed request, in the error format that the CLI and the console share. */
 export type RequestFailure = {
   readonly message: string
   readonly next?: string | undefined
@@ -38,10 +38,10 @@ export type Responses = {
 
 export type Facts = Responses & { readonly url: string; readonly nowMs: number }
 
-/** As many as can be read in a few seconds. */
+/** Maximum claims checked. This many can be read in a few seconds. */
 export const CHECKED_CLAIMS_MAX = 10_000
 
-/** Reads pages until it has at least `countMax` claims. */
+/** Reads pages of claims until there are no more, or at least `countMax` have been read. */
 export async function collectClaims<E>(
   readPage: (after: string | undefined) => Promise<Result<Infer<typeof listClaims.output>, E>>,
   countMax: number,

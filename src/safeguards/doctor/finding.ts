@@ -1,20 +1,20 @@
-/** The result of a check, and what all checks share. */
+/** The result type of a check, and functions shared by all checks. */
 import type { NodeDiagnostics } from '../../api-types/diagnostics.ts'
 import type { Result } from '../../base/result.ts'
 import type { Immutable } from '../../slice/index.ts'
 import type { Facts, RequestFailure } from './facts.ts'
 
-/** A `warning` may be what the operator wants; a `problem` endangers data or access. */
+/** Result of a check. A `warning` may be intentional, but a `problem` endangers data or access. */
 export type Finding = {
   readonly status: 'ok' | 'warning' | 'problem' | 'not-checked'
   readonly summary: string
-  /** The command that mends it, or that checks it. */
+  /** Command that fixes or investigates the finding. */
   readonly next?: string
 }
 
 export type Check = (facts: Facts) => Finding[]
 
-/** Follows the name of a setting. */
+/** Suffix for advice that changes a setting. */
 export const THEN_RESTART = 'then: aether cluster rolling-restart'
 
 export function good(summary: string): Finding {
@@ -38,21 +38,21 @@ export const OLD_SERVER = notChecked(
   `install this version on all nodes, ${THEN_RESTART}`,
 )
 
-/** `findings`, or `summary` as a good one when there are none. */
+/** Returns `findings`, or a single `ok` finding with `summary` if there are none. */
 export function orGood(findings: Finding[], summary: string): Finding[] {
   return findings.length > 0 ? findings : [good(summary)]
 }
 
-/** Judges an answer of the server, or says why there is none. */
+/** Evaluates a successful response, or returns a finding that explains why the request failed. */
 export function given<T>(
-  answer: Result<T, RequestFailure>,
-  judge: (value: T) => Finding[],
+  response: Result<T, RequestFailure>,
+  evaluate: (value: T) => Finding[],
 ): Finding[] {
-  if (answer.ok) return judge(answer.value)
-  const { statusCode, message, next = 'aether cluster status' } = answer.error
+  if (response.ok) return evaluate(response.value)
+  const { statusCode, message, next = 'aether cluster status' } = response.error
   if (statusCode === 404) return [OLD_SERVER]
-  const isRefused = statusCode === 401 || statusCode === 403
-  if (!isRefused) return [notChecked(message, next)]
+  const isDenied = statusCode === 401 || statusCode === 403
+  if (!isDenied) return [notChecked(message, next)]
   return [
     notChecked(
       'this check requires administrator permissions',
@@ -61,14 +61,16 @@ export function given<T>(
   ]
 }
 
-/** Judges each node. Equal findings become one, which begins with the names of their nodes. */
+/**
+ * Evaluates each node. Identical findings are merged, and prefixed with the names of their nodes.
+ */
 export function onEachNode(
   { diagnostics }: Facts,
-  judge: (node: Immutable<NodeDiagnostics> & { readonly node: string }) => Finding | Finding[],
+  evaluate: (node: Immutable<NodeDiagnostics> & { readonly node: string }) => Finding | Finding[],
 ): Finding[] {
   return given(diagnostics, ({ nodes, silent }) => {
     const all = nodes.flatMap((it) =>
-      [judge(it)].flat().map((finding) => ({ node: it.node, finding })),
+      [evaluate(it)].flat().map((finding) => ({ node: it.node, finding })),
     )
     const groups = [...Map.groupBy(all, ({ finding }) => JSON.stringify(finding)).values()]
     const merged = groups.flatMap((group) => {

@@ -2,7 +2,7 @@ import type { ClusterStatus } from '../../api-types/cluster.ts'
 
 type Keys = NonNullable<ClusterStatus['keys']>
 
-/** A line about encryption at rest, and one about the cluster's secret while that changes. */
+/** Returns a status line on encryption at rest, and another while the cluster secret is rotated. */
 export function describeKeys({ keys, members }: ClusterStatus): string[] {
   if (keys === undefined || members.length === 0) return []
   const secret = describeSecretChange(keys.secret)
@@ -14,9 +14,10 @@ export function describeKeys({ keys, members }: ClusterStatus): string[] {
 
 export function describeEncryption(encryption: Keys['encryption']): string {
   const { keyId, nextKeyId, waitingFor, withPreviousKey } = encryption
-  const now = keyId === undefined ? 'OFF' : `on with the key ${keyId}`
+  const current = keyId === undefined ? 'OFF' : `on with the key ${keyId}`
   if (nextKeyId !== undefined) {
-    const change = `${now}, ${keyId === undefined ? 'will be enabled with' : 'will change to'} the key ${nextKeyId}`
+    const action = keyId === undefined ? 'will be enabled with' : 'will change to'
+    const change = `${current}, ${action} the key ${nextKeyId}`
     if (waitingFor.length === 0) return `${change} shortly`
     return `${change} once every member has the key; currently ${listOf(waitingFor)}`
   }
@@ -24,12 +25,14 @@ export function describeEncryption(encryption: Keys['encryption']): string {
     return 'OFF, secrets are stored unencrypted; give every node an encryption_key_file'
   }
   if (waitingFor.length > 0)
-    return `${now}, but some disks may still hold values that are not encrypted with this key: ${listOf(waitingFor)}`
-  if (withPreviousKey.length === 0) return now
-  return `${now}; the previous key is no longer needed: remove it from ${withPreviousKey.join(', ')}`
+    return `${current}, but some disks may still hold values that are not encrypted with this key: ${listOf(waitingFor)}`
+  if (withPreviousKey.length === 0) return current
+  return `${current}; the previous key is no longer needed: remove it from ${withPreviousKey.join(', ')}`
 }
 
-/** Undefined unless a member accepts a previous secret. */
+/**
+ * Describes a rotation of the cluster secret. Returns undefined if no member has the old secret.
+ */
 export function describeSecretChange({
   waitingFor,
   withPreviousSecret,

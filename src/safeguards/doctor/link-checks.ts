@@ -1,4 +1,4 @@
-/** The links between the processes on different nodes. */
+/** Checks the links between processes on different nodes. */
 import type { Link } from '../../api-types/links.ts'
 import { showCount } from '../../base/text.ts'
 import type { Facts } from './facts.ts'
@@ -29,9 +29,9 @@ export function checkLinkEncryption(facts: Facts): Finding[] {
   })
 }
 
-function withLinks({ cluster }: Facts, judge: (links: readonly Link[]) => Finding[]): Finding[] {
+function withLinks({ cluster }: Facts, evaluate: (links: readonly Link[]) => Finding[]): Finding[] {
   return given(cluster, ({ members, links }) => {
     if (members.length === 1 || links?.length === 0) return []
-    return links === undefined ? [OLD_SERVER] : judge(links)
+    return links === undefined ? [OLD_SERVER] : evaluate(links)
   })
 }

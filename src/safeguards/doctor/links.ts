@@ -3,10 +3,10 @@ import { describeFailingLink } from '../../api-types/cluster-strength.ts'
 import type { Link } from '../../api-types/links.ts'
 import { shellWord } from '../../base/shell-word.ts'
 
-/** What is wrong with some links, and what mends it. */
+/** A problem with one or more links, and its fix. */
 export type LinkFault = { readonly summary: string; readonly next: string }
 
-/** The links that fail or are not encrypted, or that there is none such. */
+/** Returns a status line for each link problem, or one summary line if there are no problems. */
 export function describeLinks({ links = [] }: ClusterStatus): string[] {
   if (links.length === 0) return []
   const faults = [
@@ -32,11 +32,11 @@ export function failingLinks(links: readonly Link[]): LinkFault[] {
     })
 }
 
-/** One for each service, and one for the nodes. */
+/** Reports unencrypted links: one entry per service, and one for the links between nodes. */
 export function clearLinks(links: readonly Link[]): LinkFault[] {
-  const clear = links.filter(({ isEncrypted }) => !isEncrypted)
-  return [...Map.groupBy(clear, ({ service }) => service)].map(([service, own]) => {
-    const pairs = new Set(own.map(({ from, to }) => [from, to].sort().join(' and ')))
+  const unencrypted = links.filter(({ isEncrypted }) => !isEncrypted)
+  return [...Map.groupBy(unencrypted, ({ service }) => service)].map(([service, serviceLinks]) => {
+    const pairs = new Set(serviceLinks.map(({ from, to }) => [from, to].sort().join(' and ')))
     return {
       summary: `${service ?? 'node traffic'} UNENCRYPTED between ${[...pairs].join(', ')}`,
       next:

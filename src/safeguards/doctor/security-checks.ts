@@ -1,4 +1,4 @@
-/** Who can read and change things: TLS, keys, anonymous access, tokens. */
+/** Security checks: TLS, keys, anonymous access and tokens. */
 import { roughDuration } from '../../base/duration.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import type { Facts } from './facts.ts'
@@ -16,7 +16,10 @@ import {
 } from './finding.ts'
 import { describeEncryption, describeSecretChange } from './keys.ts'
 
-/** Automatic renewals come a month before the end, so by now several have failed. */
+/**
+ * Remaining validity below which to warn. Automatic renewal starts a month before expiry, so
+ * several attempts have failed by then.
+ */
 const CERTIFICATE_WARNING_MS = 14 * 86_400_000
 
 export function checkTls(facts: Facts): Finding[] {
@@ -25,7 +28,7 @@ export function checkTls(facts: Facts): Finding[] {
     if (certificateEndsMs !== undefined) {
       const renew =
         'replace the tls_certificate and tls_key files, wait a minute, then: aether doctor'
-      return certificate(certificateEndsMs - facts.nowMs, renew)
+      return certificateFinding(certificateEndsMs - facts.nowMs, renew)
     }
     if (facts.url.startsWith('https:')) return good(`TLS terminates at the proxy ${facts.url}`)
     if (isLocalOnly) return good('no TLS, but only local connections are accepted')
@@ -42,14 +45,15 @@ export function checkClusterTls(facts: Facts): Finding[] {
     if (endsMs === undefined)
       return good('no cluster certificate is configured, so none can expire')
     const renew = `renew the certificate files (${settings}), wait a minute, then run: aether doctor`
-    return certificate(endsMs - facts.nowMs, renew)
+    return certificateFinding(endsMs - facts.nowMs, renew)
   })
 }
 
-function certificate(leftMs: number, next: string): Finding {
-  if (leftMs <= 0) return problem(`the certificate expired ${roughDuration(-leftMs)} ago`, next)
-  const summary = `the certificate expires in ${roughDuration(leftMs)}`
-  return leftMs < CERTIFICATE_WARNING_MS ? warning(summary, next) : good(summary)
+function certificateFinding(remainingMs: number, next: string): Finding {
+  if (remainingMs <= 0)
+    return problem(`the certificate expired ${roughDuration(-remainingMs)} ago`, next)
+  const summary = `the certificate expires in ${roughDuration(remainingMs)}`
+  return remainingMs < CERTIFICATE_WARNING_MS ? warning(summary, next) : good(summary)
 }
 
 export function checkEncryption({ cluster }: Facts): Finding[] {
@@ -59,12 +63,12 @@ export function checkEncryption({ cluster }: Facts): Finding[] {
     const { keyId, nextKeyId, waitingFor, withPreviousKey } = keys.encryption
     const summary = describeEncryption(keys.encryption)
     if (nextKeyId !== undefined) {
-      const judge = keyId === undefined ? problem : warning
-      return [judge(summary, `give every node the same encryption_key_file, ${THEN_RESTART}`)]
+      const severity = keyId === undefined ? problem : warning
+      return [severity(summary, `give every node the same encryption_key_file, ${THEN_RESTART}`)]
     }
     if (keyId === undefined) {
-      const make = '(umask 077; openssl rand -hex 32 > encryption.key)'
-      const next = `create a key with ${make}. Copy encryption.key to every node. Set encryption_key_file to the path of that file, ${THEN_RESTART}`
+      const createKeyCommand = '(umask 077; openssl rand -hex 32 > encryption.key)'
+      const next = `create a key with ${createKeyCommand}. Copy encryption.key to every node. Set encryption_key_file to the path of that file, ${THEN_RESTART}`
       return [problem('secrets are stored unencrypted', next)]
     }
     if (waitingFor.length > 0) return [notChecked(summary, 'aether cluster status')]
@@ -111,25 +115,30 @@ export function checkAnonymousAccess(facts: Facts): Finding[] {
         )
   })
   const byGrants = given(facts.grants, ({ grants, artifactGrants = [] }) => {
-    const open = [...grants, ...artifactGrants].filter(({ subject }) => subject === 'anonymous')
-    if (open.length === 0) return []
-    const actions = [...new Set(open.map(({ action }) => action))].join(', ')
-    const judge = actions === 'read' ? warning : problem
+    const anonymousGrants = [...grants, ...artifactGrants].filter(
+      ({ subject }) => subject === 'anonymous',
+    )
+    if (anonymousGrants.length === 0) return []
+    const actions = [...new Set(anonymousGrants.map(({ action }) => action))].join(', ')
+    const severity = actions === 'read' ? warning : problem
     const next =
       'list the grants: aether access list anonymous. Then revoke each action: aether access revoke anonymous <action>'
-    return [judge(`grants allow these actions without a token: ${actions}`, next)]
+    return [severity(`grants allow these actions without a token: ${actions}`, next)]
   })
   return orGood([...bySettings, ...byGrants], 'every request needs a token')
 }
 
 export function checkTokens({ tokens }: Facts): Finding[] {
   return given(tokens, (listed) => {
-    const endless = listed.tokens.filter(({ expiresMs }) => expiresMs === undefined)
-    if (endless.length === 0) return [good('every token has an expiry date')]
-    const names = endless.map(({ name, role }) => `${name} (${role})`).join(', ')
-    // The server keeps one administrator's token without an end. The first one may be in a log.
-    const isReplaced = endless.every(({ name, role }) => role === 'admin' && name !== 'admin')
-    if (endless.length === 1 && isReplaced)
+    const permanent = listed.tokens.filter(({ expiresMs }) => expiresMs === undefined)
+    if (permanent.length === 0) return [good('every token has an expiry date')]
+    const names = permanent.map(({ name, role }) => `${name} (${role})`).join(', ')
+    // The server requires one permanent admin token. The initial `admin` token may have been
+    // logged.
+    const isInitialTokenReplaced = permanent.every(
+      ({ name, role }) => role === 'admin' && name !== 'admin',
+    )
+    if (permanent.length === 1 && isInitialTokenReplaced)
       return [
         good(`every token expires except ${names}; Aether requires one permanent admin token`),
       ]
@@ -139,13 +148,13 @@ export function checkTokens({ tokens }: Facts): Finding[] {
   })
 }
 
-/** Only a server with proxies can be given a stranger's artifact in place of its own. */
+/** Checks that `private_groups` is set. Only a server with proxies risks dependency confusion. */
 export function checkPrivateGroups(facts: Facts): Finding[] {
   return given(facts.repositories, ({ repositories }) => {
     if (repositories.every(({ type }) => type !== 'proxy')) return []
     return onEachNode(facts, ({ settings }) => {
-      const [, groups = ''] =
-        Object.entries(settings).find(([name]) => /^private[_-]?groups$/i.test(name)) ?? []
+      const setting = Object.entries(settings).find(([name]) => /^private[_-]?groups$/i.test(name))
+      const [, groups = ''] = setting ?? []
       if (`${groups}` !== '') return good(`upstreams are never queried for ${groups}`)
       const next = `set private_groups = ["com.example"], ${THEN_RESTART}`
       return warning('upstreams are also queried for your own groupIds', next)

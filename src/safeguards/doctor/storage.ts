@@ -1,6 +1,6 @@
 import type { StorageStatus } from '../../api-types/storage.ts'
 
-/** Lists what fails between a node and its object store. */
+/** Lists a node's object store failures. */
 export function failuresOf({
   node,
   storage,

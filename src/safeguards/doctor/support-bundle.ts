@@ -2,7 +2,7 @@ import { redact } from '../../base/redaction.ts'
 import type { NamedFinding } from './checklist.ts'
 import type { Facts } from './facts.ts'
 
-/** Builds the file that has the findings and all responses, without secrets. */
+/** Builds the support bundle: a JSON file with the findings and all responses, without secrets. */
 export function supportBundle(
   { url, nowMs, ...responses }: Facts,
   findings: readonly NamedFinding[],

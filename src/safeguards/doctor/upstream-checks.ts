@@ -6,7 +6,7 @@ import type { Facts } from './facts.ts'
 import { type Finding, given, good, unanswered, warning } from './finding.ts'
 
 export function checkUpstreams(facts: Facts): Finding[] {
-  return [...checkResponses(facts), ...checkExclusive(facts)]
+  return [...checkHealth(facts), ...checkExclusive(facts)]
 }
 
 function checkExclusive({ repositories }: Facts): Finding[] {
@@ -16,8 +16,10 @@ function checkExclusive({ repositories }: Facts): Finding[] {
   )
 }
 
-/** Goes by the requests of builds, and sends none itself. */
-function checkResponses({ upstreams }: Facts): Finding[] {
+/**
+ * Checks upstream health from the outcome of recent build requests, without sending any requests.
+ */
+function checkHealth({ upstreams }: Facts): Finding[] {
   return given(upstreams, ({ remotes, silent }) => {
     if (remotes.length === 0) return []
     const findings = [...remotes.flatMap(warningsOn), ...unanswered(silent)]

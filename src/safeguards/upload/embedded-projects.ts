@@ -3,7 +3,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { POM_BYTES_MAX, parsePom } from '../../maven/model/index.ts'
 import type { EmbeddedProject } from './project-choice.ts'
 
-/** A file of an archive. `read` rejects if it is damaged or too large. */
+/** An archive entry. `read` rejects if the entry is damaged or too large. */
 export type ArchivedFile = {
   readonly name: string
   readonly read: (bytesMax: number) => Promise<Uint8Array>
@@ -11,10 +11,10 @@ export type ArchivedFile = {
 
 export const DESCRIPTOR = /^META-INF\/maven\/([^/]+)\/([^/]+)\/pom\.(properties|xml)$/
 
-/** `maven-archiver` writes three short lines. */
+/** Maximum size of `pom.properties`. `maven-archiver` writes three short lines. */
 const PROPERTIES_BYTES_MAX = 64 * 1_024
 
-/** A jar that bundles a whole application has a few hundred. */
+/** Maximum projects per archive. A fat jar with a whole application has a few hundred. */
 const DESCRIPTORS_MAX = 2_000
 
 type Descriptor = {
@@ -25,9 +25,9 @@ type Descriptor = {
 }
 
 /**
- * Reads the projects under `META-INF/maven`, in the order of the archive. Projects without
- * properties count only if there are no others, since an archive that bundles libraries may have
- * lost some of theirs. The error is a phrase that follows the archive's name.
+ * Reads the projects under `META-INF/maven`, in archive order. Projects without `pom.properties`
+ * are returned only if there are no others, because bundled libraries may have lost that file. An
+ * error is a phrase to append to the archive's name.
  */
 export async function embeddedProjects(
   files: AsyncIterable<ArchivedFile> | Iterable<ArchivedFile>,
@@ -44,18 +44,18 @@ export async function embeddedProjects(
   }
   const projects: EmbeddedProject[] = []
   const withoutProperties: EmbeddedProject[] = []
-  for (const { properties, xml, ...named } of descriptors.values()) {
+  for (const { properties, xml, ...fromPath } of descriptors.values()) {
     const pom = await xml?.read(POM_BYTES_MAX)
     if (properties === undefined) {
       const facts = pom && parsePom(pom)
-      if (facts?.ok) withoutProperties.push({ ...named, version: facts.value.version, pom })
+      if (facts?.ok) withoutProperties.push({ ...fromPath, version: facts.value.version, pom })
       continue
     }
     const values = parseProperties(await properties.read(PROPERTIES_BYTES_MAX))
     const coordinate = (key: string) => values.get(key)?.trim() || undefined
     projects.push({
-      groupId: coordinate('groupId') ?? named.groupId,
-      artifactId: coordinate('artifactId') ?? named.artifactId,
+      groupId: coordinate('groupId') ?? fromPath.groupId,
+      artifactId: coordinate('artifactId') ?? fromPath.artifactId,
       version: coordinate('version'),
       pom,
     })

@@ -21,16 +21,19 @@ export type NewPom = {
   readonly repository: string
 }
 
-/** Why builds cannot use a POM, as a clause, and the way out. */
+/** The reason why builds cannot use a POM, and the suggested fix. */
 type PomWarning = { readonly reason: string; readonly next: string }
 
-/** Reads a file from the server. Undefined if it is missing. */
+/** Reads a file from the server. Returns undefined if the file is missing. */
 export type ReadFile = (
   repository: string,
   path: string,
 ) => Promise<Result<Uint8Array | undefined, { readonly message: string }>>
 
-/** Checks whether builds can use a POM. `companions` are uploaded with it, by coordinates. */
+/**
+ * Returns a warning if builds may be unable to use a POM. `companions` are the other POMs in the
+ * same upload, by coordinates.
+ */
 export async function pomWarning(
   pom: NewPom,
   readFile: ReadFile,
@@ -42,7 +45,7 @@ export async function pomWarning(
   return { message, next: warning.next }
 }
 
-/** Maven 4 packs the POM of the build into the jar, and deploys another. */
+/** Detects a Maven 4 build POM. Maven 4 puts it in the jar, but deploys a separate consumer POM. */
 function checkMaven4({ bytes }: NewPom): PomWarning | undefined {
   const children = ['modelVersion', 'parent']
   const project = parseXml(bytes, { root: 'project', bytesMax: POM_BYTES_MAX, children })
@@ -61,7 +64,9 @@ function checkMaven4({ bytes }: NewPom): PomWarning | undefined {
   return { reason: `Maven 3 cannot read its modelVersion ${model}`, next }
 }
 
-/** Builds the effective POM from what the server has, as a consumer would. */
+/**
+ * Checks the POM's references by building the effective POM from the server, as a consumer would.
+ */
 async function checkReferences(
   pom: NewPom,
   companions: ReadonlyMap<string, Uint8Array>,
@@ -85,25 +90,27 @@ async function checkReferences(
     versions: async (groupId, artifactId) =>
       versionsIn(await read(`${groupId.replaceAll('.', '/')}/${artifactId}/${METADATA_FILE}`)),
   }).of(pom.gav)
-  const [fault] = effective?.faults ?? []
-  const other = `specify a self-contained POM: aether deploy ${shellWord(pom.file)} --pom <file>`
-  if (fault !== undefined && failure !== undefined) {
+  const [pomError] = effective?.faults ?? []
+  const alternative = `specify a self-contained POM: aether deploy ${shellWord(pom.file)} --pom <file>`
+  if (pomError !== undefined && failure !== undefined) {
     const reason = `its parents and BOMs could not be checked (${failure.message})`
     return {
       reason,
-      next: `Make sure that the parent POMs and BOMs are deployed. Alternatively, ${other}`,
+      next: `Make sure that the parent POMs and BOMs are deployed. Alternatively, ${alternative}`,
     }
   }
-  if (fault !== undefined && isAnyMissing) {
-    const next = `Deploy the missing POM too (aether deploy <its pom.xml>), unless builds get it from another server. Alternatively, ${other}`
-    return { reason: fault, next }
+  if (pomError !== undefined && isAnyMissing) {
+    const next = `Deploy the missing POM too (aether deploy <its pom.xml>), unless builds get it from another server. Alternatively, ${alternative}`
+    return { reason: pomError, next }
   }
-  const open = effective?.dependencies.find(
+  const unversioned = effective?.dependencies.find(
     ({ version, scope }) => isUnknown(version) && ['compile', 'runtime'].includes(scope),
   )
   const reason =
-    fault ?? (open && `its dependency ${open.groupId}:${open.artifactId} has no version`)
-  return reason === undefined ? undefined : { reason, next: `Fix the POM, or ${other}` }
+    pomError ??
+    (unversioned &&
+      `its dependency ${unversioned.groupId}:${unversioned.artifactId} has no version`)
+  return reason === undefined ? undefined : { reason, next: `Fix the POM, or ${alternative}` }
 }
 
 function versionsIn(metadata: Uint8Array | undefined): readonly string[] {

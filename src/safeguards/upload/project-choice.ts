@@ -5,48 +5,51 @@ import { shellWord } from '../../base/shell-word.ts'
 export type EmbeddedProject = {
   readonly groupId: string
   readonly artifactId: string
-  /** Undefined when the properties have none. */
+  /** Version, or undefined if the descriptor has none. */
   readonly version: string | undefined
-  /** The bytes of its `pom.xml`, if that is there too. */
+  /** Content of the project's `pom.xml`, if the jar contains it. */
   readonly pom: Uint8Array | undefined
 }
 
-/** What the user has stated. `pom` is the name of a POM file that describes the project. */
-type Stated = {
+/** Options given by the user. `pom` is the name of a POM file that describes the project. */
+type ProjectFlags = {
   readonly group?: string | undefined
   readonly artifact?: string | undefined
   readonly pom?: string | undefined
 }
 
-/** Why an upload is rejected, and the fix on the command line. */
+/** The reason why an upload is rejected, and how to fix the command. */
 export type Rejection = { readonly message: string; readonly next: string }
 
 function rejection(message: string, next: string): Rejection {
   return { message, next }
 }
 
-/** More candidates do not help on a terminal. */
-const NAMED_MAX = 10
+/** Maximum candidates listed in an error message. More are not helpful in a terminal. */
+const LISTED_MAX = 10
 
-/** Chooses the project that a file is, and never a library that a fat jar only contains. */
+/**
+ * Chooses the embedded project that describes the file itself, not a library bundled in a fat jar.
+ */
 export function chooseProject(
   stem: string,
   projects: readonly EmbeddedProject[],
-  flags: Stated,
+  flags: ProjectFlags,
 ): Result<EmbeddedProject | undefined, Rejection> {
-  const named = projects.filter(
+  const candidates = projects.filter(
     (project) =>
       (flags.group === undefined || flags.group === project.groupId) &&
       (flags.artifact === undefined || flags.artifact === project.artifactId),
   )
-  // With complete flags an artifact may bundle others and have no project of its own.
+  // If the flags give the coordinates, the jar may bundle libraries without a project of its own.
   const isComplete = flags.group !== undefined && flags.artifact !== undefined
-  if (named.length === 0) return ok(undefined)
-  if (named.length === 1) {
-    const [only] = named as [EmbeddedProject]
-    const isMeant = flags.artifact !== undefined || flags.pom !== undefined
-    const isNamedSo = stem === only.artifactId || stem.startsWith(`${only.artifactId}-`)
-    if (isMeant || isNamedSo || !/-[0-9]/.test(stem)) return ok(only)
+  if (candidates.length === 0) return ok(undefined)
+  if (candidates.length === 1) {
+    const [only] = candidates as [EmbeddedProject]
+    const isExplicit = flags.artifact !== undefined || flags.pom !== undefined
+    const matchesFileName = stem === only.artifactId || stem.startsWith(`${only.artifactId}-`)
+    const hasVersionInName = /-[0-9]/.test(stem)
+    if (isExplicit || matchesFileName || !hasVersionInName) return ok(only)
     return err(
       rejection(
         `the jar contains the Maven project ${only.groupId}:${only.artifactId}, which does not match its file name`,
@@ -54,24 +57,24 @@ export function chooseProject(
       ),
     )
   }
-  const matching = named.filter(({ artifactId, version }) => {
+  const matching = candidates.filter(({ artifactId, version }) => {
     const full = `${artifactId}-${version}`
     return stem === artifactId || stem === full || stem.startsWith(`${full}-`)
   })
   if (matching.length === 1 || isComplete) return ok(matching[0])
-  const list = named.slice(0, NAMED_MAX).map((one) => `${one.groupId}:${one.artifactId}`)
-  if (named.length > NAMED_MAX) list.push(`${named.length - NAMED_MAX} more`)
+  const list = candidates.slice(0, LISTED_MAX).map((one) => `${one.groupId}:${one.artifactId}`)
+  if (candidates.length > LISTED_MAX) list.push(`${candidates.length - LISTED_MAX} more`)
   return err(
     rejection(
-      `the jar contains ${named.length} Maven projects, and none matches its file name: ${list.join(', ')}`,
+      `the jar contains ${candidates.length} Maven projects, and none matches its file name: ${list.join(', ')}`,
       'Specify the project with --group, --artifact and --version.',
     ),
   )
 }
 
 /**
- * Splits at the extension, which may have more than one part (`tar.gz`, `jar.asc`). A `pom.xml` is
- * what repositories call `.pom`.
+ * Splits a file name into stem and extension. The extension may have several parts (`tar.gz`,
+ * `jar.asc`). `pom.xml` gets the extension `pom`, as in a repository.
  */
 export function splitFileName(fileName: string): { stem: string; extension: string } {
   if (fileName === 'pom.xml') return { stem: 'pom', extension: 'pom' }
