@@ -11,7 +11,10 @@ import type { Journal } from './journaled-cache.ts'
 import { savedIn } from './saved-cache.ts'
 import { readSettings, SETTINGS, writeSettings } from './settings-file.disk.ts'
 
-/** The files of persistent caches and the settings of all, in a directory of the service. */
+/**
+ * Stores the journals of persistent caches, and the settings of all caches, in the service's data
+ * directory.
+ */
 export class CacheFiles implements Journals {
   readonly #directory: string
   readonly #warn: (reason: string) => void
@@ -25,8 +28,8 @@ export class CacheFiles implements Journals {
   }
 
   open(name: string, cache: () => NamedCache | undefined): Journal {
-    const known = this.#journals.get(name)
-    if (known !== undefined) return known
+    const existing = this.#journals.get(name)
+    if (existing !== undefined) return existing
     const warn = (reason: string) => this.#warn(`${name}: ${reason}`)
     const journal = new CacheJournal({ path: join(this.#directory, fileOf(name)), cache, warn })
     this.#journals.set(name, journal)
@@ -46,29 +49,30 @@ export class CacheFiles implements Journals {
     }
   }
 
-  /** Opens all caches that have files, with what is in them. */
+  /** Restores every cache that has a file. Settings files are loaded before journals. */
   restore(caches: Caches): void {
-    const isSettings = (path: string) => Number(path.endsWith(SETTINGS))
-    for (const path of this.#paths().toSorted((a, b) => isSettings(b) - isSettings(a))) {
+    const isSettings = (path: string) => path.endsWith(SETTINGS)
+    const settingsFirst = (a: string, b: string) => Number(isSettings(b)) - Number(isSettings(a))
+    for (const path of this.#paths().toSorted(settingsFirst)) {
       try {
         if (path.endsWith(NEXT)) fs.rmSync(path)
         else if (isSettings(path)) this.#restoreSettings(path, caches)
-        else this.#restore(path, caches)
+        else this.#restoreJournal(path, caches)
       } catch (cause) {
         this.#warn(errorMessage(cause))
       }
     }
   }
 
-  /** Writes everything to the disk. */
+  /** Flushes and closes all journals. */
   async close(): Promise<void> {
     clearInterval(this.#timer)
     await Promise.all([...this.#journals.values()].map((journal) => journal.close()))
   }
 
-  #restore(path: string, caches: Caches): void {
-    const first = FrameFile.firstOf(path)
-    const saved = first && savedIn(first)
+  #restoreJournal(path: string, caches: Caches): void {
+    const firstFrame = FrameFile.firstOf(path)
+    const saved = firstFrame && savedIn(firstFrame)
     if (saved === undefined) return
     const cache = caches.open(saved.name, saved.settings)
     this.#journals.get(saved.name)?.restore(cache)
@@ -86,14 +90,14 @@ export class CacheFiles implements Journals {
   }
 
   #paths(): readonly string[] {
-    const all = { recursive: true, withFileTypes: true } as const
+    const options = { recursive: true, withFileTypes: true } as const
     const folder = join(this.#directory, FILES)
     if (!fs.existsSync(folder)) return []
     return fs
-      .readdirSync(folder, all)
+      .readdirSync(folder, options)
       .flatMap((file) => (file.isFile() ? join(file.parentPath, file.name) : []))
   }
 }
 
-/** What a power cut may take. */
+/** Sync interval. A power cut loses at most this much. */
 const POLL_INTERVAL_MS = 1_000

@@ -1,14 +1,14 @@
 import { sha256Hex } from '../../base/hash.ts'
 
-/** Where the files of all persistent caches are, in the data directory of their service. */
+/** Folder that holds all cache files, relative to the service's data directory. */
 export const FILES = 'caches'
 
-/** The folder for the caches of a blueprint. */
+/** Returns the folder that holds a blueprint's cache files. */
 export function folderOf(blueprint: string): string {
   return `${FILES}/${sha256Hex(blueprint)}`
 }
 
-/** The file of the cache `shop/prices`. */
+/** Returns the journal path for a full cache name such as `shop/prices`. */
 export function fileOf(cache: string): string {
   const [blueprint = '', name = ''] = cache.split('/')
   return `${folderOf(blueprint)}/${sha256Hex(name)}`

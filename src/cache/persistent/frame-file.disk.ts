@@ -7,13 +7,13 @@ import { FRAME_BYTES_MAX, frameBytes, HEAD_BYTES, isWhole } from './frame.ts'
 const read = promisify(fs.read)
 const write = promisify(fs.write)
 
-/** A file of frames, to which more are added. Throws when the disk refuses something. */
+/** An append-only file of frames. Its methods throw on I/O errors. */
 export class FrameFile {
   #path: string
   readonly #descriptor: number
-  /** Each write to it is on the disk when it ends. */
-  readonly #durable: number
-  /** Where the next frame goes. */
+  /** Second descriptor, opened with `O_DSYNC`, so that each write is durable when it completes. */
+  readonly #syncDescriptor: number
+  /** File size, which is also the offset of the next frame. */
   sizeBytes = 0
   #syncedBytes = 0
   #isSyncing = false
@@ -23,29 +23,32 @@ export class FrameFile {
   private constructor(path: string, flags: 'r+' | 'wx+') {
     this.#path = path
     this.#descriptor = fs.openSync(path, flags, 0o600)
-    this.#durable = fs.openSync(path, fs.constants.O_WRONLY | fs.constants.O_DSYNC)
+    this.#syncDescriptor = fs.openSync(path, fs.constants.O_WRONLY | fs.constants.O_DSYNC)
   }
 
-  /** An empty one, in place of any other. */
+  /** Creates an empty file, replacing any existing file. */
   static create(path: string): FrameFile {
     fs.mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
     fs.rmSync(path, { force: true })
     return new FrameFile(path, 'wx+')
   }
 
-  /** Shows all frames up to one that is damaged or cut off, and removes the rest. */
-  static open(path: string, take: (frame: Uint8Array) => void): FrameFile {
+  /**
+   * Opens a file and passes each frame to `onFrame`. Truncates the file at the first damaged or
+   * incomplete frame.
+   */
+  static open(path: string, onFrame: (frame: Uint8Array) => void): FrameFile {
     const file = new FrameFile(path, 'r+')
     for (const frame of framesOf(file.#descriptor)) {
-      take(frame)
+      onFrame(frame)
       file.sizeBytes += frame.length
     }
     fs.ftruncateSync(file.#descriptor, file.sizeBytes)
-    file.#syncedBytes = Math.max(0, file.sizeBytes - LEFT_BYTES_MAX)
+    file.#syncedBytes = Math.max(0, file.sizeBytes - UNSYNCED_BYTES_MAX)
     return file
   }
 
-  /** The frame with which a file begins; undefined without one. */
+  /** Returns a file's first frame, or undefined if that frame is missing or damaged. */
   static firstOf(path: string): Uint8Array | undefined {
     const descriptor = fs.openSync(path, 'r')
     try {
@@ -55,33 +58,33 @@ export class FrameFile {
     }
   }
 
-  /** Whether somebody has deleted the file: what is written goes nowhere then. */
+  /** Whether the file was deleted while open. Further writes would be lost. */
   get isDeleted(): boolean {
     return fs.fstatSync(this.#descriptor).nlink === 0
   }
 
-  /** Whether a power cut could take something, and no sync is under way. */
+  /** Whether there is unsynced data and no sync is in progress. */
   get needsSync(): boolean {
     return this.#syncedBytes < this.sizeBytes && !this.#isSyncing
   }
 
   append(frame: Uint8Array): void {
-    for (let done = 0; done < frame.length; ) {
-      const at = this.sizeBytes + done
-      done += fs.writeSync(this.#descriptor, frame, done, frame.length - done, at)
+    for (let written = 0; written < frame.length; ) {
+      const at = this.sizeBytes + written
+      written += fs.writeSync(this.#descriptor, frame, written, frame.length - written, at)
     }
     this.sizeBytes += frame.length
   }
 
   /**
-   * Resolves when what was written until now survives a power cut, or the file is closed. Writes it
-   * once more: Node's permission model allows no `fdatasync`.
+   * Resolves when everything written so far is durable, or the file is closed. Node's permission
+   * model forbids `fdatasync`, so the unsynced bytes are rewritten with `O_DSYNC` instead.
    */
   sync(): Promise<void> {
-    return this.#syncs.run(() => this.#writeAgain())
+    return this.#syncs.run(() => this.#rewriteUnsynced())
   }
 
-  async #writeAgain(): Promise<void> {
+  async #rewriteUnsynced(): Promise<void> {
     if (this.#isClosed) return
     const end = this.sizeBytes
     const bytes = Buffer.allocUnsafe(Math.min(SYNC_BYTES, end - this.#syncedBytes))
@@ -91,16 +94,16 @@ export class FrameFile {
         const at = this.#syncedBytes
         const size = Math.min(bytes.length, end - at)
         await read(this.#descriptor, bytes, 0, size, at)
-        const { bytesWritten } = await write(this.#durable, bytes, 0, size, at)
+        const { bytesWritten } = await write(this.#syncDescriptor, bytes, 0, size, at)
         this.#syncedBytes += bytesWritten
       }
     } finally {
       this.#isSyncing = false
-      if (this.#isClosed) this.#end()
+      if (this.#isClosed) this.#closeDescriptors()
     }
   }
 
-  /** Takes the place of another file. */
+  /** Moves the file to `path`, replacing any file there. */
   rename(path: string): void {
     fs.renameSync(this.#path, path)
     this.#path = path
@@ -113,30 +116,38 @@ export class FrameFile {
 
   close(): void {
     this.#isClosed = true
-    // The number of a closed file may soon be that of another one.
-    if (!this.#isSyncing) this.#end()
+    // A running sync closes the descriptors when it finishes. Closing them now would let another
+    // file reuse their numbers while the sync still writes.
+    if (!this.#isSyncing) this.#closeDescriptors()
   }
 
-  #end(): void {
+  #closeDescriptors(): void {
     fs.closeSync(this.#descriptor)
-    fs.closeSync(this.#durable)
+    fs.closeSync(this.#syncDescriptor)
   }
 }
 
-/** The frames until one is damaged or cut off. Each is there until the next is asked for. */
+/**
+ * Yields frames up to the first damaged or incomplete frame. Each frame is a view that stays valid
+ * only until the next iteration.
+ */
 function* framesOf(descriptor: number): Generator<Uint8Array, undefined> {
   const fileBytes = fs.fstatSync(descriptor).size
   let bytes = Buffer.allocUnsafe(READ_BYTES)
-  let [start, end, place] = [0, 0, 0]
+  // `bytes` has unread data from `start` to `end`. `fileOffset` is the file position of `start`.
+  let start = 0
+  let end = 0
+  let fileOffset = 0
   for (;;) {
     const size = end - start < HEAD_BYTES ? HEAD_BYTES : frameBytes(bytes, start)
-    if (size > FRAME_BYTES_MAX || place + size > fileBytes) return undefined
+    if (size > FRAME_BYTES_MAX || fileOffset + size > fileBytes) return undefined
     if (end - start < size) {
       const larger = size > bytes.length ? Buffer.allocUnsafe(size) : bytes
       bytes.copy(larger, 0, start, end)
       bytes = larger
-      ;[start, end] = [0, end - start]
-      const count = fs.readSync(descriptor, bytes, end, bytes.length - end, place + end)
+      end -= start
+      start = 0
+      const count = fs.readSync(descriptor, bytes, end, bytes.length - end, fileOffset + end)
       if (count === 0) return undefined
       end += count
     } else if (size === HEAD_BYTES || !isWhole(bytes.subarray(start, start + size))) {
@@ -144,12 +155,12 @@ function* framesOf(descriptor: number): Generator<Uint8Array, undefined> {
     } else {
       yield bytes.subarray(start, start + size)
       start += size
-      place += size
+      fileOffset += size
     }
   }
 }
 
 const READ_BYTES = 1_024 ** 2
 const SYNC_BYTES = 1_024 ** 2
-/** More than the process before has written since its last sync. */
-const LEFT_BYTES_MAX = 64 * 1_024 ** 2
+/** Upper bound on the bytes that the previous process may have left unsynced. */
+const UNSYNCED_BYTES_MAX = 64 * 1_024 ** 2

@@ -1,30 +1,32 @@
 /**
- * The format of a cache's file. A frame has its length, its CRC-32, the cache's state after it, and
- * changes. It is applied whole or not at all.
+ * The file format of a persistent cache. A frame consists of its length, its CRC-32, the cache's
+ * history (epoch and sequence number) after the frame, and a list of changes. A frame is applied
+ * completely or not at all.
  */
 import { viewOf } from '../../base/bytes.ts'
 import { crc32 } from '../../base/hash.ts'
 import type { Kind, Span } from '../engine.ts'
 import type { History } from '../replication/index.ts'
 
-/** Takes what a file says, in order. */
+/** Callbacks that receive a frame's changes in order. */
 export type FrameReader = {
-  /** JSON with the name and the settings. */
+  /** Receives the cache's name and settings as JSON. */
   about(text: string): void
   put(key: Span, value: Span, kind: Kind, expiryMs: number): void
   expire(key: Span, expiryMs: number): void
   delete(key: Span): void
-  rename(key: Span, next: Span): void
+  rename(key: Span, newKey: Span): void
   putItem(key: Span, item: Span, value: Span): void
   deleteItem(key: Span, item: Span): void
 }
 
-/** The length and the CRC. */
+/** Size of the frame header: the length and the CRC-32. */
 export const HEAD_BYTES = 8
-/** The epoch, the number, and whether the cache is partial. */
+/** Size of the history: the epoch, the sequence number and the `isPartial` flag. */
 const HISTORY_BYTES = 17
-const START = HEAD_BYTES + HISTORY_BYTES
+const CHANGES_OFFSET = HEAD_BYTES + HISTORY_BYTES
 
+// Opcodes. Each change begins with one.
 const ABOUT = 0
 const PUT = 1
 const EXPIRE = 2
@@ -33,14 +35,21 @@ const RENAME = 4
 const PUT_ITEM = 5
 const DELETE_ITEM = 6
 
-/** Collects changes. */
+/** Bytes before the key of a PUT: key size (2), expiry (8), kind (1) and value size (4). */
+const PUT_HEAD_BYTES = 15
+/** Bytes before the key of an EXPIRE: key size (2) and expiry (8). */
+const EXPIRE_HEAD_BYTES = 10
+/** Bytes before the key of a DELETE: key size (2). */
+const DELETE_HEAD_BYTES = 2
+
+/** A buffer that encodes changes into a frame. */
 export class Frame {
-  #bytes = new Uint8Array(KEPT_BYTES)
+  #bytes = new Uint8Array(BUFFER_BYTES)
   #view = new DataView(this.#bytes.buffer)
-  sizeBytes = START
+  sizeBytes = CHANGES_OFFSET
 
   get isEmpty(): boolean {
-    return this.sizeBytes === START
+    return this.sizeBytes === CHANGES_OFFSET
   }
 
   about(text: string): void {
@@ -52,30 +61,30 @@ export class Frame {
 
   put(key: Span, value: Span, kind: Kind, expiryMs: number): void {
     const [keySize, valueSize] = [key.end - key.start, value.end - value.start]
-    const at = this.#add(PUT, 15 + keySize + valueSize)
+    const at = this.#add(PUT, PUT_HEAD_BYTES + keySize + valueSize)
     this.#view.setUint16(at, keySize)
     this.#view.setFloat64(at + 2, expiryMs)
     this.#view.setUint8(at + 10, kind)
     this.#view.setUint32(at + 11, valueSize)
-    this.#bytes.set(key.bytes.subarray(key.start, key.end), at + 15)
-    this.#bytes.set(value.bytes.subarray(value.start, value.end), at + 15 + keySize)
+    this.#bytes.set(key.bytes.subarray(key.start, key.end), at + PUT_HEAD_BYTES)
+    this.#bytes.set(value.bytes.subarray(value.start, value.end), at + PUT_HEAD_BYTES + keySize)
   }
 
   expire(key: Span, expiryMs: number): void {
-    const at = this.#add(EXPIRE, 10 + key.end - key.start)
+    const at = this.#add(EXPIRE, EXPIRE_HEAD_BYTES + key.end - key.start)
     this.#view.setUint16(at, key.end - key.start)
     this.#view.setFloat64(at + 2, expiryMs)
-    this.#bytes.set(key.bytes.subarray(key.start, key.end), at + 10)
+    this.#bytes.set(key.bytes.subarray(key.start, key.end), at + EXPIRE_HEAD_BYTES)
   }
 
   delete(key: Span): void {
-    const at = this.#add(DELETE, 2 + key.end - key.start)
+    const at = this.#add(DELETE, DELETE_HEAD_BYTES + key.end - key.start)
     this.#view.setUint16(at, key.end - key.start)
-    this.#bytes.set(key.bytes.subarray(key.start, key.end), at + 2)
+    this.#bytes.set(key.bytes.subarray(key.start, key.end), at + DELETE_HEAD_BYTES)
   }
 
-  rename(key: Span, next: Span): void {
-    this.#addSpans(RENAME, key, next)
+  rename(key: Span, newKey: Span): void {
+    this.#addSpans(RENAME, key, newKey)
   }
 
   putItem(key: Span, item: Span, value: Span): void {
@@ -86,7 +95,10 @@ export class Frame {
     this.#addSpans(DELETE_ITEM, key, item)
   }
 
-  /** Ends the frame, whose bytes stay until the next change, and begins another one. */
+  /**
+   * Finishes the frame, returns its bytes, and starts a new frame. The bytes stay valid only until
+   * the next change is added.
+   */
   take({ epoch, number, isPartial }: History): Uint8Array {
     this.#view.setFloat64(HEAD_BYTES, epoch)
     this.#view.setFloat64(HEAD_BYTES + 8, number)
@@ -98,16 +110,16 @@ export class Frame {
     return frame
   }
 
-  /** Forgets what it has collected. */
+  /** Discards the collected changes. */
   clear(): void {
-    this.sizeBytes = START
-    if (this.#bytes.length > KEPT_BYTES) this.#grow(KEPT_BYTES)
+    this.sizeBytes = CHANGES_OFFSET
+    if (this.#bytes.length > BUFFER_BYTES) this.#resize(BUFFER_BYTES)
   }
 
-  /** Each with its size before it. */
-  #addSpans(what: number, ...spans: readonly Span[]): void {
+  /** Appends a change that consists of length-prefixed spans. */
+  #addSpans(opcode: number, ...spans: readonly Span[]): void {
     const size = spans.reduce((sum, { start, end }) => sum + 4 + end - start, 0)
-    let at = this.#add(what, size)
+    let at = this.#add(opcode, size)
     for (const { bytes, start, end } of spans) {
       this.#view.setUint32(at, end - start)
       this.#bytes.set(bytes.subarray(start, end), at + 4)
@@ -115,16 +127,16 @@ export class Frame {
     }
   }
 
-  /** Returns where the `size` bytes of the change go. */
-  #add(what: number, size: number): number {
+  /** Appends a change's opcode, reserves `size` bytes for its body, and returns their offset. */
+  #add(opcode: number, size: number): number {
     const at = this.sizeBytes + 1
-    if (at + size > this.#bytes.length) this.#grow(Math.max(at + size, 2 * this.#bytes.length))
-    this.#bytes[at - 1] = what
+    if (at + size > this.#bytes.length) this.#resize(Math.max(at + size, 2 * this.#bytes.length))
+    this.#bytes[at - 1] = opcode
     this.sizeBytes = at + size
     return at
   }
 
-  #grow(size: number): void {
+  #resize(size: number): void {
     const bytes = new Uint8Array(size)
     bytes.set(this.#bytes.subarray(0, Math.min(this.sizeBytes, size)))
     this.#bytes = bytes
@@ -132,20 +144,23 @@ export class Frame {
   }
 }
 
-/** How long the frame is that begins at `at`. */
+/** Returns the total size of the frame that begins at offset `at`. */
 export function frameBytes(bytes: Uint8Array, at: number): number {
   return HEAD_BYTES + viewOf(bytes).getUint32(at)
 }
 
-/** Whether a frame is as it was written. */
+/** Reports whether a frame is complete and matches its checksum. */
 export function isWhole(frame: Uint8Array): boolean {
-  return frame.length >= START && viewOf(frame).getUint32(4) === crc32(frame.subarray(HEAD_BYTES))
+  return (
+    frame.length >= CHANGES_OFFSET &&
+    viewOf(frame).getUint32(4) === crc32(frame.subarray(HEAD_BYTES))
+  )
 }
 
-/** Reads a whole frame, and returns what the cache has with it. */
+/** Passes a verified frame's changes to `reader`, and returns the cache's history after them. */
 export function readFrame(frame: Uint8Array, reader: FrameReader): History {
   const view = viewOf(frame)
-  for (let at = START; at < frame.length; ) at = readChange(frame, view, at, reader)
+  for (let at = CHANGES_OFFSET; at < frame.length; ) at = readChange(frame, view, at, reader)
   return {
     epoch: view.getFloat64(HEAD_BYTES),
     number: view.getFloat64(HEAD_BYTES + 8),
@@ -153,46 +168,52 @@ export function readFrame(frame: Uint8Array, reader: FrameReader): History {
   }
 }
 
-/** Returns where the next one begins. */
+/** Passes the change at `start` to `reader`, and returns the offset of the next change. */
 function readChange(bytes: Uint8Array, view: DataView, start: number, reader: FrameReader): number {
-  const what = bytes[start]
+  const opcode = bytes[start]
   const at = start + 1
-  if (what === ABOUT) {
+  if (opcode === ABOUT) {
     const end = at + 4 + view.getUint32(at)
     reader.about(new TextDecoder('utf-8').decode(bytes.subarray(at + 4, end)))
     return end
   }
-  if (what === RENAME || what === PUT_ITEM || what === DELETE_ITEM) {
-    const first = sizedAt(bytes, view, at)
-    const second = sizedAt(bytes, view, first.end)
-    if (what === RENAME) reader.rename(first, second)
-    if (what === DELETE_ITEM) reader.deleteItem(first, second)
-    if (what !== PUT_ITEM) return second.end
-    const value = sizedAt(bytes, view, second.end)
+  if (opcode === RENAME || opcode === PUT_ITEM || opcode === DELETE_ITEM) {
+    const first = readSpan(bytes, view, at)
+    const second = readSpan(bytes, view, first.end)
+    if (opcode === RENAME) reader.rename(first, second)
+    if (opcode === DELETE_ITEM) reader.deleteItem(first, second)
+    if (opcode !== PUT_ITEM) return second.end
+    const value = readSpan(bytes, view, second.end)
     reader.putItem(first, second, value)
     return value.end
   }
-  const keyStart = at + (what === PUT ? 15 : what === EXPIRE ? 10 : 2)
+  const keyStart = at + headBytesOf(opcode)
   const keyEnd = keyStart + view.getUint16(at)
   const key = { bytes, start: keyStart, end: keyEnd }
-  if (what === PUT) {
+  if (opcode === PUT) {
     const value = { bytes, start: keyEnd, end: keyEnd + view.getUint32(at + 11) }
     reader.put(key, value, view.getUint8(at + 10), view.getFloat64(at + 2))
     return value.end
   }
-  if (what === EXPIRE) reader.expire(key, view.getFloat64(at + 2))
+  if (opcode === EXPIRE) reader.expire(key, view.getFloat64(at + 2))
   else reader.delete(key)
   return keyEnd
 }
 
-function sizedAt(bytes: Uint8Array, view: DataView, at: number): Span {
+function headBytesOf(opcode: number | undefined): number {
+  if (opcode === PUT) return PUT_HEAD_BYTES
+  return opcode === EXPIRE ? EXPIRE_HEAD_BYTES : DELETE_HEAD_BYTES
+}
+
+/** Returns the length-prefixed span at offset `at`. */
+function readSpan(bytes: Uint8Array, view: DataView, at: number): Span {
   return { bytes, start: at + 4, end: at + 4 + view.getUint32(at) }
 }
 
-/** Larger buffers are not kept for later frames. */
-const KEPT_BYTES = 64 * 1_024
+/** Size of the reusable buffer. A buffer that has grown larger is dropped after its frame. */
+const BUFFER_BYTES = 64 * 1_024
 
-/** A frame that has so much gets nothing more. */
+/** Size at which a frame is written out before it takes another change. */
 export const FRAME_BYTES = 16 * 1_024 ** 2
-/** Then one entry more, which has an eighth of 4 GB at most. */
+/** Largest valid frame: `FRAME_BYTES` plus one entry, which takes at most an eighth of 4 GB. */
 export const FRAME_BYTES_MAX = 1_024 ** 3

@@ -8,42 +8,40 @@ import { aboutOf, replay } from './saved-cache.ts'
 
 export type JournalOptions = {
   readonly path: string
-  /** Undefined until it was made. */
+  /** Returns the cache, or undefined if it has not been created yet. */
   readonly cache: () => NamedCache | undefined
   readonly warn: (reason: string) => void
 }
 
-/** What a file says about its cache besides the entries. */
-type Said = Pick<NamedCache, 'settings' | 'uses' | 'epoch' | 'number' | 'isPartial'>
+/** The cache state that a journal records besides the entries. */
+type CacheMetadata = Pick<NamedCache, 'settings' | 'uses' | 'epoch' | 'number' | 'isPartial'>
 
 /**
- * The file of a cache. Changes are written when the requests that came together are answered, and
- * synced every second. A file that has become much larger than its cache is replaced: the next one
- * gets all entries, and meanwhile every change too.
+ * The journal file of one cache. Changes are written once per event loop turn, and synced every
+ * second. A file that has grown much larger than its cache is compacted: a new file receives a
+ * snapshot of all entries, along with every change made in the meantime.
  */
 export class CacheJournal implements Journal {
   readonly #options: JournalOptions
   readonly #frame = new Frame()
-  #isWaiting = false
+  #isWriteScheduled = false
   #isRestoring = false
-  /** Undefined until there is something to write, and after a failure. */
+  /** The current file. Undefined until the first write, and after a failure. */
   #file: FrameFile | undefined
-  #next: FrameFile | undefined
-  /** Fills the next file. */
+  #nextFile: FrameFile | undefined
+  /** Cursor of the snapshot that is being written to `#nextFile`. */
   #cursor: SnapshotCursor | undefined
-  #said: Said | undefined
+  #writtenMetadata: CacheMetadata | undefined
   #hasFailed = false
   #isClosed = false
-  /** Until another file is tried. */
-  #looksLeft = 0
+  /** Number of polls to wait after a failure before trying a new file. */
+  #pollsUntilRetry = 0
 
   constructor(options: JournalOptions) {
     this.#options = options
   }
 
-  /**
-   * Fills the cache, which has no entries, from its file. It stays empty when that cannot be read.
-   */
+  /** Loads the file into an empty cache. The cache stays empty if the file cannot be read. */
   restore(cache: NamedCache): void {
     this.#isRestoring = true
     this.#attempt(() => {
@@ -54,154 +52,162 @@ export class CacheJournal implements Journal {
   }
 
   put(key: Span, value: Span, kind: Kind, expiryMs: number): void {
-    if (this.#isTaking()) this.#frame.put(key, value, kind, expiryMs)
+    if (this.#beginChange()) this.#frame.put(key, value, kind, expiryMs)
   }
 
   expire(key: Span, expiryMs: number): void {
-    if (this.#isTaking()) this.#frame.expire(key, expiryMs)
+    if (this.#beginChange()) this.#frame.expire(key, expiryMs)
   }
 
   delete(key: Span): void {
-    if (this.#isTaking()) this.#frame.delete(key)
+    if (this.#beginChange()) this.#frame.delete(key)
   }
 
   rename(key: Span, next: Span): void {
-    if (this.#isTaking()) this.#frame.rename(key, next)
-    if (this.#next !== undefined) this.#cursor?.renamed(next)
+    if (this.#beginChange()) this.#frame.rename(key, next)
+    if (this.#nextFile !== undefined) this.#cursor?.renamed(next)
   }
 
   putItem(key: Span, item: Span, value: Span): void {
-    if (this.#isTaking()) this.#frame.putItem(key, item, value)
+    if (this.#beginChange()) this.#frame.putItem(key, item, value)
   }
 
   deleteItem(key: Span, item: Span): void {
-    if (this.#isTaking()) this.#frame.deleteItem(key, item)
+    if (this.#beginChange()) this.#frame.deleteItem(key, item)
   }
 
   clear(): void {
     this.#frame.clear()
-    this.#said = undefined
-    if (this.#file === undefined && this.#next === undefined) return
+    this.#writtenMetadata = undefined
+    if (this.#file === undefined && this.#nextFile === undefined) return
     this.#attempt(() => this.#deleteFiles())
-    // The next file says at least which change was the last.
-    this.#writeSoon()
+    // Start a new file even without entries, to record the number of the last change.
+    this.#scheduleWrite()
   }
 
   rewrite(): void {
     const cache = this.#options.cache()
     if (cache === undefined || (this.#file === undefined && cache.engine.count === 0)) return
-    // A file that began now would lack the entries from before.
+    // Keep `write` from creating a file, since it would be missing the existing entries.
     if (this.#file === undefined) this.#hasFailed = true
-    const outdated = this.#next
-    this.#next = undefined
+    const outdated = this.#nextFile
+    this.#nextFile = undefined
     this.#attempt(() => outdated?.delete())
-    this.#renew(cache)
+    this.#startCompaction(cache)
   }
 
-  /** Call it every second. */
+  /** Syncs the file, and starts a compaction when one is due. Must be called every second. */
   poll(): void {
     const cache = this.#options.cache()
     if (cache === undefined) return
     if (this.#file?.isDeleted) {
-      // As the node does with all data of a blueprint.
+      // The node deletes the file along with the rest of a blueprint's data.
       this.#file.close()
       this.#file = undefined
       cache.clear()
     }
-    const most = FILE_BYTES_MIN + FILE_PER_CACHE * cache.engine.sizeBytes
-    const isDue = this.#hasFailed ? --this.#looksLeft <= 0 : (this.#file?.sizeBytes ?? 0) > most
-    if (isDue && this.#next === undefined) this.#renew(cache)
+    const fileBytesMax = COMPACTION_BYTES_MIN + COMPACTION_FACTOR * cache.engine.sizeBytes
+    const isTooLarge = (this.#file?.sizeBytes ?? 0) > fileBytesMax
+    if (this.#hasFailed) this.#pollsUntilRetry--
+    const isDue = this.#hasFailed ? this.#pollsUntilRetry <= 0 : isTooLarge
+    if (isDue && this.#nextFile === undefined) this.#startCompaction(cache)
     if (this.#file === undefined) return
     this.write()
     if (this.#file?.needsSync) this.#file.sync().catch((cause) => this.#fail(cause))
   }
 
-  /** Writes what is new. */
+  /** Appends the pending changes to the current file and to the file that will replace it. */
   write(): void {
-    this.#isWaiting = false
+    this.#isWriteScheduled = false
     const cache = this.#options.cache()
     if (this.#isClosed || cache === undefined) return
-    if (this.#frame.isEmpty && isSaid(this.#said, cache)) return
+    if (this.#frame.isEmpty && isMetadataCurrent(this.#writtenMetadata, cache)) return
     const { settings, uses, epoch, number, isPartial } = cache
-    if (this.#said?.settings !== settings || this.#said.uses !== uses) {
+    if (this.#writtenMetadata?.settings !== settings || this.#writtenMetadata.uses !== uses) {
       this.#frame.about(aboutOf(cache))
     }
-    this.#said = { settings, uses, epoch, number, isPartial }
+    this.#writtenMetadata = { settings, uses, epoch, number, isPartial }
     const frame = this.#frame.take(cache)
     this.#attempt(() => {
       if (!this.#hasFailed) this.#file ??= FrameFile.create(this.#options.path)
       this.#file?.append(frame)
-      this.#next?.append(frame)
+      this.#nextFile?.append(frame)
     })
   }
 
-  /** Takes nothing more. What the file has survives a power cut then. */
+  /** Stops recording changes, then syncs and closes the file. */
   async close(): Promise<void> {
     this.write()
     this.#isClosed = true
-    this.#next?.delete()
-    this.#next = undefined
+    this.#nextFile?.delete()
+    this.#nextFile = undefined
     await this.#file?.sync().catch((cause) => this.#fail(cause))
     this.#file?.close()
     this.#file = undefined
   }
 
-  /** Deletes the file, and takes nothing more. */
+  /** Stops recording changes, and deletes the file. */
   remove(): void {
     this.#isClosed = true
     this.#attempt(() => this.#deleteFiles())
   }
 
-  #isTaking(): boolean {
-    const hasPlace = !this.#hasFailed || this.#next !== undefined
-    if (this.#isRestoring || this.#isClosed || !hasPlace) return false
+  /** Reports whether a change can be recorded. If so, makes room for it and schedules a write. */
+  #beginChange(): boolean {
+    const isWritable = !this.#hasFailed || this.#nextFile !== undefined
+    if (this.#isRestoring || this.#isClosed || !isWritable) return false
     if (this.#frame.sizeBytes >= FRAME_BYTES) this.write()
-    this.#writeSoon()
+    this.#scheduleWrite()
     return true
   }
 
-  #writeSoon(): void {
-    if (this.#isWaiting) return
-    this.#isWaiting = true
+  #scheduleWrite(): void {
+    if (this.#isWriteScheduled) return
+    this.#isWriteScheduled = true
     setImmediate(() => this.write())
   }
 
-  /** Begins the file that takes the place of this one. */
-  #renew(cache: NamedCache): void {
+  /** Starts writing a new file that will replace the current file. */
+  #startCompaction(cache: NamedCache): void {
     this.#attempt(() => {
-      this.#next = FrameFile.create(`${this.#options.path}${NEXT}`)
-      this.#said = undefined
+      this.#nextFile = FrameFile.create(`${this.#options.path}${NEXT}`)
+      this.#writtenMetadata = undefined
       this.#cursor = new SnapshotCursor(cache.engine)
-      this.#fill(cache, this.#next, this.#cursor)
+      this.#writeSnapshotBatch(cache, this.#nextFile, this.#cursor)
     })
   }
 
-  /** Adds entries as they are now, some at a time. Later changes follow them. */
-  #fill(cache: NamedCache, next: FrameFile, cursor: SnapshotCursor): void {
-    if (this.#next !== next) return
+  /**
+   * Writes one batch of the snapshot, and schedules the next. Changes made between batches are
+   * appended in order, so the new file ends up current.
+   */
+  #writeSnapshotBatch(cache: NamedCache, next: FrameFile, cursor: SnapshotCursor): void {
+    if (this.#nextFile !== next) return
     this.write()
     const frame = new Frame()
-    let isGoingOn = true
-    while (isGoingOn && frame.sizeBytes < FILL_BYTES) isGoingOn = cursor.next(frame)
+    let hasMore = true
+    while (hasMore && frame.sizeBytes < BATCH_BYTES) hasMore = cursor.next(frame)
     this.#attempt(() => {
       next.append(frame.take(cache))
-      if (isGoingOn) setTimeout(() => this.#fill(cache, next, cursor), FILL_MS)
-      else
-        void next.sync().then(
-          () => this.#replace(next),
-          (cause) => this.#fail(cause),
-        )
+      if (hasMore) {
+        setTimeout(() => this.#writeSnapshotBatch(cache, next, cursor), BATCH_INTERVAL_MS)
+        return
+      }
+      void next.sync().then(
+        () => this.#finishCompaction(next),
+        (cause) => this.#fail(cause),
+      )
     })
   }
 
-  #replace(next: FrameFile): void {
+  #finishCompaction(next: FrameFile): void {
     this.write()
-    if (this.#next !== next) return
+    if (this.#nextFile !== next) return
     this.#attempt(() => {
       next.rename(this.#options.path)
       this.#file?.close()
       this.#file = next
-      this.#next = undefined
+      this.#nextFile = undefined
       this.#hasFailed = false
     })
   }
@@ -214,40 +220,43 @@ export class CacheJournal implements Journal {
     }
   }
 
-  /** The cache goes on in memory. A file that lacks changes would bring back what is gone. */
+  /**
+   * Handles an I/O error. The cache continues in memory, and its files are deleted: a journal with
+   * missing changes would bring back deleted entries.
+   */
   #fail({ message }: Error): void {
     this.#options.warn(message)
     this.#hasFailed = true
-    this.#looksLeft = RETRY_POLLS
+    this.#pollsUntilRetry = RETRY_POLLS
     this.#attempt(() => this.#deleteFiles())
   }
 
   #deleteFiles(): void {
-    const files = [this.#file, this.#next]
+    const files = [this.#file, this.#nextFile]
     this.#file = undefined
-    this.#next = undefined
+    this.#nextFile = undefined
     for (const file of files) file?.delete()
   }
 }
 
-function isSaid(said: Said | undefined, cache: NamedCache): boolean {
+function isMetadataCurrent(written: CacheMetadata | undefined, cache: NamedCache): boolean {
   const names = ['settings', 'uses', 'epoch', 'number', 'isPartial'] as const
-  return said !== undefined && names.every((name) => said[name] === cache[name])
+  return written !== undefined && names.every((name) => written[name] === cache[name])
 }
 
-/** Ends the name of a file that is not complete. */
+/** Suffix of a file that is still being written. */
 export const NEXT = '.next'
 
 /**
- * A small file is not worth the work; a large one may have twice the size of its cache, as with
- * Redis.
+ * A file is compacted when it exceeds this size plus twice the size of its cache. Small files are
+ * not worth the work, and Redis uses the same factor.
  */
-const FILE_BYTES_MIN = 16 * 1_024 ** 2
-const FILE_PER_CACHE = 2
+const COMPACTION_BYTES_MIN = 16 * 1_024 ** 2
+const COMPACTION_FACTOR = 2
 
-/** Takes a millisecond, while requests wait. */
-const FILL_BYTES = 1_024 ** 2
-const FILL_MS = 5
+/** Size of a snapshot batch. Writing one blocks requests for about a millisecond. */
+const BATCH_BYTES = 1_024 ** 2
+const BATCH_INTERVAL_MS = 5
 
-/** A minute, in which somebody may make room on the disk. */
+/** Polls between attempts after a failure. A minute gives an operator time to free disk space. */
 const RETRY_POLLS = 60

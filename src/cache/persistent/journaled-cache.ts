@@ -2,50 +2,51 @@ import type { Changes } from '../changes.ts'
 import type { Entry, Kind, Removal, Span } from '../engine.ts'
 import { MemoryCache } from '../memory/index.ts'
 
-/** Writes down all changes of a cache. */
+/** A log that records every change to a cache. */
 export type Journal = Omit<Changes, 'configured' | 'claim'> & {
-  /** Writes the settings and all entries anew. */
+  /** Replaces the log with the cache's current settings and entries. */
   rewrite(): void
 }
 
-/** A cache in memory whose changes outlive the process while it has a journal. */
+/** An in-memory cache that also writes its changes to a journal, if it has one. */
 export class JournaledCache extends MemoryCache {
   journal: Journal | undefined
 
   override put(key: Span, value: Span, kind: Kind, expiryMs: number): boolean {
     if (!super.put(key, value, kind, expiryMs)) return false
-    // In a small cache it may have been evicted already.
-    if (this.journal !== undefined && this.peek(key) !== 0)
+    // A small cache may already have evicted the new entry.
+    if (this.journal !== undefined && this.peek(key) !== 0) {
       this.journal.put(key, value, kind, expiryMs)
+    }
     return true
   }
 
   override expire(entry: Entry, expiryMs: number): void {
     super.expire(entry, expiryMs)
-    this.journal?.expire(this.#keyOf(entry), expiryMs)
+    this.journal?.expire(this.#keySpanOf(entry), expiryMs)
   }
 
   override rename(entry: Entry, key: Span): boolean {
-    const before = this.#keyOf(entry)
+    const oldKey = this.#keySpanOf(entry)
     if (!super.rename(entry, key)) return false
-    this.journal?.rename(before, key)
+    this.journal?.rename(oldKey, key)
     return true
   }
 
   override putItem(entry: Entry, key: Span, value: Span): boolean {
     if (!super.putItem(entry, key, value)) return false
-    this.journal?.putItem(this.#keyOf(entry), key, value)
+    this.journal?.putItem(this.#keySpanOf(entry), key, value)
     return true
   }
 
   override deleteItem(entry: Entry, key: Span): boolean {
     if (!super.deleteItem(entry, key)) return false
-    this.journal?.deleteItem(this.#keyOf(entry), key)
+    this.journal?.deleteItem(this.#keySpanOf(entry), key)
     return true
   }
 
   override delete(entry: Entry): void {
-    this.journal?.delete(this.#keyOf(entry))
+    this.journal?.delete(this.#keySpanOf(entry))
     super.delete(entry)
   }
 
@@ -54,12 +55,12 @@ export class JournaledCache extends MemoryCache {
     this.journal?.clear()
   }
 
-  protected override beforeRemoval(why: Removal, entry: Entry): void {
-    this.journal?.delete(this.#keyOf(entry))
-    super.beforeRemoval(why, entry)
+  protected override beforeRemoval(reason: Removal, entry: Entry): void {
+    this.journal?.delete(this.#keySpanOf(entry))
+    super.beforeRemoval(reason, entry)
   }
 
-  #keyOf(entry: Entry): Span {
+  #keySpanOf(entry: Entry): Span {
     const bytes = this.keyOf(entry)
     return { bytes, start: 0, end: bytes.length }
   }

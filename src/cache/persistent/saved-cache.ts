@@ -3,14 +3,14 @@ import type { NamedCache } from '../named-cache.ts'
 import type { CacheDescription } from '../settings.ts'
 import { type FrameReader, readFrame } from './frame.ts'
 
-/** What the file of a cache says about it. */
+/** The description of a cache that is stored in the first frame of its files. */
 export type SavedCache = CacheDescription & { readonly name: string; readonly version?: number }
 
 export function aboutOf({ name, settings, uses }: NamedCache): string {
   return JSON.stringify({ format: FORMAT, name, settings, uses })
 }
 
-/** What a file begins with; undefined when it is of a newer program. */
+/** Returns the description in a file's first frame, or undefined if a newer release wrote it. */
 export function savedIn(firstFrame: Uint8Array): SavedCache | undefined {
   let saved: (SavedCache & { readonly format: number }) | undefined
   const ignore = () => {}
@@ -29,7 +29,7 @@ export function savedIn(firstFrame: Uint8Array): SavedCache | undefined {
   return saved?.format === FORMAT ? saved : undefined
 }
 
-/** Makes the changes of a frame, the next one in its file. */
+/** Applies a frame's changes to the cache. Frames must be replayed in file order. */
 export function replay(frame: Uint8Array, cache: NamedCache): void {
   Object.assign(cache, readFrame(frame, readerFor(cache)))
 }
@@ -46,11 +46,11 @@ function readerFor(cache: NamedCache): FrameReader {
       if (entry !== 0) engine.expire(entry, expiryMs)
     },
     delete: (key) => deleteFrom(engine, key),
-    rename: (key, next) => renameIn(engine, key, next),
+    rename: (key, newKey) => renameIn(engine, key, newKey),
     putItem: (...change) => copyItemInto(engine, ...change),
     deleteItem: (key, item) => deleteItemFrom(engine, key, item),
   }
 }
 
-/** A file of another format is left alone. */
+/** Version of the file format. Files of other versions are ignored. */
 export const FORMAT = 1

@@ -6,10 +6,13 @@ import { FrameFile } from './frame-file.disk.ts'
 import { NEXT } from './journal.disk.ts'
 import { FORMAT, savedIn } from './saved-cache.ts'
 
-/** Ends the name of the file that has what a cache was opened with. */
+/** Suffix of the file that stores the settings with which a cache was opened. */
 export const SETTINGS = '.settings'
 
-/** One frame, so that older programs can read it too. It is on the disk when this returns. */
+/**
+ * Writes a cache's settings durably. The file is a single frame, so that older releases can read it
+ * too.
+ */
 export function writeSettings(path: string, name: string, { settings, version }: Opened): void {
   const frame = new Frame()
   frame.about(JSON.stringify({ format: FORMAT, name, settings, uses: [], version }))
@@ -24,7 +27,7 @@ export function writeSettings(path: string, name: string, { settings, version }:
   fs.renameSync(`${path}${NEXT}`, path)
 }
 
-/** Undefined when the file is damaged, or of a newer program. */
+/** Reads a settings file. Returns undefined if it is damaged, or a newer release wrote it. */
 export function readSettings(path: string): (Opened & { readonly name: string }) | undefined {
   const frame = FrameFile.firstOf(path)
   const saved = frame && savedIn(frame)

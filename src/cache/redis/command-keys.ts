@@ -2,33 +2,35 @@ import type { Span } from '../engine.ts'
 import type { Command } from './command.ts'
 import { integerIn, textOf } from './protocol/number.ts'
 
-/** The keys in a request, which begins with the name of the command. */
+/** Returns the keys of a request. `args[0]` is the command name. */
 export function keysIn(args: readonly Span[], command: Command): readonly Span[] {
   const name = textOf(args[0] as Span).toLowerCase()
   const [first, last, step] = command.keys ?? [0, 0, 0]
   if (name === 'xread' || name === 'xreadgroup') {
     const start = 1 + args.findIndex((arg) => textOf(arg).toLowerCase() === 'streams')
-    // As many places in them follow.
-    return start === 0 ? [] : args.slice(start, start + Math.floor((args.length - start) / 2))
+    if (start === 0) return []
+    // STREAMS is followed by the keys, and then by the same number of ids.
+    const keyCount = Math.floor((args.length - start) / 2)
+    return args.slice(start, start + keyCount)
   }
-  const countAt = COUNTS[name]
-  if (countAt !== undefined) {
-    const count = Number(integerIn(args[countAt] as Span) ?? 0)
+  const countIndex = KEY_COUNT_INDEXES[name]
+  if (countIndex !== undefined) {
+    const count = Number(integerIn(args[countIndex] as Span) ?? 0)
     const target = name.endsWith('store') ? args.slice(1, 2) : []
-    return [...target, ...args.slice(countAt + 1, countAt + 1 + count)]
+    return [...target, ...args.slice(countIndex + 1, countIndex + 1 + count)]
   }
   const end = last < 0 ? args.length + last : last
   const keys = args.filter((_, at) => at >= first && at <= end && (at - first) % step === 0)
-  if (!STORING.test(name)) return keys
-  const store = args.findLastIndex((arg, at) => at > 1 && /^store(dist)?$/i.test(textOf(arg)))
-  return [...keys, ...(store < 0 ? [] : args.slice(store + 1, store + 2))]
+  if (!STORE_COMMANDS.test(name)) return keys
+  const storeIndex = args.findLastIndex((arg, at) => at > 1 && /^store(dist)?$/i.test(textOf(arg)))
+  return [...keys, ...(storeIndex < 0 ? [] : args.slice(storeIndex + 1, storeIndex + 2))]
 }
 
-/** Commands that may have an option with a destination key. */
-const STORING = /^(sort|georadius|georadiusbymember)$/
+/** Commands that take a destination key in a STORE or STOREDIST option. */
+const STORE_COMMANDS = /^(sort|georadius|georadiusbymember)$/
 
-/** Where the argument is that says how many keys follow. */
-const COUNTS: Readonly<Partial<Record<string, number>>> = {
+/** Index of the `numkeys` argument, for commands that have one. */
+const KEY_COUNT_INDEXES: Readonly<Partial<Record<string, number>>> = {
   eval: 2,
   evalsha: 2,
   eval_ro: 2,

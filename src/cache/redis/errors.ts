@@ -1,4 +1,4 @@
-/** Errors that many commands give, in the words of Redis. */
+/** Error replies that many commands share, with the wording of Redis. */
 
 export const WRONG_TYPE = 'WRONGTYPE Operation against a key holding the wrong kind of value'
 export const SYNTAX = 'ERR syntax error'

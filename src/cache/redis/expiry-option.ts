@@ -3,20 +3,23 @@ import type { Span } from '../engine.ts'
 import { NO_INTEGER, SYNTAX } from './errors.ts'
 import { integerIn } from './protocol/number.ts'
 
-/** The time that an option such as `PX 500` stands for, or the error of the command `name`. */
+/**
+ * Parses an expiry option such as `PX 500`. Returns the absolute time in milliseconds, or an error
+ * that names the command.
+ */
 export function expiryIn(
   option: string,
   value: Span,
   nowMs: number,
-  name: string,
+  commandName: string,
 ): number | string {
   const unit = ownValue(UNITS, option)
   if (unit === undefined) return SYNTAX
   const given = integerIn(value)
   if (given === undefined) return NO_INTEGER
   const timeMs = Number(given) * unit.ms + (unit.isAbsolute ? 0 : nowMs)
-  const isPossible = given > 0 && timeMs < 2 ** 63
-  return isPossible ? timeMs : `ERR invalid expire time in '${name}' command`
+  const isValid = given > 0 && timeMs < 2 ** 63
+  return isValid ? timeMs : `ERR invalid expire time in '${commandName}' command`
 }
 
 const UNITS: Readonly<Record<string, { readonly ms: number; readonly isAbsolute: boolean }>> = {

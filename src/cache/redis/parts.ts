@@ -2,9 +2,9 @@ import { ownValue } from '../../base/own-value.ts'
 import type { Client } from './server/client.ts'
 import { textIn } from './values.ts'
 
-/** What a command does after its second word. */
+/** A subcommand, such as LIST in CLIENT LIST. */
 export type Part = {
-  /** With both words, as in `Command`. */
+  /** Arity as in `Command`, counting both the command and the subcommand. */
   readonly arity: number
   readonly usage: string
   run(client: Client): undefined
@@ -12,25 +12,29 @@ export type Part = {
 
 export type Parts = Readonly<Record<string, Part>>
 
-/** Runs the part that the request names. HELP lists them. */
-export function answerPart(client: Client, command: string, parts: Parts): undefined {
+/** Runs the subcommand that the request names. HELP replies with the usage of all subcommands. */
+export function answerPart(client: Client, command: string, subcommands: Parts): undefined {
   const { reply, count } = client
   const name = textIn(client.arg(1)).toLowerCase()
-  const part = ownValue(parts, name)
-  const arity = name === 'help' ? 2 : part?.arity
+  const subcommand = ownValue(subcommands, name)
+  const arity = name === 'help' ? 2 : subcommand?.arity
   if (arity === undefined) {
     const help = `${command.toUpperCase()} HELP`
-    return reply.error(`ERR unknown subcommand '${name.slice(0, NAME_SHOWN)}'. Try ${help}.`)
+    return reply.error(
+      `ERR unknown subcommand '${name.slice(0, SHOWN_NAME_LENGTH_MAX)}'. Try ${help}.`,
+    )
   }
-  if (arity > 0 ? count !== arity : count < -arity) {
+  const hasValidArity = arity > 0 ? count === arity : count >= -arity
+  if (!hasValidArity) {
     return reply.error(`ERR wrong number of arguments for '${command}|${name}' command`)
   }
   client.subcommand = name
-  if (part !== undefined) return part.run(client)
+  if (subcommand !== undefined) return subcommand.run(client)
   const head = `${command.toUpperCase()} <subcommand> [<arg> ...]. Subcommands are:`
-  const lines = [head, ...Object.values(parts).map(({ usage }) => usage), 'HELP']
+  const lines = [head, ...Object.values(subcommands).map(({ usage }) => usage), 'HELP']
   reply.array(lines.length)
   for (const line of lines) reply.status(line)
 }
 
-const NAME_SHOWN = 128
+/** Maximum number of characters of an unknown subcommand that the error repeats. */
+const SHOWN_NAME_LENGTH_MAX = 128

@@ -3,9 +3,9 @@ import { Collection, EMPTY } from './collections/collection.ts'
 import type { Client } from './server/client.ts'
 
 /**
- * Puts a collection for these items in place of whatever is under the key, for the caller to fill;
- * without items nothing is there any more. Undefined, and answered, when there is no room for them:
- * then nothing has changed.
+ * Replaces the key's value with an empty collection that has room for `items`, for the caller to
+ * fill. If `items` is empty, the key is deleted. If there is no room, changes nothing, replies with
+ * an error and returns undefined.
  */
 export function replacementFor(
   client: Client,
@@ -19,9 +19,9 @@ export function replacementFor(
     if (old !== 0) cache.delete(key, old)
     return new Collection(cache, key, kind, nowMs)
   }
-  const freed = cache.engine.itemCountOf(old) === 0 ? 0 : cache.engine.sizeOf(old)
+  const freedBytes = cache.engine.itemCountOf(old) === 0 ? 0 : cache.engine.sizeOf(old)
   const sizeBytes = items.reduce((sum, { length }) => sum + length, 0)
-  if (!client.hasRoomFor(key, items.length, sizeBytes - freed)) return undefined
+  if (!client.hasRoomFor(key, items.length, sizeBytes - freedBytes)) return undefined
   if (!client.put(key, EMPTY, kind, cache.expiryFrom(nowMs))) return undefined
   return new Collection(cache, key, kind, nowMs)
 }

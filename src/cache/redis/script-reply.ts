@@ -2,10 +2,10 @@ import { bytesOfText } from '../byte-text.ts'
 import { type Run, Table, type Value } from '../lua/index.ts'
 import type { Reply } from './protocol/reply.ts'
 
-/** Answers with what a script has returned, converted as Redis 7 does. */
+/** Replies with a script's return value, using the conversion rules of Redis 7. */
 export function replyWith(run: Run, reply: Reply, value: Value): undefined {
   run.spend(ITEM_STEPS)
-  if (typeof value === 'number') return reply.integer(wholeOf(value))
+  if (typeof value === 'number') return reply.integer(toInt64(value))
   if (typeof value === 'string') return replyWithText(run, reply, value)
   if (typeof value === 'boolean' && run.protocol === 3) return reply.boolean(value)
   if (value === true) return reply.integer(1)
@@ -20,7 +20,9 @@ function replyWithText(run: Run, reply: Reply, text: string): undefined {
   reply.bulk(bytesOfText(text))
 }
 
-/** A table is a list, unless a field names another kind. */
+/**
+ * Replies with a table: as an array, unless a field such as `err` or `map` selects another type.
+ */
 function replyWithTable(run: Run, reply: Reply, table: Table): undefined {
   const [error, status, double] = [table.get('err'), table.get('ok'), table.get('double')]
   if (typeof error === 'string') return reply.error(error)
@@ -42,20 +44,24 @@ function replyWithTable(run: Run, reply: Reply, table: Table): undefined {
   while (table.get(count + 1) !== undefined) count++
   run.spend(count)
   reply.array(count)
-  for (let place = 1; place <= count; place++) replyWith(run, reply, table.get(place))
+  for (let index = 1; index <= count; index++) replyWith(run, reply, table.get(index))
 }
 
-/** The members of a set are the keys of its table. */
+/** Replies with a table as a map, or with the table's keys as a set. */
 function replyWithPairs(run: Run, reply: Reply, table: Table, kind: 'map' | 'set'): undefined {
   run.spend(table.positionCount)
-  const places: number[] = []
-  for (let place = table.nextPosition(0); place !== 0; place = table.nextPosition(place)) {
-    places.push(place)
+  const positions: number[] = []
+  for (
+    let position = table.nextPosition(0);
+    position !== 0;
+    position = table.nextPosition(position)
+  ) {
+    positions.push(position)
   }
-  reply[kind](places.length)
-  for (const place of places) {
-    replyWith(run, reply, table.keyAt(place))
-    if (kind === 'map') replyWith(run, reply, table.valueAt(place))
+  reply[kind](positions.length)
+  for (const position of positions) {
+    replyWith(run, reply, table.keyAt(position))
+    if (kind === 'map') replyWith(run, reply, table.valueAt(position))
   }
 }
 
@@ -63,13 +69,13 @@ function oneLine(text: string): string {
   return text.replace(/[\r\n]/g, ' ')
 }
 
-/** In 64 bits, as C cuts it. */
-function wholeOf(number: number): number | bigint {
+/** Truncates a number to a 64-bit integer, like a cast in C. */
+function toInt64(number: number): number | bigint {
   if (Number.isSafeInteger(number)) return number
   return Math.abs(number) < 2 ** 63 ? BigInt(Math.trunc(number)) : -(2n ** 63n)
 }
 
-/** A table may have itself as an item, twice. */
+/** Steps charged per value. A table that contains itself twice makes a reply grow exponentially. */
 const ITEM_STEPS = 4
-/** What a table in another takes of the stack. */
+/** Stack levels charged per nested table. */
 const REPLY_LEVELS = 6

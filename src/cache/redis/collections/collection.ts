@@ -2,8 +2,8 @@ import { type Entry, type Kind, type Span, spanOf } from '../../engine.ts'
 import type { NamedCache } from '../../named-cache.ts'
 
 /**
- * The items under one key, in the order of their bytes. The entry comes with its first item and
- * goes with the last one.
+ * The items stored under one key, ordered by the bytes of their item keys. The cache entry is
+ * created with the first item, and deleted with the last.
  */
 export class Collection {
   readonly #cache: NamedCache
@@ -12,9 +12,12 @@ export class Collection {
   readonly #nowMs: number
   #entry: Entry
   #generation: number
-  /** The full cache has given it up at once, or had no room for an item. */
+  /**
+   * Whether a full cache evicted the new entry immediately, or had no room for an item. Further
+   * calls of `set` are then ignored.
+   */
   #isLost = false
-  /** The key's watchers have been notified. */
+  /** Whether the key's watchers have been notified. */
   #isTouched = false
 
   constructor(cache: NamedCache, key: Span, kind: Kind, nowMs: number) {
@@ -34,27 +37,27 @@ export class Collection {
     return this.#cache.engine.findItem(this.#lookUp(), item) !== 0
   }
 
-  /** A copy of the value. */
+  /** Returns a copy of an item's value. */
   get(item: Span): Uint8Array | undefined {
     const { engine } = this.#cache
     const found = engine.findItem(this.#lookUp(), item)
     return found === 0 ? undefined : engine.itemValueOf(found)
   }
 
-  /** A copy of the key of the item after so many others. */
-  keyAt(place: number): Uint8Array | undefined {
+  /** Returns a copy of the item key at a zero-based index. */
+  keyAt(index: number): Uint8Array | undefined {
     const { engine } = this.#cache
-    const found = engine.itemAt(this.#lookUp(), place)
+    const found = engine.itemAt(this.#lookUp(), index)
     return found === 0 ? undefined : engine.itemKeyOf(found)
   }
 
-  valueAt(place: number): Uint8Array | undefined {
+  valueAt(index: number): Uint8Array | undefined {
     const { engine } = this.#cache
-    const found = engine.itemAt(this.#lookUp(), place)
+    const found = engine.itemAt(this.#lookUp(), index)
     return found === 0 ? undefined : engine.itemValueOf(found)
   }
 
-  /** How many items have smaller keys, whether there is one under this key or not. */
+  /** Returns the number of items whose keys are smaller than `item`, which need not exist. */
   placeOf(item: Span): number {
     return this.#cache.engine.placeOf(this.#lookUp(), item)
   }
@@ -70,7 +73,7 @@ export class Collection {
     this.#isLost = entry === 0 || !this.#cache.putItem(this.#key, entry, item, value)
   }
 
-  /** Whether it was there. */
+  /** Deletes an item, and reports whether it existed. */
   delete(item: Span): boolean {
     const entry = this.#lookUp()
     if (entry === 0 || !this.#cache.deleteItem(this.#key, entry, item)) return false
@@ -94,5 +97,5 @@ export class Collection {
   }
 }
 
-/** The value of an item whose key says everything, and of an entry with items. */
+/** The empty value, used for items that need only a key and for entries that hold items. */
 export const EMPTY = spanOf(new Uint8Array(0))

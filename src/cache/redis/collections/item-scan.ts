@@ -5,18 +5,18 @@ import { integerIn, textOf } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import type { Collection } from './collection.ts'
 
-/** The page of a scan: the items from `start` to before `end`. */
+/** The items to scan, from index `start` up to but excluding `end`, and how to reply with them. */
 export type Scanned = {
   readonly start: number
   readonly end: number
-  /** What the pattern is compared with. */
+  /** Returns the part of an item key that the MATCH pattern applies to. */
   nameOf(item: Uint8Array): Uint8Array
-  /** Answers with one, in `width` replies. */
-  send(item: Uint8Array, place: number): undefined
+  /** Writes one item as `width` reply elements. */
+  send(item: Uint8Array, index: number): undefined
   readonly width: number
 }
 
-/** Answers SSCAN, HSCAN or ZSCAN. Small collections are shown at once. */
+/** Handles SSCAN, HSCAN or ZSCAN. A small collection is returned in a single page. */
 export function scanItems(
   client: Client,
   collection: Collection,
@@ -24,32 +24,37 @@ export function scanItems(
 ): undefined {
   const cursor = integerIn(client.arg(2))
   if (cursor === undefined) return client.reply.error('ERR invalid cursor')
-  const options = optionsIn(client)
+  const options = parseOptions(client)
   if (typeof options === 'string') return client.reply.error(options)
   const { cursors, random } = client.service
-  const last = cursors.take(textOf(client.arg(2)))
-  let place = start
-  if (last !== undefined) {
-    place = collection.placeOf(spanOf(last)) + (collection.has(spanOf(last)) ? 1 : 0)
+  const resumeAfter = cursors.take(textOf(client.arg(2)))
+  let index = start
+  if (resumeAfter !== undefined) {
+    index = collection.placeOf(spanOf(resumeAfter))
+    if (collection.has(spanOf(resumeAfter))) index++
   }
-  const most = end - start <= WHOLE_MAX ? WHOLE_MAX : options.count
-  const stop = Math.min(end, place + most)
-  const found: { readonly item: Uint8Array; readonly place: number }[] = []
-  let seen: Uint8Array | undefined
-  for (; place < stop; place++) {
-    seen = collection.keyAt(place)
-    if (seen !== undefined && options.matches(nameOf(seen))) found.push({ item: seen, place })
+  const pageSize = end - start <= SINGLE_PAGE_ITEMS_MAX ? SINGLE_PAGE_ITEMS_MAX : options.count
+  const stop = Math.min(end, index + pageSize)
+  const found: { readonly item: Uint8Array; readonly index: number }[] = []
+  let lastVisited: Uint8Array | undefined
+  for (; index < stop; index++) {
+    lastVisited = collection.keyAt(index)
+    if (lastVisited !== undefined && options.matches(nameOf(lastVisited))) {
+      found.push({ item: lastVisited, index })
+    }
   }
   client.reply.array(2)
-  client.reply.text(stop < end && seen !== undefined ? cursors.keep(seen, random()) : '0')
+  client.reply.text(
+    stop < end && lastVisited !== undefined ? cursors.keep(lastVisited, random()) : '0',
+  )
   client.reply.array(found.length * width)
-  for (const { item, place } of found) send(item, place)
+  for (const { item, index } of found) send(item, index)
 }
 
 type Options = { readonly count: number; readonly matches: (name: Uint8Array) => boolean }
 
-function optionsIn(client: Client): Options | string {
-  let count = COUNT
+function parseOptions(client: Client): Options | string {
+  let count = DEFAULT_COUNT
   let matches = (_name: Uint8Array) => true
   for (let at = 3; at < client.count; at++) {
     const option = textOf(client.arg(at)).toLowerCase()
@@ -68,6 +73,6 @@ function optionsIn(client: Client): Options | string {
   return { count, matches }
 }
 
-const COUNT = 10
-/** As many as Redis shows at once, whatever was asked for. */
-const WHOLE_MAX = 512
+const DEFAULT_COUNT = 10
+/** Collections up to this size are returned in one page regardless of COUNT, as in Redis. */
+const SINGLE_PAGE_ITEMS_MAX = 512

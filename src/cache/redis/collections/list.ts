@@ -4,9 +4,9 @@ import type { Collection } from './collection.ts'
 export type End = 'left' | 'right'
 
 /**
- * The elements under a key. Each is an item whose key says only where it is: eight bytes with a
- * number that counts on at both ends, and more bytes where an element was inserted between two
- * others.
+ * A Redis list, stored as a collection whose item keys encode the order. An item key is an 8-byte
+ * sequence number, which decreases for left pushes and increases for right pushes. An element
+ * inserted between two others gets extra key bytes.
  */
 export class List {
   readonly #items: Collection
@@ -19,32 +19,33 @@ export class List {
     return this.#items.count
   }
 
-  /** Undefined where there is none. */
-  at(place: number): Uint8Array | undefined {
-    return this.#items.valueAt(place)
+  /** Returns the element at `index`, or undefined if the index is out of range. */
+  at(index: number): Uint8Array | undefined {
+    return this.#items.valueAt(index)
   }
 
   push(end: End, element: Span): void {
-    const next = this.#items.keyAt(end === 'left' ? 0 : this.count - 1)
-    const number = next === undefined ? MIDDLE : numberIn(next) + (end === 'left' ? -1 : 1)
-    this.#items.set(spanOf(itemKey(number)), element)
+    const neighborKey = this.#items.keyAt(end === 'left' ? 0 : this.count - 1)
+    const step = end === 'left' ? -1 : 1
+    const sequence = neighborKey === undefined ? INITIAL_SEQUENCE : sequenceOf(neighborKey) + step
+    this.#items.set(spanOf(itemKey(sequence)), element)
   }
 
   pop(end: End): Uint8Array | undefined {
-    const place = end === 'left' ? 0 : this.count - 1
-    const element = this.at(place)
-    this.remove(place)
+    const index = end === 'left' ? 0 : this.count - 1
+    const element = this.at(index)
+    this.remove(index)
     return element
   }
 
-  set(place: number, element: Span): void {
-    const key = this.#items.keyAt(place)
+  set(index: number, element: Span): void {
+    const key = this.#items.keyAt(index)
     if (key !== undefined) this.#items.set(spanOf(key), element)
   }
 
-  /** Before the element with this place. */
-  insert(place: number, element: Span): void {
-    const [before, after] = [this.#items.keyAt(place - 1), this.#items.keyAt(place)]
+  /** Inserts an element before the element at `index`. */
+  insert(index: number, element: Span): void {
+    const [before, after] = [this.#items.keyAt(index - 1), this.#items.keyAt(index)]
     if (before === undefined) this.push('left', element)
     else if (after === undefined) this.push('right', element)
     else {
@@ -54,30 +55,30 @@ export class List {
     }
   }
 
-  remove(place: number): void {
-    const key = this.#items.keyAt(place)
+  remove(index: number): void {
+    const key = this.#items.keyAt(index)
     if (key !== undefined) this.#items.delete(spanOf(key))
   }
 
-  /** Where many were inserted at one place, keys have become long. */
+  /** Gives all elements new 8-byte keys. Repeated insertions at one position make keys grow. */
   #renumber(): void {
-    const last = numberIn(this.#items.keyAt(this.count - 1) as Uint8Array)
-    for (let left = this.count, number = last + 1; left > 0; left--, number++) {
+    const last = sequenceOf(this.#items.keyAt(this.count - 1) as Uint8Array)
+    for (let remaining = this.count, sequence = last + 1; remaining > 0; remaining--, sequence++) {
       const element = this.at(0) as Uint8Array
-      this.#items.set(spanOf(itemKey(number)), spanOf(element))
+      this.#items.set(spanOf(itemKey(sequence)), spanOf(element))
       this.remove(0)
     }
   }
 }
 
-/** Numbers below 2^53 go on from here in both directions. */
-const MIDDLE = 2 ** 52
-/** After some 200 insertions into one gap. */
+/** Sequence number of the first element. It leaves equal room in both directions below 2^53. */
+const INITIAL_SEQUENCE = 2 ** 52
+/** Key size above which the list is renumbered. It takes about 200 insertions into one gap. */
 const KEY_BYTES_MAX = 32
 
-function itemKey(number: number): Uint8Array {
+function itemKey(sequence: number): Uint8Array {
   const key = new Uint8Array(8)
-  let rest = number
+  let rest = sequence
   for (let at = 7; at >= 0; at--) {
     key[at] = rest % 256
     rest = Math.floor(rest / 256)
@@ -85,13 +86,13 @@ function itemKey(number: number): Uint8Array {
   return key
 }
 
-function numberIn(key: Uint8Array): number {
-  let number = 0
-  for (let at = 0; at < 8; at++) number = number * 256 + (key[at] as number)
-  return number
+function sequenceOf(key: Uint8Array): number {
+  let sequence = 0
+  for (let at = 0; at < 8; at++) sequence = sequence * 256 + (key[at] as number)
+  return sequence
 }
 
-/** Halves the gap as if the keys were fractions in base 256. */
+/** Returns a key halfway between two keys, treating them as base-256 fractions. */
 function keyBetween(before: Uint8Array, after: Uint8Array): Uint8Array {
   const key: number[] = []
   let isBounded = true

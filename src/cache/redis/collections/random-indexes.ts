@@ -1,17 +1,18 @@
 /**
- * Places below `count` by chance: `wanted` different ones, or all when there are fewer; when it is
- * negative, so many of which some may be the same. `random` is below 2^32.
+ * Returns random indexes below `count`. A positive `wanted` gives that many distinct indexes, or
+ * all of them if there are fewer. A negative `wanted` gives `-wanted` indexes that may repeat.
+ * `random` must return an integer below 2^32.
  */
 export function randomIndexes(count: number, wanted: number, random: () => number): number[] {
-  const below = (end: number) => Math.floor((random() / 2 ** 32) * end)
+  const randomBelow = (end: number) => Math.floor((random() / 2 ** 32) * end)
   if (count === 0) return []
-  if (wanted < 0) return Array.from({ length: -wanted }, () => below(count))
-  if (wanted >= count) return Array.from({ length: count }, (_, place) => place)
-  // Floyd's way: each of the last places stands for itself when the one that was drawn is taken.
-  const places = new Set<number>()
+  if (wanted < 0) return Array.from({ length: -wanted }, () => randomBelow(count))
+  if (wanted >= count) return Array.from({ length: count }, (_, index) => index)
+  // Floyd's sampling algorithm: if the drawn index is already taken, take `last` instead.
+  const indexes = new Set<number>()
   for (let last = count - wanted; last < count; last++) {
-    const place = below(last + 1)
-    places.add(places.has(place) ? last : place)
+    const index = randomBelow(last + 1)
+    indexes.add(indexes.has(index) ? last : index)
   }
-  return [...places]
+  return [...indexes]
 }

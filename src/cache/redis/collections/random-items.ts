@@ -3,35 +3,36 @@ import { integerIn } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { randomIndexes } from './random-indexes.ts'
 
-/** The items from which some are chosen at random. */
+/** The items to sample from, and how to reply with them. */
 export type Choice = {
   readonly count: number
-  /** Answers with the item after so many others. */
-  send(place: number): undefined
-  /** How many replies `send` writes. */
+  /** Writes the item at `index`. */
+  send(index: number): undefined
+  /** Number of reply elements that `send` writes per item. */
   readonly width: number
 }
 
 /**
- * Answers SRANDMEMBER or HRANDFIELD, whose third argument is how many items there shall be: all
- * different, or, when it is negative, each chosen anew. Without it there is one.
+ * Handles SRANDMEMBER, HRANDFIELD or ZRANDMEMBER. The optional argument after the key is the number
+ * of items: they are distinct if it is positive, and may repeat if it is negative. Without it, the
+ * reply is a single item.
  */
 export function replyRandom(client: Client, { count, send, width }: Choice): undefined {
   const { reply, service } = client
   if (client.count === 2) {
-    const [place] = randomIndexes(count, 1, service.random)
-    return place === undefined ? reply.null() : send(place)
+    const [index] = randomIndexes(count, 1, service.random)
+    return index === undefined ? reply.null() : send(index)
   }
   const wanted = integerIn(client.arg(2))
   if (wanted === undefined) return reply.error(NO_INTEGER)
   if (wanted < -REPEATED_MAX) {
     return reply.error(`ERR value is out of range, it must be at least ${-REPEATED_MAX}`)
   }
-  const places = randomIndexes(count, Number(wanted), service.random)
+  const indexes = randomIndexes(count, Number(wanted), service.random)
   const start = reply.size
-  reply.array(places.length * width)
-  for (const place of places) {
-    send(place)
+  reply.array(indexes.length * width)
+  for (const index of indexes) {
+    send(index)
     if (wanted < 0 && reply.size - start > REPEATED_BYTES_MAX) {
       reply.remove(start, reply.size)
       return reply.limitError('ERR the requested items would exceed 64 MB')
@@ -39,6 +40,6 @@ export function replyRandom(client: Client, { count, send, width }: Choice): und
   }
 }
 
-/** A small collection could be asked for endless replies. */
+/** Limit for a negative count, which could get a reply of any size from a small collection. */
 const REPEATED_MAX = 1_000_000
 const REPEATED_BYTES_MAX = 64 * 1_024 ** 2

@@ -1,16 +1,16 @@
-/** A run of the same bytes, which begins at `a` in one string and at `b` in the other. */
+/** A run of `size` equal bytes, at offset `a` in the first string and `b` in the second. */
 export type Match = { readonly a: number; readonly b: number; readonly size: number }
 
 /**
- * The longest sequence of bytes that both have in this order, with others between them: its runs,
- * the last one first. Each pair of bytes takes a bit of memory, and 30 pairs a step.
+ * Returns the longest common subsequence of two strings as runs, the last run first. Takes one bit
+ * of memory per pair of bytes, and processes 30 pairs per step.
  */
 export function matchesOf(a: Uint8Array, b: Uint8Array): readonly Match[] {
   const isLongerAbove = directionsFor(a, b)
   const matches: Match[] = []
   let [i, j] = [a.length, b.length]
   while (i > 0 && j > 0) {
-    const size = commonEnd(a, i, b, j)
+    const size = commonSuffixLength(a, i, b, j)
     i -= size
     j -= size
     if (size > 0) matches.push({ a: i, b: j, size })
@@ -20,29 +20,31 @@ export function matchesOf(a: Uint8Array, b: Uint8Array): readonly Match[] {
   return matches
 }
 
-/** How many bytes before `i` and `j` are the same. */
-function commonEnd(a: Uint8Array, i: number, b: Uint8Array, j: number): number {
+/** Returns the length of the common suffix of `a[0..i)` and `b[0..j)`. */
+function commonSuffixLength(a: Uint8Array, i: number, b: Uint8Array, j: number): number {
   let size = 0
   while (size < i && size < j && a[i - size - 1] === b[j - size - 1]) size++
   return size
 }
 
 /**
- * Whether the first `i - 1` bytes of one and `j` of the other have more in common than `i` and
- * `j - 1`, where the bytes before `i` and `j` are different. This is so when byte `j - 1` of the
- * other makes the common sequence of the first `i` longer. A row has a zero for each byte that
- * does, and Hyyrö's formula makes it from the row before, all bits of a word at once.
+ * Computes the LCS table, and returns a predicate for backtracking through it. Given that `a[i -
+ * 1]` and `b[j - 1]` differ, the predicate reports whether LCS(i - 1, j) > LCS(i, j - 1).
+ *
+ * That is the case when `b[j - 1]` lengthens the common subsequence with `a[0..i)`. Row `i` has a
+ * zero bit for each byte of `b` that does. Hyyrö's bit-parallel formula derives each row from the
+ * previous row, one word at a time.
  */
 function directionsFor(a: Uint8Array, b: Uint8Array): (i: number, j: number) => boolean {
   const width = Math.ceil(b.length / WORD_BITS)
   const rows = new Int32Array((a.length + 1) * width).fill(ONES, 0, width)
-  const places = placesIn(b, new Set(a))
+  const masks = positionMasks(b, new Set(a))
   for (let i = 0; i < a.length; i++) {
-    const same = places.get(a[i] as number) as Int32Array
+    const matchMask = masks.get(a[i] as number) as Int32Array
     let carry = 0
     for (let word = 0; word < width; word++) {
       const above = rows[i * width + word] as number
-      const mask = same[word] as number
+      const mask = matchMask[word] as number
       const sum = above + (above & mask) + carry
       carry = sum >>> WORD_BITS
       rows[(i + 1) * width + word] = (sum | (above & ~mask)) & ONES
@@ -54,18 +56,21 @@ function directionsFor(a: Uint8Array, b: Uint8Array): (i: number, j: number) => 
   }
 }
 
-/** A bit for each place where a byte is. */
-function placesIn(text: Uint8Array, bytes: ReadonlySet<number>): ReadonlyMap<number, Int32Array> {
+/** Returns, for each of `bytes`, a bit mask of the positions at which it occurs in `text`. */
+function positionMasks(
+  text: Uint8Array,
+  bytes: ReadonlySet<number>,
+): ReadonlyMap<number, Int32Array> {
   const width = Math.ceil(text.length / WORD_BITS)
-  const places = new Map([...bytes].map((byte) => [byte, new Int32Array(width)]))
+  const masks = new Map([...bytes].map((byte) => [byte, new Int32Array(width)]))
   for (let at = 0; at < text.length; at++) {
-    const words = places.get(text[at] as number)
+    const words = masks.get(text[at] as number)
     const word = Math.floor(at / WORD_BITS)
     if (words !== undefined) words[word] = (words[word] as number) | (1 << (at % WORD_BITS))
   }
-  return places
+  return masks
 }
 
-/** The sum of two such words and a carry is still a small integer. */
+/** Bits used per word. With 30, the sum of two words and a carry is still a small integer. */
 const WORD_BITS = 30
 const ONES = 2 ** WORD_BITS - 1

@@ -2,10 +2,10 @@ import { compareBytes } from '../../../base/bytes.ts'
 import { spanOf } from '../../engine.ts'
 import type { Collection } from './collection.ts'
 
-/** Members of some sets, each once. */
+/** An operation that combines sets into a list of distinct members. */
 export type Combination = (sets: readonly Collection[]) => Uint8Array[]
 
-/** The members that are in every set, up to the limit. */
+/** Returns the members that are in every set, up to `limit`. */
 export function intersection(
   sets: readonly Collection[],
   limit = Number.POSITIVE_INFINITY,
@@ -19,17 +19,17 @@ export function intersection(
   return found
 }
 
-/** The members that are in any of the sets. */
+/** Returns the members that are in any of the sets. */
 export function union(sets: readonly Collection[]): Uint8Array[] {
-  // Each set comes in order, which makes this a merge.
+  // Each set is already sorted, so this sort only has to merge.
   const all = sets.flatMap((set) => [...membersOf(set)]).sort(compareBytes)
   return all.filter((member, at) => {
-    const last = all[at - 1]
-    return last === undefined || compareBytes(last, member) !== 0
+    const previous = all[at - 1]
+    return previous === undefined || compareBytes(previous, member) !== 0
   })
 }
 
-/** The members of the first set that are in no other. */
+/** Returns the members of the first set that are in no other set. */
 export function difference([first, ...others]: readonly Collection[]): Uint8Array[] {
   return [...membersOf(first)].filter(
     (member) => !others.some((other) => other.has(spanOf(member))),
@@ -38,8 +38,8 @@ export function difference([first, ...others]: readonly Collection[]): Uint8Arra
 
 export function* membersOf(set: Collection | undefined): Generator<Uint8Array> {
   const count = set?.count ?? 0
-  for (let place = 0; place < count; place++) {
-    const member = set?.keyAt(place)
+  for (let index = 0; index < count; index++) {
+    const member = set?.keyAt(index)
     if (member !== undefined) yield member
   }
 }

@@ -9,17 +9,17 @@ import { replace } from './string.ts'
 
 const KEY = [1, 1, 1] as const
 
-/** Strings as rows of bits, the highest of the first byte before all others. */
+/** Commands that treat a string as a bitmap. Bit 0 is the highest bit of the first byte. */
 export const BIT_COMMANDS: Commands = {
   setbit: { arity: 4, keys: KEY, isWrite: true, run: setbit },
   getbit: {
     arity: 3,
     keys: KEY,
     run: (client) => {
-      const place = placeIn(client)
-      if (place === undefined) return client.reply.error(NO_PLACE)
-      const value = valueAt(client, 1)
-      if (value !== undefined) client.reply.integer(bitAt(value, place))
+      const offset = parseOffset(client)
+      if (offset === undefined) return client.reply.error(INVALID_OFFSET)
+      const value = readString(client, 1)
+      if (value !== undefined) client.reply.integer(bitAt(value, offset))
     },
   },
   bitcount: { arity: -2, keys: KEY, run: bitcount },
@@ -27,79 +27,82 @@ export const BIT_COMMANDS: Commands = {
   bitop: { arity: -4, keys: [2, -1, 1], isWrite: true, run: bitop },
 }
 
-const NO_PLACE = 'ERR bit offset is not an integer or out of range'
+const INVALID_OFFSET = 'ERR bit offset is not an integer or out of range'
 
-/** The number of the bit that the request names. */
-function placeIn(client: Client): number | undefined {
-  const place = integerIn(client.arg(2))
-  const isPossible = place !== undefined && place >= 0 && place < 8 * client.service.valueBytesMax
-  return isPossible ? Number(place) : undefined
+/** Parses the request's bit offset. Returns undefined if it is malformed or out of range. */
+function parseOffset(client: Client): number | undefined {
+  const offset = integerIn(client.arg(2))
+  const isValid = offset !== undefined && offset >= 0 && offset < 8 * client.service.valueBytesMax
+  return isValid ? Number(offset) : undefined
 }
 
 /**
- * A copy of a string, without bytes if there is none. Undefined, and answered, when it is something
- * else.
+ * Returns a copy of the string whose key is argument `keyIndex`, or no bytes if the key is missing.
+ * Replies with an error and returns undefined if the key holds another type.
  */
-function valueAt(client: Client, arg: number): Uint8Array | undefined {
-  const entry = client.find(client.arg(arg))
+function readString(client: Client, keyIndex: number): Uint8Array | undefined {
+  const entry = client.find(client.arg(keyIndex))
   if (entry === undefined) return undefined
   return entry === 0 ? new Uint8Array(0) : client.valueOf(entry)
 }
 
-function bitAt(value: Uint8Array, place: number): number {
-  return ((value[place >>> 3] ?? 0) >> (7 - (place & 7))) & 1
+function bitAt(value: Uint8Array, offset: number): number {
+  return ((value[offset >>> 3] ?? 0) >> (7 - (offset & 7))) & 1
 }
 
 function setbit(client: Client): undefined {
-  const place = placeIn(client)
-  if (place === undefined) return client.reply.error(NO_PLACE)
+  const offset = parseOffset(client)
+  if (offset === undefined) return client.reply.error(INVALID_OFFSET)
   const bit = integerIn(client.arg(3))
   if (bit !== 0 && bit !== 1) {
     return client.reply.error('ERR bit is not an integer or out of range')
   }
-  const value = valueAt(client, 1)
+  const value = readString(client, 1)
   if (value === undefined) return
-  const changed = new Uint8Array(Math.max(value.length, (place >>> 3) + 1))
+  const changed = new Uint8Array(Math.max(value.length, (offset >>> 3) + 1))
   changed.set(value)
-  const mask = 0x80 >> (place & 7)
-  const byte = changed[place >>> 3] as number
-  changed[place >>> 3] = bit === 1 ? byte | mask : byte & ~mask
-  if (replace(client, client.arg(1), changed)) client.reply.integer(bitAt(value, place))
+  const mask = 0x80 >> (offset & 7)
+  const byte = changed[offset >>> 3] as number
+  changed[offset >>> 3] = bit === 1 ? byte | mask : byte & ~mask
+  if (replace(client, client.arg(1), changed)) client.reply.integer(bitAt(value, offset))
 }
 
-/** The bits from `start` to before `end`. */
+/** A range of bit offsets, from `start` up to but excluding `end`. */
 type Range = { readonly start: number; readonly end: number }
 
-/** What the arguments from `first` on choose, or why they do not. */
-function rangeIn(client: Client, first: number, bytes: number): Range | string {
+/** Parses `start [end [BYTE|BIT]]` from argument `first` on. Returns the range or an error. */
+function parseRange(client: Client, first: number, bytes: number): Range | string {
   const unit = client.count > first + 2 ? textOf(client.arg(first + 2)).toLowerCase() : 'byte'
   if (client.count > first + 3 || (unit !== 'byte' && unit !== 'bit')) return SYNTAX
-  const given = [first, first + 1].map((at) => (at < client.count ? integerIn(client.arg(at)) : -1))
-  const [from, to] = given
+  const boundAt = (at: number) => (at < client.count ? integerIn(client.arg(at)) : -1)
+  const from = boundAt(first)
+  const to = boundAt(first + 1)
   if (from === undefined || to === undefined) return NO_INTEGER
-  const bits = unit === 'bit' ? 1 : 8
-  const size = (bytes * 8) / bits
-  const place = (at: number | bigint) =>
+  const bitsPerUnit = unit === 'bit' ? 1 : 8
+  const size = (bytes * 8) / bitsPerUnit
+  const resolve = (at: number | bigint) =>
     Math.max(0, Number(at) < 0 ? size + Number(at) : Number(at))
   const isBackwards = from < 0 && to < 0 && from > to
-  return { start: place(from) * bits, end: isBackwards ? 0 : Math.min(place(to) + 1, size) * bits }
+  const start = resolve(from) * bitsPerUnit
+  const end = isBackwards ? 0 : Math.min(resolve(to) + 1, size) * bitsPerUnit
+  return { start, end }
 }
 
 function bitcount(client: Client): undefined {
   if (client.count === 3) return client.reply.error(SYNTAX)
-  const value = valueAt(client, 1)
+  const value = readString(client, 1)
   if (value === undefined) return
   const whole = { start: 0, end: value.length * 8 }
-  const range = client.count === 2 ? whole : rangeIn(client, 2, value.length)
+  const range = client.count === 2 ? whole : parseRange(client, 2, value.length)
   if (typeof range === 'string') return client.reply.error(range)
   let count = 0
-  for (let place = range.start; place < range.end; place++) {
-    if (place % 8 !== 0 || place + 8 > range.end) {
-      count += bitAt(value, place)
+  for (let offset = range.start; offset < range.end; offset++) {
+    if (offset % 8 !== 0 || offset + 8 > range.end) {
+      count += bitAt(value, offset)
       continue
     }
-    for (let byte = value[place >>> 3] as number; byte !== 0; byte &= byte - 1) count++
-    place += 7
+    for (let byte = value[offset >>> 3] as number; byte !== 0; byte &= byte - 1) count++
+    offset += 7
   }
   client.reply.integer(count)
 }
@@ -108,17 +111,17 @@ function bitpos(client: Client): undefined {
   const bit = integerIn(client.arg(2))
   if (bit !== 0 && bit !== 1) return client.reply.error('ERR The bit argument must be 1 or 0.')
   if (client.cache.engine.peek(client.arg(1)) === 0) return client.reply.integer(-bit)
-  const value = valueAt(client, 1)
+  const value = readString(client, 1)
   if (value === undefined) return
   const range =
-    client.count === 3 ? { start: 0, end: value.length * 8 } : rangeIn(client, 3, value.length)
+    client.count === 3 ? { start: 0, end: value.length * 8 } : parseRange(client, 3, value.length)
   if (typeof range === 'string') return client.reply.error(range)
-  const plain = bit === 1 ? 0 : 0xff
-  for (let place = range.start; place < range.end; place++) {
-    if (place % 8 === 0 && value[place >>> 3] === plain) place += 7
-    else if (bitAt(value, place) === bit) return client.reply.integer(place)
+  const skippedByte = bit === 1 ? 0 : 0xff
+  for (let offset = range.start; offset < range.end; offset++) {
+    if (offset % 8 === 0 && value[offset >>> 3] === skippedByte) offset += 7
+    else if (bitAt(value, offset) === bit) return client.reply.integer(offset)
   }
-  // Without an end a string goes on with zeros.
+  // Without an explicit end, the string counts as padded with zeros.
   const isFound = bit === 0 && client.count < 5 && range.start < range.end
   client.reply.integer(isFound ? value.length * 8 : -1)
 }
@@ -138,7 +141,7 @@ function bitop(client: Client): undefined {
   }
   const sources: Uint8Array[] = []
   for (let at = 3; at < client.count; at++) {
-    const source = valueAt(client, at)
+    const source = readString(client, at)
     if (source === undefined) return
     sources.push(source)
   }
@@ -146,9 +149,10 @@ function bitop(client: Client): undefined {
   const [first = new Uint8Array(0), ...others] = sources
   const result = new Uint8Array(size)
   result.set(first)
-  if (operation === undefined)
+  if (operation === undefined) {
+    // NOT is the only unary operation.
     for (let at = 0; at < size; at++) result[at] = ~(result[at] as number)
-  else {
+  } else {
     for (const other of others) {
       for (let at = 0; at < size; at++) result[at] = operation(result[at] as number, other[at] ?? 0)
     }

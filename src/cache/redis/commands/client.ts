@@ -6,13 +6,13 @@ import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
 import { textIn } from '../values.ts'
 
-/** What clients say and ask about their connections, on whichever node those are. */
+/** CLIENT, and the peer commands that let it cover the connections on all nodes. */
 export const CLIENT_COMMANDS: Commands = {
   client: {
     arity: -2,
     isLocal: true,
     peerRequest,
-    run: (client) => answerPart(client, 'client', PARTS),
+    run: (client) => answerPart(client, 'client', SUBCOMMANDS),
   },
   /** Identifies the client whose requests this connection will forward. */
   'aether.client': {
@@ -25,7 +25,7 @@ export const CLIENT_COMMANDS: Commands = {
       client.reply.ready(OK)
     },
   },
-  /** The connections of a blueprint's clients to this process. */
+  /** Lists a blueprint's client connections to this process. */
   'aether.clients': {
     arity: 2,
     isLocal: true,
@@ -35,19 +35,21 @@ export const CLIENT_COMMANDS: Commands = {
       client.reply.text(JSON.stringify(clients.map(listingOf)))
     },
   },
-  /** A blueprint, the id of its client, and how that is answered. */
+  /**
+   * Unblocks a client. The arguments are the blueprint, the client id, and `timeout` or `error`.
+   */
   'aether.unblock': {
     arity: 4,
     isLocal: true,
     isPeerOnly: true,
     run: (client) => {
-      const [space = '', id, how = ''] = [1, 2, 3].map((at) => textIn(client.arg(at)))
-      client.reply.text(`${unblockHere(client, space, Number(id), how)}`)
+      const [space = '', id, reason = ''] = [1, 2, 3].map((at) => textIn(client.arg(at)))
+      client.reply.text(`${unblockLocally(client, space, Number(id), reason)}`)
     },
   },
 }
 
-const PARTS: Parts = {
+const SUBCOMMANDS: Parts = {
   id: { arity: 2, usage: 'ID', run: ({ reply, id }) => reply.integer(id) },
   info: {
     arity: 2,
@@ -70,23 +72,24 @@ const PARTS: Parts = {
   setinfo: { arity: 4, usage: 'SETINFO LIB-NAME|LIB-VER <value>', run: setInfo },
   reply: { arity: 3, usage: 'REPLY ON|OFF|SKIP', run: setReplyMode },
   unblock: { arity: -3, usage: 'UNBLOCK <id> [TIMEOUT|ERROR]', run: unblock },
-  'no-evict': { arity: 3, usage: 'NO-EVICT ON|OFF (has no effect)', run: acceptSwitch },
-  'no-touch': { arity: 3, usage: 'NO-TOUCH ON|OFF (has no effect)', run: acceptSwitch },
+  'no-evict': { arity: 3, usage: 'NO-EVICT ON|OFF (has no effect)', run: acceptOnOrOff },
+  'no-touch': { arity: 3, usage: 'NO-TOUCH ON|OFF (has no effect)', run: acceptOnOrOff },
 }
 
 function peerRequest(client: Client): readonly string[] | undefined {
-  const part = wordAt(client, 1)
-  if (part === 'list') return ['aether.clients', client.space]
-  const given = part === 'unblock' && client.count > 2 ? unblocking(client) : undefined
-  if (typeof given !== 'object') return undefined
-  return ['aether.unblock', client.space, `${given.id}`, given.how]
+  const subcommand = wordAt(client, 1)
+  if (subcommand === 'list') return ['aether.clients', client.space]
+  if (subcommand !== 'unblock' || client.count <= 2) return undefined
+  const target = parseUnblock(client)
+  if (typeof target === 'string') return undefined
+  return ['aether.unblock', client.space, `${target.id}`, target.reason]
 }
 
-function wordAt(client: Client, place: number): string {
-  return textOf(client.arg(place)).toLowerCase()
+function wordAt(client: Client, index: number): string {
+  return textOf(client.arg(index)).toLowerCase()
 }
 
-/** What a client is known by on the node to which its requests are passed on. */
+/** The client details that are sent to the node to which its requests are forwarded. */
 type Identity = Pick<
   Client,
   'id' | 'address' | 'localAddress' | 'name' | 'library' | 'libraryVersion'
@@ -98,12 +101,15 @@ export function identityOf(client: Client): Identity {
   return { id, address, localAddress, name, library, libraryVersion, ageMs }
 }
 
-/** A connection as one process knows it. */
+/** One process's view of a connection, with its line for CLIENT LIST. */
 type Listing = Pick<Client, 'id' | 'hops' | 'isForwarding' | 'isSubscribed'> & {
   readonly line: string
 }
 
-/** With the fields of Redis 7.2 in their order: Lettuce, Jedis and redis-py each need some. */
+/**
+ * Describes a client with the fields of Redis 7.2, in the same order. Lettuce, Jedis and redis-py
+ * each depend on some of them.
+ */
 function listingOf(client: Client): Listing {
   const { id, hops, isForwarding, isSubscribed, nowMs, queue, reply, subcommand } = client
   const flags = [isSubscribed && 'P', queue && 'x', client.unblock && 'b', client.isTouched && 'd']
@@ -113,13 +119,13 @@ function listingOf(client: Client): Listing {
     id,
     addr: client.address,
     laddr: client.localAddress,
-    // As Redis says it of a client without a file descriptor. Node keeps them to itself.
+    // Node does not expose file descriptors. Redis reports -1 for a client without one.
     fd: -1,
     name: client.name,
     age: Math.floor((nowMs - client.connectedMs) / 1_000),
     idle: Math.floor((nowMs - client.activeMs) / 1_000),
     flags: flags.filter(Boolean).join('') || 'N',
-    // Clients read a number here. A cache with a name has none.
+    // Clients expect a number here, which a named cache does not have.
     db: isNamed ? -1 : client.database,
     sub: client.channels.size,
     psub: client.patterns.size,
@@ -151,21 +157,24 @@ function listingOf(client: Client): Listing {
 }
 
 function list(client: Client): undefined {
-  const isWanted = filterOf(client)
+  const isWanted = parseFilter(client)
   if (typeof isWanted === 'string') return client.reply.error(isWanted)
-  const here = client.service.clientsOf(client.space).map(listingOf)
-  const elsewhere = (client.peerAnswers ?? []).flatMap((text): Listing[] => JSON.parse(text))
-  // Of the processes through which its requests go, the one that has answered the last knows best.
+  const local = client.service.clientsOf(client.space).map(listingOf)
+  const remote = (client.peerAnswers ?? []).flatMap((text): Listing[] => JSON.parse(text))
+  // A forwarded client is listed by several processes. Use the listing of the process that served
+  // its last request.
   const byId = new Map<number, Listing>()
-  for (const listing of [...here, ...elsewhere].sort((a, b) => a.id - b.id || a.hops - b.hops)) {
-    if (byId.get(listing.id)?.isForwarding !== false) byId.set(listing.id, listing)
+  const sorted = [...local, ...remote].sort((a, b) => a.id - b.id || a.hops - b.hops)
+  for (const listing of sorted) {
+    const previousHop = byId.get(listing.id)
+    if (previousHop === undefined || previousHop.isForwarding) byId.set(listing.id, listing)
   }
   const lines = [...byId.values()].filter(isWanted).map(({ line }) => `${line}\n`)
   client.reply.text(lines.join(''))
 }
 
-/** A text says what is wrong with the arguments. */
-function filterOf(client: Client): ((listing: Listing) => boolean) | string {
+/** Parses the filter of CLIENT LIST. Returns a predicate or an error. */
+function parseFilter(client: Client): ((listing: Listing) => boolean) | string {
   if (client.count === 2) return () => true
   const option = wordAt(client, 2)
   if (option === 'id' && client.count > 3) {
@@ -180,16 +189,16 @@ function filterOf(client: Client): ((listing: Listing) => boolean) | string {
   return ({ isSubscribed }) => type === (isSubscribed ? 'pubsub' : 'normal')
 }
 
-/** What would break the lines of CLIENT LIST. */
+/** Characters that would break the line format of CLIENT LIST. */
 const UNPRINTABLE = /[^!-~]/
-const NO_SPECIAL = 'cannot contain spaces, newlines or special characters.'
+const INVALID_CHARACTERS = 'cannot contain spaces, newlines or special characters.'
 
-/** False, and answered, when it cannot be a name. */
+/** Sets the client's name. Replies with an error and returns false if the name is invalid. */
 export function setName(client: Client, name: string): boolean {
-  const isPossible = !UNPRINTABLE.test(name)
-  if (isPossible) client.name = name
-  else client.reply.error(`ERR Client names ${NO_SPECIAL}`)
-  return isPossible
+  const isValid = !UNPRINTABLE.test(name)
+  if (isValid) client.name = name
+  else client.reply.error(`ERR Client names ${INVALID_CHARACTERS}`)
+  return isValid
 }
 
 function setInfo(client: Client): undefined {
@@ -197,8 +206,9 @@ function setInfo(client: Client): undefined {
   if (option !== 'lib-name' && option !== 'lib-ver') {
     return client.reply.error(`ERR Unrecognized option '${textIn(client.arg(2))}'`)
   }
-  if (UNPRINTABLE.test(value)) return client.reply.error(`ERR ${option} ${NO_SPECIAL}`)
-  client[option === 'lib-name' ? 'library' : 'libraryVersion'] = value
+  if (UNPRINTABLE.test(value)) return client.reply.error(`ERR ${option} ${INVALID_CHARACTERS}`)
+  if (option === 'lib-name') client.library = value
+  else client.libraryVersion = value
   client.reply.ready(OK)
 }
 
@@ -211,31 +221,33 @@ function setReplyMode(client: Client): undefined {
   client.reply.ready(OK)
 }
 
-function acceptSwitch(client: Client): undefined {
+function acceptOnOrOff(client: Client): undefined {
   if (/^(on|off)$/.test(wordAt(client, 2))) client.reply.ready(OK)
   else client.reply.error(SYNTAX)
 }
 
-/** The arguments of CLIENT UNBLOCK. A text says what is wrong with them. */
-function unblocking(client: Client): { readonly id: number; readonly how: string } | string {
+/** Parses the arguments of CLIENT UNBLOCK. Returns them or an error. */
+function parseUnblock(client: Client): { readonly id: number; readonly reason: string } | string {
   if (client.count > 4) return SYNTAX
   const id = integerIn(client.arg(2))
   if (id === undefined) return NO_INTEGER
-  const how = client.count === 4 ? wordAt(client, 3) : 'timeout'
-  if (how === 'timeout' || how === 'error') return { id: Number(id), how }
+  const reason = client.count === 4 ? wordAt(client, 3) : 'timeout'
+  if (reason === 'timeout' || reason === 'error') return { id: Number(id), reason }
   return 'ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR'
 }
 
 function unblock(client: Client): undefined {
-  const given = unblocking(client)
-  if (typeof given === 'string') return client.reply.error(given)
-  const isDone = client.peerAnswers?.includes('true')
-  client.reply.isTrue(isDone || unblockHere(client, client.space, given.id, given.how))
+  const target = parseUnblock(client)
+  if (typeof target === 'string') return client.reply.error(target)
+  const isUnblockedByPeer = client.peerAnswers?.includes('true')
+  client.reply.isTrue(
+    isUnblockedByPeer || unblockLocally(client, client.space, target.id, target.reason),
+  )
 }
 
-/** Whether the client with this id was waiting in this process. */
-function unblockHere({ service }: Client, space: string, id: number, how: string): boolean {
+/** Unblocks a client in this process, and reports whether it was blocked here. */
+function unblockLocally({ service }: Client, space: string, id: number, reason: string): boolean {
   const other = service.clientsOf(space).find((it) => it.id === id && it.unblock !== undefined)
-  other?.unblock?.(how === 'error' ? 'UNBLOCKED client unblocked via CLIENT UNBLOCK' : undefined)
+  other?.unblock?.(reason === 'error' ? 'UNBLOCKED client unblocked via CLIENT UNBLOCK' : undefined)
   return other !== undefined
 }

@@ -8,7 +8,7 @@ import type { Client } from '../server/client.ts'
 import { textIn } from '../values.ts'
 import { setName } from './client.ts'
 
-/** For the client itself. Those that need no user say so. */
+/** Connection commands. The commands marked `isOpen` work before authentication. */
 export const CONNECTION_COMMANDS: Commands = {
   hello: { arity: -1, isLocal: true, isOpen: true, run: hello },
   auth: {
@@ -56,10 +56,10 @@ export const CONNECTION_COMMANDS: Commands = {
       const database = textIn(client.arg(1))
       if (!client.mayChoose(database)) {
         const isNumber = /^\d+$/.test(database)
-        const fault = isNumber
+        const message = isNumber
           ? 'ERR DB index is out of range'
           : 'ERR invalid DB index: there is no cache of that name'
-        return client.reply.error(fault)
+        return client.reply.error(message)
       }
       if (!client.mayWait && client.cacheOf(database) === undefined) {
         return client.reply.error(`ERR the cache '${database}' is served by another node`)
@@ -74,29 +74,32 @@ export const CONNECTION_COMMANDS: Commands = {
     isOpen: true,
     isImmediate: true,
     run: (client) => {
-      const most = `${Math.floor(client.service.valueBytesMax / 1_024 ** 2)} MB`
+      const limit = `${Math.floor(client.service.valueBytesMax / 1_024 ** 2)} MB`
       client.refuse(
-        `ERR a value is limited to ${most}, and a request is limited to twice that size`,
+        `ERR a value is limited to ${limit}, and a request is limited to twice that size`,
       )
     },
   },
 }
 
 /**
- * Stands for a request that was too large to read. So the refusal comes in its turn, and fails a
- * transaction on whichever node has it.
+ * Placeholder for a request that was too large to read. Running it as a command keeps the error in
+ * reply order, and aborts an open transaction on whichever node holds it.
  */
 export const TOO_LARGE_REQUEST = { args: [spanOf(utf8('aether.too-large'))], count: 1 }
 
 const DEFAULT_USER = 'default'
 
-/** False when the credentials are not accepted. The request is answered then, or waits. */
+/**
+ * Authenticates the client. Returns false if it has replied with an error, or if the request must
+ * wait for a token check.
+ */
 function authenticate(client: Client, name: string, password: string): boolean {
   const user = client.service.userOf(name, password)
   if (typeof user !== 'object') {
     // Some clients match the exact text of Redis.
-    const fault = 'WRONGPASS invalid username-password pair or user is disabled.'
-    client.reply.error(user === undefined ? fault : `${fault} ${user}`)
+    const message = 'WRONGPASS invalid username-password pair or user is disabled.'
+    client.reply.error(user === undefined ? message : `${message} ${user}`)
     return false
   }
   if (!('space' in user)) {
@@ -127,24 +130,24 @@ function hello(client: Client): undefined {
     }
   }
   if (client.user === undefined) {
-    const next =
+    const hint =
       'HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time'
-    return client.reply.error(`NOAUTH ${next}`)
+    return client.reply.error(`NOAUTH ${hint}`)
   }
   if (name !== undefined && !setName(client, name)) return
   client.reply.version = version === '3' ? 3 : 2
   client.reply.map(7)
-  const facts = { server: 'redis', version: client.service.redisVersion }
-  for (const [fact, value] of Object.entries(facts)) {
-    client.reply.text(fact)
+  const fields = { server: 'redis', version: client.service.redisVersion }
+  for (const [field, value] of Object.entries(fields)) {
+    client.reply.text(field)
     client.reply.text(value)
   }
   client.reply.text('proto')
   client.reply.integer(client.reply.version)
   client.reply.text('id')
   client.reply.integer(client.id)
-  for (const [fact, value] of Object.entries({ mode: 'standalone', role: 'master' })) {
-    client.reply.text(fact)
+  for (const [field, value] of Object.entries({ mode: 'standalone', role: 'master' })) {
+    client.reply.text(field)
     client.reply.text(value)
   }
   client.reply.text('modules')

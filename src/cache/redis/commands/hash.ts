@@ -11,7 +11,7 @@ import { HASH } from '../values.ts'
 
 const KEY = [1, 1, 1] as const
 
-/** A hash has an item for each field. */
+/** Hash commands. A hash is a collection with one item per field. */
 export const HASH_COMMANDS: Commands = {
   hset: { arity: -4, keys: KEY, isWrite: true, run: (client) => hset(client, 'hset') },
   hmset: { arity: -4, keys: KEY, isWrite: true, run: (client) => hset(client, 'hmset') },
@@ -30,13 +30,13 @@ export const HASH_COMMANDS: Commands = {
   hget: {
     arity: 3,
     keys: KEY,
-    run: (it) => read(it, (hash) => it.reply.bulkOrNull(hash.get(it.arg(2)))),
+    run: (client) => withHash(client, (hash) => client.reply.bulkOrNull(hash.get(client.arg(2)))),
   },
   hmget: {
     arity: -3,
     keys: KEY,
     run: (client) =>
-      read(client, (hash) => {
+      withHash(client, (hash) => {
         client.reply.array(client.count - 2)
         for (let at = 2; at < client.count; at++) client.reply.bulkOrNull(hash.get(client.arg(at)))
       }),
@@ -45,33 +45,46 @@ export const HASH_COMMANDS: Commands = {
     arity: 2,
     keys: KEY,
     run: (client) =>
-      read(client, (hash) => {
+      withHash(client, (hash) => {
         client.reply.map(hash.count)
-        for (let place = 0; place < hash.count; place++) {
-          client.reply.bulkOrNull(hash.keyAt(place))
-          client.reply.bulkOrNull(hash.valueAt(place))
+        for (let index = 0; index < hash.count; index++) {
+          client.reply.bulkOrNull(hash.keyAt(index))
+          client.reply.bulkOrNull(hash.valueAt(index))
         }
       }),
   },
-  hkeys: { arity: 2, keys: KEY, run: (client) => list(client, (hash, at) => hash.keyAt(at)) },
-  hvals: { arity: 2, keys: KEY, run: (client) => list(client, (hash, at) => hash.valueAt(at)) },
-  hlen: { arity: 2, keys: KEY, run: (it) => read(it, (hash) => it.reply.integer(hash.count)) },
+  hkeys: {
+    arity: 2,
+    keys: KEY,
+    run: (client) => replyEachField(client, (hash, at) => hash.keyAt(at)),
+  },
+  hvals: {
+    arity: 2,
+    keys: KEY,
+    run: (client) => replyEachField(client, (hash, at) => hash.valueAt(at)),
+  },
+  hlen: {
+    arity: 2,
+    keys: KEY,
+    run: (client) => withHash(client, (hash) => client.reply.integer(hash.count)),
+  },
   hexists: {
     arity: 3,
     keys: KEY,
-    run: (it) => read(it, (hash) => it.reply.isTrue(hash.has(it.arg(2)))),
+    run: (client) => withHash(client, (hash) => client.reply.isTrue(hash.has(client.arg(2)))),
   },
   hstrlen: {
     arity: 3,
     keys: KEY,
-    run: (it) => read(it, (hash) => it.reply.integer(hash.get(it.arg(2))?.length ?? 0)),
+    run: (client) =>
+      withHash(client, (hash) => client.reply.integer(hash.get(client.arg(2))?.length ?? 0)),
   },
   hdel: {
     arity: -3,
     keys: KEY,
     isWrite: true,
     run: (client) =>
-      read(client, (hash) => {
+      withHash(client, (hash) => {
         let count = 0
         for (let at = 2; at < client.count; at++) if (hash.delete(client.arg(at))) count++
         client.reply.integer(count)
@@ -83,9 +96,9 @@ export const HASH_COMMANDS: Commands = {
   hrandfield: { arity: -2, keys: KEY, run: hrandfield },
 }
 
-function read(client: Client, answer: (hash: Collection) => undefined): undefined {
+function withHash(client: Client, handle: (hash: Collection) => undefined): undefined {
   const hash = client.collection(client.arg(1), HASH)
-  if (hash !== undefined) answer(hash)
+  if (hash !== undefined) handle(hash)
 }
 
 function hset(client: Client, name: string): undefined {
@@ -94,60 +107,60 @@ function hset(client: Client, name: string): undefined {
   }
   const hash = client.growing(client.arg(1), HASH)
   if (hash === undefined) return
-  const before = hash.count
+  const countBefore = hash.count
   for (let at = 2; at < client.count; at += 2) hash.set(client.arg(at), client.arg(at + 1))
   if (name === 'hmset') client.reply.ready(OK)
-  else client.reply.integer(Math.max(0, hash.count - before))
+  else client.reply.integer(Math.max(0, hash.count - countBefore))
 }
 
-function list(
+function replyEachField(
   client: Client,
-  part: (hash: Collection, place: number) => Uint8Array | undefined,
+  select: (hash: Collection, index: number) => Uint8Array | undefined,
 ): undefined {
-  read(client, (hash) => {
+  withHash(client, (hash) => {
     client.reply.array(hash.count)
-    for (let place = 0; place < hash.count; place++) client.reply.bulkOrNull(part(hash, place))
+    for (let index = 0; index < hash.count; index++) client.reply.bulkOrNull(select(hash, index))
   })
 }
 
 function hincrby(client: Client): undefined {
-  const difference = integerIn(client.arg(3))
-  if (difference === undefined) return client.reply.error(NO_INTEGER)
+  const increment = integerIn(client.arg(3))
+  if (increment === undefined) return client.reply.error(NO_INTEGER)
   const hash = client.growing(client.arg(1), HASH)
   if (hash === undefined) return
-  const known = hash.get(client.arg(2))
-  const value = known === undefined ? 0 : integerIn(spanOf(known))
+  const current = hash.get(client.arg(2))
+  const value = current === undefined ? 0 : integerIn(spanOf(current))
   if (value === undefined) return client.reply.error('ERR hash value is not an integer')
-  const sum = sumOf(value, difference)
+  const sum = sumOf(value, increment)
   if (sum === undefined) return client.reply.error('ERR increment or decrement would overflow')
-  store(client, hash, `${sum}`)
+  setField(client, hash, `${sum}`)
   client.reply.integer(sum)
 }
 
 function hincrbyfloat(client: Client): undefined {
-  const difference = decimalIn(client.arg(3))
-  if (difference === undefined) return client.reply.error('ERR value is not a valid float')
-  if (!Number.isFinite(difference)) return client.reply.error('ERR value is NaN or Infinity')
+  const increment = decimalIn(client.arg(3))
+  if (increment === undefined) return client.reply.error('ERR value is not a valid float')
+  if (!Number.isFinite(increment)) return client.reply.error('ERR value is NaN or Infinity')
   const hash = client.growing(client.arg(1), HASH)
   if (hash === undefined) return
-  const known = hash.get(client.arg(2))
-  const value = known === undefined ? 0 : decimalIn(spanOf(known))
+  const current = hash.get(client.arg(2))
+  const value = current === undefined ? 0 : decimalIn(spanOf(current))
   if (value === undefined) return client.reply.error('ERR hash value is not a float')
-  const sum = value + difference
+  const sum = value + increment
   if (!Number.isFinite(sum)) {
     return client.reply.error('ERR increment would produce NaN or Infinity')
   }
-  store(client, hash, decimalText(sum))
+  setField(client, hash, decimalText(sum))
   client.reply.text(decimalText(sum))
 }
 
-/** Gives the field that the request names another value. */
-function store(client: Client, hash: Collection, value: string): void {
+/** Sets the field that the request names to `value`. */
+function setField(client: Client, hash: Collection, value: string): void {
   hash.set(client.arg(2), spanOf(new TextEncoder().encode(value)))
 }
 
 function hscan(client: Client): undefined {
-  read(client, (hash) => {
+  withHash(client, (hash) => {
     let hasValues = true
     for (let at = 3; at < client.count; at++) {
       if (textOf(client.arg(at)).toLowerCase() === 'novalues') hasValues = false
@@ -157,9 +170,9 @@ function hscan(client: Client): undefined {
       end: hash.count,
       width: hasValues ? 2 : 1,
       nameOf: (item) => item,
-      send: (item, place) => {
+      send: (item, index) => {
         client.reply.bulk(item)
-        if (hasValues) client.reply.bulkOrNull(hash.valueAt(place))
+        if (hasValues) client.reply.bulkOrNull(hash.valueAt(index))
       },
     })
   })
@@ -169,16 +182,16 @@ function hrandfield(client: Client): undefined {
   const { reply } = client
   const hasValues = client.count === 4 && textOf(client.arg(3)).toLowerCase() === 'withvalues'
   if (client.count > 3 && !hasValues) return reply.error(SYNTAX)
-  read(client, (hash) => {
-    // RESP3 has a pair for each field.
+  withHash(client, (hash) => {
+    // RESP3 wraps each field and its value in a pair.
     const isPaired = hasValues && reply.version === 3
     replyRandom(client, {
       count: hash.count,
       width: hasValues && !isPaired ? 2 : 1,
-      send: (place) => {
+      send: (index) => {
         if (isPaired) reply.array(2)
-        reply.bulkOrNull(hash.keyAt(place))
-        if (hasValues) reply.bulkOrNull(hash.valueAt(place))
+        reply.bulkOrNull(hash.keyAt(index))
+        if (hasValues) reply.bulkOrNull(hash.valueAt(index))
       },
     })
   })

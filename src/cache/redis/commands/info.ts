@@ -12,7 +12,7 @@ export const INFO_COMMANDS: Commands = {
     arity: -1,
     isForScripts: true,
     isLocal: true,
-    // Health checks ask for `server` alone, and should not wait for another node.
+    // Health checks request only `server`, and should not wait for another node.
     peerRequest: (client) =>
       sectionsOf(client).join() === 'Server' ? undefined : ['aether.status', client.space],
     run: info,
@@ -27,10 +27,10 @@ export const INFO_COMMANDS: Commands = {
   },
 }
 
-/** The connections that a process takes, as many as Redis does. */
+/** Maximum number of connections per process, the same as in Redis. */
 export const CONNECTIONS_MAX = 10_000
 
-/** What one process contributes. */
+/** One process's share of the INFO data. */
 type Status = {
   readonly connected: number
   readonly blocked: number
@@ -39,7 +39,7 @@ type Status = {
   readonly connections: number
   readonly commands: number
   readonly memory: { readonly used: number; readonly peak: number; readonly max: number }
-  /** The databases that this process leads. */
+  /** The databases for which this process is the primary. */
   readonly databases: readonly Database[]
 }
 
@@ -55,7 +55,9 @@ function statusOf(service: ServerState<Client>, space: string): Status {
   const clients = service.clientsOf(space)
   const databases = DATABASES.flatMap((number) => {
     const cache = caches.find(`${space}/${number}`)
-    if (cache === undefined || (places?.placeOf(cache.name) ?? 'here') !== 'here') return []
+    if (cache === undefined) return []
+    const location = places?.placeOf(cache.name) ?? 'here'
+    if (location !== 'here') return []
     const { count: expires, averageMs } = cache.engine.expiries
     const averageTtlMs = Math.max(0, Math.round(averageMs - caches.nowMs))
     const keys = cache.engine.count
@@ -72,16 +74,16 @@ function statusOf(service: ServerState<Client>, space: string): Status {
   }
 }
 
-/** The statuses of all processes, this one first. */
-type All = readonly [Status, ...Status[]]
+/** The statuses of all processes, beginning with this process. */
+type Statuses = readonly [Status, ...Status[]]
 
 type Fields = Readonly<Record<string, string | number | undefined>>
 
-const SECTIONS: Readonly<Record<string, (client: Client, all: All) => Fields>> = {
+const SECTIONS: Readonly<Record<string, (client: Client, statuses: Statuses) => Fields>> = {
   Server: ({ service, nowMs }) => ({
     redis_version: service.redisVersion,
     redis_mode: 'standalone',
-    // Redisson reads numbers in messages of scripts as this system writes them.
+    // Redisson uses the OS name to decode binary numbers in messages that scripts publish.
     os: 'Linux',
     arch_bits: 64,
     process_id: service.process?.id,
@@ -91,13 +93,13 @@ const SECTIONS: Readonly<Record<string, (client: Client, all: All) => Fields>> =
     uptime_in_seconds: Math.floor((nowMs - service.startMs) / 1_000),
     uptime_in_days: Math.floor((nowMs - service.startMs) / 86_400_000),
   }),
-  Clients: (_, all) => ({
-    connected_clients: sumOf(all, 'connected'),
+  Clients: (_, statuses) => ({
+    connected_clients: sumOf(statuses, 'connected'),
     maxclients: CONNECTIONS_MAX,
-    blocked_clients: sumOf(all, 'blocked'),
+    blocked_clients: sumOf(statuses, 'blocked'),
   }),
-  Memory: (client, all) => {
-    const { memory } = all.find(({ databases }) => databases.length > 0) ?? all[0]
+  Memory: (client, statuses) => {
+    const { memory } = statuses.find(({ databases }) => databases.length > 0) ?? statuses[0]
     return {
       ...sizeFields('used_memory', memory.used),
       ...sizeFields('used_memory_rss', client.service.process?.usage().rssBytes),
@@ -111,20 +113,20 @@ const SECTIONS: Readonly<Record<string, (client: Client, all: All) => Fields>> =
     rdb_bgsave_in_progress: 0,
     aof_enabled: settingsOf(client).engine === 'persistent' ? 1 : 0,
   }),
-  Stats: (_, all) => {
-    const databases = all.flatMap((status) => status.databases)
+  Stats: (_, statuses) => {
+    const databases = statuses.flatMap((status) => status.databases)
     return {
-      total_connections_received: sumOf(all, 'connections'),
-      total_commands_processed: sumOf(all, 'commands'),
+      total_connections_received: sumOf(statuses, 'connections'),
+      total_commands_processed: sumOf(statuses, 'commands'),
       expired_keys: sumOf(databases, 'expirations'),
       evicted_keys: sumOf(databases, 'evictions'),
       keyspace_hits: sumOf(databases, 'hits'),
       keyspace_misses: sumOf(databases, 'misses'),
-      pubsub_channels: sumOf(all, 'channels'),
-      pubsub_patterns: sumOf(all, 'patterns'),
+      pubsub_channels: sumOf(statuses, 'channels'),
+      pubsub_patterns: sumOf(statuses, 'patterns'),
     }
   },
-  // Our replicas are none that a client could connect to or read from.
+  // Replicas are not listed, because clients cannot connect to them or read from them.
   Replication: () => ({ role: 'master', connected_slaves: 0 }),
   CPU: ({ service }) => {
     const usage = service.process?.usage()
@@ -134,30 +136,30 @@ const SECTIONS: Readonly<Record<string, (client: Client, all: All) => Fields>> =
     }
   },
   Cluster: () => ({ cluster_enabled: 0 }),
-  Keyspace: (_, all) => {
-    const used = all.flatMap(({ databases }) => databases.filter(({ keys }) => keys > 0))
+  Keyspace: (_, statuses) => {
+    const used = statuses.flatMap(({ databases }) => databases.filter(({ keys }) => keys > 0))
     const lines = used
       .sort((a, b) => a.number - b.number)
-      .map((it) => [
-        `db${it.number}`,
-        `keys=${it.keys},expires=${it.expires},avg_ttl=${it.averageTtlMs}`,
+      .map((db) => [
+        `db${db.number}`,
+        `keys=${db.keys},expires=${db.expires},avg_ttl=${db.averageTtlMs}`,
       ])
     return Object.fromEntries(lines)
   },
 }
 
-/** The sections that the request asks for. */
+/** Returns the names of the requested sections. */
 function sectionsOf({ args, count }: Client): readonly string[] {
-  const wanted = args.slice(1, count).map((arg) => textOf(arg).toLowerCase())
-  const isAll = count === 1 || wanted.some((name) => /^(all|everything|default)$/.test(name))
-  return Object.keys(SECTIONS).filter((name) => isAll || wanted.includes(name.toLowerCase()))
+  const requested = args.slice(1, count).map((arg) => textOf(arg).toLowerCase())
+  const isAll = count === 1 || requested.some((name) => /^(all|everything|default)$/.test(name))
+  return Object.keys(SECTIONS).filter((name) => isAll || requested.includes(name.toLowerCase()))
 }
 
 function info(client: Client): undefined {
   const others = (client.peerAnswers ?? []).map((text): Status => JSON.parse(text))
-  const all: All = [statusOf(client.service, client.space), ...others]
+  const statuses: Statuses = [statusOf(client.service, client.space), ...others]
   const texts = sectionsOf(client).map((name) => {
-    const fields = Object.entries(SECTIONS[name]?.(client, all) ?? {})
+    const fields = Object.entries(SECTIONS[name]?.(client, statuses) ?? {})
     const lines = fields.flatMap(([field, value]) =>
       value === undefined ? [] : `${field}:${value}`,
     )
@@ -166,11 +168,11 @@ function info(client: Client): undefined {
   client.reply.text(texts.join('\r\n'))
 }
 
-function sumOf<Key extends string>(all: readonly Record<Key, number>[], key: Key): number {
-  return all.reduce((sum, it) => sum + it[key], 0)
+function sumOf<Key extends string>(records: readonly Record<Key, number>[], key: Key): number {
+  return records.reduce((sum, record) => sum + record[key], 0)
 }
 
-/** In bytes, and as Redis writes it for people: `1.50M`. */
+/** Returns two fields for a size: in bytes, and in Redis's human-readable form, such as `1.50M`. */
 function sizeFields(name: string, bytes: number | undefined): Fields {
   if (bytes === undefined) return {}
   const power = Math.min(3, Math.floor(Math.log2(Math.max(1, bytes)) / 10))
@@ -178,12 +180,12 @@ function sizeFields(name: string, bytes: number | undefined): Fields {
   return { [name]: bytes, [`${name}_human`]: `${amount}${'BKMG'[power]}` }
 }
 
-/** The settings of the chosen database, whichever node leads it. */
+/** Returns the settings of the selected database, even if another node is its primary. */
 export function settingsOf({ service, space, database }: Client): CacheSettings {
   return service.caches.registry.settingsOf(`${space}/${database}`)
 }
 
-/** The eviction policy by its Redis name. Job queues check it. */
+/** Returns the Redis name of the eviction policy. Job queues check it. */
 export function policyOf({ eviction }: CacheSettings): string {
   return eviction === 'none' ? 'noeviction' : `allkeys-${eviction}`
 }

@@ -16,11 +16,11 @@ const TWO_KEYS = [1, 2, 1] as const
 export const KEY_COMMANDS: Commands = {
   del: { arity: -2, keys: KEYS, isWrite: true, run: del },
   unlink: { arity: -2, keys: KEYS, isWrite: true, run: del },
-  exists: { arity: -2, keys: KEYS, run: (client) => countFound(client, () => {}) },
+  exists: { arity: -2, keys: KEYS, run: (client) => replyExistingCount(client, () => {}) },
   touch: {
     arity: -2,
     keys: KEYS,
-    run: (client) => countFound(client, (key) => client.cache.engine.find(key)),
+    run: (client) => replyExistingCount(client, (key) => client.cache.engine.find(key)),
   },
   type: {
     arity: 2,
@@ -28,18 +28,33 @@ export const KEY_COMMANDS: Commands = {
     run: (client) => {
       const { engine } = client.cache
       const entry = engine.peek(client.arg(1))
-      client.reply.status(entry === 0 ? 'none' : (TYPES[engine.kindOf(entry)] as string))
+      client.reply.status(entry === 0 ? 'none' : (TYPE_NAMES[engine.kindOf(entry)] as string))
     },
   },
-  expire: { arity: -3, keys: KEY, isWrite: true, run: (it) => expire(it, 'expire', 1_000, false) },
-  pexpire: { arity: -3, keys: KEY, isWrite: true, run: (it) => expire(it, 'pexpire', 1, false) },
+  expire: {
+    arity: -3,
+    keys: KEY,
+    isWrite: true,
+    run: (client) => expire(client, 'expire', 1_000, false),
+  },
+  pexpire: {
+    arity: -3,
+    keys: KEY,
+    isWrite: true,
+    run: (client) => expire(client, 'pexpire', 1, false),
+  },
   expireat: {
     arity: -3,
     keys: KEY,
     isWrite: true,
     run: (client) => expire(client, 'expireat', 1_000, true),
   },
-  pexpireat: { arity: -3, keys: KEY, isWrite: true, run: (it) => expire(it, 'pexpireat', 1, true) },
+  pexpireat: {
+    arity: -3,
+    keys: KEY,
+    isWrite: true,
+    run: (client) => expire(client, 'pexpireat', 1, true),
+  },
   persist: {
     arity: 2,
     keys: KEY,
@@ -47,9 +62,9 @@ export const KEY_COMMANDS: Commands = {
     run: (client) => {
       const { engine } = client.cache
       const entry = engine.peek(client.arg(1))
-      const isDone = entry !== 0 && engine.expiryOf(entry) !== NEVER
-      if (isDone) client.cache.expire(client.arg(1), entry, NEVER)
-      client.reply.isTrue(isDone)
+      const hasExpiry = entry !== 0 && engine.expiryOf(entry) !== NEVER
+      if (hasExpiry) client.cache.expire(client.arg(1), entry, NEVER)
+      client.reply.isTrue(hasExpiry)
     },
   },
   ttl: { arity: 2, keys: KEY, run: (client) => replyExpiry(client, 1_000, client.nowMs) },
@@ -89,7 +104,7 @@ export const KEY_COMMANDS: Commands = {
   flushall: { arity: -1, isForScripts: true, isWrite: true, isForAll: true, run: flushAll },
 }
 
-const TYPES: Readonly<Record<number, string>> = {
+const TYPE_NAMES: Readonly<Record<number, string>> = {
   [STRING]: 'string',
   [HASH]: 'hash',
   [LIST]: 'list',
@@ -98,20 +113,23 @@ const TYPES: Readonly<Record<number, string>> = {
   [STREAM]: 'stream',
 }
 
-function countFound(client: Client, found: (key: Span, entry: Entry) => unknown): undefined {
+function replyExistingCount(
+  client: Client,
+  onFound: (key: Span, entry: Entry) => unknown,
+): undefined {
   let count = 0
   for (let at = 1; at < client.count; at++) {
     const key = client.arg(at)
     const entry = client.cache.engine.peek(key)
     if (entry === 0) continue
-    found(key, entry)
+    onFound(key, entry)
     count++
   }
   client.reply.integer(count)
 }
 
 function del(client: Client): undefined {
-  countFound(client, (key, entry) => client.cache.delete(key, entry))
+  replyExistingCount(client, (key, entry) => client.cache.delete(key, entry))
 }
 
 function expire(client: Client, name: string, unitMs: number, isAbsolute: boolean): undefined {
@@ -131,25 +149,25 @@ function expire(client: Client, name: string, unitMs: number, isAbsolute: boolea
     options.add(option.toLowerCase())
   }
   if (options.has('nx') && options.size > 1) {
-    const fault = 'ERR NX and XX, GT or LT options at the same time are not compatible'
-    return client.reply.error(fault)
+    const message = 'ERR NX and XX, GT or LT options at the same time are not compatible'
+    return client.reply.error(message)
   }
   if (options.has('gt') && options.has('lt')) {
     return client.reply.error('ERR GT and LT options at the same time are not compatible')
   }
   const key = client.arg(1)
   const entry = client.cache.engine.peek(key)
-  const isWanted = entry !== 0 && mayExpire(client.cache.engine.expiryOf(entry), timeMs, options)
-  if (isWanted) {
+  const shouldApply = entry !== 0 && mayExpire(client.cache.engine.expiryOf(entry), timeMs, options)
+  if (shouldApply) {
     if (timeMs <= client.nowMs) client.cache.delete(key, entry)
     else client.cache.expire(key, entry, timeMs)
   }
-  client.reply.isTrue(isWanted)
+  client.reply.isTrue(shouldApply)
 }
 
 const EXPIRE_OPTIONS = new Set(['nx', 'xx', 'gt', 'lt'])
 
-/** An entry without an expiry lives longest. */
+/** Reports whether NX, XX, GT and LT allow the new expiry. No expiry counts as an infinite TTL. */
 function mayExpire(current: number, next: number, options: ReadonlySet<string>): boolean {
   if (options.has('nx') && current !== NEVER) return false
   if (options.has('xx') && current === NEVER) return false
@@ -157,7 +175,10 @@ function mayExpire(current: number, next: number, options: ReadonlySet<string>):
   return !options.has('lt') || current === NEVER || next < current
 }
 
-/** Until it expires, after `sinceMs`. */
+/**
+ * Replies with the key's expiry relative to `sinceMs`, rounded to `unitMs`. The reply is -1 if the
+ * key does not expire, and -2 if it is missing.
+ */
 function replyExpiry(client: Client, unitMs: number, sinceMs: number): undefined {
   const { engine } = client.cache
   const entry = engine.peek(client.arg(1))
@@ -167,22 +188,24 @@ function replyExpiry(client: Client, unitMs: number, sinceMs: number): undefined
   else client.reply.integer(Math.floor((expiryMs - sinceMs + unitMs / 2) / unitMs))
 }
 
-/** False, and answered, when that fails. */
+/** Renames the request's key. Replies with an error and returns false on failure. */
 function rename(client: Client): boolean {
   const { cache } = client
   const entry = cache.engine.peek(client.arg(1))
-  if (entry === 0) client.reply.error(NO_KEY)
-  else if (cache.rename(client.arg(1), entry, client.arg(2))) return true
-  else
-    client.reply.limitError(`ERR not enough memory in the cache '${cache.name}' to rename the key`)
+  if (entry === 0) {
+    client.reply.error(NO_KEY)
+    return false
+  }
+  if (cache.rename(client.arg(1), entry, client.arg(2))) return true
+  client.reply.limitError(`ERR not enough memory in the cache '${cache.name}' to rename the key`)
   return false
 }
 
-/** False, and answered, when there is no room for the copy. */
-function copy(client: Client, key: Span, target: NamedCache, next: Span): boolean {
-  // The copy may find no room after it has replaced an entry.
-  if (target.engine.peek(next) !== 0) client.service.beginUndoable()
-  if (copyEntry(client.cache, key, target, next)) return true
+/** Copies an entry. Replies with an error and returns false if the target has no room for it. */
+function copy(client: Client, key: Span, target: NamedCache, targetKey: Span): boolean {
+  // The copy may run out of memory after it has replaced an entry, which must then be restored.
+  if (target.engine.peek(targetKey) !== 0) client.service.beginUndoable()
+  if (copyEntry(client.cache, key, target, targetKey)) return true
   target.failForMemory()
   client.reply.limitError(`OOM not enough memory in the cache '${target.name}' to copy the key`)
   return false
@@ -197,30 +220,30 @@ function copyTo(client: Client): undefined {
     else if (option === 'db' && at + 1 < client.count) database = client.arg(++at)
     else return client.reply.error(SYNTAX)
   }
-  const target = targetIn(client, database)
+  const target = targetDatabase(client, database)
   if (target === undefined) return
   const [from, to] = [client.arg(1), client.arg(2)]
   if (target === client.cache && textOf(from) === textOf(to)) {
-    return client.reply.error(SAME)
+    return client.reply.error(SAME_OBJECT)
   }
-  const isPossible = client.cache.engine.peek(from) !== 0
+  const sourceExists = client.cache.engine.peek(from) !== 0
   const isFree = isReplacing || target.engine.peek(to) === 0
-  if (!isPossible || !isFree) return client.reply.isTrue(false)
+  if (!sourceExists || !isFree) return client.reply.isTrue(false)
   if (!copy(client, from, target, to)) return
   target.notify('copy_to', to)
   client.reply.isTrue(true)
 }
 
 function move(client: Client): undefined {
-  const target = targetIn(client, client.arg(2))
+  const target = targetDatabase(client, client.arg(2))
   if (target === undefined) return
-  if (target === client.cache) return client.reply.error(SAME)
+  if (target === client.cache) return client.reply.error(SAME_OBJECT)
   const key = client.arg(1)
   const { cache } = client
   const entry = cache.engine.peek(key)
   if (entry === 0 || target.engine.peek(key) !== 0) return client.reply.isTrue(false)
   if (!copy(client, key, target, key)) return
-  // Making room for it may have moved or evicted the old one.
+  // Look the source up again: making room for the copy may have moved or evicted it.
   const old = cache.engine.peek(key)
   if (old !== 0) cache.remove(key, old)
   cache.notify('move_from', key)
@@ -229,24 +252,24 @@ function move(client: Client): undefined {
 }
 
 /**
- * Where an entry goes: the chosen database if none is given. Undefined, and answered, when it
- * cannot go there.
+ * Returns the target database of COPY or MOVE, by default the selected database. Replies with an
+ * error and returns undefined if the database is invalid or on another node.
  */
-function targetIn(client: Client, number: Span | undefined): NamedCache | undefined {
+function targetDatabase(client: Client, number: Span | undefined): NamedCache | undefined {
   if (number === undefined) return client.cache
   const database = textOf(number)
   const target = client.cacheOf(database)
-  if (integerIn(number) === undefined) client.reply.error(NO_INTEGER)
-  else if (!client.mayChoose(database)) client.reply.error('ERR DB index is out of range')
-  else if (target === undefined) {
-    client.reply.error(
+  if (integerIn(number) === undefined) return client.reply.error(NO_INTEGER)
+  if (!client.mayChoose(database)) return client.reply.error('ERR DB index is out of range')
+  if (target === undefined) {
+    return client.reply.error(
       `ERR database ${database} is on another node: read the entry, then write it to that database`,
     )
-  } else return target
-  return undefined
+  }
+  return target
 }
 
-const SAME = 'ERR source and destination objects are the same'
+const SAME_OBJECT = 'ERR source and destination objects are the same'
 
 function keys(client: Client): undefined {
   const { engine } = client.cache
@@ -266,7 +289,7 @@ function keys(client: Client): undefined {
 function scan(client: Client): undefined {
   const start = integerIn(client.arg(1))
   if (start === undefined || start < 0) return client.reply.error('ERR invalid cursor')
-  let count = SCAN_COUNT
+  let count = DEFAULT_SCAN_COUNT
   let matches = (_key: Uint8Array) => true
   let type: string | undefined
   for (let at = 2; at < client.count; at += 2) {
@@ -291,8 +314,8 @@ function scan(client: Client): undefined {
     cursor = engine.scan(cursor, (entry) => {
       seen++
       const key = engine.keyOf(entry)
-      const isWanted = type === undefined || TYPES[engine.kindOf(entry)] === type
-      if (isWanted && matches(key)) found.push(key)
+      const matchesType = type === undefined || TYPE_NAMES[engine.kindOf(entry)] === type
+      if (matchesType && matches(key)) found.push(key)
     })
   } while (cursor !== 0 && seen < count && steps++ < SCAN_STEPS_MAX)
   client.reply.array(2)
@@ -301,8 +324,11 @@ function scan(client: Client): undefined {
   for (const key of found) client.reply.bulk(key)
 }
 
-const SCAN_COUNT = 10
-/** Some 100 µs: between the entries of this cache there may be many of others. */
+const DEFAULT_SCAN_COUNT = 10
+/**
+ * Limits one SCAN to about 100 µs. Many entries of other caches may lie between this cache's
+ * entries.
+ */
 const SCAN_STEPS_MAX = 10_000
 
 function randomKey(client: Client): undefined {
@@ -310,7 +336,7 @@ function randomKey(client: Client): undefined {
   if (engine.count === 0) return client.reply.null()
   let cursor = client.service.random()
   let found: Uint8Array | undefined
-  // Twice, since it may begin behind the last one.
+  // Allow a second pass, since the random cursor may start after the last entry.
   for (let rounds = 0; found === undefined && rounds < 2; ) {
     cursor = engine.scan(cursor, (entry) => {
       found ??= engine.keyOf(entry)
@@ -322,13 +348,13 @@ function randomKey(client: Client): undefined {
 }
 
 function flush(client: Client): undefined {
-  if (!isFlushOption(client)) return client.reply.error(SYNTAX)
+  if (!hasValidFlushOptions(client)) return client.reply.error(SYNTAX)
   client.cache.clear()
   client.reply.ready(OK)
 }
 
 function flushAll(client: Client): undefined {
-  if (!isFlushOption(client)) return client.reply.error(SYNTAX)
+  if (!hasValidFlushOptions(client)) return client.reply.error(SYNTAX)
   const caches = client.allDatabases()
   if (caches === undefined) {
     return client.reply.error('TRYAGAIN some databases are not served by this node at the moment')
@@ -337,7 +363,7 @@ function flushAll(client: Client): undefined {
   client.reply.ready(OK)
 }
 
-function isFlushOption(client: Client): boolean {
+function hasValidFlushOptions(client: Client): boolean {
   if (client.count === 1) return true
   return client.count === 2 && /^(a?sync)$/i.test(textOf(client.arg(1)))
 }

@@ -10,15 +10,15 @@ export const LCS_COMMANDS: Commands = {
 }
 
 type Options = {
-  isLength: boolean
-  hasPlaces: boolean
-  hasLengths: boolean
-  shortest: number
+  isLengthOnly: boolean
+  withIndexes: boolean
+  withMatchLengths: boolean
+  minMatchLength: number
 }
 
 function lcs(client: Client): undefined {
   const { reply } = client
-  const options = optionsIn(client)
+  const options = parseOptions(client)
   if (typeof options === 'string') return reply.error(options)
   const [a, b] = [stringAt(client, 1), stringAt(client, 2)]
   if (a === undefined || b === undefined) {
@@ -31,8 +31,8 @@ function lcs(client: Client): undefined {
   }
   const matches = matchesOf(a, b)
   const length = matches.reduce((sum, { size }) => sum + size, 0)
-  if (options.isLength) return reply.integer(length)
-  if (options.hasPlaces) return replyMatches(client, matches, length, options)
+  if (options.isLengthOnly) return reply.integer(length)
+  if (options.withIndexes) return replyMatches(client, matches, length, options)
   const common = new Uint8Array(length)
   let end = length
   for (const { a: start, size } of matches) {
@@ -42,53 +42,60 @@ function lcs(client: Client): undefined {
   reply.bulk(common)
 }
 
-/** As many pairs of bytes as Redis compares. */
+/** Maximum product of the two string lengths, as in Redis. */
 const PAIRS_MAX = 2 ** 27
 
-/** Undefined when it is something else. */
-function stringAt(client: Client, arg: number): Uint8Array | undefined {
+/** Returns the string whose key is argument `keyIndex`, or undefined if it has another type. */
+function stringAt(client: Client, keyIndex: number): Uint8Array | undefined {
   const { engine } = client.cache
-  const entry = engine.find(client.arg(arg))
+  const entry = engine.find(client.arg(keyIndex))
   if (entry === 0) return new Uint8Array(0)
   return engine.kindOf(entry) === STRING ? client.valueOf(entry) : undefined
 }
 
-/** The options, or why they are none. */
-function optionsIn(client: Client): Options | string {
-  const options = { isLength: false, hasPlaces: false, hasLengths: false, shortest: 0 }
+/** Parses the options of LCS. Returns them or an error. */
+function parseOptions(client: Client): Options | string {
+  const options = {
+    isLengthOnly: false,
+    withIndexes: false,
+    withMatchLengths: false,
+    minMatchLength: 0,
+  }
   for (let at = 3; at < client.count; at++) {
     const word = textOf(client.arg(at)).toLowerCase()
-    if (word === 'len') options.isLength = true
-    else if (word === 'idx') options.hasPlaces = true
-    else if (word === 'withmatchlen') options.hasLengths = true
+    if (word === 'len') options.isLengthOnly = true
+    else if (word === 'idx') options.withIndexes = true
+    else if (word === 'withmatchlen') options.withMatchLengths = true
     else if (word === 'minmatchlen' && at + 1 < client.count) {
-      const shortest = integerIn(client.arg(++at))
-      if (shortest === undefined) return NO_INTEGER
-      options.shortest = Number(shortest)
+      const minMatchLength = integerIn(client.arg(++at))
+      if (minMatchLength === undefined) return NO_INTEGER
+      options.minMatchLength = Number(minMatchLength)
     } else return SYNTAX
   }
-  if (!options.isLength || !options.hasPlaces) return options
-  return 'ERR If you want both the length and indexes, please just use IDX.'
+  if (options.isLengthOnly && options.withIndexes) {
+    return 'ERR If you want both the length and indexes, please just use IDX.'
+  }
+  return options
 }
 
 function replyMatches(
   { reply }: Client,
   matches: readonly Match[],
   length: number,
-  { shortest, hasLengths }: Options,
+  { minMatchLength, withMatchLengths }: Options,
 ): undefined {
-  const shown = matches.filter(({ size }) => size >= shortest)
+  const shown = matches.filter(({ size }) => size >= minMatchLength)
   reply.map(2)
   reply.text('matches')
   reply.array(shown.length)
   for (const { a, b, size } of shown) {
-    reply.array(hasLengths ? 3 : 2)
+    reply.array(withMatchLengths ? 3 : 2)
     for (const start of [a, b]) {
       reply.array(2)
       reply.integer(start)
       reply.integer(start + size - 1)
     }
-    if (hasLengths) reply.integer(size)
+    if (withMatchLengths) reply.integer(size)
   }
   reply.text('len')
   reply.integer(length)

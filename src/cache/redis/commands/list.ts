@@ -13,11 +13,15 @@ const KEY = [1, 1, 1] as const
 export const LIST_COMMANDS: Commands = {
   lpush: { arity: -3, keys: KEY, isWrite: true, run: (client) => push(client, 'left') },
   rpush: { arity: -3, keys: KEY, isWrite: true, run: (client) => push(client, 'right') },
-  lpushx: { arity: -3, keys: KEY, isWrite: true, run: (it) => pushToExisting(it, 'left') },
-  rpushx: { arity: -3, keys: KEY, isWrite: true, run: (it) => pushToExisting(it, 'right') },
+  lpushx: { arity: -3, keys: KEY, isWrite: true, run: (client) => pushToExisting(client, 'left') },
+  rpushx: { arity: -3, keys: KEY, isWrite: true, run: (client) => pushToExisting(client, 'right') },
   lpop: { arity: -2, keys: KEY, isWrite: true, run: (client) => pop(client, 'left') },
   rpop: { arity: -2, keys: KEY, isWrite: true, run: (client) => pop(client, 'right') },
-  llen: { arity: 2, keys: KEY, run: (it) => read(it, (list) => it.reply.integer(list.count)) },
+  llen: {
+    arity: 2,
+    keys: KEY,
+    run: (client) => withList(client, (list) => client.reply.integer(list.count)),
+  },
   lindex: { arity: 3, keys: KEY, run: lindex },
   lrange: { arity: 4, keys: KEY, run: lrange },
   lset: { arity: 4, keys: KEY, isWrite: true, run: lset },
@@ -28,9 +32,9 @@ export const LIST_COMMANDS: Commands = {
   ...MOVING_COMMANDS,
 }
 
-function read(client: Client, answer: (list: List) => undefined): undefined {
+function withList(client: Client, handle: (list: List) => undefined): undefined {
   const items = client.collection(client.arg(1), LIST)
-  if (items !== undefined) answer(new List(items))
+  if (items !== undefined) handle(new List(items))
 }
 
 function push(client: Client, end: End): undefined {
@@ -55,54 +59,58 @@ function pop(client: Client, end: End): undefined {
   if (wanted === undefined || wanted < 0) {
     return client.reply.error('ERR value is out of range, must be positive')
   }
-  read(client, (list) => {
+  withList(client, (list) => {
     if (client.count === 2) return client.reply.bulkOrNull(list.pop(end))
     if (list.count === 0) return client.reply.nullArray()
     popSome(client, list, end, Number(wanted))
   })
 }
 
-/** Counted from the end when it is negative. */
-function placeOf(given: number | bigint, count: number): number {
+/** Converts a Redis index, which counts from the end if negative, to a zero-based index. */
+function resolveIndex(given: number | bigint, count: number): number {
   return Number(given) < 0 ? Number(given) + count : Number(given)
 }
 
 function lindex(client: Client): undefined {
   const given = integerIn(client.arg(2))
   if (given === undefined) return client.reply.error(NO_INTEGER)
-  read(client, (list) => client.reply.bulkOrNull(list.at(placeOf(given, list.count))))
+  withList(client, (list) => client.reply.bulkOrNull(list.at(resolveIndex(given, list.count))))
 }
 
-/** The elements between two places, both included. Undefined, and answered, when these are none. */
-function rangeIn(client: Client): ((count: number) => readonly [number, number]) | undefined {
+/**
+ * Parses the inclusive `start` and `stop` arguments. Returns a function that maps a list length to
+ * a half-open index range. Replies with an error and returns undefined if they are malformed.
+ */
+function parseRange(client: Client): ((count: number) => readonly [number, number]) | undefined {
   const [first, last] = [integerIn(client.arg(2)), integerIn(client.arg(3))]
   if (first === undefined || last === undefined) {
     client.reply.error(NO_INTEGER)
     return undefined
   }
   return (count) => {
-    const start = Math.min(count, Math.max(0, placeOf(first, count)))
-    return [start, Math.max(start, Math.min(count, placeOf(last, count) + 1))]
+    const start = Math.min(count, Math.max(0, resolveIndex(first, count)))
+    const end = Math.min(count, resolveIndex(last, count) + 1)
+    return [start, Math.max(start, end)]
   }
 }
 
 function lrange(client: Client): undefined {
-  const range = rangeIn(client)
+  const range = parseRange(client)
   if (range === undefined) return
-  read(client, (list) => {
+  withList(client, (list) => {
     const [start, end] = range(list.count)
     client.reply.array(end - start)
-    for (let place = start; place < end; place++) client.reply.bulkOrNull(list.at(place))
+    for (let index = start; index < end; index++) client.reply.bulkOrNull(list.at(index))
   })
 }
 
 function ltrim(client: Client): undefined {
-  const range = rangeIn(client)
+  const range = parseRange(client)
   if (range === undefined) return
-  read(client, (list) => {
+  withList(client, (list) => {
     const [start, end] = range(list.count)
-    for (let left = list.count - end; left > 0; left--) list.remove(list.count - 1)
-    for (let left = start; left > 0; left--) list.remove(0)
+    for (let remaining = list.count - end; remaining > 0; remaining--) list.remove(list.count - 1)
+    for (let remaining = start; remaining > 0; remaining--) list.remove(0)
     client.reply.ready(OK)
   })
 }
@@ -113,17 +121,17 @@ function lset(client: Client): undefined {
   const items = client.growing(client.arg(1), LIST)
   if (items === undefined) return
   const list = new List(items)
-  const place = placeOf(given, list.count)
+  const index = resolveIndex(given, list.count)
   if (list.count === 0) return client.reply.error(NO_KEY)
-  if (list.at(place) === undefined) return client.reply.error('ERR index out of range')
-  list.set(place, client.arg(3))
+  if (list.at(index) === undefined) return client.reply.error('ERR index out of range')
+  list.set(index, client.arg(3))
   client.reply.ready(OK)
 }
 
-/** The place of an element from `start` on, in steps of 1 or -1; -1 without one. */
+/** Returns the index of `element`, searching from `start` in the direction of `step`, or -1. */
 function find(list: List, element: Span, start = 0, step: 1 | -1 = 1): number {
-  for (let place = start; place >= 0 && place < list.count; place += step) {
-    if (areSame(spanOf(list.at(place) as Uint8Array), element)) return place
+  for (let index = start; index >= 0 && index < list.count; index += step) {
+    if (areSame(spanOf(list.at(index) as Uint8Array), element)) return index
   }
   return -1
 }
@@ -135,34 +143,37 @@ function linsert(client: Client): undefined {
   if (items === undefined) return
   const list = new List(items)
   if (list.count === 0) return client.reply.integer(0)
-  const place = find(list, client.arg(3))
-  if (place < 0) return client.reply.integer(-1)
-  list.insert(side === 'before' ? place : place + 1, client.arg(4))
+  const index = find(list, client.arg(3))
+  if (index < 0) return client.reply.integer(-1)
+  list.insert(side === 'before' ? index : index + 1, client.arg(4))
   client.reply.integer(list.count)
 }
 
 function lrem(client: Client): undefined {
   const given = integerIn(client.arg(2))
   if (given === undefined) return client.reply.error(NO_INTEGER)
-  read(client, (list) => {
-    const most = given === 0 ? list.count : Math.abs(Number(given))
+  withList(client, (list) => {
+    const limit = given === 0 ? list.count : Math.abs(Number(given))
     const step = given < 0 ? -1 : 1
     let removed = 0
-    let place = step === 1 ? 0 : list.count - 1
-    while (removed < most) {
-      place = find(list, client.arg(3), place, step)
-      if (place < 0) break
-      list.remove(place)
+    let index = step === 1 ? 0 : list.count - 1
+    while (removed < limit) {
+      index = find(list, client.arg(3), index, step)
+      if (index < 0) break
+      list.remove(index)
       removed++
-      if (step === -1) place--
+      if (step === -1) index--
     }
     client.reply.integer(removed)
   })
 }
 
-/** The options of LPOS, or why they are none. */
-function positionOptions(client: Client): { rank: number; count?: number; most: number } | string {
-  const options: { rank: number; count?: number; most: number } = { rank: 1, most: 0 }
+/** RANK, COUNT and MAXLEN. A `count` or `maxLength` of 0 means no limit. */
+type LposOptions = { rank: number; count?: number; maxLength: number }
+
+/** Parses the options of LPOS. Returns them or an error. */
+function parseLposOptions(client: Client): LposOptions | string {
+  const options: LposOptions = { rank: 1, maxLength: 0 }
   for (let at = 3; at < client.count; at += 2) {
     const name = textOf(client.arg(at)).toLowerCase()
     if (at + 1 === client.count) return SYNTAX
@@ -179,32 +190,33 @@ function positionOptions(client: Client): { rank: number; count?: number; most: 
       options.count = Number(value)
     } else if (name === 'maxlen') {
       if (value < 0) return "ERR MAXLEN can't be negative"
-      options.most = Number(value)
+      options.maxLength = Number(value)
     } else return SYNTAX
   }
   return options
 }
 
 function lpos(client: Client): undefined {
-  const options = positionOptions(client)
+  const options = parseLposOptions(client)
   if (typeof options === 'string') return client.reply.error(options)
-  const { rank, count, most } = options
-  read(client, (list) => {
+  const { rank, count, maxLength } = options
+  withList(client, (list) => {
     const step = rank < 0 ? -1 : 1
     const start = step === 1 ? 0 : list.count - 1
-    const isWithin = (place: number) => most === 0 || Math.abs(place - start) < most
+    const isWithin = (index: number) => maxLength === 0 || Math.abs(index - start) < maxLength
     const found: number[] = []
-    let skipped = Math.abs(rank) - 1
-    let place = find(list, client.arg(2), start, step)
-    while (place >= 0 && isWithin(place) && found.length < (count || list.count)) {
-      if (skipped > 0) skipped--
-      else found.push(place)
+    const matchesMax = count || list.count
+    let toSkip = Math.abs(rank) - 1
+    let index = find(list, client.arg(2), start, step)
+    while (index >= 0 && isWithin(index) && found.length < matchesMax) {
+      if (toSkip > 0) toSkip--
+      else found.push(index)
       if (count === undefined && found.length === 1) break
-      place = find(list, client.arg(2), place + step, step)
+      index = find(list, client.arg(2), index + step, step)
     }
     if (count !== undefined) {
       client.reply.array(found.length)
-      for (const each of found) client.reply.integer(each)
+      for (const match of found) client.reply.integer(match)
     } else if (found[0] === undefined) client.reply.null()
     else client.reply.integer(found[0])
   })

@@ -5,14 +5,15 @@ import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
 import { STRING, textIn } from '../values.ts'
 
-/** For `getOrSet` of slices: one of all who miss a value loads it. */
+/** Commands behind the slice API's `getOrSet`, which lets only one client load a missing value. */
 export const LOADING_COMMANDS: Commands = {
   /**
-   * `aether.claim tea <owner>` answers with the value; without one with 1 for the owner who is to
-   * load it, and with 0 while another one does. The owner asks again for as long as that takes.
+   * `aether.claim <key> <owner>` replies with the value if it exists. Otherwise it replies 1 if
+   * this owner should load the value, and 0 while another owner is loading it. The owner repeats
+   * the command to renew its claim until it has finished.
    */
   'aether.claim': { arity: 3, keys: [1, 1, 1], isWrite: true, run: claim },
-  /** `aether.loaded tea <owner> <value> px 5000` ends a claim, with the value if there is one. */
+  /** `aether.loaded <key> <owner> [<value> [px <ms>]]` releases a claim, and stores the value. */
   'aether.loaded': { arity: -3, keys: [1, 1, 1], isWrite: true, run: loaded },
 }
 
@@ -25,10 +26,10 @@ function claim(client: Client): undefined {
     if (found !== undefined) reply.value(cache.engine, found)
     return
   }
-  const known = cache.claims.ownerOf(key, nowMs)
-  if (known !== undefined && known !== owner) return reply.isTrue(false)
-  // Counts as a miss.
-  if (known === undefined) cache.engine.find(client.arg(1))
+  const currentOwner = cache.claims.ownerOf(key, nowMs)
+  if (currentOwner !== undefined && currentOwner !== owner) return reply.isTrue(false)
+  // This lookup only records a miss in the statistics.
+  if (currentOwner === undefined) cache.engine.find(client.arg(1))
   cache.claim({ key, owner, endMs: nowMs + CLAIM_MS }, nowMs)
   reply.isTrue(true)
 }
@@ -36,10 +37,10 @@ function claim(client: Client): undefined {
 function loaded(client: Client): undefined {
   const { cache, nowMs, reply, count } = client
   const [key, owner] = [textOf(client.arg(1)), textIn(client.arg(2))]
-  // Another client has the claim if this one was silent for too long, or has released it already.
+  // Do nothing if this owner's claim has expired or was already released.
   if (cache.claims.ownerOf(key, nowMs) === owner) {
-    const isPlain = count < 6
-    const expiry = isPlain
+    const usesDefaultTtl = count < 6
+    const expiry = usesDefaultTtl
       ? cache.expiryFrom(nowMs)
       : expiryIn(textOf(client.arg(4)).toLowerCase(), client.arg(5), nowMs, 'aether.loaded')
     if (typeof expiry === 'string') return reply.error(expiry)
@@ -50,7 +51,7 @@ function loaded(client: Client): undefined {
 }
 
 /**
- * Longer than another node needs to take over a cache, and its clients to ask again: a claim
- * outlives the death of a node. An owner that has died holds others up for so long.
+ * Lifetime of a claim. It is longer than a failover plus the clients' retry, so a claim survives
+ * the loss of a node. An owner that crashes blocks the other clients for this long.
  */
 const CLAIM_MS = 10_000

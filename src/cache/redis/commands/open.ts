@@ -13,11 +13,11 @@ import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
 import { textIn } from '../values.ts'
 
-/** For slices, which name their caches and say how they should be. */
+/** Commands with which slices open named caches and set their options. */
 export const OPEN_COMMANDS: Commands = {
   /**
-   * `aether.open prices {"eviction":"lfu","defaultTtl":"5m"} com.acme:shop <digest>`, after which
-   * `select prices` chooses it.
+   * Opens a cache: `aether.open prices {"eviction":"lfu","defaultTtl":"5m"} com.acme:shop
+   * <digest>`. Afterwards `select prices` selects it.
    */
   'aether.open': {
     arity: 5,
@@ -26,26 +26,28 @@ export const OPEN_COMMANDS: Commands = {
       if (!CACHE_NAME.test(name ?? '')) {
         return client.reply.error('ERR invalid cache name: use a name such as prices or page-parts')
       }
-      const wanted = settingsIn(given ?? '')
-      if (typeof wanted === 'string') return client.reply.error(`ERR ${wanted}`)
+      const requested = parseSettings(given ?? '')
+      if (typeof requested === 'string') return client.reply.error(`ERR ${requested}`)
       const cache = `${client.space}/${name}`
-      if (wanted.partitioned && isDatabase(cache)) {
+      if (requested.partitioned && isDatabase(cache)) {
         return client.reply.error(
           'ERR numbered databases (0 to 15) cannot be partitioned; use a named cache',
         )
       }
-      const use = { slice: slice ?? '', digest: digest ?? '', settings: { ...PLAIN, ...wanted } }
-      const refusal =
-        contradiction(client, cache, use.digest, wanted) ?? useCache(client, cache, use)
-      if (refusal !== undefined) return client.reply.error(`ERR ${refusal}`)
+      const use = { slice: slice ?? '', digest: digest ?? '', settings: { ...PLAIN, ...requested } }
+      const error =
+        conflictWithBlueprint(client, cache, use.digest, requested) ?? useCache(client, cache, use)
+      if (error !== undefined) return client.reply.error(`ERR ${error}`)
       const { caches, places } = client.service
       caches.applySettings(caches.open(cache))
-      // In a cluster the primary of each partition does that by itself.
-      if (places === undefined) for (const part of caches.partsOf(cache)) caches.applySettings(part)
+      // In a cluster, each partition's primary applies the settings itself.
+      if (places === undefined) {
+        for (const partition of caches.partsOf(cache)) caches.applySettings(partition)
+      }
       return client.reply.ready(OK)
     },
   },
-  /** What a cache was opened with, from another process. */
+  /** Receives the settings with which a cache was opened on another process. */
   'aether.opened': {
     arity: 3,
     isLocal: true,
@@ -64,23 +66,25 @@ export const OPEN_COMMANDS: Commands = {
   },
 }
 
-/** Why the settings cannot be given: the blueprint sets others. */
-function contradiction(
+/** Returns an error if the requested settings conflict with the blueprint's `[caches]` section. */
+function conflictWithBlueprint(
   { service }: Client,
   cache: string,
   digest: string,
-  wanted: Partial<CacheSettings>,
+  requested: Partial<CacheSettings>,
 ): string | undefined {
   const tables = service.caches.registry.declaredForJar(cache, digest)
-  const names = Object.keys(wanted) as (keyof CacheSettings)[]
+  const names = Object.keys(requested) as (keyof CacheSettings)[]
   const allows = (table: Partial<CacheSettings>) =>
-    names.every((name) => (table[name] ?? wanted[name]) === wanted[name])
+    names.every((name) => (table[name] ?? requested[name]) === requested[name])
   if (tables.some(allows)) return undefined
-  const [own, theirs] = [wanted, ...tables].map(describeSettings)
-  return `the client opens the cache '${cache}' with the settings ${own}, but the [caches] section of its blueprint sets ${theirs}`
+  const [clientSettings, blueprintSettings] = [requested, ...tables].map(describeSettings)
+  return `the client opens the cache '${cache}' with the settings ${clientSettings}, but the [caches] section of its blueprint sets ${blueprintSettings}`
 }
 
-/** Records a use in all processes, or returns why it is rejected. */
+/**
+ * Records in all processes that a slice uses the cache. Returns an error if the use is rejected.
+ */
 function useCache({ service, nowMs }: Client, cache: string, use: CacheUse): string | undefined {
   const { caches, places } = service
   const opened = caches.registry.withUse(cache, use, nowMs)
@@ -90,11 +94,12 @@ function useCache({ service, nowMs }: Client, cache: string, use: CacheUse): str
   return undefined
 }
 
-/** A text says what is wrong with them. */
-function settingsIn(text: string): Partial<CacheSettings> | string {
+/** Parses and validates cache settings given as JSON. Returns the settings or an error. */
+function parseSettings(text: string): Partial<CacheSettings> | string {
   const given = parseJsonObject(text)
-  if (given === undefined)
+  if (given === undefined) {
     return `settings must be JSON, such as '{"defaultTtl":"5m"}', not ${text}`
+  }
   const unknown = Object.keys(given).find((name) => !Object.hasOwn(SETTINGS, name))
   if (unknown !== undefined) {
     return `unknown cache setting '${unknown}'; valid settings: ${Object.keys(SETTINGS).join(', ')}`
@@ -102,10 +107,11 @@ function settingsIn(text: string): Partial<CacheSettings> | string {
   const settings: Record<string, unknown> = {}
   for (const [name, value] of Object.entries(given)) {
     const [target, read, expected] = SETTINGS[name] as Setting
-    const taken = read(value)
-    if (taken === undefined)
+    const parsed = read(value)
+    if (parsed === undefined) {
       return `the cache setting '${name}' must be ${expected}, not ${JSON.stringify(value)}`
-    settings[target] = taken
+    }
+    settings[target] = parsed
   }
   const { replicas = 2, writeQuorum = 1 } = settings as Partial<CacheSettings>
   if (writeQuorum > replicas) {
@@ -114,18 +120,22 @@ function settingsIn(text: string): Partial<CacheSettings> | string {
   return settings
 }
 
+/** A setting's field in `CacheSettings`, its parser, and a description of its valid values. */
 type Setting = readonly [name: string, read: (value: unknown) => unknown, expected: string]
 
 const isText = (value: unknown): value is string => typeof value === 'string'
-const isCount = (value: unknown, most: number) =>
-  Number.isInteger(value) && (value as number) > 0 && (value as number) <= most ? value : undefined
+/** Returns `value` if it is an integer from 1 to `max`, and otherwise undefined. */
+function parseCount(value: unknown, max: number): number | undefined {
+  if (typeof value !== 'number' || !Number.isInteger(value)) return undefined
+  return value > 0 && value <= max ? value : undefined
+}
 
 const SETTINGS: Readonly<Record<string, Setting>> = {
-  replicas: ['replicas', (value) => isCount(value, 5), 'a number from 1 to 5'],
-  writeQuorum: ['writeQuorum', (value) => isCount(value, 5), 'a number from 1 to 5'],
+  replicas: ['replicas', (value) => parseCount(value, 5), 'a number from 1 to 5'],
+  writeQuorum: ['writeQuorum', (value) => parseCount(value, 5), 'a number from 1 to 5'],
   defaultTtl: [
     'defaultTtlMs',
-    (value) => (isText(value) ? parseDuration(value) : isCount(value, 2 ** 45)),
+    (value) => (isText(value) ? parseDuration(value) : parseCount(value, 2 ** 45)),
     "a duration such as '5m', or a number of milliseconds",
   ],
   eviction: [
@@ -140,7 +150,7 @@ const SETTINGS: Readonly<Record<string, Setting>> = {
   ],
   maxBytes: [
     'bytesMax',
-    (value) => (isText(value) ? parseBytes(value) : isCount(value, 2 ** 45)),
+    (value) => (isText(value) ? parseBytes(value) : parseCount(value, 2 ** 45)),
     "a size such as '64MB', or a number of bytes",
   ],
   partitioned: [
@@ -148,5 +158,5 @@ const SETTINGS: Readonly<Record<string, Setting>> = {
     (value) => (typeof value === 'boolean' ? value : undefined),
     'true or false',
   ],
-  maxEntries: ['entriesMax', (value) => isCount(value, 2 ** 31), 'a number of entries'],
+  maxEntries: ['entriesMax', (value) => parseCount(value, 2 ** 31), 'a number of entries'],
 }

@@ -4,14 +4,11 @@ import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
 import { textIn } from '../values.ts'
 
-/**
- * What the processes of the caches ask of each other. For everybody else these commands do not
- * exist.
- */
+/** Commands that cache processes send to each other. Other clients get "unknown command". */
 export const PEER_COMMANDS: Commands = {
   /**
-   * Goes on as the client of another process: its space, name, database and version of the
-   * protocol.
+   * Makes this connection act as a client of another process. The arguments are the client's
+   * blueprint, user name, database, RESP version and hop count.
    */
   'aether.as': {
     arity: 6,
@@ -26,11 +23,11 @@ export const PEER_COMMANDS: Commands = {
       client.reply.ready(OK)
       client.reply.version = version === '3' ? 3 : 2
       client.hops = Number(hops)
-      // From here on the requests are the client's, which knows no secret.
+      // All further requests come from the client, which must not have a peer's permissions.
       client.isPeer = false
     },
   },
-  /** A message for those who listen here. */
+  /** Delivers a published message to the subscribers on this process. */
   'aether.publish': {
     arity: 5,
     isLocal: true,
@@ -44,7 +41,7 @@ export const PEER_COMMANDS: Commands = {
   },
 }
 
-/** A whole number that another process has written. */
-export function numberAt(client: Client, place: number): number {
-  return Number(integerIn(client.arg(place)) ?? 0)
+/** Returns an integer argument of a peer's request, or 0 if it is malformed. */
+export function numberAt(client: Client, index: number): number {
+  return Number(integerIn(client.arg(index)) ?? 0)
 }

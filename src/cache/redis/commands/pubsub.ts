@@ -5,7 +5,10 @@ import { databaseOf, type Kind } from '../server/channels.ts'
 import type { Client } from '../server/client.ts'
 import { copyOf, textIn } from '../values.ts'
 
-/** Messages to whoever listens now. What SPUBLISH sends is for SSUBSCRIBE alone. */
+/**
+ * Pub/sub commands. Messages reach only current subscribers, and SPUBLISH reaches only subscribers
+ * that used SSUBSCRIBE.
+ */
 export const CHANNEL_COMMANDS: Commands = {
   subscribe: { arity: -2, isForAll: true, run: (client) => subscribe(client, 'subscribe') },
   psubscribe: { arity: -2, isForAll: true, run: (client) => subscribe(client, 'psubscribe') },
@@ -13,49 +16,60 @@ export const CHANNEL_COMMANDS: Commands = {
   unsubscribe: { arity: -1, isForAll: true, run: (client) => unsubscribe(client, 'unsubscribe') },
   punsubscribe: { arity: -1, isForAll: true, run: (client) => unsubscribe(client, 'punsubscribe') },
   sunsubscribe: { arity: -1, isForAll: true, run: (client) => unsubscribe(client, 'sunsubscribe') },
-  publish: { arity: 3, isForAll: true, isForScripts: true, run: (it) => publish(it, 'publish') },
-  spublish: { arity: 3, isForAll: true, isForScripts: true, run: (it) => publish(it, 'spublish') },
+  publish: {
+    arity: 3,
+    isForAll: true,
+    isForScripts: true,
+    run: (client) => publish(client, 'publish'),
+  },
+  spublish: {
+    arity: 3,
+    isForAll: true,
+    isForScripts: true,
+    run: (client) => publish(client, 'spublish'),
+  },
   pubsub: { arity: -2, isForAll: true, run: (client) => answerPart(client, 'pubsub', PUBSUB) },
 }
 
 /**
- * A script or transaction may run where nobody listens. How many get its message is not known then.
+ * Publishes a message. A script or transaction may run on another node than the subscribers. The
+ * message is then forwarded, and the reply is 0 because the number of receivers is unknown.
  */
 function publish(client: Client, command: 'publish' | 'spublish'): undefined {
   const { service, space, reply } = client
   const { places, channels } = service
   const channel = textIn(client.arg(1))
-  const home = `${space}/${databaseOf(channel)}`
-  if (places !== undefined && places.placeOf(home) !== 'here') {
-    places.publish(home, command, channel, copyOf(client.arg(2)))
+  const channelCache = `${space}/${databaseOf(channel)}`
+  if (places !== undefined && places.placeOf(channelCache) !== 'here') {
+    places.publish(channelCache, command, channel, copyOf(client.arg(2)))
     return reply.integer(0)
   }
   reply.integer(channels.send(space, channel, client.arg(2), command === 'spublish'))
 }
 
-/** What a command adds to, or takes from. */
-function chosenBy(client: Client, command: string): Set<string> {
+/** Returns the client's set of subscriptions that a subscribe or unsubscribe command changes. */
+function subscriptionsFor(client: Client, command: string): Set<string> {
   if (command.startsWith('p')) return client.patterns
   return /^s(un)?sub/.test(command) ? client.shardChannels : client.channels
 }
 
 function subscribe(client: Client, command: string): undefined {
-  const own = chosenBy(client, command)
+  const subscriptions = subscriptionsFor(client, command)
   for (let at = 1; at < client.count; at++) {
-    own.add(textIn(client.arg(at)))
+    subscriptions.add(textIn(client.arg(at)))
     client.service.channels.update(client)
     confirm(client, command, textIn(client.arg(at)))
   }
 }
 
 function unsubscribe(client: Client, command: string): undefined {
-  const own = chosenBy(client, command)
+  const subscriptions = subscriptionsFor(client, command)
   const given: string[] = []
   for (let at = 1; at < client.count; at++) given.push(textIn(client.arg(at)))
-  const names = given.length > 0 ? given : [...own]
+  const names = given.length > 0 ? given : [...subscriptions]
   if (names.length === 0) confirm(client, command, undefined)
   for (const name of names) {
-    own.delete(name)
+    subscriptions.delete(name)
     confirm(client, command, name)
   }
   client.service.channels.update(client)
@@ -67,13 +81,21 @@ function confirm(client: Client, command: string, name: string | undefined): und
   client.reply.text(command)
   if (name === undefined) client.reply.null()
   else client.reply.text(name)
-  const isSharded = chosenBy(client, command) === shardChannels
+  const isSharded = subscriptionsFor(client, command) === shardChannels
   client.reply.integer(isSharded ? shardChannels.size : channels.size + patterns.size)
 }
 
 const PUBSUB: Parts = {
-  channels: { arity: -2, usage: 'CHANNELS [<pattern>]', run: (it) => listNames(it, 'channels') },
-  numsub: { arity: -2, usage: 'NUMSUB [<channel> ...]', run: (it) => listCounts(it, 'channels') },
+  channels: {
+    arity: -2,
+    usage: 'CHANNELS [<pattern>]',
+    run: (client) => listNames(client, 'channels'),
+  },
+  numsub: {
+    arity: -2,
+    usage: 'NUMSUB [<channel> ...]',
+    run: (client) => listCounts(client, 'channels'),
+  },
   numpat: {
     arity: 2,
     usage: 'NUMPAT',
@@ -99,7 +121,7 @@ function listNames(client: Client, kind: Kind): undefined {
   for (const name of names) client.reply.text(name)
 }
 
-/** No map, also in RESP3. */
+/** Replies with each channel's subscriber count, as a flat array even in RESP3. */
 function listCounts(client: Client, kind: Kind): undefined {
   const { reply, service, space } = client
   reply.array(2 * (client.count - 2))

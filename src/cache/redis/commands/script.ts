@@ -25,14 +25,14 @@ import type { Client } from '../server/client.ts'
 import type { ServerState } from '../server/server-state.ts'
 import { copyOf } from '../values.ts'
 
-/** Scripts in Lua 5.1, whose commands nothing comes between. */
+/** Commands for Lua 5.1 scripts. A script runs atomically. */
 export const SCRIPT_COMMANDS: Commands = {
-  eval: { arity: -3, run: evaluateText },
-  evalsha: { arity: -3, run: evaluateKnown },
-  eval_ro: { arity: -3, run: (client) => reading(client, evaluateText) },
-  evalsha_ro: { arity: -3, run: (client) => reading(client, evaluateKnown) },
-  script: { arity: -2, run: (client) => answerPart(client, 'script', PARTS) },
-  /** A script that a client has loaded on another process. */
+  eval: { arity: -3, run: evaluateSource },
+  evalsha: { arity: -3, run: evaluateDigest },
+  eval_ro: { arity: -3, run: (client) => runReadOnly(client, evaluateSource) },
+  evalsha_ro: { arity: -3, run: (client) => runReadOnly(client, evaluateDigest) },
+  script: { arity: -2, run: (client) => answerPart(client, 'script', SUBCOMMANDS) },
+  /** Loads a script that a client has loaded on another process. */
   'aether.script': {
     arity: 2,
     isLocal: true,
@@ -41,39 +41,39 @@ export const SCRIPT_COMMANDS: Commands = {
       load(client, client.arg(1))
     },
   },
-  /** A client of another process has sent SCRIPT FLUSH. */
+  /** Flushes the scripts after a client has sent SCRIPT FLUSH to another process. */
   'aether.flush-scripts': {
     arity: 1,
     isLocal: true,
     isPeerOnly: true,
     run: ({ service, reply }) => {
-      forget(service)
+      flushScripts(service)
       reply.ready(OK)
     },
   },
 }
 
-function evaluateText(client: Client): undefined {
+function evaluateSource(client: Client): undefined {
   const source = client.arg(1)
   const digest = digestOf(source)
-  const script = keep(client, source, digest)
+  const script = compileCached(client, source, digest)
   return typeof script === 'string' ? client.reply.error(script) : evaluate(client, script, digest)
 }
 
-function evaluateKnown(client: Client): undefined {
+function evaluateDigest(client: Client): undefined {
   const digest = textOf(client.arg(1)).toLowerCase()
-  const known = client.service.scripts.get(digest)
-  if (known !== undefined) return evaluate(client, known, digest)
+  const cached = client.service.scripts.get(digest)
+  if (cached !== undefined) return evaluate(client, cached, digest)
   return client.reply.error('NOSCRIPT No matching script. Please use EVAL.')
 }
 
-function reading(client: Client, run: (client: Client) => undefined): undefined {
+function runReadOnly(client: Client, run: (client: Client) => undefined): undefined {
   client.mayOnlyRead = true
   run(client)
   client.mayOnlyRead = false
 }
 
-const PARTS: Parts = {
+const SUBCOMMANDS: Parts = {
   load: {
     arity: 3,
     usage: 'LOAD <script>',
@@ -100,7 +100,7 @@ const PARTS: Parts = {
       if (client.count > 3 || !/^a?sync$/i.test(mode)) {
         return client.reply.error('ERR SCRIPT FLUSH only support SYNC|ASYNC option')
       }
-      forget(client.service)
+      flushScripts(client.service)
       client.service.places?.broadcast('aether.flush-scripts')
       client.reply.ready(OK)
     },
@@ -112,12 +112,12 @@ const PARTS: Parts = {
   },
 }
 
-/** Answers with the digest. Returns the text if it was not loaded before. */
+/** Loads a script, and replies with its digest. Returns the source if it was not loaded before. */
 function load(client: Client, source: Span): Uint8Array | undefined {
   const { reply, service } = client
   const digest = digestOf(source)
-  const kept = keep(client, source, digest)
-  if (typeof kept === 'string') return reply.error(kept)
+  const result = compileCached(client, source, digest)
+  if (typeof result === 'string') return reply.error(result)
   reply.text(digest)
   if (service.loadedScripts.has(digest)) return
   const text = copyOf(source)
@@ -125,37 +125,43 @@ function load(client: Client, source: Span): Uint8Array | undefined {
   return text
 }
 
-function forget({ scripts, loadedScripts }: ServerState<Client>): void {
+function flushScripts({ scripts, loadedScripts }: ServerState<Client>): void {
   scripts.clear()
   loadedScripts.clear()
 }
 
-/** The compiled script, or why it cannot run. */
-function keep({ service }: Client, source: Span, digest: string): Script | string {
+/** Compiles a script and caches it, unless it is already cached. Returns the script or an error. */
+function compileCached({ service }: Client, source: Span, digest: string): Script | string {
   const { scripts } = service
-  const known = scripts.get(digest)
-  if (known !== undefined) return known
-  const letters = source.end - source.start
-  if (letters > LETTERS_MAX) return `ERR the script is longer than ${LETTERS_MAX} bytes`
+  const cached = scripts.get(digest)
+  if (cached !== undefined) return cached
+  const sourceBytes = source.end - source.start
+  if (sourceBytes > SOURCE_BYTES_MAX) {
+    return `ERR the script is longer than ${SOURCE_BYTES_MAX} bytes`
+  }
   try {
     const compiled = compileScript(textOf(source))
-    const kept = [...scripts.values()].reduce((sum, script) => sum + script.sourceLength, letters)
+    const totalBytes = [...scripts.values()].reduce(
+      (sum, script) => sum + script.sourceLength,
+      sourceBytes,
+    )
     // A client that needs an evicted script sends it again.
-    if (kept > KEPT_LETTERS_MAX || scripts.size >= SCRIPTS_MAX) forget(service)
+    if (totalBytes > CACHED_SOURCE_BYTES_MAX || scripts.size >= SCRIPTS_MAX) flushScripts(service)
     scripts.set(digest, compiled)
     return compiled
   } catch (cause) {
-    const fault = faultIn(cause)
+    const fault = toScriptFault(cause)
     return `ERR Error compiling script (new function): ${fault.message}`
   }
 }
 
 /**
- * Several times the longest script of a queue. Compiled ones take up to 200 bytes for each letter.
+ * Maximum script size: several times the longest script of a job queue library. A compiled script
+ * takes up to 200 bytes of memory per source byte.
  */
-const LETTERS_MAX = 256 * 1_024
-/** Twice all those of a queue. */
-const KEPT_LETTERS_MAX = 3 * LETTERS_MAX
+const SOURCE_BYTES_MAX = 256 * 1_024
+/** Maximum source size of all cached scripts: twice the scripts of a job queue library. */
+const CACHED_SOURCE_BYTES_MAX = 3 * SOURCE_BYTES_MAX
 const SCRIPTS_MAX = 1_000
 
 function digestOf({ bytes, start, end }: Span): string {
@@ -182,11 +188,11 @@ function evaluate(client: Client, script: Script, digest: string): undefined {
   try {
     replyWith(run, reply, runScript(script, run))
   } catch (cause) {
-    const fault = faultIn(cause)
+    const fault = toScriptFault(cause)
     const isUndone = isAtLimit(fault)
     reply.remove(start, reply.size)
-    reply.error(describe(fault, digest, isUndone && client.hasWritten))
-    // As in Redis, the writes before any other error stay.
+    reply.error(formatError(fault, digest, isUndone && client.hasWritten))
+    // As in Redis, writes made before any other kind of error are kept.
     if (isUndone) service.undo()
   }
   if (client.database !== database) client.select(database)
@@ -195,14 +201,14 @@ function evaluate(client: Client, script: Script, digest: string): undefined {
   return undefined
 }
 
-/** Made once for each client that runs scripts. */
+/** Returns the client's `redis` Lua library, which is created on first use. */
 function libraryOf(client: Client): Table {
-  const known = LIBRARIES.get(client)
-  if (known !== undefined) return known
+  const cached = LIBRARIES.get(client)
+  if (cached !== undefined) return cached
   const reply = new Reply()
   const library = redisLibrary({
     version: client.service.redisVersion,
-    request: (run, args) => request(client, reply, run, args),
+    request: (run, args) => runCommand(client, reply, run, args),
   })
   LIBRARIES.set(client, library)
   return library
@@ -210,8 +216,11 @@ function libraryOf(client: Client): Table {
 
 const LIBRARIES = new WeakMap<Client, Table>()
 
-/** Runs a command of a script. The reply is always the same one, and is read at once. */
-function request(client: Client, reply: Reply, run: Run, args: readonly string[]): Value {
+/**
+ * Runs a command for a script, and returns its result as a Lua value. All of a client's calls reuse
+ * the same `reply` buffer.
+ */
+function runCommand(client: Client, reply: Reply, run: Run, args: readonly string[]): Value {
   run.spend(COMMAND_STEPS)
   for (const arg of args) run.chargeString(arg.length)
   if (reply.size > KEPT_REPLY_BYTES) reply.renew()
@@ -228,22 +237,22 @@ function request(client: Client, reply: Reply, run: Run, args: readonly string[]
   return value
 }
 
-/** The errors that scripts got from commands that reached a limit. A script may rethrow them. */
+/** Error tables from commands that reached a limit. A script may rethrow them. */
 const LIMIT_ERRORS = new WeakSet<Table>()
 
-/** For the texts and lists that a command leaves to the collector. */
+/** Steps charged per command, for the garbage strings and arrays that it creates. */
 const COMMAND_STEPS = 20
-/** Each client that runs scripts may hold on to so much. */
+/** Maximum size of the reply buffer that a client keeps between script commands. */
 const KEPT_REPLY_BYTES = 64 * 1_024
 
-/** Checks whether a limit stopped the script: a limit of scripts, or a limit of a command. */
+/** Reports whether the script was stopped by a script limit or by a command's limit. */
 function isAtLimit(fault: ScriptFault): boolean {
   if (fault instanceof LimitFault) return true
   return fault.value instanceof Table && LIMIT_ERRORS.has(fault.value)
 }
 
-/** As Redis words it. */
-function describe({ value, line }: ScriptFault, digest: string, isUndone: boolean): string {
+/** Formats a script error with the wording of Redis. */
+function formatError({ value, line }: ScriptFault, digest: string, isUndone: boolean): string {
   const given = value instanceof Table ? value.get('err') : value
   const message =
     typeof given === 'string' || typeof given === 'number' ? `${given}` : 'unknown error'
@@ -252,8 +261,11 @@ function describe({ value, line }: ScriptFault, digest: string, isUndone: boolea
   return line === 0 ? text : `${text} script: ${digest}, on @user_script:${line}.`
 }
 
-/** Other errors are ours, but for a script or result so deep that no room is left for calls. */
-function faultIn(cause: unknown): ScriptFault {
+/**
+ * Converts an exception to a script error. A `RangeError` means that a deeply nested script or
+ * result has overflowed the stack. Any other exception is a bug, and is rethrown.
+ */
+function toScriptFault(cause: unknown): ScriptFault {
   if (cause instanceof ScriptFault) return cause
   if (cause instanceof LimitError) return new LimitFault(Table.of({ err: cause.message }))
   if (cause instanceof RangeError) return new LimitFault('stack overflow')

@@ -8,7 +8,7 @@ import type { Client } from '../server/client.ts'
 import { textIn } from '../values.ts'
 import { CONNECTIONS_MAX, policyOf, settingsOf } from './info.ts'
 
-/** What clients and people ask about the server. */
+/** Commands that report on the server. */
 export const SERVER_COMMANDS: Commands = {
   time: {
     arity: 1,
@@ -34,8 +34,8 @@ export const SERVER_COMMANDS: Commands = {
     },
   },
   /**
-   * How many replicas have all that this client has written: a write is answered when as many have
-   * it as its cache asks for.
+   * Replies with the number of replicas that have all of this client's writes. It never has to
+   * wait, because a write is only acknowledged once the cache's write quorum has it.
    */
   wait: {
     arity: 3,
@@ -59,13 +59,13 @@ const MEMORY: Parts = {
   },
 }
 
-/** Settings that clients read when they connect. They are read-only. */
+/** Handles CONFIG. Clients read these settings when they connect, but cannot change them. */
 function config(client: Client): undefined {
-  const part = textOf(client.arg(1)).toLowerCase()
-  if (part === 'get' || part === 'help') return answerPart(client, 'config', CONFIG)
-  const where =
+  const subcommand = textOf(client.arg(1)).toLowerCase()
+  if (subcommand === 'get' || subcommand === 'help') return answerPart(client, 'config', CONFIG)
+  const hint =
     'Settings are in the [caches] section of the blueprint and the [caching] section of aether.toml.'
-  client.reply.error(`ERR unknown subcommand '${part}'. ${where}`)
+  client.reply.error(`ERR unknown subcommand '${subcommand}'. ${hint}`)
 }
 
 const CONFIG: Parts = { get: { arity: -3, usage: 'GET <pattern> [<pattern> ...]', run: getConfig } }
@@ -73,12 +73,13 @@ const CONFIG: Parts = { get: { arity: -3, usage: 'GET <pattern> [<pattern> ...]'
 function getConfig(client: Client): undefined {
   const { reply, service } = client
   const patterns = Array.from({ length: client.count - 2 }, (_, at) => globOf(client.arg(at + 2)))
-  const own = settingsOf(client)
+  const cacheSettings = settingsOf(client)
+  const cacheBytesMax = cacheSettings.bytesMax ?? Number.POSITIVE_INFINITY
   const settings = {
     ...SETTINGS,
-    appendonly: own.engine === 'persistent' ? 'yes' : 'no',
-    maxmemory: `${Math.min(service.caches.bytesMax, own.bytesMax ?? Number.POSITIVE_INFINITY)}`,
-    'maxmemory-policy': policyOf(own),
+    appendonly: cacheSettings.engine === 'persistent' ? 'yes' : 'no',
+    maxmemory: `${Math.min(service.caches.bytesMax, cacheBytesMax)}`,
+    'maxmemory-policy': policyOf(cacheSettings),
   }
   const found = Object.entries(settings).filter(([name]) =>
     patterns.some((matches) => matches(encoder.encode(name))),
@@ -93,8 +94,7 @@ function getConfig(client: Client): undefined {
 const SETTINGS = {
   databases: '16',
   maxclients: `${CONNECTIONS_MAX}`,
-  // Events of keys that were deleted, have expired or were evicted. Spring asks for them, unless
-  // they are on.
+  // Events for deleted, expired and evicted keys. Spring tries to enable them if they are off.
   'notify-keyspace-events': 'gxeE',
   save: '',
   timeout: '0',
@@ -123,9 +123,9 @@ const COMMAND: Parts = {
   getkeys: { arity: -3, usage: 'GETKEYS <command> [<arg> ...]', run: replyKeys },
 }
 
-/** The names of the commands that clients may use. */
+/** Returns the names of the commands that clients may use. */
 function namesOf({ service }: Client): readonly string[] {
-  return Object.entries(service.commands).flatMap(([name, it]) => (it.isPeerOnly ? [] : name))
+  return Object.entries(service.commands).flatMap(([name, spec]) => (spec.isPeerOnly ? [] : name))
 }
 
 function describeAll(client: Client, names: readonly string[]): undefined {
@@ -133,14 +133,15 @@ function describeAll(client: Client, names: readonly string[]): undefined {
   for (const name of names) describe(client, name)
 }
 
-/** Replies with the keys of the request that follows as arguments. */
+/** Handles COMMAND GETKEYS: replies with the keys of the request given as arguments. */
 function replyKeys(client: Client): undefined {
   const { reply, service } = client
   const request = client.args.slice(2, client.count)
   const found = ownValue(service.commands, textOf(client.arg(2)).toLowerCase())
   if (found === undefined) return reply.error('ERR Invalid command specified')
   const { arity } = found
-  if (arity > 0 ? request.length !== arity : request.length < -arity) {
+  const hasValidArity = arity > 0 ? request.length === arity : request.length >= -arity
+  if (!hasValidArity) {
     return reply.error('ERR Invalid number of arguments specified for command')
   }
   const keys = keysIn(request, found)
@@ -157,10 +158,10 @@ function describe({ reply, service }: Client, name: string): undefined {
   reply.integer(found.arity)
   reply.set(1)
   reply.status(found.isWrite ? 'write' : 'readonly')
-  for (const place of [first, last, step]) reply.integer(place)
-  // Categories of ACL, tips, where else keys are, and parts.
+  for (const keySpec of [first, last, step]) reply.integer(keySpec)
+  // ACL categories, tips, key specifications and subcommands are all empty.
   reply.set(0)
-  for (let left = 3; left > 0; left--) reply.array(0)
+  for (let remaining = 3; remaining > 0; remaining--) reply.array(0)
 }
 
 const encoder = new TextEncoder()

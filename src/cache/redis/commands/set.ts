@@ -20,7 +20,7 @@ import { SET } from '../values.ts'
 const KEY = [1, 1, 1] as const
 const KEYS = [1, -1, 1] as const
 
-/** Sets: an item without a value for each member. */
+/** Set commands. A set is a collection with one empty-valued item per member. */
 export const SET_COMMANDS: Commands = {
   sadd: { arity: -3, keys: KEY, isWrite: true, run: sadd },
   srem: {
@@ -28,7 +28,7 @@ export const SET_COMMANDS: Commands = {
     keys: KEY,
     isWrite: true,
     run: (client) =>
-      read(client, (set) => {
+      withSet(client, (set) => {
         let count = 0
         for (let at = 2; at < client.count; at++) if (set.delete(client.arg(at))) count++
         client.reply.integer(count)
@@ -37,23 +37,27 @@ export const SET_COMMANDS: Commands = {
   sismember: {
     arity: 3,
     keys: KEY,
-    run: (it) => read(it, (set) => it.reply.isTrue(set.has(it.arg(2)))),
+    run: (client) => withSet(client, (set) => client.reply.isTrue(set.has(client.arg(2)))),
   },
   smismember: {
     arity: -3,
     keys: KEY,
     run: (client) =>
-      read(client, (set) => {
+      withSet(client, (set) => {
         client.reply.array(client.count - 2)
         for (let at = 2; at < client.count; at++) client.reply.isTrue(set.has(client.arg(at)))
       }),
   },
-  scard: { arity: 2, keys: KEY, run: (it) => read(it, (set) => it.reply.integer(set.count)) },
+  scard: {
+    arity: 2,
+    keys: KEY,
+    run: (client) => withSet(client, (set) => client.reply.integer(set.count)),
+  },
   smembers: {
     arity: 2,
     keys: KEY,
     run: (client) =>
-      read(client, (set) => {
+      withSet(client, (set) => {
         client.reply.set(set.count)
         for (const member of membersOf(set)) client.reply.bulk(member)
       }),
@@ -65,7 +69,7 @@ export const SET_COMMANDS: Commands = {
     arity: -3,
     keys: KEY,
     run: (client) =>
-      read(client, (set) =>
+      withSet(client, (set) =>
         scanItems(client, set, {
           start: 0,
           end: set.count,
@@ -75,30 +79,45 @@ export const SET_COMMANDS: Commands = {
         }),
       ),
   },
-  sinter: { arity: -2, keys: KEYS, run: (client) => send(client, intersection) },
-  sunion: { arity: -2, keys: KEYS, run: (client) => send(client, union) },
-  sdiff: { arity: -2, keys: KEYS, run: (client) => send(client, difference) },
-  sinterstore: { arity: -3, keys: KEYS, isWrite: true, run: (it) => store(it, intersection) },
-  sunionstore: { arity: -3, keys: KEYS, isWrite: true, run: (it) => store(it, union) },
-  sdiffstore: { arity: -3, keys: KEYS, isWrite: true, run: (it) => store(it, difference) },
-  // Where its keys end only its second argument says.
+  sinter: { arity: -2, keys: KEYS, run: (client) => replyCombined(client, intersection) },
+  sunion: { arity: -2, keys: KEYS, run: (client) => replyCombined(client, union) },
+  sdiff: { arity: -2, keys: KEYS, run: (client) => replyCombined(client, difference) },
+  sinterstore: {
+    arity: -3,
+    keys: KEYS,
+    isWrite: true,
+    run: (client) => storeCombined(client, intersection),
+  },
+  sunionstore: {
+    arity: -3,
+    keys: KEYS,
+    isWrite: true,
+    run: (client) => storeCombined(client, union),
+  },
+  sdiffstore: {
+    arity: -3,
+    keys: KEYS,
+    isWrite: true,
+    run: (client) => storeCombined(client, difference),
+  },
+  // The key range depends on the `numkeys` argument.
   sintercard: { arity: -3, keys: [0, 0, 0], run: sintercard },
 }
 
-function read(client: Client, answer: (set: Collection) => undefined): undefined {
+function withSet(client: Client, handle: (set: Collection) => undefined): undefined {
   const set = client.collection(client.arg(1), SET)
-  if (set !== undefined) answer(set)
+  if (set !== undefined) handle(set)
 }
 
 function sadd(client: Client): undefined {
   const set = client.growing(client.arg(1), SET)
   if (set === undefined) return
-  const before = set.count
+  const countBefore = set.count
   for (let at = 2; at < client.count; at++) add(set, client.arg(at))
-  client.reply.integer(Math.max(0, set.count - before))
+  client.reply.integer(Math.max(0, set.count - countBefore))
 }
 
-/** Adding an existing member does not notify the set's watchers. */
+/** Adds a member. An existing member is skipped, so that the set's watchers are not notified. */
 function add(set: Collection, member: Span): void {
   if (!set.has(member)) set.set(member, EMPTY)
 }
@@ -109,10 +128,10 @@ function spop(client: Client): undefined {
   const wanted = client.count === 2 ? 1 : integerIn(client.arg(2))
   if (wanted === undefined) return reply.error(NO_INTEGER)
   if (wanted < 0) return reply.error('ERR value is out of range, must be positive')
-  read(client, (set) => {
+  withSet(client, (set) => {
     if (client.count === 2 && set.count === 0) return reply.null()
-    const places = randomIndexes(set.count, Number(wanted), service.random)
-    const members = places.flatMap((place) => set.keyAt(place) ?? [])
+    const indexes = randomIndexes(set.count, Number(wanted), service.random)
+    const members = indexes.flatMap((index) => set.keyAt(index) ?? [])
     if (client.count === 3) reply.set(members.length)
     for (const member of members) {
       reply.bulk(member)
@@ -123,34 +142,34 @@ function spop(client: Client): undefined {
 
 function srandmember(client: Client): undefined {
   if (client.count > 3) return client.reply.error(SYNTAX)
-  read(client, (set) => {
-    const member = (place: number) => set.keyAt(place) ?? EMPTY.bytes
+  withSet(client, (set) => {
+    const member = (index: number) => set.keyAt(index) ?? EMPTY.bytes
     replyRandom(client, {
       count: set.count,
       width: 1,
-      send: (place) => client.reply.bulk(member(place)),
+      send: (index) => client.reply.bulk(member(index)),
     })
   })
 }
 
 function smove(client: Client): undefined {
-  const [key, next, member] = [client.arg(1), client.arg(2), client.arg(3)]
+  const [key, targetKey, member] = [client.arg(1), client.arg(2), client.arg(3)]
   const from = client.collection(key, SET)
   if (from === undefined) return
   if (from.count === 0) return client.reply.isTrue(false)
-  const to = client.growing(next, SET, 1, member.end - member.start)
+  const to = client.growing(targetKey, SET, 1, member.end - member.start)
   if (to === undefined) return
-  const isThere = from.has(member)
-  if (isThere && textOf(key) !== textOf(next)) {
+  const isMember = from.has(member)
+  if (isMember && textOf(key) !== textOf(targetKey)) {
     from.delete(member)
     add(to, member)
   }
-  client.reply.isTrue(isThere)
+  client.reply.isTrue(isMember)
 }
 
 /**
- * The sets under the keys that are given from `first` to before `end`. Undefined, and answered,
- * when one is something else.
+ * Returns the sets whose keys are the arguments from `first` up to but excluding `end`. Replies
+ * with an error and returns undefined if a key holds another type.
  */
 function setsIn(client: Client, first: number, end: number): Collection[] | undefined {
   const sets: Collection[] = []
@@ -162,7 +181,7 @@ function setsIn(client: Client, first: number, end: number): Collection[] | unde
   return sets
 }
 
-function send(client: Client, combine: Combination): undefined {
+function replyCombined(client: Client, combine: Combination): undefined {
   const sets = setsIn(client, 1, client.count)
   if (sets === undefined) return
   const members = combine(sets)
@@ -170,8 +189,8 @@ function send(client: Client, combine: Combination): undefined {
   for (const member of members) client.reply.bulk(member)
 }
 
-/** Puts the members in place of whatever is under the first key. */
-function store(client: Client, combine: Combination): undefined {
+/** Combines the sets, and stores the result under the first key, replacing its value. */
+function storeCombined(client: Client, combine: Combination): undefined {
   const sets = setsIn(client, 2, client.count)
   if (sets === undefined) return
   const members = combine(sets)

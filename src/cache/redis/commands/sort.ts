@@ -19,40 +19,40 @@ export const SORT_COMMANDS: Commands = {
 
 type Options = {
   isDescending: boolean
-  /** Items are compared by their bytes, not as numbers. */
+  /** Whether elements are compared as bytes instead of as numbers. */
   isAlphabetic: boolean
-  /** The elements stay in the order that they have. */
+  /** Whether elements keep their stored order, as with a BY pattern without `*`. */
   isUnsorted: boolean
   start: number
   count: number
-  /** What is compared instead of the elements. */
+  /** The BY pattern, which selects each element's sort key. */
   by: Lookup | undefined
-  /** What is shown instead of each element. */
-  shown: (Lookup | undefined)[]
+  /** The GET patterns, whose values are returned instead of each element. */
+  getPatterns: (Lookup | undefined)[]
   target: Span | undefined
 }
 
-function sort(client: Client, isReading: boolean): undefined {
+function sort(client: Client, isReadOnly: boolean): undefined {
   const { reply } = client
-  const options = optionsIn(client, isReading)
+  const options = parseOptions(client, isReadOnly)
   if (typeof options === 'string') return reply.error(options)
   const elements = elementsIn(client, options)
   if (elements === undefined) return reply.error(WRONG_TYPE)
-  const sorted = options.isUnsorted ? elements : inOrder(elements, options)
+  const sorted = options.isUnsorted ? elements : sortElements(elements, options)
   if (sorted === undefined) {
     return reply.error("ERR One or more scores can't be converted into double")
   }
-  const { start, count, shown, target } = options
-  const found = sorted
-    .slice(start, start + count)
-    .flatMap((element) => (shown.length === 0 ? [element] : shown.map((show) => show?.(element))))
+  const { start, count, getPatterns, target } = options
+  const outputsOf = (element: Uint8Array) =>
+    getPatterns.length === 0 ? [element] : getPatterns.map((lookup) => lookup?.(element))
+  const found = sorted.slice(start, start + count).flatMap(outputsOf)
   if (target !== undefined) return store(client, target, found)
   reply.array(found.length)
-  for (const each of found) reply.bulkOrNull(each)
+  for (const value of found) reply.bulkOrNull(value)
 }
 
-/** The options, or why they are none. */
-function optionsIn(client: Client, isReading: boolean): Options | string {
+/** Parses the options of SORT. Returns them or an error. */
+function parseOptions(client: Client, isReadOnly: boolean): Options | string {
   const options: Options = {
     isDescending: false,
     isAlphabetic: false,
@@ -60,33 +60,34 @@ function optionsIn(client: Client, isReading: boolean): Options | string {
     start: 0,
     count: Number.POSITIVE_INFINITY,
     by: undefined,
-    shown: [],
+    getPatterns: [],
     target: undefined,
   }
   for (let at = 2; at < client.count; at++) {
     const word = textOf(client.arg(at)).toLowerCase()
-    const left = client.count - at - 1
+    const remaining = client.count - at - 1
     if (word === 'asc') options.isDescending = false
     else if (word === 'desc') options.isDescending = true
     else if (word === 'alpha') options.isAlphabetic = true
-    else if (word === 'limit' && left >= 2) {
-      const [start, count] = [integerIn(client.arg(++at)), integerIn(client.arg(++at))]
+    else if (word === 'limit' && remaining >= 2) {
+      const start = integerIn(client.arg(++at))
+      const count = integerIn(client.arg(++at))
       if (start === undefined || count === undefined) return NO_INTEGER
       options.start = Math.max(0, Number(start))
       if (count >= 0) options.count = Number(count)
-    } else if (word === 'by' && left >= 1) {
-      const isAbout = textOf(client.arg(++at)).includes('*')
-      options.by = isAbout ? lookupOf(client, client.arg(at)) : undefined
-      options.isUnsorted = !isAbout
-    } else if (word === 'get' && left >= 1) {
-      options.shown.push(lookupOf(client, client.arg(++at)))
-    } else if (word === 'store' && left >= 1 && !isReading) options.target = client.arg(++at)
+    } else if (word === 'by' && remaining >= 1) {
+      const hasWildcard = textOf(client.arg(++at)).includes('*')
+      options.by = hasWildcard ? lookupOf(client, client.arg(at)) : undefined
+      options.isUnsorted = !hasWildcard
+    } else if (word === 'get' && remaining >= 1) {
+      options.getPatterns.push(lookupOf(client, client.arg(++at)))
+    } else if (word === 'store' && remaining >= 1 && !isReadOnly) options.target = client.arg(++at)
     else return SYNTAX
   }
   return options
 }
 
-/** In their own order. Undefined when there is something else under the key. */
+/** Returns the key's elements in stored order, or undefined if its type cannot be sorted. */
 function elementsIn(
   client: Client,
   { isUnsorted, isDescending }: Options,
@@ -98,29 +99,31 @@ function elementsIn(
   const items = client.collection(client.arg(1), kind)
   if (items === undefined) return undefined
   const { count } = kind === SORTED_SET ? new SortedSet(items) : items
-  const elementAt = (place: number) => {
-    if (kind === LIST) return items.valueAt(place)
-    if (kind === SET) return items.keyAt(place)
-    const scored = new SortedSet(items).at(place)
+  const elementAt = (index: number) => {
+    if (kind === LIST) return items.valueAt(index)
+    if (kind === SET) return items.keyAt(index)
+    const scored = new SortedSet(items).at(index)
     return scored === undefined ? undefined : copyOf(scored.member)
   }
-  const elements = Array.from({ length: count }, (_, place) => elementAt(place) ?? NOTHING)
+  const elements = Array.from({ length: count }, (_, index) => elementAt(index) ?? NO_BYTES)
   return kind === SORTED_SET && isUnsorted && isDescending ? elements.reverse() : elements
 }
 
-const NOTHING = new Uint8Array(0)
+const NO_BYTES = new Uint8Array(0)
 
-/** Undefined when they are to be numbers, and one is not. */
-function inOrder(
+/** Sorts the elements. Returns undefined if a numeric sort meets a value that is not a number. */
+function sortElements(
   elements: readonly Uint8Array[],
   { by, isAlphabetic, isDescending }: Options,
 ): Uint8Array[] | undefined {
   const direction = isDescending ? -1 : 1
   if (isAlphabetic) {
     const texts = elements.map((element) => ({ element, text: by ? by(element) : element }))
-    // What is missing comes first.
-    const compare = (a: Uint8Array | undefined, b: Uint8Array | undefined) =>
-      a && b ? compareBytes(a, b) : Number(a !== undefined) - Number(b !== undefined)
+    // Missing values sort first.
+    const compare = (a: Uint8Array | undefined, b: Uint8Array | undefined) => {
+      if (a === undefined) return b === undefined ? 0 : -1
+      return b === undefined ? 1 : compareBytes(a, b)
+    }
     texts.sort((a, b) => direction * compare(a.text, b.text))
     return texts.map(({ element }) => element)
   }
@@ -132,15 +135,15 @@ function inOrder(
     weights.push({ element, weight })
   }
   weights.sort((a, b) => {
-    const isSame = a.weight === b.weight
-    return direction * (isSame ? compareBytes(a.element, b.element) : a.weight < b.weight ? -1 : 1)
+    if (a.weight === b.weight) return direction * compareBytes(a.element, b.element)
+    return a.weight < b.weight ? -direction : direction
   })
   return weights.map(({ element }) => element)
 }
 
-/** Makes them the list under a key. */
+/** Stores the result as a list under `key`, and replies with its length. */
 function store(client: Client, key: Span, found: readonly (Uint8Array | undefined)[]): undefined {
-  const elements = found.map((element) => element ?? NOTHING)
+  const elements = found.map((element) => element ?? NO_BYTES)
   const items = replacementFor(client, key, LIST, elements)
   if (items === undefined) return
   const list = new List(items)

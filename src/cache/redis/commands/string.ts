@@ -23,17 +23,17 @@ export const STRING_COMMANDS: Commands = {
       if (!isNew || store(client, client.arg(1), client.arg(2))) client.reply.isTrue(isNew)
     },
   },
-  setex: { arity: 4, keys: KEY, isWrite: true, run: (client) => setFor(client, 'ex') },
-  psetex: { arity: 4, keys: KEY, isWrite: true, run: (client) => setFor(client, 'px') },
+  setex: { arity: 4, keys: KEY, isWrite: true, run: (client) => setWithTtl(client, 'ex') },
+  psetex: { arity: 4, keys: KEY, isWrite: true, run: (client) => setWithTtl(client, 'px') },
   getset: {
     arity: 3,
     keys: KEY,
     isWrite: true,
     run: (client) => {
-      const before = client.reply.size
-      if (send(client) === undefined) return
-      const told = client.reply.size
-      if (!store(client, client.arg(1), client.arg(2))) client.reply.remove(before, told)
+      const replyStart = client.reply.size
+      if (replyValue(client) === undefined) return
+      const replyEnd = client.reply.size
+      if (!store(client, client.arg(1), client.arg(2))) client.reply.remove(replyStart, replyEnd)
     },
   },
   getdel: {
@@ -41,7 +41,7 @@ export const STRING_COMMANDS: Commands = {
     keys: KEY,
     isWrite: true,
     run: (client) => {
-      const entry = send(client)
+      const entry = replyValue(client)
       if (entry) client.cache.delete(client.arg(1), entry)
     },
   },
@@ -65,7 +65,7 @@ export const STRING_COMMANDS: Commands = {
     keys: PAIRS,
     isWrite: true,
     run: (client) => {
-      if (client.count % 2 === 0) return client.reply.error(wrongNumber('msetnx'))
+      if (client.count % 2 === 0) return client.reply.error(arityError('msetnx'))
       for (let at = 1; at < client.count; at += 2) {
         if (client.cache.engine.peek(client.arg(at)) !== 0) return client.reply.isTrue(false)
       }
@@ -87,7 +87,7 @@ export const STRING_COMMANDS: Commands = {
     isWrite: true,
     run: (client) => {
       const { bytes, start, end } = client.arg(2)
-      change(client, (value) => {
+      updateValue(client, (value) => {
         const longer = new Uint8Array(value.length + end - start)
         longer.set(value)
         longer.set(bytes.subarray(start, end), value.length)
@@ -98,22 +98,22 @@ export const STRING_COMMANDS: Commands = {
   setrange: { arity: 4, keys: KEY, isWrite: true, run: setrange },
   getrange: { arity: 4, keys: KEY, run: getrange },
   substr: { arity: 4, keys: KEY, run: getrange },
-  incr: { arity: 2, keys: KEY, isWrite: true, run: (client) => add(client, 1) },
-  decr: { arity: 2, keys: KEY, isWrite: true, run: (client) => add(client, -1) },
-  incrby: { arity: 3, keys: KEY, isWrite: true, run: (client) => addGiven(client, 1) },
-  decrby: { arity: 3, keys: KEY, isWrite: true, run: (client) => addGiven(client, -1) },
-  incrbyfloat: { arity: 3, keys: KEY, isWrite: true, run: addDecimal },
+  incr: { arity: 2, keys: KEY, isWrite: true, run: (client) => incrementBy(client, 1) },
+  decr: { arity: 2, keys: KEY, isWrite: true, run: (client) => incrementBy(client, -1) },
+  incrby: { arity: 3, keys: KEY, isWrite: true, run: (client) => incrementByArgument(client, 1) },
+  decrby: { arity: 3, keys: KEY, isWrite: true, run: (client) => incrementByArgument(client, -1) },
+  incrbyfloat: { arity: 3, keys: KEY, isWrite: true, run: incrbyfloat },
 }
 
 function get(client: Client): undefined {
-  send(client)
+  replyValue(client)
 }
 
 /**
- * Answers with the value under the first key, or null. Returns its entry, 0 without one, and
- * undefined after an error.
+ * Replies with the value of the first key, or null. Returns the entry, 0 if the key is missing, or
+ * undefined after an error reply.
  */
-function send(client: Client): number | undefined {
+function replyValue(client: Client): number | undefined {
   const entry = client.find(client.arg(1))
   if (entry === undefined) return undefined
   if (entry === 0) client.reply.null()
@@ -121,7 +121,9 @@ function send(client: Client): number | undefined {
   return entry
 }
 
-/** False, and answered, when it is too large. */
+/**
+ * Stores a string with the default TTL. Replies with an error and returns false if it is too large.
+ */
 function store(client: Client, key: Span, value: Span): boolean {
   return client.put(key, value, STRING, client.cache.expiryFrom(client.nowMs))
 }
@@ -132,54 +134,57 @@ function set(client: Client): undefined {
     if (store(client, key, client.arg(2))) client.reply.ready(OK)
     return
   }
-  const options = setOptions(client)
+  const options = parseSetOptions(client)
   if (typeof options === 'string') return client.reply.error(options)
   const { engine } = client.cache
   const found = engine.peek(key)
-  const isWanted = options.only === undefined || (options.only === 'xx') === (found !== 0)
+  const satisfiedCondition = found === 0 ? 'nx' : 'xx'
+  const shouldSet = options.condition === undefined || options.condition === satisfiedCondition
   const start = client.reply.size
-  if (options.returnsOld && send(client) === undefined) return
-  const told = client.reply.size
-  if (isWanted) {
-    const kept = found === 0 ? client.cache.expiryFrom(client.nowMs) : engine.expiryOf(found)
-    const expiryMs = options.isKeeping
-      ? kept
+  if (options.returnsOld && replyValue(client) === undefined) return
+  const replyEnd = client.reply.size
+  if (shouldSet) {
+    const currentExpiryMs =
+      found === 0 ? client.cache.expiryFrom(client.nowMs) : engine.expiryOf(found)
+    const expiryMs = options.keepsTtl
+      ? currentExpiryMs
       : (options.expiryMs ?? client.cache.expiryFrom(client.nowMs))
     if (!client.put(key, client.arg(2), STRING, expiryMs)) {
-      client.reply.remove(start, told)
+      client.reply.remove(start, replyEnd)
       return
     }
     if (options.expiryMs !== undefined) client.cache.notify('expire', key)
   }
   if (options.returnsOld) return
-  if (isWanted) client.reply.ready(OK)
+  if (shouldSet) client.reply.ready(OK)
   else client.reply.null()
 }
 
 type SetOptions = {
-  only: 'nx' | 'xx' | undefined
+  condition: 'nx' | 'xx' | undefined
   returnsOld: boolean
-  isKeeping: boolean
+  keepsTtl: boolean
   expiryMs: number | undefined
 }
 
-/** The options of SET, or why they are none. */
-function setOptions(client: Client): SetOptions | string {
+/** Parses the options of SET. Returns them or an error. */
+function parseSetOptions(client: Client): SetOptions | string {
   const options: SetOptions = {
-    only: undefined,
+    condition: undefined,
     returnsOld: false,
-    isKeeping: false,
+    keepsTtl: false,
     expiryMs: undefined,
   }
   for (let at = 3; at < client.count; at++) {
     const word = textOf(client.arg(at)).toLowerCase()
-    const hasExpiry = options.isKeeping || options.expiryMs !== undefined
+    const hasExpiry = options.keepsTtl || options.expiryMs !== undefined
+    const hasOtherCondition = options.condition !== undefined && options.condition !== word
     if (word === 'get') {
       options.returnsOld = true
-    } else if ((word === 'nx' || word === 'xx') && (options.only ?? word) === word) {
-      options.only = word
+    } else if ((word === 'nx' || word === 'xx') && !hasOtherCondition) {
+      options.condition = word
     } else if (word === 'keepttl' && !hasExpiry) {
-      options.isKeeping = true
+      options.keepsTtl = true
     } else if (!hasExpiry && at + 1 < client.count) {
       const expiry = expiryIn(word, client.arg(++at), client.nowMs, 'set')
       if (typeof expiry === 'string') return expiry
@@ -191,7 +196,7 @@ function setOptions(client: Client): SetOptions | string {
   return options
 }
 
-function setFor(client: Client, unit: 'ex' | 'px'): undefined {
+function setWithTtl(client: Client, unit: 'ex' | 'px'): undefined {
   const name = unit === 'ex' ? 'setex' : 'psetex'
   const expiry = expiryIn(unit, client.arg(2), client.nowMs, name)
   if (typeof expiry === 'string') return client.reply.error(expiry)
@@ -209,21 +214,25 @@ function getex(client: Client): undefined {
     else expiry = count === 4 ? expiryIn(word, client.arg(3), nowMs, 'getex') : SYNTAX
   }
   if (typeof expiry === 'string') return client.reply.error(expiry)
-  const entry = send(client)
+  const entry = replyValue(client)
   if (entry && expiry !== undefined) client.cache.expire(client.arg(1), entry, expiry)
 }
 
 function mset(client: Client): undefined {
-  if (client.count % 2 === 0) return client.reply.error(wrongNumber('mset'))
+  if (client.count % 2 === 0) return client.reply.error(arityError('mset'))
   if (storeAll(client)) client.reply.ready(OK)
 }
 
-/** False, and answered, when one of the values is too large. None is stored then. */
+/**
+ * Stores all pairs of MSET. If a pair is too large, stores nothing, replies with an error and
+ * returns false.
+ */
 function storeAll(client: Client): boolean {
   for (let at = 1; at < client.count; at += 2) {
     const [key, value] = [client.arg(at), client.arg(at + 1)]
-    const isPossible = client.cache.engine.canHold(key.end - key.start, value.end - value.start)
-    if (!isPossible) return store(client, key, value)
+    const fits = client.cache.engine.canHold(key.end - key.start, value.end - value.start)
+    // Storing this pair fails, and sends the error.
+    if (!fits) return store(client, key, value)
   }
   for (let at = 1; at < client.count; at += 2) {
     if (!store(client, client.arg(at), client.arg(at + 1))) return false
@@ -231,20 +240,23 @@ function storeAll(client: Client): boolean {
   return true
 }
 
-function wrongNumber(name: string): string {
+function arityError(name: string): string {
   return `ERR wrong number of arguments for '${name}' command`
 }
 
-/** Replaces the value under the first key, and answers with its new size. The expiry stays. */
-function change(client: Client, make: (value: Uint8Array) => Uint8Array): undefined {
+/** Transforms the first key's value, keeps its expiry, and replies with the new length. */
+function updateValue(client: Client, transform: (value: Uint8Array) => Uint8Array): undefined {
   const key = client.arg(1)
   const entry = client.find(key)
   if (entry === undefined) return
-  const value = make(entry === 0 ? new Uint8Array(0) : client.valueOf(entry))
+  const value = transform(entry === 0 ? new Uint8Array(0) : client.valueOf(entry))
   if (replace(client, key, value)) client.reply.integer(value.length)
 }
 
-/** Stores a changed value, which expires when the one before would have. */
+/**
+ * Stores a new value and keeps the key's expiry. Replies with an error and returns false if the
+ * value is too large.
+ */
 export function replace(client: Client, key: Span, value: Uint8Array): boolean {
   const { cache, nowMs } = client
   const entry = cache.engine.peek(key)
@@ -262,7 +274,7 @@ function setrange(client: Client): undefined {
     return client.reply.limitError('ERR string exceeds maximum allowed size (proto-max-bulk-len)')
   }
   if (end === start) return STRING_COMMANDS['strlen']?.run(client)
-  change(client, (value) => {
+  updateValue(client, (value) => {
     const changed = new Uint8Array(Math.max(value.length, needed))
     changed.set(value)
     changed.set(bytes.subarray(start, end), Number(offset))
@@ -277,41 +289,44 @@ function getrange(client: Client): undefined {
   const entry = client.find(client.arg(1))
   if (entry === undefined) return
   const value = entry === 0 ? new Uint8Array(0) : client.valueOf(entry)
-  const place = (at: number) => (at < 0 ? Math.max(0, value.length + at) : at)
+  const resolveIndex = (at: number) => (at < 0 ? Math.max(0, value.length + at) : at)
   const isBackwards = from < 0 && to < 0 && from > to
-  const end = to < 0 && Number(to) + value.length < 0 ? 0 : place(Number(to)) + 1
-  client.reply.bulk(isBackwards ? value.subarray(0, 0) : value.subarray(place(Number(from)), end))
+  const endsBeforeValue = to < 0 && Number(to) + value.length < 0
+  const start = resolveIndex(Number(from))
+  const end = endsBeforeValue ? 0 : resolveIndex(Number(to)) + 1
+  client.reply.bulk(isBackwards ? value.subarray(0, 0) : value.subarray(start, end))
 }
 
-function addGiven(client: Client, sign: 1 | -1): undefined {
+function incrementByArgument(client: Client, sign: 1 | -1): undefined {
   const given = integerIn(client.arg(2))
   if (given === undefined) return client.reply.error(NO_INTEGER)
-  if (sign === -1 && given === -(2n ** 63n))
+  if (sign === -1 && given === -(2n ** 63n)) {
     return client.reply.error('ERR decrement would overflow')
-  add(client, sign === 1 ? given : -given)
+  }
+  incrementBy(client, sign === 1 ? given : -given)
 }
 
-function add(client: Client, difference: number | bigint): undefined {
+function incrementBy(client: Client, increment: number | bigint): undefined {
   const key = client.arg(1)
   const entry = client.find(key)
   if (entry === undefined) return
   const value = entry === 0 ? 0 : integerIn(spanOf(client.valueOf(entry)))
   if (value === undefined) return client.reply.error(NO_INTEGER)
-  const sum = sumOf(value, difference)
+  const sum = sumOf(value, increment)
   if (sum === undefined) return client.reply.error('ERR increment or decrement would overflow')
   if (replace(client, key, encoder.encode(`${sum}`))) client.reply.integer(sum)
 }
 
-function addDecimal(client: Client): undefined {
+function incrbyfloat(client: Client): undefined {
   const key = client.arg(1)
   const entry = client.find(key)
   if (entry === undefined) return
   const value = entry === 0 ? 0 : decimalIn(spanOf(client.valueOf(entry)))
-  const difference = decimalIn(client.arg(2))
-  if (value === undefined || difference === undefined) {
+  const increment = decimalIn(client.arg(2))
+  if (value === undefined || increment === undefined) {
     return client.reply.error('ERR value is not a valid float')
   }
-  const sum = value + difference
+  const sum = value + increment
   if (!Number.isFinite(sum)) {
     return client.reply.error('ERR increment would produce NaN or Infinity')
   }

@@ -4,7 +4,7 @@ import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
 import { copyOf } from '../values.ts'
 
-/** Requests that run one after the other with nothing between them. */
+/** Transaction commands. EXEC runs the queued requests without any other request in between. */
 export const TRANSACTION_COMMANDS: Commands = {
   multi: {
     arity: 1,
@@ -49,10 +49,10 @@ export const TRANSACTION_COMMANDS: Commands = {
 
 function watch(client: Client, key: Span): void {
   const { cache } = client
-  const wasThere = cache.engine.peek(key) !== 0
+  const existed = cache.engine.peek(key) !== 0
   client.watched.push({
     end: cache.watch(key, client),
-    hasGone: () => wasThere && cache.engine.peek(key) === 0,
+    hasGone: () => existed && cache.engine.peek(key) === 0,
   })
 }
 

@@ -8,38 +8,38 @@ import { type Argument, RequestWriter } from './request-writer.ts'
 type ConnectToPeer = (signal: AbortSignal) => Promise<PeerConnection>
 
 export type ConnectionOptions = {
-  /** A port, or what connects to the process of another node. */
+  /** A TCP address, or a function that connects to another node's process. */
   readonly to: { readonly host: string; readonly port: number } | ConnectToPeer
-  /** Called once, when the connection is gone or could not be made. */
+  /** Called once, when the connection closes or cannot be established. */
   readonly closed?: (reason: string) => void
-  /** Called when the system has taken the requests that waited. */
+  /** Called when the socket's write buffer has drained. */
   readonly drained?: () => void
-  /** Takes what comes without having been asked for. */
+  /** Called with each RESP3 push message. */
   readonly pushed?: (value: ReplyValue) => void
 }
 
 /**
- * A connection to a Redis server. What is asked in one turn leaves together, and the replies come
- * in order.
+ * A pipelined connection to a Redis server. The requests of one event loop turn are sent in one
+ * write, and replies arrive in request order.
  */
 export class RedisConnection {
   /**
-   * With a peer, ask nothing before this resolves with the boot of the other process. Undefined
-   * when that is not reached, or refuses.
+   * For a peer connection, resolves with the other process's boot id, or with undefined if the
+   * connection or handshake fails. Send no request before it resolves.
    */
   readonly authenticated: Promise<string | undefined> | undefined
   readonly #closing = new AbortController()
   #socket: Socket | undefined
   readonly #options: ConnectionOptions
   readonly #writer = new RequestWriter()
-  #waiting: ((reply: ReplyValue) => void)[] = []
-  #answered = 0
+  #callbacks: ((reply: ReplyValue) => void)[] = []
+  #finishedCount = 0
   /** The received pieces of an incomplete reply, and the counter that finds its end. */
   #partial: { readonly pieces: Buffer[]; readonly counter: ReplyCounter } | undefined
-  #isFlushing = false
-  #reason = 'the connection was closed'
+  #isFlushScheduled = false
+  #closeReason = 'the connection was closed'
   isOpen = true
-  #taker: ((bytes: Buffer) => void) | undefined
+  #onRawData: ((bytes: Buffer) => void) | undefined
 
   constructor(options: ConnectionOptions) {
     const { to } = options
@@ -48,43 +48,46 @@ export class RedisConnection {
     else this.#attach(connect({ ...to, noDelay: true }))
   }
 
-  /** Bytes that the system has not taken yet. */
+  /** Number of request bytes that are buffered and not yet sent. */
   get waitingBytes(): number {
     return this.#writer.size + (this.#socket?.writableLength ?? 0)
   }
 
-  /** Until `drained` is called. */
+  /** Whether the write buffer is full. It stays true until `drained` is called. */
   get isBehind(): boolean {
     return this.#socket?.writableNeedDrain === true
   }
 
   /**
-   * Resolves with the reply, which is a `ReplyError` that begins with LOST when the connection ends
-   * before it.
+   * Sends a request, and resolves with its reply. If the connection closes first, the reply is a
+   * `ReplyError` that begins with LOST.
    */
   ask(...args: readonly Argument[]): Promise<ReplyValue> {
     return new Promise((resolve) => this.request(args, resolve))
   }
 
-  /** The same, for requests that are many. */
-  request(args: readonly Argument[], answered: (reply: ReplyValue) => void): void {
+  /** Sends a request, and passes its reply to a callback. This saves a promise per request. */
+  request(args: readonly Argument[], onReply: (reply: ReplyValue) => void): void {
     if (!this.isOpen) {
-      answered(new ReplyError(`LOST ${this.#reason}`))
+      onReply(new ReplyError(`LOST ${this.#closeReason}`))
       return
     }
     this.#writer.add(args)
-    this.#waiting.push(answered)
-    if (this.#isFlushing) return
-    this.#isFlushing = true
+    this.#callbacks.push(onReply)
+    if (this.#isFlushScheduled) return
+    this.#isFlushScheduled = true
     setImmediate(() => {
-      this.#isFlushing = false
+      this.#isFlushScheduled = false
       if (this.isOpen) this.#socket?.write(this.#writer.take())
     })
   }
 
-  /** From now on everything that comes is for `take`, and `send` writes whole requests. */
-  passOn(take: (bytes: Buffer) => void): void {
-    this.#taker = take
+  /**
+   * Switches to raw mode: `onData` receives all further bytes unparsed, and the caller writes
+   * complete requests with `send`.
+   */
+  passOn(onData: (bytes: Buffer) => void): void {
+    this.#onRawData = onData
   }
 
   send(bytes: Uint8Array): void {
@@ -110,35 +113,36 @@ export class RedisConnection {
       this.#attach(peer.socket)
       return peer.boot
     } catch (cause) {
-      this.#reason = errorMessage(cause)
-      this.#closed()
+      this.#closeReason = errorMessage(cause)
+      this.#onClose()
       return undefined
     }
   }
 
   #attach(socket: Socket): void {
     this.#socket = socket
-    socket.on('data', (bytes: Buffer) => this.#take(bytes))
+    socket.on('data', (bytes: Buffer) => this.#receive(bytes))
     socket.on('drain', () => this.#options.drained?.())
     socket.on('error', ({ message }) => {
-      this.#reason = message
+      this.#closeReason = message
     })
-    socket.on('close', () => this.#closed())
+    socket.on('close', () => this.#onClose())
   }
 
-  #closed(): void {
+  #onClose(): void {
     this.isOpen = false
-    const lost = new ReplyError(`LOST ${this.#reason}`)
-    for (const resolve of this.#waiting.splice(0).slice(this.#answered)) resolve(lost)
-    this.#options.closed?.(this.#reason)
+    const lost = new ReplyError(`LOST ${this.#closeReason}`)
+    const pending = this.#callbacks.splice(0).slice(this.#finishedCount)
+    for (const resolve of pending) resolve(lost)
+    this.#options.closed?.(this.#closeReason)
   }
 
-  #take(bytes: Buffer): void {
-    if (this.#taker !== undefined) {
-      this.#taker(bytes)
+  #receive(bytes: Buffer): void {
+    if (this.#onRawData !== undefined) {
+      this.#onRawData(bytes)
       return
     }
-    const received = this.#join(bytes)
+    const received = this.#reassemble(bytes)
     if (received === undefined) return
     let at = 0
     while (at < received.length) {
@@ -146,24 +150,27 @@ export class RedisConnection {
       if (reply === undefined) break
       at = reply.end
       if (reply.isPush) this.#options.pushed?.(reply.value)
-      else this.#waiting[this.#answered++]?.(reply.value)
+      else this.#callbacks[this.#finishedCount++]?.(reply.value)
     }
     if (at < received.length) {
       this.#partial = { pieces: [], counter: new ReplyCounter() }
-      this.#join(received.subarray(at))
+      this.#reassemble(received.subarray(at))
     }
-    // Shifting each by itself would copy the others every time.
-    if (this.#answered > WAITING_KEPT || this.#answered === this.#waiting.length) {
-      this.#waiting = this.#waiting.slice(this.#answered)
-      this.#answered = 0
+    // Drop finished callbacks in batches. A `shift` per reply would copy the array each time.
+    if (
+      this.#finishedCount > FINISHED_CALLBACKS_MAX ||
+      this.#finishedCount === this.#callbacks.length
+    ) {
+      this.#callbacks = this.#callbacks.slice(this.#finishedCount)
+      this.#finishedCount = 0
     }
   }
 
   /**
-   * All that was not read yet; undefined until a reply that was cut off is whole, so that it is
-   * joined and read once.
+   * Returns all unparsed bytes. While a reply is incomplete, collects its pieces and returns
+   * undefined, so that it is concatenated and parsed only once.
    */
-  #join(bytes: Buffer): Buffer | undefined {
+  #reassemble(bytes: Buffer): Buffer | undefined {
     if (this.#partial === undefined) return bytes
     const { pieces, counter } = this.#partial
     pieces.push(bytes)
@@ -173,4 +180,5 @@ export class RedisConnection {
   }
 }
 
-const WAITING_KEPT = 1_024
+/** Number of finished callbacks above which they are dropped from the array. */
+const FINISHED_CALLBACKS_MAX = 1_024

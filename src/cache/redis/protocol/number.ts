@@ -2,8 +2,8 @@ import { textOfBytes } from '../../byte-text.ts'
 import type { Span } from '../../engine.ts'
 
 /**
- * The whole number that the bytes write, as Redis reads it: 64 bits, no blanks, no plus. Undefined
- * when they are none.
+ * Parses an integer as Redis does: signed 64-bit, without spaces, a plus sign or leading zeros.
+ * Returns undefined for any other input.
  */
 export function integerIn(span: Span): number | bigint | undefined {
   const { bytes, start, end } = span
@@ -19,19 +19,19 @@ export function integerIn(span: Span): number | bigint | undefined {
     number = number * 10 + digit
   }
   if (digits <= SAFE_DIGITS) return isNegative ? -number : number
-  return inRange(BigInt(textOf(span)))
+  return checkInt64(BigInt(textOf(span)))
 }
 
-/** Undefined beyond 64 bits. */
+/** Adds two integers. Returns undefined if the sum overflows 64 bits. */
 export function sumOf(a: number | bigint, b: number | bigint): number | bigint | undefined {
   if (typeof a === 'number' && typeof b === 'number') {
     const sum = a + b
     if (Number.isSafeInteger(sum)) return sum
   }
-  return inRange(BigInt(a) + BigInt(b))
+  return checkInt64(BigInt(a) + BigInt(b))
 }
 
-/** A decimal number, which may be infinite; undefined when it is none. */
+/** Parses a decimal number or an infinity. Returns undefined for any other input. */
 export function decimalIn(span: Span): number | undefined {
   const text = textOf(span)
   if (/^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i.test(text)) return Number(text)
@@ -39,7 +39,7 @@ export function decimalIn(span: Span): number | undefined {
   return text.startsWith('-') ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY
 }
 
-/** Without an exponent, as Redis writes it. */
+/** Formats a number without an exponent, as Redis does. */
 export function decimalText(number: number): string {
   const text = `${number}`
   if (!text.includes('e')) return text
@@ -47,34 +47,38 @@ export function decimalText(number: number): string {
 }
 
 /**
- * The fewest digits that are read as the same number, and an exponent where Redis 7.2 writes one.
+ * Formats a double with the fewest digits that parse back to the same value. Uses an exponent where
+ * Redis 7.2 does.
  */
 export function doubleText(number: number): string {
   if (Number.isSafeInteger(number)) return `${number}`
-  if (!Number.isFinite(number)) return Number.isNaN(number) ? 'nan' : number > 0 ? 'inf' : '-inf'
+  if (Number.isNaN(number)) return 'nan'
+  if (!Number.isFinite(number)) return number > 0 ? 'inf' : '-inf'
   if (Number.isInteger(number) && Math.abs(number) < 2 ** 62) return `${BigInt(number)}`
-  const [, more = '', power = ''] = /^-?\d\.?(\d*)e(.*)$/.exec(number.toExponential()) ?? []
-  const first = Number(power)
-  const last = first - more.length
-  const isPlain = last >= 0 ? last < 8 : last > -7 || Math.abs(first) < 4
-  return isPlain ? `${number}` : number.toExponential()
+  const [, fraction = '', exponent = ''] = /^-?\d\.?(\d*)e(.*)$/.exec(number.toExponential()) ?? []
+  const firstDigitPower = Number(exponent)
+  const lastDigitPower = firstDigitPower - fraction.length
+  const isShortInteger = lastDigitPower >= 0 && lastDigitPower < 8
+  const isShortFraction =
+    lastDigitPower < 0 && (lastDigitPower > -7 || Math.abs(firstDigitPower) < 4)
+  return isShortInteger || isShortFraction ? `${number}` : number.toExponential()
 }
 
-/** What `doubleText` has written. */
+/** Parses the output of `doubleText`. */
 export function doubleIn(text: string): number {
   return Number(text.replace('inf', 'Infinity'))
 }
 
-/** The text of bytes that are letters and digits, if the client is right. */
+/** Decodes bytes as one character each. Meant for arguments that should be ASCII. */
 export function textOf({ bytes, start, end }: Span): string {
   return textOfBytes(bytes, start, end)
 }
 
-function inRange(number: bigint): bigint | undefined {
+function checkInt64(number: bigint): bigint | undefined {
   return BigInt.asIntN(64, number) === number ? number : undefined
 }
 
 const ZERO = 0x30
 const MINUS = 0x2d
-/** Any number of so many digits is exact. */
+/** Every integer with up to this many digits is exact as a double. */
 const SAFE_DIGITS = 15

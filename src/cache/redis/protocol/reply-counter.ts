@@ -1,66 +1,77 @@
-/** Finds the ends of replies in what is passed on, without keeping any of it. */
+/** Counts the complete replies in a RESP byte stream without buffering them. */
 export class ReplyCounter {
-  /** How many messages that nobody asked for have ended. */
+  /** Number of complete push messages so far. */
   messages = 0
-  /** The bytes of the body of a string and its line end, still to come. */
-  #skipped = 0
-  /** The beginning of a line that was cut off. */
+  /** Remaining bytes of the current bulk string, including its CRLF. */
+  #bytesToSkip = 0
+  /** The part of the current line that has been read. */
   #line = ''
-  /** How many items the lists around the current one still need. */
-  readonly #open: number[] = []
+  /** Remaining element count of each enclosing array. It is negative for a push message. */
+  readonly #openArrays: number[] = []
 
-  /** Whether the last reply is whole. */
+  /** Whether the stream is at a reply boundary. */
   get isBetween(): boolean {
-    return this.#skipped === 0 && this.#line === '' && this.#open.length === 0
+    return this.#bytesToSkip === 0 && this.#line === '' && this.#openArrays.length === 0
   }
 
-  /** Returns how many replies end in these bytes; messages that nobody asked for do not count. */
+  /**
+   * Consumes bytes, and returns the number of replies that they complete, without push messages.
+   */
   push(bytes: Uint8Array): number {
-    let ended = 0
+    let completed = 0
     let at = 0
     while (at < bytes.length) {
-      if (this.#skipped > 0) {
-        const size = Math.min(this.#skipped, bytes.length - at)
-        this.#skipped -= size
+      if (this.#bytesToSkip > 0) {
+        const size = Math.min(this.#bytesToSkip, bytes.length - at)
+        this.#bytesToSkip -= size
         at += size
-        if (this.#skipped === 0) ended += this.#end()
+        if (this.#bytesToSkip === 0) completed += this.#completeElement()
         continue
       }
       const end = bytes.indexOf(LF, at)
       const stop = end < 0 ? bytes.length : end + 1
       for (; at < stop; at++) {
-        // Longer lines are errors and words, whose text is nothing to count.
+        // Only error and status lines are longer, and their text is not needed.
         if (this.#line.length < LINE_MAX) this.#line += String.fromCharCode(bytes[at] as number)
       }
       if (end < 0) break
-      ended += this.#take(this.#line)
+      completed += this.#consumeLine(this.#line)
       this.#line = ''
     }
-    return ended
+    return completed
   }
 
-  #take(line: string): number {
+  /** Consumes one line. Returns 1 if it completes a reply, else 0. */
+  #consumeLine(line: string): number {
     const count = Number.parseInt(line.slice(1), 10)
-    const letter = line[0] ?? ''
-    if ((letter === '$' || letter === '=') && count >= 0) {
-      this.#skipped = count + 2
+    const type = line[0] ?? ''
+    if ((type === '$' || type === '=') && count >= 0) {
+      this.#bytesToSkip = count + 2
       return 0
     }
-    const items = letter === '%' ? 2 * count : '*>~'.includes(letter) ? count : 0
-    if (items <= 0) return this.#end()
-    this.#open.push(letter === '>' ? -items : items)
+    let items = 0
+    if (type === '%') items = 2 * count
+    else if ('*>~'.includes(type)) items = count
+    if (items <= 0) return this.#completeElement()
+    this.#openArrays.push(type === '>' ? -items : items)
     return 0
   }
 
-  /** One item is whole, and with it perhaps the lists around it. */
-  #end(): number {
-    for (let last = this.#open.pop(); last !== undefined; last = this.#open.pop()) {
-      const left = last > 0 ? last - 1 : last + 1
-      if (left !== 0) {
-        this.#open.push(left)
+  /**
+   * Completes an element and any arrays that it fills. Returns 1 if a reply is complete, else 0.
+   */
+  #completeElement(): number {
+    for (
+      let innermost = this.#openArrays.pop();
+      innermost !== undefined;
+      innermost = this.#openArrays.pop()
+    ) {
+      const remaining = innermost > 0 ? innermost - 1 : innermost + 1
+      if (remaining !== 0) {
+        this.#openArrays.push(remaining)
         return 0
       }
-      if (last < 0 && this.#open.length === 0) {
+      if (innermost < 0 && this.#openArrays.length === 0) {
         this.messages++
         return 0
       }

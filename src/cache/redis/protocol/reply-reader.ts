@@ -2,9 +2,7 @@ import { textOfBytes } from '../../byte-text.ts'
 import { textIn } from '../values.ts'
 import { doubleIn } from './number.ts'
 
-/**
- * A reply of a Redis server: bytes, a number, a single word, null, an error, or several of these.
- */
+/** A parsed Redis reply: a bulk string, number, null, boolean, status, error or array. */
 export type ReplyValue =
   | Uint8Array
   | number
@@ -17,7 +15,7 @@ export type ReplyValue =
 
 export type Status = { readonly status: string }
 
-/** What the server has refused, in its words. */
+/** An error reply, with the server's message. */
 export class ReplyError extends Error {
   override readonly name = 'ReplyError'
 }
@@ -29,42 +27,45 @@ export type ReadReply = {
 }
 
 /**
- * The reply that begins at `start`; undefined while it is not whole. Bytes are views of `bytes`.
- * Maps are lists of keys and values.
+ * Parses the reply at offset `start`. Returns undefined if it is incomplete. Bulk strings are views
+ * of `bytes`, and maps become flat arrays of keys and values.
  */
 export function readReply(bytes: Uint8Array, start: number): ReadReply | undefined {
   const size = bytes.length
   const lineEnd = bytes.indexOf(CR, start)
   if (lineEnd < 0 || lineEnd + 2 > size) return undefined
-  const letter = String.fromCharCode(bytes[start] as number)
+  const type = String.fromCharCode(bytes[start] as number)
   const line = textOfBytes(bytes, start + 1, lineEnd)
   const end = lineEnd + 2
-  const single = (value: ReplyValue) => ({ value, end, isPush: false })
-  if (letter === '+') return single({ status: line })
-  if (letter === '-')
-    return single(new ReplyError(textIn({ bytes, start: start + 1, end: lineEnd })))
-  if (letter === ':') {
-    const number = Number(line)
-    return single(Number.isSafeInteger(number) ? number : BigInt(line))
+  const scalar = (value: ReplyValue) => ({ value, end, isPush: false })
+  if (type === '+') return scalar({ status: line })
+  if (type === '-') {
+    const message = textIn({ bytes, start: start + 1, end: lineEnd })
+    return scalar(new ReplyError(message))
   }
-  if (letter === '_') return single(null)
-  if (letter === '#') return single(line === 't')
-  if (letter === ',') return single(doubleIn(line))
+  if (type === ':') {
+    const number = Number(line)
+    return scalar(Number.isSafeInteger(number) ? number : BigInt(line))
+  }
+  if (type === '_') return scalar(null)
+  if (type === '#') return scalar(line === 't')
+  if (type === ',') return scalar(doubleIn(line))
   const count = Number(line)
-  if (count < 0) return single(null)
-  if (letter === '$') {
+  if (count < 0) return scalar(null)
+  if (type === '$') {
     if (end + count + 2 > size) return undefined
     return { value: bytes.subarray(end, end + count), end: end + count + 2, isPush: false }
   }
   const values: ReplyValue[] = []
   let at = end
-  for (let left = letter === '%' ? 2 * count : count; left > 0; left--) {
+  const elementCount = type === '%' ? 2 * count : count
+  for (let remaining = elementCount; remaining > 0; remaining--) {
     const item = readReply(bytes, at)
     if (item === undefined) return undefined
     values.push(item.value)
     at = item.end
   }
-  return { value: values, end: at, isPush: letter === '>' }
+  return { value: values, end: at, isPush: type === '>' }
 }
 
 const CR = 0x0d

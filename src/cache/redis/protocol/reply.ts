@@ -2,27 +2,24 @@ import { bytesOfText } from '../../byte-text.ts'
 import type { Engine, Entry, Span } from '../../engine.ts'
 import { doubleText } from './number.ts'
 
-/**
- * Replies in the form that the client understands, RESP2 or RESP3, one after the other in one
- * buffer.
- */
+/** A buffer that encodes consecutive replies in the client's protocol, RESP2 or RESP3. */
 export class Reply {
   version: 2 | 3 = 2
-  /** What was written: the first `size` bytes. */
+  /** The output buffer. Its first `size` bytes are in use. */
   bytes = new Uint8Array(BYTES_MIN)
   size = 0
   /** Set by `limitError`, and reset by the caller that reads it. */
   hasReachedLimit = false
-  /** Where the reply to the current request begins; -1 between requests. */
+  /** Offset at which the current request's reply begins, or -1 between requests. */
   #start = -1
   #isTooLarge = false
 
-  /** Begins the reply to one request. A few words can ask for gigabytes, so its size is limited. */
+  /** Starts a request's reply. Its size is limited, since a short request can produce gigabytes. */
   begin(): undefined {
     this.#start = this.size
   }
 
-  /** Puts an error in the place of a reply that has become too large. */
+  /** Finishes the reply, and replaces it with an error if it has exceeded the size limit. */
   finish(): undefined {
     if (this.#isTooLarge) {
       this.size = this.#start
@@ -32,34 +29,39 @@ export class Reply {
     this.#isTooLarge = false
   }
 
-  /** `+OK`, and other single words of our own. */
+  /** Writes a simple string such as `+OK`. The text must not contain line breaks. */
   status(text: string): undefined {
-    this.#line(PLUS, text)
+    this.#writeLine(PLUS, text)
   }
 
-  /** Begins with a code in capitals. Users' text in it stays on its line. */
+  /**
+   * Writes an error that begins with an uppercase code. Line breaks from user input are replaced.
+   */
   error(text: string): undefined {
-    this.#line(MINUS, text.replace(/[\r\n]/g, ' '))
+    this.#writeLine(MINUS, text.replace(/[\r\n]/g, ' '))
   }
 
-  /** Reports a memory or size limit. Unlike other errors, it rolls back the script that it stops. */
+  /**
+   * Writes an error for a memory or size limit. Unlike other errors, it rolls back the script that
+   * it stops.
+   */
   limitError(text: string): undefined {
     this.hasReachedLimit = true
     this.error(text)
   }
 
   integer(value: number | bigint): undefined {
-    this.#head(COLON, value)
+    this.#writeHeader(COLON, value)
   }
 
-  /** A text in RESP2. */
+  /** Writes a double, which is a bulk string in RESP2. */
   double(value: number): undefined {
     const text = doubleText(value)
-    if (this.version !== 3) this.#head(DOLLAR, text.length)
+    if (this.version !== 3) this.#writeHeader(DOLLAR, text.length)
     this.#reserve(text.length + 3)
     if (this.version === 3) this.bytes[this.size++] = COMMA
     for (let at = 0; at < text.length; at++) this.bytes[this.size++] = text.charCodeAt(at)
-    this.#end()
+    this.#writeCrlf()
   }
 
   doubleOrNull(value: number | undefined): undefined {
@@ -67,19 +69,19 @@ export class Reply {
     else this.double(value)
   }
 
-  /** A number in RESP2. */
+  /** Writes a boolean, which is 0 or 1 in RESP2. */
   boolean(value: boolean): undefined {
-    if (this.version === 3) this.#line(HASH_SIGN, value ? 't' : 'f')
+    if (this.version === 3) this.#writeLine(HASH_SIGN, value ? 't' : 'f')
     else this.isTrue(value)
   }
 
-  /** A text in RESP2. */
+  /** Writes a big number, which is a bulk string in RESP2. */
   bigNumber(digits: string): undefined {
-    if (this.version === 3) this.#line(PARENTHESIS, digits)
+    if (this.version === 3) this.#writeLine(PARENTHESIS, digits)
     else this.text(digits)
   }
 
-  /** A text with three letters for its format, such as `txt`, which RESP2 leaves out. */
+  /** Writes a verbatim string. RESP2 omits the three-letter format, such as `txt`. */
   verbatim(format: string, text: Uint8Array): undefined {
     if (this.version !== 3) return this.bulk(text)
     const bytes = new Uint8Array(4 + text.length)
@@ -90,11 +92,12 @@ export class Reply {
     if (this.size > start) this.bytes[start] = EQUALS
   }
 
+  /** Writes the integer 1 or 0, in both protocol versions. */
   isTrue(value: boolean): undefined {
     this.ready(value ? ONE : ZERO)
   }
 
-  /** One of the constants below. */
+  /** Writes an already encoded reply, such as `OK`. */
   ready(bytes: Uint8Array): undefined {
     this.#reserve(bytes.length)
     for (let at = 0; at < bytes.length; at++) this.bytes[this.size + at] = bytes[at] as number
@@ -105,28 +108,28 @@ export class Reply {
     this.ready(this.version === 3 ? NULL : NULL_BULK)
   }
 
-  /** Where an array is missing. */
+  /** Writes a null in place of an array. */
   nullArray(): undefined {
     this.ready(this.version === 3 ? NULL : NULL_ARRAY)
   }
 
-  /** The value of an entry. */
+  /** Writes an entry's value as a bulk string. */
   value(cache: Engine, entry: Entry): undefined {
     const size = cache.valueSizeOf(entry)
-    if (!this.#admits(size)) return
-    this.#head(DOLLAR, size)
+    if (!this.#checkSize(size)) return
+    this.#writeHeader(DOLLAR, size)
     this.#reserve(size + 2)
     cache.copyValue(entry, this.bytes, this.size)
     this.size += size
-    this.#end()
+    this.#writeCrlf()
   }
 
   span({ bytes, start, end }: Span): undefined {
-    this.#copy(bytes, start, end)
+    this.#writeBulk(bytes, start, end)
   }
 
   bulk(bytes: Uint8Array): undefined {
-    this.#copy(bytes, 0, bytes.length)
+    this.#writeBulk(bytes, 0, bytes.length)
   }
 
   bulkOrNull(bytes: Uint8Array | undefined): undefined {
@@ -139,32 +142,35 @@ export class Reply {
   }
 
   array(count: number): undefined {
-    this.#head(STAR, count)
+    this.#writeHeader(STAR, count)
   }
 
-  /** Begins a set of so many different items, which follow. */
+  /** Writes the header of a set. The caller then writes `count` distinct elements. */
   set(count: number): undefined {
-    this.#head(this.version === 3 ? TILDE : STAR, count)
+    this.#writeHeader(this.version === 3 ? TILDE : STAR, count)
   }
 
-  /** Begins a map of so many pairs of a key and a value, which follow. */
+  /** Writes the header of a map. The caller then writes `pairCount` keys with their values. */
   map(pairCount: number): undefined {
-    if (this.version === 3) this.#head(PERCENT, pairCount)
-    else this.#head(STAR, pairCount * 2)
+    if (this.version === 3) this.#writeHeader(PERCENT, pairCount)
+    else this.#writeHeader(STAR, pairCount * 2)
   }
 
-  /** What comes without having been asked for. */
+  /** Writes the header of a push message, which is an array in RESP2. */
   push(count: number): undefined {
-    this.#head(this.version === 3 ? GREATER : STAR, count)
+    this.#writeHeader(this.version === 3 ? GREATER : STAR, count)
   }
 
-  /** Takes back what was written between two sizes. */
+  /** Removes the output between two offsets. */
   remove(start: number, end: number): undefined {
     this.bytes.copyWithin(start, end, this.size)
     this.size -= end - start
   }
 
-  /** All that was written, for the caller to keep. A copy of a few bytes spares a new buffer. */
+  /**
+   * Returns the output, which the caller then owns, and empties the buffer. Short output is copied,
+   * so that the buffer can be reused.
+   */
   take(): Uint8Array {
     const { bytes, size } = this
     this.size = 0
@@ -173,44 +179,52 @@ export class Reply {
     return bytes.subarray(0, size)
   }
 
-  /** For the next replies, when the buffer was given away. */
+  /** Starts a new, empty buffer, and leaves the old buffer to whoever still references it. */
   renew(): undefined {
     this.bytes = new Uint8Array(BYTES_MIN)
     this.size = 0
   }
 
-  #copy(bytes: Uint8Array, start: number, end: number): undefined {
+  #writeBulk(bytes: Uint8Array, start: number, end: number): undefined {
     const size = end - start
-    if (!this.#admits(size)) return
-    this.#head(DOLLAR, size)
+    if (!this.#checkSize(size)) return
+    this.#writeHeader(DOLLAR, size)
     this.#reserve(size + 2)
-    if (size > FEW_BYTES) this.bytes.set(bytes.subarray(start, end), this.size)
-    else for (let at = 0; at < size; at++) this.bytes[this.size + at] = bytes[start + at] as number
+    if (size > LOOP_COPY_BYTES_MAX) {
+      this.bytes.set(bytes.subarray(start, end), this.size)
+    } else {
+      for (let at = 0; at < size; at++) this.bytes[this.size + at] = bytes[start + at] as number
+    }
     this.size += size
-    this.#end()
+    this.#writeCrlf()
   }
 
-  #admits(size: number): boolean {
-    this.#isTooLarge ||= this.#start >= 0 && this.size - this.#start + size > REPLY_BYTES_MAX
+  /** Reports whether `size` more bytes fit into the reply. If not, marks the reply as too large. */
+  #checkSize(size: number): boolean {
+    const isLimited = this.#start >= 0
+    if (isLimited && this.size - this.#start + size > REPLY_BYTES_MAX) this.#isTooLarge = true
     return !this.#isTooLarge
   }
 
-  #line(letter: number, text: string): undefined {
+  #writeLine(type: number, text: string): undefined {
     this.#reserve(text.length * 3 + 3)
-    this.bytes[this.size++] = letter
+    this.bytes[this.size++] = type
     this.size += encoder.encodeInto(text, this.bytes.subarray(this.size)).written
-    this.#end()
+    this.#writeCrlf()
   }
 
-  #head(letter: number, number: number | bigint): undefined {
+  #writeHeader(type: number, number: number | bigint): undefined {
     this.#reserve(NUMBER_BYTES + 3)
-    this.bytes[this.size++] = letter
-    if (typeof number === 'number' && number >= 0 && number < 2 ** 31) this.#digits(number)
-    else for (const digit of `${number}`) this.bytes[this.size++] = digit.charCodeAt(0)
-    this.#end()
+    this.bytes[this.size++] = type
+    if (typeof number === 'number' && number >= 0 && number < 2 ** 31) {
+      this.#writeDigits(number)
+    } else {
+      for (const digit of `${number}`) this.bytes[this.size++] = digit.charCodeAt(0)
+    }
+    this.#writeCrlf()
   }
 
-  #digits(number: number): undefined {
+  #writeDigits(number: number): undefined {
     let count = 1
     for (let rest = number; rest > 9; rest = (rest / 10) | 0) count++
     let rest = number
@@ -222,7 +236,7 @@ export class Reply {
     this.size += count
   }
 
-  #end(): undefined {
+  #writeCrlf(): undefined {
     this.bytes[this.size++] = 0x0d
     this.bytes[this.size++] = 0x0a
   }
@@ -237,17 +251,17 @@ export class Reply {
 
 const encoder = new TextEncoder()
 
-/** The largest collection that fits into the memory that caches have by default. */
+/** Maximum size of one reply: the largest collection that fits into the default cache memory. */
 const REPLY_BYTES_MAX = 128 * 1_024 ** 2
 const TOO_LARGE = `ERR the command ran, but its reply exceeds ${REPLY_BYTES_MAX / 1_024 ** 2} MB: request less data at a time`
 
-/** Most answers fit, and thousands of clients have one each. */
+/** Initial buffer size. Most replies fit, and each of thousands of clients has a buffer. */
 const BYTES_MIN = 4 * 1_024
-/** Above this, a copy costs about as much as a new buffer. */
+/** Largest output that `take` copies. Above this, a copy costs about as much as a new buffer. */
 const COPIED_BYTES_MAX = BYTES_MIN / 2
-/** From here on copying with a view of the memory is faster. */
-const FEW_BYTES = 64
-/** The longest text of a 64-bit number with its sign. */
+/** Largest string that is copied byte by byte. Above this, `set` with a subarray is faster. */
+const LOOP_COPY_BYTES_MAX = 64
+/** Maximum length of a 64-bit integer in decimal, including its sign. */
 const NUMBER_BYTES = 20
 
 const PLUS = 0x2b

@@ -5,149 +5,153 @@ import { textIn } from '../values.ts'
 export type Reading = 'request' | 'more' | 'too-large' | 'nonsense'
 
 export type ReaderLimits = {
-  /** The largest size of a key or value. */
+  /** Maximum size of a key or value. */
   readonly argumentBytesMax: number
-  /** The largest size of all that one request brings. */
+  /** Maximum total size of a request. */
   readonly requestBytesMax: number
 }
 
 /**
- * Reads requests as Redis clients send them: arrays of byte strings, or a line of words. Copies
- * only what is cut off at the end of the received bytes.
+ * Parses Redis requests: RESP arrays of bulk strings, or inline commands. Bytes are copied only
+ * when a request spans several received chunks.
  */
 export class RequestReader {
   /**
-   * The last request. Valid until the next call of `next` or `feed`; only the first `count` belong
-   * to it.
+   * Arguments of the last request, valid until the next call of `next` or `feed`. The array is
+   * reused, so only its first `count` elements belong to the request.
    */
   readonly args: Span[] = []
   count = 0
-  /** Why it is nonsense. */
+  /** Description of the protocol error, set when `next` returns `nonsense`. */
   fault = ''
   readonly #limits: ReaderLimits
   #bytes: Uint8Array = EMPTY
   #end = 0
-  /** What has been read of them. */
+  /** Read position in `#bytes`. */
   #at = 0
-  /**
-   * Where the current request begins, and how many of its arguments have yet to come; -1 before it
-   * begins.
-   */
+  /** Offset at which the current request begins. */
   #start = 0
-  #missing = -1
-  /** The size of the argument that comes next; -1 before it is known. */
-  #size = -1
-  /** The bytes of a refused argument, still to come. */
-  #skipped = 0
-  #isRefused = false
-  /** Whether `#bytes` is our own, with room for more. */
-  #isOwn = false
+  /** Number of arguments still to be read, or -1 before the request's header is read. */
+  #remainingArgs = -1
+  /** Size of the next argument, or -1 until its header is read. */
+  #argSize = -1
+  /** Remaining bytes of an argument that is being discarded. */
+  #bytesToSkip = 0
+  #isDiscarding = false
+  /** Whether `#bytes` was allocated by this reader, so that more bytes can be appended to it. */
+  #ownsBuffer = false
 
   constructor(limits: ReaderLimits) {
     this.#limits = limits
   }
 
-  /** Takes bytes that stay as they are until `next` says `more`. */
+  /** Adds received bytes. The caller must not modify them until `next` returns `more`. */
   feed(bytes: Uint8Array): void {
-    if (this.#at === this.#end && this.#missing < 0) {
+    if (this.#at === this.#end && this.#remainingArgs < 0) {
       this.#bytes = bytes
-      this.#isOwn = false
+      this.#ownsBuffer = false
       this.#at = 0
       this.#end = bytes.length
       return
     }
-    this.#keep(bytes)
+    this.#append(bytes)
   }
 
-  /** The memory that it has taken for a request that was cut off. */
+  /** Size of the buffer that was allocated for an incomplete request. */
   get heldBytes(): number {
-    return this.#isOwn ? this.#bytes.length : 0
+    return this.#ownsBuffer ? this.#bytes.length : 0
   }
 
   next(): Reading {
     for (;;) {
-      const reading = (this.#missing < 0 ? this.#begin() : undefined) ?? this.#finish()
-      if (reading !== undefined) return reading
+      if (this.#remainingArgs < 0) {
+        const status = this.#readHeader()
+        if (status !== undefined) return status
+      }
+      const status = this.#readArguments()
+      if (status !== undefined) return status
     }
   }
 
-  /** Undefined when there is a request to go on with. */
-  #begin(): Reading | undefined {
+  /** Reads the start of a request. Returns undefined if the caller should continue with it. */
+  #readHeader(): Reading | undefined {
     this.#start = this.#at
     this.count = 0
     if (this.#at === this.#end) {
-      if (this.#isOwn) this.#release()
+      if (this.#ownsBuffer) this.#release()
       return 'more'
     }
-    if (this.#bytes[this.#at] !== STAR) return this.#line()
-    const count = this.#number(ARGUMENTS_MAX, 'invalid multibulk length')
+    if (this.#bytes[this.#at] !== STAR) return this.#readInline()
+    const count = this.#readLength(ARGUMENTS_MAX, 'invalid multibulk length')
     if (typeof count === 'string') return count
-    this.#missing = Math.max(0, count)
+    this.#remainingArgs = Math.max(0, count)
     return undefined
   }
 
-  /** Reads the arguments that are missing. Undefined when the request is empty, or was refused. */
-  #finish(): Reading | undefined {
-    while (this.#missing > 0) {
-      const read = this.#argument()
+  /** Reads the remaining arguments. Returns undefined if the request is empty or was discarded. */
+  #readArguments(): Reading | undefined {
+    while (this.#remainingArgs > 0) {
+      const read = this.#readArgument()
       if (read !== undefined) return read
     }
-    const isRequest = this.count > 0 && !this.#isRefused
-    this.#missing = -1
-    this.#isRefused = false
+    const isRequest = this.count > 0 && !this.#isDiscarding
+    this.#remainingArgs = -1
+    this.#isDiscarding = false
     return isRequest ? 'request' : undefined
   }
 
-  /** An idle client of a pool keeps nothing of its largest request. */
+  /** Drops the buffer, so that an idle pooled connection does not retain its largest request. */
   #release(): void {
     this.args.length = 0
     this.feed(EMPTY)
   }
 
-  #argument(): Reading | undefined {
-    if (this.#size < 0) {
+  #readArgument(): Reading | undefined {
+    if (this.#argSize < 0) {
       if (this.#at === this.#end) return 'more'
       const first = this.#bytes[this.#at] as number
-      if (first !== DOLLAR) return this.#refuse(`expected '$', got '${String.fromCharCode(first)}'`)
-      const size = this.#number(Number.MAX_SAFE_INTEGER, 'invalid bulk length')
+      if (first !== DOLLAR) {
+        return this.#protocolError(`expected '$', got '${String.fromCharCode(first)}'`)
+      }
+      const size = this.#readLength(Number.MAX_SAFE_INTEGER, 'invalid bulk length')
       if (typeof size === 'string') return size
-      if (size < 0) return this.#refuse('invalid bulk length')
-      this.#size = size
+      if (size < 0) return this.#protocolError('invalid bulk length')
+      this.#argSize = size
       const { argumentBytesMax, requestBytesMax } = this.#limits
       const isTooLarge = size > argumentBytesMax || this.#at - this.#start + size > requestBytesMax
-      if (isTooLarge || this.#isRefused) {
-        this.#skipped = size + 2
-        this.#size = 0
-        if (!this.#isRefused) {
-          this.#isRefused = true
+      if (isTooLarge || this.#isDiscarding) {
+        this.#bytesToSkip = size + 2
+        this.#argSize = 0
+        if (!this.#isDiscarding) {
+          this.#isDiscarding = true
           return 'too-large'
         }
       }
     }
-    if (this.#skipped > 0) return this.#skip()
-    const end = this.#at + this.#size
+    if (this.#bytesToSkip > 0) return this.#skip()
+    const end = this.#at + this.#argSize
     if (end + 2 > this.#end) return 'more'
-    this.#add(this.#at, end)
+    this.#addArgument(this.#at, end)
     this.#at = end + 2
-    this.#size = -1
-    this.#missing--
+    this.#argSize = -1
+    this.#remainingArgs--
     return undefined
   }
 
   #skip(): Reading | undefined {
-    const size = Math.min(this.#skipped, this.#end - this.#at)
-    this.#skipped -= size
+    const size = Math.min(this.#bytesToSkip, this.#end - this.#at)
+    this.#bytesToSkip -= size
     this.#at += size
-    // Nothing of this request is needed any more.
+    // The request is being discarded, so none of its bytes need to be kept.
     this.#start = this.#at
-    if (this.#skipped > 0) return 'more'
-    this.#size = -1
-    this.#missing--
+    if (this.#bytesToSkip > 0) return 'more'
+    this.#argSize = -1
+    this.#remainingArgs--
     return undefined
   }
 
-  /** The number after a letter, with its line end. */
-  #number(most: number, fault: string): number | Reading {
+  /** Reads the number in a `*` or `$` header line, and consumes the line. */
+  #readLength(max: number, errorText: string): number | Reading {
     const bytes = this.#bytes
     let at = this.#at + 1
     const isNegative = bytes[at] === MINUS
@@ -158,34 +162,34 @@ export class RequestReader {
       if (digit < 0 || digit > 9) break
       number = number * 10 + digit
     }
-    if (at - this.#at > LINE_BYTES_MAX || number > most) return this.#refuse(fault)
+    if (at - this.#at > LINE_BYTES_MAX || number > max) return this.#protocolError(errorText)
     if (at + 2 > this.#end) return 'more'
-    if (bytes[at] !== CR || bytes[at + 1] !== LF) return this.#refuse(fault)
+    if (bytes[at] !== CR || bytes[at + 1] !== LF) return this.#protocolError(errorText)
     this.#at = at + 2
     return isNegative ? -number : number
   }
 
-  /** Words that somebody typed. */
-  #line(): Reading | undefined {
+  /** Reads an inline command: one line of words separated by spaces. */
+  #readInline(): Reading | undefined {
     const end = this.#bytes.subarray(0, this.#end).indexOf(LF, this.#at)
     if (end < 0) {
       const isLong = this.#end - this.#at > INLINE_BYTES_MAX
-      return isLong ? this.#refuse('too big inline request') : 'more'
+      return isLong ? this.#protocolError('too big inline request') : 'more'
     }
     let start = this.#at
     for (let at = this.#at; at <= end; at++) {
       if ((this.#bytes[at] as number) > SPACE) continue
-      if (at > start) this.#add(start, at)
+      if (at > start) this.#addArgument(start, at)
       start = at + 1
     }
     this.#at = end + 1
-    // Any page in a browser may post to loopback, and the lines of its body would be taken for
+    // Any web page can make a browser POST to loopback, and the lines of the body would run as
     // commands.
     const isHttp = this.count === 3 && /^HTTP\/\d/.test(textIn(this.args[2] as Span))
-    return isHttp ? this.#refuse('this port is for Redis clients, not for HTTP') : undefined
+    return isHttp ? this.#protocolError('this port is for Redis clients, not for HTTP') : undefined
   }
 
-  #add(start: number, end: number): void {
+  #addArgument(start: number, end: number): void {
     const span = this.args[this.count] as { bytes: Uint8Array; start: number; end: number }
     if (span === undefined) {
       this.args.push({ bytes: this.#bytes, start, end })
@@ -197,45 +201,45 @@ export class RequestReader {
     this.count++
   }
 
-  #refuse(fault: string): Reading {
-    this.fault = fault
+  #protocolError(message: string): Reading {
+    this.fault = message
     return 'nonsense'
   }
 
   /**
-   * Joins the unread bytes and `more`, in memory of our own with room for the argument that is
-   * under way.
+   * Appends `more` to the current request's bytes, in an owned buffer that has room for the
+   * argument being read.
    */
-  #keep(more: Uint8Array): void {
-    const left = this.#end - this.#start
-    const needed = left + more.length
-    if (!this.#isOwn || this.#end + more.length > this.#bytes.length) {
-      const wanted = this.#at - this.#start + Math.max(0, this.#size) + 2
+  #append(more: Uint8Array): void {
+    const keptBytes = this.#end - this.#start
+    const needed = keptBytes + more.length
+    if (!this.#ownsBuffer || this.#end + more.length > this.#bytes.length) {
+      const wanted = this.#at - this.#start + Math.max(0, this.#argSize) + 2
       // Growing by half keeps the copying linear for a request of many arguments.
-      const room = new Uint8Array(Math.max(needed + (needed >> 1), wanted + more.length))
-      room.set(this.#bytes.subarray(this.#start, this.#end))
-      for (let place = 0; place < this.count; place++) {
-        const span = this.args[place] as { bytes: Uint8Array; start: number; end: number }
-        span.bytes = room
+      const buffer = new Uint8Array(Math.max(needed + (needed >> 1), wanted + more.length))
+      buffer.set(this.#bytes.subarray(this.#start, this.#end))
+      for (let index = 0; index < this.count; index++) {
+        const span = this.args[index] as { bytes: Uint8Array; start: number; end: number }
+        span.bytes = buffer
         span.start -= this.#start
         span.end -= this.#start
       }
       this.#at -= this.#start
       this.#start = 0
-      this.#bytes = room
-      this.#isOwn = true
+      this.#bytes = buffer
+      this.#ownsBuffer = true
     }
-    this.#bytes.set(more, this.#start + left)
+    this.#bytes.set(more, this.#start + keptBytes)
     this.#end = this.#start + needed
   }
 }
 
 const EMPTY: Uint8Array = new Uint8Array(0)
 
-/** As in Redis. */
+/** Limits on the argument count and on inline commands, as in Redis. */
 const ARGUMENTS_MAX = 1_024 * 1_024
 const INLINE_BYTES_MAX = 64 * 1_024
-/** A letter, a sign and digits. */
+/** Maximum length of a header line: a type byte, a sign and digits. */
 const LINE_BYTES_MAX = 32
 
 const STAR = 0x2a

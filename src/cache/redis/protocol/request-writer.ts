@@ -4,7 +4,7 @@ import { Reply } from './reply.ts'
 
 export type Argument = string | number | Uint8Array | Span
 
-/** Writes requests one after the other, as `RequestReader` reads them. They look like replies. */
+/** Encodes consecutive requests. A request is a RESP array, so `Reply` does the encoding. */
 export class RequestWriter {
   readonly #reply = new Reply()
 
@@ -21,7 +21,7 @@ export class RequestWriter {
     }
   }
 
-  /** All that was added since the last time. The caller owns it. */
+  /** Returns the requests added since the last call. The caller owns the bytes. */
   take(): Uint8Array {
     return this.#reply.take()
   }

@@ -6,8 +6,8 @@ import { globOf } from '../glob.ts'
 import { copyOf } from '../values.ts'
 
 /**
- * The database whose leader has all who listen to a channel. Messages about the entries of a
- * database are its own.
+ * Returns the database whose primary holds a channel's subscribers. A keyspace notification channel
+ * belongs to the database that it reports on, and every other channel to database 0.
  */
 export function databaseOf(channel: string): string {
   return /^__key(?:event|space)@([\w.-]+)__:/.exec(channel)?.[1] ?? '0'
@@ -17,45 +17,45 @@ function channelOf(cache: string, event: KeyEvent): string {
   return `__keyevent@${cache.slice(cache.indexOf('/') + 1)}__:${event}`
 }
 
-/** A subscriber, and what comes before the message. */
-/** A client, as far as its subscriptions go. */
+/** The part of a client that pub/sub needs. */
 type Subscriber = Readonly<Record<Kind | 'patterns', ReadonlySet<string>>> & {
   readonly space: string
   readonly isSubscribed: boolean
   deliver(head: readonly string[], message: Span): void
 }
 
+/** A subscriber, and the reply elements that precede the message. */
 type Receiver = readonly [client: Subscriber, head: readonly string[]]
 
 export type Kind = 'channels' | 'shardChannels'
 
-/** A message that leaves when its script has ended. */
-type Held = { readonly deliver: () => void; readonly isUndoable: boolean }
+/** A message that is held back until the script or command that caused it has finished. */
+type HeldMessage = { readonly deliver: () => void; readonly isUndoable: boolean }
 
-/** The subscriptions of all clients. Each blueprint has channels of its own. */
+/** The subscriptions of all clients. Each blueprint has its own channel namespace. */
 export class Channels implements KeyEvents {
   readonly #clients = new Set<Subscriber>()
-  /** By event and cache, whether it has subscribers; forgotten when subscriptions change. */
-  readonly #heard = new Map<KeyEvent, Map<string, boolean>>()
-  #held: Held[] | undefined
+  /** Whether a cache's key event has subscribers. Cleared when any subscription changes. */
+  readonly #subscribedEvents = new Map<KeyEvent, Map<string, boolean>>()
+  #held: HeldMessage[] | undefined
 
-  /** Call it whenever the subscriptions of a client have changed. */
+  /** Records a client's current subscriptions. Must be called whenever they change. */
   update(client: Subscriber): void {
     if (client.isSubscribed) this.#clients.add(client)
     else this.#clients.delete(client)
-    this.#heard.clear()
+    this.#subscribedEvents.clear()
   }
 
   delete(client: Subscriber): void {
-    if (this.#clients.delete(client)) this.#heard.clear()
+    if (this.#clients.delete(client)) this.#subscribedEvents.clear()
   }
 
-  /** Keeps messages back until `release`. */
+  /** Holds back all messages until `release`. */
   hold(): void {
     this.#held = []
   }
 
-  /** Sends the messages that were kept back, but not those about changes that were undone. */
+  /** Delivers the held messages, except for messages about changes that were undone. */
   release(isUndone: boolean): void {
     const held = this.#held ?? []
     this.#held = undefined
@@ -64,11 +64,13 @@ export class Channels implements KeyEvents {
 
   hasSubscribers(cache: string, event: KeyEvent): boolean {
     if (this.#clients.size === 0) return false
-    const known = this.#heard.get(event)?.get(cache)
-    if (known !== undefined) return known
-    const isHeard = this.#receivers(spaceOf(cache), channelOf(cache, event), false).length > 0
-    this.#heard.set(event, (this.#heard.get(event) ?? new Map()).set(cache, isHeard))
-    return isHeard
+    const cached = this.#subscribedEvents.get(event)?.get(cache)
+    if (cached !== undefined) return cached
+    const hasReceivers = this.#receivers(spaceOf(cache), channelOf(cache, event), false).length > 0
+    const byCache = this.#subscribedEvents.get(event) ?? new Map<string, boolean>()
+    byCache.set(cache, hasReceivers)
+    this.#subscribedEvents.set(event, byCache)
+    return hasReceivers
   }
 
   publish(cache: string, event: KeyEvent, key: Span): void {
@@ -76,7 +78,7 @@ export class Channels implements KeyEvents {
     this.#deliver(receivers, key, event !== 'expired')
   }
 
-  /** Sends the message of a client. Returns how many get it. */
+  /** Delivers a client's message, and returns the number of receivers. */
   send(space: string, channel: string, message: Span, isSharded: boolean): number {
     const receivers = this.#receivers(space, channel, isSharded)
     this.#deliver(receivers, message, true)
@@ -84,29 +86,31 @@ export class Channels implements KeyEvents {
   }
 
   names(space: string, pattern: Span | undefined, kind: Kind): readonly string[] {
-    const names = new Set(this.#in(space).flatMap((client) => [...client[kind]]))
+    const names = new Set(this.#subscribersIn(space).flatMap((client) => [...client[kind]]))
     const matches = pattern === undefined ? () => true : globOf(pattern)
     return [...names].filter((name) => matches(utf8(name)))
   }
 
   countOf(space: string, channel: string, kind: Kind): number {
-    return this.#in(space).filter((client) => client[kind].has(channel)).length
+    return this.#subscribersIn(space).filter((client) => client[kind].has(channel)).length
   }
 
   patternCount(space: string): number {
-    return new Set(this.#in(space).flatMap(({ patterns }) => [...patterns])).size
+    return new Set(this.#subscribersIn(space).flatMap(({ patterns }) => [...patterns])).size
   }
 
   #receivers(space: string, channel: string, isSharded: boolean): readonly Receiver[] {
     const receivers: Receiver[] = []
     const name = utf8(channel)
-    for (const client of this.#in(space)) {
-      if (client[isSharded ? 'shardChannels' : 'channels'].has(channel)) {
+    for (const client of this.#subscribersIn(space)) {
+      const channels = isSharded ? client.shardChannels : client.channels
+      if (channels.has(channel)) {
         receivers.push([client, [isSharded ? 'smessage' : 'message', channel]])
       }
-      for (const pattern of isSharded ? [] : client.patterns) {
-        if (!globOf(spanOf(utf8(pattern)))(name)) continue
-        receivers.push([client, ['pmessage', pattern, channel]])
+      if (isSharded) continue
+      for (const pattern of client.patterns) {
+        const matches = globOf(spanOf(utf8(pattern)))
+        if (matches(name)) receivers.push([client, ['pmessage', pattern, channel]])
       }
     }
     return receivers
@@ -114,15 +118,15 @@ export class Channels implements KeyEvents {
 
   #deliver(receivers: readonly Receiver[], message: Span, isUndoable: boolean): void {
     if (receivers.length === 0) return
-    const kept = this.#held === undefined ? message : spanOf(copyOf(message))
+    const payload = this.#held === undefined ? message : spanOf(copyOf(message))
     const deliver = () => {
-      for (const [client, head] of receivers) client.deliver(head, kept)
+      for (const [client, head] of receivers) client.deliver(head, payload)
     }
     if (this.#held === undefined) deliver()
     else this.#held.push({ deliver, isUndoable })
   }
 
-  #in(space: string): Subscriber[] {
+  #subscribersIn(space: string): Subscriber[] {
     return [...this.#clients].filter((client) => client.space === space)
   }
 }

@@ -15,40 +15,38 @@ export type ConnectionParts = {
   readonly service: Service
   readonly caches: Caches
   readonly limits: ReaderLimits
-  /**
-   * The user of a connection from this address that shows no token; undefined when it needs one.
-   */
+  /** Returns the user for a connection without a token, or undefined if the address needs one. */
   readonly anonymous: (address: string) => User | undefined
   readonly nowMs: () => number
 }
 
-/** One client: answers all requests that came together with one write, in their order. */
+/** One client's connection. Serves its requests in order, and batches replies into one write. */
 export class ClientConnection {
   readonly #socket: ClientSocket
   readonly #parts: ConnectionParts
   readonly #reply: Reply
   readonly #client: Client
-  /** The current request has to wait. */
-  #isHeld = false
-  /** Since when its cache is led by nobody. */
-  #orphanedMs: number | undefined
+  /** Whether request processing is paused. */
+  #isPaused = false
+  /** Time since which the current request has found no primary for its cache. */
+  #noPrimarySinceMs: number | undefined
   #forwarding: ForwardingConnection | undefined
-  /** The last cache that it was made for. */
-  #passedFor = ''
-  /** The cache whose messages this process has for the client. */
-  #heardFrom: string | undefined
-  #isAwake = false
-  /** The current request is still to be answered. */
-  #isWaiting = false
-  /** What was written is no reply yet. */
+  /** The cache for which the last request was forwarded. */
+  #forwardedCache = ''
+  /** The cache through which the client has subscribed on this process. */
+  #subscribedCache: string | undefined
+  #isSendScheduled = false
+  /** Whether the current request must be served again when processing resumes. */
+  #needsRetry = false
+  /** Whether the buffered reply waits for replicas, and must not be sent yet. */
   #isUnconfirmed = false
-  /** The current request waits for one of its keys. */
+  /** Set while the current request is blocked on its keys. */
   #wait: Wait | undefined
 
   constructor(socket: Socket, isPeer: boolean, parts: ConnectionParts) {
     this.#parts = parts
     this.#socket = new ClientSocket(socket, parts.limits, {
-      ready: () => this.#resume(),
+      ready: () => this.#onReady(),
       closed: () => {
         this.#wait?.end()
         parts.service.leave(this.#client)
@@ -62,11 +60,11 @@ export class ClientConnection {
       isPeer,
       reply: this.#reply,
       user: isPeer ? undefined : parts.anonymous(socket.remoteAddress ?? ''),
-      wake: () => this.#wake(),
+      wake: () => this.#scheduleSend(),
     })
   }
 
-  /** The memory that its requests, replies and transaction take. */
+  /** Memory used by the connection's requests, replies and queued transaction. */
   get heldBytes(): number {
     return this.#socket.heldBytes + this.#client.queuedBytes + (this.#forwarding?.heldBytes ?? 0)
   }
@@ -75,64 +73,65 @@ export class ClientConnection {
     this.#socket.end()
   }
 
-  /** Closes at once, without what it has yet to get. */
+  /** Closes the connection immediately, and discards unsent replies. */
   cut(): void {
     this.#parts.service.channels.delete(this.#client)
     this.#socket.cut()
   }
 
   /**
-   * Leaves a process that does not lead the client's cache any more, or is not reached: when a
-   * machine has lost its power or is cut off, its connections stay as they are for minutes. Who
-   * listens for messages has to connect again.
+   * Moves the client away from a process that is unreachable or has stopped being its cache's
+   * primary. After a power loss or network partition, TCP connections stay open for minutes.
+   * Subscribers must reconnect. Also disconnects a client whose token was revoked.
    */
   check(): void {
     if (this.#client.user?.isRevoked?.()) this.cut()
     const { places } = this.#parts.service
     if (places === undefined) return
-    const isElsewhere = (cache: string, key?: string) => {
+    const hasMoved = (cache: string, key?: string) => {
       const place = places.placeOf(cache)
-      return typeof place === 'object'
-        ? forwardingKey(place, this.#client) !== key
-        : place === 'here'
+      if (typeof place !== 'object') return place === 'here'
+      return forwardingKey(place, this.#client) !== key
     }
     const forwarding = this.#forwarding
     if (this.#wait !== undefined && places.placeOf(this.#client.cache.name) !== 'here') {
-      this.#goOn()
+      this.#unpause()
     } else if (forwarding !== undefined) {
-      if (forwarding.isLate || isElsewhere(this.#passedFor, forwarding.key)) forwarding.close()
-    } else if (this.#client.isSubscribed && this.#heardFrom !== undefined) {
-      if (typeof places.placeOf(this.#heardFrom) === 'object') this.cut()
+      if (forwarding.isLate || hasMoved(this.#forwardedCache, forwarding.key)) forwarding.close()
+    } else if (this.#client.isSubscribed && this.#subscribedCache !== undefined) {
+      if (typeof places.placeOf(this.#subscribedCache) === 'object') this.cut()
     }
   }
 
-  #resume(): void {
+  #onReady(): void {
     const client = this.#client
     if (client.isLeaving || this.#socket.isClosed) return
     if (!this.#socket.isBehind) this.#forwarding?.resume()
     const { caches, nowMs } = this.#parts
     caches.advance(nowMs())
-    if (!this.#isHeld) this.#work()
+    if (!this.#isPaused) this.#processRequests()
     const isAnonymous = client.user === undefined && !client.isPeer
     if (isAnonymous && this.heldBytes > ANONYMOUS_BYTES_MAX) this.cut()
   }
 
-  /**
-   * Answers what has come, until a request has to wait, or the client or the next process does not
-   * keep up.
-   */
-  #work(): void {
+  /** Serves received requests until one must wait, or the client or the primary falls behind. */
+  #processRequests(): void {
     const client = this.#client
     const socket = this.#socket
-    while (!client.isLeaving && !this.#isHeld && !socket.isBehind && !this.#forwarding?.isBehind) {
-      const reading = socket.next()
-      if (reading === 'more') break
-      if (reading === 'nonsense') {
+    while (
+      !client.isLeaving &&
+      !this.#isPaused &&
+      !socket.isBehind &&
+      !this.#forwarding?.isBehind
+    ) {
+      const status = socket.next()
+      if (status === 'more') break
+      if (status === 'nonsense') {
         this.#reply.error(`ERR Protocol error: ${socket.reader.fault}`)
         client.isLeaving = true
         break
       }
-      const request = reading === 'request' ? socket.reader : TOO_LARGE_REQUEST
+      const request = status === 'request' ? socket.reader : TOO_LARGE_REQUEST
       client.args = request.args
       client.count = request.count
       this.#serve()
@@ -146,56 +145,55 @@ export class ClientConnection {
   #serve(): void {
     const { service } = this.#parts
     const { places } = service
-    if (places !== undefined) this.#serveAmong(places)
-    else if (this.#answer(service)) this.#endWait()
+    if (places !== undefined) this.#serveInCluster(places)
+    else if (this.#execute(service)) this.#endWait()
   }
 
-  /** False when the request has to wait. */
-  #answer(service: Service): boolean {
+  /** Runs the current request in this process. Returns false if the request must wait. */
+  #execute(service: Service): boolean {
     const client = this.#client
     client.isAwoken = this.#wait !== undefined
     service.serve(client)
     const { blockedOn, tokenCheck } = client
     if (tokenCheck !== undefined) {
-      this.#hold()
-      void tokenCheck.then(() => this.#goOn())
+      this.#pause()
+      void tokenCheck.then(() => this.#unpause())
       return false
     }
     if (blockedOn === undefined) return true
-    this.#hold()
+    this.#pause()
     const giveUp = (error?: string) => {
       const start = this.#reply.size
       if (error === undefined) blockedOn.giveUp()
       else this.#reply.error(error)
       client.endReply(start)
       this.#endWait()
-      this.#isWaiting = false
-      this.#isHeld = false
-      this.#work()
+      this.#needsRetry = false
+      this.#isPaused = false
+      this.#processRequests()
     }
     this.#wait ??= new Wait(client, blockedOn, () => this.#retry(), giveUp)
     return false
   }
 
   /**
-   * Serves a request once more, since a key that it waits for has changed. False when it goes on
-   * waiting.
+   * Retries a blocked request after one of its keys has changed. Returns false if it still blocks.
    */
   #retry(): boolean {
     const wait = this.#wait
     // A disconnected client must not pop an element that the next one could get.
     if (!this.#socket.isOpen) return true
-    this.#isWaiting = false
-    this.#isHeld = false
+    this.#needsRetry = false
+    this.#isPaused = false
     this.#serve()
     if (this.#wait === wait) return false
     this.#send()
-    if (this.#isHeld) return true
+    if (this.#isPaused) return true
     // Other blocked clients come before this client's next request.
-    this.#isHeld = true
+    this.#isPaused = true
     setImmediate(() => {
-      this.#isHeld = false
-      if (!this.#socket.isClosed) this.#work()
+      this.#isPaused = false
+      if (!this.#socket.isClosed) this.#processRequests()
     })
     return true
   }
@@ -205,60 +203,60 @@ export class ClientConnection {
     this.#wait = undefined
   }
 
-  /** Answers a request here or where its cache is, after all before it. */
-  #serveAmong(places: Locations): void {
+  /** Serves a request in a cluster, locally or by forwarding it, and keeps the reply order. */
+  #serveInCluster(places: Locations): void {
     const client = this.#client
     const { service } = this.#parts
     const forwarding = this.#forwarding
     const cache = forwarding?.isBound ? undefined : service.cacheFor(client)
     const place = cache === undefined ? 'here' : places.placeOf(cache)
-    // The request goes on waiting on the node that has its keys now.
+    // A blocked request continues to wait on the node that has taken over its cache.
     if (place !== 'here') this.#endWait()
     if (forwarding?.isBound) {
       forwarding.send(client)
-    } else if (place !== 'here' && this.#hasGivenUp()) {
+    } else if (place !== 'here' && this.#hasTimedOut()) {
       client.fail('TRYAGAIN no node can serve this cache at the moment')
     } else if (place === 'nowhere') {
-      this.#hold()
-      this.#goOnSoon()
+      this.#pause()
+      this.#unpauseSoon()
     } else if (place !== 'here') {
-      this.#passedFor = cache ?? ''
-      this.#pass(place, places)
+      this.#forwardedCache = cache ?? ''
+      this.#forward(place, places)
     } else if (forwarding !== undefined && forwarding.waiting > 0) {
-      this.#hold()
+      this.#pause()
     } else {
-      this.#orphanedMs = undefined
+      this.#noPrimarySinceMs = undefined
       const request = cache === undefined ? service.peerRequestFor(client) : undefined
-      if (request === undefined) this.#answerHere(cache, places)
-      else void this.#answerWith(places.askAll(...request))
+      if (request === undefined) this.#executeLocally(cache, places)
+      else void this.#executeAfterPeers(places.askAll(...request))
     }
   }
 
-  #answerHere(cache: string | undefined, places: Locations): void {
+  #executeLocally(cache: string | undefined, places: Locations): void {
     const client = this.#client
     const start = this.#reply.size
-    if (!this.#answer(this.#parts.service)) return
+    if (!this.#execute(this.#parts.service)) return
     this.#endWait()
-    if (client.isSubscribed) this.#heardFrom = cache ?? this.#heardFrom
+    if (client.isSubscribed) this.#subscribedCache = cache ?? this.#subscribedCache
     const confirmed = cache === undefined ? undefined : confirmWrites(client, places)
-    if (confirmed !== undefined) this.#waitForCopies(confirmed, start)
+    if (confirmed !== undefined) this.#waitForReplicas(confirmed, start)
   }
 
-  /** Answers the current request when the other processes have said what they know. */
-  async #answerWith(answers: Promise<PeerAnswers>): Promise<void> {
-    this.#isHeld = true
+  /** Runs the current request once the other processes have responded to its peer request. */
+  async #executeAfterPeers(answers: Promise<PeerAnswers>): Promise<void> {
+    this.#isPaused = true
     this.#client.peerAnswers = (await answers).texts
-    this.#isHeld = false
+    this.#isPaused = false
     if (this.#socket.isClosed) return
-    this.#answer(this.#parts.service)
+    this.#execute(this.#parts.service)
     this.#client.peerAnswers = undefined
-    this.#work()
+    this.#processRequests()
   }
 
-  #pass(place: Exclude<Location, string>, { links }: Locations): void {
+  #forward(place: Exclude<Location, string>, { links }: Locations): void {
     const client = this.#client
     if (client.queue !== undefined || client.watched.length > 0) {
-      // The client's transaction has begun here, and the cache has gone to another node.
+      // The client's transaction began here, but the cache has moved to another node.
       client.isLeaving = true
       return
     }
@@ -268,7 +266,7 @@ export class ClientConnection {
     }
     if (this.#forwarding !== undefined && this.#forwarding.key !== forwardingKey(place, client)) {
       if (this.#forwarding.waiting > 0) {
-        this.#hold()
+        this.#pause()
         return
       }
       this.#forwarding.close()
@@ -285,73 +283,73 @@ export class ClientConnection {
           if (this.#socket.isBehind) forwarding.pause()
           this.#socket.pace()
         },
-        drained: () => this.#resume(),
-        opened: () => this.#goOn(),
-        answered: () => this.#goOn(),
-        lost: (unanswered, isWhole) => {
-          if (this.#forwarding === forwarding) this.#lose(unanswered, isWhole)
+        drained: () => this.#onReady(),
+        opened: () => this.#unpause(),
+        answered: () => this.#unpause(),
+        lost: (unanswered, isAtBoundary) => {
+          if (this.#forwarding === forwarding) this.#onForwardingLost(unanswered, isAtBoundary)
         },
       })
       this.#forwarding = forwarding
     }
     if (!this.#forwarding.isOpen) {
-      this.#hold()
+      this.#pause()
       return
     }
-    this.#orphanedMs = undefined
-    // What was answered here leaves before.
+    this.#noPrimarySinceMs = undefined
+    // Send earlier local replies first, to keep the reply order.
     this.#send()
     this.#forwarding.send(client)
   }
 
-  /** What has become of the requests under way is not known. */
-  #lose(unanswered: number, isWhole: boolean): void {
+  /** Handles a lost forwarding connection. The outcome of its pending requests is unknown. */
+  #onForwardingLost(unanswered: number, isAtBoundary: boolean): void {
     const { isBound, isOpen, repeatable } = this.#forwarding ?? {}
     this.#forwarding = undefined
     if (!isOpen) {
-      // Nothing was sent, and another node may lead the cache soon.
-      this.#goOnSoon()
+      // Nothing was sent yet, and the cache may have a new primary soon.
+      this.#unpauseSoon()
       return
     }
-    if (isBound || !isWhole) {
+    if (isBound || !isAtBoundary) {
       this.cut()
       return
     }
-    if (unanswered === 1 && repeatable !== undefined && !this.#isHeld) {
-      // The request is answered, or goes on waiting, where its keys are now.
+    if (unanswered === 1 && repeatable !== undefined && !this.#isPaused) {
+      // The request is safe to repeat, so retry it on the cache's current primary.
       this.#client.args = repeatable
       this.#client.count = repeatable.length
-      this.#hold()
-      this.#goOnSoon()
+      this.#pause()
+      this.#unpauseSoon()
       return
     }
-    for (let left = unanswered; left > 0; left--) {
+    for (let remaining = unanswered; remaining > 0; remaining--) {
       this.#reply.error(
         'UNKNOWN the connection to the node that serves this cache was lost: the command may or may not have run',
       )
     }
     this.#send()
-    this.#goOn()
-    this.#resume()
+    this.#unpause()
+    this.#onReady()
   }
 
-  /** Whether nobody could be asked for the cache for too long. */
-  #hasGivenUp(): boolean {
-    const hasGivenUp =
-      performance.now() - (this.#orphanedMs ?? Number.POSITIVE_INFINITY) > LEADER_MS
-    if (hasGivenUp) this.#orphanedMs = undefined
-    return hasGivenUp
+  /** Reports whether the request has waited too long for a primary. If so, resets the timeout. */
+  #hasTimedOut(): boolean {
+    if (this.#noPrimarySinceMs === undefined) return false
+    const hasTimedOut = performance.now() - this.#noPrimarySinceMs > PRIMARY_WAIT_MS
+    if (hasTimedOut) this.#noPrimarySinceMs = undefined
+    return hasTimedOut
   }
 
-  #goOnSoon(): void {
-    this.#orphanedMs ??= performance.now()
-    setTimeout(() => this.#goOn(), POLL_INTERVAL_MS)
+  #unpauseSoon(): void {
+    this.#noPrimarySinceMs ??= performance.now()
+    setTimeout(() => this.#unpause(), POLL_INTERVAL_MS)
   }
 
-  /** The reply leaves when enough nodes have what it promises. */
-  #waitForCopies(confirmed: Promise<boolean>, start: number): void {
+  /** Holds back the reply until enough replicas have confirmed the write. */
+  #waitForReplicas(confirmed: Promise<boolean>, start: number): void {
     const end = this.#reply.size
-    this.#isHeld = true
+    this.#isPaused = true
     this.#isUnconfirmed = true
     void confirmed.then((isConfirmed) => {
       this.#isUnconfirmed = false
@@ -360,50 +358,51 @@ export class ClientConnection {
         const nodes = Math.max(2, this.#client.cache.settings.writeQuorum ?? 1)
         this.#reply.error(`UNKNOWN the write may be lost: fewer than ${nodes} nodes have it`)
       }
-      this.#isHeld = false
-      if (!this.#socket.isClosed) this.#work()
+      this.#isPaused = false
+      if (!this.#socket.isClosed) this.#processRequests()
     })
   }
 
-  /** Keeps the request, and all after it, until `#goOn`. */
-  #hold(): void {
-    this.#isHeld = true
-    this.#isWaiting = true
+  /** Pauses the current request, and all later requests, until `#unpause`. */
+  #pause(): void {
+    this.#isPaused = true
+    this.#needsRetry = true
   }
 
-  #goOn(): void {
-    if (!this.#isWaiting || this.#socket.isClosed) return
-    this.#isWaiting = false
-    this.#isHeld = false
+  #unpause(): void {
+    if (!this.#needsRetry || this.#socket.isClosed) return
+    this.#needsRetry = false
+    this.#isPaused = false
     this.#serve()
-    this.#work()
+    this.#processRequests()
   }
 
-  /** Messages of one turn leave together. */
-  #wake(): void {
-    if (this.heldBytes > LISTENER_BYTES_MAX) this.cut()
-    if (this.#isAwake) return
-    this.#isAwake = true
+  /** Schedules a write of pub/sub messages, so that one turn's messages are sent together. */
+  #scheduleSend(): void {
+    if (this.heldBytes > SUBSCRIBER_BYTES_MAX) this.cut()
+    if (this.#isSendScheduled) return
+    this.#isSendScheduled = true
     setImmediate(() => {
-      this.#isAwake = false
+      this.#isSendScheduled = false
       this.#send()
     })
   }
 
   #send(): void {
-    // A message waits for the end of a reply that another process has begun.
-    if (!this.#isUnconfirmed && this.#forwarding?.isBetween !== false) this.#socket.flush()
+    // Do not interleave a message with a partly forwarded reply.
+    const isMidReply = this.#forwarding !== undefined && !this.#forwarding.isBetween
+    if (!this.#isUnconfirmed && !isMidReply) this.#socket.flush()
   }
 }
 
-/** Messages that a subscriber has not taken, as in Redis. Publishers do not wait for it. */
-const LISTENER_BYTES_MAX = 32 * 1_024 ** 2
+/** Limit on a subscriber's unread messages, as in Redis. Publishers never wait for a subscriber. */
+const SUBSCRIBER_BYTES_MAX = 32 * 1_024 ** 2
 
-/** Before it has authenticated, a client needs a few hundred bytes. */
+/** Memory limit before authentication, for which a client needs only a few hundred bytes. */
 const ANONYMOUS_BYTES_MAX = 256 * 1_024
 
-/** While a table changes, two processes may send a request to each other. */
+/** Forwarding limit. While the placement changes, two processes may forward to each other. */
 const HOPS_MAX = 3
-/** Longer than another node needs to take over. */
-const LEADER_MS = 8_000
+/** How long a request waits for a primary. It is longer than a failover takes. */
+const PRIMARY_WAIT_MS = 8_000
 const POLL_INTERVAL_MS = 10

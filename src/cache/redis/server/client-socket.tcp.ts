@@ -3,20 +3,20 @@ import { Reply } from '../protocol/reply.ts'
 import { type ReaderLimits, type Reading, RequestReader } from '../protocol/request-reader.ts'
 
 export type SocketEvents = {
-  /** There are new bytes for `next`, or the client has taken its replies. */
+  /** Called when new bytes have arrived for `next`, or the write buffer has drained. */
   readonly ready: () => void
   readonly closed: () => void
 }
 
 /**
- * The bytes to and from one client. Requests wait here until they are asked for, and replies until
- * they are sent.
+ * A client's socket with flow control. Buffers requests until they are read, and replies until they
+ * are sent.
  */
 export class ClientSocket {
   readonly reader: RequestReader
   readonly reply = new Reply()
   readonly #socket: Socket
-  /** Received, and not given to the reader yet. */
+  /** Received chunks that have not been fed to the reader yet. */
   readonly #unread: Uint8Array[] = []
   #unreadBytes = 0
 
@@ -31,7 +31,7 @@ export class ClientSocket {
       this.pace()
     })
     socket.on('drain', ready)
-    // The connection is closed then.
+    // An error is always followed by `close`, which does the cleanup.
     socket.on('error', () => {})
     socket.on('close', closed)
   }
@@ -44,43 +44,44 @@ export class ClientSocket {
     return this.#socket.destroyed
   }
 
-  /** The client has yet to take what was sent. `ready` is called when it has. */
+  /** Whether the client reads too slowly. `ready` is called when it has caught up. */
   get isBehind(): boolean {
     return this.#socket.writableNeedDrain
   }
 
-  /** Enough replies for one write have come together. */
+  /** Whether enough replies are buffered for one write. */
   get isFull(): boolean {
     return this.reply.size >= BATCH_BYTES
   }
 
-  /** The memory that requests and replies take while they wait. */
+  /** Memory used by buffered requests and replies. */
   get heldBytes(): number {
     return this.#unreadBytes + this.reader.heldBytes + this.reply.size + this.#socket.writableLength
   }
 
-  /** Reads the next request into `reader`, which ends the one before. */
+  /** Reads the next request into `reader`, which invalidates the previous request. */
   next(): Reading {
     for (;;) {
-      const reading = this.reader.next()
-      const bytes = reading === 'more' ? this.#unread.shift() : undefined
-      if (bytes === undefined) return reading
+      const status = this.reader.next()
+      const bytes = status === 'more' ? this.#unread.shift() : undefined
+      if (bytes === undefined) return status
       this.#unreadBytes -= bytes.length
       this.reader.feed(bytes)
     }
   }
 
-  /** Sends what `reply` has. */
+  /** Sends the buffered replies. */
   flush(): void {
     const { reply } = this
     if (reply.size === 0) return
-    // A write with TLS never ends at once, and keeps its bytes until then.
+    // A TLS write never completes synchronously, and references its bytes until it completes.
     if ('encrypted' in this.#socket) {
       this.write(reply.take())
       return
     }
     this.write(reply.bytes.subarray(0, reply.size))
-    // Mostly the system has taken everything at once; otherwise the bytes have to stay as they are.
+    // Reuse the buffer if the write completed synchronously, as it usually does. Otherwise the
+    // socket still references it.
     if (this.#socket.writableLength === 0 && reply.bytes.length <= BATCH_BYTES) reply.size = 0
     else reply.renew()
   }
@@ -89,17 +90,20 @@ export class ClientSocket {
     if (this.isOpen) this.#socket.write(bytes)
   }
 
-  /** Stops reading while too many requests wait, and goes on afterwards. */
+  /** Pauses reading while too many request bytes are buffered, and resumes it afterwards. */
   pace(): void {
     const bytesMax = this.isBehind ? PIPELINE_BYTES_MAX : UNREAD_BYTES_MAX
     if (this.#unreadBytes > bytesMax) this.#socket.pause()
     else if (this.#socket.isPaused()) this.#socket.resume()
   }
 
-  /** Closes after a moment: a client that goes on sending may not see the last reply otherwise. */
+  /**
+   * Half-closes the socket, and destroys it after a delay. Without the delay, a client that is
+   * still sending could miss the last reply.
+   */
   end(): void {
     this.#socket.end()
-    setTimeout(() => this.cut(), END_MS).unref()
+    setTimeout(() => this.cut(), LINGER_MS).unref()
   }
 
   cut(): void {
@@ -108,18 +112,18 @@ export class ClientSocket {
 }
 
 /**
- * As much as the system takes in one write without waiting. Larger buffers are not kept for later
- * replies.
+ * Size of a reply batch: about what the kernel accepts in one write without blocking. Larger
+ * buffers are not reused.
  */
 const BATCH_BYTES = 64 * 1_024
 
-/** Read on behind a request that waits, since only reading shows that its client has left. */
+/** Read-ahead limit behind a blocked request. Only reading detects that the client has left. */
 const UNREAD_BYTES_MAX = 64 * 1_024
 
 /**
- * Jedis and redis-py send a whole pipeline before they read a reply. This holds a million small
- * requests.
+ * Read-ahead limit while the client is not reading replies. Jedis and redis-py send a whole
+ * pipeline before they read any reply. This holds a million small requests.
  */
 const PIPELINE_BYTES_MAX = 64 * 1_024 ** 2
 
-const END_MS = 1_000
+const LINGER_MS = 1_000

@@ -11,101 +11,103 @@ import type { CommandSpec } from './command-spec.ts'
 import type { ServerState } from './server-state.ts'
 import type { User } from './user.ts'
 
-/** A key of which the next transaction depends. */
+/** A key that WATCH has registered for the next transaction. */
 export type WatchedKey = {
   end(): void
-  /** Whether it was there, and is not any more. */
+  /** Reports whether the key existed at WATCH and has disappeared since. */
   hasGone(): boolean
 }
 
-/** What a request waits for. */
+/** The condition that a blocked request waits for. */
 export type BlockingRead = {
   /** The request is retried when one of these keys changes. */
   readonly keys: readonly Span[]
-  /** 0: for ever. */
+  /** Timeout, or 0 to wait forever. */
   readonly timeoutMs: number
   /**
-   * Equal for requests of which none finds something when one has not; the whole request if absent.
+   * Identity of the awaited data: if one request with this value finds nothing, the others would
+   * find nothing either. Defaults to the whole request.
    */
   readonly about?: string | undefined
-  /** Answers when the time is up. */
+  /** Writes the reply for a timeout. */
   readonly giveUp: () => undefined
 }
 
 export type ClientOptions = {
   readonly id: number
   readonly address: string
-  /** At which it has reached this process. */
+  /** The local address to which the client has connected. */
   readonly localAddress?: string
-  /** It is the process of another node, and has proved that. */
+  /** Whether the client is another node's authenticated cache process. */
   readonly isPeer?: boolean
   readonly service: ServerState<Client>
   readonly reply: Reply
-  /** Undefined until it has authenticated itself. */
+  /** The initial user, or undefined if the client must authenticate. */
   readonly user: User | undefined
-  /** Sends what was written to `reply` without a request. */
+  /** Sends the push messages that were written to `reply` outside a request. */
   readonly wake: () => void
 }
 
-/** A connected client, with the request that it makes now. */
+/** The state of a connected client, including its current request. */
 export class Client {
-  /** Where its requests are passed on to, it has the same id, address and time of connecting. */
+  /** A forwarded client keeps its id, addresses and connection time on the target process. */
   id: number
   address: string
   localAddress: string
   connectedMs: number
   readonly service: ServerState<Client>
   reply: Reply
-  /** The first `count` are of the request; the first of all is the name of the command. */
+  /** The current request, beginning with the command name. Only the first `count` are valid. */
   args: readonly Span[] = []
   count = 0
   name = ''
   library = ''
   libraryVersion = ''
   user: User | undefined
+  /** Whether the connection closes after the current reply. */
   isLeaving = false
-  /** The client is another cache process. */
+  /** Whether the client is another cache process. */
   isPeer: boolean
-  /** Through how many processes its requests have come. */
+  /** Number of processes that have forwarded this client's requests. */
   hops = 0
-  /** The last request was forwarded to another process. */
+  /** Whether the last request was forwarded to another process. */
   isForwarding = false
-  /** The last command that was answered here, and when. */
+  /** The last command that this process served. */
   command: CommandSpec<Client> | undefined
   subcommand = ''
   activeMs: number
-  /** As CLIENT REPLY sets it. `skip-next` becomes `skip`, and then `on`, with each request. */
+  /** The CLIENT REPLY mode. Each request advances `skip-next` to `skip`, and `skip` to `on`. */
   replyMode: 'on' | 'off' | 'skip' | 'skip-next' = 'on'
-  /** To the `peerRequest` of the current command. */
+  /** The other processes' replies to the current command's `peerRequest`. */
   peerAnswers: readonly string[] | undefined
-  /** The caches besides the chosen one that the current request may have written to. */
+  /** Caches other than the selected cache to which the current request may have written. */
   readonly visited = new Set<NamedCache>()
-  /** Requests since MULTI. */
+  /** Requests queued since MULTI, or undefined outside a transaction. */
   queue: (readonly Span[])[] | undefined
-  /** The memory that they take. */
+  /** Memory used by `queue`. */
   queuedBytes = 0
-  /** One of them was refused. */
+  /** Whether a request was rejected since MULTI, which makes EXEC fail. */
   isQueueSpoilt = false
-  /** A watched key has changed. */
+  /** Whether a watched key has changed. */
   isTouched = false
   readonly watched: WatchedKey[] = []
-  /** The current request is not answered until this comes true. */
+  /** Set while the current request is blocked. */
   blockedOn: BlockingRead | undefined
-  /** The current request is served again when the node has answered about its token. */
+  /** A pending token check. The current request is served again when it resolves. */
   tokenCheck: Promise<void> | undefined
-  /** The current request is tried again, since one of its keys has changed. */
+  /** Whether the current request is a blocked request that is being retried. */
   isAwoken = false
-  /** Ends the waiting of the current request, which is answered with the error if there is one. */
+  /** Unblocks the current request, which gets `error` if given, and otherwise its timeout reply. */
   unblock: ((error?: string) => void) | undefined
-  /** A script has changed something for the current request, and may finish its work. */
+  /** Whether the current script has written. It may then continue to write to a full cache. */
   hasWritten = false
-  /** Within a script that has promised it. */
+  /** Whether a read-only script is running. */
   mayOnlyRead = false
-  /** Not in transactions and scripts. */
+  /** Whether the current request may block. False in transactions and scripts. */
   mayWait = true
   readonly channels = new Set<string>()
   readonly patterns = new Set<string>()
-  /** Channels of SSUBSCRIBE, which are others even with the same name. */
+  /** Channels of SSUBSCRIBE, which have a separate namespace. */
   readonly shardChannels = new Set<string>()
   readonly #options: ClientOptions
   #database = '0'
@@ -117,7 +119,8 @@ export class Client {
     this.isPeer = options.isPeer ?? false
     this.address = options.address
     this.localAddress = options.localAddress ?? ''
-    this.connectedMs = this.activeMs = options.service.caches.nowMs
+    this.connectedMs = options.service.caches.nowMs
+    this.activeMs = this.connectedMs
     this.service = options.service
     this.reply = options.reply
     this.user = options.user
@@ -127,6 +130,7 @@ export class Client {
     return this.service.caches.nowMs
   }
 
+  /** The blueprint whose caches the client uses. Empty before authentication. */
   get space(): string {
     return this.user?.space ?? ''
   }
@@ -139,15 +143,15 @@ export class Client {
     return this.channels.size + this.patterns.size + this.shardChannels.size > 0
   }
 
-  /** The chosen database. */
+  /** The cache of the selected database. */
   get cache(): NamedCache {
     this.#cache ??= this.service.caches.open(`${this.space}/${this.#database}`)
     return this.#cache
   }
 
   /**
-   * Whether there is a database of this number, or may be a cache of this name: this process has
-   * not heard of those that others lead.
+   * Reports whether a database number or cache name can be selected. In a cluster any valid name is
+   * accepted, since this process does not know the caches of other primaries.
    */
   mayChoose(database: string): boolean {
     const { caches, places } = this.service
@@ -157,17 +161,18 @@ export class Client {
     return caches.find(name) !== undefined || caches.registry.has(name)
   }
 
-  /** Another database; undefined when this process cannot answer for it. */
+  /** Returns a database's cache, or undefined if it is invalid or not served by this process. */
   cacheOf(database: string): NamedCache | undefined {
     const { caches, places } = this.service
     const name = `${this.space}/${database}`
-    if (!this.mayChoose(database) || (places?.placeOf(name) ?? 'here') !== 'here') return undefined
+    if (!this.mayChoose(database)) return undefined
+    if (places !== undefined && places.placeOf(name) !== 'here') return undefined
     const cache = caches.open(name)
     if (places !== undefined) this.visited.add(cache).add(this.cache)
     return cache
   }
 
-  /** The databases that were used; undefined when this process cannot answer for all. */
+  /** Returns all existing databases, or undefined if this process does not serve all of them. */
   allDatabases(): readonly NamedCache[] | undefined {
     const { caches, places } = this.service
     if (places?.leadsDatabasesOf(this.space) === false) return undefined
@@ -182,23 +187,23 @@ export class Client {
   }
 
   /**
-   * The client stays in its database, as in Redis: clients authenticate again when their
-   * credentials are renewed.
+   * Switches the user, and keeps the selected database if possible. Redis does the same, and
+   * clients rely on it when they authenticate again with renewed credentials.
    */
   become(user: User | undefined): void {
     this.user = user
     this.select(this.mayChoose(this.#database) ? this.#database : '0')
   }
 
-  arg(place: number): Span {
-    const arg = this.args[place]
+  arg(index: number): Span {
+    const arg = this.args[index]
     assert(arg !== undefined, 'no such argument')
     return arg
   }
 
   /**
-   * The entry of that kind under a key; 0 without one. Undefined, and answered, when it is of
-   * another kind.
+   * Returns the key's entry, or 0 if the key is missing. Replies with an error and returns
+   * undefined if the entry is not of the given kind.
    */
   find(key: Span, kind = STRING): Entry | undefined {
     const { engine } = this.cache
@@ -208,15 +213,15 @@ export class Client {
     return undefined
   }
 
-  /** The items under a key. Undefined, and answered, when there is something else. */
+  /** Returns the key's collection. Replies with an error and returns undefined for another kind. */
   collection(key: Span, kind: number): Collection | undefined {
     const entry = this.find(key, kind)
     return entry === undefined ? undefined : new Collection(this.cache, key, kind, this.nowMs)
   }
 
   /**
-   * The same, for items that are added from `sizeBytes` in so many arguments. Undefined, and
-   * answered, when there is no room for them either.
+   * Like `collection`, but also checks that there is room for `count` new items of `sizeBytes` in
+   * total. Replies with an error and returns undefined if there is not.
    */
   growing(
     key: Span,
@@ -226,13 +231,11 @@ export class Client {
   ): Collection | undefined {
     const collection = this.collection(key, kind)
     if (collection === undefined) return undefined
-    // Some collections have an index too, which holds the same bytes again.
+    // Reserve double, since some collections store the same bytes again in an index.
     return this.hasRoomFor(key, 2 * count, 2 * sizeBytes) ? collection : undefined
   }
 
-  /**
-   * Whether a key may have so many items more. False, and answered, when there is no room for them.
-   */
+  /** Reports whether `count` more items fit under a key. Replies with an error if they do not. */
   hasRoomFor(key: Span, count: number, sizeBytes: number): boolean {
     const room = this.cache.engine.roomFor(key, count, sizeBytes)
     if (room === 'likely') this.service.beginUndoable()
@@ -244,8 +247,8 @@ export class Client {
   }
 
   /**
-   * Whether a request that waits goes on waiting for this key, since it has something of another
-   * kind now.
+   * Reports whether a retried request should ignore this key because it holds another kind of
+   * value. The request then keeps waiting instead of failing.
    */
   isPassedOver(key: Span, kind: number): boolean {
     const { engine } = this.cache
@@ -259,7 +262,7 @@ export class Client {
     return size
   }
 
-  /** Leaves the request unanswered until then. It is answered at once where nothing can wait. */
+  /** Blocks the current request. Where blocking is not allowed, it times out immediately. */
   waitFor(blockedOn: BlockingRead): undefined {
     if (!this.mayWait) return blockedOn.giveUp()
     const giveUp = () => {
@@ -269,7 +272,7 @@ export class Client {
     this.blockedOn = { ...blockedOn, giveUp }
   }
 
-  /** A copy. */
+  /** Returns a copy of an entry's value. */
   valueOf(entry: Entry): Uint8Array {
     const { engine } = this.cache
     const value = new Uint8Array(engine.valueSizeOf(entry))
@@ -277,7 +280,7 @@ export class Client {
     return value
   }
 
-  /** False, and answered, when it is too large. */
+  /** Stores a value. Replies with an error and returns false if it is too large. */
   put(key: Span, value: Span, kind: number, expiryMs: number): boolean {
     if (this.cache.put(key, value, kind, expiryMs)) return true
     this.reply.limitError(
@@ -286,7 +289,7 @@ export class Client {
     return false
   }
 
-  /** Keeps the request for EXEC, and answers it. */
+  /** Queues the current request for EXEC, and replies QUEUED. */
   enqueue(): undefined {
     const size = this.requestBytes
     const cost = size + REQUEST_OVERHEAD_BYTES + this.count * ARGUMENT_OVERHEAD_BYTES
@@ -306,15 +309,15 @@ export class Client {
     this.reply.ready(QUEUED)
   }
 
-  /** Answers a request that cannot run. Nothing of its transaction runs either. */
+  /** Rejects the current request with an error, and makes an open transaction fail. */
   refuse(error: string): undefined {
     this.isQueueSpoilt = this.queue !== undefined
     this.reply.error(error)
   }
 
-  /** Has a script's command answered by itself. */
+  /** Runs a script's command, and writes its result to `reply` instead of to the client. */
   serveInScript(args: readonly Span[], reply: Reply): void {
-    const own = this.reply
+    const clientReply = this.reply
     this.args = args
     this.count = args.length
     this.reply = reply
@@ -324,18 +327,21 @@ export class Client {
       this.service.serveInScript(this)
     } finally {
       this.mayWait = mayWait
-      this.reply = own
+      this.reply = clientReply
     }
   }
 
-  /** The reply to a request is whole. It is dropped from `start` on if the client wants none. */
+  /**
+   * Finishes the reply that begins at `start`, and drops it if CLIENT REPLY has disabled replies.
+   */
   endReply(start: number): void {
     if (this.replyMode === 'on') return
     this.reply.size = start
-    if (this.replyMode !== 'off') this.replyMode = this.replyMode === 'skip' ? 'on' : 'skip'
+    if (this.replyMode === 'skip') this.replyMode = 'on'
+    else if (this.replyMode === 'skip-next') this.replyMode = 'skip'
   }
 
-  /** Ends a request that no command has answered. */
+  /** Replies with an error to a request that has not reached its command. */
   fail(error: string): void {
     const start = this.reply.size
     this.reply.error(error)
@@ -358,7 +364,7 @@ export class Client {
     this.isTouched = false
   }
 
-  /** Sends the client a message that it has subscribed to. */
+  /** Sends a pub/sub message to the client. */
   deliver(head: readonly string[], message: Span): void {
     this.reply.push(head.length + 1)
     for (const part of head) this.reply.text(part)
@@ -366,7 +372,7 @@ export class Client {
     this.#options.wake()
   }
 
-  /** Makes it like new. */
+  /** Restores the state of a new connection. */
   reset(): void {
     this.leaveTransaction()
     this.channels.clear()
@@ -381,8 +387,10 @@ export class Client {
   }
 }
 
-/** Some hundred thousand small requests; redis-py makes a transaction of every pipeline. */
+/**
+ * Limit of a few hundred thousand small requests. redis-py wraps every pipeline in a transaction.
+ */
 const QUEUED_BYTES_MAX = 128 * 1_024 ** 2
-/** What V8 takes to keep a request, and for each of its arguments. */
+/** V8's memory overhead per queued request, and per argument. */
 const REQUEST_OVERHEAD_BYTES = 256
 const ARGUMENT_OVERHEAD_BYTES = 56

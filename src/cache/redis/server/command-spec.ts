@@ -1,30 +1,27 @@
-/** A command of the table, run for a `Client`. */
+/** An entry of the command table. */
 export type CommandSpec<Client> = {
-  /** How many arguments it takes with its name; negative: at least so many. */
+  /** Number of arguments, including the command name. A negative value -n means at least n. */
   readonly arity: number
-  /**
-   * Where its keys are: the first, the last (negative: from the end), and the distance between
-   * them.
-   */
+  /** Positions of the keys: the first, the last (negative counts from the end), and the step. */
   readonly keys?: readonly [first: number, last: number, step: number]
   readonly isWrite?: true
-  /** For clients that have not authenticated themselves too. */
+  /** Whether the command is allowed before authentication. */
   readonly isOpen?: true
-  /** Needs no cache. */
+  /** Whether the command needs no cache, so that any process can serve it. */
   readonly isLocal?: true
-  /** Concerns all databases. */
+  /** Whether the command is independent of the selected database. */
   readonly isForAll?: true
-  /** Only for other processes of the caches. */
+  /** Whether only other cache processes may send the command. */
   readonly isPeerOnly?: true
-  /** Scripts may use it, though it names no keys. */
+  /** Whether scripts may call the command although it takes no keys. */
   readonly isForScripts?: true
-  /** Runs at once, also between MULTI and EXEC. */
+  /** Whether the command runs immediately after MULTI instead of being queued. */
   readonly isImmediate?: true
   /**
-   * The request that is sent to the other processes first, if any. Their answers are in
-   * `peerAnswers` when the command runs, except in transactions and scripts.
+   * Returns a request to send to the other processes before the command runs, if any. Their replies
+   * are then in `peerAnswers`, except in transactions and scripts.
    */
   peerRequest?(client: Client): readonly string[] | undefined
-  /** Writes exactly one reply, unless it is about subscriptions. */
+  /** Runs the command. Writes exactly one reply, except for subscription commands. */
   run(client: Client): undefined
 }

@@ -1,27 +1,27 @@
 import { boundedMap } from '../../../base/bounded-map.ts'
 
 /**
- * Where scans of large collections go on. Items have no numbers that stay the same, so the last one
- * is remembered under a random one.
+ * Cursors for scans of large collections. Item indexes are not stable, so each cursor is a random
+ * number that maps to the key of the last scanned item.
  */
 export class Cursors {
-  readonly #last = boundedMap<string, Uint8Array>(CURSORS_MAX)
+  readonly #lastKeys = boundedMap<string, Uint8Array>(CURSORS_MAX)
 
-  /** `random` is below 2^32. */
-  keep(last: Uint8Array, random: number): string {
+  /** Saves the last scanned item key, and returns its cursor. `random` must be below 2^32. */
+  keep(lastKey: Uint8Array, random: number): string {
     const cursor = `${random + 1}`
-    this.#last.set(cursor, last)
+    this.#lastKeys.set(cursor, lastKey)
     return cursor
   }
 
   /**
-   * The last item that was shown. Undefined when the scan begins, or has to begin anew: it may show
-   * an item twice, and never leaves one out.
+   * Returns a cursor's last scanned item key. Returns undefined for a new scan or an evicted
+   * cursor. The scan then starts over, so it may repeat items, but never skips any.
    */
   take(cursor: string): Uint8Array | undefined {
-    return this.#last.get(cursor)
+    return this.#lastKeys.get(cursor)
   }
 }
 
-/** Cursors are bounded, since clients give up scans without saying so. */
+/** Maximum number of stored cursors. Clients abandon scans without notice. */
 const CURSORS_MAX = 10_000

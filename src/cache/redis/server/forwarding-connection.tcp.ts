@@ -14,24 +14,24 @@ export type ForwardingConnectionOptions = {
   readonly place: PeerAddress
   readonly links: Locations['links']
   readonly client: Client
-  /** Takes replies and messages. */
+  /** Receives the raw bytes of replies and messages. */
   readonly take: (bytes: Buffer) => void
-  /** Requests can be sent. */
+  /** Called when the connection is ready for requests. */
   readonly opened: () => void
-  /** The other process has taken the requests that waited. */
+  /** Called when the write buffer has drained. */
   readonly drained: () => void
-  /** All requests are answered. */
+  /** Called when all requests have received their replies. */
   readonly answered: () => void
-  /** The connection is gone, with so many requests unanswered. `isWhole`: no reply was cut off. */
-  readonly lost: (unanswered: number, isWhole: boolean) => void
+  /**
+   * Called when the connection closes, with the number of pending requests. `isAtBoundary` is false
+   * if a reply was received only in part.
+   */
+  readonly lost: (unanswered: number, isAtBoundary: boolean) => void
 }
 
-/**
- * Passes the requests of one client on to the process that leads its cache, and the replies back as
- * they are.
- */
+/** Forwards one client's requests to its cache's primary, and relays the replies unchanged. */
 export class ForwardingConnection {
-  /** Whom and what it was made for: a client that changes needs another one. */
+  /** The target and client state at connection time. A change needs a new connection. */
   readonly key: string
   readonly #options: ForwardingConnectionOptions
   readonly #connection: RedisConnection
@@ -39,18 +39,18 @@ export class ForwardingConnection {
   readonly #counter = new ReplyCounter()
   readonly #startMs = performance.now()
   isOpen = false
-  #isFlushing = false
-  /** Requests without a reply yet. */
+  #isFlushScheduled = false
+  /** Number of requests that have no reply yet. */
   waiting = 0
   /**
-   * The request without a reply, if there is one alone, and it can be sent again: it only reads, or
-   * waits for something to come.
+   * The pending request, if it is the only one and is safe to send again because it is a read or a
+   * blocking pop.
    */
   repeatable: readonly Span[] | undefined
-  #isListening = false
+  #isSubscribed = false
   #isWatching = false
-  #hasBegun = false
-  /** The client's database, user or mode of replies is known there alone. */
+  #isInTransaction = false
+  /** Whether only the primary knows the client's current database, user or reply mode. */
   #hasState = false
 
   constructor(options: ForwardingConnectionOptions) {
@@ -66,19 +66,19 @@ export class ForwardingConnection {
   }
 
   /**
-   * The other process knows something of the client that counts for its next requests: a
-   * transaction, or what it listens to.
+   * Whether the client is pinned to this connection, because the primary holds state that its next
+   * requests depend on, such as a transaction or subscriptions.
    */
   get isBound(): boolean {
-    return this.#hasState || this.#isListening || this.#isWatching || this.#hasBegun
+    return this.#hasState || this.#isSubscribed || this.#isWatching || this.#isInTransaction
   }
 
-  /** Whether the last reply that was passed back is whole. */
+  /** Whether the relayed bytes end at a reply boundary. */
   get isBetween(): boolean {
     return this.#counter.isBetween
   }
 
-  /** The other process has yet to take what was sent; `drained` is called when it has. */
+  /** Whether the write buffer is full. `drained` is called when it has emptied. */
   get isBehind(): boolean {
     return this.#connection.isBehind
   }
@@ -87,12 +87,12 @@ export class ForwardingConnection {
     return this.#writer.size + this.#connection.waitingBytes
   }
 
-  /** The other process should have taken the connection long ago. */
+  /** Whether opening the connection has timed out. */
   get isLate(): boolean {
-    return !this.isOpen && performance.now() - this.#startMs > OPEN_MS
+    return !this.isOpen && performance.now() - this.#startMs > OPEN_TIMEOUT_MS
   }
 
-  /** Sends the client's request; only while it is open. */
+  /** Forwards the client's current request. The connection must be open. */
   send(client: Client): void {
     if (client.replyMode !== 'on') {
       this.#writer.add(['client', 'reply', client.replyMode])
@@ -103,19 +103,19 @@ export class ForwardingConnection {
     this.#writer.add(client.args.slice(0, client.count))
     const name = textOf(client.arg(0)).toLowerCase()
     const command = ownValue(client.service.commands, name)
-    const isReading = command?.keys !== undefined && command.isWrite !== true
-    this.repeatable =
-      this.waiting === 0 && (isReading || WAITING.has(name))
-        ? client.args.slice(0, client.count).map((arg) => spanOf(copyOf(arg)))
-        : undefined
+    const isReadOnly = command?.keys !== undefined && command.isWrite !== true
+    const isRepeatable = this.waiting === 0 && (isReadOnly || BLOCKING_COMMANDS.has(name))
+    this.repeatable = isRepeatable
+      ? client.args.slice(0, client.count).map((arg) => spanOf(copyOf(arg)))
+      : undefined
     this.waiting++
-    this.#notice(name)
-    if (this.#isFlushing) return
-    this.#isFlushing = true
+    this.#trackState(name)
+    if (this.#isFlushScheduled) return
+    this.#isFlushScheduled = true
     setImmediate(() => this.#flush())
   }
 
-  /** Passes no replies back until `resume`. */
+  /** Stops relaying replies until `resume`. */
   pause(): void {
     this.#connection.pause()
   }
@@ -132,31 +132,40 @@ export class ForwardingConnection {
     const { client } = this.#options
     if ((await this.#connection.authenticated) === undefined) return
     const { space, user, database, reply, hops } = client
-    const about = [space, user?.name ?? '', database, reply.version, hops + 1]
-    // An older process refuses this, and gives the client an id of its own.
+    const session = [space, user?.name ?? '', database, reply.version, hops + 1]
+    // An older process rejects this command, and assigns its own client id.
     void this.#connection.ask('aether.client', JSON.stringify(identityOf(client)))
-    if ((await this.#connection.ask('aether.as', ...about)) instanceof ReplyError)
-      return this.close()
-    this.#connection.passOn((bytes) => this.#take(bytes))
+    const response = await this.#connection.ask('aether.as', ...session)
+    if (response instanceof ReplyError) return this.close()
+    this.#connection.passOn((bytes) => this.#receive(bytes))
     this.isOpen = true
     this.#options.opened()
   }
 
-  #notice(name: string): void {
-    if (LISTENING.has(name)) this.#isListening = true
-    else if (CHANGING.has(name)) this.#hasState = true
-    else if (name === 'watch') this.#isWatching = true
-    else if (name === 'multi') this.#hasBegun = true
-    else if (name === 'exec' || name === 'discard') this.#hasBegun = this.#isWatching = false
-    else if (name === 'unwatch' && !this.#hasBegun) this.#isWatching = false
+  /** Tracks the state that a forwarded command leaves on the primary. */
+  #trackState(name: string): void {
+    if (SUBSCRIBE_COMMANDS.has(name)) {
+      this.#isSubscribed = true
+    } else if (SESSION_COMMANDS.has(name)) {
+      this.#hasState = true
+    } else if (name === 'watch') {
+      this.#isWatching = true
+    } else if (name === 'multi') {
+      this.#isInTransaction = true
+    } else if (name === 'exec' || name === 'discard') {
+      this.#isInTransaction = false
+      this.#isWatching = false
+    } else if (name === 'unwatch' && !this.#isInTransaction) {
+      this.#isWatching = false
+    }
   }
 
   #flush(): void {
-    this.#isFlushing = false
+    this.#isFlushScheduled = false
     if (this.#connection.isOpen) this.#connection.send(this.#writer.take())
   }
 
-  #take(bytes: Buffer): void {
+  #receive(bytes: Buffer): void {
     // A subscriber also receives messages, which are not replies.
     this.waiting = Math.max(0, this.waiting - this.#counter.push(bytes))
     this.#options.take(bytes)
@@ -164,19 +173,20 @@ export class ForwardingConnection {
   }
 }
 
+/** Returns a key that changes whenever the client needs a new forwarding connection. */
 export function forwardingKey({ address, withoutTls }: PeerAddress, client: Client): string {
   const { space, user, database, reply, name } = client
   return `${address} ${withoutTls} ${space} ${user?.name} ${database} ${reply.version} ${name}`
 }
 
-/** A process that is there needs some milliseconds. */
-const OPEN_MS = 2_000
+/** Timeout for opening a connection. A healthy process needs only a few milliseconds. */
+const OPEN_TIMEOUT_MS = 2_000
 
 /**
  * Blocking reads are retried after a failover. An element that the old primary had already popped
  * is lost.
  */
-const WAITING = new Set([
+const BLOCKING_COMMANDS = new Set([
   'blpop',
   'brpop',
   'blmpop',
@@ -188,6 +198,9 @@ const WAITING = new Set([
   'xread',
   'xreadgroup',
 ])
-/** Passed on only within a transaction or subscription, where they may change the connection. */
-const CHANGING = new Set(['select', 'auth', 'hello', 'reset', 'client'])
-const LISTENING = new Set(['subscribe', 'psubscribe', 'ssubscribe'])
+/**
+ * Commands that change the connection's state. They are forwarded only during a transaction or
+ * subscription.
+ */
+const SESSION_COMMANDS = new Set(['select', 'auth', 'hello', 'reset', 'client'])
+const SUBSCRIBE_COMMANDS = new Set(['subscribe', 'psubscribe', 'ssubscribe'])

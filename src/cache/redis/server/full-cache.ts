@@ -2,17 +2,17 @@ import type { Command } from '../command.ts'
 import { textOf } from '../protocol/number.ts'
 import type { Client } from './client.ts'
 
-/** Why a command cannot run now: its cache gives no entries up, and has no room for more. */
+/** Returns an OOM error if the command may need memory, and the cache is full and never evicts. */
 export function refusalWhileFull(client: Client, command: Command): string | undefined {
   if (command.isWrite !== true || client.cache.settings.eviction !== 'none') return undefined
-  if (!client.cache.engine.isFull || FREEING.has(textOf(client.arg(0)).toLowerCase())) {
-    return undefined
-  }
+  if (!client.cache.engine.isFull) return undefined
+  const name = textOf(client.arg(0)).toLowerCase()
+  if (ALLOWED_WHEN_FULL.has(name)) return undefined
   return `OOM the cache '${client.cache.name}' is full, and eviction is disabled`
 }
 
-/** Commands that need no more memory, or next to none. */
-const FREEING = new Set([
+/** Write commands that a full cache allows, because they need little or no additional memory. */
+const ALLOWED_WHEN_FULL = new Set([
   'del',
   'unlink',
   'getdel',

@@ -2,49 +2,49 @@ import type { PeerLinks } from 'aether/slice/service'
 import type { NamedCache } from '../../named-cache.ts'
 import type { Argument } from '../protocol/request-writer.ts'
 
-/** Where a cache is answered: by this process, by another one, or by nobody at this moment. */
+/** The location of a cache's primary: this process, currently none, or another process. */
 export type Location = 'here' | 'nowhere' | PeerAddress
 
-/** `withoutTls`: that process is of a version that does not use the cluster's certificates. */
+/** A peer's address. `withoutTls` marks a release that does not use the cluster's certificates. */
 export type PeerAddress = { readonly address: string; readonly withoutTls: boolean }
 
-/**
- * The processes that keep caches together, as the connections of clients and of these processes
- * need to know them.
- */
+/** The cluster of cache processes, as client and peer connections see it. */
 export type Locations = {
   readonly links: Pick<PeerLinks, 'connect'>
-  /** Whether all of them use TLS, so that none is accepted without it. */
+  /** Whether all processes use TLS, in which case unencrypted peers are rejected. */
   readonly requiresTls: boolean
   placeOf(cache: string): Location
-  /** Whether this process answers for all databases of a blueprint. */
+  /** Reports whether this process is the primary of all of a blueprint's databases. */
   leadsDatabasesOf(space: string): boolean
   /**
-   * Sends a message (PUBLISH or SPUBLISH) to the listeners of a blueprint who are with the leader
-   * of its cache. It is lost when that is not reached.
+   * Forwards a PUBLISH or SPUBLISH message to the cache's primary, which holds the subscribers. The
+   * message is lost if the primary is unreachable.
    */
   publish(cache: string, command: string, channel: string, message: Uint8Array): void
-  /** Sends a request to all other processes that are reached, and waits for no reply. */
+  /** Sends a request to all other reachable processes without waiting for replies. */
   broadcast(...request: readonly Argument[]): void
+  /** Sends a request to all other processes, and collects the replies that arrive in time. */
   askAll(...request: readonly string[]): Promise<PeerAnswers>
   /**
-   * Whether enough replicas have all that was written to the cache; undefined when none is waited
-   * for.
+   * Resolves with whether enough replicas have all writes to the cache. Returns undefined if there
+   * is nothing to wait for.
    */
   confirm(cache: NamedCache): Promise<boolean> | undefined
 }
 
-/** The texts that the other processes have answered, and the nodes of those that have not in time. */
+/** The other processes' replies, and the nodes that failed or did not respond in time. */
 export type PeerAnswers = { readonly texts: readonly string[]; readonly silent: readonly string[] }
 
-/** `confirm` for all caches that the client's request may have written to. */
+/** Calls `confirm` for every cache to which the client's request may have written. */
 export function confirmWrites(
   client: { readonly cache: NamedCache; readonly visited: Set<NamedCache> },
-  places: Locations,
+  locations: Locations,
 ): Promise<boolean> | undefined {
   const { cache, visited } = client
-  if (visited.size === 0) return places.confirm(cache)
-  const all = [...visited.add(cache)].flatMap((it) => places.confirm(it) ?? [])
+  if (visited.size === 0) return locations.confirm(cache)
+  visited.add(cache)
+  const confirmations = [...visited].flatMap((written) => locations.confirm(written) ?? [])
   visited.clear()
-  return all.length === 0 ? undefined : Promise.all(all).then((each) => !each.includes(false))
+  if (confirmations.length === 0) return undefined
+  return Promise.all(confirmations).then((results) => !results.includes(false))
 }

@@ -2,7 +2,8 @@ import { isPartition, PARTITIONED, UNPARTITIONED, wholeCacheOf } from '../../par
 import type { Client } from './client.ts'
 
 /**
- * Why the chosen cache has no entries: they are in its partitions, or it is an unused partition.
+ * Returns an error if the client has selected a partitioned cache as a whole, or a partition of a
+ * cache that is not partitioned.
  */
 export function refusalOfPartitioning({ database, cache }: Client): string | undefined {
   const isPartitioned = cache.settings.partitioned === true

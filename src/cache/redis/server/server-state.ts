@@ -6,16 +6,16 @@ import type { Locations } from './locations.ts'
 import type { ServiceOptions } from './service-options.ts'
 import type { Waiters } from './waiters.ts'
 
-/** What commands reach through their `Client`: the state that all connections share. */
+/** The state that all connections share. Commands access it through `Client.service`. */
 export interface ServerState<Client> extends ServiceOptions {
   readonly channels: Channels
   readonly waiters: Waiters
   readonly cursors: Cursors
   readonly commands: Readonly<Record<string, CommandSpec<Client>>>
   readonly peerCommands: Readonly<Record<string, CommandSpec<Client>>>
-  /** Undefined on a single node. */
+  /** The locations of caches in the cluster. Undefined on a single node. */
   readonly places: Locations | undefined
-  /** By their SHA-1. */
+  /** Compiled scripts by SHA-1 digest. */
   readonly scripts: Map<string, Script>
   readonly loadedScripts: Map<string, Uint8Array>
   readonly redisVersion: string

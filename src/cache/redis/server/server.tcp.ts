@@ -5,7 +5,7 @@ import { systemClock } from '../../../base/system-clock.driver.ts'
 import { CONNECTIONS_MAX } from '../commands/info.ts'
 import { ClientConnection, type ConnectionParts } from './client-connection.tcp.ts'
 
-/** Serves Redis clients, and the processes of other nodes. */
+/** The TCP server for Redis clients and for the cache processes of other nodes. */
 export class RedisServer {
   readonly listener = new ServiceListener({
     section: 'caching',
@@ -26,29 +26,29 @@ export class RedisServer {
   close(): Promise<void> {
     this.#timer?.cancel()
     for (const connection of this.#connections) connection.end()
-    return this.listener.close(CLOSE_MS)
+    return this.listener.close(CLOSE_TIMEOUT_MS)
   }
 
   #accept(socket: Socket, isPeer: boolean): void {
     const connection = new ClientConnection(socket, isPeer, this.#parts)
     this.#connections.add(connection)
-    this.#timer ??= systemClock.after(CHECK_MS, () => this.#check())
+    this.#timer ??= systemClock.after(CHECK_INTERVAL_MS, () => this.#check())
     socket.on('close', () => this.#connections.delete(connection))
   }
 
-  /** Repeats itself while there are connections. */
+  /** Checks all connections, and schedules the next check while any are open. */
   #check(): void {
     for (const connection of this.#connections) connection.check()
-    this.#shed()
+    this.#shedConnections()
     const isInUse = this.#connections.size > 0
-    this.#timer = isInUse ? systemClock.after(CHECK_MS, () => this.#check()) : undefined
+    this.#timer = isInUse ? systemClock.after(CHECK_INTERVAL_MS, () => this.#check()) : undefined
   }
 
   /**
-   * Closes the connections that take most, until the others fit. Otherwise the process would be
-   * ended, with all its caches.
+   * Closes the connections that use the most memory until the total is within the limit. Otherwise
+   * the process would be killed, and lose all its caches.
    */
-  #shed(): void {
+  #shedConnections(): void {
     const all = [...this.#connections]
     let bytes = all.reduce((sum, { heldBytes }) => sum + heldBytes, 0)
     if (bytes <= HELD_BYTES_MAX) return
@@ -61,12 +61,13 @@ export class RedisServer {
 }
 
 /**
- * For requests and replies of all clients: half of what the process may take beside its entries.
+ * Memory limit for all clients' requests and replies: half of what the process may use besides its
+ * cache entries.
  */
 const HELD_BYTES_MAX = 256 * 1_024 ** 2
 
-/** For the last replies to reach their clients. */
-const CLOSE_MS = 1_000
+/** Grace period at shutdown, for the last replies to reach their clients. */
+const CLOSE_TIMEOUT_MS = 1_000
 
-/** Short beside the time in which another node takes over. */
-const CHECK_MS = 250
+/** Interval between connection checks. It is short compared with a failover. */
+const CHECK_INTERVAL_MS = 250

@@ -11,14 +11,17 @@ export type ProcessUsage = {
 export type ServiceOptions = {
   readonly caches: Caches
   readonly valueBytesMax: number
-  /** The user with this name and token; when they are wrong, perhaps a sentence that says why. */
+  /**
+   * Authenticates a name and token. Returns the user, or `Unchecked` if the token cannot be
+   * verified at the moment. For wrong credentials, returns the reason or undefined.
+   */
   readonly userOf: (name: string, token: string) => User | Unchecked | string | undefined
-  /** Up to 2^32. */
+  /** Returns a random integer below 2^32. */
   readonly random: () => number
-  /** What INFO says about this process. */
+  /** Process details for INFO. */
   readonly process?:
     | { readonly id: number; readonly port: number; usage(): ProcessUsage }
     | undefined
-  /** Makes what stops one script; without it a script has a fixed number of steps. */
+  /** Creates the guard that limits one script run. Without it, a script has a fixed step limit. */
   readonly scriptGuard?: (() => Guard) | undefined
 }

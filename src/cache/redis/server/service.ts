@@ -37,7 +37,7 @@ import type { ServerState } from './server-state.ts'
 import type { ServiceOptions } from './service-options.ts'
 import { Waiters } from './waiters.ts'
 
-/** Answers the requests of Redis clients from the caches of this process. */
+/** Serves Redis requests from this process's caches. */
 export class Service implements ServerState<Client> {
   readonly caches: Caches
   readonly valueBytesMax: number
@@ -48,29 +48,29 @@ export class Service implements ServerState<Client> {
   readonly waiters = new Waiters()
   readonly cursors = new Cursors()
   readonly commands = COMMANDS
-  /** Undefined on a single node. */
+  /** The locations of caches in the cluster. Undefined on a single node. */
   places: Locations | undefined
   /** The commands that only other cache processes may send. */
   peerCommands: Commands = {}
-  /** By their SHA-1. */
+  /** Compiled scripts by SHA-1 digest. */
   readonly scripts = new Map<string, Script>()
   /**
-   * The texts of those that clients have loaded, which all processes have: clients go on with the
-   * digest when another one answers.
+   * Sources from SCRIPT LOAD by digest. All processes have them, so that EVALSHA still works when
+   * another process takes over.
    */
   readonly loadedScripts = new Map<string, Uint8Array>()
-  /** Clients take from it what they may use. */
+  /** The reported Redis version, from which clients infer the available features. */
   readonly redisVersion = '7.2.0'
   readonly #clients = new Set<Client>()
   readonly process: ServiceOptions['process']
   readonly startMs: number
-  /** Forty random hexadecimal digits. */
+  /** The `run_id` of INFO: 40 random hexadecimal digits. */
   readonly runId: string
-  /** Connections and commands of clients, without those of other processes. */
+  /** Totals for INFO, excluding the connections and commands of peer processes. */
   readonly counts = { connections: 0, commands: 0 }
-  /** In a cluster the ids of clients begin with it, so that each node has others. */
+  /** Random offset for client ids in a cluster, so that ids differ between nodes. */
   readonly #idBase: number
-  #ids = 0
+  #lastId = 0
 
   constructor({ caches, valueBytesMax, userOf, random, scriptGuard, process }: ServiceOptions) {
     this.process = process
@@ -86,7 +86,7 @@ export class Service implements ServerState<Client> {
   }
 
   welcome(options: Omit<ClientOptions, 'id' | 'service'>): Client {
-    const id = ++this.#ids + (this.places === undefined ? 0 : this.#idBase)
+    const id = ++this.#lastId + (this.places === undefined ? 0 : this.#idBase)
     const client = new Client({ ...options, id, service: this })
     if (!client.isPeer) this.counts.connections++
     this.#clients.add(client)
@@ -98,7 +98,7 @@ export class Service implements ServerState<Client> {
     this.#clients.delete(client)
   }
 
-  /** The clients of a blueprint that are connected or forwarded to this process. */
+  /** Returns a blueprint's clients that are connected or forwarded to this process. */
   clientsOf(space: string): readonly Client[] {
     return [...this.#clients].filter((client) => client.space === space && !client.isPeer)
   }
@@ -107,7 +107,7 @@ export class Service implements ServerState<Client> {
     return command && NAMES.get(command)
   }
 
-  /** What the other processes have to be asked before the client's request can be answered. */
+  /** Returns the request that other processes must serve before the client's request, if any. */
   peerRequestFor(client: Client): readonly string[] | undefined {
     const command = client.isPeer || client.queue !== undefined ? undefined : commandOf(client)
     if (command?.peerRequest === undefined || refusalOf(client, command)) return undefined
@@ -115,8 +115,8 @@ export class Service implements ServerState<Client> {
   }
 
   /**
-   * The cache without which the client's request cannot be answered; undefined when it is about
-   * something else, or nonsense. Messages go through the first database, whichever is chosen.
+   * Returns the name of the cache that the client's request needs, or undefined if the request is
+   * local or invalid. Pub/sub commands use their channel's database, not the selected database.
    */
   cacheFor(client: Client): string | undefined {
     const command = commandOf(client)
@@ -124,13 +124,14 @@ export class Service implements ServerState<Client> {
       return undefined
     }
     if (command === COMMANDS['aether.open']) return `${client.space}/${textIn(client.arg(1))}`
-    // A transaction stays where its keys are. From there its messages find their way.
+    // A transaction stays on the primary of its keys, which forwards any published messages.
     const isBound = client.queue !== undefined || client.watched.length > 0
     if (!command.isForAll || isBound) return `${client.space}/${client.database}`
-    return `${client.space}/${databaseOf(client.count > 1 ? textIn(client.arg(1)) : '')}`
+    const channel = client.count > 1 ? textIn(client.arg(1)) : ''
+    return `${client.space}/${databaseOf(channel)}`
   }
 
-  /** Answers the client's request. */
+  /** Serves the client's current request. */
   serve(client: Client): void {
     client.blockedOn = undefined
     client.tokenCheck = undefined
@@ -142,67 +143,63 @@ export class Service implements ServerState<Client> {
     client.activeMs = this.caches.nowMs
     client.isForwarding = false
     if (!client.isPeer && !client.isAwoken) this.counts.commands++
-    const fault =
-      command === undefined
-        ? unknown(client)
-        : (refusalOf(client, command) ??
-          (usesNamedCache(client, command) ? refusalOfPartitioning(client) : undefined) ??
-          refusalWhileFull(client, command) ??
-          refusalInTransaction(client, command))
-    if (fault !== undefined) client.refuse(fault)
+    const error =
+      command === undefined ? unknownCommandError(client) : checkRequest(client, command)
+    if (error !== undefined) client.refuse(error)
     else if (client.queue !== undefined && command?.isImmediate !== true) client.enqueue()
-    else this.#answer(client, command)
-    if (client.replyMode !== 'on' && (client.blockedOn ?? client.tokenCheck) === undefined) {
-      // What confirms a subscription is a message, and comes even when replies are switched off.
-      const isMessage = fault === undefined && this.nameOf(command)?.endsWith('subscribe')
+    else this.#runWithReplyLimit(client, command)
+    const isPending = client.blockedOn !== undefined || client.tokenCheck !== undefined
+    if (client.replyMode !== 'on' && !isPending) {
+      // Subscription confirmations are push messages, and are sent even when replies are off.
+      const isMessage = error === undefined && this.nameOf(command)?.endsWith('subscribe')
       client.endReply(isMessage ? client.reply.size : start)
     }
     this.waiters.serve()
   }
 
   /**
-   * Answers a command of a script, which has to be about keys, or is one of the others that scripts
-   * use.
+   * Serves a script's command. Scripts may call only commands that take keys or are marked
+   * `isForScripts`.
    */
   serveInScript(client: Client): undefined {
     const command = commandOf(client)
-    const isPossible = command?.keys !== undefined || command?.isForScripts === true
-    let fault = command === undefined ? unknown(client) : refusalOf(client, command)
-    if (client.mayOnlyRead && (command?.isWrite || command?.isForAll)) fault ??= READ_ONLY
-    if (fault !== undefined) return client.reply.error(fault)
+    const isAllowed = command?.keys !== undefined || command?.isForScripts === true
+    let error = command === undefined ? unknownCommandError(client) : refusalOf(client, command)
+    if (client.mayOnlyRead && (command?.isWrite || command?.isForAll)) error ??= READ_ONLY
+    if (error !== undefined) return client.reply.error(error)
     const isFirstWrite = command?.isWrite === true && !client.hasWritten
     const outOfMemory = isFirstWrite ? refusalWhileFull(client, command) : undefined
     if (outOfMemory !== undefined) return client.reply.limitError(outOfMemory)
     if (isFirstWrite) client.hasWritten = true
-    if (isPossible) runInScript(client, command)
+    if (isAllowed) runInScript(client, command)
     else client.reply.error('ERR This Redis command is not allowed from script')
   }
 
-  /** Answers a request that was checked when it was queued. */
+  /** Runs a request that was already validated when it was queued. */
   run(client: Client): void {
     this.#run(client, commandOf(client))
   }
 
-  /** From here on the current command can be undone, with the messages that it causes. */
+  /** Starts recording the current command's changes and holding its messages, for `undo`. */
   beginUndoable(): void {
     if (this.caches.undo.isRecording) return
     this.caches.undo.begin()
     this.channels.hold()
   }
 
-  /** Undoes all that the current command has done since `beginUndoable`. */
+  /** Undoes everything that the current command has done since `beginUndoable`. */
   undo(): void {
     this.caches.undo.rollBack()
     this.channels.release(true)
   }
 
-  #answer(client: Client, command: Command | undefined): void {
+  #runWithReplyLimit(client: Client, command: Command | undefined): void {
     client.reply.begin()
     this.#run(client, command)
     client.reply.finish()
   }
 
-  /** A command that runs into a limit changes nothing, and is answered with an error. */
+  /** Runs a command. If it throws a `LimitError`, undoes its changes and replies with the error. */
   #run(client: Client, command: Command | undefined): void {
     const { reply } = client
     const start = reply.size
@@ -245,7 +242,7 @@ const COMMANDS: Commands = {
   ...LOADING_COMMANDS,
 }
 
-/** Short names are found by a number, without making a text of them. */
+/** Commands with short names by `codeOf`. This lookup avoids allocating a string per request. */
 const BY_CODE = new Map(
   Object.entries(COMMANDS).flatMap(([name, command]) => {
     const code = codeOf(new TextEncoder().encode(name), 0, name.length)
@@ -271,7 +268,7 @@ function commandOf(client: Client): Command | undefined {
   return command?.isPeerOnly && !client.isPeer ? undefined : command
 }
 
-/** Up to six letters, in five bits each; 0 for everything else. */
+/** Packs a name of up to six letters into five bits per letter. Returns 0 for any other name. */
 function codeOf(bytes: Uint8Array, start: number, end: number): number {
   if (end - start > 6) return 0
   let code = 0
@@ -283,25 +280,40 @@ function codeOf(bytes: Uint8Array, start: number, end: number): number {
   return code
 }
 
+/** Runs all checks on a client's request, and returns the first error. */
+function checkRequest(client: Client, command: Command): string | undefined {
+  const error = refusalOf(client, command)
+  if (error !== undefined) return error
+  const partitionError = usesNamedCache(client, command) ? refusalOfPartitioning(client) : undefined
+  return (
+    partitionError ?? refusalWhileFull(client, command) ?? refusalInTransaction(client, command)
+  )
+}
+
+/** Checks authentication, arity and subscriber mode, and returns the first error. */
 function refusalOf(client: Client, command: Command): string | undefined {
   const isAuthenticated = client.user !== undefined || client.isPeer
   if (!isAuthenticated && command.isOpen !== true) return 'NOAUTH Authentication required.'
   const { arity } = command
-  if (arity > 0 ? client.count !== arity : client.count < -arity) {
+  const hasValidArity = arity > 0 ? client.count === arity : client.count >= -arity
+  if (!hasValidArity) {
     const name = textIn(client.arg(0)).toLowerCase()
     return `ERR wrong number of arguments for '${name}' command`
   }
   return client.isSubscribed ? refusalWhileSubscribed(client) : undefined
 }
 
-/** Databases have numbers, which sort before the letters of names. */
+/** Reports whether the command uses a named cache. Database numbers sort before `a`. */
 function usesNamedCache({ database }: Client, command: Command): boolean {
   return (
     database >= 'a' && !command.isLocal && !command.isForAll && command !== COMMANDS['aether.open']
   )
 }
 
-/** The following commands would write to a node from which nobody reads. */
+/**
+ * Rejects a queued SELECT of another node's database, since the commands after it would write to a
+ * node from which no client reads.
+ */
 function refusalInTransaction(client: Client, command: Command): string | undefined {
   if (client.queue === undefined || command !== COMMANDS['select']) return undefined
   const database = textIn(client.arg(1))
@@ -309,7 +321,7 @@ function refusalInTransaction(client: Client, command: Command): string | undefi
   return 'ERR this database is served by another node: run SELECT before MULTI'
 }
 
-/** In RESP2 a reply is indistinguishable from a message. */
+/** Restricts the commands of a RESP2 subscriber, which cannot distinguish replies from messages. */
 function refusalWhileSubscribed(client: Client): string | undefined {
   const name = textOf(client.arg(0)).toLowerCase()
   if (client.reply.version === 3 || WHILE_SUBSCRIBED.has(name)) return undefined
@@ -328,16 +340,16 @@ const WHILE_SUBSCRIBED = new Set([
   'reset',
 ])
 
-/** The text of Redis, which some clients match. */
-function unknown(client: Client): string {
+/** Returns the error for an unknown command. Some clients match this exact Redis text. */
+function unknownCommandError(client: Client): string {
   let beginning = ''
-  for (let at = 1; at < client.count && beginning.length < ARGS_SHOWN; at++) {
-    beginning += `'${textIn(client.arg(at)).slice(0, ARGS_SHOWN - beginning.length)}' `
+  for (let at = 1; at < client.count && beginning.length < SHOWN_LENGTH_MAX; at++) {
+    beginning += `'${textIn(client.arg(at)).slice(0, SHOWN_LENGTH_MAX - beginning.length)}' `
   }
-  const name = textIn(client.arg(0)).slice(0, ARGS_SHOWN)
+  const name = textIn(client.arg(0)).slice(0, SHOWN_LENGTH_MAX)
   return `ERR unknown command '${name}', with args beginning with: ${beginning}`
 }
 
-const ARGS_SHOWN = 128
+const SHOWN_LENGTH_MAX = 128
 
 const READ_ONLY = 'ERR Write commands are not allowed from read-only scripts.'

@@ -3,13 +3,13 @@ export type User = {
   readonly name: string
   /** The blueprint whose databases and caches these are. */
   readonly space: string
-  /** Whether its token was taken back since it was shown. */
+  /** Reports whether the user's token was revoked after authentication. */
   readonly isRevoked?: () => boolean
 }
 
-/** The token cannot be checked now, which says nothing about it. */
+/** Result for a token that cannot be checked at the moment. The token may still be valid. */
 export type Unchecked = {
   readonly detail: string
-  /** Resolves when it is worth checking again. */
+  /** The pending check. Authentication can be retried when it resolves. */
   readonly asked?: Promise<void>
 }

@@ -1,39 +1,41 @@
-/** A request that waits until there is something for it. */
+/** A blocked request that can be retried. */
 export type Waiter = {
-  /** Equal for requests that are answered in the same way. */
+  /** Identity of the awaited data. Requests with equal values succeed or block alike. */
   readonly about: string
-  /** Whether it was answered. */
+  /** Retries the request, and reports whether it has finished. */
   retry(): boolean
 }
 
 /**
- * The requests whose keys have changed, in the order in which they will be tried again: who has
- * waited for longest comes first.
+ * The queue of blocked requests whose keys have changed. The request that has waited longest is
+ * retried first.
  */
 export class Waiters {
-  readonly #awoken = new Set<Waiter>()
-  #isAtWork = false
+  readonly #ready = new Set<Waiter>()
+  #isServing = false
 
   awaken(waiter: Waiter): void {
-    this.#awoken.add(waiter)
+    this.#ready.add(waiter)
   }
 
   forget(waiter: Waiter): void {
-    this.#awoken.delete(waiter)
+    this.#ready.delete(waiter)
   }
 
-  /** Call it after each request, so that no other comes between. */
+  /**
+   * Retries the queued requests. Call it after each request, so that no new request overtakes them.
+   */
   serve(): void {
-    if (this.#awoken.size === 0 || this.#isAtWork) return
-    this.#isAtWork = true
-    // Thousands may wait for the same, and one has got it.
-    const unanswered = new Set<string>()
-    for (const waiter of this.#awoken) {
-      this.#awoken.delete(waiter)
-      if (unanswered.has(waiter.about)) continue
-      if (waiter.retry()) unanswered.clear()
-      else unanswered.add(waiter.about)
+    if (this.#ready.size === 0 || this.#isServing) return
+    this.#isServing = true
+    // Thousands may wait for the same data. Once a retry finds nothing, skip equivalent requests.
+    const stillBlocked = new Set<string>()
+    for (const waiter of this.#ready) {
+      this.#ready.delete(waiter)
+      if (stillBlocked.has(waiter.about)) continue
+      if (waiter.retry()) stillBlocked.clear()
+      else stillBlocked.add(waiter.about)
     }
-    this.#isAtWork = false
+    this.#isServing = false
   }
 }

@@ -16,19 +16,34 @@ import {
 import { replyMembers, storeMembers } from './scored-members.ts'
 import { type Scored, SortedSet } from './sorted-set.ts'
 
-/** Where the keys follow their count, `COMMAND` reports the first one. */
+/** Key range for commands with a `numkeys` argument. `COMMAND` reports only their first key. */
 const KEYS = [2, 2, 1] as const
 const KEY = [1, 1, 1] as const
 
-/** What makes one sorted set of several, and of sets. */
+/** Commands for the union, intersection and difference of sorted sets and plain sets. */
 export const SORTED_SET_COMBINATION_COMMANDS: Commands = {
-  zunion: { arity: -3, keys: KEYS, run: (client) => send(client, 'union') },
-  zinter: { arity: -3, keys: KEYS, run: (client) => send(client, 'intersection') },
-  zdiff: { arity: -3, keys: KEYS, run: (client) => send(client, 'difference') },
-  zunionstore: { arity: -4, keys: KEY, isWrite: true, run: (it) => store(it, 'union') },
-  zinterstore: { arity: -4, keys: KEY, isWrite: true, run: (it) => store(it, 'intersection') },
-  zdiffstore: { arity: -4, keys: KEY, isWrite: true, run: (it) => store(it, 'difference') },
-  zintercard: { arity: -3, keys: KEYS, run: countCommon },
+  zunion: { arity: -3, keys: KEYS, run: (client) => replyCombined(client, 'union') },
+  zinter: { arity: -3, keys: KEYS, run: (client) => replyCombined(client, 'intersection') },
+  zdiff: { arity: -3, keys: KEYS, run: (client) => replyCombined(client, 'difference') },
+  zunionstore: {
+    arity: -4,
+    keys: KEY,
+    isWrite: true,
+    run: (client) => storeCombined(client, 'union'),
+  },
+  zinterstore: {
+    arity: -4,
+    keys: KEY,
+    isWrite: true,
+    run: (client) => storeCombined(client, 'intersection'),
+  },
+  zdiffstore: {
+    arity: -4,
+    keys: KEY,
+    isWrite: true,
+    run: (client) => storeCombined(client, 'difference'),
+  },
+  zintercard: { arity: -3, keys: KEYS, run: zintercard },
 }
 
 type Combination = 'union' | 'intersection' | 'difference'
@@ -39,12 +54,12 @@ type Options = {
   readonly hasScores: boolean
 }
 
-function send(client: Client, combination: Combination): undefined {
+function replyCombined(client: Client, combination: Combination): undefined {
   const found = combine(client, 1, combination)
   if (found !== undefined) replyMembers(client.reply, found.members, found.hasScores)
 }
 
-function store(client: Client, combination: Combination): undefined {
+function storeCombined(client: Client, combination: Combination): undefined {
   const found = combine(client, 2, combination)
   if (found === undefined) return
   if (found.hasScores) return client.reply.error(SYNTAX)
@@ -52,17 +67,17 @@ function store(client: Client, combination: Combination): undefined {
 }
 
 /**
- * The members of the sets whose number is the argument with this place. Undefined, and answered,
- * when there is something wrong.
+ * Combines the request's sets. `numKeysIndex` is the index of the `numkeys` argument. Replies with
+ * an error and returns undefined if the request is invalid.
  */
 function combine(
   client: Client,
-  place: 1 | 2,
+  numKeysIndex: 1 | 2,
   combination: Combination,
 ): { readonly members: readonly Scored[]; readonly hasScores: boolean } | undefined {
-  const keys = keysIn(client, place)
+  const keys = parseKeys(client, numKeysIndex)
   if (keys === undefined) return undefined
-  const options = optionsIn(client, place + 1 + keys.length, keys.length, combination)
+  const options = parseOptions(client, numKeysIndex + 1 + keys.length, keys.length, combination)
   if (typeof options === 'string') return client.reply.error(options)
   const sources = sourcesOf(client, keys, options.weights)
   if (sources === undefined) return undefined
@@ -73,8 +88,8 @@ function combine(
   return { members, hasScores }
 }
 
-function countCommon(client: Client): undefined {
-  const keys = keysIn(client, 1)
+function zintercard(client: Client): undefined {
+  const keys = parseKeys(client, 1)
   if (keys === undefined) return
   const { reply, count } = client
   const first = 2 + keys.length
@@ -82,26 +97,28 @@ function countCommon(client: Client): undefined {
     const isLimit = textOf(client.arg(first)).toLowerCase() === 'limit'
     if (!isLimit || count !== first + 2) return reply.error(SYNTAX)
   }
-  const most = count > first ? integerIn(client.arg(first + 1)) : 0
-  if (most === undefined || most < 0) return reply.error("ERR LIMIT can't be negative")
+  const limit = count > first ? integerIn(client.arg(first + 1)) : 0
+  if (limit === undefined || limit < 0) return reply.error("ERR LIMIT can't be negative")
   const sources = sourcesOf(client, keys, [])
   if (sources === undefined) return
-  reply.integer(intersectionOf(sources, AGGREGATES.sum, Number(most) || undefined).length)
+  reply.integer(intersectionOf(sources, AGGREGATES.sum, Number(limit) || undefined).length)
 }
 
-/** Undefined, and answered, when there are not so many. */
-function keysIn(client: Client, place: 1 | 2): readonly Span[] | undefined {
-  const keyCount = integerIn(client.arg(place))
+/**
+ * Returns the keys after `numkeys`. Replies with an error and returns undefined for a bad count.
+ */
+function parseKeys(client: Client, numKeysIndex: 1 | 2): readonly Span[] | undefined {
+  const keyCount = integerIn(client.arg(numKeysIndex))
   if (keyCount === undefined) return client.reply.error(NO_INTEGER)
   if (keyCount < 1) {
     const name = textOf(client.arg(0)).toLowerCase()
     return client.reply.error(`ERR at least 1 input key is needed for '${name}' command`)
   }
-  if (keyCount > client.count - place - 1) return client.reply.error(SYNTAX)
-  return client.args.slice(place + 1, place + 1 + Number(keyCount))
+  if (keyCount > client.count - numKeysIndex - 1) return client.reply.error(SYNTAX)
+  return client.args.slice(numKeysIndex + 1, numKeysIndex + 1 + Number(keyCount))
 }
 
-function optionsIn(
+function parseOptions(
   client: Client,
   first: number,
   keyCount: number,
@@ -134,7 +151,7 @@ const AGGREGATES = {
   max: (a: number, b: number) => Math.max(a, b),
 }
 
-/** Undefined, and answered, when there is something else under one of the keys. */
+/** Returns the weighted sets. Replies with an error and returns undefined for another type. */
 function sourcesOf(
   client: Client,
   keys: readonly Span[],

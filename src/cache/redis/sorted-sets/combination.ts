@@ -4,14 +4,14 @@ import type { Collection } from '../collections/collection.ts'
 import { textOf } from '../protocol/number.ts'
 import type { Scored } from './sorted-set.ts'
 
-/** Members with scores: a sorted set, or a set. */
+/** An input of a union, intersection or difference: a sorted set or a plain set. */
 export type Source = {
   readonly count: number
-  at(place: number): Scored | undefined
+  at(index: number): Scored | undefined
   scoreOf(member: Span): number | undefined
 }
 
-/** A set, whose members all have the score 1. */
+/** A plain set as a source. Every member has the score 1. */
 export class PlainSource implements Source {
   readonly #items: Collection
 
@@ -23,8 +23,8 @@ export class PlainSource implements Source {
     return this.#items.count
   }
 
-  at(place: number): Scored | undefined {
-    const key = this.#items.keyAt(place)
+  at(index: number): Scored | undefined {
+    const key = this.#items.keyAt(index)
     if (key === undefined) return undefined
     return { member: { bytes: key, start: 0, end: key.length }, score: 1 }
   }
@@ -34,10 +34,10 @@ export class PlainSource implements Source {
   }
 }
 
-/** What the scores of one member become together. */
+/** A function that combines two scores of the same member. */
 export type Aggregate = (a: number, b: number) => number
 
-/** A source whose scores count so many times. */
+/** A source with the factor by which its scores are multiplied. */
 export type Weighted = { readonly source: Source; readonly weight: number }
 
 export function unionOf(sources: readonly Weighted[], aggregate: Aggregate): readonly Scored[] {
@@ -45,60 +45,63 @@ export function unionOf(sources: readonly Weighted[], aggregate: Aggregate): rea
   for (const { source, weight } of sources) {
     for (const { member, score } of membersOf(source)) {
       const name = textOf(member)
-      const before = found.get(name)
-      const own = numberOr0(score * weight)
-      const sum = before === undefined ? own : numberOr0(aggregate(before.score, own))
+      const existing = found.get(name)
+      const weighted = zeroIfNaN(score * weight)
+      const sum = existing === undefined ? weighted : zeroIfNaN(aggregate(existing.score, weighted))
       found.set(name, { member, score: sum })
     }
   }
-  return inOrder([...found.values()])
+  return sortByScore([...found.values()])
 }
 
-/** At most so many members that all sources have. */
+/** Returns the members that are in every source, up to `limit`. */
 export function intersectionOf(
   sources: readonly Weighted[],
   aggregate: Aggregate,
-  most = Number.POSITIVE_INFINITY,
+  limit = Number.POSITIVE_INFINITY,
 ): readonly Scored[] {
-  // The smallest first, since the others are only asked for its members.
+  // Iterate over the smallest source, and only look its members up in the others.
   const [first, ...others] = sources.toSorted((a, b) => a.source.count - b.source.count)
   const found: Scored[] = []
   if (first === undefined) return found
   for (const { member, score } of membersOf(first.source)) {
-    let sum: number | undefined = numberOr0(score * first.weight)
+    let sum: number | undefined = zeroIfNaN(score * first.weight)
     for (const { source, weight } of others) {
       const other = source.scoreOf(member)
-      sum = other === undefined ? undefined : numberOr0(aggregate(sum, numberOr0(other * weight)))
-      if (sum === undefined) break
+      if (other === undefined) {
+        sum = undefined
+        break
+      }
+      sum = zeroIfNaN(aggregate(sum, zeroIfNaN(other * weight)))
     }
     if (sum !== undefined) found.push({ member, score: sum })
-    if (found.length >= most) break
+    if (found.length >= limit) break
   }
-  return inOrder(found)
+  return sortByScore(found)
 }
 
-/** The members that only the first source has. */
+/** Returns the members of the first source that are in no other source. */
 export function differenceOf([first, ...others]: readonly Weighted[]): readonly Scored[] {
   if (first === undefined) return []
-  const isOnlyThere = ({ member }: Scored) =>
+  const isOnlyInFirst = ({ member }: Scored) =>
     others.every(({ source }) => source.scoreOf(member) === undefined)
-  return inOrder([...membersOf(first.source)].filter(isOnlyThere))
+  return sortByScore([...membersOf(first.source)].filter(isOnlyInFirst))
 }
 
 function* membersOf(source: Source): Generator<Scored> {
   const { count } = source
-  for (let place = 0; place < count; place++) {
-    const member = source.at(place)
+  for (let index = 0; index < count; index++) {
+    const member = source.at(index)
     if (member !== undefined) yield member
   }
 }
 
-/** What is no number, such as the sum of both infinities, is 0. */
-function numberOr0(score: number): number {
+/** Replaces NaN, such as the sum of opposite infinities, with 0. */
+function zeroIfNaN(score: number): number {
   return Number.isNaN(score) ? 0 : score
 }
 
-function inOrder(members: readonly Scored[]): readonly Scored[] {
+function sortByScore(members: readonly Scored[]): readonly Scored[] {
   return members.toSorted((a, b) => {
     if (a.score !== b.score) return a.score < b.score ? -1 : 1
     return compareBytes(bytesOf(a.member), bytesOf(b.member))

@@ -14,21 +14,21 @@ import { type Scored, SortedSet } from './sorted-set.ts'
 
 const KEY = [1, 1, 1] as const
 
-/** For members of sorted sets by their names; others are in tables of their own. */
+/** All sorted set commands. The commands that address members by name are defined here. */
 export const SORTED_SET_COMMANDS: Commands = {
   zadd: { arity: -4, keys: KEY, isWrite: true, run: zadd },
   zincrby: {
     arity: 4,
     keys: KEY,
     isWrite: true,
-    run: (client) => update(client, 2, new Set(['incr'])),
+    run: (client) => addPairs(client, 2, new Set(['incr'])),
   },
   zrem: {
     arity: -3,
     keys: KEY,
     isWrite: true,
     run: (client) =>
-      read(client, (set) => {
+      withSortedSet(client, (set) => {
         let count = 0
         for (let at = 2; at < client.count; at++) if (set.delete(client.arg(at))) count++
         client.reply.integer(count)
@@ -37,23 +37,28 @@ export const SORTED_SET_COMMANDS: Commands = {
   zscore: {
     arity: 3,
     keys: KEY,
-    run: (client) => read(client, (set) => client.reply.doubleOrNull(set.scoreOf(client.arg(2)))),
+    run: (client) =>
+      withSortedSet(client, (set) => client.reply.doubleOrNull(set.scoreOf(client.arg(2)))),
   },
   zmscore: {
     arity: -3,
     keys: KEY,
     run: (client) =>
-      read(client, (set) => {
+      withSortedSet(client, (set) => {
         client.reply.array(client.count - 2)
         for (let at = 2; at < client.count; at++) {
           client.reply.doubleOrNull(set.scoreOf(client.arg(at)))
         }
       }),
   },
-  zcard: { arity: 2, keys: KEY, run: (it) => read(it, (set) => it.reply.integer(set.count)) },
-  zrank: { arity: -3, keys: KEY, run: (client) => rank(client, false) },
-  zrevrank: { arity: -3, keys: KEY, run: (client) => rank(client, true) },
-  zrandmember: { arity: -2, keys: KEY, run: randomMembers },
+  zcard: {
+    arity: 2,
+    keys: KEY,
+    run: (client) => withSortedSet(client, (set) => client.reply.integer(set.count)),
+  },
+  zrank: { arity: -3, keys: KEY, run: (client) => replyRank(client, false) },
+  zrevrank: { arity: -3, keys: KEY, run: (client) => replyRank(client, true) },
+  zrandmember: { arity: -2, keys: KEY, run: zrandmember },
   zscan: { arity: -3, keys: KEY, run: zscan },
   ...SORTED_SET_RANGE_COMMANDS,
   ...SORTED_SET_POP_COMMANDS,
@@ -61,9 +66,9 @@ export const SORTED_SET_COMMANDS: Commands = {
   ...GEO_COMMANDS,
 }
 
-function read(client: Client, answer: (set: SortedSet) => undefined): undefined {
+function withSortedSet(client: Client, handle: (set: SortedSet) => undefined): undefined {
   const items = client.collection(client.arg(1), SORTED_SET)
-  if (items !== undefined) answer(new SortedSet(items))
+  if (items !== undefined) handle(new SortedSet(items))
 }
 
 function zadd(client: Client): undefined {
@@ -76,23 +81,23 @@ function zadd(client: Client): undefined {
   }
   const { reply, count } = client
   if (first === count || (count - first) % 2 === 1) return reply.error(SYNTAX)
-  const [isNew, isOld] = [options.has('nx'), options.has('xx')]
-  if (isNew && isOld) {
+  const [hasNx, hasXx] = [options.has('nx'), options.has('xx')]
+  if (hasNx && hasXx) {
     return reply.error('ERR XX and NX options at the same time are not compatible')
   }
-  if ([isNew, options.has('gt'), options.has('lt')].filter((it) => it).length > 1) {
+  if ([hasNx, options.has('gt'), options.has('lt')].filter(Boolean).length > 1) {
     return reply.error('ERR GT, LT, and/or NX options at the same time are not compatible')
   }
   if (options.has('incr') && count - first > 2) {
     return reply.error('ERR INCR option supports a single increment-element pair')
   }
-  update(client, first, options)
+  addPairs(client, first, options)
 }
 
 const ADD_OPTIONS = new Set(['nx', 'xx', 'gt', 'lt', 'ch', 'incr'])
 
-/** Gives members scores: the request's arguments from `first` on, in pairs. */
-function update(client: Client, first: number, options: ReadonlySet<string>): undefined {
+/** Parses the score and member pairs from argument `first` on, and adds them to the set. */
+function addPairs(client: Client, first: number, options: ReadonlySet<string>): undefined {
   const members: Scored[] = []
   for (let at = first; at < client.count; at += 2) {
     const score = decimalIn(client.arg(at))
@@ -102,34 +107,34 @@ function update(client: Client, first: number, options: ReadonlySet<string>): un
   addMembers(client, members, options)
 }
 
-function rank(client: Client, isReversed: boolean): undefined {
+function replyRank(client: Client, isReversed: boolean): undefined {
   const { reply, count } = client
   const hasScore = count > 3
   if (count > 4 || (hasScore && textOf(client.arg(3)).toLowerCase() !== 'withscore')) {
     return reply.error(SYNTAX)
   }
-  read(client, (set) => {
-    const place = set.rankOf(client.arg(2))
-    if (place === undefined) return hasScore ? reply.nullArray() : reply.null()
+  withSortedSet(client, (set) => {
+    const index = set.rankOf(client.arg(2))
+    if (index === undefined) return hasScore ? reply.nullArray() : reply.null()
     if (hasScore) reply.array(2)
-    reply.integer(isReversed ? set.count - 1 - place : place)
+    reply.integer(isReversed ? set.count - 1 - index : index)
     if (hasScore) client.reply.doubleOrNull(set.scoreOf(client.arg(2)))
   })
 }
 
-function randomMembers(client: Client): undefined {
+function zrandmember(client: Client): undefined {
   const { reply, count } = client
   const hasScores = count > 3
   if (count > 4 || (hasScores && textOf(client.arg(3)).toLowerCase() !== 'withscores')) {
     return reply.error(SYNTAX)
   }
   const hasPairs = hasScores && reply.version === 3
-  read(client, (set) =>
+  withSortedSet(client, (set) =>
     replyRandom(client, {
       count: set.count,
       width: hasScores && !hasPairs ? 2 : 1,
-      send: (place) => {
-        const found = set.at(place)
+      send: (index) => {
+        const found = set.at(index)
         if (found === undefined) return
         if (hasPairs) reply.array(2)
         if (hasScores) replyMember(reply, found)
@@ -143,14 +148,14 @@ function zscan(client: Client): undefined {
   const items = client.collection(client.arg(1), SORTED_SET)
   if (items === undefined) return
   scanItems(client, items, {
-    // In the order of names, so that a member is not missed when its score changes.
+    // Scan in name order, so that a member is not missed when its score changes.
     start: 0,
     end: new SortedSet(items).count,
     width: 2,
     nameOf: (item) => item.subarray(1),
-    send: (item, place) => {
+    send: (item, index) => {
       client.reply.span({ bytes: item, start: 1, end: item.length })
-      client.reply.text(doubleText(new SortedSet(items).namedAt(place)?.score ?? 0))
+      client.reply.text(doubleText(new SortedSet(items).namedAt(index)?.score ?? 0))
     },
   })
 }

@@ -11,18 +11,19 @@ import {
 } from './geo-position.ts'
 import type { Scored, SortedSet } from './sorted-set.ts'
 
-/** A circle or a rectangle. */
+/** A search area: a circle or a rectangle. */
 export type Area = {
   readonly center: Position
-  /** From the centre to the edges. */
+  /** East-west distance from the center to the edge, in meters. For a circle, the radius. */
   readonly acrossM: number
+  /** North-south distance from the center to the edge, in meters. */
   readonly upM: number
   readonly isRound: boolean
 }
 
 export type Found = Scored & { readonly position: Position; readonly distanceM: number }
 
-/** The members in an area, in the order of their scores, which are numbers of cells. */
+/** Yields the members inside an area, ordered by score, which is their cell number. */
 export function* membersIn(set: SortedSet, area: Area): Generator<Found> {
   const size = 2 ** (2 * BITS)
   yield* search(set, area, boundsOf(area), {
@@ -35,8 +36,8 @@ export function* membersIn(set: SortedSet, area: Area): Generator<Found> {
   })
 }
 
-/** A part of the map whose cells have numbers in a row. */
-type Part = {
+/** A quadtree node: a rectangle that contains the `size` consecutive cells from `first` on. */
+type Tile = {
   readonly first: number
   readonly size: number
   readonly west: number
@@ -45,19 +46,19 @@ type Part = {
   readonly height: number
 }
 
-function* search(set: SortedSet, area: Area, bounds: Bounds, part: Part): Generator<Found> {
-  const { first, size, width, height } = part
-  if (!touches(part, bounds)) return
+function* search(set: SortedSet, area: Area, bounds: Bounds, tile: Tile): Generator<Found> {
+  const { first, size, width, height } = tile
+  if (!overlaps(tile, bounds)) return
   const start = set.countBelow(first, false)
   const end = set.countBelow(first + size, false)
-  if (end - start > FEW && size > 1) {
+  if (end - start > LEAF_MEMBERS_MAX && size > 1) {
     for (const quarter of [0, 1, 2, 3]) {
       yield* search(set, area, bounds, {
         first: first + (quarter * size) / 4,
         size: size / 4,
-        west: part.west + (quarter >> 1) * (width / 2),
+        west: tile.west + (quarter >> 1) * (width / 2),
         width: width / 2,
-        south: part.south + (quarter & 1) * (height / 2),
+        south: tile.south + (quarter & 1) * (height / 2),
         height: height / 2,
       })
     }
@@ -76,39 +77,41 @@ function* search(set: SortedSet, area: Area, bounds: Bounds, part: Part): Genera
 function isIn(position: Position, { center, acrossM, upM, isRound }: Area): boolean {
   if (isRound) return distanceM(center, position) <= acrossM
   const { longitude, latitude } = position
-  const isBetween = distanceM({ longitude, latitude: center.latitude }, position) <= upM
-  return isBetween && distanceM({ longitude: center.longitude, latitude }, position) <= acrossM
+  const isWithinHeight = distanceM({ longitude, latitude: center.latitude }, position) <= upM
+  return isWithinHeight && distanceM({ longitude: center.longitude, latitude }, position) <= acrossM
 }
 
-/** In degrees: all of an area is between them. */
+/** The bounding box of an area, in degrees. */
 type Bounds = {
   readonly south: number
   readonly north: number
   readonly longitude: number
-  /** How far it reaches to both sides. */
+  /** Degrees that the box extends east and west of `longitude`. */
   readonly across: number
 }
 
 function boundsOf({ center, acrossM, upM }: Area): Bounds {
-  const up = degreesOf(upM / EARTH_RADIUS_M) + SPARE
+  const up = degreesOf(upM / EARTH_RADIUS_M) + MARGIN_DEGREES
   const [south, north] = [center.latitude - up, center.latitude + up]
   const nearestToPole = Math.max(-south, north)
-  const part = Math.sin(Math.min(Math.PI / 2, acrossM / EARTH_RADIUS_M / 2))
-  const most = nearestToPole < 90 ? part / Math.cos(radiansOf(nearestToPole)) : 1
-  const across = most < 1 ? degreesOf(2 * Math.asin(most)) + SPARE : 2 * LONGITUDE_MAX
+  // Solve the haversine formula for the longitude, at the latitude where it spans the most degrees.
+  const halfArcSine = Math.sin(Math.min(Math.PI / 2, acrossM / EARTH_RADIUS_M / 2))
+  const halfSpanSine = nearestToPole < 90 ? halfArcSine / Math.cos(radiansOf(nearestToPole)) : 1
+  const across =
+    halfSpanSine < 1 ? degreesOf(2 * Math.asin(halfSpanSine)) + MARGIN_DEGREES : 2 * LONGITUDE_MAX
   return { south, north, longitude: center.longitude, across }
 }
 
-function touches({ west, south, width, height }: Part, bounds: Bounds): boolean {
+function overlaps({ west, south, width, height }: Tile, bounds: Bounds): boolean {
   if (south > bounds.north || south + height < bounds.south) return false
-  // An area may reach over the line where east meets west.
-  return [-2 * LONGITUDE_MAX, 0, 2 * LONGITUDE_MAX].some((turn) => {
-    const middle = bounds.longitude + turn
+  // An area may cross the antimeridian.
+  return [-2 * LONGITUDE_MAX, 0, 2 * LONGITUDE_MAX].some((shift) => {
+    const middle = bounds.longitude + shift
     return west <= middle + bounds.across && west + width >= middle - bounds.across
   })
 }
 
 /** Up to this many members are tested directly instead of subdividing their cell. */
-const FEW = 16
+const LEAF_MEMBERS_MAX = 16
 /** A margin for rounding errors. */
-const SPARE = 1e-6
+const MARGIN_DEGREES = 1e-6

@@ -3,9 +3,9 @@ import { decimalIn, textOf } from '../protocol/number.ts'
 import type { Reply } from '../protocol/reply.ts'
 import { LATITUDE_MAX, LONGITUDE_MAX, type Position } from './geo-position.ts'
 
-/** Or why these are no coordinates. */
-export function positionIn(east: Span, north: Span): Position | string {
-  const [longitude, latitude] = [decimalIn(east), decimalIn(north)]
+/** Parses a longitude and a latitude. Returns the position or an error. */
+export function positionIn(longitudeArg: Span, latitudeArg: Span): Position | string {
+  const [longitude, latitude] = [decimalIn(longitudeArg), decimalIn(latitudeArg)]
   if (longitude === undefined || latitude === undefined) return 'ERR value is not a valid float'
   if (Math.abs(longitude) <= LONGITUDE_MAX && Math.abs(latitude) <= LATITUDE_MAX) {
     return { longitude, latitude }
@@ -13,14 +13,14 @@ export function positionIn(east: Span, north: Span): Position | string {
   return `ERR invalid longitude,latitude pair ${longitude.toFixed(6)},${latitude.toFixed(6)}`
 }
 
-/** Two numbers. */
+/** Replies with a position as an array of longitude and latitude. */
 export function replyPosition(reply: Reply, { longitude, latitude }: Position): undefined {
   reply.array(2)
   reply.double(longitude)
   reply.double(latitude)
 }
 
-/** How many metres a unit has. */
+/** Returns a distance unit's length in meters, or undefined if the unit is unknown. */
 export function unitIn(span: Span): number | undefined {
   const name = textOf(span).toLowerCase()
   return Object.hasOwn(UNITS, name) ? UNITS[name] : undefined

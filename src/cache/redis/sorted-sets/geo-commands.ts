@@ -11,7 +11,7 @@ import { type Scored, SortedSet } from './sorted-set.ts'
 
 const KEY = [1, 1, 1] as const
 
-/** For places: members of sorted sets whose scores are cells of the map. */
+/** Geospatial commands. A location is a sorted set member whose score is its geohash cell. */
 export const GEO_COMMANDS: Commands = {
   geoadd: { arity: -5, keys: KEY, isWrite: true, run: geoadd },
   geopos: {
@@ -44,8 +44,8 @@ function geoadd(client: Client): undefined {
     if (!ADD_OPTIONS.has(option)) break
     options.add(option)
   }
-  const isPossible = client.count > first && (client.count - first) % 3 === 0
-  if (!isPossible || (options.has('nx') && options.has('xx'))) return client.reply.error(SYNTAX)
+  const hasTriples = client.count > first && (client.count - first) % 3 === 0
+  if (!hasTriples || (options.has('nx') && options.has('xx'))) return client.reply.error(SYNTAX)
   const members: Scored[] = []
   for (let at = first; at < client.count; at += 3) {
     const position = positionIn(client.arg(at), client.arg(at + 1))
@@ -57,7 +57,7 @@ function geoadd(client: Client): undefined {
 
 const ADD_OPTIONS = new Set(['nx', 'xx', 'ch'])
 
-/** Answers with something for each member that the request names. */
+/** Replies with an array that has one element, written by `send`, for each requested member. */
 function replyEach(client: Client, send: (position: Position | undefined) => undefined): undefined {
   const items = client.collection(client.arg(1), SORTED_SET)
   if (items === undefined) return

@@ -6,57 +6,60 @@ import type { Area } from './geo-area.ts'
 import { NO_UNIT, positionIn, unitIn } from './geo-argument.ts'
 import type { Position } from './geo-position.ts'
 
-/** What a request for places says, in any order. */
+/** The options of a geo search, collected in whatever order the request gives them. */
 export type Query = {
-  /** The centre, or the member that is there. */
+  /** The center: a position, or the name of a member. */
   center?: Position | Span
   size?: Omit<Area, 'center'>
-  /** The unit of the distances in the reply. */
+  /** Length in meters of the unit that the reply uses for distances. */
   unitM: number
   order?: 'asc' | 'desc'
   count?: number
-  /** The first ones that are found do as well as the nearest. */
+  /** Whether any `count` matches will do, instead of the nearest matches. */
   isAny?: boolean
   hasDistance?: boolean
   hasCell?: boolean
   hasPosition?: boolean
-  /** Where the result goes. */
+  /** The key under which the result is stored. */
   target?: Span
   storesDistance?: boolean
 }
 
-/** Takes a circle or rectangle from the arguments from `at` on. Returns what is wrong with it. */
+/** Parses a radius or box size from argument `at` on into `query`. Returns an error, if any. */
 export function readSize(
   client: Client,
   query: Query,
   at: number,
   isRound: boolean,
 ): string | undefined {
-  const [across, up] = [decimalIn(client.arg(at)), decimalIn(client.arg(isRound ? at : at + 1))]
+  const across = decimalIn(client.arg(at))
+  const up = isRound ? across : decimalIn(client.arg(at + 1))
   const unitM = unitIn(client.arg(isRound ? at + 1 : at + 2))
   if (across === undefined || up === undefined) {
-    return `ERR need numeric ${isRound ? 'radius' : across === undefined ? 'width' : 'height'}`
+    const side = across === undefined ? 'width' : 'height'
+    return `ERR need numeric ${isRound ? 'radius' : side}`
   }
   if (across < 0 || up < 0) {
     return `ERR ${isRound ? 'radius' : 'height or width'} cannot be negative`
   }
   if (unitM === undefined) return NO_UNIT
-  const part = isRound ? unitM : unitM / 2
-  query.size = { acrossM: across * part, upM: up * part, isRound }
+  // An area is measured from its center, so halve a box's width and height.
+  const scale = isRound ? unitM : unitM / 2
+  query.size = { acrossM: across * scale, upM: up * scale, isRound }
   query.unitM = unitM
   return undefined
 }
 
 type Option = {
-  /** How many arguments it has. */
-  readonly width: number
-  /** Returns what is wrong with them. */
-  take(query: Query, client: Client, at: number): string | undefined
+  /** Number of arguments that the option takes. */
+  readonly argCount: number
+  /** Parses the option's arguments into `query`. Returns an error, if any. */
+  parse(query: Query, client: Client, at: number): string | undefined
 }
 
 type Options = Readonly<Record<string, Option>>
 
-/** Takes the options from the argument `first` on. Returns what is wrong with them. */
+/** Parses the options from argument `first` on into `query`. Returns an error, if any. */
 export function readOptions(
   client: Client,
   query: Query,
@@ -66,55 +69,55 @@ export function readOptions(
   for (let at = first; at < client.count; at++) {
     const name = textOf(client.arg(at)).toLowerCase()
     const option = Object.hasOwn(options, name) ? options[name] : undefined
-    if (option === undefined || at + option.width >= client.count) return SYNTAX
-    const fault = option.take(query, client, at + 1)
-    if (fault !== undefined) return fault
-    at += option.width
+    if (option === undefined || at + option.argCount >= client.count) return SYNTAX
+    const error = option.parse(query, client, at + 1)
+    if (error !== undefined) return error
+    at += option.argCount
   }
-  const isAlone = query.isAny && query.count === undefined
-  return isAlone ? 'ERR the ANY argument requires COUNT argument' : undefined
+  const isAnyWithoutCount = query.isAny && query.count === undefined
+  return isAnyWithoutCount ? 'ERR the ANY argument requires COUNT argument' : undefined
 }
 
-/** One that says something by being there. */
-function flag(part: Partial<Query>): Option {
+/** Returns an option without arguments that sets the given query fields. */
+function flagOption(fields: Partial<Query>): Option {
   return {
-    width: 0,
-    take: (query) => {
-      Object.assign(query, part)
+    argCount: 0,
+    parse: (query) => {
+      Object.assign(query, fields)
       return undefined
     },
   }
 }
 
-function target(storesDistance: boolean): Option {
+function storeOption(storesDistance: boolean): Option {
   return {
-    width: 1,
-    take: (query, client, at) => {
+    argCount: 1,
+    parse: (query, client, at) => {
       Object.assign(query, { target: client.arg(at), storesDistance })
       return undefined
     },
   }
 }
 
-function size(width: number, isRound: boolean): Option {
+function shapeOption(argCount: number, isRound: boolean): Option {
   return {
-    width,
-    take: (query, client, at) =>
+    argCount,
+    parse: (query, client, at) =>
       query.size === undefined ? readSize(client, query, at, isRound) : SYNTAX,
   }
 }
 
-/** The options of all searches. */
+/** The options that all search commands accept. */
 export const OPTIONS: Options = {
-  asc: flag({ order: 'asc' }),
-  desc: flag({ order: 'desc' }),
-  any: flag({ isAny: true }),
-  withdist: flag({ hasDistance: true }),
-  withhash: flag({ hasCell: true }),
-  withcoord: flag({ hasPosition: true }),
+  asc: flagOption({ order: 'asc' }),
+  desc: flagOption({ order: 'desc' }),
+  any: flagOption({ isAny: true }),
+  withdist: flagOption({ hasDistance: true }),
+  withhash: flagOption({ hasCell: true }),
+  withcoord: flagOption({ hasPosition: true }),
   count: {
-    width: 1,
-    take: (query, client, at) => {
+    argCount: 1,
+    parse: (query, client, at) => {
       const count = integerIn(client.arg(at))
       if (count === undefined) return NO_INTEGER
       if (count < 1) return 'ERR COUNT must be > 0'
@@ -126,26 +129,26 @@ export const OPTIONS: Options = {
 
 export const STORING_OPTIONS: Options = {
   ...OPTIONS,
-  store: target(false),
-  storedist: target(true),
+  store: storeOption(false),
+  storedist: storeOption(true),
 }
 
-/** With the centre and the size among them. */
+/** The options of GEOSEARCH, which include the center and the shape. */
 export const AREA_OPTIONS: Options = {
   ...OPTIONS,
-  byradius: size(2, true),
-  bybox: size(3, false),
+  byradius: shapeOption(2, true),
+  bybox: shapeOption(3, false),
   frommember: {
-    width: 1,
-    take: (query, client, at) => {
+    argCount: 1,
+    parse: (query, client, at) => {
       if (query.center !== undefined) return SYNTAX
       query.center = client.arg(at)
       return undefined
     },
   },
   fromlonlat: {
-    width: 2,
-    take: (query, client, at) => {
+    argCount: 2,
+    parse: (query, client, at) => {
       if (query.center !== undefined) return SYNTAX
       const position = positionIn(client.arg(at), client.arg(at + 1))
       if (typeof position === 'string') return position
@@ -157,5 +160,5 @@ export const AREA_OPTIONS: Options = {
 
 export const STORING_AREA_OPTIONS: Options = {
   ...AREA_OPTIONS,
-  storedist: flag({ storesDistance: true }),
+  storedist: flagOption({ storesDistance: true }),
 }

@@ -20,33 +20,36 @@ import { SortedSet } from './sorted-set.ts'
 
 const KEY = [1, 1, 1] as const
 
-/** For places in a circle or rectangle. The older ones have the centre and radius first. */
+/**
+ * Commands that find members in a circle or rectangle. The older GEORADIUS commands take the center
+ * and radius as positional arguments.
+ */
 export const GEO_SEARCH_COMMANDS: Commands = {
-  geosearch: { arity: -7, keys: KEY, run: (client) => searchGiven(client, 1) },
+  geosearch: { arity: -7, keys: KEY, run: (client) => geosearch(client, 1) },
   geosearchstore: {
     arity: -8,
     keys: [1, 2, 1],
     isWrite: true,
-    run: (client) => searchGiven(client, 2),
+    run: (client) => geosearch(client, 2),
   },
-  georadius: { arity: -6, keys: KEY, isWrite: true, run: (it) => searchAround(it, 2, true) },
-  georadius_ro: { arity: -6, keys: KEY, run: (it) => searchAround(it, 2, false) },
+  georadius: { arity: -6, keys: KEY, isWrite: true, run: (client) => georadius(client, 2, true) },
+  georadius_ro: { arity: -6, keys: KEY, run: (client) => georadius(client, 2, false) },
   georadiusbymember: {
     arity: -5,
     keys: KEY,
     isWrite: true,
-    run: (it) => searchAround(it, 1, true),
+    run: (client) => georadius(client, 1, true),
   },
-  georadiusbymember_ro: { arity: -5, keys: KEY, run: (it) => searchAround(it, 1, false) },
+  georadiusbymember_ro: { arity: -5, keys: KEY, run: (client) => georadius(client, 1, false) },
 }
 
-/** GEOSEARCH and GEOSEARCHSTORE, whose set is the argument with this place. */
-function searchGiven(client: Client, place: 1 | 2): undefined {
+/** Handles GEOSEARCH and GEOSEARCHSTORE. `keyIndex` is the index of the source key argument. */
+function geosearch(client: Client, keyIndex: 1 | 2): undefined {
   const { reply } = client
   const query: Query = { unitM: 1 }
-  const options = place === 1 ? AREA_OPTIONS : STORING_AREA_OPTIONS
-  const fault = readOptions(client, query, place + 1, options)
-  if (fault !== undefined) return reply.error(fault)
+  const options = keyIndex === 1 ? AREA_OPTIONS : STORING_AREA_OPTIONS
+  const error = readOptions(client, query, keyIndex + 1, options)
+  if (error !== undefined) return reply.error(error)
   const name = textOf(client.arg(0)).toLowerCase()
   if (query.center === undefined) {
     return reply.error(`ERR exactly one of FROMMEMBER or FROMLONLAT can be specified for ${name}`)
@@ -54,20 +57,20 @@ function searchGiven(client: Client, place: 1 | 2): undefined {
   if (query.size === undefined) {
     return reply.error(`ERR exactly one of BYRADIUS and BYBOX can be specified for ${name}`)
   }
-  if (place === 2) query.target = client.arg(1)
-  search(client, client.arg(place), query)
+  if (keyIndex === 2) query.target = client.arg(1)
+  search(client, client.arg(keyIndex), query)
 }
 
-/** GEORADIUS and its like, whose centre takes one or two arguments. */
-function searchAround(client: Client, width: 1 | 2, mayStore: boolean): undefined {
+/** Handles GEORADIUS and GEORADIUSBYMEMBER. The center is one member or two coordinates. */
+function georadius(client: Client, centerArgCount: 1 | 2, mayStore: boolean): undefined {
   const { reply } = client
-  const center = width === 1 ? client.arg(2) : positionIn(client.arg(2), client.arg(3))
+  const center = centerArgCount === 1 ? client.arg(2) : positionIn(client.arg(2), client.arg(3))
   if (typeof center === 'string') return reply.error(center)
   const query: Query = { center, unitM: 1 }
-  const fault =
-    readSize(client, query, 2 + width, true) ??
-    readOptions(client, query, 4 + width, mayStore ? STORING_OPTIONS : OPTIONS)
-  if (fault !== undefined) return reply.error(fault)
+  const error =
+    readSize(client, query, 2 + centerArgCount, true) ??
+    readOptions(client, query, 4 + centerArgCount, mayStore ? STORING_OPTIONS : OPTIONS)
+  if (error !== undefined) return reply.error(error)
   search(client, client.arg(1), query)
 }
 
@@ -83,7 +86,7 @@ function search(client: Client, key: Span, query: Query): undefined {
   if (items === undefined) return
   const found = find(new SortedSet(items), query)
   if (found === undefined) return reply.error('ERR could not decode requested zset member')
-  if (target === undefined) return send(client, found, query)
+  if (target === undefined) return replyMatches(client, found, query)
   const members = found.map(({ member, score, distanceM }) => ({
     member,
     score: storesDistance ? distanceM / unitM : score,
@@ -91,7 +94,7 @@ function search(client: Client, key: Span, query: Query): undefined {
   storeMembers(client, target, members)
 }
 
-/** Undefined when the member in the centre is not there. */
+/** Returns the matches, or undefined if a non-empty set does not contain the center member. */
 function find(set: SortedSet, query: Query): readonly Found[] | undefined {
   const { size, isAny, count = Number.POSITIVE_INFINITY } = query
   const center = centerOf(set, query.center)
@@ -101,8 +104,9 @@ function find(set: SortedSet, query: Query): readonly Found[] | undefined {
     found.push(member)
     if (isAny && found.length === count) break
   }
-  // The first ones are the nearest, unless any will do.
-  const order = query.order ?? (query.count === undefined || isAny ? undefined : 'asc')
+  // COUNT without ANY returns the nearest matches, so it implies ascending order.
+  const wantsNearest = query.count !== undefined && !isAny
+  const order = query.order ?? (wantsNearest ? 'asc' : undefined)
   const sign = order === 'desc' ? -1 : 1
   if (order !== undefined) found.sort((a, b) => sign * (a.distanceM - b.distanceM))
   return found.slice(0, count)
@@ -114,12 +118,12 @@ function centerOf(set: SortedSet, center: Query['center']): Position | undefined
   return cell === undefined ? undefined : positionOf(cell)
 }
 
-function send({ reply }: Client, found: readonly Found[], query: Query): undefined {
+function replyMatches({ reply }: Client, found: readonly Found[], query: Query): undefined {
   const { hasDistance, hasCell, hasPosition, unitM } = query
-  const facts = [hasDistance, hasCell, hasPosition].filter((it) => it).length
+  const extraCount = [hasDistance, hasCell, hasPosition].filter(Boolean).length
   reply.array(found.length)
   for (const { member, score, position, distanceM } of found) {
-    if (facts > 0) reply.array(1 + facts)
+    if (extraCount > 0) reply.array(1 + extraCount)
     reply.span(member)
     if (hasDistance) reply.text((distanceM / unitM).toFixed(4))
     if (hasCell) reply.integer(score)

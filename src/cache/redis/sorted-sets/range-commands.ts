@@ -10,7 +10,7 @@ import { type Scored, SortedSet } from './sorted-set.ts'
 
 const KEY = [1, 1, 1] as const
 
-/** For members in a row. */
+/** Commands that read, count or remove a range of members by rank, score or name. */
 export const SORTED_SET_RANGE_COMMANDS: Commands = {
   zrange: { arity: -4, keys: KEY, run: (client) => replyRange(client, {}) },
   zrevrange: {
@@ -41,24 +41,29 @@ export const SORTED_SET_RANGE_COMMANDS: Commands = {
   zrangestore: { arity: -5, keys: [1, 2, 1], isWrite: true, run: storeRange },
   zcount: { arity: 4, keys: KEY, run: (client) => count(client, 'score') },
   zlexcount: { arity: 4, keys: KEY, run: (client) => count(client, 'name') },
-  zremrangebyrank: { arity: 4, keys: KEY, isWrite: true, run: (it) => remove(it, 'rank') },
-  zremrangebyscore: { arity: 4, keys: KEY, isWrite: true, run: (it) => remove(it, 'score') },
-  zremrangebylex: { arity: 4, keys: KEY, isWrite: true, run: (it) => remove(it, 'name') },
+  zremrangebyrank: { arity: 4, keys: KEY, isWrite: true, run: (client) => remove(client, 'rank') },
+  zremrangebyscore: {
+    arity: 4,
+    keys: KEY,
+    isWrite: true,
+    run: (client) => remove(client, 'score'),
+  },
+  zremrangebylex: { arity: 4, keys: KEY, isWrite: true, run: (client) => remove(client, 'name') },
 }
 
-/** What the name of a command says already; ZRANGE has options for it. */
-type Given = { readonly measure?: Measure; readonly isReversed?: boolean }
+/** The options that a command's name implies. ZRANGE takes them as arguments instead. */
+type ImpliedOptions = { readonly measure?: Measure; readonly isReversed?: boolean }
 
 type Query = {
   readonly find: Finder
   readonly isReversed: boolean
   readonly hasScores: boolean
-  /** How many members to pass over, and how many to take then: all when negative. */
+  /** LIMIT: the number of members to skip, and the number to return, or all if negative. */
   readonly limit: readonly [offset: number, count: number]
 }
 
-function replyRange(client: Client, given: Given): undefined {
-  const query = queryIn(client, 2, given)
+function replyRange(client: Client, implied: ImpliedOptions): undefined {
+  const query = parseQuery(client, 2, implied)
   if (typeof query === 'string') return client.reply.error(query)
   const items = client.collection(client.arg(1), SORTED_SET)
   if (items === undefined) return
@@ -66,7 +71,7 @@ function replyRange(client: Client, given: Given): undefined {
 }
 
 function storeRange(client: Client): undefined {
-  const query = queryIn(client, 3, {})
+  const query = parseQuery(client, 3, {})
   if (typeof query === 'string') return client.reply.error(query)
   if (query.hasScores) return client.reply.error(SYNTAX)
   const items = client.collection(client.arg(2), SORTED_SET)
@@ -74,9 +79,9 @@ function storeRange(client: Client): undefined {
   storeMembers(client, client.arg(1), membersOf(new SortedSet(items), query))
 }
 
-/** The request's bounds, from the argument `first` on, and what it says after them. */
-function queryIn(client: Client, first: number, given: Given): Query | string {
-  let { measure, isReversed } = given
+/** Parses the two bounds at argument `first` and the options. Returns the query or an error. */
+function parseQuery(client: Client, first: number, implied: ImpliedOptions): Query | string {
+  let { measure, isReversed } = implied
   let hasScores = false
   let limit: readonly [Span, Span] | undefined
   for (let at = first + 2; at < client.count; at++) {
@@ -85,14 +90,14 @@ function queryIn(client: Client, first: number, given: Given): Query | string {
     else if (option === 'limit' && at + 2 < client.count) {
       limit = [client.arg(at + 1), client.arg(at + 2)]
       at += 2
-    } else if (option === 'rev' && given.isReversed === undefined) isReversed = true
+    } else if (option === 'rev' && implied.isReversed === undefined) isReversed = true
     else if (option === 'byscore' && measure === undefined) measure = 'score'
     else if (option === 'bylex' && measure === undefined) measure = 'name'
     else return SYNTAX
   }
   measure ??= 'rank'
-  const [offset, most] = limit?.map(integerIn) ?? [0, -1]
-  if (offset === undefined || most === undefined) return NO_INTEGER
+  const [offset, maxCount] = limit?.map(integerIn) ?? [0, -1]
+  if (offset === undefined || maxCount === undefined) return NO_INTEGER
   if (limit !== undefined && measure === 'rank') {
     return `${SYNTAX}, LIMIT is only supported in combination with either BYSCORE or BYLEX`
   }
@@ -107,15 +112,15 @@ function queryIn(client: Client, first: number, given: Given): Query | string {
     find: isReversed && measure === 'rank' ? reversed(find) : find,
     isReversed: isReversed === true,
     hasScores,
-    limit: [Number(offset), Number(most)],
+    limit: [Number(offset), Number(maxCount)],
   }
 }
 
 function membersOf(set: SortedSet, { find, isReversed, limit }: Query): readonly Scored[] {
   const range = find(set)
-  const [offset, most] = limit
-  const left = offset < 0 ? 0 : Math.max(0, range.end - range.start - offset)
-  const count = most < 0 ? left : Math.min(left, most)
+  const [offset, maxCount] = limit
+  const remaining = offset < 0 ? 0 : Math.max(0, range.end - range.start - offset)
+  const count = maxCount < 0 ? remaining : Math.min(remaining, maxCount)
   const members: Scored[] = []
   for (let at = offset; at < offset + count; at++) {
     const member = memberAt(set, isReversed ? range.end - 1 - at : range.start + at, range)
@@ -140,7 +145,7 @@ function remove(client: Client, measure: Measure): undefined {
   if (items === undefined) return
   const set = new SortedSet(items)
   const range = find(set)
-  for (let left = range.end - range.start; left > 0; left--) {
+  for (let remaining = range.end - range.start; remaining > 0; remaining--) {
     const member = memberAt(set, range.start, range)
     if (member !== undefined) set.delete(member.member)
   }

@@ -3,22 +3,22 @@ import { NO_INTEGER } from '../errors.ts'
 import { decimalIn, integerIn } from '../protocol/number.ts'
 import type { Scored, SortedSet } from './sorted-set.ts'
 
-/** What the bounds of a range are. */
+/** The property to which a range's bounds apply. */
 export type Measure = 'rank' | 'score' | 'name'
 
-/** The members from `start` to before `end`: ranks, or places in the order of names. */
+/** Indexes from `start` up to but excluding `end`, in name order if `isByName`, else ranks. */
 export type Range = { readonly start: number; readonly end: number; readonly isByName: boolean }
 
-/** Where a range lies in a set. */
+/** A function that resolves parsed bounds to a range in a given set. */
 export type Finder = (set: SortedSet) => Range
 
-/** The members between two bounds, or why these are none. */
+/** Parses two bounds. Returns their finder or an error. */
 export function finderOf(measure: Measure, low: Span, high: Span): Finder | string {
   if (measure === 'rank') return byRank(low, high)
   return measure === 'score' ? byScore(low, high) : byName(low, high)
 }
 
-/** Ranks count from the last member. */
+/** Wraps a rank finder so that its ranks count from the highest member. */
 export function reversed(find: Finder): Finder {
   return (set) => {
     const { start, end, isByName } = find(set)
@@ -26,11 +26,11 @@ export function reversed(find: Finder): Finder {
   }
 }
 
-export function memberAt(set: SortedSet, place: number, { isByName }: Range): Scored | undefined {
-  return isByName ? set.namedAt(place) : set.at(place)
+export function memberAt(set: SortedSet, index: number, { isByName }: Range): Scored | undefined {
+  return isByName ? set.namedAt(index) : set.at(index)
 }
 
-/** Negative ones count from the end. Both bounds belong to the range. */
+/** Parses inclusive rank bounds. A negative rank counts from the end. */
 function byRank(low: Span, high: Span): Finder | string {
   const [first, last] = [integerIn(low), integerIn(high)]
   if (first === undefined || last === undefined) return NO_INTEGER
@@ -42,13 +42,14 @@ function byRank(low: Span, high: Span): Finder | string {
 }
 
 function byScore(low: Span, high: Span): Finder | string {
-  const [isAfter, isBefore] = [low, high].map((bound) => bound.bytes[bound.start] === OPEN)
-  const first = decimalIn(isAfter ? rest(low) : low)
-  const last = decimalIn(isBefore ? rest(high) : high)
+  const isLowExclusive = low.bytes[low.start] === EXCLUSIVE
+  const isHighExclusive = high.bytes[high.start] === EXCLUSIVE
+  const first = decimalIn(isLowExclusive ? withoutPrefix(low) : low)
+  const last = decimalIn(isHighExclusive ? withoutPrefix(high) : high)
   if (first === undefined || last === undefined) return 'ERR min or max is not a float'
   return (set) => {
-    const start = set.countBelow(first, isAfter === true)
-    return rangeOf(start, set.countBelow(last, isBefore !== true), false)
+    const start = set.countBelow(first, isLowExclusive)
+    return rangeOf(start, set.countBelow(last, !isHighExclusive), false)
   }
 }
 
@@ -58,18 +59,21 @@ function byName(low: Span, high: Span): Finder | string {
   return (set) => rangeOf(first(set), last(set), true)
 }
 
-/** How many names are below a bound, which is `-`, `+`, `(name` or `[name`. */
+/**
+ * Parses a BYLEX bound: `-`, `+`, `(name` or `[name`. Returns a function that gives the bound's
+ * index in name order, or undefined if the bound is malformed.
+ */
 function nameBound(bound: Span, isHigh: boolean): ((set: SortedSet) => number) | undefined {
-  const letter = bound.bytes[bound.start]
-  const name = rest(bound)
-  if (letter === OPEN) return (set) => set.countBefore(name, !isHigh)
-  if (letter === CLOSED) return (set) => set.countBefore(name, isHigh)
+  const prefix = bound.bytes[bound.start]
+  const name = withoutPrefix(bound)
+  if (prefix === EXCLUSIVE) return (set) => set.countBefore(name, !isHigh)
+  if (prefix === INCLUSIVE) return (set) => set.countBefore(name, isHigh)
   if (name.start !== name.end) return undefined
-  if (letter === MINUS) return () => 0
-  return letter === PLUS ? ({ count }) => count : undefined
+  if (prefix === MINUS) return () => 0
+  return prefix === PLUS ? ({ count }) => count : undefined
 }
 
-function rest({ bytes, start, end }: Span): Span {
+function withoutPrefix({ bytes, start, end }: Span): Span {
   return { bytes, start: start + 1, end }
 }
 
@@ -77,7 +81,7 @@ function rangeOf(start: number, end: number, isByName: boolean): Range {
   return { start, end: Math.max(start, end), isByName }
 }
 
-const OPEN = 0x28
-const CLOSED = 0x5b
+const EXCLUSIVE = 0x28
+const INCLUSIVE = 0x5b
 const MINUS = 0x2d
 const PLUS = 0x2b

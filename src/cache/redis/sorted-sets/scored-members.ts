@@ -5,7 +5,7 @@ import type { Client } from '../server/client.ts'
 import { SORTED_SET } from '../values.ts'
 import { type Scored, SortedSet } from './sorted-set.ts'
 
-/** Answers with some members. In RESP3 those with scores are pairs. */
+/** Replies with an array of members. In RESP3, each member and its score form a pair. */
 export function replyMembers(
   reply: Reply,
   members: readonly Scored[],
@@ -27,15 +27,16 @@ export function replyPairs(reply: Reply, members: readonly Scored[]): undefined 
   }
 }
 
-/** Two replies. */
+/** Writes a member and its score as two reply elements. */
 export function replyMember(reply: Reply, { member, score }: Scored): undefined {
   reply.span(member)
   reply.double(score)
 }
 
 /**
- * Gives members of the request's key their scores, or more of it with the option `incr`. Answers
- * how many are new, with `ch` also how many have changed, and with `incr` the new score.
+ * Sets the members' scores under the request's key, or increments them with the option `incr`.
+ * Replies with the number of new members, plus the changed members with `ch`. With `incr`, replies
+ * with the new score instead.
  */
 export function addMembers(
   client: Client,
@@ -46,25 +47,25 @@ export function addMembers(
   const items = client.growing(client.arg(1), SORTED_SET)
   if (items === undefined) return
   const set = new SortedSet(items)
-  const isMore = options.has('incr')
+  const isIncrement = options.has('incr')
   let [added, changed] = [0, 0]
-  let last: number | undefined
+  let lastScore: number | undefined
   for (const { member, score: given } of members) {
     const before = set.scoreOf(member)
-    const score = isMore ? given + (before ?? 0) : given
+    const score = isIncrement ? given + (before ?? 0) : given
     if (Number.isNaN(score)) return reply.error('ERR resulting score is not a number (NaN)')
-    if (!isWanted(before, score, options)) continue
+    if (!allowsUpdate(before, score, options)) continue
     set.set(member, score, before)
-    last = score
+    lastScore = score
     if (before === undefined) added++
     else if (before !== score) changed++
   }
-  if (isMore) reply.doubleOrNull(last)
+  if (isIncrement) reply.doubleOrNull(lastScore)
   else reply.integer(options.has('ch') ? added + changed : added)
 }
 
-/** Whether a member may have this score next. */
-function isWanted(
+/** Reports whether NX, XX, GT and LT allow a member to get this score. */
+function allowsUpdate(
   before: number | undefined,
   score: number,
   options: ReadonlySet<string>,
@@ -74,19 +75,18 @@ function isWanted(
   return !options.has('lt') || score < before
 }
 
-/**
- * Makes them the sorted set under a key, in place of whatever is there, and answers how many they
- * are.
- */
+/** Replaces the key's value with a sorted set of these members, and replies with their count. */
 export function storeMembers(client: Client, key: Span, members: readonly Scored[]): undefined {
   const { cache, reply } = client
   const { engine } = cache
   const before = engine.peek(key)
   let sizeBytes = 0
-  for (const { member } of members) sizeBytes += 2 * (member.end - member.start) + ITEMS_BYTES
-  // What is there makes room.
-  const more = sizeBytes - (before === 0 ? 0 : engine.sizeOf(before))
-  if (members.length > 0 && !client.hasRoomFor(key, 2 * members.length, more)) return
+  for (const { member } of members) {
+    sizeBytes += 2 * (member.end - member.start) + MEMBER_OVERHEAD_BYTES
+  }
+  // Replacing the old value frees its memory.
+  const additionalBytes = sizeBytes - (before === 0 ? 0 : engine.sizeOf(before))
+  if (members.length > 0 && !client.hasRoomFor(key, 2 * members.length, additionalBytes)) return
   if (before !== 0 && members.length === 0) cache.delete(key, before)
   else if (before !== 0) cache.remove(key, before)
   const set = new SortedSet(new Collection(cache, key, SORTED_SET, client.nowMs))
@@ -94,5 +94,5 @@ export function storeMembers(client: Client, key: Span, members: readonly Scored
   reply.integer(members.length)
 }
 
-/** The scores and letters of the two items of a member. */
-const ITEMS_BYTES = 18
+/** Bytes per member besides its name: a prefix byte and a score in each of its two items. */
+const MEMBER_OVERHEAD_BYTES = 18

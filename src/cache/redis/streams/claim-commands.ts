@@ -10,61 +10,60 @@ import { type GroupedStream, groupAt } from './lookup.ts'
 
 const KEY = [1, 1, 1] as const
 
-/** A consumer takes over what others have got and not acknowledged. */
+/** Commands with which a consumer takes over other consumers' unacknowledged entries. */
 export const STREAM_CLAIM_COMMANDS: Commands = {
   xclaim: { arity: -6, keys: KEY, isWrite: true, run: xclaim },
   xautoclaim: { arity: -6, keys: KEY, isWrite: true, run: xautoclaim },
 }
 
-type Claiming = {
-  /** The entry must not have been delivered for at least this long. */
+type ClaimOptions = {
+  /** Minimum time since the entry's last delivery. */
   readonly idleMsMin: number
-  /** When it counts as delivered. */
+  /** The delivery time to record. */
   readonly timeMs: number
-  /**
-   * How often it counts as delivered; undefined: once more, or with `isOnlyId` as often as before.
-   */
+  /** The delivery count to record. If undefined, the count is incremented, except with JUSTID. */
   readonly count: number | undefined
-  readonly isOnlyId: boolean
-  /** Also what nobody has got. */
+  readonly isJustId: boolean
+  /** FORCE: also claim an entry that is not pending. */
   readonly isForced: boolean
 }
 
-/** The result of one claim: the entry, if the consumer has it now. */
-type Claimed = StreamEntry | 'deleted' | 'refused'
+/** The result of one claim: the entry if it was claimed, or the reason why not. */
+type ClaimResult = StreamEntry | 'deleted' | 'refused'
 
 function claim(
   { stream, group }: GroupedStream,
   consumer: Consumer,
   id: StreamId,
-  how: Claiming,
+  claimOptions: ClaimOptions,
   nowMs: number,
-): Claimed {
+): ClaimResult {
   const delivery = group.delivery(id)
   const fields = stream.entries.get(id)
   if (fields === undefined) {
     group.acknowledge(id)
     return 'deleted'
   }
-  if (delivery === undefined && !how.isForced) return 'refused'
-  if (delivery !== undefined && nowMs - delivery.timeMs < how.idleMsMin) return 'refused'
-  const count = how.count ?? (delivery?.count ?? 0) + (how.isOnlyId ? 0 : 1)
-  group.deliver(id, { consumer: consumer.number, timeMs: how.timeMs, count })
+  if (delivery === undefined && !claimOptions.isForced) return 'refused'
+  if (delivery !== undefined && nowMs - delivery.timeMs < claimOptions.idleMsMin) return 'refused'
+  const increment = claimOptions.isJustId ? 0 : 1
+  const count = claimOptions.count ?? (delivery?.count ?? 0) + increment
+  group.deliver(id, { consumer: consumer.number, timeMs: claimOptions.timeMs, count })
   return { id, fields }
 }
 
-/** Answers with what the consumer has now. */
+/** Replies with the claimed entries, or only with their ids. */
 function replyClaimed(
   { reply }: Client,
   claimed: readonly StreamEntry[],
-  isOnlyId: boolean,
+  isJustId: boolean,
 ): undefined {
-  if (!isOnlyId) return replyEntries(reply, claimed)
+  if (!isJustId) return replyEntries(reply, claimed)
   reply.array(claimed.length)
   for (const { id } of claimed) reply.text(idText(id))
 }
 
-function isEntry(claimed: Claimed): claimed is StreamEntry {
+function isEntry(claimed: ClaimResult): claimed is StreamEntry {
   return typeof claimed === 'object'
 }
 
@@ -83,38 +82,39 @@ function xclaim(client: Client): undefined {
     if (id === undefined) break
     ids.push(id)
   }
-  const options = optionsIn(client, 5 + ids.length, nowMs)
+  const options = parseOptions(client, 5 + ids.length, nowMs)
   if (typeof options === 'string') return reply.error(options)
-  const how = { ...options, idleMsMin: Number(idleMsMin) }
+  const claimOptions = { ...options, idleMsMin: Number(idleMsMin) }
   const { group } = grouped
   if (options.last > group.last) {
     group.last = options.last
     group.save()
   }
   const consumer = group.welcome(copyOf(client.arg(3)), nowMs)
-  const claimed = ids.map((id) => claim(grouped, consumer, id, how, nowMs)).filter(isEntry)
+  const claimed = ids.map((id) => claim(grouped, consumer, id, claimOptions, nowMs)).filter(isEntry)
   const activeMs = claimed.length > 0 ? nowMs : consumer.activeMs
   group.note({ ...consumer, seenMs: nowMs, activeMs })
-  replyClaimed(client, claimed, how.isOnlyId)
+  replyClaimed(client, claimed, claimOptions.isJustId)
 }
 
-type Options = Omit<Claiming, 'idleMsMin'> & { readonly last: StreamId }
+type XclaimOptions = Omit<ClaimOptions, 'idleMsMin'> & { readonly last: StreamId }
 
-/** The options of XCLAIM; a text says what is wrong. */
-function optionsIn(client: Client, first: number, nowMs: number): Options | string {
+/** Parses the options of XCLAIM. Returns them or an error. */
+function parseOptions(client: Client, first: number, nowMs: number): XclaimOptions | string {
   let timeMs = nowMs
   let count: number | undefined
   let last = 0n
-  const signs = new Set<string>()
+  const flags = new Set<string>()
   for (let at = first; at < client.count; at++) {
     const option = textOf(client.arg(at)).toLowerCase()
     if (option === 'force' || option === 'justid') {
-      signs.add(option)
+      flags.add(option)
       continue
     }
     const isKnown = ['idle', 'time', 'retrycount', 'lastid'].includes(option)
-    if (!isKnown || ++at === client.count) {
-      return `ERR Unrecognized XCLAIM option '${option.slice(0, OPTION_SHOWN)}'`
+    at++
+    if (!isKnown || at === client.count) {
+      return `ERR Unrecognized XCLAIM option '${option.slice(0, SHOWN_OPTION_LENGTH_MAX)}'`
     }
     if (option === 'lastid') {
       const id = idIn(client.arg(at))
@@ -130,9 +130,9 @@ function optionsIn(client: Client, first: number, nowMs: number): Options | stri
     else if (option === 'time') timeMs = Number(given)
     else if (given >= 0) count = Number(given)
   }
-  // Clients compute times with clocks of their own.
+  // The client's clock may differ from the server's, so an impossible time is not an error.
   if (timeMs < 0 || timeMs > nowMs) timeMs = nowMs
-  return { timeMs, count, last, isForced: signs.has('force'), isOnlyId: signs.has('justid') }
+  return { timeMs, count, last, isForced: flags.has('force'), isJustId: flags.has('justid') }
 }
 
 function xautoclaim(client: Client): undefined {
@@ -144,35 +144,36 @@ function xautoclaim(client: Client): undefined {
   }
   const start = lowestIn(client.arg(5))
   if (typeof start === 'string') return reply.error(start)
-  let most = COUNT
-  let isOnlyId = false
+  let maxCount = DEFAULT_COUNT
+  let isJustId = false
   for (let at = 6; at < client.count; at++) {
     const option = textOf(client.arg(at)).toLowerCase()
-    if (option === 'justid') isOnlyId = true
+    if (option === 'justid') isJustId = true
     else if (option === 'count' && at + 1 < client.count) {
       const given = integerIn(client.arg(++at))
       if (given === undefined) return reply.error(NO_INTEGER)
       if (given < 1 || given > COUNT_MAX) return reply.error('ERR COUNT must be > 0')
-      most = Number(given)
+      maxCount = Number(given)
     } else return reply.error(SYNTAX)
   }
   const grouped = groupAt(client, client.growing(client.arg(1), STREAM))
   if (grouped === undefined) return
   const { group } = grouped
   const consumer = group.welcome(copyOf(client.arg(3)), nowMs)
-  const how = {
+  const claimOptions = {
     idleMsMin: Number(idleMsMin),
     timeMs: nowMs,
     count: undefined,
-    isOnlyId,
+    isJustId,
     isForced: false,
   }
   const claimed: StreamEntry[] = []
   const deleted: StreamId[] = []
   let next: StreamId | undefined = pendingFrom(grouped, start)
-  let tries = most * TRIES
-  while (next !== undefined && tries-- > 0 && claimed.length + deleted.length < most) {
-    const result = claim(grouped, consumer, next, how, nowMs)
+  let attemptsLeft = maxCount * ATTEMPTS_PER_ENTRY
+  while (next !== undefined && attemptsLeft > 0 && claimed.length + deleted.length < maxCount) {
+    attemptsLeft--
+    const result = claim(grouped, consumer, next, claimOptions, nowMs)
     if (result === 'deleted') deleted.push(next)
     else if (result !== 'refused') claimed.push(result)
     next = next === ID_MAX ? undefined : pendingFrom(grouped, next + 1n)
@@ -181,20 +182,20 @@ function xautoclaim(client: Client): undefined {
   group.note({ ...consumer, seenMs: nowMs, activeMs })
   reply.array(3)
   reply.text(idText(next ?? 0n))
-  replyClaimed(client, claimed, isOnlyId)
+  replyClaimed(client, claimed, isJustId)
   reply.array(deleted.length)
   for (const id of deleted) reply.text(idText(id))
 }
 
-/** The first one that is not before this id. */
+/** Returns the first pending id that is not less than `id`. */
 function pendingFrom({ group: { pending } }: GroupedStream, id: StreamId): StreamId | undefined {
-  const place = pending.placeOf(id)
-  return place < pending.end ? pending.keyAt(place) : undefined
+  const index = pending.placeOf(id)
+  return index < pending.end ? pending.keyAt(index) : undefined
 }
 
-const COUNT = 100
-/** As in Redis. */
+const DEFAULT_COUNT = 100
+/** Largest accepted COUNT, as in Redis. */
 const COUNT_MAX = 2 ** 59
-/** Pending entries that are examined for each one that is requested. */
-const TRIES = 10
-const OPTION_SHOWN = 128
+/** Number of pending entries that XAUTOCLAIM examines per requested entry. */
+const ATTEMPTS_PER_ENTRY = 10
+const SHOWN_OPTION_LENGTH_MAX = 128

@@ -28,7 +28,6 @@ import { trim, trimmingIn } from './trimming.ts'
 
 const KEY = [1, 1, 1] as const
 
-/** Streams. */
 export const STREAM_COMMANDS: Commands = {
   xadd: { arity: -5, keys: KEY, isWrite: true, run: xadd },
   xlen: {
@@ -60,7 +59,7 @@ function xadd(client: Client): undefined {
   if (fieldCount < 2 || fieldCount % 2 === 1) {
     return reply.error("ERR wrong number of arguments for 'xadd' command")
   }
-  const idAfter = requestedId(client.arg(next), Math.floor(client.nowMs))
+  const idAfter = parseNewId(client.arg(next), Math.floor(client.nowMs))
   if (typeof idAfter === 'string') return reply.error(idAfter)
   const items = client.growing(client.arg(1), STREAM)
   if (items === undefined) return
@@ -83,14 +82,14 @@ function xadd(client: Client): undefined {
 }
 
 /**
- * Resolves a requested id (`*`, `ms-*`, or an id) against the stream's last one. Returns an error
- * text if it is malformed.
+ * Parses the id argument of XADD: `*`, `ms-*` or an explicit id. Returns a function that computes
+ * the new id from the stream's last id, or an error.
  */
-function requestedId(
+function parseNewId(
   requested: Span,
   nowMs: number,
 ): ((last: StreamId) => StreamId | undefined) | string {
-  const text = requested.end - requested.start > ID_BYTES_MAX ? '' : textOf(requested)
+  const text = requested.end - requested.start > WILDCARD_ID_BYTES_MAX ? '' : textOf(requested)
   if (text === '*') {
     const now = BigInt(nowMs) << 64n
     return (last) => (now > last ? now : last + 1n)
@@ -99,38 +98,38 @@ function requestedId(
   const id = ms === undefined ? idIn(requested) : idOf(BigInt(ms), 0n)
   if (id === undefined) return INVALID_ID
   if (ms !== undefined) {
-    const within = (next: StreamId) => (next >> 64n === id >> 64n ? next : undefined)
-    return (last) => (id > last ? id : within(last + 1n))
+    const ifSameMillisecond = (next: StreamId) => (next >> 64n === id >> 64n ? next : undefined)
+    return (last) => (id > last ? id : ifSameMillisecond(last + 1n))
   }
   return id === 0n ? 'ERR The ID specified in XADD must be greater than 0-0' : () => id
 }
 
-/** `*` with 64 bits before it. */
-const ID_BYTES_MAX = 22
+/** Longest id argument with a wildcard: a 64-bit number followed by `-*`. */
+const WILDCARD_ID_BYTES_MAX = 22
 
-/** Entries in the order of their ids, or with a step of -1 the last ones first. */
+/** Handles XRANGE, or XREVRANGE if `step` is -1. */
 function xrange(client: Client, step: 1 | -1): undefined {
   const { reply } = client
   const [first, last] = step === 1 ? [2, 3] : [3, 2]
   const [from, to] = [lowestIn(client.arg(first)), highestIn(client.arg(last))]
   if (typeof from === 'string') return reply.error(from)
   if (typeof to === 'string') return reply.error(to)
-  let most = Number.POSITIVE_INFINITY
+  let maxCount = Number.POSITIVE_INFINITY
   for (let at = 4; at < client.count; at += 2) {
     if (textOf(client.arg(at)).toLowerCase() !== 'count' || at + 1 === client.count) {
       return reply.error(SYNTAX)
     }
     const given = integerIn(client.arg(at + 1))
     if (given === undefined) return reply.error(NO_INTEGER)
-    most = Math.max(0, Number(given))
+    maxCount = Math.max(0, Number(given))
   }
   const stream = streamAt(client)
   if (stream === undefined) return
-  if (most === 0 && stream.isThere) return reply.nullArray()
+  if (maxCount === 0 && stream.isThere) return reply.nullArray()
   const { entries } = stream
   const start = entries.placeOf(from)
   const end = to === ID_MAX ? entries.end : entries.placeOf(to + 1n)
-  const count = Math.max(0, Math.min(most, end - start))
+  const count = Math.max(0, Math.min(maxCount, end - start))
   replyEntries(reply, entriesAt(stream, step === 1 ? start : end - 1, count, step))
 }
 
@@ -168,7 +167,7 @@ function xsetid(client: Client): undefined {
     } else if (option === 'maxdeletedid') {
       const given = idIn(client.arg(at + 1))
       if (given === undefined) return reply.error(INVALID_ID)
-      if (given > last) return reply.error(`${SMALLER} provided max_deleted_entry_id`)
+      if (given > last) return reply.error(`${ID_TOO_SMALL} provided max_deleted_entry_id`)
       greatestDeleted = given
     } else return reply.error(SYNTAX)
   }
@@ -178,7 +177,7 @@ function xsetid(client: Client): undefined {
   const { entries } = stream
   const { count, end } = entries
   if (count > 0 && last < (entries.keyAt(end - 1) ?? 0n)) {
-    return reply.error(`${SMALLER} target stream top item`)
+    return reply.error(`${ID_TOO_SMALL} target stream top item`)
   }
   if (added !== undefined && added < count) {
     return reply.error(
@@ -192,4 +191,4 @@ function xsetid(client: Client): undefined {
   reply.ready(OK)
 }
 
-const SMALLER = 'ERR The ID specified in XSETID is smaller than the'
+const ID_TOO_SMALL = 'ERR The ID specified in XSETID is smaller than the'

@@ -10,17 +10,17 @@ import { edgeIn, INVALID_ID, idIn, type StreamId } from './id.ts'
 import { noGroupIn } from './lookup.ts'
 import { Stream } from './stream.ts'
 
-/** Groups of consumers, and who is in them. */
+/** XGROUP, which manages consumer groups and their consumers. */
 export const STREAM_GROUP_COMMANDS: Commands = {
   xgroup: {
     arity: -2,
     keys: [2, 2, 1],
     isWrite: true,
-    run: (client) => answerPart(client, 'xgroup', PARTS),
+    run: (client) => answerPart(client, 'xgroup', SUBCOMMANDS),
   },
 }
 
-const PARTS: Parts = {
+const SUBCOMMANDS: Parts = {
   create: {
     arity: -5,
     usage: 'CREATE <key> <group> <id|$> [MKSTREAM] [ENTRIESREAD <count>]',
@@ -35,7 +35,7 @@ const PARTS: Parts = {
     arity: 4,
     usage: 'DESTROY <key> <group>',
     run: (client) => {
-      const stream = existing(client)
+      const stream = requireStream(client)
       if (stream === undefined) return
       const group = Group.find(stream, copyOf(client.arg(3)))
       group?.end()
@@ -47,7 +47,7 @@ const PARTS: Parts = {
     usage: 'CREATECONSUMER <key> <group> <consumer>',
     run: (client) => {
       if (client.growing(client.arg(2), STREAM) === undefined) return
-      const group = groupOf(client)
+      const group = requireGroup(client)
       if (group === undefined) return
       const name = copyOf(client.arg(4))
       const isNew = group.consumer(name) === undefined
@@ -59,7 +59,7 @@ const PARTS: Parts = {
     arity: 5,
     usage: 'DELCONSUMER <key> <group> <consumer>',
     run: (client) => {
-      const group = groupOf(client)
+      const group = requireGroup(client)
       if (group === undefined) return
       const consumer = group.consumer(copyOf(client.arg(4)))
       client.reply.integer(consumer === undefined ? 0 : group.dismiss(consumer))
@@ -69,12 +69,12 @@ const PARTS: Parts = {
 
 function create(client: Client): undefined {
   const { reply } = client
-  const options = optionsIn(client, true)
+  const options = parseOptions(client, true)
   if (typeof options === 'string') return reply.error(options)
   const items = client.growing(client.arg(2), STREAM)
   if (items === undefined) return
   const stream = new Stream(items)
-  if (!stream.isThere && !options.mayBegin) return reply.error(NO_STREAM)
+  if (!stream.isThere && !options.createsStream) return reply.error(NO_STREAM)
   const isLast = textOf(client.arg(4)) === '$'
   const last = isLast ? stream.last : idIn(client.arg(4))
   if (last === undefined) return reply.error(INVALID_ID)
@@ -87,10 +87,10 @@ function create(client: Client): undefined {
 }
 
 function setId(client: Client): undefined {
-  const options = optionsIn(client, false)
+  const options = parseOptions(client, false)
   if (typeof options === 'string') return client.reply.error(options)
-  const stream = existing(client)
-  const group = stream && groupOf(client)
+  const stream = requireStream(client)
+  const group = stream && requireGroup(client)
   if (group === undefined) return
   const isLast = textOf(client.arg(4)) === '$'
   const last: StreamId | undefined = isLast ? stream?.last : edgeIn(client.arg(4), 0n)
@@ -101,14 +101,14 @@ function setId(client: Client): undefined {
   client.reply.ready(OK)
 }
 
-type Options = { readonly read: number; readonly mayBegin: boolean }
+type Options = { readonly read: number; readonly createsStream: boolean }
 
-function optionsIn(client: Client, isNew: boolean): Options | string {
+function parseOptions(client: Client, isNew: boolean): Options | string {
   let read = READ_UNKNOWN
-  let mayBegin = false
+  let createsStream = false
   for (let at = 5; at < client.count; at++) {
     const option = textOf(client.arg(at)).toLowerCase()
-    if (option === 'mkstream' && isNew) mayBegin = true
+    if (option === 'mkstream' && isNew) createsStream = true
     else if (option === 'entriesread' && at + 1 < client.count) {
       const given = integerIn(client.arg(++at))
       if (given === undefined) return NO_INTEGER
@@ -116,20 +116,20 @@ function optionsIn(client: Client, isNew: boolean): Options | string {
       read = Number(given)
     } else return SYNTAX
   }
-  return { read, mayBegin }
+  return { read, createsStream }
 }
 
-/** Undefined, and answered, when there is no stream. */
-function existing(client: Client): Stream | undefined {
+/** Returns the request's stream. Replies with an error and returns undefined if there is none. */
+function requireStream(client: Client): Stream | undefined {
   const items = client.collection(client.arg(2), STREAM)
   if (items === undefined) return undefined
   const stream = new Stream(items)
   return stream.isThere ? stream : client.reply.error(NO_STREAM)
 }
 
-/** Undefined, and answered, when there is none. */
-function groupOf(client: Client): Group | undefined {
-  const stream = existing(client)
+/** Returns the request's group. Replies with an error and returns undefined if there is none. */
+function requireGroup(client: Client): Group | undefined {
+  const stream = requireStream(client)
   if (stream === undefined) return undefined
   const [key, name] = [client.arg(2), client.arg(3)]
   return Group.find(stream, copyOf(name)) ?? client.reply.error(noGroupIn(key, name))

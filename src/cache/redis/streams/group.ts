@@ -5,17 +5,17 @@ import { RecordReader, recordOf } from './record.ts'
 import { headOf, NAME, NUMBER, Section } from './section.ts'
 import type { Stream } from './stream.ts'
 
-/** One who reads for a group. */
+/** A consumer in a group. */
 export type Consumer = {
   readonly name: Uint8Array
   readonly number: number
-  /** When it has last asked for something. */
+  /** Time of the consumer's last read or claim attempt. */
   readonly seenMs: number
-  /** When it has last got something; `NEVER_ACTIVE` before that. */
+  /** Time at which the consumer last received an entry, or `NEVER_ACTIVE`. */
   readonly activeMs: number
 }
 
-/** An entry that a consumer has got and not acknowledged. */
+/** A pending entry: delivered to a consumer, but not yet acknowledged. */
 export type Delivery = {
   /** The consumer's number. */
   readonly consumer: number
@@ -24,23 +24,24 @@ export type Delivery = {
 }
 
 /**
- * The consumers that share the entries of a stream, and what they have still to acknowledge. When
- * this process dies between two changes, a delivery may be missing among those of its consumer,
- * never among those of the group, from which others take it over.
+ * A consumer group and its pending entries. If this process dies between two item writes, a
+ * delivery may be missing from its consumer's list. It is never missing from the group's list, from
+ * which other consumers can claim it.
  */
 export class Group {
   readonly name: Uint8Array
-  /** The last entry that was given to anybody. */
+  /** Id of the last delivered entry. */
   last: StreamId
   /**
-   * How many were, of all that there ever were; `READ_UNKNOWN` when some have been deleted between.
+   * Number of entries that the group has read since the stream began, or `READ_UNKNOWN` if
+   * deletions make it impossible to determine.
    */
   read: number
-  /** The deliveries by the ids of their entries. */
+  /** The pending deliveries by entry id. */
   readonly pending: Section<StreamId>
   readonly #stream: Stream
   readonly #number: number
-  #consumersBegun: number
+  #nextConsumerNumber: number
   readonly #consumers: Section<Uint8Array>
   readonly #names: Section<number>
 
@@ -50,7 +51,7 @@ export class Group {
     this.last = reader.id()
     this.read = reader.number()
     this.#number = reader.number()
-    this.#consumersBegun = reader.number()
+    this.#nextConsumerNumber = reader.number()
     this.#stream = stream
     this.pending = new Section(stream.items, headOf('p', this.#number), ID)
     this.#consumers = new Section(stream.items, headOf('c', this.#number), NAME)
@@ -62,7 +63,7 @@ export class Group {
     return record === undefined ? undefined : new Group(stream, name, record)
   }
 
-  /** In the order of their names. */
+  /** Returns a stream's groups, ordered by name. */
   static all(stream: Stream): readonly Group[] {
     const { start, end } = stream.groups
     return Array.from({ length: end - start }, (_, at) => {
@@ -71,20 +72,20 @@ export class Group {
     }).flat()
   }
 
-  /** There must be none of this name. */
+  /** Creates a group. The name must not be in use. */
   static begin(stream: Stream, name: Uint8Array, last: StreamId, read: number): void {
     const number = stream.groupsBegun++
     stream.save()
     stream.groups.set(name, recordOf(last, read, number, 0))
   }
 
-  /** Call it when `last` or `read` has changed. */
+  /** Stores the group's record. Must be called after changing `last` or `read`. */
   save(): void {
-    const record = recordOf(this.last, this.read, this.#number, this.#consumersBegun)
+    const record = recordOf(this.last, this.read, this.#number, this.#nextConsumerNumber)
     this.#stream.groups.set(this.name, record)
   }
 
-  /** Takes as long as it has deliveries. */
+  /** Deletes the group, in time proportional to its number of pending entries. */
   end(): void {
     for (const consumer of this.consumers()) this.dismiss(consumer)
     this.pending.shorten(this.pending.count)
@@ -99,7 +100,7 @@ export class Group {
     return { name, number, seenMs, activeMs }
   }
 
-  /** In the order of their names. */
+  /** Returns the consumers, ordered by name. */
   consumers(): readonly Consumer[] {
     const { start, end } = this.#consumers
     return Array.from({ length: end - start }, (_, at) => {
@@ -108,11 +109,11 @@ export class Group {
     }).flat()
   }
 
-  /** A new one when there is none of this name. */
+  /** Returns the consumer with this name, and creates it if it does not exist. */
   welcome(name: Uint8Array, nowMs: number): Consumer {
-    const known = this.consumer(name)
-    if (known !== undefined) return known
-    const number = this.#consumersBegun++
+    const existing = this.consumer(name)
+    if (existing !== undefined) return existing
+    const number = this.#nextConsumerNumber++
     this.save()
     this.#names.set(number, spanOf(name))
     const consumer = { name, number, seenMs: nowMs, activeMs: NEVER_ACTIVE }
@@ -120,17 +121,17 @@ export class Group {
     return consumer
   }
 
-  /** Remembers when it was there. */
+  /** Stores a consumer's record with its activity times. */
   note({ name, number, seenMs, activeMs }: Consumer): void {
     this.#consumers.set(name, recordOf(number, seenMs, activeMs))
   }
 
-  /** Deletes it and its deliveries, and returns how many these were. */
+  /** Deletes a consumer and its pending entries, and returns the number of those entries. */
   dismiss({ name, number }: Consumer): number {
-    const own = this.ownOf(number)
-    const { start, count } = own
-    for (let left = count; left > 0; left--) {
-      const id = own.keyAt(start)
+    const consumerPending = this.ownOf(number)
+    const { start, count } = consumerPending
+    for (let remaining = count; remaining > 0; remaining--) {
+      const id = consumerPending.keyAt(start)
       if (id !== undefined) this.acknowledge(id)
     }
     this.#names.delete(number)
@@ -142,7 +143,7 @@ export class Group {
     return this.#names.get(consumer)
   }
 
-  /** The ids of what a consumer has still to acknowledge. */
+  /** Returns the ids of a consumer's pending entries. */
   ownOf(consumer: number): Section<StreamId> {
     return new Section(this.#stream.items, headOf('o', this.#number, consumer), ID)
   }
@@ -154,16 +155,18 @@ export class Group {
     return { consumer: reader.number(), timeMs: reader.number(), count: reader.number() }
   }
 
-  /** In place of any delivery before, whoever had it. */
+  /** Records a delivery, which replaces any earlier delivery of the entry to any consumer. */
   deliver(id: StreamId, { consumer, timeMs, count }: Delivery): void {
-    const before = this.delivery(id)?.consumer
-    if (before !== undefined && before !== consumer) this.ownOf(before).delete(id)
+    const previousOwner = this.delivery(id)?.consumer
+    if (previousOwner !== undefined && previousOwner !== consumer) {
+      this.ownOf(previousOwner).delete(id)
+    }
     this.pending.set(id, recordOf(consumer, timeMs, count))
-    const own = this.ownOf(consumer)
-    if (before !== consumer || !own.has(id)) own.set(id, EMPTY)
+    const consumerPending = this.ownOf(consumer)
+    if (previousOwner !== consumer || !consumerPending.has(id)) consumerPending.set(id, EMPTY)
   }
 
-  /** Whether it was delivered. */
+  /** Removes an entry from the pending lists, and reports whether it was pending. */
   acknowledge(id: StreamId): boolean {
     const delivery = this.delivery(id)
     if (delivery === undefined) return false

@@ -4,8 +4,8 @@ import type { Client } from '../server/client.ts'
 import type { KeyForm } from './section.ts'
 
 /**
- * An entry's id has 128 bits: milliseconds in the upper half, a sequence number in the lower. The
- * next id is one more.
+ * A 128-bit entry id: milliseconds in the upper half, and a sequence number in the lower half.
+ * Adding 1 gives the next possible id.
  */
 export type StreamId = bigint
 
@@ -13,17 +13,17 @@ export const ID_MAX: StreamId = 2n ** 128n - 1n
 
 export const INVALID_ID = 'ERR Invalid stream ID specified as stream command argument'
 
-/** Reads an id of the form `ms` or `ms-number`; undefined when it is of another one. */
-export function idIn(span: Span, missing = 0n): StreamId | undefined {
-  if (span.end - span.start > TEXT_MAX) return undefined
-  const [, ms, number] = /^(\d{1,20})(?:-(\d{1,20}))?$/.exec(textOf(span)) ?? []
+/** Parses an id of the form `ms` or `ms-sequence`. Returns undefined if it is malformed. */
+export function idIn(span: Span, defaultSequence = 0n): StreamId | undefined {
+  if (span.end - span.start > ID_TEXT_LENGTH_MAX) return undefined
+  const [, ms, sequence] = /^(\d{1,20})(?:-(\d{1,20}))?$/.exec(textOf(span)) ?? []
   if (ms === undefined) return undefined
-  return idOf(BigInt(ms), number === undefined ? missing : BigInt(number))
+  return idOf(BigInt(ms), sequence === undefined ? defaultSequence : BigInt(sequence))
 }
 
 /**
- * The ids from an argument on. Undefined, and answered, when one is none: then nothing is done for
- * the others.
+ * Parses all ids from argument `first` on. Replies with an error and returns undefined if any id is
+ * malformed, so that the command applies to none of them.
  */
 export function idsIn(client: Client, first: number): readonly StreamId[] | undefined {
   const ids: StreamId[] = []
@@ -35,35 +35,35 @@ export function idsIn(client: Client, first: number): readonly StreamId[] | unde
   return ids
 }
 
-/** Undefined when a part has more than 64 bits. */
-export function idOf(ms: bigint, number: bigint): StreamId | undefined {
-  return ms > HALF_MAX || number > HALF_MAX ? undefined : (ms << 64n) | number
+/** Builds an id. Returns undefined if either part exceeds 64 bits. */
+export function idOf(ms: bigint, sequence: bigint): StreamId | undefined {
+  return ms > HALF_MAX || sequence > HALF_MAX ? undefined : (ms << 64n) | sequence
 }
 
 /**
- * The first id of a range: also `-`, or with a bracket the one before it. A text says what is
- * wrong.
+ * Parses the start of a range: an id, `-`, `+`, or an exclusive `(id`. Returns the first included
+ * id or an error.
  */
 export function lowestIn(span: Span): StreamId | string {
   if (!isExclusive(span)) return edgeIn(span, 0n) ?? INVALID_ID
-  const id = idIn(insideOf(span))
+  const id = idIn(withoutParenthesis(span))
   if (id === undefined) return INVALID_ID
   return id === ID_MAX ? 'ERR invalid start ID for the interval' : id + 1n
 }
 
-/** The last id of a range. */
+/** Parses the end of a range, like `lowestIn`. Returns the last included id or an error. */
 export function highestIn(span: Span): StreamId | string {
   if (!isExclusive(span)) return edgeIn(span, HALF_MAX) ?? INVALID_ID
-  const id = idIn(insideOf(span), HALF_MAX)
+  const id = idIn(withoutParenthesis(span), HALF_MAX)
   if (id === undefined) return INVALID_ID
   return id === 0n ? 'ERR invalid end ID for the interval' : id - 1n
 }
 
-/** The smallest and the greatest id have a sign each. */
-export function edgeIn(span: Span, missing: bigint): StreamId | undefined {
+/** Parses an id, or `-` for the smallest id, or `+` for the greatest id. */
+export function edgeIn(span: Span, defaultSequence: bigint): StreamId | undefined {
   const text = span.end - span.start === 1 ? textOf(span) : ''
   if (text === '-') return 0n
-  return text === '+' ? ID_MAX : idIn(span, missing)
+  return text === '+' ? ID_MAX : idIn(span, defaultSequence)
 }
 
 export function idText(id: StreamId): string {
@@ -75,27 +75,27 @@ export const ID: KeyForm<StreamId> = {
   write: (id, bytes, at) => {
     view.setBigUint64(0, id >> 64n)
     view.setBigUint64(8, id & HALF_MAX)
-    for (let place = 0; place < ID_BYTES; place++) bytes[at + place] = scratch[place] as number
+    for (let index = 0; index < ID_BYTES; index++) bytes[at + index] = scratch[index] as number
   },
   read: (bytes) => {
-    for (let place = 0; place < ID_BYTES; place++) scratch[place] = bytes[place] as number
+    for (let index = 0; index < ID_BYTES; index++) scratch[index] = bytes[index] as number
     return (view.getBigUint64(0) << 64n) | view.getBigUint64(8)
   },
 }
 
 function isExclusive({ bytes, start, end }: Span): boolean {
-  return end - start > 1 && bytes[start] === BRACKET
+  return end - start > 1 && bytes[start] === PARENTHESIS
 }
 
-function insideOf({ bytes, start, end }: Span): Span {
+function withoutParenthesis({ bytes, start, end }: Span): Span {
   return { bytes, start: start + 1, end }
 }
 
 const HALF_MAX = 2n ** 64n - 1n
 export const ID_BYTES = 16
-/** A view for each id would take longer than all the rest. */
+/** Shared scratch buffer. Creating a `DataView` per id would dominate the run time. */
 const scratch = new Uint8Array(ID_BYTES)
 const view = new DataView(scratch.buffer)
-/** Two numbers of 64 bits with a sign between them. */
-const TEXT_MAX = 41
-const BRACKET = 0x28
+/** Maximum length of an id: two 64-bit numbers and a hyphen. */
+const ID_TEXT_LENGTH_MAX = 41
+const PARENTHESIS = 0x28

@@ -15,18 +15,18 @@ import { Stream } from './stream.ts'
 import { BLOCK_ENTRIES } from './trimming.ts'
 
 export const STREAM_INFO_COMMANDS: Commands = {
-  xinfo: { arity: -2, keys: [2, 2, 1], run: (client) => answerPart(client, 'xinfo', PARTS) },
+  xinfo: { arity: -2, keys: [2, 2, 1], run: (client) => answerPart(client, 'xinfo', SUBCOMMANDS) },
 }
 
-const PARTS: Parts = {
+const SUBCOMMANDS: Parts = {
   stream: { arity: -3, usage: 'STREAM <key> [FULL [COUNT <count>]]', run: replyStream },
   groups: { arity: 3, usage: 'GROUPS <key>', run: replyGroups },
   consumers: { arity: 4, usage: 'CONSUMERS <key> <group>', run: replyConsumers },
 }
 
-/** Answers with names and what writes the value of each. */
-function replyFields(reply: Reply, facts: Readonly<Record<string, () => void>>): undefined {
-  const entries = Object.entries(facts)
+/** Replies with a map. Each function in `fields` writes the value for its name. */
+function replyFields(reply: Reply, fields: Readonly<Record<string, () => void>>): undefined {
+  const entries = Object.entries(fields)
   reply.map(entries.length)
   for (const [name, send] of entries) {
     reply.text(name)
@@ -34,8 +34,8 @@ function replyFields(reply: Reply, facts: Readonly<Record<string, () => void>>):
   }
 }
 
-/** Undefined, and answered, when there is none. */
-function existing(client: Client): Stream | undefined {
+/** Returns the request's stream. Replies with an error and returns undefined if there is none. */
+function requireStream(client: Client): Stream | undefined {
   const items = client.collection(client.arg(2), STREAM)
   if (items === undefined) return undefined
   const stream = new Stream(items)
@@ -44,29 +44,29 @@ function existing(client: Client): Stream | undefined {
 
 function replyStream(client: Client): undefined {
   const { reply } = client
-  const most = client.count === 3 ? undefined : detailsIn(client)
-  if (typeof most === 'string') return reply.error(most)
-  const stream = existing(client)
+  const maxCount = client.count === 3 ? undefined : parseFullOption(client)
+  if (typeof maxCount === 'string') return reply.error(maxCount)
+  const stream = requireStream(client)
   if (stream === undefined) return
   const { entries, added, last, greatestDeleted } = stream
   const { start, count } = entries
   const blocks = Math.ceil(count / BLOCK_ENTRIES)
-  const edge = (place: number) => () => {
-    const [entry] = entriesAt(stream, place, Math.min(count, 1))
+  const entryWriter = (index: number) => () => {
+    const [entry] = entriesAt(stream, index, Math.min(count, 1))
     if (entry === undefined) reply.null()
     else replyEntry(reply, entry)
   }
-  const short = {
+  const summaryFields = {
     groups: () => reply.integer(stream.groups.count),
-    'first-entry': edge(start),
-    'last-entry': edge(start + count - 1),
+    'first-entry': entryWriter(start),
+    'last-entry': entryWriter(start + count - 1),
   }
-  const full = (limit: number) => ({
+  const fullFields = (limit: number) => ({
     entries: () => replyEntries(reply, entriesAt(stream, start, Math.min(count, limit))),
     groups: () => {
       const groups = Group.all(stream)
       reply.array(groups.length)
-      for (const group of groups) replyWholeGroup(client, stream, group, limit)
+      for (const group of groups) replyFullGroup(client, stream, group, limit)
     },
   })
   replyFields(reply, {
@@ -78,36 +78,36 @@ function replyStream(client: Client): undefined {
     'entries-added': () => reply.integer(added),
     'recorded-first-entry-id': () =>
       reply.text(idText(count === 0 ? 0n : (entries.keyAt(start) ?? 0n))),
-    ...(most === undefined ? short : full(most)),
+    ...(maxCount === undefined ? summaryFields : fullFields(maxCount)),
   })
 }
 
-/** How many entries `FULL [COUNT count]` asks for, or an error text. */
-function detailsIn(client: Client): number | string {
+/** Parses `FULL [COUNT count]`. Returns the maximum number of entries to list, or an error. */
+function parseFullOption(client: Client): number | string {
   const [option, name] = [3, 4].map((at) => (at < client.count ? textOf(client.arg(at)) : ''))
   if (option?.toLowerCase() !== 'full') return SYNTAX
-  if (client.count === 4) return COUNT
+  if (client.count === 4) return DEFAULT_COUNT
   if (client.count !== 6 || name?.toLowerCase() !== 'count') return SYNTAX
   const given = integerIn(client.arg(5))
   if (given === undefined) return NO_INTEGER
-  if (given < 0) return COUNT
+  if (given < 0) return DEFAULT_COUNT
   return given === 0 ? Number.POSITIVE_INFINITY : Number(given)
 }
 
-function replyWholeGroup(client: Client, stream: Stream, group: Group, most: number): undefined {
+function replyFullGroup(client: Client, stream: Stream, group: Group, maxCount: number): undefined {
   const { reply } = client
   const { pending } = group
   const consumers = group.consumers()
   const replyPending = (ids: Section<StreamId>, hasConsumer: boolean) => () => {
     const { start, count } = ids
-    const shown = Math.min(count, most)
+    const shown = Math.min(count, maxCount)
     reply.array(shown)
-    for (let place = start; place < start + shown; place++) {
-      const id = ids.keyAt(place) ?? 0n
+    for (let index = start; index < start + shown; index++) {
+      const id = ids.keyAt(index) ?? 0n
       const delivery = group.delivery(id)
       reply.array(hasConsumer ? 4 : 3)
       reply.text(idText(id))
-      if (hasConsumer) reply.bulk(group.nameOf(delivery?.consumer ?? 0) ?? NOBODY)
+      if (hasConsumer) reply.bulk(group.nameOf(delivery?.consumer ?? 0) ?? EMPTY_NAME)
       reply.integer(delivery?.timeMs ?? 0)
       reply.integer(delivery?.count ?? 0)
     }
@@ -121,13 +121,13 @@ function replyWholeGroup(client: Client, stream: Stream, group: Group, most: num
     consumers: () => {
       reply.array(consumers.length)
       for (const { name, number, seenMs, activeMs } of consumers) {
-        const own = group.ownOf(number)
+        const consumerPending = group.ownOf(number)
         replyFields(reply, {
           name: () => reply.bulk(name),
           'seen-time': () => reply.integer(seenMs),
           'active-time': () => reply.integer(activeMs),
-          'pel-count': () => reply.integer(own.count),
-          pending: replyPending(own, false),
+          'pel-count': () => reply.integer(consumerPending.count),
+          pending: replyPending(consumerPending, false),
         })
       }
     },
@@ -145,7 +145,7 @@ function progressOf(reply: Reply, stream: Stream, group: Group) {
 
 function replyGroups(client: Client): undefined {
   const { reply } = client
-  const stream = existing(client)
+  const stream = requireStream(client)
   if (stream === undefined) return
   const groups = Group.all(stream)
   reply.array(groups.length)
@@ -162,7 +162,7 @@ function replyGroups(client: Client): undefined {
 
 function replyConsumers(client: Client): undefined {
   const { reply } = client
-  const stream = existing(client)
+  const stream = requireStream(client)
   if (stream === undefined) return
   const [key, name] = [client.arg(2), client.arg(3)]
   const group = Group.find(stream, copyOf(name))
@@ -170,10 +170,10 @@ function replyConsumers(client: Client): undefined {
   const nowMs = Math.floor(client.nowMs)
   const consumers = group.consumers()
   reply.array(consumers.length)
-  for (const { name: own, number, seenMs, activeMs } of consumers) {
+  for (const { name: consumerName, number, seenMs, activeMs } of consumers) {
     const inactiveMs = activeMs === NEVER_ACTIVE ? NEVER_ACTIVE : Math.max(0, nowMs - activeMs)
     replyFields(reply, {
-      name: () => reply.bulk(own),
+      name: () => reply.bulk(consumerName),
       pending: () => reply.integer(group.ownOf(number).count),
       idle: () => reply.integer(Math.max(0, nowMs - seenMs)),
       inactive: () => reply.integer(inactiveMs),
@@ -181,5 +181,5 @@ function replyConsumers(client: Client): undefined {
   }
 }
 
-const COUNT = 10
-const NOBODY = new Uint8Array(0)
+const DEFAULT_COUNT = 10
+const EMPTY_NAME = new Uint8Array(0)

@@ -5,7 +5,7 @@ import { copyOf, STREAM, textIn } from '../values.ts'
 import { Group } from './group.ts'
 import { Stream } from './stream.ts'
 
-/** What is under a key; undefined, and answered, when it is no stream. */
+/** Returns the key's stream. Replies with an error and returns undefined for another type. */
 export function streamAt(client: Client, key = client.arg(1)): Stream | undefined {
   const items = client.collection(key, STREAM)
   return items === undefined ? undefined : new Stream(items)
@@ -14,8 +14,8 @@ export function streamAt(client: Client, key = client.arg(1)): Stream | undefine
 export type GroupedStream = { readonly stream: Stream; readonly group: Group }
 
 /**
- * The group with the name after the key; undefined, and answered, when there is none. Without items
- * that was answered before.
+ * Returns the group that the argument after the key names. Replies with an error and returns
+ * undefined if the group is missing. If `items` is undefined, an error was already sent.
  */
 export function groupAt(client: Client, items: Collection | undefined): GroupedStream | undefined {
   if (items === undefined) return undefined
@@ -33,7 +33,7 @@ export function noGroup(key: Span, group: Span): string {
   return `NOGROUP No such key '${textIn(key)}' or consumer group '${textIn(group)}'`
 }
 
-/** The same, as XGROUP and XINFO say it. */
+/** Returns the NOGROUP error in the wording of XGROUP and XINFO. */
 export function noGroupIn(key: Span, group: Span): string {
   return `NOGROUP No such consumer group '${textIn(group)}' for key name '${textIn(key)}'`
 }

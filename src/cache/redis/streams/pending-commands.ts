@@ -9,7 +9,7 @@ import { groupAt, groupIn } from './lookup.ts'
 
 const KEY = [1, 1, 1] as const
 
-/** What the consumers of a group have got and not acknowledged. */
+/** Commands that list and acknowledge a group's pending entries. */
 export const STREAM_PENDING_COMMANDS: Commands = {
   xack: {
     arity: -4,
@@ -61,11 +61,11 @@ function summarize(client: Client): undefined {
 
 function list(client: Client): undefined {
   const { reply } = client
-  const asked = askedIn(client)
-  if (typeof asked === 'string') return reply.error(asked)
+  const query = parseQuery(client)
+  if (typeof query === 'string') return reply.error(query)
   const group = groupAt(client, client.collection(client.arg(1), STREAM))?.group
   if (group === undefined) return
-  const found = find(group, asked, Math.floor(client.nowMs))
+  const found = find(group, query, Math.floor(client.nowMs))
   reply.array(found.length)
   for (const { id, consumer, idleMs, count } of found) {
     reply.array(4)
@@ -76,40 +76,40 @@ function list(client: Client): undefined {
   }
 }
 
-type Asked = {
+type PendingQuery = {
   readonly from: StreamId
   readonly to: StreamId
-  readonly most: number
+  readonly maxCount: number
   readonly idleMsMin: number
   readonly consumer: Uint8Array | undefined
 }
 
-/** `[IDLE ms] start end count [consumer]`; a text says what is wrong. */
-function askedIn(client: Client): Asked | string {
+/** Parses `[IDLE ms] start end count [consumer]`. Returns the query or an error. */
+function parseQuery(client: Client): PendingQuery | string {
   const hasIdle = textOf(client.arg(3)).toLowerCase() === 'idle'
   const first = hasIdle ? 5 : 3
   if (client.count < first + 3 || client.count > first + 4) return SYNTAX
   const idleMsMin = hasIdle ? integerIn(client.arg(4)) : 0
-  const most = integerIn(client.arg(first + 2))
-  if (idleMsMin === undefined || most === undefined) return NO_INTEGER
+  const maxCount = integerIn(client.arg(first + 2))
+  if (idleMsMin === undefined || maxCount === undefined) return NO_INTEGER
   const [from, to] = [lowestIn(client.arg(first)), highestIn(client.arg(first + 1))]
   if (typeof from === 'string') return from
   if (typeof to === 'string') return to
   const consumer = client.count > first + 3 ? copyOf(client.arg(first + 3)) : undefined
-  return { from, to, most: Number(most), idleMsMin: Number(idleMsMin), consumer }
+  return { from, to, maxCount: Number(maxCount), idleMsMin: Number(idleMsMin), consumer }
 }
 
-type Found = Delivery & { readonly id: StreamId; readonly idleMs: number }
+type PendingEntry = Delivery & { readonly id: StreamId; readonly idleMs: number }
 
-function find(group: Group, asked: Asked, nowMs: number): readonly Found[] {
-  const { from, to, most, idleMsMin, consumer: name } = asked
+function find(group: Group, query: PendingQuery, nowMs: number): readonly PendingEntry[] {
+  const { from, to, maxCount, idleMsMin, consumer: name } = query
   const consumer = name && group.consumer(name)
   if (name !== undefined && consumer === undefined) return []
   const ids = consumer === undefined ? group.pending : group.ownOf(consumer.number)
-  const found: Found[] = []
+  const found: PendingEntry[] = []
   const { end } = ids
-  for (let place = ids.placeOf(from); place < end && found.length < most; place++) {
-    const id = ids.keyAt(place)
+  for (let index = ids.placeOf(from); index < end && found.length < maxCount; index++) {
+    const id = ids.keyAt(index)
     if (id === undefined || id > to) break
     const delivery = group.delivery(id)
     if (delivery === undefined) continue

@@ -3,8 +3,8 @@ import type { StreamId } from './id.ts'
 import type { Stream } from './stream.ts'
 
 /**
- * How many entries there ever were up to this id, or `READ_UNKNOWN`: those that were deleted
- * between others leave only the greatest of their ids.
+ * Returns the number of entries ever added up to and including `id`, or `READ_UNKNOWN`. It cannot
+ * always be determined, because only the greatest deleted id is recorded.
  */
 function countUpTo({ entries, last, added, greatestDeleted }: Stream, id: StreamId): number {
   if (added === 0) return 0
@@ -17,22 +17,23 @@ function countUpTo({ entries, last, added, greatestDeleted }: Stream, id: Stream
 }
 
 /**
- * Whether the group's count goes on from the last entry that it has got: none after it was deleted.
+ * Reports whether the group's read counter is known and can simply be incremented, because no entry
+ * was deleted or trimmed from its last delivered id on.
  */
-function isCounted({ read, last }: Group, stream: Stream): boolean {
+function hasValidReadCount({ read, last }: Group, stream: Stream): boolean {
   if (read === READ_UNKNOWN || hasGapFrom(stream, last)) return false
   const first = stream.entries.keyAt(stream.entries.start)
   return stream.entries.count > 0 && first !== undefined && last >= first
 }
 
-/** Whether entries from this id on were deleted one by one. */
+/** Reports whether XDEL has deleted an entry at or after `id`. */
 function hasGapFrom({ greatestDeleted }: Stream, id: StreamId): boolean {
   return greatestDeleted > 0n && greatestDeleted >= id
 }
 
-/** The group has got the next entries. Save it then. */
+/** Advances the group past newly delivered entries. The caller must save the group. */
 export function advance(group: Group, stream: Stream, ids: readonly StreamId[]): void {
-  let isKnown = isCounted(group, stream)
+  let isKnown = hasValidReadCount(group, stream)
   for (const id of ids) {
     group.read = isKnown ? group.read + 1 : countUpTo(stream, id)
     isKnown = group.read !== READ_UNKNOWN && !hasGapFrom(stream, id)
@@ -40,8 +41,8 @@ export function advance(group: Group, stream: Stream, ids: readonly StreamId[]):
   }
 }
 
-/** How many entries the group has still to get; undefined when that is not known. */
+/** Returns the number of entries not yet delivered to the group, or undefined if unknown. */
 export function lagOf(group: Group, stream: Stream): number | undefined {
-  const read = isCounted(group, stream) ? group.read : countUpTo(stream, group.last)
+  const read = hasValidReadCount(group, stream) ? group.read : countUpTo(stream, group.last)
   return read === READ_UNKNOWN ? undefined : stream.added - read
 }

@@ -20,68 +20,68 @@ export const STREAM_READ_COMMANDS: Commands = {
 }
 
 function xread(client: Client): undefined {
-  const reading = readingIn(client, false)
-  if (typeof reading === 'string') return client.reply.error(reading)
+  const request = readingIn(client, false)
+  if (typeof request === 'string') return client.reply.error(request)
   const args = client.args.slice(0, client.count)
   const found: StreamFound[] = []
-  for (const { key, from } of reading.keys) {
-    // Something else has taken the place of a stream, and may be gone before the next entry.
+  for (const { key, from } of request.keys) {
+    // A key that holds another type may become a stream again, so keep waiting.
     if (client.isPassedOver(key, STREAM)) continue
     const stream = streamAt(client, key)
     if (stream === undefined) return
-    const sign = signIn(client.arg(from))
-    if (sign === '>') {
+    const specialId = specialIdIn(client.arg(from))
+    if (specialId === '>') {
       return client.reply.error(
         'ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.',
       )
     }
-    const last = sign === '$' ? stream.last : idIn(client.arg(from))
+    const last = specialId === '$' ? stream.last : idIn(client.arg(from))
     if (last === undefined) return client.reply.error(INVALID_ID)
     // Resolve `$` once, so that entries added while the request blocks count as new on a retry.
-    if (sign === '$') args[from] = spanOf(encoder.encode(idText(last)))
-    const entries = entriesAfter(stream, last, reading.most)
+    if (specialId === '$') args[from] = spanOf(encoder.encode(idText(last)))
+    const entries = entriesAfter(stream, last, request.most)
     if (entries.length > 0) found.push({ key, entries })
   }
   client.args = args
-  answerReading(client, reading, found)
+  answerReading(client, request, found)
 }
 
 function xreadgroup(client: Client): undefined {
-  const reading = readingIn(client, true)
-  if (typeof reading === 'string') return client.reply.error(reading)
-  const { group: name, keys } = reading
-  const readyCount = name && countReady(client, reading, name)
-  if (name === undefined || readyCount === undefined) return
-  // A client that was woken in vain changes nothing, or blocked clients would wake each other for
-  // ever.
-  if (client.isAwoken && readyCount === 0) return answerReading(client, reading, [])
+  const request = readingIn(client, true)
+  if (typeof request === 'string') return client.reply.error(request)
+  const { group: name, keys } = request
+  if (name === undefined) return
+  const readyCount = countReady(client, request, name)
+  if (readyCount === undefined) return
+  // A retry that finds nothing must not write, or blocked clients would wake each other forever.
+  if (client.isAwoken && readyCount === 0) return answerReading(client, request, [])
   const found: StreamFound[] = []
   for (const { key, from } of keys) {
     const items = client.collection(key, STREAM)
     const grouped = items && groupIn(items, name)
-    // To make room for what is pending in one stream another one may have been evicted.
+    // Making room for one stream's pending entries may have evicted this stream.
     if (grouped === undefined) continue
     const last = idIn(client.arg(from))
     const entries =
       last === undefined
-        ? next(client, key, grouped, reading)
-        : again(client, grouped, reading, last)
+        ? deliverNew(client, key, grouped, request)
+        : redeliverPending(client, grouped, request, last)
     if (entries.length > 0 || last !== undefined) found.push({ key, entries })
   }
-  answerReading(client, reading, found)
+  answerReading(client, request, found)
 }
 
 /**
- * The number of streams that have entries to deliver. Undefined, with an error sent, when a stream
- * or its group is missing, an id is malformed, or there is no room for the pending entries.
+ * Returns the number of streams that have entries to deliver. Replies with an error and returns
+ * undefined if a stream or group is missing, an id is malformed, or pending entries do not fit.
  */
-function countReady(client: Client, reading: Reading, name: Span): number | undefined {
+function countReady(client: Client, request: Reading, name: Span): number | undefined {
   const { reply } = client
-  const { isPending, most } = reading
+  const { isPending, most: maxCount } = request
   let readyCount = 0
-  for (const { key, from } of reading.keys) {
+  for (const { key, from } of request.keys) {
     if (client.isAwoken && !isStream(client, key)) {
-      return reply.error(`${reasonOf(client, key, name)}: the stream no longer exists`)
+      return reply.error(`${lostStreamError(client, key, name)}: the stream no longer exists`)
     }
     const items = client.collection(key, STREAM)
     if (items === undefined) return undefined
@@ -89,14 +89,14 @@ function countReady(client: Client, reading: Reading, name: Span): number | unde
     if (grouped === undefined) {
       return reply.error(`${noGroup(key, name)} in XREADGROUP with GROUP option`)
     }
-    const sign = signIn(client.arg(from))
-    if (sign === '$') return reply.error(MEANINGLESS)
-    if (sign !== '>') {
+    const specialId = specialIdIn(client.arg(from))
+    if (specialId === '$') return reply.error(MEANINGLESS_ID_ERROR)
+    if (specialId !== '>') {
       if (idIn(client.arg(from)) === undefined) return reply.error(INVALID_ID)
       readyCount++
       continue
     }
-    const { count } = placesAfter(grouped.stream.entries, grouped.group.last, most)
+    const { count } = placesAfter(grouped.stream.entries, grouped.group.last, maxCount)
     if (count === 0) continue
     if (isPending && !client.hasRoomFor(key, 2, PENDING_BYTES)) return undefined
     readyCount++
@@ -104,32 +104,36 @@ function countReady(client: Client, reading: Reading, name: Span): number | unde
   return readyCount
 }
 
-/** Why a consumer has waited in vain. */
-function reasonOf(client: Client, key: Span, name: Span): string {
+/** Returns the error for a blocked consumer whose stream was deleted or replaced. */
+function lostStreamError(client: Client, key: Span, name: Span): string {
   return client.cache.engine.peek(key) === 0 ? noGroup(key, name) : WRONG_TYPE
 }
 
 /**
- * What nobody in the group has got yet: as much as can become pending now. The rest is for the next
- * request.
+ * Delivers entries that no consumer in the group has received yet, as many as there is room to mark
+ * as pending. The rest is left for the next request.
  */
-function next(
+function deliverNew(
   client: Client,
   key: Span,
   { stream, group }: GroupedStream,
-  { most, isPending, consumer: name }: Reading,
+  { most: maxCount, isPending, consumer: name }: Reading,
 ): readonly StreamEntry[] {
   const { engine } = client.cache
   const nowMs = Math.floor(client.nowMs)
   const consumer = group.welcome(name, nowMs)
-  let { start, count } = placesAfter(stream.entries, group.last, Math.min(most, AT_ONCE_MAX))
+  let { start, count } = placesAfter(
+    stream.entries,
+    group.last,
+    Math.min(maxCount, BATCH_ENTRIES_MAX),
+  )
   while (isPending && count > 1 && !engine.hasRoomFor(key, 2 * count, count * PENDING_BYTES)) {
     count = Math.ceil(count / 2)
   }
   const entries = entriesAt(stream, start, count)
   const ids = entries.map(({ id }) => id)
-  // Entries are pending before they count as given: when this process dies between, they are given
-  // again.
+  // Mark entries as pending before advancing the group. If this process dies in between, they are
+  // delivered again.
   if (isPending) {
     for (const id of ids) group.deliver(id, { consumer: consumer.number, timeMs: nowMs, count: 1 })
   }
@@ -143,18 +147,18 @@ function next(
   return entries
 }
 
-/** What the consumer has got and not acknowledged. */
-function again(
+/** Delivers the consumer's own pending entries after `last` again. */
+function redeliverPending(
   client: Client,
   { stream, group }: GroupedStream,
-  { most, consumer: name }: Reading,
+  { most: maxCount, consumer: name }: Reading,
   last: StreamId,
 ): readonly StreamEntry[] {
   const nowMs = Math.floor(client.nowMs)
   const consumer = group.welcome(name, nowMs)
   group.note({ ...consumer, seenMs: nowMs })
   const own = group.ownOf(consumer.number)
-  const { start, count } = placesAfter(own, last, most)
+  const { start, count } = placesAfter(own, last, maxCount)
   const ids = Array.from({ length: count }, (_, at) => own.keyAt(start + at) ?? [])
   return ids.flat().map((id) => {
     const fields = stream.entries.get(id)
@@ -166,8 +170,8 @@ function again(
   })
 }
 
-function entriesAfter(stream: Stream, last: StreamId, most: number): readonly StreamEntry[] {
-  const { start, count } = placesAfter(stream.entries, last, most)
+function entriesAfter(stream: Stream, last: StreamId, maxCount: number): readonly StreamEntry[] {
+  const { start, count } = placesAfter(stream.entries, last, maxCount)
   return entriesAt(stream, start, count)
 }
 
@@ -176,16 +180,16 @@ function isStream({ cache: { engine } }: Client, key: Span): boolean {
   return entry !== 0 && engine.kindOf(entry) === STREAM
 }
 
-/** `$`, `>`, or nothing of interest. */
-function signIn(arg: Span): string {
+/** Returns a one-character argument such as `$` or `>`, and otherwise an empty string. */
+function specialIdIn(arg: Span): string {
   return arg.end - arg.start === 1 ? textOf(arg) : ''
 }
 
 const encoder = new TextEncoder()
 
-/** Takes some 50 ms, in which nobody else is answered. */
-const AT_ONCE_MAX = 10_000
-/** The size of the two items for each. */
+/** Maximum entries per read. Delivering them blocks other clients for about 50 ms. */
+const BATCH_ENTRIES_MAX = 10_000
+/** Size of the two items that record one pending entry. */
 const PENDING_BYTES = 80
-const MEANINGLESS =
+const MEANINGLESS_ID_ERROR =
   'ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. The $ ID would just return an empty result set.'

@@ -5,24 +5,24 @@ import type { Client } from '../server/client.ts'
 import { copyOf } from '../values.ts'
 import { replyEntries, type StreamEntry } from './entry.ts'
 
-/** What XREAD or XREADGROUP asks for. */
+/** A parsed XREAD or XREADGROUP request. */
 export type Reading = {
-  /** The most entries to read from each stream. */
+  /** Maximum number of entries to read from each stream. */
   readonly most: number
-  /** How long it waits for something; undefined: not at all, and 0: for ever. */
+  /** The BLOCK timeout. Undefined means that the request does not block, and 0 means forever. */
   readonly waitMs: number | undefined
-  /** Undefined in XREAD. */
+  /** The group name. Undefined for XREAD. */
   readonly group: Span | undefined
   readonly consumer: Uint8Array
-  /** What the consumer gets is pending until it acknowledges that. */
+  /** Whether delivered entries stay pending until acknowledged. False with NOACK. */
   readonly isPending: boolean
-  /** Each with the place of the argument that says from where on. */
+  /** The stream keys, each with the index of the argument that holds its start id. */
   readonly keys: readonly { readonly key: Span; readonly from: number }[]
 }
 
 export type StreamFound = { readonly key: Span; readonly entries: readonly StreamEntry[] }
 
-/** A text says what is wrong. */
+/** Parses the arguments of XREAD or XREADGROUP. Returns the request or an error. */
 export function readingIn(client: Client, isForGroup: boolean): Reading | string {
   let most = Number.POSITIVE_INFINITY
   let waitMs: number | undefined
@@ -32,18 +32,18 @@ export function readingIn(client: Client, isForGroup: boolean): Reading | string
   let at = 1
   for (; at < client.count; at++) {
     const option = textOf(client.arg(at)).toLowerCase()
-    const left = client.count - at - 1
-    if (option === 'streams' && left > 0) break
-    if (option === 'count' && left > 0) {
+    const remaining = client.count - at - 1
+    if (option === 'streams' && remaining > 0) break
+    if (option === 'count' && remaining > 0) {
       const given = integerIn(client.arg(++at))
       if (given === undefined) return NO_INTEGER
       if (given > 0) most = Number(given)
-    } else if (option === 'block' && left > 0) {
+    } else if (option === 'block' && remaining > 0) {
       const given = integerIn(client.arg(++at))
       if (given === undefined) return 'ERR timeout is not an integer or out of range'
       if (given < 0) return 'ERR timeout is negative'
       waitMs = Number(given)
-    } else if (option === 'group' && left > 1) {
+    } else if (option === 'group' && remaining > 1) {
       if (!isForGroup) return `ERR The GROUP option ${ONLY_FOR_GROUPS}`
       group = client.arg(++at)
       consumer = copyOf(client.arg(++at))
@@ -55,16 +55,16 @@ export function readingIn(client: Client, isForGroup: boolean): Reading | string
   const first = at + 1
   const count = (client.count - first) / 2
   if (count <= 0) return SYNTAX
-  if (!Number.isInteger(count)) return unbalanced(isForGroup)
+  if (!Number.isInteger(count)) return unbalancedError(isForGroup)
   if (isForGroup && group === undefined) return 'ERR Missing GROUP option for XREADGROUP'
-  const keys = Array.from({ length: count }, (_, place) => ({
-    key: client.arg(first + place),
-    from: first + count + place,
+  const keys = Array.from({ length: count }, (_, index) => ({
+    key: client.arg(first + index),
+    from: first + count + index,
   }))
   return { most, waitMs, group, consumer, isPending, keys }
 }
 
-/** Answers with what was found, or waits for it. */
+/** Replies with the entries that were found. Without entries, blocks if the request has BLOCK. */
 export function answerReading(
   client: Client,
   { waitMs, group, keys }: Reading,
@@ -75,7 +75,7 @@ export function answerReading(
   client.waitFor({
     keys: keys.map(({ key }) => key),
     timeoutMs: waitMs,
-    // Consumers of a group have names of their own, and want the same.
+    // A group's consumers have different names, but all wait for the same entries.
     about: group && JSON.stringify([group, ...keys.map(({ key }) => key)].map(textOf)),
     giveUp: () => client.reply.nullArray(),
   })
@@ -92,7 +92,7 @@ function replyStreams({ reply }: Client, found: readonly StreamFound[]): undefin
   }
 }
 
-function unbalanced(isForGroup: boolean): string {
+function unbalancedError(isForGroup: boolean): string {
   const [name, sign] = isForGroup ? ['xreadgroup', '>'] : ['xread', '$']
   return `ERR Unbalanced '${name}' list of streams: for each stream key an ID or '${sign}' must be specified.`
 }

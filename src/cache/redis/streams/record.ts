@@ -1,7 +1,7 @@
 import { type Span, spanOf } from '../../engine.ts'
 import { ID, ID_BYTES, type StreamId } from './id.ts'
 
-/** Writes ids and numbers one after the other. Numbers are exact up to 2^53. */
+/** Encodes a sequence of ids and numbers. Numbers are doubles, and exact up to 2^53. */
 export function recordOf(...parts: readonly (StreamId | number)[]): Span {
   let size = 0
   for (const part of parts) size += typeof part === 'bigint' ? ID_BYTES : NUMBER_BYTES
@@ -20,7 +20,9 @@ export function recordOf(...parts: readonly (StreamId | number)[]): Span {
   return spanOf(bytes)
 }
 
-/** Reads them in the same order. */
+/**
+ * Decodes the output of `recordOf`. Fields must be read in the order in which they were written.
+ */
 export class RecordReader {
   readonly #bytes: Uint8Array
   #at = 0
@@ -41,6 +43,6 @@ export class RecordReader {
 }
 
 const NUMBER_BYTES = 8
-/** A view for each record would take longer than all the rest. */
+/** Shared scratch buffer. Creating a `DataView` per record would dominate the run time. */
 const scratch = new Uint8Array(NUMBER_BYTES)
 const view = new DataView(scratch.buffer)

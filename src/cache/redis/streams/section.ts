@@ -1,7 +1,7 @@
 import { type Span, spanOf } from '../../engine.ts'
 import type { Collection } from '../collections/collection.ts'
 
-/** How keys of one type are written, so that the order of the bytes is theirs. */
+/** An encoding of keys whose byte order matches the order of the keys. */
 export type KeyForm<Key> = {
   sizeOf(key: Key): number
   write(key: Key, bytes: Uint8Array, at: number): void
@@ -9,31 +9,31 @@ export type KeyForm<Key> = {
 }
 
 /**
- * The items of a collection whose keys begin with the same bytes. Their keys are given and returned
- * without these; their places are those in the whole collection, and change with every item that
- * comes or goes before them.
+ * The items of a collection whose keys share a prefix. Methods take and return keys without the
+ * prefix. Indexes refer to the whole collection, so they shift whenever an earlier item is added or
+ * deleted.
  */
 export class Section<Key> {
   readonly #items: Collection
-  readonly #head: Uint8Array
-  readonly #form: KeyForm<Key>
+  readonly #prefix: Uint8Array
+  readonly #codec: KeyForm<Key>
 
-  constructor(items: Collection, head: Uint8Array, form: KeyForm<Key>) {
+  constructor(items: Collection, prefix: Uint8Array, codec: KeyForm<Key>) {
     this.#items = items
-    this.#head = head
-    this.#form = form
+    this.#prefix = prefix
+    this.#codec = codec
   }
 
-  /** The place of the first one. */
+  /** Index of the first item. */
   get start(): number {
-    return this.#items.placeOf(spanOf(this.#head))
+    return this.#items.placeOf(spanOf(this.#prefix))
   }
 
-  /** The place after the last one. */
+  /** Index after the last item. */
   get end(): number {
-    let size = this.#head.length
-    while (this.#head[size - 1] === BYTE_MAX) size--
-    const next = this.#head.slice(0, size)
+    let size = this.#prefix.length
+    while (this.#prefix[size - 1] === BYTE_MAX) size--
+    const next = this.#prefix.slice(0, size)
     next[size - 1] = (next[size - 1] as number) + 1
     return this.#items.placeOf(spanOf(next))
   }
@@ -54,44 +54,44 @@ export class Section<Key> {
     this.#items.set(this.#spanOf(key), value)
   }
 
-  /** Whether it was there. */
+  /** Deletes an item, and reports whether it existed. */
   delete(key: Key): boolean {
     return this.#items.delete(this.#spanOf(key))
   }
 
-  /** The place of the first one that is not before this key. */
+  /** Returns the index of the first item whose key is not less than `key`. */
   placeOf(key: Key): number {
     return this.#items.placeOf(this.#spanOf(key))
   }
 
-  keyAt(place: number): Key | undefined {
-    const key = this.#items.keyAt(place)
-    return key === undefined ? undefined : this.#form.read(key.subarray(this.#head.length))
+  keyAt(index: number): Key | undefined {
+    const key = this.#items.keyAt(index)
+    return key === undefined ? undefined : this.#codec.read(key.subarray(this.#prefix.length))
   }
 
-  valueAt(place: number): Uint8Array | undefined {
-    return this.#items.valueAt(place)
+  valueAt(index: number): Uint8Array | undefined {
+    return this.#items.valueAt(index)
   }
 
-  /** Deletes the first ones. */
+  /** Deletes the first `count` items. */
   shorten(count: number): void {
     const { start } = this
-    for (let left = count; left > 0; left--) {
+    for (let remaining = count; remaining > 0; remaining--) {
       const key = this.#items.keyAt(start)
       if (key !== undefined) this.#items.delete(spanOf(key))
     }
   }
 
   #spanOf(key: Key): Span {
-    const size = this.#head.length
-    const bytes = new Uint8Array(size + this.#form.sizeOf(key))
-    for (let at = 0; at < size; at++) bytes[at] = this.#head[at] as number
-    this.#form.write(key, bytes, size)
+    const size = this.#prefix.length
+    const bytes = new Uint8Array(size + this.#codec.sizeOf(key))
+    for (let at = 0; at < size; at++) bytes[at] = this.#prefix[at] as number
+    this.#codec.write(key, bytes, size)
     return spanOf(bytes)
   }
 }
 
-/** What keys begin with: a letter, and numbers of 32 bits. */
+/** Builds a key prefix from a letter and 32-bit numbers. */
 export function headOf(letter: string, ...numbers: readonly number[]): Uint8Array {
   const bytes = new Uint8Array(1 + numbers.length * NUMBER_BYTES)
   bytes[0] = letter.charCodeAt(0)
@@ -101,7 +101,7 @@ export function headOf(letter: string, ...numbers: readonly number[]): Uint8Arra
   return bytes
 }
 
-/** Names that users give. */
+/** Encoding for user-defined names, which are stored unchanged. */
 export const NAME: KeyForm<Uint8Array> = {
   sizeOf: (name) => name.length,
   write: (name, bytes, at) => bytes.set(name, at),
@@ -111,8 +111,8 @@ export const NAME: KeyForm<Uint8Array> = {
 export const NUMBER: KeyForm<number> = {
   sizeOf: () => NUMBER_BYTES,
   write: (number, bytes, at) => {
-    for (let place = 0; place < NUMBER_BYTES; place++) {
-      bytes[at + place] = number >>> (8 * (NUMBER_BYTES - 1 - place))
+    for (let index = 0; index < NUMBER_BYTES; index++) {
+      bytes[at + index] = number >>> (8 * (NUMBER_BYTES - 1 - index))
     }
   },
   read: (bytes) => bytes.reduce((number, byte) => number * 256 + byte, 0),

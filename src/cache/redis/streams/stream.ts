@@ -5,31 +5,33 @@ import { RecordReader, recordOf } from './record.ts'
 import { headOf, NAME, Section } from './section.ts'
 
 /**
- * The entries under a key by their ids, and what is remembered of them all. It is there without
- * entries too, after `save`. What other processes have when this one dies ends with any item: so
- * the last id comes before the entry, and no id is given twice.
+ * A stream: its entries by id, and a metadata record. After `save`, it exists even without entries.
+ * If this process dies, replication may stop after any item write. The last id is therefore saved
+ * before its entry, so that no id is assigned twice.
  */
 export class Stream {
   readonly items: Collection
   readonly entries: Section<StreamId>
-  /** The records of its groups, by their names. */
+  /** The consumer group records by name. */
   readonly groups: Section<Uint8Array>
+  /** Whether the stream existed when this object was created. */
   readonly isThere: boolean
+  /** The greatest id that was ever assigned. */
   last: StreamId = 0n
-  /** How many entries there ever were. */
+  /** Number of entries ever added. */
   added = 0
-  /** The greatest id that `XDEL` has deleted. */
+  /** The greatest id that XDEL has deleted. */
   greatestDeleted: StreamId = 0n
-  /** How many groups there ever were. */
+  /** Number of groups ever created, which is also the next group's number. */
   groupsBegun = 0
-  readonly #own: Section<Uint8Array>
+  readonly #metadata: Section<Uint8Array>
 
   constructor(items: Collection) {
     this.items = items
     this.entries = new Section(items, ENTRIES, ID)
     this.groups = new Section(items, GROUPS, NAME)
-    this.#own = new Section(items, OWN, NAME)
-    const record = this.#own.get(NOTHING)
+    this.#metadata = new Section(items, METADATA, NAME)
+    const record = this.#metadata.get(EMPTY_KEY)
     this.isThere = record !== undefined
     if (record === undefined) return
     const reader = new RecordReader(record)
@@ -39,13 +41,13 @@ export class Stream {
     this.groupsBegun = reader.number()
   }
 
-  /** Call it when one of its properties has changed. */
+  /** Stores the metadata record. Must be called after changing one of its fields. */
   save(): void {
     const { last, greatestDeleted, added, groupsBegun } = this
-    this.#own.set(NOTHING, recordOf(last, greatestDeleted, added, groupsBegun))
+    this.#metadata.set(EMPTY_KEY, recordOf(last, greatestDeleted, added, groupsBegun))
   }
 
-  /** The id has to be greater than the last one. */
+  /** Appends an entry. Its id must be greater than `last`. */
   add(id: StreamId, fields: Span): void {
     this.last = id
     this.added++
@@ -53,7 +55,7 @@ export class Stream {
     this.entries.set(id, fields)
   }
 
-  /** Whether it was there. */
+  /** Deletes an entry, and reports whether it existed. */
   delete(id: StreamId): boolean {
     if (!this.entries.delete(id)) return false
     if (id > this.greatestDeleted) {
@@ -64,7 +66,7 @@ export class Stream {
   }
 }
 
-const OWN = headOf('a')
+const METADATA = headOf('a')
 const ENTRIES = headOf('e')
 const GROUPS = headOf('g')
-const NOTHING = new Uint8Array(0)
+const EMPTY_KEY = new Uint8Array(0)

@@ -5,9 +5,9 @@ import { INVALID_ID, idIn, type StreamId } from './id.ts'
 import type { Stream } from './stream.ts'
 
 type Rule = {
-  /** How many of the oldest entries are too many. */
+  /** Returns how many of the oldest entries the rule would remove. */
   readonly surplusOf: (stream: Stream) => number
-  /** Approximate trimming: some more entries may stay. */
+  /** Whether trimming is approximate (`~`), so that some surplus entries may stay. */
   readonly isRough: boolean
 }
 
@@ -15,12 +15,13 @@ export type Trimming = Rule & { readonly limit: number }
 
 export type TrimmingOptions = {
   readonly trimming: Trimming | undefined
+  /** Whether XADD may create the stream. False with NOMKSTREAM. */
   readonly mayBegin: boolean
-  /** The place of the argument after the options. */
+  /** Index of the first argument after the options. */
   readonly next: number
 }
 
-/** The options of XADD and XTRIM; a text says what is wrong. */
+/** Parses the options of XADD or XTRIM. Returns them or an error. */
 export function trimmingIn(client: Client, isAdding: boolean): TrimmingOptions | string {
   let rule: Rule | undefined
   let limit: number | undefined
@@ -30,12 +31,12 @@ export function trimmingIn(client: Client, isAdding: boolean): TrimmingOptions |
     const option = textOf(client.arg(at)).toLowerCase()
     const hasValue = at + 1 < client.count
     if ((option === 'maxlen' || option === 'minid') && hasValue) {
-      if (rule !== undefined) return TWO_RULES
+      if (rule !== undefined) return CONFLICTING_RULES
       const sign = textOf(client.arg(at + 1))
       if ((sign === '~' || sign === '=') && at + 2 < client.count) at++
-      const read = ruleIn(client, ++at, option === 'maxlen', sign === '~')
-      if (typeof read === 'string') return read
-      rule = read
+      const parsed = parseRule(client, ++at, option === 'maxlen', sign === '~')
+      if (typeof parsed === 'string') return parsed
+      rule = parsed
     } else if (option === 'limit' && hasValue) {
       const given = integerIn(client.arg(++at))
       if (given === undefined) return NO_INTEGER
@@ -51,15 +52,16 @@ export function trimmingIn(client: Client, isAdding: boolean): TrimmingOptions |
   if (!isAdding && rule === undefined) {
     return 'ERR syntax error, XTRIM must be called with a trimming strategy'
   }
-  const most = limit === 0 || !rule?.isRough ? Number.POSITIVE_INFINITY : (limit ?? LIMIT)
-  return { trimming: rule && { ...rule, limit: most }, mayBegin, next: at }
+  const isUnlimited = limit === 0 || !rule?.isRough
+  const effectiveLimit = isUnlimited ? Number.POSITIVE_INFINITY : (limit ?? DEFAULT_LIMIT)
+  return { trimming: rule && { ...rule, limit: effectiveLimit }, mayBegin, next: at }
 }
 
-/** Returns how many entries it has deleted: the oldest ones. */
+/** Deletes the oldest entries according to the rule, and returns their number. */
 export function trim(stream: Stream, { surplusOf, isRough, limit }: Trimming): number {
   const { count } = stream.entries
   let surplus = Math.min(surplusOf(stream), limit)
-  // Deletes a hundred at a time, or all.
+  // Approximate trimming deletes only whole blocks, unless it empties the stream.
   if (isRough && surplus < count) surplus -= (stream.added - count + surplus) % BLOCK_ENTRIES
   if (surplus <= 0) return 0
   stream.entries.shorten(surplus)
@@ -67,15 +69,21 @@ export function trim(stream: Stream, { surplusOf, isRough, limit }: Trimming): n
 }
 
 /**
- * Redis keeps so many entries together, and can delete them as quickly as one. Clients may count on
- * it.
+ * Entries per block. Redis stores streams in blocks of this size and trims whole blocks, and
+ * clients may depend on that.
  */
 export const BLOCK_ENTRIES = 100
 
-function ruleIn(client: Client, at: number, isLength: boolean, isRough: boolean): Rule | string {
-  if (!isLength) {
+function parseRule(
+  client: Client,
+  at: number,
+  isMaxLength: boolean,
+  isRough: boolean,
+): Rule | string {
+  if (!isMaxLength) {
     const id = idIn(client.arg(at))
-    return id === undefined ? INVALID_ID : { surplusOf: (it) => before(it, id), isRough }
+    if (id === undefined) return INVALID_ID
+    return { surplusOf: (stream) => countBefore(stream, id), isRough }
   }
   const given = integerIn(client.arg(at))
   if (given === undefined) return NO_INTEGER
@@ -83,10 +91,11 @@ function ruleIn(client: Client, at: number, isLength: boolean, isRough: boolean)
   return { surplusOf: ({ entries }) => entries.count - Number(given), isRough }
 }
 
-function before({ entries }: Stream, id: StreamId): number {
+function countBefore({ entries }: Stream, id: StreamId): number {
   return entries.placeOf(id) - entries.start
 }
 
-const TWO_RULES = 'ERR syntax error, MAXLEN and MINID options at the same time are not compatible'
-/** So that a rough XADD never takes long. */
-const LIMIT = 100 * BLOCK_ENTRIES
+const CONFLICTING_RULES =
+  'ERR syntax error, MAXLEN and MINID options at the same time are not compatible'
+/** Default LIMIT of approximate trimming, which bounds the time that one XADD takes. */
+const DEFAULT_LIMIT = 100 * BLOCK_ENTRIES
