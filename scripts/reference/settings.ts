@@ -68,6 +68,9 @@ export function blueprintPage(): string {
     '## [routing]',
     'The value of a [route](../platform/routing.md) is the name of a slice, or a table of these keys.',
     keysTable('platform/blueprint/route.ts', '  z.strictObject('),
+    '## [before_rollout]',
+    'The [task](../platform/tasks.md) that must succeed before a new revision starts.',
+    keysTable('platform/blueprint/before-rollout.ts', 'export const BeforeRolloutSettings'),
     '## [caches]',
     `The section is for all 16 databases. \`[caches.1]\` is for one of them, and \`[caches.prices]\` for a
 cache of a slice.`,

@@ -1,6 +1,7 @@
 import * as z from 'zod/mini'
 import { ListedDirectory } from './data-directories.ts'
 import { endpoint, type Infer, JSON_LINES } from './endpoint.ts'
+import { Task } from './tasks.ts'
 
 /** The lifecycle states of slices and services. */
 export const Lifecycle = z.enum([
@@ -149,6 +150,10 @@ export const BlueprintStatus = z.extend(BlueprintSummary, {
   unplaced: z.optional(z.string()),
   /** A message for each slice whose Java version is missing on a node. */
   missingJavas: z.optional(Texts),
+  /** The task that the rollout or the canary is waiting for. */
+  awaitedTask: z.optional(Task),
+  /** Unfinished and recent tasks, oldest first. */
+  tasks: z.optional(z.array(Task)),
   /** Data directories that no instance uses. */
   detachedDirectories: z.optional(z.array(ListedDirectory)),
 })

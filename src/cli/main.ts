@@ -52,7 +52,9 @@ if (isNode) setTimeout(() => process.exit(), EXIT_GRACE_MS).unref()
 
 // Restart in place, so that the supervisor does not see an exit. This is skipped if it would close
 // the IPC channel to a parent command, or if the system has no `execve`.
-if (process.exitCode === EXIT_RESTART && !process.connected && process.execve !== undefined) {
+// Other commands pass on the exit code of a task or a build, and must not be repeated.
+const mustRestart = isNode && process.exitCode === EXIT_RESTART
+if (mustRestart && !process.connected && process.execve !== undefined) {
   const { node, launcher } = successor()
   // The new admin token was already printed, so the restarted process must not replace it again.
   const args = process.argv.slice(2).filter((arg) => arg !== '--new-admin-token')

@@ -31,6 +31,7 @@ import { defineSetup } from './commands/setup/command.ts'
 import { defineSliceCommands } from './commands/slice/command.ts'
 import { defineStage } from './commands/stage/command.ts'
 import { defineStorage } from './commands/storage/command.ts'
+import { defineTask } from './commands/task/command.ts'
 import { defineVerify } from './commands/verify/command.ts'
 import { defineWebhook } from './commands/webhook/command.ts'
 import { defineCompletion } from './help/completion.ts'
@@ -138,6 +139,7 @@ export function defineProgram(environment: CliEnvironment, exit: (code: number) 
   defineMessaging(program, run)
   defineFiles(program, run)
   definePlatform(program, run)
+  defineTask(program, run)
   defineRoute(program, run)
   defineAdmin(program, run)
   defineSliceCommands(program, run, async (work) => {

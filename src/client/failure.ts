@@ -53,3 +53,8 @@ export function fileFailure(path: string, error: unknown): Failure {
   const reason = errorMessage(error)
   return refused(`${path}: ${descriptions[code] ?? reason}`)
 }
+
+/** Reports whether the server is down or failing, so that a later attempt may succeed. */
+export function isUnavailable({ kind, statusCode = 0 }: Failure): boolean {
+  return kind === 'no-connection' || statusCode >= 500
+}

@@ -179,6 +179,11 @@ export const FEATURES = {
   'missing-directories': 9,
   /** The field `javaVersion` of a deployed slice, which older nodes would ignore. */
   'java-versions': 9,
+  /**
+   * Tasks: control keys below `platform/task/`, and the request `task-log`. An older leader would
+   * roll out a revision without waiting for its task.
+   */
+  tasks: 9,
 } as const
 
 export type Feature = keyof typeof FEATURES

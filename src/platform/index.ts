@@ -31,3 +31,4 @@ export {
   sliceOf,
 } from './state/records.ts'
 export type { InstanceReport } from './state/report.ts'
+export { restoredTask, taskKeysOf } from './tasks/task-backup.ts'

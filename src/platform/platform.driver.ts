@@ -50,6 +50,8 @@ import type { Services } from './services/services.driver.ts'
 import { type NodeTopic, type PeerRequest, PlatformPeers } from './state/peers.driver.ts'
 import type { InstanceReport, NodeReport } from './state/report.ts'
 import { PlatformState } from './state/state.driver.ts'
+import { TaskParts } from './tasks/task-parts.driver.ts'
+import type { Tasks } from './tasks/tasks.driver.ts'
 
 export type PlatformOptions = ServiceOptions & {
   readonly members: StatusReportsOptions['members']
@@ -78,6 +80,7 @@ export type PlatformOptions = ServiceOptions & {
 export class Platform {
   readonly deployments: Deployments
   readonly operations: Operations
+  readonly tasks: Tasks
   readonly services: Services
   readonly jars: JarFiles
   readonly secrets: Secrets
@@ -103,6 +106,7 @@ export class Platform {
   readonly #autoscaler: Autoscaler
   readonly #serviceParts: ServiceParts
   readonly #connection: RunnerConnection
+  readonly #taskParts: TaskParts
   #isKnown = false
   #jarCleanup: Job | undefined
   readonly #javas: InstalledJavas
@@ -140,12 +144,14 @@ export class Platform {
     this.clientKeys = new ClientKeys({ control, state, newRequestId, isKnownByAll })
     this.registered = new RouteRegistry({ control, state, newRequestId, isKnownByAll })
     this.routes = new RouteTables({ self, state, statusReports })
-    this.#connection = this.#createRunnerConnection()
+    const lease = this.#createLease()
+    this.#connection = this.#createRunnerConnection(lease)
     this.credentials = new InstanceCredentials({
       state,
       isKnown: () => this.#isKnown,
       hasSliceUsers: () =>
-        this.#connection.mayHaveInstances && this.#reasonForNoUsers === undefined,
+        (this.#connection.mayHaveInstances || this.#taskParts.connection.mayHaveInstances) &&
+        this.#reasonForNoUsers === undefined,
     })
     const hasUsers = this.#reasonForNoUsers === undefined
     const { host, url, jobs } = options
@@ -193,6 +199,8 @@ export class Platform {
     this.deployments = this.#createDeployments(this.jars, this.history, services)
     const unknown = (name: string) => this.deployments.unknown(name)
     this.operations = new Operations({ control, state, newRequestId, statusReports, unknown })
+    this.#taskParts = this.#createTaskParts(lease)
+    this.tasks = this.#taskParts.tasks
   }
 
   /** Whether this node has learned about the cluster's instances since it started. */
@@ -200,9 +208,9 @@ export class Platform {
     return this.#isKnown
   }
 
-  #createRunnerConnection(): RunnerConnection {
-    const { directory, isAlone, members, report } = this.#options
-    const lease = new NodeLease({
+  #createLease(): NodeLease {
+    const { isAlone, members } = this.#options
+    return new NodeLease({
       isAlone,
       members,
       sendHeartbeat: async (id, isBack) => {
@@ -211,8 +219,15 @@ export class Platform {
         return (await this.#peers.ask(id, { kind: 'greeting', isBack }, timeoutMs)).ok
       },
       read: async () => (await this.state.read()).ok,
-      renewed: () => this.#connection.runner?.repeat(),
+      renewed: () => {
+        this.#connection.runner?.repeat()
+        this.#taskParts.connection.runner?.repeat()
+      },
     })
+  }
+
+  #createRunnerConnection(lease: NodeLease): RunnerConnection {
+    const { directory, report } = this.#options
     return new RunnerConnection({
       directory,
       lease,
@@ -239,6 +254,19 @@ export class Platform {
       // In a single-node setup no other node takes over, so instances need no lease.
       outlivesNodeMs: (task) => (isAlone ? undefined : leaseMsOf(task)),
       changed: () => this.statusReports.publish(),
+    })
+  }
+
+  #createTaskParts(lease: NodeLease): TaskParts {
+    return new TaskParts({
+      ...this.#options,
+      lease,
+      state: this.state,
+      peers: this.#peers,
+      statusReports: this.statusReports,
+      prepare: (task) => this.#preparation.prepare(task, false),
+      isActive: (name) => this.services.lifecycleOf(name) === 'ACTIVE',
+      unknown: (name) => this.deployments.unknown(name),
     })
   }
 
@@ -316,6 +344,7 @@ export class Platform {
     // Instances survive a node restart, and must be known before any scheduling decision.
     await this.#connection.resume()
     this.#agent.update()
+    await this.#taskParts.open()
     if (this.state.records.blueprints.size > 0) await this.statusReports.ask()
     this.#isKnown = true
     this.changes.notify()
@@ -402,7 +431,7 @@ export class Platform {
 
   /** The longest time that an instance on this node may take to stop. */
   get stopTimeoutMs(): number {
-    return this.#connection.stopTimeoutMs
+    return Math.max(this.#connection.stopTimeoutMs, this.#taskParts.connection.stopTimeoutMs)
   }
 
   /**
@@ -412,7 +441,8 @@ export class Platform {
   async stopApplications(): Promise<void> {
     const services = this.own().filter(({ blueprint }) => blueprint === SERVICE_OWNER)
     this.#agent.close()
-    await this.#connection.stopAllExcept(services.map(({ id }) => id))
+    const ids = services.map(({ id }) => id)
+    await Promise.all([this.#connection.stopAllExcept(ids), this.#taskParts.stopAll()])
   }
 
   /** Closes the platform. Instances keep running in their runner unless `stopsInstances` is set. */
@@ -422,7 +452,11 @@ export class Platform {
     this.#agent.close()
     this.state.close()
     this.#peers.close()
-    await Promise.all([...closing, this.#connection.close(stopsInstances)])
+    await Promise.all([
+      ...closing,
+      this.#connection.close(stopsInstances),
+      this.#taskParts.close(stopsInstances),
+    ])
   }
 
   #view(): View {
@@ -464,6 +498,8 @@ export class Platform {
         return this.#options.learnLocations(request.locations)
       case 'delete-data':
         return this.#serviceParts.dataDeletion.deleteDirectories(request.blueprint)
+      case 'task-log':
+        return this.#taskParts.readLocalLog(request.id, request.from)
       case 'log':
         return this.logs.readLocal(request.owner, request.lines, request.afterMs)
       default:

@@ -52,6 +52,7 @@ const UNSUPPORTED = {
   'java-versions': 'does not keep the Java version of a revision yet',
   'client-keys': 'cannot yet rotate the keys that blueprints use to access services',
   'service-descriptors': 'does not support services defined by a service.toml file yet',
+  tasks: 'does not support tasks yet',
 }
 
 export type PlatformFeature = keyof typeof UNSUPPORTED

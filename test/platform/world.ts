@@ -214,6 +214,7 @@ export class PlatformWorld {
     return {
       blueprints: new Map(this.blueprint ? [['shop', this.blueprint]] : []),
       assignments: new Map(this.assignment ? [['shop', this.assignment]] : []),
+      tasks: new Map(),
       directories: new Map([['shop', { record: { directories: this.directories }, revision: 1 }]]),
       hosts: this.machines.map(({ id, downMs, memoryBytes }) => ({
         ...{ id, downMs, memoryBytes, isReserved: false, javas: [17] },

@@ -58,6 +58,7 @@ export const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> 
     run: 'run a jar or war',
     blueprint: 'manage applications defined in TOML files',
     logs: 'print application logs',
+    task: 'run a jar once, such as for a data fix',
     secret: 'manage application secrets',
     route: 'show which requests go to which application',
     slice: 'create and build slices in Java or TypeScript',

@@ -30,6 +30,7 @@ import { secretRoutes } from './routes/secrets.ts'
 import { type SelfRouteParts, selfRoutes } from './routes/self.ts'
 import { serviceRoutes } from './routes/services.ts'
 import { sliceMapRoutes } from './routes/slice-maps.ts'
+import { taskRoutes } from './routes/tasks.ts'
 import { verifyRoutes } from './routes/verify.ts'
 import { webhookRoutes } from './routes/webhooks.ts'
 
@@ -73,6 +74,7 @@ export function routeTable(parts: ApiParts): Route[] {
     ...backupRoutes(parts),
     ...requireBlueprints(blueprintRoutes(parts.platform), parts),
     ...requireBlueprints(logRoutes(parts.platform, parts.authenticator), parts),
+    ...requireBlueprints(taskRoutes(parts.platform), parts),
     ...serviceRoutes(parts.platform),
     ...requireBlueprints(routeRoutes(parts.platform), parts),
     ...requireBlueprints(secretRoutes(parts.platform), parts),

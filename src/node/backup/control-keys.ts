@@ -2,7 +2,13 @@
 import type { ControlRecord, RestoreEnd } from '../../backup/index.ts'
 import { parseJsonObject } from '../../base/json.ts'
 import type { ControlOperation } from '../../base/port.ts'
-import { decodeBlueprintRecord, pinsIn, versionKey } from '../../platform/index.ts'
+import {
+  decodeBlueprintRecord,
+  pinsIn,
+  restoredTask,
+  taskKeysOf,
+  versionKey,
+} from '../../platform/index.ts'
 import { TOKENS_REQUIRED } from '../access/token-requirement.ts'
 
 /**
@@ -26,6 +32,7 @@ const PUBLIC = 'repository/public'
 const SERVICES = 'platform/service/'
 const BLUEPRINTS = 'platform/blueprint/'
 const OLD_SECRETS = 'platform/old-secret/'
+const TASKS = 'platform/task/'
 
 /**
  * Keys for members, partitions and placement. They are recomputed after a restore, because the new
@@ -75,7 +82,8 @@ export function planControl(
     if (publicGroup !== undefined && needsListingIn(publicGroup, record)) {
       write.push({ kind: 'put', key: PUBLIC, value: restoredRepository(publicGroup.value) })
     }
-    if (key.startsWith(BLUEPRINTS)) write.push(...oldSecretsOf(value, saved))
+    if (key.startsWith(BLUEPRINTS))
+      write.push(...oldSecretsOf(value, saved), ...tasksOf(value, saved))
     const replaced = values.get(key)
     // Keep an existing token under a new name, so that the restoring administrator is not locked
     // out.
@@ -102,9 +110,22 @@ function oldSecretsOf(blueprint: string, saved: readonly ControlRecord[]): Contr
   return old.flatMap(({ key, value }) => (used.has(key) ? { kind: 'put', key, value } : []))
 }
 
-/** Sorts blueprints last, so that their instances find secrets and services when they start. */
+function tasksOf(blueprint: string, saved: readonly ControlRecord[]): ControlOperation[] {
+  const tasks = saved.filter(({ key }) => key.startsWith(TASKS))
+  if (tasks.length === 0) return []
+  const awaited = taskKeysOf(blueprint)
+  return tasks.flatMap(({ key, value }) =>
+    awaited.includes(key) ? { kind: 'put', key, value: restoredTask(value) } : [],
+  )
+}
+
+/**
+ * Sorts blueprints after secrets and services, which their instances need when they start. Tasks
+ * come last, because the leader deletes the tasks of blueprints that do not exist.
+ */
 function compareWriteOrder(a: ControlRecord, b: ControlRecord): number {
-  const phase = ({ key }: ControlRecord) => Number(key.startsWith(BLUEPRINTS))
+  const phase = ({ key }: ControlRecord) =>
+    [BLUEPRINTS, TASKS].findIndex((prefix) => key.startsWith(prefix))
   return phase(a) - phase(b) || addedRevision(a) - addedRevision(b)
 }
 
@@ -141,6 +162,7 @@ function restoredRepository(value: string): string {
 /** Returns the value to restore, or undefined if the record is skipped. */
 function restoredValue({ key, value }: ControlRecord): string | undefined {
   if (key.startsWith(REPOSITORIES)) return restoredRepository(value)
+  if (key.startsWith(TASKS)) return restoredTask(value)
   if (!key.startsWith(SERVICES)) return value
   // Drop an unfinished version change, because it refers to nodes of the old cluster.
   const { next, failure, ...service } = fieldsOf(value)

@@ -5,7 +5,7 @@ import { stripVTControlCharacters } from 'node:util'
 import type { NodeId } from '../../base/ids.ts'
 import type { LogLine } from '../runner/index.ts'
 import { readLog } from '../runner/logs/log-file.disk.ts'
-import { logDirectory } from '../runner/paths.disk.ts'
+import { logDirectory, taskDirectory } from '../runner/paths.disk.ts'
 import type { PlatformPeers } from '../state/peers.driver.ts'
 import { explainingLines } from './log-excerpt.ts'
 
@@ -42,11 +42,14 @@ export class InstanceLogs {
   ): Promise<readonly InstanceLine[]> {
     const { directory } = this.#options
     const untilMs = afterMs === undefined ? Number.POSITIVE_INFINITY : Date.now() - WRITE_DELAY_MS
-    const instanceIds = await readdir(join(directory, 'instances')).catch(() => [])
+    const found = await Promise.all([directory, taskDirectory(directory)].map(logsIn))
+    const logs = found
+      .flat()
+      .filter(({ instance: id }) => id === owner || id.startsWith(`${owner}.`))
     let lines: readonly InstanceLine[] = []
     // Read the logs sequentially: together they may not fit in memory.
-    for (const instance of instanceIds.filter((id) => id === owner || id.startsWith(`${owner}.`))) {
-      const log = await readLog(logDirectory(directory, instance), count)
+    for (const { instance, path } of logs) {
+      const log = await readLog(path, count)
       const wanted = log.filter(({ timeMs }) => timeMs > (afterMs ?? 0) && timeMs < untilMs)
       const added = wanted.map((line) => ({ ...line, instance }))
       if (added.length > 0) lines = newest(sortByTime([...lines, ...added]), count)
@@ -141,6 +144,12 @@ type Source = {
     count: number,
     afterMs?: number,
   ) => Promise<readonly InstanceLine[] | undefined>
+}
+
+/** Lists the logs that the runner of `directory` has written. */
+async function logsIn(directory: string) {
+  const ids = await readdir(join(directory, 'instances')).catch(() => [])
+  return ids.map((instance) => ({ instance, path: logDirectory(directory, instance) }))
 }
 
 function sortByTime(lines: readonly InstanceLine[]): readonly InstanceLine[] {

@@ -44,7 +44,7 @@ export class NodeLease {
   }
 
   open(): void {
-    if (this.#options.isAlone) return
+    if (this.#options.isAlone || this.#timer !== undefined) return
     this.#timer = this.#clock.every(HEARTBEAT_MS, () => this.#sendHeartbeat())
     this.#sendHeartbeat()
   }

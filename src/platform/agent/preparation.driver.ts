@@ -15,6 +15,7 @@ import type { ServiceHost } from '../services/service-host.ts'
 import { clientKeyOf, variablesFor } from '../services/service-view.ts'
 import { javaOf, versionsIn } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
+import { isFinished } from '../state/task-record.ts'
 import type { Launch } from './agent.driver.ts'
 import { makeDataDirectory } from './data-directory.disk.ts'
 import { makeInstanceToken, serviceOwner } from './instance-token.ts'
@@ -202,7 +203,9 @@ export class Preparation {
   }
 
   #isAssigned(id: string): boolean {
-    const { assignments } = this.#options.state.records
+    const { assignments, tasks } = this.#options.state.records
+    const task = tasks.get(id)?.record
+    if (task !== undefined) return !isFinished(task)
     return [...assignments.values()].some(({ record }) =>
       record.instances.some((it) => it.id === id),
     )

@@ -5,7 +5,7 @@ import { ChangeSignal } from '../../base/change-signal.ts'
 import { systemClock } from '../../base/system-clock.driver.ts'
 import { Runner } from '../runner/client.driver.ts'
 import type { ProcessIdentity } from '../runner/index.ts'
-import { usedRunnerHomes } from '../runner/paths.disk.ts'
+import { taskDirectory, usedRunnerHomes } from '../runner/paths.disk.ts'
 import { readRecord } from '../runner/record.disk.ts'
 import { killRunner } from '../runner/start.process.ts'
 import { CgroupTree } from '../runner/system/cgroup-tree.process.ts'
@@ -69,7 +69,7 @@ export function readNode(data: string): NodeProcess | undefined {
  * includes the instances of the original.
  */
 export async function hasRunningInstances(data: string): Promise<boolean> {
-  const instances = usedRunnerHomes(data).flatMap((home) => readRecord(home).instances)
+  const instances = allRunnerHomes(data).flatMap((home) => readRecord(home).instances)
   return (await Promise.all(instances.map(isRunning))).includes(true)
 }
 
@@ -83,8 +83,12 @@ export function releaseCgroup(): void {
 
 /** Stops the runners of `data` and their instances. Resolves with whether anything was running. */
 export async function stopRunner(data: string): Promise<boolean> {
-  const found = await Promise.all(usedRunnerHomes(data).map((home) => stopRunnerIn(data, home)))
+  const found = await Promise.all(allRunnerHomes(data).map((home) => stopRunnerIn(data, home)))
   return found.includes(true)
+}
+
+function allRunnerHomes(data: string): readonly string[] {
+  return [data, taskDirectory(data)].flatMap(usedRunnerHomes)
 }
 
 async function stopRunnerIn(data: string, home: string): Promise<boolean> {

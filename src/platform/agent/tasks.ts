@@ -13,6 +13,7 @@ import {
   versionsIn,
 } from '../state/records.ts'
 import { revisionsInUse } from '../state/revisions.ts'
+import { unfinishedTasks } from '../state/task-record.ts'
 
 /** An instance that this node should run. */
 export type Task = {
@@ -108,24 +109,29 @@ function serviceTask(node: NodeId, name: string, version: ServiceVersion): Task 
 }
 
 /** Returns the digests of all jars that are running or may start without another apply. */
-export function digestsIn({ blueprints, services }: Records): ReadonlySet<Digest> {
+export function digestsIn({ blueprints, services, tasks }: Records): ReadonlySet<Digest> {
   const versions = [...blueprints.values()].flatMap(({ record }) => versionsIn(record))
   const slices = versions.flatMap((version) => version.slices)
   const jars = [
     ...slices.map(({ jar }) => jar),
     ...[...services.values()].flatMap(({ record }) => jarsIn(record)),
   ]
-  return new Set(jars.map(({ digest }) => digest))
+  return new Set([
+    ...jars.map(({ digest }) => digest),
+    ...unfinishedTasks(tasks).map(({ jar }) => jar),
+  ])
 }
 
 /**
  * Returns the digests of the class path lists of all blueprint versions that may have instances.
  */
-export function classPathListsIn({ blueprints }: Records): readonly Digest[] {
+export function classPathListsIn({ blueprints, tasks }: Records): readonly Digest[] {
   const versions = [...blueprints.values()].flatMap(({ record }) => versionsIn(record))
-  return versions.flatMap(({ slices }) =>
-    slices.flatMap((it) => it.dependencies?.list.digest ?? []),
-  )
+  const slices = versions.flatMap((version) => version.slices)
+  return [
+    ...slices.flatMap(({ dependencies }) => dependencies?.list.digest ?? []),
+    ...unfinishedTasks(tasks).flatMap(({ classPathList }) => classPathList ?? []),
+  ]
 }
 
 /** Pseudo-blueprint that owns the instances of services. It is not a valid blueprint name. */

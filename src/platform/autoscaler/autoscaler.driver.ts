@@ -98,9 +98,8 @@ export class Autoscaler {
     if (signal.aborted) return undefined
     const candidates = this.#candidates()
     this.#samples = new Map(candidates.map((it) => [samplesKey(it), this.#samplesOf(it, loads)]))
-    const { blueprints, assignments } = state.records
     const hosts = statusReports.hosts()
-    const placer = placerOf({ blueprints, assignments, hosts, nodes: statusReports.nodes() })
+    const placer = placerOf({ ...state.records, hosts, nodes: statusReports.nodes() })
     let failure: JobResult
     for (const candidate of candidates) {
       const decision = this.#decide(candidate, placer)

@@ -1,5 +1,6 @@
 import * as z from 'zod'
 import { NAME, NAME_RULE, sliceNameOf } from './artifact.ts'
+import { type BeforeRollout, BeforeRolloutSettings, beforeRolloutOf } from './before-rollout.ts'
 import { type CacheConfigs, readCaches } from './caches.ts'
 import type { Fault } from './fault.ts'
 import { DurationOrZero } from './quantities.ts'
@@ -24,6 +25,7 @@ export type Blueprint = {
    * `minHealthyMsOf`.
    */
   readonly minHealthyMs?: number | undefined
+  readonly beforeRollout?: BeforeRollout | undefined
   /** The settings from `[caches]`. */
   readonly caches?: CacheConfigs | undefined
   /** The raw `[services.<name>]` tables. Each service's descriptor defines the allowed settings. */
@@ -101,6 +103,7 @@ const File = z.strictObject({
     minHealthyTime: z.optional(DurationOrZero),
   }),
   slices: z.record(z.string(), SliceSettings),
+  beforeRollout: BeforeRolloutSettings.optional(),
   routing: z.record(z.string(), RouteSettings).default({}),
   caches: z.record(z.string(), z.unknown()).default({}),
   services: z.record(z.string(), z.record(z.string(), z.unknown())).optional(),
@@ -122,8 +125,14 @@ export function readBlueprint(file: z.output<typeof File>): {
   const requirements = requires.map((text, index) => requirementOf(text, index))
   const hasCaching = requirements.some((it) => isValid(it) && it.service === 'caching')
   const { caches, faults: cacheFaults } = readCaches(file.caches, hasCaching)
+  // The task may refer to an invalid slice, which has its own error.
+  const task =
+    file.beforeRollout && validSlices.length === slices.length
+      ? beforeRolloutOf(file.beforeRollout, validSlices)
+      : undefined
   const faults = [
     ...cacheFaults,
+    ...(task ? [task] : []),
     ...unrequiredServiceFaults(file.services, requirements),
     ...slices,
     ...validSlices.flatMap(contradictionsIn),
@@ -140,6 +149,7 @@ export function readBlueprint(file: z.output<typeof File>): {
     slices: validSlices,
     routes: routes.filter(isValid),
     minHealthyMs: minHealthyTime,
+    beforeRollout: task && isValid(task) ? task : undefined,
     caches,
     services: file.services,
   }

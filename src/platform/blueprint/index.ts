@@ -1,5 +1,6 @@
 export { parseSliceArtifact, sliceNameOf } from './artifact.ts'
 export type { Autoscaling } from './autoscaling.ts'
+export { chooseSlice } from './before-rollout.ts'
 export * from './blueprint.ts'
 export type { Fault } from './fault.ts'
 export type * from './instance.ts'

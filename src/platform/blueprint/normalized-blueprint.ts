@@ -19,6 +19,7 @@ export function normalizeBlueprint(blueprint: Blueprint): Readonly<Record<string
       min_healthy_time: hasTwoDefaults ? undefined : durationText(minHealthyMsOf(blueprint)),
     },
     slices: Object.fromEntries(slices.map((slice) => [keyOf(slice), settingsOf(slice)])),
+    ...(blueprint.beforeRollout && { before_rollout: blueprint.beforeRollout }),
     routing: Object.fromEntries(routes.map((route) => [routeText(route), targetOf(route)])),
     ...(caches && { caches: cacheTablesOf(caches) }),
     ...(services && { services }),

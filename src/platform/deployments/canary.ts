@@ -78,7 +78,7 @@ export function withoutCanary(record: BlueprintRecord, next?: Deployment): Bluep
 
 /** Reports whether two deployments are interchangeable, ignoring restarts and manual scaling. */
 export function isEquivalent(a: Deployment, b: Deployment): boolean {
-  const fingerprint = ({ slices, routes, requires, environment }: Deployment) =>
+  const fingerprint = ({ slices, routes, requires, environment, beforeRollout }: Deployment) =>
     JSON.stringify([
       slices.map((it) => [
         (it.applied ?? it).build,
@@ -87,6 +87,7 @@ export function isEquivalent(a: Deployment, b: Deployment): boolean {
       routes,
       requires,
       environment,
+      beforeRollout,
     ])
   return fingerprint(a) === fingerprint(b) && JSON.stringify(a.caches) === JSON.stringify(b.caches)
 }

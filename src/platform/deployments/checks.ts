@@ -42,8 +42,13 @@ export function secretsIn(slice: SliceSpec) {
 }
 
 /** Returns warnings for `secret:<name>` references in settings where secrets are not expanded. */
-export function unreplacedSecrets({ slices, services }: Blueprint): readonly string[] {
-  const inArgs = slices.flatMap(({ name, args }) =>
+export function unreplacedSecrets({
+  slices,
+  services,
+  beforeRollout,
+}: Blueprint): readonly string[] {
+  const task = { name: '[before_rollout]', args: beforeRollout?.args ?? [] }
+  const inArgs = [...slices, task].flatMap(({ name, args }) =>
     args.flatMap((arg) => {
       const [, text] = /(?:^|=)(secret:.+)$/.exec(arg) ?? []
       if (text === undefined) return []
@@ -103,7 +108,17 @@ export function usesProgramSettings({ files, ports, isWorker }: SliceSpec): bool
  * allowed.
  */
 export function releaseTokenViolation(
-  { name, environment, routeHost, slices, requires, routes, caches, services }: Blueprint,
+  {
+    name,
+    environment,
+    routeHost,
+    slices,
+    requires,
+    routes,
+    caches,
+    services,
+    beforeRollout,
+  }: Blueprint,
   { by, releases }: Author,
   current: Deployment | undefined,
 ): string | undefined {
@@ -138,6 +153,9 @@ export function releaseTokenViolation(
   }
   if (JSON.stringify(services) !== JSON.stringify(current.services)) {
     return `the token cannot change the [services] section of ${name}: an administrator must apply this change`
+  }
+  if (JSON.stringify(beforeRollout) !== JSON.stringify(current.beforeRollout)) {
+    return `the token cannot change the [before_rollout] section of ${name}: an administrator must apply this change`
   }
   const accessOf = (slice: SliceSpec | undefined) => JSON.stringify([slice?.files, slice?.ports])
   const changed = slices.find((slice) => {

@@ -1,4 +1,3 @@
-import type { RequestId } from '../../base/ids.ts'
 import type { BlobStore, ControlOperation, ControlStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
@@ -20,7 +19,10 @@ import {
   type Records,
   versionsIn,
 } from '../state/records.ts'
+import type { TaskRecord } from '../state/task-record.ts'
 import { waitForFeature } from '../state/wait-for-feature.driver.ts'
+import { auditEventOf, putTask } from '../tasks/new-task.ts'
+import { awaitedTask, heldBack } from '../tasks/rollout-gate.ts'
 import { BlueprintStore } from './blueprint-store.driver.ts'
 import { isEquivalent, withoutCanary, withVersion } from './canary.ts'
 import { type Author, releaseTokenViolation, unknownSecrets } from './checks.ts'
@@ -37,7 +39,6 @@ export type DeploymentsOptions = PreflightOptions & {
   readonly history: PlatformHistory
   readonly directories: DataDirectories
   readonly audit: AuditRecorder
-  readonly newRequestId: () => RequestId
   /** Deletes a blueprint's data directories on all nodes once its instances have stopped. */
   readonly deleteData: (blueprint: string) => void
   readonly report: Report
@@ -89,12 +90,13 @@ export class Deployments {
     if (!admitted.ok) return faults.length > 0 ? invalid : admitted
     const checked = await this.#preflight.check(parsed, faults, author, { isDryRun, percent })
     if (!checked.ok) return checked
-    const { deployment, resolved, records } = checked.value
+    const { deployment, resolved, records, task } = checked.value
     const { slices } = deployment
     const release = () => this.#keptJars.release(slices)
     const plan = await planDeployment(admitted.value, deployment, {
       records,
       resolved,
+      task,
       jars,
       blobs,
       artifacts,
@@ -105,10 +107,11 @@ export class Deployments {
       await release()
       return ok({ ...deployment, ...plan })
     }
-    const written = await this.#commit(deployment, text, author, percent)
+    const written = await this.#commit(deployment, text, author, percent, task)
     if (written.ok) {
       const action = percent === undefined ? 'apply' : `apply as a canary with ${percent}%`
       await this.#audit(action, written.value, author)
+      if (task) await this.#options.audit.record(auditEventOf('run-task', task, author))
     }
     // Keep the jar references if the record was or may have been written. If only the canary's
     // share changed, the record still uses its earlier references.
@@ -157,8 +160,10 @@ export class Deployments {
     const versionHistory = await history.versions(name)
     if (!versionHistory.ok) return err(unavailable(versionHistory.error.reason))
     const failed = new Set(current.failed)
+    const { tasks } = read.value
     const earlier = versionHistory.value.filter(
-      (past) => !isEquivalent(past, current.desired) && !failed.has(past.revision),
+      (it) =>
+        !isEquivalent(it, current.desired) && !failed.has(it.revision) && !awaitedTask(it, tasks),
     )
     const past =
       revision === undefined
@@ -171,6 +176,8 @@ export class Deployments {
           : `${name} has no revision ${revision}; available: ${versionHistory.value.map((it) => it.revision).join(', ')}`
       return err({ kind: 'not-found', detail, next: `aether blueprint history ${shellWord(name)}` })
     }
+    const task = awaitedTask(past, tasks)
+    if (task !== undefined) return err(heldBack(past, task))
     const faults = [...unknownSecrets(past, read.value), ...takenRoutes(past, read.value)]
     if (faults.length > 0) {
       const detail = `revision ${past.revision} of ${name} cannot be deployed again`
@@ -318,18 +325,26 @@ export class Deployments {
     text: string,
     author: Author,
     percent?: number,
+    task?: TaskRecord,
   ): Promise<Result<Deployment, PlatformRefusal>> {
     const { history, report } = this.#options
     const { name } = deployment
     const versionHistory = await history.versions(name)
     if (!versionHistory.ok) return err(unavailable(versionHistory.error.reason))
-    const written = await this.#store.change(name, (found) => {
+    const change = (
+      found: BlueprintRecord | undefined,
+    ): Result<BlueprintRecord, PlatformRefusal> => {
       const violation = releaseTokenViolation(deployment, author, found?.desired)
       if (violation !== undefined) return err({ kind: 'forbidden', detail: violation })
       const known = [...(found === undefined ? [] : versionsIn(found)), ...versionHistory.value]
       const revision = 1 + Math.max(0, ...known.map((version) => version.revision))
       return withVersion(found, { ...deployment, revision }, percent)
-    })
+    }
+    const operations = task === undefined ? [] : [putTask(task)]
+    const written = await this.#store.change(name, change, () => ({
+      operations,
+      preconditions: [],
+    }))
     if (!written.ok) return written
     const after = written.value.after as BlueprintRecord
     const version = after.canary?.version ?? after.desired

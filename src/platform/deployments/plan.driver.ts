@@ -14,6 +14,8 @@ import { ownedRoutes, superfluousRoutes } from '../routes/owned-routes.ts'
 import type { Artifacts } from '../services/catalog.driver.ts'
 import { readClassPathList } from '../state/class-path-list.ts'
 import type { Deployment, Records } from '../state/records.ts'
+import type { TaskRecord } from '../state/task-record.ts'
+import { taskNotes } from '../tasks/new-task.ts'
 import { changesOf } from './changes.ts'
 import { placementFaults, unreplacedSecrets } from './checks.ts'
 import { environmentWarnings } from './environment-warnings.ts'
@@ -40,6 +42,7 @@ type PlanParts = {
   readonly records: Records
   readonly hosts: readonly Host[]
   readonly resolved: readonly ResolvedSlice[]
+  readonly task: TaskRecord | undefined
   readonly jars: JarFiles
   readonly blobs: BlobStore
   readonly artifacts: Artifacts
@@ -66,6 +69,7 @@ export async function planDeployment(
     settings: normalizeBlueprint(next),
     classPaths: thinSlices.length > 0 ? classPaths : undefined,
     notes: [
+      ...taskNotes(parts.task),
       ...directoryNotes(next, records),
       ...earlyStopWarnings(current, next, parts),
       ...workerNotes(current, next),

@@ -1,3 +1,4 @@
+import type { RequestId } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { JarFiles } from '../agent/jars.disk.ts'
 import type { StatusReports } from '../agent/status-reports.driver.ts'
@@ -18,6 +19,8 @@ import type { Artifacts } from '../services/catalog.driver.ts'
 import type { Services } from '../services/services.driver.ts'
 import type { Deployment, Records } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
+import type { TaskRecord } from '../state/task-record.ts'
+import { planRolloutTask } from '../tasks/new-task.ts'
 import { canarySlices, withVersion } from './canary.ts'
 import {
   type Author,
@@ -40,12 +43,15 @@ export type PreflightOptions = {
   readonly services: Services
   readonly artifacts: Artifacts
   readonly isKnownByAll: (feature: PlatformFeature) => boolean
+  readonly newRequestId: () => RequestId
 }
 
 type Checked = {
   readonly deployment: Deployment
   readonly resolved: readonly ResolvedSlice[]
   readonly records: Records
+  /** The task to create together with the revision. */
+  readonly task: TaskRecord | undefined
 }
 
 export const CANNOT_BE_APPLIED = 'this blueprint cannot be applied'
@@ -82,6 +88,7 @@ export class Preflight {
     if (blueprint.environment ?? blueprint.routeHost) features.push('environments')
     if (blueprint.slices.some((it) => it.isNamed ?? it.stopTimeoutMs))
       features.push('slice-options')
+    if (blueprint.beforeRollout !== undefined) features.push('tasks')
     const unsupported = features.find((needed) => !isKnownByAll(needed))
     if (unsupported !== undefined) return err(mixedCluster(unsupported))
     const read = await state.read()
@@ -135,7 +142,10 @@ export class Preflight {
       ? [...planned.value.desired.slices, ...canarySlices(planned.value)]
       : []
     const tooLarge = sizeLimitViolation(deployment, wanted)
+    const layout = { ...records, hosts: statusReports.hosts(), nodes: statusReports.nodes() }
+    const task = planRolloutTask(deployment, layout, this.#options.newRequestId())
     const clusterFaults = [
+      ...(task.ok ? [] : [task.error]),
       ...results.flatMap((result) => (result.ok ? [] : result.error)),
       ...unknownSecrets(blueprint, records),
       ...invalidServiceSettings(blueprint, descriptors),
@@ -145,8 +155,10 @@ export class Preflight {
     ]
     const located = clusterFaults.map(({ path, detail }) => ({ line: lineOf(path), detail }))
     const faults = sortByLine([...fileFaults, ...located])
-    if (faults.length === 0 && required.ok && planned.ok)
-      return ok({ deployment, resolved, records })
+    if (faults.length === 0 && required.ok && planned.ok && task.ok) {
+      const { taskId, created } = task.value
+      return ok({ deployment: { ...deployment, taskId }, resolved, records, task: created })
+    }
     await this.#kept.release(slices)
     if (!required.ok) {
       return err(faults.length > 0 ? { ...required.error, faults } : { ...required.error })

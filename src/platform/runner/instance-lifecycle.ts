@@ -1,7 +1,8 @@
 import { backOffMs } from '../../base/back-off.ts'
 import type { AfterExit, Phase } from './instance-phase.ts'
-import type { InstanceSpec, InstanceState, InstanceStatus } from './protocol.ts'
+import type { InstanceSpec, InstanceState, InstanceStatus, TaskExit } from './protocol.ts'
 import type { Health, InstanceInput, RunnerEffect, Usage } from './supervisor-messages.ts'
+import { TASK_INTERRUPTED, taskExitOf } from './task-exit.ts'
 
 /**
  * Context of one supervisor step: the current time, the time of the node's last `alive` message,
@@ -62,13 +63,14 @@ export class Instance {
       healthyMs: this.#healthyMs,
       ...this.#usage,
       reason: this.#reason,
+      exit: this.#phase.kind === 'finished' ? this.#phase.exit : undefined,
     }
   }
 
   get #state(): InstanceState {
     const phase = this.#phase
     if (phase.kind === 'up') return phase.misses < MISSES_MAX ? 'healthy' : 'unhealthy'
-    if (phase.kind === 'stopping' || phase.kind === 'gone') return 'stopping'
+    if (['stopping', 'finished', 'gone'].includes(phase.kind)) return 'stopping'
     if (this.#crashes >= CRASHES_MAX) return 'failed'
     if (phase.kind === 'starting' && phase.lastFailure?.isHopeless) return 'failed'
     return phase.kind === 'starting' ? 'starting' : 'waiting'
@@ -134,7 +136,7 @@ export class Instance {
         if (this.#phase.kind === 'starting') this.#phase = { ...this.#phase, probeMs: turn.nowMs }
         break
       case 'ended':
-        this.#handleExit(input.reason, turn)
+        this.#handleExit(input, turn)
         break
       case 'probed':
         if (!this.#handleProbe(input.health, turn)) return
@@ -200,7 +202,7 @@ export class Instance {
   get #hasLease(): boolean {
     const phase = this.#phase
     if (phase.kind === 'stopping') return !phase.isHurried
-    return phase.kind !== 'away' && phase.kind !== 'gone'
+    return !['away', 'finished', 'gone'].includes(phase.kind)
   }
 
   #isLeaseExpired({ nowMs, aliveMs }: Turn): boolean {
@@ -229,6 +231,10 @@ export class Instance {
 
   #start(turn: Turn): void {
     turn.effects.push({ kind: 'report' })
+    if (this.#spec.task?.mayStart === false) {
+      this.#phase = { kind: 'finished', exit: TASK_INTERRUPTED }
+      return
+    }
     if (this.#isLeaseExpired(turn)) {
       this.#phase = { kind: 'away' }
       return
@@ -272,12 +278,15 @@ export class Instance {
     turn.effects.push({ kind: 'kill', id: this.#spec.id }, { kind: 'report' })
   }
 
-  #handleExit(reason: string, turn: Turn): void {
+  #handleExit(exit: TaskExit, turn: Turn): void {
     const phase = this.#phase
     this.#pid = undefined
     this.#usage = NO_USAGE
-    if (phase.kind === 'starting' || phase.kind === 'up') {
-      this.#recordCrash(reason, turn)
+    const isRemoved = phase.kind === 'stopping' && phase.after === 'go'
+    if (this.#spec.task !== undefined && !isRemoved) {
+      this.#phase = { kind: 'finished', exit: taskExitOf(exit, phase, this.#reason) }
+    } else if (phase.kind === 'starting' || phase.kind === 'up') {
+      this.#recordCrash(exit.reason, turn)
       this.#backOff(turn)
     } else if (phase.kind === 'stopping') {
       if (phase.after === 'pause') this.#backOff(turn)

@@ -1,3 +1,4 @@
+import type { TaskExit } from './protocol.ts'
 import type { Unhealthy } from './supervisor-messages.ts'
 
 /** The states of an `Instance`, each with its deadlines. */
@@ -29,6 +30,8 @@ export type Phase =
   | { readonly kind: 'pausing'; readonly untilMs: number }
   /** The lease has expired. The instance is stopped until the node sends a list. */
   | { readonly kind: 'away' }
+  /** A task has ended. It never starts again. */
+  | { readonly kind: 'finished'; readonly exit: TaskExit }
   | { readonly kind: 'gone' }
 
 /**

@@ -1,5 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { existsSync, statSync } from 'node:fs'
+import { finished } from 'node:stream/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { HealthCheck } from './health-check.driver.ts'
 import { removeFiles, writeFiles } from './instance-files.process.ts'
@@ -122,7 +123,13 @@ export class InstanceProcess {
     }
     const reason = await exited
     await this.#waitForDescendants()
+    if (this.spec.task !== undefined) await outputOf(child)
     return output.outOfMemory(child) ?? reason
+  }
+
+  /** The program's exit code. Undefined if it is running, was killed, or did not start. */
+  get exitCode(): number | undefined {
+    return this.#pid === undefined ? undefined : (this.#child?.exitCode ?? undefined)
   }
 
   /** Runs a health check. Returns undefined if the process has not started yet. */
@@ -273,6 +280,15 @@ function exitReasonOf(child: ChildProcess): Promise<string> {
     })
   })
 }
+
+/** Waits until the output of an exited program has been read from its pipes. */
+async function outputOf({ stdout, stderr }: ChildProcess): Promise<void> {
+  const signal = AbortSignal.timeout(OUTPUT_TIMEOUT_MS)
+  await Promise.allSettled([stdout, stderr].map((pipe) => pipe && finished(pipe, { signal })))
+}
+
+/** A descendant that has escaped its session may keep the pipes open. */
+const OUTPUT_TIMEOUT_MS = 2_000
 
 /** Sends a signal, and reports whether any process received it. */
 function signal(pid: number, name: NodeJS.Signals | 0): boolean {

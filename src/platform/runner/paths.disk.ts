@@ -23,6 +23,11 @@ export function usedRunnerHomes(data: string): string[] {
   return homes
 }
 
+/** Returns the directory that the runner of tasks uses in place of the node's data directory. */
+export function taskDirectory(data: string): string {
+  return join(runnerDirectory(data), 'tasks')
+}
+
 /** Returns an instance's log directory, for `readLog`. It is kept for a while after a deletion. */
 export function logDirectory(data: string, id: string): string {
   return join(data, 'instances', id, 'log')

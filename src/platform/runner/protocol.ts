@@ -65,6 +65,11 @@ export type InstanceSpec = {
    * the revision; older runners keep the value with which the program started.
    */
   readonly outlivesNodeMs?: number | undefined
+  /**
+   * Set for a task, which is never restarted. Without `mayStart`, the runner only keeps a task that
+   * it already has. Runners of 0.6.0 and earlier ignore this field, and must not get tasks.
+   */
+  readonly task?: { readonly mayStart: boolean } | undefined
 }
 
 /** A file under `cwd`. Text that is not verbatim supports the same placeholders as `args`. */
@@ -116,6 +121,16 @@ export type InstanceStatus = {
   readonly cpuMs: number
   /** Human-readable reason why the instance is not healthy. */
   readonly reason?: string | undefined
+  /** How a task has ended. It is reported, as `stopping`, until the task leaves the list. */
+  readonly exit?: TaskExit | undefined
+}
+
+export type TaskExit = {
+  /** The exit code, if the program has exited by itself. */
+  readonly code?: number | undefined
+  readonly reason: string
+  /** Whether the task was interrupted by the loss of its node or runner. */
+  readonly isUnknown?: boolean | undefined
 }
 
 export type NodeMessage =

@@ -11,6 +11,7 @@ import { type RunnerInput, Supervisor } from './supervisor.ts'
 import type { RunnerEffect } from './supervisor-messages.ts'
 import type { CgroupTree } from './system/cgroup-tree.process.ts'
 import type { ProcessEntry } from './system/family.ts'
+import { markTaskStarted } from './task-start.disk.ts'
 import { Watch } from './watch.driver.ts'
 
 /** Performs the `Supervisor`'s effects, and owns the processes, logs, ports and timers. */
@@ -61,7 +62,7 @@ export class InstanceHost {
   #perform(effect: RunnerEffect): void {
     switch (effect.kind) {
       case 'start':
-        void this.#start(effect.spec, effect.port)
+        if (this.#mayStart(effect.spec)) void this.#start(effect.spec, effect.port)
         break
       case 'terminate':
         this.#running.get(effect.id)?.terminate()
@@ -79,6 +80,13 @@ export class InstanceHost {
     }
   }
 
+  /** Reports whether an instance may start. A task that must not start ends immediately. */
+  #mayStart({ id, task }: InstanceSpec): boolean {
+    const exit = task && markTaskStarted(this.#data, id)
+    if (exit !== undefined) queueMicrotask(() => this.step({ kind: 'ended', id, ...exit }))
+    return exit === undefined
+  }
+
   async #start(spec: InstanceSpec, previousPort: number): Promise<void> {
     const { id } = spec
     const log = this.#logs.get(id) ?? new LogWriter(logDirectory(this.#data, id))
@@ -89,7 +97,7 @@ export class InstanceHost {
     const others = this.statuses.filter((other) => other.id !== id)
     const taken = new Set(others.flatMap(({ port, ports = {} }) => [port, ...Object.values(ports)]))
     const started = (pid: number, { port, named }: Ports) => {
-      log.note(`started as process ${pid} on port ${port}`)
+      if (spec.task === undefined) log.note(`started as process ${pid} on port ${port}`)
       this.step({ kind: 'started', id, pid, port, ports: spec.ports && named })
       this.#watch.changed()
     }
@@ -101,13 +109,24 @@ export class InstanceHost {
     log.flush()
     this.#running.delete(id)
     this.#watch.changed()
+    if (spec.task !== undefined) {
+      // Readers rely on the log being complete once the exit is reported.
+      await log.close()
+      this.step({ kind: 'ended', id, reason, code: instance.exitCode })
+      return this.#releaseLog(id)
+    }
     this.step({ kind: 'ended', id, reason })
     const status = this.statuses.find((status) => status.id === id)
     // A program that was killed cannot log the reason itself.
     log.note(status?.reason ?? reason)
     if (status !== undefined) return
+    await this.#releaseLog(id)
+  }
+
+  async #releaseLog(id: string): Promise<void> {
+    const log = this.#logs.get(id)
     this.#logs.delete(id)
-    await log.close()
+    await log?.close()
     const hasLog = (id: string) => this.#logs.has(id)
     // With several runners, the instances of the others would look deleted.
     if (await isOnlyRunner(this.#data, this.#home)) await removeOldLogs(this.#data, hasLog)

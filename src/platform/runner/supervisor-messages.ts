@@ -1,5 +1,5 @@
 /** The inputs and effects of the supervisor. */
-import type { InstanceSpec, InstanceStatus } from './protocol.ts'
+import type { InstanceSpec, InstanceStatus, TaskExit } from './protocol.ts'
 
 /** An event about an instance. It always refers to the process of the latest `start` effect. */
 export type InstanceInput =
@@ -11,7 +11,7 @@ export type InstanceInput =
       readonly ports?: InstanceStatus['ports']
     }
   /** The instance's process has exited, or failed to start. */
-  | { readonly kind: 'ended'; readonly id: string; readonly reason: string }
+  | ({ readonly kind: 'ended'; readonly id: string } & TaskExit)
   | { readonly kind: 'probed'; readonly id: string; readonly health: Health }
   | { readonly kind: 'overran'; readonly id: string }
 

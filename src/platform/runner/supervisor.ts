@@ -5,7 +5,7 @@
  * 1. The running instances follow the latest list. An id never has two processes: a new revision
  *    starts only after the old process has exited.
  * 2. An instance has crashed if it exits unexpectedly, exceeds its memory limit, or does not become
- *    healthy in time. It restarts with exponential back-off.
+ *    healthy in time. It restarts with exponential back-off, unless it is a task.
  * 3. An instance with `outlivesNodeMs` is stopped if no `alive` or `late` message renews it for
  *    that long. Only a new list restarts it, since it may have moved to another node.
  * 4. Time for which the runner itself was paused does not count against health deadlines. For

@@ -4,6 +4,7 @@ import { requiredServices } from '../agent/tasks.ts'
 import { listDirectories } from '../data/directory-list.ts'
 import { holdsRows } from '../services/placement.ts'
 import { type Records, sliceOf } from '../state/records.ts'
+import { unfinishedTasks } from '../state/task-record.ts'
 
 /** Describes what still has to leave a draining node. Returns undefined if it can be removed. */
 export function remainingOn(node: NodeId, records: Records): string | undefined {
@@ -26,5 +27,8 @@ export function remainingOn(node: NodeId, records: Records): string | undefined 
   const services = [...records.placements].flatMap(([service, { record }]) =>
     required.has(service) && holdsRows(record, node) ? `the data of ${service}` : [],
   )
-  return [...instances, ...detached, ...services].join(', ') || undefined
+  const tasks = unfinishedTasks(records.tasks).flatMap((task) =>
+    task.node === node ? task.id : [],
+  )
+  return [...instances, ...tasks, ...detached, ...services].join(', ') || undefined
 }

@@ -146,7 +146,7 @@ export class Reconciler {
 
   #world(): World {
     const { statusReports, state, isActive } = this.#options
-    const { blueprints, assignments, directories } = state.records
+    const { blueprints, assignments, directories, tasks } = state.records
     for (const { record } of assignments.values()) {
       for (const { node } of record.instances) statusReports.noteAssigned(node)
     }
@@ -154,6 +154,7 @@ export class Reconciler {
       blueprints,
       assignments,
       directories,
+      tasks,
       hosts: statusReports.hosts(),
       nodes: statusReports.nodes(),
       isActive,

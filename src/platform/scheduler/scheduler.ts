@@ -22,6 +22,8 @@ import {
   versionsIn,
 } from '../state/records.ts'
 import { revisionsInUse } from '../state/revisions.ts'
+import { unfinishedTasks } from '../state/task-record.ts'
+import { awaitedTask, progressOfTask } from '../tasks/rollout-gate.ts'
 import { Placer } from './placer.ts'
 import { needsRoom, nextRemoved, type Replacement } from './removed-slices.ts'
 import {
@@ -44,6 +46,7 @@ export type World = {
   readonly blueprints: ReadonlyMap<string, Read<BlueprintRecord>>
   readonly assignments: ReadonlyMap<string, Read<Assignment>>
   readonly directories: Records['directories']
+  readonly tasks: Records['tasks']
   readonly hosts: readonly Host[]
   readonly nodes: ReadonlyMap<NodeId, NodeStatuses>
   /** Reports whether an infrastructure service is running. */
@@ -77,11 +80,11 @@ export function decide(world: World): readonly Decision[] {
 }
 
 /** The part of `World` that describes where instances run. */
-type Layout = Omit<World, 'isActive' | 'directories'>
+export type Layout = Omit<World, 'isActive' | 'directories'>
 
-/** Returns a placer that accounts for the memory of all assigned instances. */
+/** Returns a placer that accounts for the memory of all assigned instances and tasks. */
 export function placerOf(world: Layout): Placer {
-  return new Placer(world.hosts, occupants(world))
+  return new Placer(world.hosts, [...occupants(world), ...unfinishedTasks(world.tasks)])
 }
 
 function decideOn(name: string, world: World, placer: Placer): Decision {
@@ -114,14 +117,16 @@ function decideOn(name: string, world: World, placer: Placer): Decision {
   const isHeldBack = (version: Deployment | undefined) =>
     version?.requires.some(({ service }) => !world.isActive(service)) ?? false
   const hasWork = regular.length > 0 || record?.desired.slices.length !== 0
-  const steps =
-    hasWork && isHeldBack(record?.desired)
-      ? [waiting(regular)]
-      : desiredSteps(record, regular, situation)
+  const task = awaitedTask(record?.canary?.version ?? record?.desired, world.tasks)
+  // Until the desired version's task has succeeded, the last healthy version is kept running.
+  const isAwaitingTask = task !== undefined && record?.canary === undefined
+  const active = isAwaitingTask ? record?.good && { ...record, desired: record.good } : record
+  const mustWait = (isAwaitingTask && !active) || (hasWork && isHeldBack(active?.desired))
+  const steps = mustWait ? [waiting(regular)] : desiredSteps(active, regular, situation)
   const staying = steps.flatMap((step) => step.instances).filter(({ isLeaving }) => !isLeaving)
   const canarySteps = canaries.map((it) => {
     const current = assigned.instances.filter(({ build }) => build === it.build)
-    if (isHeldBack(record?.canary?.version)) return waiting(current)
+    if (task !== undefined || isHeldBack(record?.canary?.version)) return waiting(current)
     const canaryStep = stepOf(it, current, situation)
     const stable = staying.filter(({ slice }) => slice === it.slice)
     const isStableUnhealthy =
@@ -137,7 +142,9 @@ function decideOn(name: string, world: World, placer: Placer): Decision {
     name,
     assignment: isDeleted ? undefined : { next: nextNumber, instances },
     directories: withAttached(directories, instances.filter(hasData)),
-    progress: progressOfAll(canaries.length > 0 ? canarySteps : steps),
+    progress: task
+      ? progressOfTask(task)
+      : progressOfAll(canaries.length > 0 ? canarySteps : steps),
   }
 }
 

@@ -4,6 +4,7 @@ import type { Result } from '../../base/result.ts'
 import { type CallFailure, Calls } from '../../cluster/wire/calls.driver.ts'
 import { INSTANCE_CHANNEL, type PeerNetwork } from '../../cluster/wire/index.ts'
 import type { ArtifactLocations } from '../../slice/index.ts'
+import type { LogPosition } from '../runner/logs/log-page.disk.ts'
 import type { NodeReport } from './report.ts'
 
 /** A request from one node's platform to another's. Nodes do not respond to unknown requests. */
@@ -21,6 +22,8 @@ export type PeerRequest =
   | { readonly kind: 'load' }
   /** Tells the receiver to remove the directories of a blueprint that was deleted with its data. */
   | { readonly kind: 'delete-data'; readonly blueprint: string }
+  /** Requests a page of the log of one of the receiver's tasks. */
+  | { readonly kind: 'task-log'; readonly id: string; readonly from: LogPosition }
   /** Requests the log lines of the receiver's instances. */
   | {
       readonly kind: 'log'

@@ -6,6 +6,7 @@
  *     assignment/<name>                  a blueprint's instances and their nodes
  *     directories/<name>                 a blueprint's data directories, attached or not
  *     retained/<name>                    services with data of a blueprint deleted without --data
+ *     task/<id>                          a task that is unfinished or recent, with its result
  *     service/<name>                     a service's current and next version
  *     secret/<name>                      a secret for the variables or files of instances
  *     old-secret/<name>/<version>        an earlier secret value that a revision still uses
@@ -22,6 +23,7 @@ import type { Revision } from '../../base/port.ts'
 import { placementKeyOf } from '../../compat/index.ts'
 import type { Placement, ServiceDescriptor } from '../../slice/service/index.ts'
 import type { Blueprint, Instance, RegisteredRoute, SliceSpec } from '../blueprint/index.ts'
+import type { TaskRecord } from './task-record.ts'
 
 /**
  * A jar that may still run. It has its own blob reference, so it survives the artifact's deletion.
@@ -75,6 +77,8 @@ export type Deployment = Omit<Blueprint, 'slices'> & {
   readonly slices: readonly DeployedSlice[]
   /** Rank of each slice name that another blueprint used first. See `calls/name-ranks.ts`. */
   readonly nameRanks?: readonly { readonly name: string; readonly rank: number }[] | undefined
+  /** The task that must succeed before this revision's instances start. */
+  readonly taskId?: string | undefined
   readonly appliedMs: number
   readonly by: string
 }
@@ -257,6 +261,8 @@ export type Records = {
   readonly assignments: ReadonlyMap<string, Read<Assignment>>
   readonly directories: ReadonlyMap<string, Read<DirectoriesRecord>>
   readonly retained: ReadonlyMap<string, Read<CleanupRecord>>
+  /** Keyed by task id. */
+  readonly tasks: ReadonlyMap<string, Read<TaskRecord>>
   readonly services: ReadonlyMap<string, Read<ServiceRecord>>
   readonly placements: ReadonlyMap<string, Read<Placement>>
   readonly cleanups: ReadonlyMap<string, Read<CleanupRecord>>
@@ -279,6 +285,7 @@ export const BLUEPRINTS = `${PLATFORM}blueprint/`
 export const ASSIGNMENTS = `${PLATFORM}assignment/`
 export const DIRECTORIES = `${PLATFORM}directories/`
 export const RETAINED = `${PLATFORM}retained/`
+export const TASKS = `${PLATFORM}task/`
 export const SERVICES = `${PLATFORM}service/`
 export const SECRETS = `${PLATFORM}secret/`
 export const OLD_SECRETS = `${PLATFORM}old-secret/`

@@ -25,6 +25,7 @@ import {
   SECRETS,
   SERVICES,
   type ServiceRecord,
+  TASKS,
 } from './records.ts'
 
 const EMPTY_RECORDS: Records = {
@@ -32,6 +33,7 @@ const EMPTY_RECORDS: Records = {
   assignments: new Map(),
   directories: new Map(),
   retained: new Map(),
+  tasks: new Map(),
   services: new Map(),
   secrets: new Map(),
   oldSecrets: new Map(),
@@ -112,6 +114,7 @@ export class PlatformState {
       assignments: pick(ASSIGNMENTS),
       directories: pick(DIRECTORIES),
       retained: pick(RETAINED),
+      tasks: pick(TASKS),
       services,
       placements: new Map(placements),
       cleanups: pick(CLEANUPS),

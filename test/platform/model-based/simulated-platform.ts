@@ -6,6 +6,7 @@ import fs from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'
 import { ok } from '../../../src/base/result.ts'
+import { planControl } from '../../../src/node/backup/control-keys.ts'
 import { Preparation } from '../../../src/platform/agent/preparation.driver.ts'
 import { Deployments } from '../../../src/platform/deployments/deployments.driver.ts'
 import { PlatformHistory } from '../../../src/platform/deployments/history.driver.ts'
@@ -13,6 +14,7 @@ import { Operations } from '../../../src/platform/deployments/operations.driver.
 import { routesOf } from '../../../src/platform/routes/routes.ts'
 import { clientsOf } from '../../../src/platform/services/service-view.ts'
 import { sliceOf } from '../../../src/platform/state/records.ts'
+import { Tasks } from '../../../src/platform/tasks/tasks.driver.ts'
 import { RouteFinder } from '../../../src/slice/route-table/index.ts'
 import { bundledDescriptor } from '../../support/fixture/descriptor.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
@@ -102,6 +104,30 @@ export class SimulatedPlatform {
     return this.#finish(new Operations(this.#parts).restart('shop'))
   }
 
+  runTask(args) {
+    return this.#finish(this.#tasks.run('shop', undefined, args, AUTHOR))
+  }
+
+  /** Requests that a task stops, and ignores that it may have finished already. */
+  stopTask(id) {
+    return this.#finish(this.#tasks.stop('shop', id, AUTHOR).then(ok))
+  }
+
+  /** Returns the control state, which is all that a backup has of the platform's decisions. */
+  backUp() {
+    return this.#finish(this.#node.control.list(''))
+  }
+
+  /** Replaces the cluster with an empty one, and restores a backup there. */
+  async restore(saved) {
+    this.#cluster.wipe()
+    await this.open()
+    for (const write of planControl(saved, []).writes) {
+      await this.#finish(this.#node.control.write(write, { requestId: newRequestId() }))
+      await this.sleep(100)
+    }
+  }
+
   async restartNode(node) {
     this.#cluster.kill(node)
     await this.sleep(1_000)
@@ -172,6 +198,11 @@ export class SimulatedPlatform {
     return this.#cluster.platform('n1')
   }
 
+  get #tasks() {
+    const audit = { record: async () => {} }
+    return new Tasks({ ...this.#parts, audit, isKnownByAll: () => true, isActive: () => true })
+  }
+
   get #parts() {
     const { control, state, statusReports } = this.#node
     return { control, state, statusReports, newRequestId }
@@ -230,7 +261,7 @@ export class SimulatedPlatform {
     })
     const { desired, good, canary } = state.records.blueprints.get('shop').record
     const { requires } = [desired, canary?.version, good].find((it) =>
-      it?.slices.includes(task.slice),
+      it?.slices.some(({ build }) => build === task.slice.build),
     )
     const prepared = preparation.prepare(task, false)
     this.#clock.waitFor(prepared)

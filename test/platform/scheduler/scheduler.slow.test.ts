@@ -106,6 +106,7 @@ function decideOnce(assignment: Assignment, published: NodeStatuses): readonly I
     blueprints: new Map(),
     assignments: new Map([['shop', { record: assignment, revision: 5 }]]),
     directories: new Map(),
+    tasks: new Map(),
     hosts: [host],
     nodes: new Map([[host.id, published]]),
     isActive: () => true,

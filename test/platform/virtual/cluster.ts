@@ -9,7 +9,7 @@ import { BLUEPRINTS, encodeBlueprintRecord } from '../../../src/platform/state/r
 import { ProcessClock, VirtualClock } from '../../support/twin/clock.ts'
 import { type SliceOptions, slice } from '../world.ts'
 import { NODES, VirtualMember } from './member.ts'
-import { newRequestId, VirtualPlatform } from './platform.ts'
+import { newRequestId, type Runners, VirtualPlatform } from './platform.ts'
 import { type Run, VirtualRunner } from './runner.ts'
 
 export { NODES }
@@ -27,7 +27,7 @@ export class VirtualCluster {
   readonly busy = new Set<string>()
   readonly #nodes = new Map<string, Node>()
   /** Of the machines that are switched on. */
-  readonly #runners = new Map<string, VirtualRunner>()
+  readonly #runners = new Map<string, Runners>()
   readonly #logs = new Map(NODES.map((id) => [id, []]))
   readonly #links = new Map<string, { latency: Latency; lastArrivalMs: number }>()
   #boots = 0
@@ -107,7 +107,7 @@ export class VirtualCluster {
 
   /** Has each runner measure that its processes have used `cpuMsOf(run)` more processor time. */
   measure(cpuMsOf: (run: Run) => number, nodes: readonly string[] = NODES): void {
-    for (const [node, runner] of this.#runners) {
+    for (const [node, { instances: runner }] of this.#runners) {
       if (!nodes.includes(node)) continue
       const own = this.runs.filter((run) => run.node === node && run.endedMs === undefined)
       for (const run of own) run.cpuMs = (run.cpuMs ?? 0) + cpuMsOf(run)
@@ -130,9 +130,11 @@ export class VirtualCluster {
   /** Switches the machine on and starts the node, unless they run. */
   start(id: string): void {
     if (this.#nodes.has(id)) return
-    const runner =
-      this.#runners.get(id) ?? new VirtualRunner(id, this.clock, this.runs, this.#programs.start)
-    this.#runners.set(id, runner)
+    const runners = this.#runners.get(id) ?? {
+      instances: this.#newRunner(id),
+      tasks: this.#newRunner(id),
+    }
+    this.#runners.set(id, runners)
     const clock = new ProcessClock(this.clock)
     const peers = {
       send: (to: string, arrive) => !clock.isKilled && this.#send(id, to, arrive),
@@ -144,7 +146,7 @@ export class VirtualCluster {
     const member = new VirtualMember(id, boot, clock, peers, this.#logs.get(id))
     this.#nodes.set(id, {
       member,
-      platform: new VirtualPlatform(member, runner, this.busy, this.#programs),
+      platform: new VirtualPlatform(member, runners, this.busy, this.#programs),
     })
     for (const other of othersThan(id)) this.#connect(id, other)
   }
@@ -155,14 +157,32 @@ export class VirtualCluster {
     if (node === undefined) return
     node.member.clock.isKilled = true
     this.#nodes.delete(id)
-    this.#runners.get(id).step({ kind: 'connected', hasNode: false })
+    for (const runner of Object.values(this.#runners.get(id)))
+      runner.step({ kind: 'connected', hasNode: false })
     for (const to of othersThan(id)) this.#send(id, to, (peer) => peer.network.disconnected(id))
   }
 
   switchOff(id: string): void {
     this.kill(id)
-    this.#runners.get(id)?.kill()
+    for (const runner of Object.values(this.#runners.get(id) ?? {})) runner.kill()
     this.#runners.delete(id)
+  }
+
+  /** Kills the runner of a node's tasks. The node sends its list to a new runner. */
+  killTaskRunner(id: string): void {
+    const runners = this.#runners.get(id)
+    const { startedTasks } = runners.tasks
+    runners.tasks.kill()
+    runners.tasks = Object.assign(this.#newRunner(id), { startedTasks })
+    this.platform(id).connectTaskRunner(runners.tasks)
+  }
+
+  /** Switches all machines off, and empties their control state. */
+  wipe(): void {
+    for (const id of NODES) {
+      this.switchOff(id)
+      this.#logs.set(id, [])
+    }
   }
 
   freeze(id: string): void {
@@ -196,6 +216,10 @@ export class VirtualCluster {
       this.resume(id)
       this.start(id)
     }
+  }
+
+  #newRunner(id: string): VirtualRunner {
+    return new VirtualRunner(id, this.clock, this.runs, this.#programs.start)
   }
 
   #write(at: string, operation): void {

@@ -12,6 +12,7 @@ import { LeaseRenewal } from '../../../src/platform/runner/lease-renewal.ts'
 import { Reconciler } from '../../../src/platform/scheduler/reconciler.driver.ts'
 import { type PeerRequest, PlatformPeers } from '../../../src/platform/state/peers.driver.ts'
 import { PlatformState } from '../../../src/platform/state/state.driver.ts'
+import { TaskAgent } from '../../../src/platform/tasks/task-agent.driver.ts'
 import type { VirtualMember } from './member.ts'
 import type { VirtualRunner } from './runner.ts'
 
@@ -19,6 +20,8 @@ const LAUNCH = { command: '/bin/true', args: [], env: {}, cwd: '/', memoryBytes:
 
 let requests = 0
 export const newRequestId = () => `virtual ${++requests}`
+
+export type Runners = { readonly instances: VirtualRunner; tasks: VirtualRunner }
 
 /** The parts of `Platform` that place and run instances, wired as there, without jars and sockets. */
 export class VirtualPlatform {
@@ -35,10 +38,12 @@ export class VirtualPlatform {
   readonly #nodeLease: NodeLease
   readonly #reconciler: Reconciler
   readonly #renewal: LeaseRenewal
+  readonly #taskAgent: TaskAgent
+  readonly #taskRenewal: LeaseRenewal
   readonly #javas: () => readonly number[]
 
   /** `busy` has the instances that are answering requests. */
-  constructor(member: VirtualMember, runner: VirtualRunner, busy: ReadonlySet<string>, programs) {
+  constructor(member: VirtualMember, runners: Runners, busy: ReadonlySet<string>, programs) {
     const { id: self, clock, control, network } = member
     const state = new PlatformState(control, clock)
     this.control = control
@@ -57,16 +62,17 @@ export class VirtualPlatform {
       findJavas: async () => {},
       changed: () => this.#reconciler.reconcile(),
     })
+    const prepare = async (task) => {
+      if (programs.prepare === undefined) return ok(LAUNCH)
+      const launch = await programs.prepare(self, state, task)
+      // A node that was killed meanwhile never gets the result.
+      return new Promise((resolve) => clock.after(0, () => resolve(launch)))
+    }
     this.#agent = new Agent({
       clock,
       self,
       state,
-      prepare: async (task) => {
-        if (programs.prepare === undefined) return ok(LAUNCH)
-        const launch = await programs.prepare(self, state, task)
-        // A node that was killed meanwhile never gets the result.
-        return new Promise((resolve) => clock.after(0, () => resolve(launch)))
-      },
+      prepare,
       run: (specs) => this.#renewal.setInstances(specs),
       isBusy: (id) => busy.has(id),
       outlivesNodeMs: leaseMsOf,
@@ -81,7 +87,10 @@ export class VirtualPlatform {
         return (await this.#peers.ask(id, { kind: 'greeting', isBack }, timeoutMs)).ok
       },
       read: async () => (await state.read()).ok,
-      renewed: () => this.#renewal.sendList(),
+      renewed: () => {
+        this.#renewal.sendList()
+        this.#taskRenewal.sendList()
+      },
     })
     // A job may fail only because the cluster has refused its write.
     const refusals = new Set()
@@ -123,10 +132,33 @@ export class VirtualPlatform {
     const isCurrent = () => this.#nodeLease.holds
     const heardAgoMs = () => this.#nodeLease.heardAgoMs
     this.#renewal = new LeaseRenewal({ isCurrent, heardAgoMs, mayOverlap }, clock)
-    void this.#open(runner)
+    this.#taskRenewal = new LeaseRenewal({ isCurrent, heardAgoMs, mayOverlap }, clock)
+    this.#taskAgent = new TaskAgent({
+      self,
+      jobs,
+      state,
+      prepare,
+      newRequestId,
+      isAlone: false,
+      control: { write },
+      members: member,
+      statusReports: this.statusReports,
+      isActive: () => true,
+      run: (specs) => this.#taskRenewal.setInstances(specs),
+    })
+    void this.#open(runners)
   }
 
-  async #open(runner: VirtualRunner): Promise<void> {
+  connectTaskRunner(runner: VirtualRunner): void {
+    const { clock } = this.#member
+    runner.onState = (statuses) => clock.after(0, () => this.#taskAgent.noteStatuses(statuses))
+    runner.step({ kind: 'connected', hasNode: true })
+    this.#taskAgent.noteStatuses(runner.statuses)
+    this.#taskRenewal.connected((message) => runner.step(message))
+  }
+
+  async #open(runners: Runners): Promise<void> {
+    const runner = runners.instances
     const { clock } = this.#member
     await this.state.open(async () => {})
     this.#nodeLease.open()
@@ -139,6 +171,8 @@ export class VirtualPlatform {
     this.#agent.noteStatuses(runner.statuses)
     this.#renewal.connected((message) => runner.step(message))
     this.#agent.update()
+    this.connectTaskRunner(runners.tasks)
+    this.#taskAgent.open()
     await this.statusReports.ask()
   }
 

@@ -2,6 +2,7 @@ import type { InstanceSpec, InstanceStatus } from '../../../src/platform/runner/
 import type { RunnerInput } from '../../../src/platform/runner/supervisor.ts'
 import { Supervisor } from '../../../src/platform/runner/supervisor.ts'
 import type { RunnerEffect } from '../../../src/platform/runner/supervisor-messages.ts'
+import { TASK_INTERRUPTED } from '../../../src/platform/runner/task-exit.ts'
 import { ProcessClock, type VirtualClock } from '../../support/twin/clock.ts'
 
 /** One process of an instance, from its start to its end. */
@@ -15,6 +16,9 @@ export type Run = {
   cpuMs?: number
   /** The age at which the process crashes, if `startProgram` sets it. */
   lifetimeMs?: number
+  /** The code with which the process exits at that age. After SIGTERM it exits with 0. */
+  exitCode?: number
+  exitedWith?: number
 }
 
 /** A program answers its health check from this age on. */
@@ -30,6 +34,8 @@ export const KILL_MS = 200
 export class VirtualRunner {
   /** Set by the node that is connected. */
   onState: ((statuses: readonly InstanceStatus[]) => void) | undefined
+  /** The tasks that runners have marked as started on this machine's disk. */
+  startedTasks = new Set<string>()
   readonly #node: string
   readonly #runs: Run[]
   readonly #clock: ProcessClock
@@ -89,6 +95,11 @@ export class VirtualRunner {
 
   #start(spec: InstanceSpec): void {
     const { id, revision } = spec
+    if (this.startedTasks.has(id)) {
+      this.#stepLater(0, { kind: 'ended', id, ...TASK_INTERRUPTED })
+      return
+    }
+    if (spec.task !== undefined) this.startedTasks.add(id)
     const run: Run = { id, node: this.#node, revision, startedMs: this.#clock.nowMs() }
     this.#running.set(id, run)
     if (this.#startProgram?.(run, spec)) this.#kill(id)
@@ -99,6 +110,7 @@ export class VirtualRunner {
   }
 
   #terminate(id: string): void {
+    if (!this.#running.has(id)) return
     this.#running.get(id).terminatedMs ??= this.#clock.nowMs()
     if (this.#startProgram !== undefined) this.#kill(id)
   }
@@ -109,7 +121,8 @@ export class VirtualRunner {
       if (run.endedMs !== undefined) return
       run.endedMs = this.#clock.nowMs()
       this.#running.delete(id)
-      this.step({ kind: 'ended', id, reason: 'was killed' })
+      run.exitedWith = run.terminatedMs === undefined ? run.exitCode : 0
+      this.step({ kind: 'ended', id, reason: 'was killed', code: run.exitedWith })
     })
   }
 

@@ -251,6 +251,7 @@ function describe(status: BlueprintStatus): string {
   if (status.environment !== undefined) lines.push(plain(`environment: ${status.environment}`))
   lines.push(...javaText(status))
   if (status.unplaced !== undefined) lines.push(plain(status.unplaced))
+  lines.push(...taskText(status))
   if (canary !== undefined) {
     const share = `revision ${canary.revision} gets ${canary.percent}% of the requests`
     lines.push(`${share}: ${countsOf(canary.slices)}`)
@@ -291,6 +292,17 @@ function javaText({ slices, canary, missingJavas = [] }: BlueprintStatus): reado
   const versions = [...versionsOf(slices, ''), ...versionsOf(canary?.slices ?? [], 'canary ')]
   const summary = versions.length === 0 ? [] : [`runtime: ${versions.join(', ')}`]
   return [...summary, ...missingJavas].map(plain)
+}
+
+/** Lists the unfinished tasks, and says whether the rollout is waiting for one of them. */
+function taskText({ tasks = [], awaitedTask, canary, revision }: BlueprintStatus): string[] {
+  const unfinished = tasks.filter(({ state }) => state === 'pending' || state === 'running')
+  return unfinished.map(({ id, reason }) => {
+    if (id !== awaitedTask?.id) return plain(`task ${id} ${reason}`)
+    return plain(
+      `revision ${canary?.revision ?? revision} is waiting for its task ${id}, which ${reason}`,
+    )
+  })
 }
 
 function crashText({ instances }: BlueprintStatus): readonly string[] {

@@ -5,7 +5,8 @@ import { type Failure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 
 /**
- * Decides from successive statuses when to stop waiting for a rollout. The wait is always finite.
+ * Decides from successive statuses when to stop waiting for a rollout. The wait is finite, except
+ * while the rollout's task runs, which has no time limit.
  */
 export class RolloutWait {
   readonly #revision: number
@@ -50,7 +51,8 @@ export class RolloutWait {
     for (const { id, state, restarts } of status.instances) {
       this.#seen.add(`${id} ${state} ${Math.min(restarts, RESTARTS_MAX)}`)
     }
-    if (this.#lastProgressMs === undefined || this.#seen.size > seenBefore) {
+    const isProgressing = this.#seen.size > seenBefore || status.awaitedTask !== undefined
+    if (this.#lastProgressMs === undefined || isProgressing) {
       this.#lastProgressMs = nowMs
     }
     return nowMs - this.#lastProgressMs >= stallTimeoutMs(status)

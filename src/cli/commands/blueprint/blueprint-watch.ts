@@ -3,9 +3,10 @@ import { type BlueprintStatus, getBlueprint, type Instance } from '../../../api-
 import { err, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { callApi } from '../../../client/api.ts'
-import { type Failure, refused } from '../../../client/failure.ts'
+import { type Failure, isUnavailable, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import type { Session } from '../../session/session.ts'
+import { TaskPrinter } from '../task/task-output.ts'
 import { RolloutWait } from './blueprint-wait.ts'
 import { shownReasonOf, shownStateOf } from './instance-state.ts'
 
@@ -30,6 +31,7 @@ export async function untilHealthy(
   const printed = new Map<string, string>()
   let unavailableSinceMs: number | undefined
   const rollout = new RolloutWait(revision)
+  const printTaskOutput = taskOutputPrinter(session)
   for (;;) {
     if (!isAwaited()) return err(refused(`stopped waiting for revision ${revision}`))
     const status = await fetchBlueprintStatus(name, session)
@@ -43,10 +45,26 @@ export async function untilHealthy(
       continue
     }
     unavailableSinceMs = undefined
+    await printTaskOutput(status.value)
     printChanges(progressLines(status.value), printed, session)
     const outcome = rollout.outcomeOf(status.value, performance.now())
     if (outcome !== undefined) return outcome
     await sleep(POLL_MS)
+  }
+}
+
+/** Returns a function that prints the new output of the task that a rollout is waiting for. */
+function taskOutputPrinter({ server, json, environment: { stderr } }: Session) {
+  const printers = new Map<string, TaskPrinter | 'finished'>()
+  return async ({ awaitedTask: task }: BlueprintStatus): Promise<void> => {
+    if (task !== undefined && !json && !printers.has(task.id)) {
+      printers.set(task.id, new TaskPrinter(task.id, server, { stdout: stderr, stderr }))
+    }
+    for (const [id, printer] of printers) {
+      if (printer === 'finished') continue
+      const printed = await printer.printNew()
+      if (printed.ok && printed.value !== undefined) printers.set(id, 'finished')
+    }
   }
 }
 
@@ -80,10 +98,6 @@ const POLL_MS = 300
 
 /** How long the server may be unreachable. This is enough for a node to restart. */
 const UNAVAILABLE_MS_MAX = 15_000
-
-function isUnavailable({ kind, statusCode = 0 }: Failure): boolean {
-  return kind === 'no-connection' || statusCode >= 500
-}
 
 /**
  * Adds advice to a failure: the queried node is unavailable, but the rollout continues without it.

@@ -12,6 +12,7 @@ import { StateBadge } from '../components/state-badge.tsx'
 import { RestartButton, ScaleButton } from './operation-buttons.tsx'
 import { CanaryButtons } from './rollout-buttons.tsx'
 import { NO_ROUTE, showRoute, showTarget } from './routes-card.tsx'
+import { AwaitedTask, TasksCard } from './tasks-card.tsx'
 
 type OverviewProps = { readonly status: BlueprintStatus; readonly onChange: () => void }
 
@@ -21,6 +22,7 @@ export function Overview({ status, onChange }: OverviewProps) {
   return (
     <>
       <FailureNotices status={status} />
+      <AwaitedTask status={status} />
       {canary && (
         <Card
           title={`Canary: revision ${canary.revision} gets ${canary.percent}% of the requests`}
@@ -50,6 +52,7 @@ export function Overview({ status, onChange }: OverviewProps) {
           }
         />
       </Card>
+      <TasksCard status={status} />
       {(isAutoscaled || scalingDecisions.length > 0) && (
         <Card title="Autoscaling">
           <Table

@@ -62,6 +62,7 @@ function readRoutes(platform: Platform): Route[] {
       }
       const found = platform.statuses().find((it) => it.name === name)
       if (found === undefined) return unknown(name)
+      const tasks = platform.tasks.statusOf(name)
       // Wait for the router, since a client that sees "healthy" sends requests immediately.
       if (found.state === 'healthy') await platform.routes.waitUntilApplied()
       const instances = found.instances.map(async (instance) => {
@@ -69,7 +70,7 @@ function readRoutes(platform: Platform): Route[] {
         const { id, reason } = instance
         return { ...instance, log: await platform.logs.excerpt(id, EXCERPT_LINES, reason) }
       })
-      return ok({ ...found, instances: await Promise.all(instances) })
+      return ok({ ...found, ...tasks, instances: await Promise.all(instances) })
     }),
 
     route(getBlueprintHistory, async ({ params: { name } }) => {
@@ -142,7 +143,7 @@ function operationRoutes({ operations }: Platform): Route[] {
   ]
 }
 
-function authorOf({ principal, clientAddress = '' }: Exchange): Author {
+export function authorOf({ principal, clientAddress = '' }: Exchange): Author {
   const { name: by, releases } = principal
   return { by, releases, reader: principal, from: clientAddress }
 }

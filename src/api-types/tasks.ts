@@ -1,0 +1,89 @@
+import * as z from 'zod/mini'
+import { endpoint, type Infer } from './endpoint.ts'
+
+/** One run of a slice's jar with other arguments. */
+export const Task = z.object({
+  id: z.string(),
+  blueprint: z.string(),
+  slice: z.string(),
+  artifact: z.string(),
+  args: z.array(z.string()),
+  node: z.string(),
+  /** Whether the task comes from the blueprint's `[before_rollout]`. */
+  isBeforeRollout: z.boolean(),
+  by: z.string(),
+  createdMs: z.number(),
+  /** `unknown`: the task was interrupted, and may have done all, some or none of its work. */
+  state: z.enum(['pending', 'running', 'succeeded', 'failed', 'unknown']),
+  /** Set if the program has exited by itself. */
+  exitCode: z.optional(z.number()),
+  /** What the task is doing or how it ended, such as "exited with code 0". */
+  reason: z.string(),
+})
+export type Task = Infer<typeof Task>
+
+export const TaskOutput = z.object({
+  task: Task,
+  /** Absent if the task's node is not responding. */
+  output: z.optional(
+    z.object({
+      lines: z.array(
+        z.object({
+          timeMs: z.number(),
+          stream: z.enum(['stdout', 'stderr', 'aether']),
+          text: z.string(),
+        }),
+      ),
+      /** The query for the following lines. */
+      next: z.object({ file: z.number(), offset: z.number() }),
+      hasMore: z.boolean(),
+    }),
+  ),
+})
+export type TaskOutput = Infer<typeof TaskOutput>
+
+const Position = z.optional(z.coerce.number().check(z.multipleOf(1), z.gte(0), z.lte(2 ** 31)))
+
+export const runTask = endpoint({
+  method: 'POST',
+  path: '/blueprints/{name}/tasks',
+  summary: "Run a slice's jar once with other arguments",
+  right: 'administer',
+  audit: { action: 'run-task' },
+  body: z.strictObject({
+    slice: z.optional(z.string()),
+    args: z.array(z.string().check(z.refine((text) => !text.includes('\0')))),
+  }),
+  usage:
+    'The request body must specify "args", a list of strings without NUL characters, and "slice" unless the blueprint has only one slice.',
+  status: 202,
+  response: Task,
+})
+
+export const listTasks = endpoint({
+  method: 'GET',
+  path: '/blueprints/{name}/tasks',
+  summary: 'List the running and recent tasks of a blueprint',
+  right: 'release',
+  response: z.object({ tasks: z.array(Task) }),
+})
+
+export const getTask = endpoint({
+  method: 'GET',
+  path: '/blueprints/{name}/tasks/{id}',
+  summary:
+    "Get a task's state and a page of its output; output.next is the query for the next page",
+  right: 'release',
+  query: z.object({ file: Position, offset: Position }),
+  response: TaskOutput,
+})
+
+export const stopTask = endpoint({
+  method: 'POST',
+  path: '/blueprints/{name}/tasks/{id}/stop',
+  summary: 'Stop a task',
+  right: 'administer',
+  audit: { action: 'stop-task' },
+  status: 202,
+  response: Task,
+})

@@ -1,0 +1,43 @@
+import type { Command } from 'commander'
+import type { CommandOutcome, Session } from '../../session/session.ts'
+
+type Run = (work: (session: Session) => CommandOutcome) => Promise<void>
+
+/** Adds `aether task …`. */
+export function defineTask(program: Command, run: Run): void {
+  const admin = () => import('./task-admin.ts')
+  const task = program.command('task').description("run a slice's jar once, such as for a data fix")
+  task
+    .command('run <blueprint> [slice] [arguments...]')
+    .usage('[options] <blueprint> [slice] [-- arguments...]')
+    .description("run a slice's jar once, print its output, and exit with its exit code")
+    .action(
+      (_blueprint: string, _slice: unknown, _args: unknown, _flags: unknown, command: Command) => {
+        // Commander drops the `--`, without which the first argument would be taken for the slice.
+        const typed: readonly string[] = Reflect.get(program, 'rawArgs')
+        const args = typed.includes('--') ? typed.slice(typed.indexOf('--') + 1) : []
+        const [blueprint, slice, ...surplus] = command.args.slice(
+          0,
+          command.args.length - args.length,
+        )
+        if (blueprint === undefined || surplus.length > 0) {
+          return command.error(
+            'write the blueprint and slice before --, and the arguments after it',
+          )
+        }
+        return run(async (session) => (await admin()).runOnce(blueprint, slice, args, session))
+      },
+    )
+  task
+    .command('list <blueprint>')
+    .description('list running and recent tasks')
+    .action((name: string) => run(async (session) => (await admin()).list(name, session)))
+  task
+    .command('logs <id>')
+    .description("print a task's output until it has finished, and exit with its exit code")
+    .action((id: string) => run(async (session) => (await admin()).attach(id, session)))
+  task
+    .command('stop <id>')
+    .description('stop a task, and wait until it has exited')
+    .action((id: string) => run(async (session) => (await admin()).stop(id, session)))
+}

@@ -1,0 +1,29 @@
+/** Restores task records, so that a restore neither runs a task nor skips it. */
+import {
+  decodeBlueprintRecord,
+  decodeRecord,
+  encodeRecord,
+  TASKS,
+  versionsIn,
+} from '../state/records.ts'
+import { isFinished, type TaskRecord, unknownResult } from '../state/task-record.ts'
+
+/** Returns the value to restore. The original cluster may have run an unfinished task since. */
+export function restoredTask(value: string): string {
+  const task = decodeRecord<TaskRecord>(value)
+  if (task === undefined || isFinished(task)) return value
+  return encodeRecord({
+    ...task,
+    ...unknownResult('it had not finished when the backup was taken'),
+  })
+}
+
+/**
+ * Returns the keys of the tasks that a blueprint's revisions wait for. They must be written together
+ * with the blueprint, since a revision without a task record is not held back.
+ */
+export function taskKeysOf(blueprint: string): readonly string[] {
+  const record = decodeBlueprintRecord(blueprint)
+  const versions = record === undefined ? [] : versionsIn(record)
+  return versions.flatMap(({ taskId }) => (taskId === undefined ? [] : TASKS + taskId))
+}

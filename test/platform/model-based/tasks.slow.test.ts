@@ -1,0 +1,23 @@
+/** Migrations and one-off tasks against the model, in virtual time. */
+import { test } from 'vitest'
+import { rounds, seeds } from '../../support/fixture/seed.ts'
+import { Random } from '../../system/sim/random.ts'
+import { FAULTS, randomTaskStep, TaskSequence } from './task-sequence.ts'
+
+const STEPS = 15
+
+test.each(FAULTS)('a migration runs at most once under the fault %s', async (fault) => {
+  const sequence = new TaskSequence()
+  await sequence.begin()
+  await sequence.take(['apply', { version: 2, instances: 2, exitCode: 0 }, fault, 1_000])
+  await sequence.take(['rollBack', 2])
+})
+
+test.each(seeds(rounds(4, 200)))('seed %i: tasks behave as the manual says', async (seed) => {
+  const random = new Random(seed).split('tasks')
+  const sequence = new TaskSequence()
+  await sequence.begin()
+  for (let step = 0; step < STEPS; step++) {
+    await sequence.take(randomTaskStep(sequence, random, step + 2))
+  }
+})

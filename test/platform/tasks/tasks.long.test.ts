@@ -1,0 +1,205 @@
+/** @module-tag ci */
+/** Tasks as real processes, on a node that was upgraded from 0.6.0 and still has its runner. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { join } from 'node:path'
+import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
+import { taskDirectory } from '../../../src/platform/runner/paths.disk.ts'
+import { readRecord } from '../../../src/platform/runner/record.disk.ts'
+import { killRunner } from '../../../src/platform/runner/start.process.ts'
+import { aether } from '../../cli/fixture.ts'
+import { moduleJarOf } from '../../support/fixture/jar.ts'
+import { unpackReleased060Program } from '../../support/fixture/released.ts'
+import { startServer } from '../../support/fixture/server.ts'
+import { TeamNode } from '../team-node.ts'
+import { programOf, Witness } from './program.ts'
+
+const LAUNCHER = join(import.meta.dirname, '../../../bin/aether.mjs')
+
+const node = new TeamNode()
+const witness = new Witness()
+let witnessUrl: string
+
+function fileOf(version, args = undefined, name = 'shop') {
+  return node.write(
+    `${name}.toml`,
+    `[blueprint]
+    name = "${name}"
+    requires = ["http-routing", "caching"]
+    min_healthy_time = 0
+    [slices."com.acme:web:${version}"]
+    memory = "128MB"
+    data = true
+    args = ["serve"]
+    env = { PASSWORD = "secret:db", WITNESS = "${witnessUrl}" }
+    [routing]
+    "/${name}/*" = "web"
+    ${args ? `[before_rollout]\nargs = ${JSON.stringify(args)}` : ''}`,
+  )
+}
+
+const apply = (...file) => node.run('blueprint apply', fileOf(...file))
+const serving = () => node.get('/shop/')
+const environmentOf = (token) => ({ AETHER_SERVER: node.server.url, AETHER_TOKEN: token })
+const runAs = (token, words, options = {}) =>
+  aether(words.split(' '), { env: environmentOf(token), cwd: node.directory, ...options })
+
+async function startAgain() {
+  const { data, port, token } = node.server
+  node.server = { ...(await startServer({ data, port, cwd: node.directory })), token }
+}
+
+beforeAll(async () => {
+  witnessUrl = await witness.listen()
+  await node.start(join(unpackReleased060Program(node.directory), 'bin/aether.mjs'))
+  await node.ok('infra install caching')
+  await runAs(node.server.token, 'secret set db', { stdin: 'first' })
+  for (const version of [1, 2, 3]) {
+    const jar = node.write('web.jar', await moduleJarOf(programOf(version)))
+    await node.ok(`deploy ${jar} --group com.acme --artifact web --version ${version}`)
+  }
+  await node.ok('blueprint apply', fileOf(1))
+  await node.server.terminate()
+  await startAgain()
+})
+
+afterEach(() => witness.expectNoRepeats())
+afterAll(() => killRunner(taskDirectory(node.server.data)))
+
+describe('tasks', { shuffle: false }, () => {
+  test("a task gets the revision's settings, and returns its whole output and exit code", async () => {
+    await runAs(node.server.token, 'secret set db', { stdin: 'second' })
+    const args = ['exit=3', 'lines=50000', '--json', 'two words']
+    const { exitCode, stdout, stderr } = await node.run('task run shop --', ...args)
+    expect(exitCode, stderr).toBe(3)
+    const [first, ...rest] = stdout.trimEnd().split('\n')
+    expect(JSON.parse(first)).toEqual({ version: '1', args, password: 'first', redis: true })
+    expect(rest).toEqual([...Array.from({ length: 50_000 }, (_, line) => `line ${line}`), 'done'])
+    const [id] = witness.starts
+    expect(stderr).toContain('a warning\n')
+    expect(stderr).toContain(`${id} exited with code 3\n`)
+
+    expect(await node.run('task logs', id)).toMatchObject({ exitCode: 3, stdout })
+    expect((await node.ok('task list shop')).stdout).toMatch(`failed (3)`)
+    expect((await node.ok('logs shop')).stdout).toContain(`${id} done`)
+    expect((await node.ok('audit')).stdout).toMatch(/run-task.*lines=50000 --json 'two words'/)
+    const task = await node.json('task run shop web')
+    expect(task).toMatchObject({ state: 'succeeded', exitCode: 0, args: [] })
+  })
+
+  test('the exit code with which a node restarts itself does not repeat the command', async () => {
+    const before = witness.starts.length
+    const env = { ...process.env, ...environmentOf(node.server.token) }
+    const args = [LAUNCHER, 'task', 'run', 'shop', '--', 'exit=75']
+    const command = spawn(process.execPath, args, { env, stdio: 'ignore', timeout: 30_000 })
+    expect(await once(command, 'exit')).toEqual([75, null])
+    expect(witness.starts).toHaveLength(before + 1)
+  })
+
+  test('mistakes are rejected with what is available', async () => {
+    const errorOf = async (words) => (await node.run(words)).stderr
+    expect(await errorOf('task run shop api')).toContain('no slice "api"; available: web')
+    expect(await errorOf('task run mall')).toContain('there is no blueprint "mall"')
+    expect(await errorOf('task run shop web reindex')).toContain('the arguments after it')
+    expect(await errorOf('task logs shop.web.1')).toContain('shop has no task')
+    expect(await errorOf(`task run shop -- ${'x'.repeat(5_000)}`)).toContain('limit of 4 KB')
+    expect(await errorOf(`task stop ${witness.starts[0]}`)).toContain('is not running')
+  })
+
+  test('a stopped task has failed, although its program exits with 0', async () => {
+    const running = node.run('task run shop -- wait')
+    const { id } = await witness.next()
+    expect((await node.ok('task stop', id)).stdout).toContain(`${id} was stopped by`)
+    expect((await running).exitCode).toBe(125)
+  })
+
+  test('a rollout waits for its task, even across a crash of the node', async () => {
+    await node.ok('blueprint apply --no-wait', fileOf(2, ['wait']))
+    const { id, release } = await witness.next()
+    const { stdout } = await node.ok('blueprint status shop')
+    expect(stdout).toContain(`revision 2 is waiting for its task ${id}, which is running on`)
+    await node.server.kill()
+    await startAgain()
+    expect(await serving()).toBe('1')
+
+    // The same file again waits for the same task.
+    const applying = apply(2, ['wait'])
+    await expect.poll(async () => (await node.json('blueprint status shop')).revision).toBe(3)
+    release()
+    const { exitCode, stderr } = await applying
+    expect(exitCode, stderr).toBe(0)
+    expect(stderr).toContain('"version":"2"')
+    expect(witness.starts.at(-1)).toBe(id)
+    expect(await serving()).toBe('2')
+  })
+
+  test('a failed task fails the rollout, and its revision is no rollback target', async () => {
+    const { instances } = await node.json('blueprint status shop')
+    const { exitCode, stderr } = await apply(3, ['exit=4'])
+    expect(exitCode).toBe(1)
+    expect(stderr).toContain('the task before the rollout exited with code 4')
+    expect(stderr).toContain('  | a warning')
+    expect((await node.json('blueprint status shop')).instances[0].pid).toBe(instances[0].pid)
+    const rollback = await node.run('blueprint rollback shop --revision 4')
+    expect(rollback.stderr).toContain('has not succeeded')
+  })
+
+  test('if the runner dies, the result is unknown, which fails the rollout', async () => {
+    const applying = apply(3, ['wait'])
+    await witness.next()
+    process.kill(readRecord(taskDirectory(node.server.data)).runner.pid, 'SIGKILL')
+    expect((await applying).stderr).toContain('the task before the rollout has an unknown result')
+    expect(await serving()).toBe('2')
+  })
+
+  test('a release token runs the task through a new version, and in no other way', async () => {
+    const { token } = await node.json('token create ci --role release --blueprint shop')
+    for (const args of [['exit=0'], undefined]) {
+      const { stderr } = await runAs(token, `blueprint apply ${fileOf(3, args)}`)
+      expect(stderr).toContain('cannot change the [before_rollout] section')
+    }
+    const applying = runAs(token, `blueprint apply ${fileOf(3, ['wait'])}`)
+    const { id, release } = await witness.next()
+    for (const words of ['task run shop', `task stop ${id}`]) {
+      expect(JSON.parse((await runAs(token, `${words} --json`)).stdout).error.kind).toBe('refused')
+    }
+    release()
+    expect((await applying).exitCode).toBe(0)
+    expect(await serving()).toBe('3')
+  })
+
+  test('rollback, restart and scaling run no task', async () => {
+    const before = witness.starts.length
+    for (const words of ['rollback shop', 'restart shop', 'scale shop web 2']) {
+      await node.ok(`blueprint ${words}`)
+    }
+    expect(await serving()).toBe('2')
+    expect(witness.starts).toHaveLength(before)
+  })
+
+  test('a first revision whose task has failed never starts', async () => {
+    expect((await apply(1, ['exit=1'], 'mall')).exitCode).toBe(1)
+    expect((await node.run('blueprint restart mall')).stderr).toContain('exited with code 1')
+    expect((await node.json('blueprint status mall')).instances).toEqual([])
+  })
+
+  test('deleting a blueprint stops its task', async () => {
+    const running = node.run('task run mall -- wait')
+    const { isAlive } = await witness.next()
+    await node.ok('blueprint delete mall --data')
+    expect((await running).exitCode).not.toBe(0)
+    await expect.poll(isAlive).toBe(false)
+  })
+
+  test('aether stop stops a task, which does not start again', async () => {
+    const running = node.run('task run shop -- wait')
+    const { isAlive } = await witness.next()
+    await node.ok('stop --data', node.server.data)
+    await node.server.exited
+    expect(isAlive()).toBe(false)
+    await startAgain()
+    const { exitCode, stderr } = await running
+    expect(stderr).toContain('has an unknown result')
+    expect(exitCode).toBe(125)
+  })
+})
