@@ -52,3 +52,8 @@ test('only an option for class data ends the sharing of classes', () => {
   expect(configuresClassSharing(['-XX:+AutoCreateSharedArchive'])).toBe(true)
   expect(configuresClassSharing(['-Dname=SharedArchive'])).toBe(false)
 })
+
+test('the default heap leaves more room beside a Java agent', () => {
+  expect(options(512, '-javaagent:/opt/otel.jar')).toContain('-Xmx224m')
+  expect(options(2_048, '-javaagent:/opt/otel.jar')).toContain('-Xmx1536m')
+})
