@@ -34,12 +34,11 @@ export class Operations {
     await statusReports.ask()
     return this.#commit(name, (record) => {
       const context = javaContextOf(name, state.records, statusReports.hosts())
-      const current = context.record ?? record
-      const [missingJava] = current.desired.slices
+      const [missingJava] = record.desired.slices
         .filter((it) => it.name === (slice ?? it.name))
         .flatMap((it) => missingJavaOf(it, context) ?? [])
       if (missingJava !== undefined) return err({ kind: 'conflict', detail: missingJava })
-      return withRestart(current, slice)
+      return withRestart(record, slice)
     })
   }
 
