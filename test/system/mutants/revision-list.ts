@@ -64,4 +64,16 @@ export const REVISION_MUTANTS: readonly Mutant[] = [
     'stable.digests.includes(digest) ||',
     'stable.digests.length > 0 ||',
   ),
+  mutant(
+    "start an instance on the newest Java instead of its revision's",
+    'src/platform/agent/preparation.driver.ts',
+    'java: javaOf(slice)',
+    'java: slice.java',
+  ),
+  mutant(
+    'trust a worker without a health check after five seconds',
+    'src/platform/scheduler/rollout.ts',
+    'isNew && health?.isWorker',
+    'isNew && health === undefined',
+  ),
 ]

@@ -134,6 +134,7 @@ const REVISION_TESTS = [
   'platform/routes/routes',
   'scheduler/renames-and-data',
   'platform/model-based/simulation',
+  'platform/model-based/workers',
 ]
 
 const { values: flags, positionals } = parseArgs({
