@@ -12,7 +12,7 @@ const TASK_MS = 3_000
 /** Longer than a task's lease, and than the leader waits for its node. */
 const LONG_OUTAGE_MS = 30_000
 
-/** Faults that a task survives with a definite result. */
+/** Faults that a task survives with a definite result, once its process exists. */
 const HARMLESS_FAULTS = ['restartNode', 'changeLeader', 'cutBriefly']
 export const FAULTS = [
   ...HARMLESS_FAULTS,
@@ -175,10 +175,11 @@ export class TaskSequence {
   }
 
   async #runUnder(task, fault, delayMs = 0) {
-    const isDefinite = fault === undefined || HARMLESS_FAULTS.includes(fault)
+    await this.#platform.sleep(delayMs)
+    const hasStarted = this.#taskRuns().some(({ id }) => id === task.id)
+    const isDefinite = fault === undefined || (hasStarted && HARMLESS_FAULTS.includes(fault))
     this.#starts.most++
     if (isDefinite) this.#starts.least++
-    await this.#platform.sleep(delayMs)
     if (fault !== undefined) await this.#inject(fault, task)
     await this.#settle()
     if (isDefinite) expect(this.#results.get(task.id).exitCode).toBe(Number(task.args[1]))
