@@ -29,6 +29,7 @@ const BUILD_ROOT = fileURLToPath(new URL('../..', import.meta.url))
 /** The files and folders in the package. */
 const FILES = [
   'bin',
+  'CHANGELOG.md',
   // Listed individually, because a user may have stored Compose secrets in `deploy`.
   'deploy/aether.service',
   'deploy/aether-applications.service',
