@@ -184,6 +184,10 @@ export const FEATURES = {
    * roll out a revision without waiting for its task.
    */
   tasks: 9,
+  /** Routes for the hosts `internal:<environment>`. */
+  'internal-routes': 9,
+  /** Slices with `metrics`, which older nodes would not offer to Prometheus. */
+  'instance-metrics': 9,
 } as const
 
 export type Feature = keyof typeof FEATURES

@@ -7,6 +7,7 @@ export { runningBuilds } from './deployments/running-builds.ts'
 export { runningJars } from './deployments/running-jars.ts'
 export { pinsIn, secretsFor, versionKey } from './deployments/secret-versions.ts'
 export type { PlatformRefusal } from './refusal.ts'
+export { type MetricsTarget, metricsTargetsOf } from './routes/metrics-targets.ts'
 export {
   listedRoutes,
   requestOf,

@@ -44,6 +44,8 @@ const UNSUPPORTED = {
   canaries: 'does not support canaries yet',
   'cache-settings': 'does not support [caches] yet',
   routes: 'does not support host-based routing yet',
+  'internal-routes': 'does not support internal routes yet',
+  'instance-metrics': 'does not support the metrics setting of slices yet',
   'route-options': 'supports neither keep_prefix nor sticky yet',
   'program-settings': 'does not yet support "files", "ports" or "port = false" in a blueprint',
   'class-paths': 'does not support thin jars yet',

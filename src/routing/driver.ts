@@ -17,24 +17,45 @@ export const slice: Slice = {
   }),
 
   async start({ environment: { host, listeners }, feed, log }) {
-    const [httpSocket, httpsSocket] = ['http', 'https'].map((name) => {
+    const [httpSocket, httpsSocket, internalSocket] = LISTENERS.map((name) => {
       return listeners[name]?.bind.find((socket) => 'fd' in socket)
     })
     if (httpSocket === undefined) throw new Error('the node did not pass a socket to the router')
     router = new HttpRouter(log, Math.random, { feed, log })
     const port = await router.listenOn(httpSocket.fd)
+    const hasInternalListener = isPassed(internalSocket)
+    if (hasInternalListener) await router.listenInternally(internalSocket)
+    const internalProblem = hasInternalListener
+      ? undefined
+      : describeMissingListener(listeners['internal']?.port)
+    if (internalProblem !== undefined) log.warn({}, internalProblem)
     const urlHost = host.includes(':') ? `[${host}]` : host
     const url = `http://${urlHost}:${port}`
-    link = new NodeLink({ router, feed, url, jobs: serviceJobs({ feed, log }) })
+    link = new NodeLink({ router, feed, url, internalProblem, jobs: serviceJobs({ feed, log }) })
     await link.open()
     if (httpsSocket === undefined) return
-    if (process.env['LISTEN_FDS'] === '2') await router.listenWithTls(httpsSocket)
+    if (isPassed(httpsSocket)) await router.listenWithTls(httpsSocket)
     else log.warn({}, RUNNER_TOO_OLD)
   },
 
   async stop() {
     await Promise.all([link?.close(), router?.close()])
   },
+}
+
+const LISTENERS = ['http', 'https', 'internal']
+
+/** The first file descriptor after standard error. */
+const FIRST_FD = 3
+
+/** Reports whether the runner has passed the socket. Older runners pass only the first sockets. */
+function isPassed(socket: { readonly fd: number } | undefined): socket is { readonly fd: number } {
+  return socket !== undefined && socket.fd < FIRST_FD + Number(process.env['LISTEN_FDS'])
+}
+
+function describeMissingListener(port: number | undefined): string {
+  if (port === undefined) return 'internal routes are not served: this node must be upgraded first'
+  return `internal routes are not served: port ${port} is in use, or the aether-runner process is older than 0.7.0. If the port is in use, set internal_port in [routing] of aether.toml. In both cases, run aether stop on this node and start it again`
 }
 
 const RUNNER_TOO_OLD =

@@ -14,13 +14,15 @@ export class TeamNode {
   server
   router
 
-  async start(launcher) {
+  async start(launcher, internalPort) {
     const { directory } = this
     // Slices run as users of their own if those can reach the data directory.
     chmodSync(directory, 0o755)
     const port = await freePort()
     const settings = [
       `[routing]\nport = ${port}`,
+      // Released versions reject this setting.
+      launcher ? '' : `internal_port = ${internalPort ?? (await freePort())}`,
       `[caching]\nport = ${await freePort()}`,
       `[services.messaging]\nport = ${await freePort()}`,
     ]

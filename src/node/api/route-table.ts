@@ -19,6 +19,7 @@ import { callRoutes } from './routes/calls.ts'
 import { clusterRoutes } from './routes/cluster.ts'
 import { controlRoutes } from './routes/control.ts'
 import { dataDirectoryRoutes } from './routes/data-directories.ts'
+import { instanceMetricsRoutes } from './routes/instance-metrics.ts'
 import { type Inviter, invitationRoutes } from './routes/invitations.ts'
 import { logRoutes } from './routes/logs.ts'
 import { mapRoutes } from './routes/map.ts'
@@ -75,6 +76,7 @@ export function routeTable(parts: ApiParts): Route[] {
     ...requireBlueprints(blueprintRoutes(parts.platform), parts),
     ...requireBlueprints(logRoutes(parts.platform, parts.authenticator), parts),
     ...requireBlueprints(taskRoutes(parts.platform), parts),
+    ...requireBlueprints(instanceMetricsRoutes(parts.platform, parts.members), parts),
     ...serviceRoutes(parts.platform),
     ...requireBlueprints(routeRoutes(parts.platform), parts),
     ...requireBlueprints(secretRoutes(parts.platform), parts),

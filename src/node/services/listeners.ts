@@ -4,11 +4,13 @@ import { formatAddress, parseAddress } from '../../cluster/wire/index.ts'
 import type { ServiceSetup } from '../../platform/index.ts'
 import {
   type BoundListener,
+  INTERNAL_LISTENER,
   isGiven,
   type Listener,
   PORT_MAX,
   type ServiceDescriptor,
   type SettingValues,
+  servesInternalRoutes,
 } from '../../slice/service/index.ts'
 import { isWildcard } from '../access/guard.ts'
 
@@ -58,7 +60,11 @@ export function bindListeners(
     }
   }
   const [ports, tlsPorts] = sockets
-  return { listeners, listen: ports && { host: node.host, ports, tlsPorts } }
+  const listen = ports && { host: node.host, ports, tlsPorts }
+  if (listen === undefined || !servesInternalRoutes(descriptor)) return { listeners, listen }
+  const loopbackPort = fixedPortOf(INTERNAL_LISTENER, settings, node.httpPort)
+  listeners['internal'] = { bind: [{ fd: FIRST_FD + sockets.length }], port: loopbackPort }
+  return { listeners, listen: { ...listen, loopbackPort } }
 }
 
 /**

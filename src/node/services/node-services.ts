@@ -8,10 +8,12 @@ import type { Report } from '../../cluster/index.ts'
 import type { ServiceHost, ServiceSetup } from '../../platform/index.ts'
 import type { Bundled } from '../../platform/services/catalog.driver.ts'
 import {
+  INTERNAL_LISTENER,
   isReloaded,
   type NodeTls,
   type ServiceDescriptor,
   type SettingValues,
+  servesInternalRoutes,
 } from '../../slice/service/index.ts'
 import type { Config } from '../config/config.ts'
 import { publicHostOf } from '../config/public-url.ts'
@@ -113,6 +115,15 @@ export class NodeServices implements ServiceHost {
       ([name, it]) => [name, fixedPortOf(it, values, this.#http.port)] as const,
     )
     return ok(Object.fromEntries(ports))
+  }
+
+  get internalPort(): number | undefined {
+    for (const { name, descriptor } of this.#options.bundled) {
+      if (descriptor === undefined || !servesInternalRoutes(descriptor)) continue
+      const read = this.#readSettings(name, descriptor, [INTERNAL_LISTENER.portSetting])
+      if (read.ok) return fixedPortOf(INTERNAL_LISTENER, read.value.values, this.#http.port)
+    }
+    return undefined
   }
 
   reloadedSettings(service: string): SettingValues | undefined {

@@ -10,6 +10,7 @@ import { usesProgramSettings } from '../deployments/checks.ts'
 import { configOf, settingsOf } from '../deployments/instance-settings.ts'
 import { secretsFor } from '../deployments/secret-versions.ts'
 import { prepareLaunch } from '../launch/launch.driver.ts'
+import { internalUrlVariable } from '../routes/internal-routes.ts'
 import { descriptorOf } from '../services/descriptors.ts'
 import type { ServiceHost } from '../services/service-host.ts'
 import { clientKeyOf, variablesFor } from '../services/service-view.ts'
@@ -153,7 +154,7 @@ export class Preparation {
     const record = blueprints.get(blueprint)?.record
     const versions = record === undefined ? [] : versionsIn(record)
     const version = versions.find(({ slices }) => slices.some((it) => it.build === slice.build))
-    const env = {}
+    const env = internalUrlVariable(blueprint, host.internalPort)
     for (const { service } of version?.requires ?? []) {
       const descriptor = descriptorOf(service, services.get(service)?.record.current ?? {})
       const ports = host.portsOf(service, descriptor)

@@ -1,4 +1,5 @@
 import * as z from 'zod'
+import { internalHostOf } from '../../base/internal-host.ts'
 import { NAME, NAME_RULE, sliceNameOf } from './artifact.ts'
 import { type BeforeRollout, BeforeRolloutSettings, beforeRolloutOf } from './before-rollout.ts'
 import { type CacheConfigs, readCaches } from './caches.ts'
@@ -182,7 +183,9 @@ function routeTo(
   const route = routeOf(key, { ...target, slice: normalizedTarget }, artifactIds.map(sliceNameOf))
   if (isFault(route)) return route
   const targetsWorker = slices.some((it) => it.name === route.slice && it.isWorker)
-  if (!targetsWorker) return { ...route, host: route.host ?? file.blueprint.routeHost }
+  const { environment, routeHost } = file.blueprint
+  const host = target.internal ? internalHostOf(environment) : (route.host ?? routeHost)
+  if (!targetsWorker) return { ...route, host }
   return {
     path: ['routing', key],
     detail: `${normalizedTarget} has port = false, so it cannot receive requests`,

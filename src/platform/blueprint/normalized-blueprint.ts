@@ -1,8 +1,8 @@
+import { isInternalHost } from '../../base/internal-host.ts'
 import type { Autoscaling } from './autoscaling.ts'
 import { type Blueprint, isUncheckedWorker, minHealthyMsOf } from './blueprint.ts'
 import type { CacheConfig, CacheConfigs } from './caches.ts'
-import type { Route } from './route.ts'
-import { routeText } from './route-pattern.ts'
+import { type Route, routingKeyOf } from './route.ts'
 import { DEFAULT_STOP_TIMEOUT_MS, keyOf, type SliceSpec } from './slice-spec.ts'
 
 /** Converts a blueprint back to equivalent TOML tables, with all defaults written out. */
@@ -20,19 +20,20 @@ export function normalizeBlueprint(blueprint: Blueprint): Readonly<Record<string
     },
     slices: Object.fromEntries(slices.map((slice) => [keyOf(slice), settingsOf(slice)])),
     ...(blueprint.beforeRollout && { before_rollout: blueprint.beforeRollout }),
-    routing: Object.fromEntries(routes.map((route) => [routeText(route), targetOf(route)])),
+    routing: Object.fromEntries(routes.map((route) => [routingKeyOf(route), targetOf(route)])),
     ...(caches && { caches: cacheTablesOf(caches) }),
     ...(services && { services }),
   }
 }
 
 function settingsOf(slice: SliceSpec): object {
-  const { memoryBytes, health, healthPort, env, args, config } = slice
+  const { memoryBytes, health, healthPort, metrics, env, args, config } = slice
   return {
     artifact: slice.isNamed && slice.artifact,
     instances: slice.autoscaling === undefined ? slice.instances : rangeOf(slice.autoscaling),
     memory: sizeText(memoryBytes),
     health: healthPort === undefined ? health : `${healthPort}:${health}`,
+    metrics: metrics?.port === undefined ? metrics?.path : `${metrics.port}:${metrics.path}`,
     start_timeout: durationText(slice.startTimeoutMs),
     stop_timeout: durationText(slice.stopTimeoutMs ?? DEFAULT_STOP_TIMEOUT_MS),
     java: slice.java,
@@ -87,9 +88,13 @@ function sizeText(bytes: number): string | number {
   return bytes % MEGABYTE === 0 ? `${bytes / MEGABYTE}MB` : bytes
 }
 
-function targetOf({ slice, call, keepsPrefix, skipsRewrite }: Route): string | object {
+function targetOf({ host, slice, call, keepsPrefix, skipsRewrite }: Route): string | object {
   const target = call ? `${slice}:${call.method}(${call.parameters.join(', ')})` : slice
-  const options = { keep_prefix: keepsPrefix, rewrite: skipsRewrite && false }
+  const options = {
+    keep_prefix: keepsPrefix,
+    rewrite: skipsRewrite && false,
+    internal: isInternalHost(host) || undefined,
+  }
   const given = Object.entries(options).filter(([, value]) => value !== undefined)
   return given.length === 0 ? target : { slice: target, ...Object.fromEntries(given) }
 }

@@ -1,6 +1,7 @@
 import * as z from 'zod'
+import { isInternalHost } from '../../base/internal-host.ts'
 import type { Fault } from './fault.ts'
-import { NAME, parametersIn, patternOf, type RoutePattern } from './route-pattern.ts'
+import { NAME, parametersIn, patternOf, type RoutePattern, routeText } from './route-pattern.ts'
 
 /**
  * A line of `[routing]`. Matching requests are either forwarded to a slice or converted into calls
@@ -34,6 +35,8 @@ export const RouteSettings = z.preprocess(
       keepPrefix: z.boolean('must be true or false').default(false),
       /** Adds the prefix to the redirects, links and cookie paths in response headers. */
       rewrite: z.boolean('must be true or false').default(true),
+      /** Serves the route only at `AETHER_INTERNAL_URL`, for programs of the same environment. */
+      internal: z.boolean('must be true or false').default(false),
     },
     { error: ({ code }) => (code === 'invalid_type' ? 'must be the name of a slice' : undefined) },
   ),
@@ -46,7 +49,7 @@ const METHODS_WITHOUT_BODY = new Set(['GET', 'HEAD', 'OPTIONS'])
  */
 export function routeOf(
   key: string,
-  { slice: target, keepPrefix, rewrite }: z.output<typeof RouteSettings>,
+  { slice: target, keepPrefix, rewrite, internal }: z.output<typeof RouteSettings>,
   sliceNames: readonly string[],
 ): Route | Fault {
   const reject = (detail: string): Fault => ({ path: ['routing', key], detail })
@@ -56,6 +59,9 @@ export function routeOf(
   const [, method, host, path = ''] = /^(?:([A-Za-z]+):)?([^/]+(?=\/))?(.*)$/s.exec(key) ?? []
   const pattern = patternOf({ method, host, path })
   if (!pattern.ok) return reject(pattern.error)
+  if (internal && host !== undefined) {
+    return reject(`an internal route cannot have a host: write "${key.replace(host, '')}"`)
+  }
   const [, slice = target, name, list = ''] = /^([^:]*):([^(]*)\((.*)\)$/s.exec(target) ?? []
   if (name === undefined && target.includes(':')) {
     return reject(
@@ -73,6 +79,11 @@ export function routeOf(
   if (list.trim() === '') call.parameters = []
   const fault = validateCall(call, route)
   return fault === undefined ? { ...route, call } : reject(fault)
+}
+
+/** Returns the key of a route's line in `[routing]`. */
+export function routingKeyOf(route: RoutePattern): string {
+  return routeText(isInternalHost(route.host) ? { ...route, host: undefined } : route)
 }
 
 function validateCall(call: RoutedCall, { method, path }: Route) {

@@ -22,6 +22,11 @@ export type SliceSpec = {
    * instance is healthy when it accepts connections.
    */
   readonly health?: string | undefined
+  /**
+   * Where instances serve Prometheus metrics. `port` is an entry of `ports`, or undefined for the
+   * main port. Not part of the build digest.
+   */
+  readonly metrics?: { readonly path: string; readonly port?: string | undefined } | undefined
   readonly startTimeoutMs: number
   /** Time from SIGTERM to SIGKILL. Defaults to `DEFAULT_STOP_TIMEOUT_MS`. */
   readonly stopTimeoutMs?: number | undefined

@@ -44,6 +44,8 @@ const FilePath = z
 
 const HEALTH = /^(?:([a-z][a-z0-9]*):)?(\/.*)$/s
 const HEALTH_RULE = 'must be a path such as "/health", or "admin:/health" to use a named port'
+const METRICS = /^(?:([a-z][a-z0-9]*):)?(\/[\x21-\x7e]*)$/
+const METRICS_RULE = 'must be a path such as "/metrics", or "admin:/metrics" to use a named port'
 const CLASSPATH_RULE =
   'must be "pom", or a file in the jar that lists its dependencies, such as "gradle.lockfile"'
 const Flag = z.boolean('must be true or false')
@@ -63,6 +65,11 @@ const Settings = z.strictObject({
    * `"admin:/health"`. Without it, an open port is enough.
    */
   health: z.string().regex(HEALTH, HEALTH_RULE).optional(),
+  /**
+   * The path of the instance's Prometheus metrics, such as `"/actuator/prometheus"` or
+   * `"admin:/metrics"`. Prometheus scrapes it through the node.
+   */
+  metrics: z.string(METRICS_RULE).regex(METRICS, METRICS_RULE).optional(),
   /** The time that an instance has to become healthy before it is restarted. */
   startTimeout: z.prefault(Duration, DEFAULT_START_TIMEOUT),
   /** The shutdown grace period, from SIGTERM to SIGKILL; 10 seconds by default. */
@@ -163,6 +170,7 @@ export function sliceOf(
       : readAutoscaling(instances, ['slices', key, 'instances'])
   if (typeof count === 'object' && 'detail' in count) return count
   const [, healthPort, health] = HEALTH.exec(settings.health ?? '') ?? []
+  const [, metricsPort, metricsPath] = METRICS.exec(settings.metrics ?? '') ?? []
   // The build is a digest of this object's JSON. To keep existing builds stable, do not reorder the
   // keys, and leave new keys undefined when they are unused.
   return {
@@ -189,12 +197,13 @@ export function sliceOf(
     isNamed: artifact !== undefined || undefined,
     stopTimeoutMs: stopTimeout === DEFAULT_STOP_TIMEOUT_MS ? undefined : stopTimeout,
     routeHost,
+    metrics: metricsPath === undefined ? undefined : { path: metricsPath, port: metricsPort },
   }
 }
 
 /** Returns an error for each contradiction between a slice's settings. */
 export function contradictionsIn(slice: SliceSpec): readonly Fault[] {
-  const { instances, health, healthPort, ports = [], files = {} } = slice
+  const { instances, health, healthPort, metrics, ports = [], files = {} } = slice
   const faults: Fault[] = []
   const addFault = (detail: string, ...path: string[]) => {
     faults.push({ path: ['slices', keyOf(slice), ...path], detail })
@@ -214,6 +223,11 @@ export function contradictionsIn(slice: SliceSpec): readonly Fault[] {
   if (healthPort !== undefined) checkPort(healthPort, 'health')
   else if (slice.isWorker && health !== undefined) {
     addFault(`the health check ${health} needs a port, but port = false is set`, 'health')
+  }
+  if (metrics?.port !== undefined) checkPort(metrics.port, 'metrics')
+  else if (slice.isWorker && metrics !== undefined) {
+    const fix = `add ports = ["admin"], and write "admin:${metrics.path}"`
+    addFault(`the metrics path needs a port, but port = false is set: ${fix}`, 'metrics')
   }
   for (const [key, texts] of Object.entries({ env: slice.env, args: slice.args, files })) {
     for (const [entryKey, text] of Object.entries(texts)) {

@@ -157,6 +157,14 @@ export function releaseTokenViolation(
   if (JSON.stringify(beforeRollout) !== JSON.stringify(current.beforeRollout)) {
     return `the token cannot change the [before_rollout] section of ${name}: an administrator must apply this change`
   }
+  // Every `read` token can fetch the metrics path.
+  const withNewMetrics = slices.find(({ name, metrics }) => {
+    const old = current.slices.find((it) => it.name === name)
+    return JSON.stringify(metrics) !== JSON.stringify(old?.metrics)
+  })
+  if (withNewMetrics !== undefined) {
+    return `the token cannot change the "metrics" setting of ${withNewMetrics.name}: an administrator must apply this change`
+  }
   const accessOf = (slice: SliceSpec | undefined) => JSON.stringify([slice?.files, slice?.ports])
   const changed = slices.find((slice) => {
     return accessOf(slice) !== accessOf(current.slices.find((old) => old.name === slice.name))

@@ -8,6 +8,7 @@ import type { DataDirectories } from '../data/data-directories.driver.ts'
 import { type ControlChange, directoriesOf } from '../data/directories.ts'
 import { directoryNotes } from '../data/directory-list.ts'
 import { mixedCluster, type PlatformRefusal, unavailable } from '../refusal.ts'
+import { unservedInternalRoutes } from '../routes/internal-routes.ts'
 import { takenRoutes } from '../routes/owned-routes.ts'
 import {
   type BlueprintRecord,
@@ -178,7 +179,12 @@ export class Deployments {
     }
     const task = awaitedTask(past, tasks)
     if (task !== undefined) return err(heldBack(past, task))
-    const faults = [...unknownSecrets(past, read.value), ...takenRoutes(past, read.value)]
+    const { reports } = this.#options.statusReports
+    const faults = [
+      ...unknownSecrets(past, read.value),
+      ...takenRoutes(past, read.value),
+      ...unservedInternalRoutes(past, { services: read.value.services, reports }),
+    ]
     if (faults.length > 0) {
       const detail = `revision ${past.revision} of ${name} cannot be deployed again`
       return err({ kind: 'invalid', detail, faults: faults.map((it) => ({ detail: it.detail })) })

@@ -10,6 +10,7 @@ import {
 } from '../blueprint/index.ts'
 import { directoryNotes } from '../data/directory-list.ts'
 import { missingMethods } from '../launch/module-methods.disk.ts'
+import { exposureWarnings } from '../routes/internal-routes.ts'
 import { ownedRoutes, superfluousRoutes } from '../routes/owned-routes.ts'
 import type { Artifacts } from '../services/catalog.driver.ts'
 import { readClassPathList } from '../state/class-path-list.ts'
@@ -76,6 +77,7 @@ export async function planDeployment(
       ...javaWarnings(current, next, parts.hosts),
       ...warnings,
       ...environmentWarnings(next, records),
+      ...exposureWarnings(next),
       ...unreplacedSecrets(next),
       ...(await missingMethodWarnings(next, jars)),
       ...(await advisoryWarnings(next, parts)),

@@ -14,6 +14,7 @@ import {
   type PlatformRefusal,
   unavailable,
 } from '../refusal.ts'
+import { missingRouter, unservedInternalRoutes } from '../routes/internal-routes.ts'
 import { routeFeaturesOf, takenRoutes } from '../routes/owned-routes.ts'
 import type { Artifacts } from '../services/catalog.driver.ts'
 import type { Services } from '../services/services.driver.ts'
@@ -144,12 +145,15 @@ export class Preflight {
     const tooLarge = sizeLimitViolation(deployment, wanted)
     const layout = { ...records, hosts: statusReports.hosts(), nodes: statusReports.nodes() }
     const task = planRolloutTask(deployment, layout, this.#options.newRequestId())
+    const routers = { descriptors, services: records.services, reports: statusReports.reports }
     const clusterFaults = [
       ...(task.ok ? [] : [task.error]),
       ...results.flatMap((result) => (result.ok ? [] : result.error)),
       ...unknownSecrets(blueprint, records),
       ...invalidServiceSettings(blueprint, descriptors),
       ...takenRoutes(deployment, records),
+      ...(required.ok ? missingRouter(blueprint, descriptors) : []),
+      ...unservedInternalRoutes(blueprint, routers),
       ...(tooLarge === undefined ? [] : [{ path: ['slices'], detail: tooLarge }]),
       ...placementFaults(blueprint.name, wanted, records, statusReports.hosts()),
     ]

@@ -134,7 +134,7 @@ function needsPort(
  * each with the salt of its secret.
  */
 export function buildOf(
-  { instances, autoscaling, isSingleton, isSticky, ...slice }: SliceSpec,
+  { instances, autoscaling, isSingleton, isSticky, metrics, ...slice }: SliceSpec,
   digest: string,
   secrets: Records['secrets'],
   providers: readonly string[],

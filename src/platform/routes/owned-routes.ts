@@ -1,3 +1,4 @@
+import { isInternalHost } from '../../base/internal-host.ts'
 import { RouteFinder } from '../../slice/route-table/index.ts'
 import {
   type Blueprint,
@@ -9,6 +10,7 @@ import {
   type RoutePattern,
   routeKey,
   routeText,
+  routingKeyOf,
 } from '../blueprint/index.ts'
 import { canarySlices } from '../deployments/canary.ts'
 import type { Read } from '../state/records.ts'
@@ -104,10 +106,12 @@ function canaryOutline(record: BlueprintRecord): readonly RevisionOutline[] {
   const finder = new RouteFinder(
     stable.map((it) => ({ ...it, blueprint: version.name, targets: [] })),
   )
-  const isWithinStable = ({ method, path, host }: Route) =>
-    method === undefined
-      ? finder.methodsOf(path, host).length > 0
-      : finder.find(method, path, host) !== undefined
+  const isWithinStable = ({ method, path, host }: Route) => {
+    const reachable = isInternalHost(host) ? finder.restrictedTo(host) : finder
+    return method === undefined
+      ? reachable.methodsOf(path, host).length > 0
+      : reachable.find(method, path, host) !== undefined
+  }
   const routes = version.routes.filter((it) => stableKeys.has(routeKey(it)) || !isWithinStable(it))
   return [{ ...version, routes, slices: canarySlices(record) }]
 }
@@ -211,6 +215,7 @@ export function urlsOf(
   const port = /:\d+$/.exec(router)?.[0] ?? ''
   const urls = owned
     .filter((it) => it.blueprint === blueprint && it.isWanted && !it.host?.startsWith('*'))
+    .filter(({ host }) => !isInternalHost(host))
     .map(({ host, path }) => {
       const origin = host === undefined ? router : `http://${host}${port}`
       return origin + path.replace(/\*$/, '')
@@ -223,12 +228,16 @@ export function withHost(router: string | undefined, host: string | undefined): 
   return host === undefined ? router : router?.replace(/(?<=\/\/).*(?=:\d+$)/, host)
 }
 
+type RouteFeature = 'routes' | 'route-options' | 'internal-routes' | 'instance-metrics'
+
 /** Returns the features that all nodes must support before the blueprint's routes can be stored. */
 export function routeFeaturesOf({
   routes,
   slices,
-}: Pick<Blueprint, 'routes' | 'slices'>): readonly ('routes' | 'route-options')[] {
-  const features: ('routes' | 'route-options')[] = []
+}: Pick<Blueprint, 'routes' | 'slices'>): readonly RouteFeature[] {
+  const features: RouteFeature[] = []
+  if (routes.some(({ host }) => isInternalHost(host))) features.push('internal-routes')
+  if (slices.some(({ metrics }) => metrics)) features.push('instance-metrics')
   if (routes.some(({ host }) => host !== undefined)) features.push('routes')
   const hasOptions = routes.some(({ keepsPrefix, skipsRewrite }) => keepsPrefix || skipsRewrite)
   if (hasOptions || slices.some(({ isSticky }) => isSticky)) {
@@ -246,6 +255,6 @@ export function takenRoutes(desired: Deployment, records: RouteRecords): Fault[]
   return routes.flatMap((route) => {
     const conflict = conflictingRoute(route, { blueprint: name, slice: route.slice }, owned)
     if (conflict === undefined) return []
-    return [{ path: ['routing', routeText(route)], detail: describeRouteConflict(conflict) }]
+    return [{ path: ['routing', routingKeyOf(route)], detail: describeRouteConflict(conflict) }]
   })
 }

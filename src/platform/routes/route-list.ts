@@ -1,3 +1,4 @@
+import { isInternalHost } from '../../base/internal-host.ts'
 import { parseTarget, type Route, RouteFinder, type Target } from '../../slice/route-table/index.ts'
 import type { PlacedRoute } from './routes.ts'
 
@@ -53,9 +54,13 @@ export function listedRoutes(placed: readonly PlacedRoute[]): readonly ListedRou
 export function testRoute(placed: readonly PlacedRoute[], request: RouteQuery): RouteTest {
   const { method, path, host } = request
   const used = placed.flatMap(({ route, isUsed }) => (isUsed ? route : []))
-  const found = new RouteFinder(used).find(method, path, host)?.route
+  const finderOf = (routes: readonly Route[]) => {
+    const finder = new RouteFinder(routes)
+    return isInternalHost(host) ? finder.restrictedTo(host) : finder
+  }
+  const found = finderOf(used).find(method, path, host)?.route
   const others = placed.flatMap(({ route, isUsed }) => {
-    const finder = new RouteFinder([route])
+    const finder = finderOf([route])
     if (route === found || finder.methodsOf(path, host).length === 0) return []
     const matchesMethod = finder.find(method, path, host) !== undefined
     const why = whyNotChosen(matchesMethod, isUsed)

@@ -7,6 +7,7 @@ import type { RoutingStatus } from '../../slice/service/index.ts'
 import { makeInstanceToken, serviceOwner } from '../agent/instance-token.ts'
 import type { StatusReports } from '../agent/status-reports.driver.ts'
 import type { PlatformState } from '../state/state.driver.ts'
+import { internalHostsOf } from './internal-routes.ts'
 import { type PlacedRoute, placedRoutes, type RouterCapabilities, routesOf } from './routes.ts'
 
 export type RouteTablesOptions = {
@@ -45,8 +46,10 @@ export class RouteTables {
     if (cached?.inputs.every((input, index) => input === inputs[index])) return cached.table
     const routes = routesOf(this.#view(capabilities))
     const hop = makeInstanceToken(Buffer.from(state.records.key ?? '', 'hex'), serviceOwner('hop'))
-    const version = createHash('sha256').update(JSON.stringify(routes)).digest('hex').slice(0, 16)
-    this.#cached = { inputs, table: { version, routes, hop } }
+    const internalHosts = internalHostsOf(state.records)
+    const content = JSON.stringify([routes, internalHosts])
+    const version = createHash('sha256').update(content).digest('hex').slice(0, 16)
+    this.#cached = { inputs, table: { version, routes, hop, internalHosts } }
     return this.#cached.table
   }
 

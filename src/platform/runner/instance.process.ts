@@ -64,7 +64,7 @@ export class InstanceProcess {
     if (listen === undefined) return this.#run(previousPort, taken, started)
     const sockets = await this.#listeners.join(listen)
     return this.#run(previousPort, taken, started, sockets).finally(() =>
-      this.#listeners.leave(listen),
+      this.#listeners.leave(listen, sockets),
     )
   }
 

@@ -16,7 +16,8 @@ export class Listeners {
 
   /**
    * Opens or reuses the sockets for `spec`, and returns their file descriptors. Rejects if an
-   * address has no free port. Call `leave` once for each successful call.
+   * address has no free port, except for the loopback socket, which is then left out. Call `leave`
+   * once for each successful call.
    */
   async join(spec: ListenSpec): Promise<readonly number[]> {
     const joined: ListenAddress[] = []
@@ -26,16 +27,22 @@ export class Listeners {
         descriptors.push(await this.#join(address))
         joined.push(address)
       }
-      return descriptors
     } catch (cause) {
       for (const address of joined) await this.#leave(address)
       throw cause
     }
+    for (const address of loopbackAddressesIn(spec)) {
+      // The program reports the missing socket, and keeps serving on its other sockets.
+      const descriptor = await this.#join(address).catch(() => undefined)
+      if (descriptor !== undefined) descriptors.push(descriptor)
+    }
+    return descriptors
   }
 
-  /** Releases the sockets for `spec`, and closes each socket that has no other user. */
-  async leave(spec: ListenSpec): Promise<void> {
-    for (const address of addressesIn(spec)) await this.#leave(address)
+  /** Releases the sockets that `join` returned, and closes each socket that has no other user. */
+  async leave(spec: ListenSpec, descriptors: readonly number[]): Promise<void> {
+    const addresses = [...addressesIn(spec), ...loopbackAddressesIn(spec)]
+    for (const address of addresses.slice(0, descriptors.length)) await this.#leave(address)
   }
 
   async #join(address: ListenAddress): Promise<number> {
@@ -63,10 +70,19 @@ export class Listeners {
   }
 }
 
-type ListenAddress = Pick<ListenSpec, 'host' | 'ports'>
+type ListenAddress = Pick<ListenSpec, 'host' | 'ports'> & {
+  /** Keeps the loopback socket apart from a public socket that is configured with the same port. */
+  readonly isInternal?: true
+}
 
 function addressesIn({ host, ports, tlsPorts }: ListenSpec): readonly ListenAddress[] {
   return [{ host, ports }, ...(tlsPorts === undefined ? [] : [{ host, ports: tlsPorts }])]
+}
+
+function loopbackAddressesIn({ loopbackPort }: ListenSpec): readonly ListenAddress[] {
+  return loopbackPort === undefined
+    ? []
+    : [{ host: '127.0.0.1', ports: [loopbackPort], isInternal: true }]
 }
 
 /** Opens a listening socket on the first free port. */

@@ -83,6 +83,11 @@ export type ListenSpec = {
   readonly ports: readonly number[]
   /** Candidate ports for a second socket, for TLS. Runners of 0.2.0 ignore them. */
   readonly tlsPorts?: readonly number[] | undefined
+  /**
+   * Port of a last socket, on 127.0.0.1. It is left out if the port is in use. Runners before 0.7.0
+   * ignore it.
+   */
+  readonly loopbackPort?: number | undefined
 }
 
 export type InstanceState =

@@ -23,6 +23,11 @@ export type ServiceHost = {
    * Returns the settings for a service's feed, with current certificates. Undefined before `setUp`.
    */
   reloadedSettings(service: string): SettingValues | undefined
+  /**
+   * The loopback port for internal routes. It is known before a router runs, so that instances that
+   * start earlier get the address too.
+   */
+  readonly internalPort: number | undefined
   tls(): NodeTls
   /** Returns the keys for the links between a service's processes. Undefined on a single node. */
   keysOf(service: string): LinkSettings['keys'] | undefined

@@ -11,6 +11,7 @@ import { requiredServices, SERVICE_OWNER } from '../agent/tasks.ts'
 import type { Requirement } from '../blueprint/index.ts'
 import { lifecycleOf } from '../deployments/overview.ts'
 import { mixedCluster, type PlatformRefusal, unavailable } from '../refusal.ts'
+import { routerDowngradeError } from '../routes/internal-routes.ts'
 import {
   type CleanupRecord,
   type Deployment,
@@ -331,6 +332,11 @@ export class Services {
     const loaded = await catalog.load(name, version)
     if (!loaded.ok) return loaded
     const chosen = loaded.value
+    const downgradeError = routerDowngradeError(name, chosen, state.records)
+    if (downgradeError !== undefined) {
+      await catalog.release(chosen.jar)
+      return err(downgradeError)
+    }
     const isInside = name === inside
     const needsFeature = chosen.descriptor !== undefined && !isInside
     if (needsFeature && !(await waitForFeature(() => isKnownByAll('service-descriptors')))) {

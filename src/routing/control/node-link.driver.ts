@@ -1,9 +1,10 @@
 import { randomUUID } from 'node:crypto'
 import type { Feed, ServiceView } from 'aether/slice'
+import { isInternalHost } from '../../base/internal-host.ts'
 import type { Job, JobResult, Jobs } from '../../base/jobs.ts'
 import { err } from '../../base/result.ts'
 import { requestNode } from '../../slice/ask-node.http.ts'
-import type { RouteTable } from '../../slice/route-table/index.ts'
+import { INTERNAL_ROUTES_FEATURE, type RouteTable } from '../../slice/route-table/index.ts'
 import type { HttpRouter } from '../proxy/router.http.ts'
 import { routerAddressOf } from '../upstream/router-links.tcp.ts'
 import { edgeOf } from './edge.ts'
@@ -14,6 +15,8 @@ export type NodeLinkOptions = {
   readonly jobs: Jobs
   /** URL at which clients and other nodes' routers reach this router. */
   readonly url: string
+  /** The reason why the router has no listener for internal routes, if it has none. */
+  readonly internalProblem?: string | undefined
 }
 
 /** Passes routes from the feed to the router, and reports the router's state to the node. */
@@ -86,12 +89,17 @@ export class NodeLink {
   }
 
   #report(): void {
-    const { router, feed, url } = this.#options
+    const { router, feed, url, internalProblem } = this.#options
+    const hasInternalRoutes = this.routes.some(({ host }) => isInternalHost(host))
     const { version, busy } = router
     this.#reportedBusy = busy.join()
     feed.report({
       routing: { url, version, busy: busy.map((it) => it.replace(/:\d+$/, '')) },
-      status: { address: routerAddressOf(url) },
+      status: {
+        address: routerAddressOf(url),
+        features: internalProblem === undefined ? [INTERNAL_ROUTES_FEATURE] : undefined,
+        problem: hasInternalRoutes ? internalProblem : undefined,
+      },
     })
   }
 

@@ -159,7 +159,7 @@ export class Forwarder {
    * client's sticky cookie already names that instance.
    */
   #headerEditor(
-    { client }: Incoming,
+    { client, internalHost }: Incoming,
     { path }: RequestTarget,
     { route, prefix }: Match,
     { upstream, instances }: Program,
@@ -167,7 +167,9 @@ export class Forwarder {
   ): UpstreamRequest['editHeaders'] {
     return (headers, status) => {
       if (!route.skipsRewrite) {
-        const routeOf = (other: string) => this.#finder.find('GET', other, client.host)?.route
+        const finder =
+          internalHost === undefined ? this.#finder : this.#finder.restrictedTo(internalHost)
+        const routeOf = (other: string) => finder.find('GET', other, client.host)?.route
         rewriteHeaders(headers, { client, route, prefix, path, port: upstream.port, routeOf })
       }
       const isFinal = status >= 200 || status === 101

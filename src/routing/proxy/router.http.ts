@@ -22,6 +22,7 @@ import { type Client, clientOf, TrustedProxies } from './client.tcp.ts'
 import { type ClientError, unparsableRequestOf } from './client-error.http.ts'
 import { ClientConnections } from './clients.http.ts'
 import { Forwarder } from './forwarder.http.ts'
+import { INTERNAL_HEADER, parseInternalRequest } from './internal-routes.ts'
 import { httpsRedirectOf, needsTrailingSlash, withoutPort } from './redirect.ts'
 import { refuse } from './refusal.http.ts'
 import { findRequestFault, HEAD_BYTES_MAX } from './request-fault.ts'
@@ -53,6 +54,16 @@ const OPTIONS = {
     isWebSocketUpgrade(request) || isLinkUpgrade(request),
 }
 
+/** The internal host of a caller that is not a blueprint. No route has this host. */
+const UNKNOWN_CALLER = ':'
+
+/** A request as it is matched against the routes. */
+type Scope = {
+  readonly client: Client
+  readonly target: RequestTarget | undefined
+  readonly internalHost: string | undefined
+}
+
 /** Reverse proxy that streams requests to slice instances, and their responses back to clients. */
 export class HttpRouter {
   readonly links: RouterLinks
@@ -62,6 +73,9 @@ export class HttpRouter {
   readonly #forwarder: Forwarder
   readonly #server = this.#configure(createServer(OPTIONS))
   #secureServer: SecureServer | undefined
+  #internalServer: Server | undefined
+  /** Connections to the internal listener. */
+  readonly #internalSockets = new WeakSet<Socket>()
   readonly #stats = new RequestStats()
   readonly #accessLog = new AccessLog()
   readonly #ports: { http: number; https: number | undefined } = { http: 0, https: undefined }
@@ -136,6 +150,14 @@ export class HttpRouter {
     return this.#ports.https
   }
 
+  /** Starts the loopback listener for internal routes, and resolves with its port. */
+  listenInternally(address: ListenOptions & { readonly fd?: number }): Promise<number> {
+    const server = this.#configure(createServer(OPTIONS))
+    server.on('connection', (socket) => this.#internalSockets.add(socket))
+    this.#internalServer = server
+    return listen(server, address)
+  }
+
   /** Replaces the routes. Requests in flight are not affected. */
   use(table: RouteTable & { readonly edge?: Edge }): void {
     this.#table = table
@@ -153,6 +175,7 @@ export class HttpRouter {
   async close(): Promise<void> {
     this.#server.close()
     this.#secureServer?.close()
+    this.#internalServer?.close()
     this.links.stopReports()
     await this.#clients.close()
     await this.links.close()
@@ -214,16 +237,17 @@ export class HttpRouter {
       })
       return
     }
-    const target = parseTarget(request.url ?? '')
-    if (target?.host !== undefined) request.headers.host = target.host
+    const given = parseTarget(request.url ?? '')
+    if (given?.host !== undefined) request.headers.host = given.host
     const mayBeRouter = this.links.allowsUnencrypted || this.#routerSockets.has(request.socket)
-    const client = clientOf(request, mayBeRouter ? this.#table.hop : '', this.#proxies)
+    const sender = clientOf(request, mayBeRouter ? this.#table.hop : '', this.#proxies)
     // Store the id on the request, so that the router's own error responses include it too.
-    request.headers['x-request-id'] = client.requestId
+    request.headers['x-request-id'] = sender.requestId
+    const { client, target, internalHost } = this.#scopeOf(request, sender, given)
     const { method = '', headers } = request
-    const match = target && this.#find(method, target.path, headers.host)
+    const match = target && this.#find(method, target.path, headers.host, internalHost)
     const body = bodyFramingOf(request)
-    const incoming = { request, response, client, body, expects, programs: [] }
+    const incoming = { request, response, client, body, expects, programs: [], internalHost }
     this.#stats.begin(incoming, match?.route)
     const fault = findRequestFault(
       request.httpVersion,
@@ -231,7 +255,8 @@ export class HttpRouter {
       headers,
       client.isRouter,
     )
-    const httpsUrl = target && this.#httpsUrlOf(client, target)
+    const httpsUrl =
+      target && internalHost === undefined ? this.#httpsUrlOf(client, target) : undefined
     if (target === undefined) {
       refuse(response, 400, 'The target of the request is not a valid path.')
     } else if (fault !== undefined) {
@@ -240,7 +265,7 @@ export class HttpRouter {
       // Unlike 301 and 302, a 308 makes the client repeat the method and the body.
       refuse(response, 308, `Redirecting to ${httpsUrl}.`, { Location: httpsUrl })
     } else if (match === undefined) {
-      this.#refuseUnrouted(response, target.path, headers.host)
+      this.#refuseUnrouted(response, target.path, headers.host, internalHost)
     } else if (
       expects !== 'upgrade' &&
       needsTrailingSlash(method, target.path, match.prefix, headers.accept)
@@ -250,6 +275,23 @@ export class HttpRouter {
     } else {
       void this.#forwarder.forward(incoming, target, match)
     }
+  }
+
+  /**
+   * Determines which routes a request can reach. It is internal if it arrived on the internal
+   * listener, or if another router says that it arrived there.
+   */
+  #scopeOf(request: IncomingMessage, client: Client, target: RequestTarget | undefined): Scope {
+    if (target !== undefined && this.#internalSockets.has(request.socket)) {
+      const internal = parseInternalRequest(target, this.#table)
+      return {
+        client: { ...client, prefix: internal.prefix },
+        target: internal.target,
+        internalHost: internal.host ?? UNKNOWN_CALLER,
+      }
+    }
+    const header = client.isRouter ? request.headers[INTERNAL_HEADER] : undefined
+    return { client, target, internalHost: header?.toString() }
   }
 
   #refuseUnparsable(error: ClientError, socket: Socket): void {
@@ -264,7 +306,14 @@ export class HttpRouter {
   }
 
   /** Finds the route for a request. ACME challenges take precedence over the host's routes. */
-  #find(method: string, path: string, host: string | undefined): Match | undefined {
+  #find(
+    method: string,
+    path: string,
+    host: string | undefined,
+    internalHost: string | undefined,
+  ): Match | undefined {
+    if (internalHost !== undefined)
+      return this.#finder.restrictedTo(internalHost).find(method, path)
     if (this.#challenge !== undefined && path.startsWith(ACME_CHALLENGE_PREFIX))
       return this.#challenge
     return this.#finder.find(method, path, host)
@@ -279,10 +328,21 @@ export class HttpRouter {
     return httpsRedirectOf({ ...client, ...target }, { http, https })
   }
 
-  #refuseUnrouted(response: ServerResponse, path: string, host: string | undefined): void {
-    const methods = this.#finder.methodsOf(path, host)
+  #refuseUnrouted(
+    response: ServerResponse,
+    path: string,
+    host: string | undefined,
+    internalHost: string | undefined,
+  ): void {
+    if (internalHost === UNKNOWN_CALLER) {
+      refuse(response, 404, 'The URL of an internal request must begin with AETHER_INTERNAL_URL.')
+      return
+    }
+    const finder =
+      internalHost === undefined ? this.#finder : this.#finder.restrictedTo(internalHost)
+    const methods = finder.methodsOf(path, host)
     if (methods.length === 0) {
-      refuse(response, 404, `No route matches ${path}.`)
+      refuse(response, 404, `No route matches ${internalHost ?? ''}${path}.`)
       return
     }
     const allowed = methods.join(', ')

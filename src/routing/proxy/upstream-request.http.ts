@@ -3,6 +3,7 @@ import type { Route, RoutedCall } from '../../slice/route-table/index.ts'
 import { pathAfter, type RequestTarget, withMergedSlashes } from '../../slice/route-table/index.ts'
 import { requestHead, withoutBody } from '../upstream/request-head.ts'
 import { type CallRefusal, type CallRequest, callRequest } from './call-request.ts'
+import { INTERNAL_HEADER } from './internal-routes.ts'
 import { JsonInput } from './json-input.ts'
 import type { Expectation, UpstreamRequest } from './response.http.ts'
 
@@ -10,6 +11,8 @@ import type { Expectation, UpstreamRequest } from './response.http.ts'
 export type Incoming = Omit<UpstreamRequest, 'head' | 'input'> & {
   /** Names of the programs that have been tried so far. */
   readonly programs: string[]
+  /** The host of the internal routes that the request is for. Undefined for a public request. */
+  readonly internalHost?: string | undefined
 }
 
 /** Header that tells the next router to send the request to the canary. */
@@ -33,6 +36,7 @@ export function upstreamRequestOf(
   if ('hop' in destination) {
     added.push('Aether-Hop', destination.hop)
     if (destination.isCanary) added.push(CANARY_HEADER, '1')
+    if (incoming.internalHost !== undefined) added.push(INTERNAL_HEADER, incoming.internalHost)
   }
   const strippedPrefix = client.prefix + prefix
   if (strippedPrefix !== '') added.push('X-Forwarded-Prefix', strippedPrefix)

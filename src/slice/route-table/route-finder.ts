@@ -10,7 +10,8 @@ import type { Match, Route } from './route-table.ts'
 export class RouteFinder {
   /** Path finders by host name. A wildcard host is keyed by the suffix after its `*`. */
   readonly #hosts = new Map<string, PathFinder>()
-  readonly #anyHost: PathFinder
+  #anyHost: PathFinder
+  readonly #restricted = new Map<string, RouteFinder>()
 
   constructor(routes: readonly Route[]) {
     const byHost = Map.groupBy(routes, ({ host }) => host?.replace(/^\*/, ''))
@@ -36,6 +37,21 @@ export class RouteFinder {
     return this.#anyHost.find(method, path)
   }
 
+  /**
+   * Returns a finder that has only the routes of this host, whichever host a request names. This is
+   * the only way to find internal routes.
+   */
+  restrictedTo(host: string): RouteFinder {
+    const known = this.#restricted.get(host)
+    if (known !== undefined) return known
+    const finder = new RouteFinder([])
+    const paths = this.#hosts.get(host)
+    if (paths === undefined) return finder
+    finder.#anyHost = paths
+    this.#restricted.set(host, finder)
+    return finder
+  }
+
   /** Returns the methods that have a route for the path. */
   methodsOf(path: string, host?: string): readonly string[] {
     return METHODS.filter((method) => this.find(method, path, host) !== undefined)
@@ -46,7 +62,8 @@ const METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS']
 
 /**
  * Returns the lowercase host name without its port and trailing dot (RFC 9110 §4.2.3, RFC 3986
- * §3.2.2). Returns an empty string for a name that is too long.
+ * §3.2.2). Returns an empty string for a name that is too long. The result never has a colon, which
+ * keeps internal routes out of reach.
  */
 function normalizeHost(host: string): string {
   const colon = host.indexOf(':')

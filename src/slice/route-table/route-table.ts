@@ -4,14 +4,22 @@ export type RouteTable = {
   readonly routes: readonly Route[]
   /** The shared secret with which the cluster's routers authenticate each other. */
   readonly hop: string
+  /**
+   * The host of the internal routes that each blueprint can call, by blueprint name. Not sent by
+   * nodes before 0.7.0.
+   */
+  readonly internalHosts?: Readonly<Record<string, string>> | undefined
 }
+
+/** The feature in the status of a router that has its listener for internal routes. */
+export const INTERNAL_ROUTES_FEATURE = 'internal-routes'
 
 export type Route = {
   /** The HTTP method, or undefined for any method. */
   readonly method?: string | undefined
   /**
    * A lowercase host name, or undefined for any host. `*.shop.example` matches every name that ends
-   * in `.shop.example`.
+   * in `.shop.example`. Internal routes have the host `internal:<environment>`.
    */
   readonly host?: string | undefined
   /**

@@ -16,6 +16,7 @@ export {
   parseDescriptor,
   type ServiceDescriptor,
 } from './descriptor.ts'
+export { INTERNAL_LISTENER, isRouter, servesInternalRoutes } from './internal-listener.ts'
 export { JsonValue, methodInput } from './method-input.ts'
 export { Panel, type PanelAction, type PanelField, type PanelView } from './panel.ts'
 export { HOLDERS_MAX, type PlacedProcess, type Placement } from './placement.ts'

@@ -131,6 +131,8 @@ export const ROUTES = {
   'POST /repositories': ADMIN,
   'DELETE /repositories/{name}': ADMIN,
   'PATCH /repositories/{name}': ADMIN,
+  'GET /metrics/instances': READ,
+  'GET /metrics/instances/{id}': READ,
   'GET /routes': ADMIN,
   'GET /routes/test': ADMIN,
   'GET /secrets': ADMIN,

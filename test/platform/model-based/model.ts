@@ -7,15 +7,21 @@ import { isBroken, isWrongPassword } from './probe.ts'
 export const FRONT_NAMES = ['web', 'storefront']
 export const BACK_NAMES = ['store', 'vault']
 
+/** Stands for the path `/stock/` on the internal listener. */
+export const INTERNAL_STOCK = 'internal:/stock/'
+
 export const FIRST_RELEASE = {
   front: { name: 'web', version: '1', instances: 1 },
   back: { name: 'store', version: '1', instances: 2, kind: 'data' },
   /** A route to the back slice within that of the front slice. */
   hasReports: false,
   hasMessaging: false,
+  /** A second route to the front slice: `internal`, `public` or `none`. */
+  stockRoute: 'none',
 }
 
-export function blueprintOf({ front, back, hasReports, hasMessaging }) {
+export function blueprintOf({ front, back, hasReports, hasMessaging, stockRoute }) {
+  const stock = `{ slice = "${front.name}"${stockRoute === 'internal' ? ', internal = true' : ''} }`
   return `[blueprint]
     name = "shop"
     requires = ["http-routing", "caching"${hasMessaging ? ', "messaging"' : ''}]
@@ -32,6 +38,7 @@ export function blueprintOf({ front, back, hasReports, hasMessaging }) {
     [routing]
     "/*" = "${front.name}"
     "/back/*" = "${back.name}"
+    ${stockRoute === 'none' ? '' : `"/stock/*" = ${stock}`}
     ${hasReports ? `"/reports/*" = "${back.name}"` : ''}`
 }
 
@@ -61,6 +68,15 @@ export class Model {
     return this.history.slice(-10).filter(({ hasSucceeded }) => hasSucceeded)
   }
 
+  /** Returns where `/stock/*` is served. A canary's new public route waits for the promotion. */
+  stockRoutes() {
+    const { stable, canary } = this
+    return {
+      isPublic: stable.stockRoute === 'public',
+      isInternal: [stable, canary].some((it) => it?.stockRoute === 'internal'),
+    }
+  }
+
   /** Lists all instances that have to run, as `describeInstance` does. */
   instances() {
     const { stable, canary } = this
@@ -88,6 +104,11 @@ export function succeeds({ front, back, password }) {
 
 /** Returns the paths that have to respond at all times while these releases follow each other. */
 export function steadyPaths(releases) {
+  const isStockSteady = releases.every((it) => it?.stockRoute === 'internal')
+  return [...steadyPublicPaths(releases), ...(isStockSteady ? [INTERNAL_STOCK] : [])]
+}
+
+function steadyPublicPaths(releases) {
   const [stable, ...next] = releases
   if (stable === undefined) return []
   const backs = releases.map(({ back }) => back)

@@ -25,10 +25,10 @@ export function randomStep(model, random, number) {
     () => ['restartNode', node],
     () => ['reboot'],
     () => {
-      const { front, hasMessaging } = changes(random.chance(0.3) ? 'front' : undefined)
+      const { front, hasMessaging, stockRoute } = changes(random.chance(0.3) ? 'front' : undefined)
       // Singletons and slices with data cannot have a canary.
       const tried = stable.back.kind === 'plain' ? { front, hasMessaging } : { front }
-      return ['tryCanary', tried, random.pick([10, 50, 90])]
+      return ['tryCanary', { ...tried, stockRoute }, random.pick([10, 50, 90])]
     },
   ]
   if (canary !== undefined && random.chance(0.5)) return [random.pick(['promote', 'endCanary'])]
@@ -57,6 +57,7 @@ function randomChanges(stable, random, number, broken) {
     back: broken === 'back' || random.chance(0.7) ? back : {},
     hasReports: random.chance(0.4),
     hasMessaging: random.chance(0.5),
+    stockRoute: random.pick(['internal', 'internal', 'internal', 'public', 'none']),
   }
 }
 

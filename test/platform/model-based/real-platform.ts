@@ -4,14 +4,17 @@ import { join } from 'node:path'
 import { expect } from 'vitest'
 import { until } from '../cluster/site.ts'
 import { Traffic } from '../cluster/traffic.ts'
-import { blueprintOf } from './model.ts'
+import { blueprintOf, INTERNAL_STOCK } from './model.ts'
 import { probeSource } from './probe.ts'
 
 export class RealPlatform {
   #site
+  #internalUrl
   #published = new Set()
 
-  constructor(site) {
+  /** `internalUrl` is the `AETHER_INTERNAL_URL` of the blueprint on `n1`. */
+  constructor(site, internalUrl) {
+    this.#internalUrl = internalUrl
     this.#site = site
   }
 
@@ -89,12 +92,20 @@ export class RealPlatform {
     return routes.find((it) => it.path === '/*' && !it.isSuperseded).canary?.percent
   }
 
+  async stockRoutes() {
+    const { routes } = await this.command(['route', 'list'])
+    const hosts = routes.filter(({ path }) => path === '/stock/*').map(({ host }) => host)
+    return { isPublic: hosts.includes(undefined), isInternal: hosts.includes('internal:default') }
+  }
+
   async oldSecretCount() {
     const [{ oldValues = [] }] = (await this.command(['secret', 'list'])).secrets
     return new Set(oldValues.map(({ changedMs }) => changedMs)).size
   }
 
   sendRequests(paths) {
-    return new Traffic(paths.map((path) => this.#site.router('n1') + path))
+    const urlOf = (path) =>
+      path === INTERNAL_STOCK ? `${this.#internalUrl}/stock/` : this.#site.router('n1') + path
+    return new Traffic(paths.map(urlOf))
   }
 }

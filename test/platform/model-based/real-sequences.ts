@@ -1,6 +1,7 @@
 import { chmodSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished } from 'vitest'
+import { freePort } from '../../support/fixture/port.ts'
 import { unpackReleased050Program } from '../../support/fixture/released.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { Site } from '../cluster/site.ts'
@@ -12,9 +13,12 @@ const THIS_VERSION = join(import.meta.dirname, '../../..')
 /** Starts real nodes, and applies the first release. */
 export async function begin(nodes, launcher) {
   const site = new Site()
-  await site.start(nodes, launcher)
+  const firstPort = await freePort(nodes.length)
+  // Released versions reject this setting.
+  const settingsOf = (id) => (launcher ? '' : `internal_port = ${firstPort + nodes.indexOf(id)}\n`)
+  await site.start(nodes, launcher, settingsOf)
   onTestFinished(() => site.close())
-  const platform = new RealPlatform(site)
+  const platform = new RealPlatform(site, `http://127.0.0.1:${firstPort}/shop`)
   await platform.open()
   const sequence = new Sequence(platform)
   await sequence.begin()

@@ -11,6 +11,8 @@ export class Sequence {
   #directories = new Map()
   #visits = 0
   #cacheEntries = 0
+  /** The releases that the current step applies. */
+  #applied = []
 
   /** `platform` is a `SimulatedPlatform` or a `RealPlatform`. */
   constructor(platform) {
@@ -26,8 +28,11 @@ export class Sequence {
   async take(step) {
     const [method, ...args] = step
     this.#taken.push(JSON.stringify(step))
+    const { stable, canary } = this.model
+    this.#applied = [stable, canary]
     try {
       await this[method](...args)
+      this.#checkPrivacy()
       await this.check()
     } catch (error) {
       error.message += `\nafter these steps:\n${this.#taken.join('\n')}`
@@ -48,6 +53,7 @@ export class Sequence {
   /** Applies a good release while another is being rolled out. */
   applyTwice(firstChanges, delayMs, changes) {
     const [first, release] = [firstChanges, changes].map((it) => this.model.releaseWith(it))
+    this.#applied.push(first)
     const start = async () => {
       this.model.history.push({ revision: await this.#platform.apply(first) })
       await this.#platform.sleep(delayMs)
@@ -81,6 +87,7 @@ export class Sequence {
   async tryCanary(changes, percent) {
     const { model } = this
     const release = model.releaseWith(changes)
+    this.#applied.push(release)
     const revision = await this.#serving(() => this.#platform.apply(release, percent))
     model.history.push({ revision })
     model.canary = succeeds(release) ? { ...release, percent } : undefined
@@ -139,8 +146,16 @@ export class Sequence {
       settings: { eviction: 'lru', ...cacheOptionsOf(stable.front.version) },
     })
     expect(await this.#platform.canaryShare(), 'the share of the canary').toBe(canary?.percent)
+    expect(await this.#platform.stockRoutes(), 'the stock routes').toEqual(this.model.stockRoutes())
     const old = new Set([stable.password, canary?.password ?? password, password]).size - 1
     expect(await this.#platform.oldSecretCount(), 'old secret values').toBe(old)
+  }
+
+  /** An internal route is at no time served on a public port, unless a release makes it public. */
+  #checkPrivacy() {
+    const exposures = this.#platform.publicStockSightings?.splice(0) ?? []
+    if (this.#applied.some((it) => it?.stockRoute === 'public')) return
+    expect(exposures.slice(0, 3), 'internal routes on a public port').toEqual([])
   }
 
   /** A slice gets all directories that it has had with this many instances or fewer, unchanged. */
@@ -165,6 +180,7 @@ export class Sequence {
   /** A release that fails ends the canary, and changes nothing else. */
   async #rollOut(release, start, paths = steadyPaths([this.model.stable, release])) {
     const { model } = this
+    this.#applied.push(release)
     const revision = await this.#serving(start, paths)
     model.history.push({ revision, release, hasSucceeded: succeeds(release) })
     model.canary = undefined

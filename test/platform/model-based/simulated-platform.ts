@@ -20,7 +20,7 @@ import { bundledDescriptor } from '../../support/fixture/descriptor.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 import { NODES, VirtualCluster } from '../virtual/cluster.ts'
 import { newRequestId } from '../virtual/platform.ts'
-import { BACK_NAMES, blueprintOf } from './model.ts'
+import { BACK_NAMES, blueprintOf, INTERNAL_STOCK } from './model.ts'
 import { cacheOptionsOf, isBroken, isWrongPassword, visit } from './probe.ts'
 import { SimulatedCache } from './simulated-cache.ts'
 import { simulatedStores } from './simulated-stores.ts'
@@ -34,6 +34,8 @@ const DESCRIPTORS = {
 const REQUEST_INTERVAL_MS = 100
 
 export class SimulatedPlatform {
+  /** The times at which a public port has served `/stock/*`. */
+  publicStockSightings = []
   #directory = temporaryDirectory()
   #stores = simulatedStores(this.#directory)
   #cache = new SimulatedCache()
@@ -167,6 +169,14 @@ export class SimulatedPlatform {
     return this.#finderOn('n1').find('GET', '/').route.canary?.percent
   }
 
+  stockRoutes() {
+    const finder = this.#finderOn('n1')
+    return {
+      isPublic: servesStockPublicly(finder),
+      isInternal: find(finder, INTERNAL_STOCK) !== undefined,
+    }
+  }
+
   async oldSecretCount() {
     return (await this.#finish(this.#node.control.list('platform/old-secret/'))).length
   }
@@ -179,9 +189,10 @@ export class SimulatedPlatform {
       if (paths.length === 0) return
       const node = NODES[turn++ % NODES.length]
       const finder = this.#finderOn(node)
+      if (servesStockPublicly(finder)) this.publicStockSightings.push(this.#clock.nowMs())
       const live = this.#running().filter((run) => run.terminatedMs === undefined)
       for (const path of paths) {
-        const { targets = [] } = finder.find('GET', path)?.route ?? {}
+        const { targets = [] } = find(finder, path)?.route ?? {}
         const isServed = targets.some(({ instance }) => live.some(({ id }) => id === instance))
         if (!isServed) failures.push(`${path} on ${node} at ${this.#clock.nowMs()} ms`)
       }
@@ -332,6 +343,16 @@ export class SimulatedPlatform {
     })
     return new RouteFinder(routes)
   }
+}
+
+function find(finder, path) {
+  if (path !== INTERNAL_STOCK) return finder.find('GET', path)
+  return finder.restrictedTo('internal:default').find('GET', '/stock/')
+}
+
+function servesStockPublicly(finder) {
+  const hosts = ['', 'internal', 'internal:default']
+  return hosts.some((host) => finder.find('GET', '/stock/', host)?.route.path === '/stock/*')
 }
 
 function revisionOf({ blueprints, assignments }) {

@@ -41,6 +41,12 @@ export const REVISION_MUTANTS: readonly Mutant[] = [
     '[stable].map',
   ),
   mutant(
+    'serve an internal route on the public port',
+    'src/slice/route-table/route-finder.ts',
+    'const end = colon < 0 ? host.length : colon',
+    'const end = host.length',
+  ),
+  mutant(
     'route by the desired revision alone',
     'src/platform/routes/owned-routes.ts',
     '[desired, stable, ',
