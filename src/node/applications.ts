@@ -38,20 +38,23 @@ type OpenedComponents = {
 type RunningNode = {
   readonly http: HttpServer
   readonly authenticator: Authenticator
-  readonly tokens: () => TokenStore
+  readonly tokens: TokenStore
   /** Returns the node's URL. Valid only once the node is listening. */
   readonly url: () => string
   readonly newRequestId: () => RequestId
-  /** Handlers for the status queries of other nodes, by topic. */
-  readonly answers: Readonly<
-    Record<Exclude<NodeTopic, 'remotes' | 'indexer'>, () => Promise<unknown>>
-  >
 }
+
+/** Handlers for the status queries of other nodes, by topic. The repository handles the rest. */
+export type QueryHandlers = Readonly<
+  Record<Exclude<NodeTopic, 'remotes' | 'indexer'>, () => Promise<unknown>>
+>
 
 /** The platform with the applications and services that it runs on this node. */
 export type Applications = {
   readonly platform: Platform
   readonly calls: PlatformCalls
+  /** Sets the handlers for status queries. Call it before the node listens. */
+  setQueryHandlers(handlers: QueryHandlers): void
   /** Returns all services with their admin methods. Services inside the node come first. */
   adminServices(): readonly AdminService[]
   /** Describes the application and service data that backups do not include. */
@@ -69,10 +72,12 @@ export type Applications = {
 export function createApplications(
   { cluster, loaded, services, metrics: { registry }, auditor }: OpenedComponents,
   { config, logger }: { readonly config: Config; readonly logger: Logger },
-  { http, authenticator, tokens, url, newRequestId, answers }: RunningNode,
+  { http, authenticator, tokens, url, newRequestId }: RunningNode,
 ): Applications {
   const { repository, bundled } = loaded
   services.useHttp(http)
+  let queryHandlers: QueryHandlers | undefined
+  // The platform and `connections` need each other. The platform calls them only once it is open.
   const platform: Platform = new Platform({
     self: cluster.members.status().self,
     directory: config.data,
@@ -94,12 +99,14 @@ export function createApplications(
       compare: compareVersions,
     },
     host: services,
-    tokens: () => serviceTokens(tokens()),
+    tokens: () => serviceTokens(tokens),
     callService: (name, method, input) =>
       connections.callAdmin(name, method, input, platformCall()),
     answer: (topic) => {
       if (topic === 'remotes') return remotesOf(repository)
-      return topic === 'indexer' ? indexerReportOf(repository) : answers[topic]()
+      if (topic === 'indexer') return indexerReportOf(repository)
+      if (queryHandlers === undefined) throw new Error('the query handlers are not set')
+      return queryHandlers[topic]()
     },
     learnLocations: (locations) => repositoryMethods(repository).learnLocations(locations),
     loadFigures: () => connections.load(),
@@ -124,6 +131,9 @@ export function createApplications(
   return {
     platform,
     calls,
+    setQueryHandlers(handlers) {
+      queryHandlers = handlers
+    },
     adminServices: () => [
       ...[...loaded.slices].map(({ name, adminMethods, origin }) => ({
         name,

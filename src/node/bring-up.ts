@@ -4,20 +4,23 @@ import type { SlicePlatform } from '../bootstrap/hosted-slice.driver.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
 import type { Platform } from '../platform/platform.driver.ts'
 import type { AuditRecorder } from '../slice/index.ts'
-import { AccessControl, type AccessSettings } from './access/access-control.ts'
+import type { AccessControl } from './access/access-control.ts'
 import { RestartRequests, restartingNode } from './api/restart-requests.ts'
 import type { NodeBackups } from './backup/node-backups.ts'
+import type { ClusterWait } from './cluster-wait.ts'
 import type { AdminTokenFile } from './config/admin-token-file.ts'
-import type { HttpServer } from './http/server.ts'
+import type { NodeReadiness } from './readiness.ts'
 import { requestRestartCheck } from './restart-check.ts'
 import { SliceVersions } from './slice-versions.ts'
 import type { LoadedSlices } from './slices.ts'
-import { Survivor } from './survivor.ts'
+import type { Survivor } from './survivor.ts'
 
 export type BringUpParts = {
   readonly cluster: Cluster
-  readonly http: Pick<HttpServer, 'useAccess'>
-  readonly accessSettings: AccessSettings
+  readonly wait: ClusterWait
+  readonly survivor: Survivor
+  readonly readiness: NodeReadiness
+  readonly access: AccessControl
   /** The setting `admin_token_file`. */
   readonly adminTokenFile: AdminTokenFile | undefined
   readonly loaded: LoadedSlices
@@ -40,64 +43,35 @@ export type BringUpParts = {
 export class BringUp {
   /** Restart requests for this node, which are watched once the control state is available. */
   readonly restarts: RestartRequests
-  readonly access: AccessControl
-  readonly backups: NodeBackups
   readonly #parts: BringUpParts
   readonly #versions: SliceVersions
-  readonly #survivor: Survivor
-  #isOutdated = false
   #slicesStart: Promise<void> | undefined
   #settled: Promise<void> | undefined
-  #isStopped = false
 
   constructor(parts: BringUpParts) {
+    const { cluster, wait, platform, loaded, isAlone, newRequestId, boot, log } = parts
+    const { self } = cluster.members.status()
     this.#parts = parts
-    this.backups = parts.backups
-    const { cluster, http, newRequestId, boot } = parts
-    const waitUntilAvailable = () => this.#waitUntilAvailable()
-    const survivor = new Survivor(cluster)
-    this.#survivor = survivor
-    this.access = new AccessControl({
-      settings: parts.accessSettings,
-      audit: (action, subject) => this.#audit(action, subject),
-      control: {
-        control: survivor.control,
-        newRequestId,
-        waitUntilAvailable: () =>
-          this.#waitUntil(() => survivor.isReadingLocally || this.#isAvailable()),
-      },
-      map: cluster.map,
-      reachedMs: () => cluster.deletionClock.reachedMs(),
-      isKnownByAll: (feature) => cluster.isKnownByAll(feature),
-      onChange: (state) => {
-        http.useAccess(state)
-        parts.platform.changes.notify()
-      },
-      jobs: cluster.jobs,
-      log: parts.log,
-    })
     this.restarts = new RestartRequests({
       control: cluster.control,
-      self: cluster.members.status().self,
+      self,
       boot,
       newRequestId,
-      waitUntilAvailable,
-      check: (node) => requestRestartCheck(node, parts),
+      waitUntilAvailable: () => wait.untilAvailable(),
+      check: (node) => requestRestartCheck(node, { cluster, platform }),
     })
-    parts.platform.statusReports.useRestarts(() =>
+    platform.statusReports.useRestarts(() =>
       restartingNode((key) => cluster.control.applied.get(key)),
     )
     this.#versions = new SliceVersions({
-      ...parts,
-      self: cluster.members.status().self,
+      self,
+      isAlone,
+      loaded,
+      platform,
       isRequested: () => this.restarts.wasRestartRequested(),
       isKnownByAll: () => cluster.isKnownByAll('instances'),
+      log,
     })
-  }
-
-  /** Reports whether this node started without a quorum and has not read the current state yet. */
-  get isOutdated(): boolean {
-    return this.#isOutdated
   }
 
   /**
@@ -108,58 +82,56 @@ export class BringUp {
   async run(newAdminToken: boolean): Promise<{ readonly freshToken: string | undefined }> {
     void this.restarts.follow()
     await this.#openAccess()
-    const { cluster, loaded, slicePlatform, platform } = this.#parts
+    const { cluster, wait, readiness, loaded, slicePlatform, platform, backups } = this.#parts
     const { slices } = loaded
-    if (!this.#isStopped) {
+    if (!wait.isStopped) {
       this.#slicesStart = slices.start(slicePlatform, (slice) =>
         this.#versions.start(slice, slicePlatform),
       )
       await this.#slicesStart
     }
-    await this.#waitUntil(() => (cluster.catchUpReason() ?? slices.notReadyReason()) === undefined)
-    if (!this.#isStopped) await platform.open(() => this.#waitUntilAvailable())
-    this.#isOutdated = false
+    await wait.until(() => (cluster.catchUpReason() ?? slices.notReadyReason()) === undefined)
+    if (!wait.isStopped) await platform.open(() => wait.untilAvailable())
+    readiness.isOutdated = false
     await this.restarts.markReady()
     // Create the token last: it is shown only once, and would be lost if a later step failed.
     const freshToken = await (newAdminToken ? this.#renewAdminToken() : this.#claimAdminToken())
-    if (this.#isStopped) return new Promise(() => {})
+    if (wait.isStopped) return new Promise(() => {})
     this.#settled = this.#versions.settle(loaded.repository)
-    this.backups.start()
+    backups.start()
     return { freshToken }
   }
 
   /** Aborts the startup. Resolves when no slice is being started and no service is being stored. */
   async stop(): Promise<void> {
-    this.#isStopped = true
-    this.#parts.cluster.progress.notify()
-    const accessClosed = this.access.close()
+    const { wait, access, backups } = this.#parts
+    wait.stop()
+    const accessClosed = access.close()
     this.restarts.close()
     this.#versions.close()
     await this.#slicesStart?.catch(() => {})
     await this.#settled
     await accessClosed
-    await this.backups.close()
+    await backups.close()
   }
 
   /** Resolves when the tokens are loaded and the control state is available. */
   async #openAccess(): Promise<void> {
+    const { cluster, wait, survivor, readiness, access, log } = this.#parts
     let isOpen = false
-    const opened = this.access.open().then(() => {
+    const opened = access.open().then(() => {
       isOpen = true
     })
-    await Promise.race([
-      opened,
-      this.#waitUntil(() => isOpen || this.#survivor.shouldReadLocally()),
-    ])
-    if (isOpen || this.#isStopped) return opened
-    this.#isOutdated = true
-    this.#slicesStart = this.#survivor.readLocally(async () => {
+    await Promise.race([opened, wait.until(() => isOpen || survivor.shouldReadLocally())])
+    if (isOpen || wait.isStopped) return opened
+    readiness.isOutdated = true
+    this.#slicesStart = survivor.readLocally(async () => {
       await opened
       const message = (await this.#startRepository()) ? NO_QUORUM : NO_QUORUM_NO_RELEASES
-      this.#parts.log.warn({ reason: this.#parts.cluster.unavailableReason() }, message)
+      log.warn({ reason: cluster.unavailableReason() }, message)
     })
     await this.#slicesStart
-    await this.#waitUntilAvailable()
+    await wait.untilAvailable()
   }
 
   /**
@@ -167,9 +139,9 @@ export class BringUp {
    * is too old.
    */
   async #startRepository(): Promise<boolean> {
-    const { cluster, loaded, slicePlatform } = this.#parts
-    if (this.#isStopped || !(await cluster.lastQuorum.useForReads())) return false
-    const { control } = this.#survivor
+    const { cluster, wait, survivor, loaded, slicePlatform } = this.#parts
+    if (wait.isStopped || !(await cluster.lastQuorum.useForReads())) return false
+    const { control } = survivor
     await loaded.repository.start({
       mountsOf: slicePlatform.mountsOf,
       contextOf: (identity, http) => ({ ...slicePlatform.contextOf(identity, http), control }),
@@ -182,35 +154,21 @@ export class BringUp {
    * never returned, because it would be printed to logs.
    */
   async #claimAdminToken(): Promise<string | undefined> {
-    const { adminTokenFile: file, log } = this.#parts
-    const { tokens } = this.access
+    const { adminTokenFile: file, access, wait, log } = this.#parts
+    const { tokens } = access
     if (file === undefined) return tokens.claim()
     await tokens.claim(file.token())
     const isValid = await tokens.has(file.token())
-    if (!isValid && !this.#isStopped) log.warn({ file: file.path }, TOKEN_FILE_UNUSED)
+    if (!isValid && !wait.isStopped) log.warn({ file: file.path }, TOKEN_FILE_UNUSED)
     return undefined
   }
 
   async #renewAdminToken(): Promise<string | undefined> {
-    const text = await this.access.tokens.renew()
-    if (text !== undefined) await this.#audit('replace', 'token admin')
+    const { access, audit } = this.#parts
+    const text = await access.tokens.renew()
+    if (text !== undefined)
+      await audit.record({ by: 'aether', action: 'replace', subject: 'token admin' })
     return text
-  }
-
-  #audit(action: string, subject: string): Promise<void> {
-    return this.#parts.audit.record({ by: 'aether', action, subject })
-  }
-
-  #waitUntilAvailable(): Promise<void> {
-    return this.#waitUntil(() => this.#isAvailable())
-  }
-
-  #isAvailable(): boolean {
-    return this.#parts.cluster.unavailableReason() === undefined
-  }
-
-  async #waitUntil(condition: () => boolean): Promise<void> {
-    while (!this.#isStopped && !condition()) await this.#parts.cluster.progress.next(RECHECK_MS)
   }
 }
 
@@ -222,8 +180,3 @@ const NO_QUORUM =
 const NO_QUORUM_NO_RELEASES =
   'this node has no quorum: it serves its status and metrics, but no releases. ' +
   'Serving releases requires that the node had a quorum within the last day'
-
-/**
- * Poll interval for conditions that change without notification: timeouts and closed connections.
- */
-const RECHECK_MS = 250

@@ -1,24 +1,42 @@
 import type { HostedSlices } from '../bootstrap/hosted-slices.driver.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
-import type { BringUp } from './bring-up.ts'
-import type { HttpServer } from './http/server.ts'
 
-/**
- * Returns why a load balancer should not send requests to the node, or undefined if it is ready.
- */
-export function reasonNotReady(
-  http: Pick<HttpServer, 'isDraining'>,
-  cluster: Cluster,
-  slices: HostedSlices,
-  bringUp: Pick<BringUp, 'isOutdated'>,
-): string | undefined {
-  if (http.isDraining) return 'the node is stopping'
-  if (cluster.disk.isStalled) {
-    return 'the disk of this node has stalled: fsync calls are not completing'
+/** Decides whether the node is ready for requests. */
+export class NodeReadiness {
+  /** Whether the node has begun to stop. */
+  isStopping = false
+  /** Whether the node started without a quorum and has not read the current state yet. */
+  isOutdated = false
+  readonly #cluster: Cluster
+  readonly #slices: HostedSlices
+
+  constructor(cluster: Cluster, slices: HostedSlices) {
+    this.#cluster = cluster
+    this.#slices = slices
   }
-  const reason = cluster.unavailableReason() ?? cluster.catchUpReason() ?? slices.notReadyReason()
-  if (reason !== undefined) return reason
-  return bringUp.isOutdated
-    ? 'catching up with the other nodes'
-    : cluster.readiness.newcomerReason()
+
+  get isReady(): boolean {
+    return this.notReadyReason() === undefined
+  }
+
+  /** Returns why the node is not ready, or undefined if it is ready. */
+  notReadyReason(): string | undefined {
+    const cluster = this.#cluster
+    if (this.isStopping) return 'the node is stopping'
+    if (cluster.disk.isStalled) {
+      return 'the disk of this node has stalled: fsync calls are not completing'
+    }
+    const reason =
+      cluster.unavailableReason() ?? cluster.catchUpReason() ?? this.#slices.notReadyReason()
+    if (reason !== undefined) return reason
+    return this.isOutdated ? 'catching up with the other nodes' : cluster.readiness.newcomerReason()
+  }
+
+  /**
+   * Returns why a load balancer should not send requests to the node. This includes a drain,
+   * although other members still count a draining node as ready.
+   */
+  probeFailureReason(): string | undefined {
+    return this.notReadyReason() ?? this.#cluster.readiness.drainReason()
+  }
 }

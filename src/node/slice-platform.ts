@@ -23,7 +23,7 @@ export function slicePlatform(
   { cluster, metrics, loaded: { configurations }, auditor }: SlicePlatformParts,
   server: HttpServer,
   { config: { data }, logger }: { readonly config: { data: string }; readonly logger: Logger },
-  host: () => RepositoryHost,
+  host: RepositoryHost,
 ): SlicePlatform {
   return {
     mountsOf: (name) => server.mountsOf(name),
@@ -42,7 +42,7 @@ export function slicePlatform(
       javaLibrary: BUNDLED_JAVA_LIBRARY,
       audit: auditor,
       hosting: hostingFor(identity.name, { cluster, data, newRequestId }),
-      ...host(),
+      ...host,
       newRequestId,
     }),
   }

@@ -9,7 +9,8 @@ import type { NodeMetrics } from '../metrics/metrics.ts'
 import { type PublicAddress, shownUrl } from './shown-url.ts'
 import { welcome } from './welcome.ts'
 
-export type OperationParts = PublicAddress & {
+type OperationParts = {
+  readonly address: PublicAddress
   readonly metrics: NodeMetrics
   /** Returns the reason why the node cannot serve requests, or undefined if it is ready. */
   readonly notReady: () => string | undefined
@@ -24,7 +25,7 @@ export function operationListener(parts: OperationParts) {
   const app = new Hono<{ Bindings: HttpBindings }>()
   app.get('/', async (context) => {
     const headers = context.req.header()
-    const baseUrl = shownUrl({ url: context.req.url, headers }, parts)
+    const baseUrl = shownUrl({ url: context.req.url, headers }, parts.address)
     const anonymous = parts.authenticator.anonymous(headers)
     // The response depends on request headers, so it must not be cached for other clients.
     context.header('Cache-Control', 'no-store')

@@ -1,0 +1,57 @@
+import type { Cluster } from '../../cluster/cluster.driver.ts'
+import type { Platform } from '../../platform/platform.driver.ts'
+import { registerObjectStorageMetrics } from '../object-storage.ts'
+import type { NodeServices } from '../services/node-services.ts'
+import { registerCertificateMetrics } from './certificate-metrics.ts'
+import { registerClockMetrics } from './clock-metrics.ts'
+import { registerClusterMetrics } from './cluster-metrics.ts'
+import { registerInstanceMetrics } from './instance-metrics.ts'
+import { registerLinkMetrics } from './link-metrics.ts'
+import type { NodeMetrics } from './metrics.ts'
+import { registerCopyMetrics, registerReplicationMetrics } from './replication-metrics.ts'
+import { RouteMetrics } from './route-metrics.ts'
+import { registerServiceMetrics } from './service-metrics.ts'
+import { SliceMetrics } from './slice-metrics.ts'
+
+type MetricSources = {
+  readonly cluster: Cluster
+  readonly services: NodeServices
+  readonly platform: Platform
+}
+
+/** The metrics that instances report through the API. */
+export type ReportedMetrics = {
+  readonly sliceMetrics: SliceMetrics
+  readonly routeMetrics: RouteMetrics
+}
+
+/** Registers the metrics that are read from the cluster and the platform on each scrape. */
+export function registerMetrics(
+  metrics: NodeMetrics,
+  { cluster, services, platform }: MetricSources,
+): ReportedMetrics {
+  const { registry } = metrics
+  registerClusterMetrics(registry, {
+    status: () => cluster.members.status(),
+    dropped: cluster.dropped,
+    partitions: cluster.partitions,
+  })
+  registerCertificateMetrics(registry, () => services.certificateExpiries())
+  registerClockMetrics(registry, cluster.clockStatus)
+  registerReplicationMetrics(registry, () => cluster.health())
+  registerCopyMetrics(registry, () => cluster.members.status())
+  registerObjectStorageMetrics(registry, cluster)
+  registerServiceMetrics(registry, () => platform.services.serving())
+  registerLinkMetrics(registry, () => [
+    ...cluster.members.links(),
+    ...platform.services.serving().flatMap(({ links }) => links),
+  ])
+  metrics.setJobs('node', () => cluster.jobs.statuses())
+  metrics.setJobs('services', () => platform.feed.jobs())
+  const instances = () => platform.own()
+  registerInstanceMetrics(registry, instances)
+  return {
+    sliceMetrics: metrics.addTextSource(new SliceMetrics(instances)),
+    routeMetrics: metrics.addTextSource(new RouteMetrics(instances)),
+  }
+}

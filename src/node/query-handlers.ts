@@ -1,0 +1,29 @@
+import type { NodeDiagnostics } from '../api-types/diagnostics.ts'
+import type { AccessControl } from './access/access-control.ts'
+import type { QueryHandlers } from './applications.ts'
+import type { NodeBackups } from './backup/node-backups.ts'
+import type { NodeOptions, NodeParts } from './node-parts.ts'
+import { storageReportOf } from './object-storage.ts'
+import { checkRestart } from './restart-check.ts'
+
+/** Creates the handlers with which this node responds to the status queries of any node. */
+export function createQueryHandlers(
+  { cluster, metrics, tls }: NodeParts,
+  { config, restart, recentLog = [] }: NodeOptions,
+  { backups, access }: { readonly backups: NodeBackups; readonly access: AccessControl },
+): QueryHandlers {
+  return {
+    requests: async () => metrics.history.read(Date.now()),
+    jobs: async () => metrics.jobs(),
+    backups: () => backups.schedules(),
+    'start-backup': () => backups.startNow(),
+    storage: () => storageReportOf(cluster),
+    'restart-check': () => checkRestart(config, cluster, restart),
+    diagnostics: async (): Promise<NodeDiagnostics> => {
+      const { diagnosticsOf } = await import('./diagnostics.ts')
+      const currentConfig = { ...config, backup: backups.schedule }
+      const diagnostics = await diagnosticsOf(currentConfig, tls?.current[0]?.untilMs, recentLog)
+      return { ...diagnostics, anonymous: access.anonymous }
+    },
+  }
+}
