@@ -4,35 +4,38 @@ import type { Guard } from './lua/index.ts'
 
 export type ScriptLimits = {
   /**
-   * Time of the processor, so that a busy machine stops no script that a quiet one would finish.
+   * Time limit. It counts CPU time, so that machine load does not decide whether a script finishes.
    */
   readonly cpuMs: number
-  /** The memory of a script's variables and of its undo log. */
+  /** Memory limit for a script's variables and its undo log. */
   readonly memoryBytes: number
 }
 
 export const SCRIPT_LIMITS: ScriptLimits = {
-  // The process answers nothing meanwhile. BullMQ drains several hundred thousand jobs in it.
+  // A script blocks all other requests. BullMQ drains several hundred thousand jobs in this time.
   cpuMs: 10_000,
-  // The process has 512 MB beside its entries, and a table that grows is there twice for a moment.
+  // The process has 512 MB besides its entries, and a growing table briefly exists twice.
   memoryBytes: 150 * 1_024 ** 2,
 }
 
 /**
- * Makes a guard for each script. Call it when the process has what it needs at rest: all memory
- * that it takes beyond that counts against a script, since clients and scripts share it.
+ * Returns a factory that creates a guard for each script. Call it once the process has reached its
+ * idle memory use: all memory beyond that counts against a script, since clients and scripts share
+ * the heap.
  */
 export function scriptGuards(limits = SCRIPT_LIMITS): () => Guard {
   const bytesMax = memoryBytes() + limits.memoryBytes
   return () => new ScriptGuard(limits, bytesMax)
 }
 
-/** Most scripts end before it has asked the system for anything. */
+/**
+ * Enforces the limits of one script. Most scripts finish before it first measures CPU or memory.
+ */
 class ScriptGuard implements Guard {
   readonly #limits: ScriptLimits
   readonly #bytesMax: number
-  #nextCheckMs = performance.now() + CHECK_MS
-  /** What the process had used at the first check. */
+  #nextCheckMs = performance.now() + CHECK_INTERVAL_MS
+  /** CPU time used by the thread at the first check. */
   #startCpuMs: number | undefined
 
   constructor(limits: ScriptLimits, bytesMax: number) {
@@ -46,7 +49,7 @@ class ScriptGuard implements Guard {
 
   checkAll(): string | undefined {
     const limits = this.#limits
-    this.#nextCheckMs = performance.now() + CHECK_MS
+    this.#nextCheckMs = performance.now() + CHECK_INTERVAL_MS
     this.#startCpuMs ??= cpuMs()
     if (cpuMs() - this.#startCpuMs > limits.cpuMs) {
       return `the script exceeded its execution limit: the CPU time limit is ${limits.cpuMs / 1_000} s`
@@ -68,13 +71,15 @@ function memoryBytes(): number {
   return used_heap_size + external_memory
 }
 
-/** Only the collector knows how much of the heap a script still uses. */
+/** Runs a full garbage collection, so that heap statistics count only live memory. */
 export function collectGarbage(): void {
   runCollector('major')
-  // Buffers are freed in the background, and a second run waits for that.
+  // Buffers are freed in the background, and a second collection waits for that.
   runCollector('major')
 }
 
-const CHECK_MS = 10
-/** So that a script near its limit does not run the collector at every check. */
+const CHECK_INTERVAL_MS = 10
+/**
+ * Tolerance above the memory limit, so that a script near it does not cause a GC at every check.
+ */
 const GARBAGE_SHARE = 1 / 16

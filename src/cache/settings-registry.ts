@@ -9,64 +9,73 @@ import {
   spaceOf,
 } from './settings.ts'
 
-/**
- * What `[caches]` of a blueprint sets: by the name of a cache, and under `*` for all its databases.
- */
+/** A blueprint's `[caches]` section, by cache name. The key `*` applies to all its databases. */
 export type DeclaredCaches = Readonly<Record<string, Partial<CacheSettings>>>
 
-/** A revision of a blueprint: its `[caches]`, and the digests of its jars. */
+/** A blueprint revision's `[caches]` section and jar digests. */
 type CacheRevision = { readonly caches: DeclaredCaches; readonly digests: readonly string[] }
 
-/** `trial` is being rolled out or is a canary. If it fails, `stable` remains. */
+/**
+ * A blueprint's active revisions. `trial` is a rollout or canary; if it fails, `stable` remains.
+ */
 export type CacheRevisions = { readonly stable: CacheRevision; readonly trial?: CacheRevision }
 
-/** Slices send the SHA-256 of their jar. Other clients name any version, and have no revision. */
+/** Slices send their jar's SHA-256. Other clients send any version string, and have no revision. */
 const JAR_DIGEST = /^[0-9a-f]{64}$/
 
-/** Those of several revisions. The settings in effect outlast the use that has set them. */
+/**
+ * Number of earlier uses kept per cache, enough for several revisions. The effective settings
+ * remain after the use that set them is dropped.
+ */
 const USES_KEPT = 20
 
-/** What a cache was opened with. Every process keeps it, in memory and in a file. */
+/** The settings that a cache was opened with. Every process keeps them in memory and in a file. */
 export type Opened = {
-  /** Those in effect. */
+  /** The effective settings. */
   readonly settings: CacheSettings
-  /** Empty when it comes from a file: after a restart of all, anybody may change the settings. */
+  /** Empty when loaded from a file, so any client may change the settings after a full restart. */
   readonly uses: readonly CacheUse[]
-  /** Grows with each change; 0 when it comes from a program that keeps none. */
+  /**
+   * Increases with each change. 0 if the record comes from a release that does not track versions.
+   */
   readonly version: number
 }
 
 /**
- * The settings that each cache should have. Its primary applies them, and its replicas follow. A
- * partition has those of its whole cache.
+ * Determines the settings that each cache should have. The primary applies them, and the replicas
+ * follow. A partition uses the settings of its parent cache.
  *
- * Other settings can evict or expire entries, which no rollback could undo. So an existing cache
- * gets the settings of a revision only when that has become stable.
+ * Changed settings can evict or expire entries, which a rollback cannot undo. An existing cache
+ * therefore gets a revision's settings only once the revision is stable.
  */
 export class SettingsRegistry {
   readonly opened = new Map<string, Opened>()
-  /** False while a process that does not know partitions takes part. */
+  /** Returns false while any process in the cluster does not support partitioned caches. */
   canPartition = () => true
-  /** By blueprint; undefined until the node has said which there are. */
+  /** Declared caches by blueprint. Undefined until the node has sent the blueprints. */
   #declared: ReadonlyMap<string, DeclaredCaches> | undefined
   #revisions: ReadonlyMap<string, CacheRevisions | undefined> = new Map()
-  /** Caches that a stable revision has filled. Calls to the service do so without opening them. */
+  /**
+   * Caches that got entries under a stable revision. Service calls write without opening a cache.
+   */
   readonly #filled = new Set<string>()
 
-  /** Notes that a cache has entries. Call it before `declare`. */
+  /** Records that a cache has entries. Call it before `declare`. */
   noteEntries(cache: string): void {
     const isOnTrial = this.#revisions.get(spaceOf(cache))?.trial !== undefined
     if (!isOnTrial) this.#filled.add(wholeCacheOf(cache))
   }
 
-  /** Forgets how the caches of a blueprint were used. */
+  /** Deletes the usage records of a blueprint's caches. */
   forget(blueprint: string): void {
     for (const known of [this.opened, this.#filled]) {
-      for (const cache of known.keys()) if (spaceOf(cache) === blueprint) known.delete(cache)
+      for (const cache of known.keys()) {
+        if (spaceOf(cache) === blueprint) known.delete(cache)
+      }
     }
   }
 
-  /** Takes the blueprints, and returns the caches whose `Opened` has changed by that. */
+  /** Updates the blueprints, and returns the caches whose `Opened` record changed as a result. */
   declare(
     blueprints: Readonly<Record<string, DeclaredCaches>>,
     revisions: Readonly<Record<string, CacheRevisions | undefined>> = {},
@@ -77,8 +86,8 @@ export class SettingsRegistry {
   }
 
   /**
-   * Returns the state of a cache after a use, undefined if that is known already, or why the use
-   * is rejected: another slice of its revision has other settings.
+   * Returns a cache's state after a use, or undefined if the use is already recorded. Returns an
+   * error message if another slice of the same revision uses different settings.
    */
   withUse(cache: string, use: CacheUse, nowMs: number): Opened | string | undefined {
     const { settings = PLAIN, uses = [], version = 0 } = this.opened.get(cache) ?? {}
@@ -86,28 +95,32 @@ export class SettingsRegistry {
     if (before !== undefined && areSameSettings(before.settings, use.settings)) return undefined
     const isStable = this.#isStable(cache, use)
     const [declared] = this.declaredForJar(cache, use.digest)
-    const other = before ?? uses.findLast((it) => this.#runsBeside(cache, use, it))
-    const theirs = this.#merged(isStable ? settings : (other?.settings ?? PLAIN), declared)
-    if (other !== undefined && !areSameSettings(theirs, this.#merged(use.settings, declared))) {
+    const other = before ?? uses.findLast((it) => this.#isSiblingUse(cache, use, it))
+    const otherSettings = other?.settings ?? PLAIN
+    const expected = this.#merged(isStable ? settings : otherSettings, declared)
+    if (other !== undefined && !areSameSettings(expected, this.#merged(use.settings, declared))) {
       const [wanted, used] = [use, other].map((it) => describeSettings(it.settings))
       const next = 'use [caches] in the blueprint to configure the cache for all slices'
       return `${use.slice} opens the cache '${cache}' with ${wanted}, but ${other.slice} uses it with ${used}; ${next}`
     }
-    const onTrial = this.#isNew(cache) ? { ...use.settings, ...declared } : settings
+    const trialSettings = this.#isNew(cache) ? { ...use.settings, ...declared } : settings
     return {
-      settings: isStable ? use.settings : onTrial,
+      settings: isStable ? use.settings : trialSettings,
       uses: [...uses.slice(-USES_KEPT), use],
-      // By the clock too, in case this process has missed a change.
+      // Using the clock keeps the version increasing even if this process missed a change.
       version: Math.max(version + 1, nowMs),
     }
   }
 
-  /** False when it is no news. */
+  /**
+   * Stores a cache's state if it is newer than the known state, and reports whether it was stored.
+   */
   learn(cache: string, opened: Opened): boolean {
     const known = this.opened.get(cache)
-    const order =
-      known && (opened.version - known.version || opened.uses.length - known.uses.length)
-    if (order !== undefined && order <= 0) return false
+    if (known !== undefined) {
+      const order = opened.version - known.version || opened.uses.length - known.uses.length
+      if (order <= 0) return false
+    }
     this.opened.set(cache, opened)
     this.#followStable(cache)
     return true
@@ -117,43 +130,50 @@ export class SettingsRegistry {
     return this.opened.get(wholeCacheOf(cache))
   }
 
-  /** Whether the cache was opened, or has a table in its blueprint. */
+  /** Reports whether the cache was opened, or is declared in its blueprint. */
   has(cache: string): boolean {
     return this.openedOf(cache) !== undefined || Object.keys(this.declaredFor(cache)).length > 0
   }
 
-  /** A deleted blueprint's caches stay as they are, so that persistent ones keep their files. */
+  /**
+   * Reports whether the cache's blueprint was deleted. Such caches keep their settings, so that
+   * persistent caches keep their files.
+   */
   isOrphaned(cache: string): boolean {
     return this.#declared?.has(spaceOf(cache)) === false
   }
 
-  /** What the blueprint sets for a cache. */
+  /** Returns the settings that the blueprint declares for a cache. */
   declaredFor(cache: string): Partial<CacheSettings> {
     const { stable, trial } = this.#revisions.get(spaceOf(cache)) ?? {}
     const revision = trial !== undefined && this.#isNew(cache) ? trial : stable
-    return tableOf(cache, revision?.caches ?? this.#declared?.get(spaceOf(cache)) ?? {})
+    return declaredSettings(cache, revision?.caches ?? this.#declared?.get(spaceOf(cache)) ?? {})
   }
 
-  /** Returns what each revision with this jar sets for a cache, the stable revision first. */
+  /**
+   * Returns the declared settings of each revision that contains this jar, stable revision first.
+   */
   declaredForJar(cache: string, digest: string): readonly Partial<CacheSettings>[] {
     const { stable, trial } = this.#revisions.get(spaceOf(cache)) ?? {}
     const tables = [stable, trial].flatMap((revision) =>
-      revision?.digests.includes(digest) ? tableOf(cache, revision.caches) : [],
+      revision?.digests.includes(digest) ? declaredSettings(cache, revision.caches) : [],
     )
     return tables.length > 0 ? tables : [this.declaredFor(cache)]
   }
 
-  /** What the blueprint sets, and for the rest what the cache was opened with. */
+  /**
+   * Returns the settings that the cache was opened with, overridden by the blueprint's settings.
+   */
   settingsOf(cache: string): CacheSettings {
     return this.#merged(this.openedOf(cache)?.settings ?? PLAIN, this.declaredFor(cache))
   }
 
-  /** Checks that the stable revision cannot have used the cache. */
+  /** Reports whether the stable revision cannot have used the cache. */
   #isNew(cache: string): boolean {
     if (isDatabase(cache) || this.openedOf(cache) !== undefined) return false
     if (this.#filled.has(wholeCacheOf(cache))) return false
     const { caches = {} } = this.#revisions.get(spaceOf(cache))?.stable ?? {}
-    return Object.keys(tableOf(cache, caches)).length === 0
+    return Object.keys(declaredSettings(cache, caches)).length === 0
   }
 
   #isStable(cache: string, { digest }: CacheUse): boolean {
@@ -161,15 +181,18 @@ export class SettingsRegistry {
     return stable === undefined || stable.digests.includes(digest) || !JAR_DIGEST.test(digest)
   }
 
-  /** Checks whether `other` is another slice of the revision that `use` belongs to. */
-  #runsBeside(cache: string, use: CacheUse, other: CacheUse): boolean {
+  /** Reports whether `other` comes from a different slice of the same revision as `use`. */
+  #isSiblingUse(cache: string, use: CacheUse, other: CacheUse): boolean {
     if (other.slice === use.slice) return false
     if (this.#isStable(cache, use)) return this.#isStable(cache, other)
     const { digests = [] } = this.#revisions.get(spaceOf(cache))?.trial ?? {}
     return digests.includes(other.digest) || !JAR_DIGEST.test(other.digest)
   }
 
-  /** Puts the stable revision's settings into effect. Every process does so by itself. */
+  /**
+   * Applies the stable revision's settings, and reports whether they changed. Every process does
+   * this independently.
+   */
   #followStable(cache: string): boolean {
     const opened = this.opened.get(cache)
     if (opened === undefined || this.#revisions.get(spaceOf(cache)) === undefined) return false
@@ -187,7 +210,7 @@ export class SettingsRegistry {
   }
 }
 
-function tableOf(cache: string, declared: DeclaredCaches): Partial<CacheSettings> {
+function declaredSettings(cache: string, declared: DeclaredCaches): Partial<CacheSettings> {
   const name = wholeCacheOf(cache.slice(cache.indexOf('/') + 1))
   const own = Object.hasOwn(declared, name) ? declared[name] : undefined
   return { ...(isDatabase(cache) ? declared['*'] : undefined), ...own }

@@ -1,47 +1,51 @@
 import type { Bounds } from './engine.ts'
 
-/** What a cache was opened with. */
+/** The settings that a cache is opened with. */
 export type CacheSettings = Bounds & {
-  /** For entries that are written without one; undefined: they stay until they are evicted. */
-  readonly defaultTtlMs?: number | undefined
-  /** Whether the entries outlive all processes; `memory` if absent. */
-  readonly engine?: 'memory' | 'persistent' | undefined
   /**
-   * How many processes have its entries, the primary included; 2 if absent, as far as there are so
-   * many.
+   * TTL for entries that are written without a TTL. If absent, they stay until they are evicted.
    */
+  readonly defaultTtlMs?: number | undefined
+  /**
+   * Storage engine. `persistent` entries survive a restart of all processes. Defaults to `memory`.
+   */
+  readonly engine?: 'memory' | 'persistent' | undefined
+  /** Number of copies, including the primary. Defaults to 2, and is limited by the cluster size. */
   readonly replicas?: number | undefined
-  /** How many must have a write before it is answered; 1 if absent. */
+  /** Number of copies that must have a write before it is acknowledged. Defaults to 1. */
   readonly writeQuorum?: number | undefined
-  /** Whether its keys are spread over partitions (`partitions.ts`). Never for a database. */
+  /** Whether the keys are spread over partitions (`partitions.ts`). Never set for a database. */
   readonly partitioned?: boolean | undefined
 }
 
-/** A slice that uses a cache. */
+/** A slice's use of a cache, with the settings that it requested. */
 export type CacheUse = {
   /** `groupId:artifactId` */
   readonly slice: string
-  /** The digest of its jar: another version may want other settings. */
+  /** Digest of the slice's jar. Another version of the slice may request different settings. */
   readonly digest: string
   readonly settings: CacheSettings
 }
 
-/** For caches that are used without having been opened, as Redis clients do. */
+/** Default settings for caches that are used without being opened, as Redis clients do. */
 export const PLAIN: CacheSettings = { eviction: 'lru' }
 
-/** What a replica has to know besides the entries. */
+/** The cache metadata that a replica needs besides the entries. */
 export type CacheDescription = {
   readonly settings: CacheSettings
   readonly uses: readonly CacheUse[]
 }
 
-/** The settings as slices write them: `{ eviction: 'lru', defaultTtl: '5m', maxBytes: '64MB' }`. */
+/**
+ * Converts settings to the options that slices write, such as `{ eviction: 'lru', defaultTtl: '5m',
+ * maxBytes: '64MB' }`.
+ */
 export function optionsOf(settings: Partial<CacheSettings>): object {
   const { defaultTtlMs, bytesMax, entriesMax, ...others } = settings
   return {
     ...others,
-    ...(defaultTtlMs !== undefined && { defaultTtl: inWhole(defaultTtlMs, TIMES) }),
-    ...(bytesMax !== undefined && { maxBytes: inWhole(bytesMax, SIZES) }),
+    ...(defaultTtlMs !== undefined && { defaultTtl: formatExactly(defaultTtlMs, TIMES) }),
+    ...(bytesMax !== undefined && { maxBytes: formatExactly(bytesMax, SIZES) }),
     ...(entriesMax !== undefined && { maxEntries: entriesMax }),
   }
 }
@@ -66,8 +70,8 @@ const TIMES: Units = [
   ['s', 1_000],
 ]
 
-/** Exactly, in the largest unit of which it is a multiple, if there is one. */
-function inWhole(amount: number, units: Units): string | number {
+/** Formats an amount in the largest unit that divides it. Returns the number if no unit does. */
+function formatExactly(amount: number, units: Units): string | number {
   const [unit, size] = units.find(([, size]) => amount % size === 0) ?? []
   return unit === undefined || size === undefined ? amount : `${amount / size}${unit}`
 }
@@ -77,18 +81,18 @@ export function areSameSettings(a: CacheSettings, b: CacheSettings): boolean {
   return names.every((name) => a[name] === b[name])
 }
 
-/** A word, or the number of a database for clients that know nothing else. */
+/** A valid cache name: a word, or a database number for clients that support only numbers. */
 export const CACHE_NAME = /^(?:[a-z][a-z0-9_-]{0,62}|\d|1[0-5])$/
 
-/** The numbers of a blueprint's databases, as many as in Redis. */
+/** A blueprint's database numbers. There are 16, as in Redis. */
 export const DATABASES = Array.from({ length: 16 }, (_, at) => `${at}`)
 
-/** Whether a cache such as `shop/3` is one of them. */
+/** Reports whether a cache is a numbered Redis database, such as `shop/3`. */
 export function isDatabase(cache: string): boolean {
   return /\/\d+$/.test(cache)
 }
 
-/** The blueprint of a cache such as `shop/prices`. */
+/** Returns the blueprint part of a cache name: `shop` for `shop/prices`. */
 export function spaceOf(cache: string): string {
   return cache.slice(0, cache.indexOf('/'))
 }

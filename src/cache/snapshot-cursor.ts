@@ -1,24 +1,24 @@
 import { type Engine, type Entry, type Kind, type Span, spanOf } from './engine.ts'
 
-/** Takes entries, and after each the items that it has. */
+/** Receiver of a snapshot. Each entry is passed before its items. */
 export type Visitor = {
   put(key: Span, value: Span, kind: Kind, expiryMs: number): void
   putItem(key: Span, item: Span, value: Span): void
 }
 
 /**
- * Shows all entries of a cache, some at a time, while it changes. Whoever hears of every change in
- * between, in order, has everything in the end: an entry may be shown twice, and is never out of
- * date.
+ * Iterates over a cache in small steps while the cache changes. A receiver that also applies all
+ * concurrent changes in order ends up with a full copy: an entry may be visited twice, but is never
+ * stale.
  */
 export class SnapshotCursor {
   readonly #engine: Engine
   #cursor = 0
   #isAtEnd = false
-  #isUnderWay = false
-  /** Keys that the scan may have passed before they got their entries. */
+  #isInProgress = false
+  /** New keys of renamed entries, which the scan may already have passed. */
   readonly #renamed: Span[] = []
-  /** Entries whose items are still to be shown, with the last one that was. */
+  /** Entries with items left to visit, each with its last visited item. */
   readonly #collections: { readonly key: Span; last: Span | undefined }[] = []
 
   constructor(engine: Engine) {
@@ -26,33 +26,33 @@ export class SnapshotCursor {
   }
 
   /**
-   * An entry has got this key. It is shown under it, since it may not have been shown under the old
-   * one.
+   * Queues a renamed entry for a visit under its new key, since the scan may not have reached the
+   * old key.
    */
   renamed({ bytes, start, end }: Span): void {
-    if (this.#isUnderWay) this.#renamed.push(spanOf(new Uint8Array(bytes.subarray(start, end))))
+    if (this.#isInProgress) this.#renamed.push(spanOf(new Uint8Array(bytes.subarray(start, end))))
   }
 
-  /** Shows some more, at least one if there is one. False when there is nothing left. */
+  /** Visits the next few entries or items. Returns false when the snapshot is complete. */
   next(visitor: Visitor): boolean {
-    this.#isUnderWay = true
+    this.#isInProgress = true
     const collection = this.#collections.at(-1)
     const renamed = collection === undefined ? this.#renamed.pop() : undefined
     if (collection !== undefined) {
-      if (!this.#showItems(collection, visitor)) this.#collections.pop()
+      if (!this.#visitItems(collection, visitor)) this.#collections.pop()
     } else if (renamed !== undefined) {
       const entry = this.#engine.peek(renamed)
-      if (entry !== 0) this.#show(entry, visitor)
+      if (entry !== 0) this.#visitEntry(entry, visitor)
     } else if (this.#isAtEnd) {
-      this.#isUnderWay = false
+      this.#isInProgress = false
     } else {
-      this.#cursor = this.#engine.scan(this.#cursor, (entry) => this.#show(entry, visitor))
+      this.#cursor = this.#engine.scan(this.#cursor, (entry) => this.#visitEntry(entry, visitor))
       this.#isAtEnd = this.#cursor === 0
     }
-    return this.#isUnderWay
+    return this.#isInProgress
   }
 
-  #show(entry: Entry, visitor: Visitor): void {
+  #visitEntry(entry: Entry, visitor: Visitor): void {
     const engine = this.#engine
     const key = spanOf(engine.keyOf(entry))
     const value = new Uint8Array(engine.valueSizeOf(entry))
@@ -61,18 +61,20 @@ export class SnapshotCursor {
     if (engine.itemCountOf(entry) > 0) this.#collections.push({ key, last: undefined })
   }
 
-  /** False when there are no more. */
-  #showItems(collection: { readonly key: Span; last: Span | undefined }, visitor: Visitor) {
+  /** Visits the next items of a collection. Returns false when no items are left. */
+  #visitItems(collection: { readonly key: Span; last: Span | undefined }, visitor: Visitor) {
     const engine = this.#engine
     const { key, last } = collection
     const entry = engine.peek(key)
     if (entry === 0) return false
-    let place = 0
+    let index = 0
     if (last !== undefined) {
-      place = engine.placeOf(entry, last) + (engine.findItem(entry, last) === 0 ? 0 : 1)
+      index = engine.placeOf(entry, last)
+      const lastStillExists = engine.findItem(entry, last) !== 0
+      if (lastStillExists) index++
     }
-    for (const end = place + STEP_ITEMS; place < end; place++) {
-      const item = engine.itemAt(entry, place)
+    for (const end = index + STEP_ITEMS; index < end; index++) {
+      const item = engine.itemAt(entry, index)
       if (item === 0) return false
       collection.last = spanOf(engine.itemKeyOf(item))
       visitor.putItem(key, collection.last, spanOf(engine.itemValueOf(item)))
@@ -81,5 +83,5 @@ export class SnapshotCursor {
   }
 }
 
-/** Items between two checks of the page's size. */
+/** Items visited per step. The caller checks its size limit between steps. */
 const STEP_ITEMS = 100

@@ -1,8 +1,8 @@
 import type { CacheStats } from 'aether/slice'
 
-/** The figures of a cache from those of its partitions. */
+/** Sums the statistics of a cache's partitions. */
 export function totalOf(parts: readonly CacheStats[]): CacheStats {
-  const sum = (figure: keyof CacheStats) => parts.reduce((total, part) => total + part[figure], 0)
+  const sum = (field: keyof CacheStats) => parts.reduce((total, part) => total + part[field], 0)
   return {
     entries: sum('entries'),
     sizeBytes: sum('sizeBytes'),

@@ -1,6 +1,6 @@
 import { type Engine, type Entry, type Kind, type Span, spanOf } from './engine.ts'
 
-/** The writes of a cache through which the log restores it. */
+/** The write operations that the undo log uses to restore a cache. */
 type Undoable = {
   readonly engine: Engine
   put(key: Span, value: Span, kind: Kind, expiryMs: number): boolean
@@ -11,21 +11,24 @@ type Undoable = {
   remove(key: Span, entry: Entry): void
 }
 
-/** A change cannot be made within a limit. The message is the error for the client. */
+/**
+ * Thrown when a change would exceed a limit. The message is sent to the client as the error reply.
+ */
 export class LimitError extends Error {
   override readonly name = 'LimitError'
 }
 
 /**
- * What a script or command has overwritten, deleted or evicted, in any cache, so that it can be
- * undone. A record is a key, an item, a value and a trailer with their sizes: it is read backwards.
+ * Records the data that a script or command overwrites, deletes or evicts in any cache, so that the
+ * changes can be rolled back. Each record is a key, an item, a value and a trailer with their
+ * sizes, which lets the log be read backwards.
  */
 export class UndoLog {
   isRecording = false
-  /** Grows with each entry that is evicted while it records. */
+  /** Total number of entries evicted while recording. */
   evictionCount = 0
   readonly #caches: Undoable[] = []
-  /** The first one is used again, so that a short script allocates nothing. */
+  /** The first chunk is reused, so that a short script allocates nothing. */
   readonly #first = new Chunk(CHUNK_BYTES)
   readonly #chunks = [this.#first]
   #sizeBytes = 0
@@ -34,7 +37,7 @@ export class UndoLog {
     this.isRecording = true
   }
 
-  /** Keeps the changes. */
+  /** Keeps the changes and clears the log. */
   commit(): void {
     this.isRecording = false
     this.#caches.length = 0
@@ -43,7 +46,7 @@ export class UndoLog {
     this.#sizeBytes = 0
   }
 
-  /** Makes the opposite changes, which replicas and files get like any others. */
+  /** Applies the inverse changes, which are replicated and persisted like any other changes. */
   rollBack(): void {
     this.isRecording = false
     for (const chunk of this.#chunks.toReversed()) {
@@ -52,73 +55,76 @@ export class UndoLog {
     this.commit()
   }
 
-  /** Before the entry under a key is replaced or deleted. Throws a `LimitError` when it is full. */
+  /** Saves an entry before it is replaced or deleted. Throws a `LimitError` if the log is full. */
   saveEntry(cache: Undoable, key: Span): void {
     const entry = cache.engine.peek(key)
-    this.#reserve(entry === 0 ? 0 : cache.engine.sizeOf(entry))
+    this.#checkCapacity(entry === 0 ? 0 : cache.engine.sizeOf(entry))
     if (entry === 0) this.saveAbsence(cache, key)
     else this.#copy(cache, key, entry)
   }
 
-  /** Before an item is written or deleted. Throws like `saveEntry`. */
+  /** Saves an item before it is written or deleted. Throws a `LimitError` if the log is full. */
   saveItem(cache: Undoable, key: Span, entry: Entry, item: Span): void {
     const { engine } = cache
-    this.#reserve(0)
+    this.#checkCapacity(0)
     const found = engine.findItem(entry, item)
     if (found === 0) this.saveAbsence(cache, key, item)
     else this.#add(ITEM, cache, key, item, spanOf(engine.itemValueOf(found)))
   }
 
-  /** Before the expiry of an entry changes. Throws like `saveEntry`. */
+  /** Saves an entry's expiry before it changes. Throws a `LimitError` if the log is full. */
   saveExpiry(cache: Undoable, key: Span, entry: Entry): void {
-    this.#reserve(0)
-    this.#add(EXPIRY, cache, key, NOTHING, NOTHING, 0, cache.engine.expiryOf(entry))
+    this.#checkCapacity(0)
+    this.#add(EXPIRY, cache, key, EMPTY, EMPTY, 0, cache.engine.expiryOf(entry))
   }
 
-  /** Before a cache is cleared. Throws like `saveEntry`. */
+  /** Saves all entries before a cache is cleared. Throws a `LimitError` if the log is full. */
   saveAll(cache: Undoable): void {
     const { engine } = cache
-    this.#reserve(engine.sizeBytes)
+    this.#checkCapacity(engine.sizeBytes)
     let cursor = 0
     do {
       cursor = engine.scan(cursor, (entry) => this.#copy(cache, spanOf(engine.keyOf(entry)), entry))
     } while (cursor !== 0)
   }
 
-  /** Before an entry is evicted. One for which there is no room stays evicted. */
+  /**
+   * Saves an entry before it is evicted. If the log is full, a rollback does not restore the entry.
+   */
   saveEvicted(cache: Undoable, key: Span, entry: Entry): void {
     this.evictionCount++
     if (this.#sizeBytes + cache.engine.sizeOf(entry) <= BYTES_MAX) this.#copy(cache, key, entry)
   }
 
-  /** Undoing deletes the entry, or only its item. */
+  /** Records that an entry or item did not exist, so that a rollback deletes it. */
   saveAbsence(cache: Undoable, key: Span, item?: Span): void {
-    this.#add(item === undefined ? NO_ENTRY : NO_ITEM, cache, key, item ?? NOTHING, NOTHING)
+    this.#add(item === undefined ? NO_ENTRY : NO_ITEM, cache, key, item ?? EMPTY, EMPTY)
   }
 
-  /** After an entry has got another key. */
+  /** Records that an entry was renamed from `key` to `next`. */
   saveRename(cache: Undoable, key: Span, next: Span): void {
-    this.#add(RENAMED, cache, next, key, NOTHING)
+    this.#add(RENAMED, cache, next, key, EMPTY)
   }
 
-  #reserve(sizeBytes: number): void {
+  #checkCapacity(sizeBytes: number): void {
     if (this.#sizeBytes + sizeBytes <= BYTES_MAX) return
-    const most = `${BYTES_MAX / 1_024 ** 2} MB`
+    const limit = `${BYTES_MAX / 1_024 ** 2} MB`
     throw new LimitError(
-      `OOM the request would overwrite, delete or evict too much data: the limit is ${most} per request`,
+      `OOM the request would overwrite, delete or evict too much data: the limit is ${limit} per request`,
     )
   }
 
   #copy(cache: Undoable, key: Span, entry: Entry): void {
     const { engine } = cache
-    for (let place = engine.itemCountOf(entry) - 1; place >= 0; place--) {
-      const item = engine.itemAt(entry, place)
+    for (let index = engine.itemCountOf(entry) - 1; index >= 0; index--) {
+      const item = engine.itemAt(entry, index)
       this.#add(ITEM, cache, key, spanOf(engine.itemKeyOf(item)), spanOf(engine.itemValueOf(item)))
     }
     const value = new Uint8Array(engine.valueSizeOf(entry))
     engine.copyValue(entry, value, 0)
-    const [kind, expiryMs] = [engine.kindOf(entry), engine.expiryOf(entry)]
-    this.#add(ENTRY, cache, key, NOTHING, spanOf(value), kind, expiryMs)
+    const kind = engine.kindOf(entry)
+    const expiryMs = engine.expiryOf(entry)
+    this.#add(ENTRY, cache, key, EMPTY, spanOf(value), kind, expiryMs)
   }
 
   #add(
@@ -160,7 +166,8 @@ export class UndoLog {
     const item = chunk.takeLast(view.getUint32(at + ITEM_SIZE))
     const key = chunk.takeLast(view.getUint32(at + KEY_SIZE))
     const cache = this.#caches[view.getUint16(at + CACHE)] as Undoable
-    const [type, expiryMs] = [view.getUint8(at + TYPE), view.getFloat64(at + EXPIRY_MS)]
+    const type = view.getUint8(at + TYPE)
+    const expiryMs = view.getFloat64(at + EXPIRY_MS)
     if (type === ENTRY && cache.put(key, value, view.getUint8(at + KIND), expiryMs)) return
     const entry = cache.engine.peek(key)
     if (entry === 0) return
@@ -183,8 +190,11 @@ class Chunk {
   }
 
   append({ bytes, start, end }: Span): void {
-    if (end - start > FEW_BYTES) this.bytes.set(bytes.subarray(start, end), this.size)
-    else for (let at = start; at < end; at++) this.bytes[this.size + at - start] = bytes[at] ?? 0
+    if (end - start > LOOP_COPY_BYTES_MAX) {
+      this.bytes.set(bytes.subarray(start, end), this.size)
+    } else {
+      for (let at = start; at < end; at++) this.bytes[this.size + at - start] = bytes[at] ?? 0
+    }
     this.size += end - start
   }
 
@@ -198,9 +208,9 @@ function sizeOf({ start, end }: Span): number {
   return end - start
 }
 
-const NOTHING = spanOf(new Uint8Array(0))
+const EMPTY = spanOf(new Uint8Array(0))
 
-/** What a record restores. `RENAMED` has the old key in the place of an item. */
+/** Record types. A `RENAMED` record stores the old key in the item field. */
 const ENTRY = 0
 const NO_ENTRY = 1
 const ITEM = 2
@@ -208,7 +218,7 @@ const NO_ITEM = 3
 const EXPIRY = 4
 const RENAMED = 5
 
-/** Places in a trailer. */
+/** Byte offsets of the trailer fields. */
 const TYPE = 0
 const KIND = 1
 const CACHE = 2
@@ -219,7 +229,7 @@ const EXPIRY_MS = 16
 const TRAILER_BYTES = 24
 
 const CHUNK_BYTES = 256 * 1_024
-/** From here on copying with a view of the memory is faster. */
-const FEW_BYTES = 64
-/** The largest collection that fits into the memory that caches have by default. */
+/** Size up to which a loop copies faster than `set` with a subarray. */
+const LOOP_COPY_BYTES_MAX = 64
+/** Size limit of the log: the largest collection that fits into the default cache memory. */
 const BYTES_MAX = 128 * 1_024 ** 2

@@ -3,7 +3,7 @@ import { sha256Hex } from '../base/hash.ts'
 import type { TokenCheck } from '../slice/service/index.ts'
 import type { Unchecked, User } from './redis/index.ts'
 
-/** The tokens that may use caches, and which ones. */
+/** Authenticates Redis clients, and determines which blueprint's caches they may use. */
 export class Users {
   readonly #isOpen: boolean
   readonly #tokens: TokenCheck
@@ -11,8 +11,8 @@ export class Users {
   #blueprints: readonly string[] = []
 
   /**
-   * Where it is open, everybody on this machine may use the databases that belong to no blueprint.
-   * With `ownPassword`, this process logs in to itself on behalf of any blueprint.
+   * With `isOpen`, clients on this machine may use the default databases without a token.
+   * `ownPassword` lets this process log in to itself on behalf of any blueprint.
    */
   constructor(isOpen: boolean, tokens: TokenCheck, ownPassword?: string) {
     this.#ownPasswordSha256 = ownPassword && sha256Hex(ownPassword)
@@ -26,18 +26,22 @@ export class Users {
   }
 
   anonymous(address: string): User | undefined {
-    const isNear = /^(::ffff:)?127\.|^::1$/.test(address)
-    return this.#isOpen && isNear ? { name: 'anonymous', space: NOBODY } : undefined
+    const isLoopback = /^(::ffff:)?127\.|^::1$/.test(address)
+    return this.#isOpen && isLoopback ? { name: 'anonymous', space: NOBODY } : undefined
   }
 
-  /** An administrator names the blueprint as the user; others have one. A text says why not. */
+  /**
+   * Authenticates a user. Administrators select the blueprint with the username; other tokens are
+   * bound to a blueprint. Returns an error message if the login is denied.
+   */
   find(name: string, token: string): User | Unchecked | string {
-    if (sha256Hex(token) === this.#ownPasswordSha256)
+    if (sha256Hex(token) === this.#ownPasswordSha256) {
       return { name: `calls of ${name}`, space: name }
+    }
     const checked = this.#tokens.check(token)
     if (!checked.ok) {
       const refusal = checked.error
-      if (refusal.kind === 'unknown') return WANTS_TOKEN
+      if (refusal.kind === 'unknown') return TOKEN_REQUIRED
       return refusal.kind === 'expired' ? refusal.detail : refusal
     }
     const holder = checked.value
@@ -45,20 +49,20 @@ export class Users {
     if (name !== NOBODY && name !== space) {
       return `This token is for the blueprint '${space}': use that name as the username, or omit the username.`
     }
-    // Instances of a deleted blueprint finish their requests.
+    // Skip the blueprint check, so that instances of a deleted blueprint can finish their requests.
     if (holder.kind === 'application') return { name: `instance of ${space}`, space }
     if (space !== NOBODY && !this.#blueprints.includes(space)) {
       const all = this.#blueprints.join(', ')
-      const others = holder.kind === 'administrator' ? `; available: ${all}` : ''
-      return `Invalid username '${space}': expected the name of a blueprint that sets requires = ["caching"]${others}.`
+      const hint = holder.kind === 'administrator' ? `; available: ${all}` : ''
+      return `Invalid username '${space}': expected the name of a blueprint that sets requires = ["caching"]${hint}.`
     }
     return { name: holder.name, space, isRevoked: holder.isRevoked }
   }
 }
 
-/** What has these databases in the place of a blueprint; none can have this name. */
+/** Namespace of the databases that belong to no blueprint. No blueprint can have this name. */
 export const NOBODY = 'default'
 
-const WANTS_TOKEN =
+const TOKEN_REQUIRED =
   'The password must be an administrator token or a token with the release role (aether token create). ' +
   'A release token is created for a blueprint: use the name of that blueprint as the username.'

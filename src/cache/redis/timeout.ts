@@ -2,7 +2,8 @@ import type { Span } from '../engine.ts'
 import { decimalIn } from './protocol/number.ts'
 
 /**
- * How long a request waits, from seconds as clients give them; 0 for ever. Or why these are none.
+ * Parses a blocking command's timeout from seconds into milliseconds, where 0 means no timeout.
+ * Returns an error message if the argument is invalid.
  */
 export function timeoutIn(span: Span): number | string {
   const seconds = decimalIn(span)

@@ -1,7 +1,7 @@
-/** The kinds of values, and the bytes of arguments. */
+/** Redis value types, and functions for the bytes of command arguments. */
 import type { Span } from '../engine.ts'
 
-/** What a value is, as the engine keeps it. */
+/** Value types, stored by the engine as an entry's kind. */
 export const STRING = 0
 export const HASH = 1
 export const LIST = 2
@@ -15,16 +15,17 @@ export function textIn({ bytes, start, end }: Span): string {
   return decoder.decode(bytes.subarray(start, end))
 }
 
-/** A copy that outlives the request. */
+/** Returns a copy of the bytes that stays valid after the request. */
 export function copyOf({ bytes, start, end }: Span): Uint8Array {
-  // The `slice` of a Buffer would not copy.
+  // `Buffer.slice` would return a view instead of a copy.
   return new Uint8Array(bytes.subarray(start, end))
 }
 
 export function areSame(a: Span, b: Span): boolean {
   const size = a.end - a.start
   if (size !== b.end - b.start) return false
-  for (let at = 0; at < size; at++)
+  for (let at = 0; at < size; at++) {
     if (a.bytes[a.start + at] !== b.bytes[b.start + at]) return false
+  }
   return true
 }

@@ -10,23 +10,21 @@ import { SnapshotCursor, type Visitor } from '../snapshot-cursor.ts'
 type Clock = { readonly nowMs: number }
 
 /**
- * Keeps the replicas of a cache that this process leads like the original: first they get all
- * entries, then every change.
+ * Replicates a cache that this process leads. Each replica first receives all entries, and then
+ * every change.
  */
 export class Copies implements Changes {
   readonly #cache: NamedCache
   readonly #clock: Clock
   readonly #copies = new Map<string, Copy>()
   #epoch = 0
-  /** The replicas are known. */
-  #isUsed = false
-  /**
-   * The changes so far, and how many of them nobody waits for any more: replicas have them, or too
-   * few have taken them in time.
-   */
-  #made = 0
-  #decided = 0
-  /** Called when a copy has got something. */
+  /** True once the replicas have been set. Reset when the settings change. */
+  #areReplicasKnown = false
+  /** Number of changes made so far. */
+  #changeCount = 0
+  /** Number of changes that have reached their quorum or timed out. */
+  #settledCount = 0
+  /** Listeners that are called when a replica acknowledges a change or becomes complete. */
   readonly #progress = new Set<() => void>()
 
   constructor(cache: NamedCache, clock: Clock) {
@@ -35,20 +33,20 @@ export class Copies implements Changes {
     cache.changes = this
   }
 
-  /** Whether all replicas that the table of this epoch wants have everything. */
+  /** Reports whether the replicas are set for this placement epoch, and all have a full copy. */
   areCompleteIn(epoch: number): boolean {
-    const areKnown = this.#isUsed && this.#epoch === epoch
+    const areKnown = this.#areReplicasKnown && this.#epoch === epoch
     return areKnown && [...this.#copies.values()].every(({ isComplete }) => isComplete)
   }
 
-  /** The replicas are these, over these connections; undefined for one that is not reached. */
+  /** Sets the replicas and their connections by node. Undefined marks an unreachable replica. */
   use(epoch: number, links: ReadonlyMap<string, RedisConnection | undefined>): void {
     this.#epoch = epoch
-    this.#isUsed = true
+    this.#areReplicasKnown = true
     for (const [node, copy] of this.#copies) {
       const isWanted = links.has(node) && links.get(node) === copy.link
       if (isWanted && !copy.hasFailed) continue
-      // One that is still being filled stops, since it hears of no more changes.
+      // Stops an initial sync in progress, since this replica receives no further changes.
       copy.hasFailed = true
       this.#copies.delete(node)
     }
@@ -62,71 +60,71 @@ export class Copies implements Changes {
     }
   }
 
-  /** Sends nothing more. */
+  /** Stops replicating the cache. */
   close(): void {
-    this.#leave()
+    this.#removeAll()
     this.#notify()
     if (this.#cache.changes === this) this.#cache.changes = undefined
   }
 
   /**
-   * Resolves with whether `count` replicas have all that was written until now, and not only the
-   * last of it. Undefined when there is nothing to wait for.
+   * Resolves with whether `count` replicas have acknowledged every write so far, not just the
+   * latest. Returns undefined if there is nothing to wait for.
    */
   confirm(count: number): Promise<boolean> | undefined {
-    const made = this.#made
-    if (made === this.#decided) return undefined
-    const sent = this.#sent()
-    // Copies that begin later have it from their beginning.
-    const has = (copy: Copy) =>
+    const changeCount = this.#changeCount
+    if (changeCount === this.#settledCount) return undefined
+    const sent = this.#sentCounts()
+    // A replica added after this call receives these writes with its initial sync.
+    const isCaughtUp = (copy: Copy) =>
       copy.isComplete && !copy.hasFailed && copy.answered >= (sent.get(copy) ?? 0)
-    const isDone = () => [...this.#copies.values()].filter(has).length >= count
-    // The changes of a long script may take longer than those of others.
+    const isDone = () => [...this.#copies.values()].filter(isCaughtUp).length >= count
+    // A long script can make more changes than replicas apply within one timeout.
     const backlog = () => {
-      const left = [...sent].map(([copy, wanted]) => Math.max(0, wanted - copy.answered))
-      return left.sort((a, b) => a - b)[count - 1] ?? 0
+      const pending = [...sent].map(([copy, wanted]) => Math.max(0, wanted - copy.answered))
+      return pending.sort((a, b) => a - b)[count - 1] ?? 0
     }
     return this.#wait(isDone, backlog).then((isConfirmed) => {
-      this.#decided = Math.max(this.#decided, made)
+      this.#settledCount = Math.max(this.#settledCount, changeCount)
       return isConfirmed
     })
   }
 
   /**
-   * Resolves when every replica has what was written until now, also while it does not have all
-   * entries yet. Goes on without one that is not reached in time.
+   * Waits until every replica has acknowledged all writes so far, even during its initial sync.
+   * Resolves anyway if a replica does not respond in time.
    */
   async spread(): Promise<true> {
-    const sent = this.#sent()
-    const has = (copy: Copy) => {
+    const sent = this.#sentCounts()
+    const isCaughtUp = (copy: Copy) => {
+      if (copy.link === undefined || copy.hasFailed) return false
       const wanted = sent.get(copy)
-      const isThere = copy.link !== undefined && !copy.hasFailed
-      return isThere && (wanted === undefined ? copy.isComplete : copy.answered >= wanted)
+      return wanted === undefined ? copy.isComplete : copy.answered >= wanted
     }
-    await this.#wait(() => [...this.#copies.values()].every(has))
+    await this.#wait(() => [...this.#copies.values()].every(isCaughtUp))
     return true
   }
 
-  #sent(): ReadonlyMap<Copy, number> {
+  #sentCounts(): ReadonlyMap<Copy, number> {
     return new Map([...this.#copies.values()].map((copy) => [copy, copy.sent]))
   }
 
-  /** False when it takes too long, and `backlog` has not shrunk meanwhile. */
+  /** Waits for `isDone`. Resolves with false once `CONFIRM_MS` pass without `backlog` shrinking. */
   #wait(isDone: () => boolean, backlog = () => 0): Promise<boolean> {
     return new Promise((resolve) => {
       let before = backlog()
-      const finish = (hasEnded: boolean) => {
+      const finish = (isSuccess: boolean) => {
         clearTimeout(timer)
         this.#progress.delete(poll)
-        resolve(hasEnded)
+        resolve(isSuccess)
       }
       const poll = () => {
         if (isDone()) finish(true)
       }
       const timer = setTimeout(() => {
-        const left = backlog()
-        if (left === 0 || left >= before) return finish(false)
-        before = left
+        const pending = backlog()
+        if (pending === 0 || pending >= before) return finish(false)
+        before = pending
         timer.refresh()
       }, CONFIRM_MS)
       this.#progress.add(poll)
@@ -135,12 +133,12 @@ export class Copies implements Changes {
   }
 
   put(key: Span, value: Span, kind: Kind, expiryMs: number): void {
-    const left = leftOf(expiryMs, this.#clock)
-    this.#send('put', key, value, kind, left)
+    const ttlMs = remainingMs(expiryMs, this.#clock)
+    this.#send('put', key, value, kind, ttlMs)
   }
 
   expire(key: Span, expiryMs: number): void {
-    this.#send('expire', key, leftOf(expiryMs, this.#clock))
+    this.#send('expire', key, remainingMs(expiryMs, this.#clock))
   }
 
   delete(key: Span): void {
@@ -165,33 +163,33 @@ export class Copies implements Changes {
   }
 
   claim({ key, owner, endMs }: Claim): void {
-    this.#send('hold', key, owner, leftOf(endMs, this.#clock))
+    this.#send('hold', key, owner, remainingMs(endMs, this.#clock))
   }
 
-  /** There may be other replicas now. */
+  /** Replicates changed settings, which may call for a different set of replicas. */
   configured(): void {
-    this.#isUsed = false
-    this.#count()
+    this.#areReplicasKnown = false
+    this.#numberNextChange()
     for (const copy of this.#copies.values()) copy.configure()
   }
 
-  /** A copy that is still being filled would go on with what is over. */
-  #leave(): void {
+  /** Removes all replicas. Marking them as failed stops any initial sync in progress. */
+  #removeAll(): void {
     for (const copy of this.#copies.values()) copy.hasFailed = true
     this.#copies.clear()
   }
 
-  /** Gives the next change its epoch and number. */
-  #count(): void {
+  /** Assigns the epoch and sequence number of the next change. */
+  #numberNextChange(): void {
     const cache = this.#cache
-    this.#made++
+    this.#changeCount++
     cache.number = cache.epoch === this.#epoch ? cache.number + 1 : 1
     cache.epoch = this.#epoch
   }
 
   #send(change: string, ...args: readonly Argument[]): void {
     const cache = this.#cache
-    this.#count()
+    this.#numberNextChange()
     for (const copy of this.#copies.values()) {
       copy.send(`aether.${change}`, cache.name, cache.epoch, cache.number, ...args)
     }
@@ -202,14 +200,16 @@ export class Copies implements Changes {
   }
 }
 
-/** What another process has of a cache. */
+/** The replication stream of one cache to one other process. */
 export class Copy {
   readonly link: RedisConnection | undefined
   readonly #cache: NamedCache
   readonly #clock: Clock
   readonly #progress: () => void
   readonly cursor: SnapshotCursor
+  /** Number of requests sent to the replica. */
   sent = 0
+  /** Number of requests that the replica has responded to. */
   answered = 0
   isComplete = false
   hasFailed = false
@@ -226,20 +226,23 @@ export class Copy {
     this.#clock = clock
     this.#progress = progress
     this.cursor = new SnapshotCursor(cache.engine)
-    const { name, epoch: changed, number } = cache
-    link?.request(['aether.begin', name, epoch, changed, number, aboutOf(cache)], (reply) => {
-      if (reply instanceof ReplyError) this.hasFailed = true
-      // The replica has the same entries already, from before the roles changed.
-      else if (reply === 1) this.#complete()
-      else this.#begin()
-    })
+    const { name, epoch: lastChangeEpoch, number } = cache
+    link?.request(
+      ['aether.begin', name, epoch, lastChangeEpoch, number, descriptionJson(cache)],
+      (reply) => {
+        if (reply instanceof ReplyError) this.hasFailed = true
+        // The replica already has the same entries, from before the leader changed.
+        else if (reply === 1) this.#complete()
+        else this.#begin()
+      },
+    )
   }
 
   readonly #visitor: Visitor = {
     put: (key, value, kind, expiryMs) => {
       const { name, epoch, number } = this.#cache
-      const left = leftOf(expiryMs, this.#clock)
-      this.send('aether.put', name, epoch, number, key, value, kind, left)
+      const ttlMs = remainingMs(expiryMs, this.#clock)
+      this.send('aether.put', name, epoch, number, key, value, kind, ttlMs)
     },
     putItem: (key, item, value) => {
       const { name, epoch, number } = this.#cache
@@ -247,22 +250,25 @@ export class Copy {
     },
   }
 
-  /** Sends all entries once. */
+  /** Sends a one-time snapshot of the cache, without later changes. */
   static send(cache: NamedCache, clock: Clock, epoch: number, link: RedisConnection): void {
     new Copy(cache, clock, epoch, link, () => {})
   }
 
-  /** Sends the settings, as the last change. */
+  /** Sends the cache's settings, numbered as its latest change. */
   configure(): void {
     const cache = this.#cache
     const { name, epoch, number } = cache
-    this.link?.request(['aether.configure', name, epoch, number, aboutOf(cache)], (reply) => {
-      if (!(reply instanceof ReplyError)) return
-      // An older version does not know the request. It drops its entries when the next sync brings
-      // other settings, and must not consider itself up to date then.
-      this.hasFailed = true
-      cache.number++
-    })
+    this.link?.request(
+      ['aether.configure', name, epoch, number, descriptionJson(cache)],
+      (reply) => {
+        if (!(reply instanceof ReplyError)) return
+        // Older versions do not support this request. Such a replica drops its entries when the next
+        // sync brings different settings, so it must not appear up to date then.
+        this.hasFailed = true
+        cache.number++
+      },
+    )
   }
 
   send(...args: readonly Argument[]): void {
@@ -283,14 +289,14 @@ export class Copy {
   #begin(): void {
     const { name, epoch, number, claims } = this.#cache
     for (const { key, owner, endMs } of claims.list()) {
-      this.send('aether.hold', name, epoch, number, key, owner, leftOf(endMs, this.#clock))
+      this.send('aether.hold', name, epoch, number, key, owner, remainingMs(endMs, this.#clock))
     }
     this.#fill()
   }
 
   /**
-   * Sends all entries as they are now, some at a time. Changes to them follow in order, so an entry
-   * may be sent twice and is never out of date.
+   * Sends all current entries in batches. Changes follow in order on the same connection, so an
+   * entry may be sent twice but is never stale.
    */
   #fill(): void {
     const { link } = this
@@ -299,14 +305,14 @@ export class Copy {
       if (this.cursor.next(this.#visitor)) continue
       link.request(
         ['aether.end', this.#cache.name, this.#cache.epoch, this.#cache.number],
-        (it) => {
-          if (it instanceof ReplyError) this.hasFailed = true
+        (reply) => {
+          if (reply instanceof ReplyError) this.hasFailed = true
           else this.#complete()
         },
       )
       return
     }
-    setTimeout(() => this.#fill(), FILL_MS)
+    setTimeout(() => this.#fill(), FILL_INTERVAL_MS)
   }
 
   #complete(): void {
@@ -315,27 +321,30 @@ export class Copy {
   }
 }
 
-function aboutOf({ settings, uses }: NamedCache): string {
+function descriptionJson({ settings, uses }: NamedCache): string {
   return JSON.stringify({ settings, uses } satisfies CacheDescription)
 }
 
-/** Milliseconds until it expires; 0 for never. Clocks of other machines differ. */
-function leftOf(expiryMs: number, { nowMs }: Clock): number {
+/**
+ * Returns the milliseconds until expiry, or 0 for no expiry. Relative times are sent because clocks
+ * differ between machines.
+ */
+function remainingMs(expiryMs: number, { nowMs }: Clock): number {
   return expiryMs === 0 ? 0 : Math.max(1, expiryMs - nowMs)
 }
 
-/** A write that has not reached its quorum by then has an unknown outcome. */
+/** Quorum timeout. A write that has not reached its quorum by then has an unknown outcome. */
 const CONFIRM_MS = 2_000
 
 /**
- * Changes that a replica has not taken: several of the largest. One that is further behind gets all
- * entries anew.
+ * Limit on the bytes queued for one replica, enough for several of the largest changes. A replica
+ * that falls further behind is disconnected and synced again.
  */
 const BACKLOG_BYTES_MAX = 128 * 1_024 ** 2
 
 /**
- * As much as a connection between machines carries in some milliseconds, so that changes are not
- * held up behind it.
+ * Limit on the bytes queued during an initial sync. A network link carries this much in a few
+ * milliseconds, so the sync barely delays other changes.
  */
 const FILL_BYTES = 1_024 * 1_024
-const FILL_MS = 5
+const FILL_INTERVAL_MS = 5

@@ -11,13 +11,14 @@ import type { History } from './history.ts'
 export type CopyParts = {
   readonly caches: Caches
   readonly table: () => CachePlacement | undefined
-  /** The caches that this process leads. */
+  /** Returns the caches that this process leads. */
   readonly led: () => readonly NamedCache[]
-  /** False while this process is cut off from the majority, and cannot tell what it leads. */
+  /** Returns false while this process is cut off from the majority and may have lost leadership. */
   readonly mayAnswer: () => boolean
   readonly heardFrom: (node: string, epoch: number) => number
   /**
-   * Sends a process what this one has of a cache. False when that is nothing, or it is not reached.
+   * Sends the local copy of a cache to another node. Returns false if there is no local copy or the
+   * node is unreachable.
    */
   readonly copyTo: (cache: string, node: string) => boolean
 }
@@ -25,12 +26,12 @@ export type CopyParts = {
 type Change = (client: Client, cache: NamedCache) => unknown
 
 /**
- * The replication stream from a cache's leader to its replicas. `aether.begin` is followed by all
- * entries and `aether.end`, unless the replica has everything already. Each change has its epoch
- * and number.
+ * Returns the commands of the replication stream from a cache's leader to its replicas.
+ * `aether.begin` is followed by all entries and `aether.end`, unless the replica is already up to
+ * date. Each change carries its epoch and sequence number.
  */
 export function copyCommands(parts: CopyParts): Commands {
-  const change = (apply: Change) => changeOf(parts.caches, apply)
+  const change = (apply: Change) => changeHandler(parts.caches, apply)
   return {
     ...memberCommands(parts),
     'aether.begin': peerOnly(6, (client) => begin(client, parts)),
@@ -43,7 +44,9 @@ export function copyCommands(parts: CopyParts): Commands {
     ),
     'aether.configure': peerOnly(
       5,
-      change((client, cache) => describe(parts.caches, cache, JSON.parse(textIn(client.arg(4))))),
+      change((client, cache) =>
+        applyDescription(parts.caches, cache, JSON.parse(textIn(client.arg(4)))),
+      ),
     ),
     'aether.put': peerOnly(
       8,
@@ -91,8 +94,10 @@ export function copyCommands(parts: CopyParts): Commands {
   }
 }
 
-/** Runs a command that changes a copy. Of a leader that was replaced nothing more is taken. */
-function changeOf(caches: Caches, apply: Change) {
+/**
+ * Returns a handler that applies a change to a replica. It rejects changes from a former leader.
+ */
+function changeHandler(caches: Caches, apply: Change) {
   return (client: Client): undefined => {
     const cache = caches.find(textIn(client.arg(1)))
     if (cache?.leader !== client) return client.reply.error(OUTDATED)
@@ -106,7 +111,11 @@ function changeOf(caches: Caches, apply: Change) {
   }
 }
 
-function describe(caches: Caches, cache: NamedCache, { settings, uses }: CacheDescription): void {
+function applyDescription(
+  caches: Caches,
+  cache: NamedCache,
+  { settings, uses }: CacheDescription,
+): void {
   cache.uses = uses
   caches.learnFromUses(cache.name, uses)
   caches.configure(cache, settings)
@@ -117,7 +126,7 @@ function begin(client: Client, { caches, table }: CopyParts): undefined {
   if (numberAt(client, 2) < (table()?.epoch ?? 0)) return client.reply.error(OUTDATED)
   const description: CacheDescription = JSON.parse(textIn(client.arg(5)))
   const cache = caches.open(name, description.settings)
-  describe(caches, cache, description)
+  applyDescription(caches, cache, description)
   const [epoch, number] = [numberAt(client, 3), numberAt(client, 4)]
   const isSame = cache.epoch === epoch && cache.number === number && !cache.isPartial
   cache.leader = client
@@ -131,10 +140,12 @@ function begin(client: Client, { caches, table }: CopyParts): undefined {
   return client.reply.integer(isSame ? 1 : 0)
 }
 
-/** What the processes ask each other about themselves, and for administrators. */
+/** Returns the commands that processes send each other for coordination and administration. */
 function memberCommands({ caches, table, led, mayAnswer, heardFrom, copyTo }: CopyParts): Commands {
   return {
-    /** For the next leader. Whoever led before can have nothing confirmed here any more. */
+    /**
+     * Returns the last write to the next leader, and rejects the old leader's writes from then on.
+     */
     'aether.history': peerOnly(3, (client) => {
       if (numberAt(client, 2) < (table()?.epoch ?? 0)) return client.reply.error(OUTDATED)
       const cache = caches.find(textIn(client.arg(1)))
@@ -142,7 +153,7 @@ function memberCommands({ caches, table, led, mayAnswer, heardFrom, copyTo }: Co
       const { epoch = 0, number = 0, isPartial = false } = cache ?? {}
       client.reply.text(JSON.stringify({ epoch, number, isPartial } satisfies History))
     }),
-    /** Another process has entries of a cache that this one is to lead. */
+    /** Announces that another process holds entries of a cache that this process should lead. */
     'aether.held': peerOnly(2, (client) => {
       caches.open(textIn(client.arg(1)))
       return client.reply.ready(OK)
@@ -151,14 +162,16 @@ function memberCommands({ caches, table, led, mayAnswer, heardFrom, copyTo }: Co
       const isSent = copyTo(textIn(client.arg(1)), textIn(client.arg(2)))
       return isSent ? client.reply.ready(OK) : client.reply.error('ERR there is nothing to copy')
     }),
-    /** From the leader of a cache that is complete elsewhere. */
+    /**
+     * Drops the local copy. The leader sends this once all of the cache's replicas are complete.
+     */
     'aether.release': peerOnly(3, (client) => {
       const cache = caches.find(textIn(client.arg(1)))
       if (numberAt(client, 2) !== table()?.epoch) return client.reply.error(OUTDATED)
       if (cache !== undefined) {
         cache.leader = undefined
         cache.engine.clear()
-        // The cache's file is deleted too.
+        // Resetting the settings also deletes the cache's file.
         caches.configure(cache, PLAIN)
         Object.assign(cache, { epoch: 0, number: 0, isPartial: false } satisfies History)
       }
@@ -189,10 +202,10 @@ function peerOnly(arity: number, run: (client: Client) => undefined): Command {
   return { arity, isPeerOnly: true, isLocal: true, run }
 }
 
-/** From how much time is left. */
-function expiryAt(client: Client, place: number): number {
-  const left = numberAt(client, place)
-  return left === 0 ? 0 : client.nowMs + left
+/** Converts the time-to-live argument at `index` to a local expiry time. 0 means no expiry. */
+function expiryAt(client: Client, index: number): number {
+  const ttlMs = numberAt(client, index)
+  return ttlMs === 0 ? 0 : client.nowMs + ttlMs
 }
 
 const OUTDATED = 'ERR another process leads this cache now'

@@ -19,38 +19,39 @@ import { Peer } from './peer.driver.ts'
 import { adoptLatest } from './takeover.driver.ts'
 
 export type GroupOptions = {
-  /** The random name of this process. */
+  /** Random id of this process run. */
   readonly boot: string
   readonly caches: Caches
   readonly links: Locations['links']
-  /** Called when there is something new to report. */
+  /** Called when the result of `report` changes. */
   readonly changed: () => void
-  /** The scripts that all processes have. */
+  /** Scripts that are shared with all processes. */
   readonly loadedScripts: ReadonlyMap<string, Uint8Array>
 }
 
 /**
- * The part of this process in the caches of the cluster: which it leads, and which it keeps copies
- * of.
+ * This process's role in the cluster's caches: tracks which caches it leads, takes them over, and
+ * replicates them.
  */
 export class Group implements Locations {
   readonly #options: GroupOptions
   readonly #peers = new Map<string, Peer>()
-  /** The caches that this process leads. */
+  /** Replication state of each cache that this process leads. */
   readonly #led = new Map<string, Copies>()
-  /** The units (`unitOf`) that it has taken over in this epoch, and those that it is about to. */
-  readonly #taken = new Set<string>()
-  readonly #awaited = new Set<string>()
-  /** By cache: the processes that were asked to drop it in this epoch. */
+  /** Placement units (`unitOf`) that this process has taken over in the current epoch. */
+  readonly #takenOver = new Set<string>()
+  /** Placement units with a takeover in progress. */
+  readonly #takingOver = new Set<string>()
+  /** For each cache, the nodes that were told to drop their copy in the given epoch. */
   readonly #released = new Map<string, { readonly epoch: number; readonly nodes: Set<string> }>()
-  /** By cache, in the current table. */
-  readonly #placed = new Map<string, { readonly unit: string; readonly leader: string }>()
-  /** The databases that were announced to their leaders in this epoch. */
+  /** Memoized unit and leader of each cache in the current table. */
+  readonly #placements = new Map<string, { readonly unit: string; readonly leader: string }>()
+  /** Databases that were announced to their leaders in the current epoch. */
   readonly #announced = new Set<string>()
   readonly #timer: NodeJS.Timeout
   #view: ClusterView
   #leadership: Leadership
-  #said = ''
+  #lastReportJson = ''
 
   constructor(view: ClusterView, options: GroupOptions) {
     this.#options = options
@@ -74,7 +75,7 @@ export class Group implements Locations {
     return this.#view.withoutTls.every((node) => node === this.#view.self)
   }
 
-  /** False while this process does not hear a majority of the others. */
+  /** False while this process has no recent heartbeat responses from a majority. */
   get mayAnswer(): boolean {
     return this.#leadership.mayAnswer(performance.now())
   }
@@ -83,32 +84,32 @@ export class Group implements Locations {
     return this.#leadership.table
   }
 
-  /** Takes what the node says. */
+  /** Applies a new cluster view from the node. */
   use(view: ClusterView): void {
     this.#view = view
     if (view.table !== undefined) this.adopt(view.table)
     this.#connect()
   }
 
-  /** Takes a table from the node or from another process. */
+  /** Adopts a placement table from the node or from another process, if it is newer. */
   adopt(table: CachePlacement): void {
     if (!this.#leadership.adopt(table, performance.now())) return
-    this.#placed.clear()
+    this.#placements.clear()
     this.#announced.clear()
-    // A new member may bring databases that nobody here has.
-    this.#taken.clear()
+    // Take over again, since a new member may hold databases that this process does not know.
+    this.#takenOver.clear()
     for (const [name, copies] of this.#led) {
       if (this.#leaderOf(name) === this.#view.self) continue
       copies.close()
       this.#led.delete(name)
     }
     this.#connect()
-    // In the same order as all changes before, which ends them.
+    // The heartbeat follows all earlier changes on the connection, so it marks their end.
     for (const peer of this.#peers.values()) peer.beat()
     this.#poll()
   }
 
-  /** A heartbeat of another process, with the epoch of its placement. */
+  /** Records another process's heartbeat and placement epoch. Returns the local epoch. */
   heardFrom(node: string, epoch: number): number {
     this.#leadership.confirmed(node, epoch, performance.now())
     const own = this.table?.epoch ?? 0
@@ -117,12 +118,12 @@ export class Group implements Locations {
   }
 
   placeOf(name: string): Location {
-    const placed = this.#placedAs(name)
-    if (placed === undefined) return 'nowhere'
-    const { unit, leader } = placed
+    const placement = this.#placementOf(name)
+    if (placement === undefined) return 'nowhere'
+    const { unit, leader } = placement
     if (leader !== this.#view.self) return this.#addressOf(leader) ?? 'nowhere'
     const nowMs = performance.now()
-    if (!this.#taken.has(unit)) {
+    if (!this.#takenOver.has(unit)) {
       if (this.#leadership.mayTakeOver(nowMs)) void this.#takeOver(unit)
       if (!this.#led.has(name)) return 'nowhere'
     }
@@ -133,7 +134,7 @@ export class Group implements Locations {
 
   leadsDatabasesOf(space: string): boolean {
     const unit = `${space}/0`
-    const isLed = this.placeOf(unit) === 'here' && this.#taken.has(unit)
+    const isLed = this.placeOf(unit) === 'here' && this.#takenOver.has(unit)
     return isLed && this.table?.colocatesDatabases === true
   }
 
@@ -162,18 +163,18 @@ export class Group implements Locations {
     const { self } = this.#view
     const own = this.#options.caches.list().filter(({ name }) => this.#leaderOf(name) === self)
     const areComplete = own.every(({ name }) => this.#led.get(name)?.areCompleteIn(epoch))
-    const isSettled = areComplete && this.#awaited.size === 0
+    const isSettled = areComplete && this.#takingOver.size === 0
     const mayLead = this.#leadership.mayTakeOver(performance.now())
     const settled = isSettled && mayLead ? epoch : 0
     return { address, boot: this.#options.boot, settled, reached }
   }
 
   async askAll(...request: readonly string[]): Promise<PeerAnswers> {
-    const late = sleep(ANSWER_MS, undefined, { ref: false })
+    const timeout = sleep(RESPONSE_TIMEOUT_MS, undefined, { ref: false })
     const nodes = (this.table?.members ?? []).map(({ node }) => node)
     const others = nodes.filter((node) => node !== this.#view.self)
     const replies = await Promise.all(
-      others.map((node) => Promise.race([this.#peers.get(node)?.link?.ask(...request), late])),
+      others.map((node) => Promise.race([this.#peers.get(node)?.link?.ask(...request), timeout])),
     )
     return {
       texts: replies.flatMap((it) => (it instanceof Uint8Array ? `${Buffer.from(it)}` : [])),
@@ -183,16 +184,17 @@ export class Group implements Locations {
     }
   }
 
-  /** Sends another process, which is about to lead a cache, what this one has of it. */
+  /** Sends the local copy of a cache to the node that is about to lead it. */
   copyTo(name: string, node: string): boolean {
     const { caches } = this.#options
-    const [cache, link] = [caches.find(name), this.#peers.get(node)?.link]
+    const cache = caches.find(name)
+    const link = this.#peers.get(node)?.link
     if (cache === undefined || link === undefined) return false
     Copy.send(cache, caches, this.table?.epoch ?? 0, link)
     return true
   }
 
-  /** The caches that this process leads. */
+  /** Returns the caches that this process leads. */
   led(): readonly NamedCache[] {
     return this.#options.caches.list().filter(({ name }) => this.placeOf(name) === 'here')
   }
@@ -209,52 +211,55 @@ export class Group implements Locations {
   }
 
   #leaderOf(name: string): string | undefined {
-    return this.#placedAs(name)?.leader
+    return this.#placementOf(name)?.leader
   }
 
-  #placedAs(name: string) {
+  #placementOf(name: string) {
     const { table } = this
-    if (table !== undefined && !this.#placed.has(name)) {
+    if (table !== undefined && !this.#placements.has(name)) {
       const [leader = ''] = nodesOfCache(table, name, 1)
-      this.#placed.set(name, { unit: unitOf(table, name), leader })
+      this.#placements.set(name, { unit: unitOf(table, name), leader })
     }
-    return this.#placed.get(name)
+    return this.#placements.get(name)
   }
 
   async #takeOver(unit: string): Promise<void> {
-    if (this.#awaited.has(unit)) return
-    this.#awaited.add(unit)
+    if (this.#takingOver.has(unit)) return
+    this.#takingOver.add(unit)
     const { caches } = this.#options
     const { epoch = 0, members = [], colocatesDatabases } = this.table ?? {}
-    const isSeveral = colocatesDatabases && isDatabase(unit)
-    const all = isSeveral ? DATABASES.map((number) => `${spaceOf(unit)}/${number}`) : [unit]
-    const names = all.filter((name) => !this.#led.has(name))
+    const isDatabaseGroup = colocatesDatabases && isDatabase(unit)
+    const inUnit = isDatabaseGroup
+      ? DATABASES.map((number) => `${spaceOf(unit)}/${number}`)
+      : [unit]
+    const names = inUnit.filter((name) => !this.#led.has(name))
     const peers = members.flatMap(({ node }) => this.#peers.get(node) ?? [])
-    const taker = { caches, self: this.#view.self, epoch, peers }
-    await Promise.all(names.map((name) => adoptLatest(name, taker)))
-    this.#awaited.delete(unit)
-    // Another process may have led the caches meanwhile.
+    const context = { caches, self: this.#view.self, epoch, peers }
+    await Promise.all(names.map((name) => adoptLatest(name, context)))
+    this.#takingOver.delete(unit)
+    // The table changed during the takeover, so another process may have led the caches.
     if (this.table?.epoch !== epoch) return
-    this.#taken.add(unit)
+    this.#takenOver.add(unit)
     for (const cache of names.flatMap((name) => caches.find(name) ?? [])) this.#lead(cache)
   }
 
   #lead(cache: NamedCache): void {
     cache.leader = undefined
     if (cache.isPartial) {
-      // No process has a later state, so this copy becomes the history.
+      // No process has a later state, so this partial copy becomes authoritative.
       Object.assign(cache, { epoch: this.table?.epoch ?? 0, number: 0, isPartial: false })
     }
     const { settings } = cache
     this.#options.caches.applySettings(cache)
-    // A replica of an older version drops its entries for other settings, and has to be filled.
+    // An older-version replica drops its entries when the settings change, so force a full sync.
     if (cache.settings !== settings) cache.number++
     this.#led.set(cache.name, new Copies(cache, this.#options.caches))
-    this.#spread(cache)
+    this.#replicate(cache)
   }
 
   /**
-   * When the databases are regrouped, a leader may have none of a blueprint's, and not know them.
+   * Tells the leader of each locally held database that the database exists. After databases are
+   * regrouped, a leader may hold none of a blueprint's databases and not know about them.
    */
   #announce(): void {
     for (const { name, epoch } of this.#options.caches.list()) {
@@ -265,11 +270,11 @@ export class Group implements Locations {
     }
   }
 
-  /** Has the replicas that the table wants. */
-  #spread(cache: NamedCache): void {
+  /** Replicates a cache to the nodes that the table assigns to it. */
+  #replicate(cache: NamedCache): void {
     const { table } = this
     if (table === undefined) return
-    const { replicas = REPLICAS } = cache.settings
+    const { replicas = DEFAULT_REPLICAS } = cache.settings
     const others = nodesOfCache(table, cache.name, replicas).filter((it) => it !== this.#view.self)
     const links = others.map((node) => [node, this.#peers.get(node)?.link] as const)
     const copies = this.#led.get(cache.name)
@@ -278,9 +283,7 @@ export class Group implements Locations {
     if (table.target === undefined && areComplete) this.#release(cache.name, others)
   }
 
-  /**
-   * Lets the others forget what they have of a cache, so that it does not come back as it was once.
-   */
+  /** Tells all nodes except `holders` to drop their copy, so that stale entries cannot reappear. */
   #release(cache: string, holders: readonly string[]): void {
     const { epoch = 0 } = this.table ?? {}
     const last = this.#released.get(cache)
@@ -290,31 +293,31 @@ export class Group implements Locations {
       if (link === undefined || holders.includes(node) || nodes.has(node)) continue
       nodes.add(node)
       link.request(['aether.release', cache, epoch], (reply) => {
-        // The peer may still have another placement.
+        // The peer may still use another table, so retry on the next poll.
         if (reply instanceof ReplyError) nodes.delete(node)
       })
     }
   }
 
-  /** Takes over what has become free, and mends copies whose connection was lost. */
+  /** Takes over newly assigned caches, restarts failed replication, and reports status changes. */
   #poll(): void {
     for (const cache of this.led()) {
       this.#options.caches.applySettings(cache)
-      this.#spread(cache)
+      this.#replicate(cache)
     }
     this.#announce()
     for (const member of this.#leadership.departed) {
       if (this.#peers.get(member.node)?.hasEnded(member.boot)) this.#leadership.ended(member)
     }
-    const said = JSON.stringify(this.report(''))
-    if (said === this.#said) return
-    this.#said = said
+    const reportJson = JSON.stringify(this.report(''))
+    if (reportJson === this.#lastReportJson) return
+    this.#lastReportJson = reportJson
     this.#options.changed()
   }
 
   /**
-   * One connection to each other process that is known, and to those that have left while they may
-   * still answer.
+   * Maintains one connection to every other member, and to former members that may still be
+   * serving.
    */
   #connect(): void {
     const { self } = this.#view
@@ -335,7 +338,7 @@ export class Group implements Locations {
         address,
         links: this.links,
         epoch: () => this.table?.epoch ?? 0,
-        heard: (epoch, askedMs) => this.#leadership.heard(node, epoch, askedMs),
+        heard: (epoch, sentMs) => this.#leadership.heard(node, epoch, sentMs),
         table: (table) => this.adopt(table),
         met: (link) => {
           for (const script of this.#options.loadedScripts.values()) {
@@ -351,12 +354,14 @@ export class Group implements Locations {
   }
 }
 
-/** The death of a node takes no cache with it, unless its settings say otherwise. */
-const REPLICAS = 2
+/** Default replica count. With two copies, a cache survives the loss of one node. */
+const DEFAULT_REPLICAS = 2
 
 const POLL_INTERVAL_MS = 50
-/** A process that is there answers in a millisecond, unless it runs a long script. */
-const ANSWER_MS = 2_000
+/**
+ * Timeout for peer requests. A live process responds in a millisecond unless it runs a long script.
+ */
+const RESPONSE_TIMEOUT_MS = 2_000
 
 function isSameAddress(a: PeerAddress | undefined, b: PeerAddress): boolean {
   return a?.address === b.address && a.withoutTls === b.withoutTls

@@ -1,4 +1,7 @@
-/** What a process has of a cache: everything up to this change, or some entries of that time. */
+/**
+ * Replication position of one process's copy of a cache. The copy contains every change up to this
+ * epoch and sequence number, or only some entries if `isPartial` is set.
+ */
 export type History = {
   readonly epoch: number
   readonly number: number
@@ -6,8 +9,8 @@ export type History = {
 }
 
 /**
- * Whether to take over `other` in place of `own`. A write that was promised is on whole copies, so
- * one of them is better than some entries, unless it is from an earlier epoch.
+ * Reports whether `other` should replace `own` in a takeover. Acknowledged writes are on complete
+ * copies, so a complete copy wins over a partial copy unless it is from an earlier epoch.
  */
 export function isLater(other: History, own: History): boolean {
   if (other.isPartial) return false

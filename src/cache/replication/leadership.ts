@@ -2,26 +2,26 @@ import type { PlacedProcess } from 'aether/slice'
 import type { CachePlacement } from '../cache-placement.ts'
 
 /**
- * Whether this process may answer for the caches that it leads. Pure; times are of any clock that
- * never goes back.
+ * Decides whether this process may serve the caches that it leads. It does no I/O; callers pass
+ * times from a monotonic clock.
  *
- * 1. It has heard from a majority of the members within `LEASE_MS`, and none of them knew a newer
- *    table.
- * 2. What another process led before it takes over only when all members have confirmed its table,
- *    so that nothing is under way any more, and when those that have left the table answer nothing
- *    any more: they are known to have ended, or a lease has passed.
+ * 1. It may serve while a majority of the members has responded within `LEASE_MS` without reporting
+ *    a newer table.
+ * 2. It may take over another process's caches only after all members have confirmed its table, so
+ *    that no writes are in flight. Former members must also have stopped serving: either they are
+ *    known to have exited, or a full lease has passed.
  */
 export class Leadership {
   readonly #self: string
   #table: CachePlacement | undefined
   /**
-   * For each node, when the last heartbeat was sent that it has answered without knowing better.
+   * For each node, the send time of the last heartbeat that it acknowledged without a newer epoch.
    */
-  readonly #heardMs = new Map<string, number>()
-  readonly #confirmed = new Map<string, number>()
-  /** Former members that may still believe to lead a cache. */
+  readonly #lastHeartbeatMs = new Map<string, number>()
+  readonly #confirmedEpochs = new Map<string, number>()
+  /** Former members that may still act as the leader of a cache. */
   #departed: PlacedProcess[] = []
-  /** Since when all members have confirmed the table. */
+  /** Time at which all members had confirmed the table. Infinite until then. */
   #agreedMs = Number.POSITIVE_INFINITY
 
   constructor(self: string) {
@@ -32,36 +32,37 @@ export class Leadership {
     return this.#table
   }
 
-  /** False for one that is not newer. */
+  /** Adopts a newer table. Returns false if the table is not newer. */
   adopt(table: CachePlacement, nowMs: number): boolean {
     const before = this.#table
     if (table.epoch <= (before?.epoch ?? 0)) return false
-    const isThere = (member: PlacedProcess) => table.members.some((it) => isSame(it, member))
-    const gone = before?.members.filter((member) => !isThere(member)) ?? []
+    const isStillMember = (member: PlacedProcess) =>
+      table.members.some((it) => isSameProcess(it, member))
+    const gone = before?.members.filter((member) => !isStillMember(member)) ?? []
     this.#departed.push(...gone.filter(({ node }) => node !== this.#self))
     this.#table = table
     this.#agreedMs = Number.POSITIVE_INFINITY
-    this.#agree(nowMs)
+    this.#checkAgreement(nowMs)
     return true
   }
 
   /**
-   * The process of `node` uses the table of this epoch; all that it has sent as a leader before has
-   * arrived.
+   * Records that `node` uses the table of this epoch, which implies that all changes it sent as an
+   * earlier leader have arrived.
    */
   confirmed(node: string, epoch: number, nowMs: number): void {
-    this.#confirmed.set(node, epoch)
-    this.#agree(nowMs)
+    this.#confirmedEpochs.set(node, epoch)
+    this.#checkAgreement(nowMs)
   }
 
-  /** The node has answered a heartbeat that was sent at `askedMs`. */
-  heard(node: string, epoch: number, askedMs: number): void {
-    if (epoch <= (this.#table?.epoch ?? 0)) this.#heardMs.set(node, askedMs)
+  /** Records the node's response to a heartbeat that was sent at `sentMs`. */
+  heard(node: string, epoch: number, sentMs: number): void {
+    if (epoch <= (this.#table?.epoch ?? 0)) this.#lastHeartbeatMs.set(node, sentMs)
   }
 
-  /** The process has certainly ended. */
+  /** Records that a former member's process has definitely exited. */
   ended(member: PlacedProcess): void {
-    this.#departed = this.#departed.filter((it) => !isSame(it, member))
+    this.#departed = this.#departed.filter((it) => !isSameProcess(it, member))
   }
 
   get departed(): readonly PlacedProcess[] {
@@ -70,14 +71,13 @@ export class Leadership {
 
   mayAnswer(nowMs: number): boolean {
     const members = this.#table?.members ?? []
-    const heard = members.filter(({ node }) => {
-      return (
-        node === this.#self ||
-        (this.#heardMs.get(node) ?? Number.NEGATIVE_INFINITY) > nowMs - LEASE_MS
-      )
+    const reachable = members.filter(({ node }) => {
+      if (node === this.#self) return true
+      const heartbeatMs = this.#lastHeartbeatMs.get(node) ?? Number.NEGATIVE_INFINITY
+      return heartbeatMs > nowMs - LEASE_MS
     })
     const isMember = members.some(({ node }) => node === this.#self)
-    return isMember && 2 * heard.length > members.length
+    return isMember && 2 * reachable.length > members.length
   }
 
   mayTakeOver(nowMs: number): boolean {
@@ -85,18 +85,18 @@ export class Leadership {
     return this.#agreedMs <= nowMs && this.#departed.length === 0 && this.mayAnswer(nowMs)
   }
 
-  #agree(nowMs: number): void {
+  #checkAgreement(nowMs: number): void {
     const { members = [], epoch = 0 } = this.#table ?? {}
     const isAgreed = members.every(
-      ({ node }) => node === this.#self || (this.#confirmed.get(node) ?? 0) >= epoch,
+      ({ node }) => node === this.#self || (this.#confirmedEpochs.get(node) ?? 0) >= epoch,
     )
     if (isAgreed) this.#agreedMs = Math.min(this.#agreedMs, nowMs)
   }
 }
 
-/** Processes ask each other four times as often. */
+/** Lease duration. Processes send four heartbeats per lease. */
 export const LEASE_MS = 1_000
 
-function isSame(a: PlacedProcess, b: PlacedProcess): boolean {
+function isSameProcess(a: PlacedProcess, b: PlacedProcess): boolean {
   return a.node === b.node && a.boot === b.boot
 }

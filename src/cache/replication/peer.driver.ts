@@ -8,62 +8,65 @@ export type PeerOptions = {
   readonly node: string
   readonly address: PeerAddress
   readonly links: Locations['links']
-  /** The epoch of the table that this process uses. */
+  /** Returns the epoch of this process's placement table. */
   readonly epoch: () => number
-  /** The peer has answered a heartbeat sent at that time, and uses the placement of this epoch. */
-  readonly heard: (epoch: number, askedMs: number) => void
-  /** The peer has a newer placement. */
+  /** Called with the peer's placement epoch when it responds to the heartbeat sent at `sentMs`. */
+  readonly heard: (epoch: number, sentMs: number) => void
+  /** Called with the peer's placement table after it has reported a newer epoch. */
   readonly table: (table: CachePlacement) => void
-  /** The peer is connected, for the first time or again. */
+  /** Called after each successful connect or reconnect. */
   readonly met: (link: RedisConnection) => void
 }
 
 /**
- * The connection to the process of another node: connects again when it is lost, and asks regularly
- * whether it is there.
+ * The connection to another node's caching process. It reconnects when lost, and sends regular
+ * heartbeats.
  */
 export class Peer {
   readonly address: PeerAddress
   readonly #options: PeerOptions
   readonly #timer: NodeJS.Timeout
   #connection: RedisConnection | undefined
-  #isAccepted = false
+  #isAuthenticated = false
   #boot = ''
-  #heardMs = Number.NEGATIVE_INFINITY
+  #lastHeartbeatMs = Number.NEGATIVE_INFINITY
   #isRefused = false
 
   constructor(options: PeerOptions) {
     this.#options = options
     this.address = options.address
-    this.#timer = setInterval(() => this.#poll(), BEAT_MS).unref()
+    this.#timer = setInterval(() => this.#poll(), HEARTBEAT_INTERVAL_MS).unref()
     this.#poll()
   }
 
-  /** Undefined while it is not reached. A new object after each loss. */
+  /**
+   * The authenticated connection, or undefined while disconnected. Each reconnect creates a new
+   * object.
+   */
   get link(): RedisConnection | undefined {
-    return this.#isAccepted ? this.#connection : undefined
+    return this.#isAuthenticated ? this.#connection : undefined
   }
 
   get isReached(): boolean {
-    return performance.now() - this.#heardMs < LEASE_MS
+    return performance.now() - this.#lastHeartbeatMs < LEASE_MS
   }
 
   /**
-   * Whether the process with this name is certainly gone: nobody listens in its place, or another
-   * one does.
+   * Reports whether the process with this boot id has definitely exited: its address refuses
+   * connections, or a different process listens there.
    */
   hasEnded(boot: string): boolean {
     return this.#isRefused || (this.#boot !== '' && this.#boot !== boot)
   }
 
-  /** Sends a heartbeat with this process's epoch, after everything that was sent before. */
+  /** Sends a heartbeat with this process's epoch. It arrives after all earlier requests. */
   beat(): void {
-    const { self, epoch, heard } = this.#options
-    const askedMs = performance.now()
+    const { self, epoch, heard: onHeartbeat } = this.#options
+    const sentMs = performance.now()
     this.link?.request(['aether.beat', self, epoch()], (reply) => {
       if (typeof reply !== 'number') return
-      this.#heardMs = askedMs
-      heard(reply, askedMs)
+      this.#lastHeartbeatMs = sentMs
+      onHeartbeat(reply, sentMs)
       if (reply > epoch()) void this.fetchTable()
     })
   }
@@ -90,7 +93,7 @@ export class Peer {
       to: (signal) => links.connect(address, { signal, withoutTls, answersRegularly: true }),
       closed: (reason) => {
         this.#connection = undefined
-        this.#isAccepted = false
+        this.#isAuthenticated = false
         this.#isRefused = reason.includes('ECONNREFUSED')
       },
     })
@@ -99,10 +102,10 @@ export class Peer {
     if (boot === undefined) return
     this.#isRefused = false
     this.#boot = boot
-    this.#isAccepted = true
+    this.#isAuthenticated = true
     this.#options.met(connection)
     this.beat()
   }
 }
 
-const BEAT_MS = LEASE_MS / 4
+const HEARTBEAT_INTERVAL_MS = LEASE_MS / 4
