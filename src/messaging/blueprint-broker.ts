@@ -19,24 +19,26 @@ import type { StoredTopic } from './stored-topic.ts'
 
 export type Kind = 'stream' | 'queue' | 'topic'
 
-/** A name in the namespace of the blueprint that owns it. */
+/** Location of a topic: the owning blueprint's namespace, and the name within it. */
 export type Place = { readonly namespace: Namespace; readonly name: string }
 
-/** Kafka's rule for the names of topics. */
+/** Kafka's rule for topic names. */
 const NAME = /^(?!\.\.?$)[\w.-]{1,249}$/
 
-/** Far longer than a consumer waits between two requests. */
+/** Idle time after which a stream group is unloaded, far above a consumer's poll interval. */
 const GROUP_IDLE_MS = 120_000
 
-/** The view that one blueprint has of its own namespace and of what others share with it. */
+/**
+ * One blueprint's view of its own namespace and of the topics that other blueprints share with it.
+ */
 export class BlueprintBroker implements Broker {
   readonly blueprint: string
   readonly namespace: Namespace
   readonly stores: Stores
-  /** All namespaces of this process. Groups in any of them may read a shared stream. */
+  /** Returns all namespaces in this process. Groups in any of them may read a shared stream. */
   readonly neighbours: () => readonly Namespace[]
   readonly #streamGroups = new Map<string, { group: StreamGroup; release: () => void }>()
-  /** By `<owner>.<name>`. */
+  /** Topics shared with this blueprint, keyed by `<owner>.<name>`. */
   readonly #shared: ReadonlyMap<string, Place>
   readonly #namespaces: readonly Namespace[]
   readonly #closed = new Listeners()
@@ -90,7 +92,10 @@ export class BlueprintBroker implements Broker {
     this.stores.warnings.warn({ blueprint: this.blueprint, ...fields }, message)
   }
 
-  /** Also notices a takeover that the feed has not told of. Call it every second. */
+  /**
+   * Unloads idle groups and maintains the namespace. Also detects a takeover that the feed has not
+   * reported. Call it every second.
+   */
   async maintain(): Promise<void> {
     const idleSinceMs = this.stores.timers.nowMs() - GROUP_IDLE_MS
     for (const [key, { group, release }] of this.#streamGroups) {
@@ -101,28 +106,28 @@ export class BlueprintBroker implements Broker {
     if ((await this.namespace.confirm()).ok) await this.namespace.maintain()
   }
 
-  /** A consumer group of the HTTP interface. */
+  /** Returns an HTTP consumer group, and loads it on first use. */
   streamGroup(topic: Topic, name: string): StreamGroup {
     const key = `${topic.id} ${name}`
     const known = this.#streamGroups.get(key)
     if (known !== undefined) return known.group
     const group = new StreamGroup(this.stores, this.namespace.offsets, topic, name)
-    // Kafka's tools may have set its offsets.
+    // Hold the offsets, since offsets set by Kafka's tools could otherwise expire.
     this.#streamGroups.set(key, { group, release: this.holdOffsets(name) })
     return group
   }
 
-  /** Where a stream, queue or topic of this name is, or would be created. */
+  /** Returns where a stream, queue or topic with this name is stored, or would be created. */
   place(kind: Kind, name: string): Outcome<Place> {
     if (!NAME.test(name)) {
       const rule = 'use up to 249 letters, digits, dots, dashes and underscores'
       return refuse('invalid-name', `'${name.slice(0, 300)}' is not a valid ${kind} name: ${rule}.`)
     }
-    const place = this.#shared.get(name) ?? { namespace: this.namespace, name }
-    return ok(kind === 'stream' ? place : { ...place, name: `${kind}:${place.name}` })
+    const location = this.#shared.get(name) ?? { namespace: this.namespace, name }
+    return ok(kind === 'stream' ? location : { ...location, name: `${kind}:${location.name}` })
   }
 
-  /** The same, for what only the owner of a topic may do. */
+  /** Locates a destination that this blueprint owns. Fails if another blueprint owns it. */
   ownPlace(kind: Kind, name: string): Outcome<Place> {
     const owner = this.#shared.get(name)?.namespace.blueprint
     if (owner === undefined) return this.place(kind, name)
@@ -130,8 +135,8 @@ export class BlueprintBroker implements Broker {
   }
 
   checkOwnership(name: string): Outcome<void> {
-    const place = this.ownPlace('stream', name)
-    return place.ok ? ok(undefined) : place
+    const location = this.ownPlace('stream', name)
+    return location.ok ? ok(undefined) : location
   }
 
   topics(): Topic[] {
@@ -153,14 +158,15 @@ export class BlueprintBroker implements Broker {
   }
 
   async ensureTopic(name: string): Promise<Outcome<Topic>> {
-    const place = this.place('stream', name)
-    const stored = place.ok ? await place.value.namespace.ensure(place.value.name) : place
+    const location = this.place('stream', name)
+    if (!location.ok) return location
+    const stored = await location.value.namespace.ensure(location.value.name)
     return stored.ok ? ok(topicOf(name, stored.value)) : stored
   }
 
   async createTopic(name: string, options: TopicOptions = {}): Promise<Outcome<Topic | undefined>> {
-    const isSharedAndThere = this.#shared.has(name) && this.topic(name) !== undefined
-    if (isSharedAndThere) return refuse('topic-exists', `'${name}' already exists.`)
+    const existsAsShared = this.#shared.has(name) && this.topic(name) !== undefined
+    if (existsAsShared) return refuse('topic-exists', `'${name}' already exists.`)
     const created = await this.#asOwner(name, () => this.namespace.create(name, options))
     return created.ok ? ok(this.topic(name)) : created
   }
@@ -231,9 +237,9 @@ export class BlueprintBroker implements Broker {
   }
 
   deleteOffsets(group: string, partitions: readonly TopicPartition[]): Promise<Outcome<void>> {
-    const meant = new Set(partitions.map((it) => `${this.topic(it.topic)?.id} ${it.partition}`))
+    const selected = new Set(partitions.map((it) => `${this.topic(it.topic)?.id} ${it.partition}`))
     return this.namespace.offsets.delete(
-      (record) => record.group === group && meant.has(`${record.topicId} ${record.partition}`),
+      (record) => record.group === group && selected.has(`${record.topicId} ${record.partition}`),
     )
   }
 
@@ -249,7 +255,7 @@ export class BlueprintBroker implements Broker {
     return this.namespace.offsets.deleteGroups(group)
   }
 
-  /** 52 random bits: no two of the producers that a log remembers get the same. */
+  /** Returns 52 random bits, enough to avoid collisions among the producers that a log tracks. */
   newProducerId(): number {
     return Number.parseInt(this.stores.newId().slice(0, 13), 16)
   }

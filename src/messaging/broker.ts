@@ -1,11 +1,11 @@
 /**
- * What the protocols are written on: the topics and committed offsets of one blueprint, in the
- * process that owns them.
+ * The interfaces that the HTTP and Kafka protocols use to access one blueprint's topics and
+ * committed offsets in the owning process.
  */
 import type { Result } from '../base/result.ts'
 import type { BatchRules } from './records/index.ts'
 
-/** `[services.messaging]` of a blueprint, as `service.toml` declares it. */
+/** A blueprint's `[services.messaging]` section, as declared in `service.toml`. */
 export type BlueprintSettings = {
   readonly quota: number
   readonly retention: number
@@ -16,117 +16,132 @@ export type BlueprintSettings = {
 }
 
 /**
- * The topics that one blueprint sees: its own, and `<blueprint>.<name>` for those shared with it.
+ * The topics that one blueprint can access. Topics shared with it are named `<blueprint>.<name>`.
  */
 export interface Broker {
   readonly blueprint: string
   readonly settings: BlueprintSettings
-  /** What counts towards its quota. */
+  /** Stored bytes that count towards the blueprint's quota. */
   readonly sizeBytes: number
   readonly isClosed: boolean
   /**
-   * Calls `listener` once when this process stops being the owner, or cannot reach the map. Close
-   * the connections then: their clients connect again. The result removes the listener.
+   * Calls `listener` once when this process loses ownership or cannot reach the map. The listener
+   * should close connections, so that clients reconnect. Returns an unsubscribe function.
    */
   onClose(listener: () => void): () => void
   /**
-   * Checks with a majority that no other process has taken over. Call it before telling a client
-   * that a topic or a group does not exist.
+   * Confirms with a majority that no other process has taken over. Call it before reporting that a
+   * topic or group does not exist.
    */
   confirm(): Promise<Outcome<void>>
-  /** For a reason that the client's protocol cannot carry. Repetitions stay out of the log. */
+  /** Logs a reason that the client's protocol cannot convey. Repeated warnings are suppressed. */
   warn(fields: object, message: string): void
 
-  /** The streams, which are Kafka's topics. */
+  /** Returns the streams, which Kafka clients see as topics. */
   topics(): readonly Topic[]
   topic(name: string): Topic | undefined
   topicById(id: string): Topic | undefined
-  /** The topic, created with the blueprint's defaults if there is none. */
+  /** Returns the topic, and creates it with the blueprint's defaults if it does not exist. */
   ensureTopic(name: string): Promise<Outcome<Topic>>
-  /** With `validateOnly` it creates nothing, and gives no topic. */
+  /** Creates a topic. With `validateOnly`, it creates nothing and returns no topic. */
   createTopic(name: string, options?: TopicOptions): Promise<Outcome<Topic | undefined>>
-  /** Refuses a topic that another blueprint shares with this one. */
+  /**
+   * Returns an error if another blueprint owns the topic and only shares it with this blueprint.
+   */
   checkOwnership(name: string): Outcome<void>
   deleteTopic(name: string): Promise<Outcome<void>>
-  /** `count` is the new total. */
+  /** Grows a topic to a total of `count` partitions. */
   addPartitions(name: string, count: number, validateOnly?: boolean): Promise<Outcome<void>>
-  /** Null sets an entry back to its default. */
+  /** Changes a topic's settings. Null resets a setting to its default. */
   alterConfig(name: string, changes: ConfigChanges, validateOnly?: boolean): Promise<Outcome<void>>
 
-  /** The groups that have committed offsets. */
+  /** Returns the groups that have committed offsets. */
   groups(): readonly string[]
-  /** Empty only if the group has certainly committed nothing. */
+  /**
+   * Returns a group's offsets. The list is empty only if the group has definitely committed
+   * nothing.
+   */
   committedOffsets(group: string): Promise<Outcome<readonly CommittedOffset[]>>
   /**
-   * Durable on a majority when it resolves. Later calls win. They expire while the group has no
-   * members: after the blueprint's `offset_retention`, or `retentionMs` after this call.
+   * Commits offsets, and resolves once they are durable on a majority. The last call wins. Offsets
+   * expire only while the group has no members: after the blueprint's `offset_retention`, or
+   * `retentionMs` after this call.
    */
   commitOffsets(
     group: string,
     offsets: readonly CommittedOffset[],
     retentionMs?: number,
   ): Promise<Outcome<void>>
-  /** Keeps the group's offsets from expiring, until the result is called or the broker closes. */
+  /**
+   * Keeps a group's offsets from expiring until the returned function is called or the broker
+   * closes.
+   */
   holdOffsets(group: string): () => void
   deleteOffsets(group: string, partitions: readonly TopicPartition[]): Promise<Outcome<void>>
-  /** What the coordinator of a Kafka group has saved last, for its successor. */
+  /** Returns the membership that a Kafka group's coordinator last saved for its successor. */
   groupMembership(group: string): Promise<Outcome<Uint8Array | undefined>>
-  /** At most 190 KB; undefined deletes it. Later calls win. */
+  /** Saves a membership of at most 190 KB. Undefined deletes it. The last call wins. */
   saveGroupMembership(group: string, bytes: Uint8Array | undefined): Promise<Outcome<void>>
   deleteGroup(group: string): Promise<Outcome<void>>
 
-  /** An id for an idempotent producer, whose epoch begins at 0. A safe integer. */
+  /** Returns a new id for an idempotent producer, as a safe integer. Its epoch starts at 0. */
   newProducerId(): number
 }
 
 export interface Topic {
-  /** As this broker's blueprint names it. */
+  /** The topic name as seen by this broker's blueprint. */
   readonly name: string
-  /** 32 hex digits. A topic that is created again has another. */
+  /** Unique id of 32 hex digits. A recreated topic gets a new id. */
   readonly id: string
   readonly partitions: readonly Partition[]
-  /** Every entry that has an effect or was set, by Kafka's names. */
+  /** Returns every setting that has an effect or was set explicitly, under its Kafka name. */
   config(): readonly ConfigEntry[]
-  /** What its configuration demands of a batch that arrives now. */
+  /** Returns the validation rules that the topic's settings impose on a batch arriving now. */
   batchRules(): BatchRules
 }
 
-/** One log of record batches in Kafka's format 2. It shows only what a majority has synced. */
+/** A log of record batches in Kafka's format 2. It exposes only data that a majority has synced. */
 export interface Partition {
   readonly startOffset: number
   /** The offset of the next record: the high watermark. */
   readonly endOffset: number
   readonly sizeBytes: number
   /**
-   * Appends one batch from `encodeBatch` or `validateBatch`, and gives the offset of its
-   * first record. Calls take effect in their order, and share writes: do not wait for one before
-   * making the next. A repeated batch of an idempotent producer gets its first offset again. The
-   * bytes are not modified, and must stay as they are until the call resolves.
+   * Appends one batch from `encodeBatch` or `validateBatch`, and returns its first record's offset.
+   * Calls take effect in order and share writes, so callers should not await one call before making
+   * the next. A duplicate batch from an idempotent producer gets its original offset. The bytes are
+   * not modified, and must not change until the call resolves.
    */
   append(batch: Uint8Array): Promise<Outcome<number>>
   /**
-   * Whole batches from the one that holds `offset` on, as pieces to be sent one after the other:
-   * at most `maxBytes`, but always the first batch. Empty at `endOffset`. Never modify them.
+   * Reads whole batches, starting with the batch that contains `offset`, as consecutive pieces.
+   * Returns at most `maxBytes`, but always the first batch, and nothing at `endOffset`. Callers
+   * must not modify the pieces.
    */
   read(offset: number, maxBytes: number): Promise<Outcome<readonly Uint8Array[]>>
-  /** Calls `listener` after each append and when the log closes, until the result is called. */
+  /**
+   * Calls `listener` after each append and when the log closes. Returns an unsubscribe function.
+   */
   onAppend(listener: () => void): () => void
-  /** The first record with this timestamp or a later one; undefined if there is none. */
+  /**
+   * Finds the first record at or after this timestamp. Returns undefined if there is no such
+   * record.
+   */
   offsetAt(timestampMs: number): Promise<Outcome<TimedOffset | undefined>>
-  /** Deletes the records before `offset`, and gives the new `startOffset`. */
+  /** Deletes the records before `offset`, and returns the new `startOffset`. */
   deleteBefore(offset: number): Promise<Outcome<number>>
 }
 
 export type Login = {
   readonly blueprint: string
-  /** Whether the token was revoked since. Cheap. */
+  /** Reports whether the token has been revoked since the login. Cheap enough to poll. */
   isRevoked(): boolean
 }
 
 export type TimedOffset = { readonly offset: number; readonly timestampMs: number }
 
 export type TopicOptions = {
-  /** The blueprint's default if absent. */
+  /** Partition count. Defaults to the blueprint's setting. */
   readonly partitions?: number | undefined
   readonly config?: ConfigChanges | undefined
   readonly validateOnly?: boolean | undefined
@@ -150,14 +165,14 @@ export type CommittedOffset = TopicPartition & {
 
 export type Outcome<T> = Result<T, Refusal>
 
-/** `detail` is a sentence for the user. Only `outcome-unknown` may have changed something. */
+/** A broker error. `detail` is shown to users. Only `outcome-unknown` may have had an effect. */
 export type Refusal = { readonly kind: RefusalKind; readonly detail: string }
 
 export type RefusalKind =
-  /** Try again: the owner changes, or the map does not answer. */
+  /** Retryable: the owner is changing, or the map is not responding. */
   | 'unavailable'
   | 'outcome-unknown'
-  /** Try again: too many bytes wait to be written. */
+  /** Retryable: too many bytes are waiting to be written. */
   | 'overloaded'
   | 'unknown-topic'
   | 'topic-exists'
@@ -166,7 +181,7 @@ export type RefusalKind =
   | 'invalid-config'
   | 'invalid'
   | 'too-large'
-  /** The blueprint's quota of bytes, partitions or offsets, or a full disk. */
+  /** The blueprint's quota of bytes, partitions or offsets is used up, or a disk is full. */
   | 'quota-exceeded'
   /** Only the blueprint that owns a shared topic may change or delete it. */
   | 'forbidden'
@@ -179,5 +194,5 @@ export type RefusalKind =
 /** Kafka's default `max.message.bytes`, which clients are configured for. */
 export const BATCH_BYTES_DEFAULT = 1_048_588
 
-/** The highest `max.message.bytes`: a batch has to fit into one write of the map, of 4 MiB. */
+/** Upper limit for `max.message.bytes`. A batch must fit into one map write of 4 MiB. */
 export const BATCH_BYTES_MAX = 3 * 1_024 ** 2

@@ -13,7 +13,7 @@ export type Assignment = {
   readonly shares: readonly Share[]
 }
 
-/** For a deleted blueprint, which is opened only to be purged. */
+/** Settings for a deleted blueprint, which is opened only to be purged. */
 const NO_SETTINGS: BlueprintSettings = {
   quota: 0,
   retention: -1,
@@ -27,12 +27,12 @@ type Opening = { readonly namespace: Namespace; readonly opened: Promise<Outcome
 export class Brokers {
   readonly outages: Outages
   readonly #stores: Stores
-  /** The blueprints of the assignment that have no open broker. */
+  /** Assigned blueprints that have no open broker, with the reason. */
   readonly #unopened = new Map<string, Hindrance>()
   readonly #namespaces = new Map<string, Opening>()
   readonly #brokers = new Map<string, BlueprintBroker>()
   readonly #purging = new Set<string>()
-  /** The background work that is under way, by its name. */
+  /** Names of the background tasks in progress. */
   readonly #running = new Set<string>()
   #assignment: Assignment = { settings: new Map(), shares: [] }
 
@@ -46,17 +46,20 @@ export class Brokers {
     this.#assignment = assignment
     for (const [blueprint, { namespace }] of this.#namespaces) {
       const settings = assignment.settings.get(blueprint)
-      if (settings !== undefined) namespace.settings = settings
-      else if (!this.#purging.has(blueprint))
+      if (settings !== undefined) {
+        namespace.settings = settings
+      } else if (!this.#purging.has(blueprint)) {
         namespace.close('this process no longer owns the topics')
+      }
     }
     for (const [blueprint, broker] of this.#brokers) {
-      const [old, now] = [before, assignment].map((it) => JSON.stringify(sharedWith(blueprint, it)))
-      if (old !== now || !assignment.settings.has(blueprint)) broker.close()
+      const oldShares = JSON.stringify(sharedWith(blueprint, before))
+      const newShares = JSON.stringify(sharedWith(blueprint, assignment))
+      if (oldShares !== newShares || !assignment.settings.has(blueprint)) broker.close()
     }
   }
 
-  /** The brokers that are open. */
+  /** Returns the open brokers. */
   all(): BlueprintBroker[] {
     return [...this.#brokers.values()]
   }
@@ -78,7 +81,7 @@ export class Brokers {
     return ok(this.#add(own.namespace, shared))
   }
 
-  /** Deletes all that a blueprint has stored. Only its owner may call this. */
+  /** Deletes all of a blueprint's data. Only the owning process may call this. */
   async purge(blueprint: string): Promise<Outcome<void>> {
     this.#purging.add(blueprint)
     const { namespace, opened } = this.#open(blueprint)
@@ -89,42 +92,42 @@ export class Brokers {
     return purged
   }
 
-  /** Begins the background work that is not under way. Call it every second. */
+  /** Starts each background task that is not already running. Call it every second. */
   maintain(): void {
-    this.outages.observe(this.#hindrances())
+    this.outages.observe(this.#disruptions())
     for (const blueprint of this.#assignment.settings.keys()) {
       this.#inBackground(`maintain ${blueprint}`, async () => {
         const broker = await this.get(blueprint)
         if (broker.ok) await broker.value.maintain()
       })
     }
-    // One at a time, since a compaction takes memory.
+    // Clean one namespace at a time, since compaction needs a lot of memory.
     this.#inBackground('clean', async () => {
       for (const { namespace } of this.all()) await namespace.clean()
     })
   }
 
-  #hindrances(): Map<string, Hindrance> {
+  #disruptions(): Map<string, Hindrance> {
     const { settings } = this.#assignment
     for (const blueprint of this.#unopened.keys()) {
       if (!settings.has(blueprint)) this.#unopened.delete(blueprint)
     }
-    const hindrances = new Map<string, Hindrance>()
+    const disruptions = new Map<string, Hindrance>()
     for (const blueprint of settings.keys()) {
-      if (!this.#brokers.has(blueprint)) this.#noteUnopened(blueprint, undefined)
+      if (!this.#brokers.has(blueprint)) this.#recordUnopened(blueprint, undefined)
       const [wait] = this.#namespaces.get(blueprint)?.namespace.waits ?? []
       const waiting = wait && {
         sinceMs: wait.sinceMs,
         reason: `the cluster's data store is slow: ${wait.reason}`,
       }
-      const hindrance = this.#unopened.get(blueprint) ?? waiting
-      if (hindrance !== undefined) hindrances.set(blueprint, hindrance)
+      const disruption = this.#unopened.get(blueprint) ?? waiting
+      if (disruption !== undefined) disruptions.set(blueprint, disruption)
     }
-    return hindrances
+    return disruptions
   }
 
-  /** Keeps the time since which it is so, and the last reason unless there is a new one. */
-  #noteUnopened(blueprint: string, newReason: string | undefined): void {
+  /** Records that a blueprint is not open. Keeps the start time, and the old reason by default. */
+  #recordUnopened(blueprint: string, newReason: string | undefined): void {
     const {
       sinceMs = this.#stores.timers.nowMs(),
       reason = "the blueprint's topics are still loading",
@@ -132,7 +135,10 @@ export class Brokers {
     this.#unopened.set(blueprint, { sinceMs, reason: newReason ?? reason })
   }
 
-  /** Opens a namespace for appends. The groups that read it are also in those it shares with. */
+  /**
+   * Opens a namespace for appends. Also opens the namespaces that it shares topics with, since
+   * their groups' offsets must be clamped first.
+   */
   async #prepare(blueprint: string, { settings, shares }: Assignment): Promise<Outcome<void>> {
     const own = this.#open(blueprint)
     const users = shares.filter(({ owner, user }) => owner === blueprint && settings.has(user))
@@ -161,7 +167,7 @@ export class Brokers {
     namespace.onClose(() => {
       this.#namespaces.delete(blueprint)
       if (!this.#assignment.settings.has(blueprint)) return
-      this.#noteUnopened(blueprint, namespace.closedBecause)
+      this.#recordUnopened(blueprint, namespace.closedBecause)
     })
     const opening = { namespace, opened: namespace.open() }
     this.#namespaces.set(blueprint, opening)

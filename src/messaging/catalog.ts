@@ -6,10 +6,10 @@ import type { Outcome } from './broker.ts'
 import { deletion, FencedKey, HEAD, OPERATIONS_MAX } from './log/fenced-key.ts'
 import type { Stores, Term } from './log/stores.ts'
 
-/** With one more value of 256 KiB, still below the map's limit for a write. */
+/** Size at which a write is split. One more 256 KiB value still fits into the map's write limit. */
 const WRITE_BYTES = 3 * 1_024 ** 2
 
-/** A value of undefined deletes the key. */
+/** A change to one record. An undefined value deletes the key. */
 export type Change = readonly [key: string, value: unknown]
 
 /** The JSON records of one blueprint: its topics, committed offsets and subscriptions. */
@@ -22,7 +22,7 @@ export class Catalog {
     this.#key = new FencedKey(stores, term, `catalog/${blueprint}`)
   }
 
-  /** Fences the owner before. The result gives the records whose keys have a prefix. */
+  /** Fences off the previous owner and loads the records. Returns a lookup by key prefix. */
   async claim(): Promise<Outcome<<T>(prefix: string) => T[]>> {
     const claimed = await this.#key.claim({})
     const all = claimed.ok ? await this.#key.scan('') : claimed
@@ -39,8 +39,8 @@ export class Catalog {
   }
 
   /**
-   * Changes take effect in the order of the calls, and concurrent ones share writes. Of several
-   * changes, a failure may leave the first ones written.
+   * Writes changes in call order. Concurrent calls share map writes. A failure may leave only the
+   * first changes written.
    */
   write(changes: readonly Change[]): Promise<Outcome<void>> {
     this.#next ??= { changes: new Map(), written: this.#writes.run(() => this.#flush()) }

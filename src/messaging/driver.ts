@@ -1,4 +1,4 @@
-/** The process of the service `messaging`. */
+/** Entry point of the `messaging` service process. */
 
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -33,14 +33,14 @@ import { NOT_OWNER } from './refusal.ts'
 import { Router } from './router.driver.ts'
 import { Warnings } from './warnings.ts'
 
-const MAINTAIN_MS = 1_000
-const NODE_CHECK_MS = 100
+const MAINTENANCE_INTERVAL_MS = 1_000
+const NODE_CHECK_INTERVAL_MS = 100
 
-/** The autoscaler takes figures older than five seconds for stale. */
-const LOAD_MS = 2_000
+/** Load report interval. The autoscaler treats reports older than five seconds as stale. */
+const LOAD_REPORT_INTERVAL_MS = 2_000
 
-/** For the writes that are under way to be answered. */
-const STOP_MS = 300
+/** Grace period on stop, so that writes in progress get their responses. */
+const STOP_GRACE_MS = 300
 
 class Messaging {
   readonly router: Router
@@ -53,9 +53,9 @@ class Messaging {
   readonly #listener: ServiceListener
   readonly #warnings: Warnings
   readonly #jobs: Jobs
-  /** What the last view gives this process to report. */
+  /** Status to report, derived from the latest cluster view. */
   #status: ServiceStatus = {}
-  #reported = ''
+  #lastStatusJson = ''
   #nodeCheck: Timer | undefined
   #isStopped = false
 
@@ -98,15 +98,25 @@ class Messaging {
   async start(): Promise<void> {
     const { feed, environment } = this.#context
     await this.#listener.listen(environment.listeners['api']?.bind ?? [])
-    await feed.watch((view) => this.#use(view))
+    await feed.watch((view) => this.#applyView(view))
     const failure = 'background work failed'
     const maintain = () => {
       this.#brokers.maintain()
       this.#report()
     }
     const load = () => reportLoad(this.#context, this.#brokers.all())
-    this.#jobs.start({ name: 'maintenance', intervalMs: MAINTAIN_MS, run: maintain, failure })
-    this.#jobs.start({ name: 'load-report', intervalMs: LOAD_MS, run: load, failure })
+    this.#jobs.start({
+      name: 'maintenance',
+      intervalMs: MAINTENANCE_INTERVAL_MS,
+      run: maintain,
+      failure,
+    })
+    this.#jobs.start({
+      name: 'load-report',
+      intervalMs: LOAD_REPORT_INTERVAL_MS,
+      run: load,
+      failure,
+    })
   }
 
   async stop(): Promise<void> {
@@ -114,13 +124,17 @@ class Messaging {
     this.#nodeCheck?.cancel()
     this.#links.close()
     this.router.use(undefined)
-    await Promise.all([this.#jobs.close(), this.#listener.close(STOP_MS), sleep(STOP_MS)])
+    await Promise.all([
+      this.#jobs.close(),
+      this.#listener.close(STOP_GRACE_MS),
+      sleep(STOP_GRACE_MS),
+    ])
   }
 
-  #use(view: ServiceView): void {
+  #applyView(view: ServiceView): void {
     if (this.#isStopped) return
     const checkNode = () => this.router.checkNode()
-    if (!view.isAlone) this.#nodeCheck ??= systemClock.every(NODE_CHECK_MS, checkNode)
+    if (!view.isAlone) this.#nodeCheck ??= systemClock.every(NODE_CHECK_INTERVAL_MS, checkNode)
     const { environment } = this.#context
     const ownership = new Ownership(view, this.#listener.boot)
     this.blueprints = Object.keys(view.blueprints).sort()
@@ -135,7 +149,7 @@ class Messaging {
     this.#status = {
       boot: this.#listener.boot,
       address: environment.listeners['api']?.address,
-      // All data is in the cluster's stores, so rows can move at any time.
+      // All data is in the cluster's stores, so placement rows can move at any time.
       settled: view.placement?.epoch,
       features: view.tls?.cluster ? [HANDSHAKE_FEATURE, TLS_FEATURE] : [HANDSHAKE_FEATURE],
     }
@@ -144,8 +158,8 @@ class Messaging {
 
   #report(): void {
     const status = { ...this.#status, problem: this.#brokers.outages.problem }
-    if (JSON.stringify(status) !== this.#reported) this.#context.feed.report({ status })
-    this.#reported = JSON.stringify(status)
+    if (JSON.stringify(status) !== this.#lastStatusJson) this.#context.feed.report({ status })
+    this.#lastStatusJson = JSON.stringify(status)
   }
 
   #warnOnce(fields: object, message: string): void {
@@ -172,7 +186,7 @@ export const slice: Slice = {
   stop: () => messaging?.stop(),
 }
 
-/** Runs an operation of the HTTP interface for a blueprint. */
+/** Runs an HTTP API operation for a blueprint. */
 async function post<T>(
   { blueprint, signal }: Pick<BlueprintCall, 'blueprint' | 'signal'>,
   path: string,

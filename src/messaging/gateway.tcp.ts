@@ -1,18 +1,19 @@
-/** What the listener and the Kafka protocol give each other. */
+/** The interfaces between the service's listener and its Kafka protocol implementation. */
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { Broker, Login, Outcome } from './broker.ts'
 
-/** How a connection is authenticated, and reaches the process that owns its blueprint's topics. */
+/** Authenticates connections, and routes them to the process that owns the blueprint's topics. */
 export type Gateway = {
   /**
-   * The blueprint that a token opens. An administrator names it as `user`. Refuses with
-   * `forbidden`, or `unavailable` when the token cannot be checked.
+   * Checks a token and returns its blueprint. Administrators select the blueprint with `user`.
+   * Fails with `forbidden`, or with `unavailable` if the token cannot be checked.
    */
   login(user: string, token: string): Promise<Outcome<Login>>
   /**
-   * Waits a few seconds for an owner. If that is another process, `socket` leads to its
-   * `KafkaProtocol.acceptForwarded`, which gets `note`: pipe the client's bytes both ways.
+   * Finds the blueprint's owner, waiting a few seconds if necessary. For a remote owner, the caller
+   * pipes the client's bytes through `socket` to the owner's `KafkaProtocol.acceptForwarded`, which
+   * also receives `note`.
    */
   route(blueprint: string, note: string): Promise<Outcome<Route>>
 }
@@ -21,9 +22,11 @@ export type Route =
   | { readonly kind: 'local'; readonly broker: Broker }
   | { readonly kind: 'remote'; readonly socket: Duplex }
 
-/** Both get paused sockets with all their bytes unread, after the TLS handshake if there is one. */
+/**
+ * Entry points for Kafka connections. Sockets arrive paused and unread, after any TLS handshake.
+ */
 export type KafkaProtocol = {
   accept(socket: Socket): void
-  /** A connection that another process has authenticated. */
+  /** Serves a connection that another process has authenticated. */
   acceptForwarded(socket: Duplex, broker: Broker, note: string): void
 }

@@ -2,14 +2,15 @@
 export class Listeners {
   readonly #all = new Set<() => void>()
 
-  /** The result removes the listener. */
+  /** Adds a listener, and returns a function that removes it. */
   add(listener: () => void): () => void {
     this.#all.add(listener)
     return () => this.#all.delete(listener)
   }
 
-  /** Calls those that were there before the call. */
+  /** Calls the current listeners. Listeners added during the call are not notified. */
   notify(): void {
-    if (this.#all.size > 0) for (const listener of [...this.#all]) listener()
+    if (this.#all.size === 0) return
+    for (const listener of [...this.#all]) listener()
   }
 }

@@ -2,13 +2,15 @@ import type { SliceContext } from 'aether/slice'
 import { detailsOf, lagsOf } from './api/statistics.ts'
 import type { BlueprintBroker } from './blueprint-broker.ts'
 
-/** What `reportLoad` takes. The totals of the blueprints come first. */
-const FIGURES_MAX = 1_000
+/**
+ * Most metrics that `context.reportLoad` accepts. Blueprint totals come first to survive the cut.
+ */
+const METRICS_MAX = 1_000
 
-/** The names that a figure can have. Kafka's groups may have any. */
+/** Valid metric names. Kafka group names are unrestricted, so some do not match. */
 const PRINTABLE = /^[ -~]{0,249}$/
 
-/** Tells the autoscaler and `/metrics` what the consumers of these blueprints have left to do. */
+/** Reports the blueprints' consumer lag and storage use to the autoscaler and `/metrics`. */
 export function reportLoad(
   context: Pick<SliceContext, 'reportLoad'>,
   brokers: readonly BlueprintBroker[],
@@ -25,10 +27,10 @@ export function reportLoad(
       { blueprint, name: 'dead_letters', value: deadLetters },
     ]
   })
-  const figures = lags
+  const lagMetrics = lags
     .sort((a, b) => Number(a.name !== '') - Number(b.name !== ''))
     .map(({ blueprint, name, lag }) => {
       return { blueprint, name: name === '' ? 'lag_messages' : `lag_messages:${name}`, value: lag }
     })
-  context.reportLoad([...totals, ...figures].slice(0, FIGURES_MAX))
+  context.reportLoad([...totals, ...lagMetrics].slice(0, METRICS_MAX))
 }

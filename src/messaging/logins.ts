@@ -4,7 +4,7 @@ import type { TokenCheck, TokenRefusal } from '../slice/service/index.ts'
 import type { Login, Outcome } from './broker.ts'
 import { refuse } from './refusal.ts'
 
-/** Which tokens open which blueprint's messages. */
+/** Authenticates messaging clients, and determines which blueprint they may use. */
 export class Logins {
   readonly #tokens: TokenCheck
   #blueprints: readonly string[] = []
@@ -18,7 +18,9 @@ export class Logins {
     this.#blueprints = Object.keys(view.blueprints).sort()
   }
 
-  /** An administrator names the blueprint as `user`; other tokens have one. */
+  /**
+   * Checks a token. Administrators select the blueprint with `user`; other tokens determine it.
+   */
   async login(user: string, token: string): Promise<Outcome<Login>> {
     let checked = this.#tokens.check(token)
     if (!checked.ok && checked.error.kind === 'unavailable' && checked.error.asked) {
@@ -36,8 +38,8 @@ export class Logins {
     }
     if (!this.#blueprints.includes(blueprint)) {
       const rule = `Invalid username '${blueprint}': expected the name of a blueprint with requires = ["messaging"]`
-      const others = holder.kind === 'administrator' ? `; available: ${this.#blueprints}` : ''
-      return refuse('forbidden', `${rule}${others}.`)
+      const hint = holder.kind === 'administrator' ? `; available: ${this.#blueprints}` : ''
+      return refuse('forbidden', `${rule}${hint}.`)
     }
     return ok({ blueprint, isRevoked: holder.isRevoked })
   }

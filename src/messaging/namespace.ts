@@ -20,20 +20,20 @@ import { HOURLY_MS } from './warnings.ts'
 const TOPIC_PREFIX = 'topic/'
 
 /**
- * The partitions of all topics of a blueprint together. A takeover opens each within a few seconds.
+ * Limit on a blueprint's total partitions, so that a takeover opens them all within a few seconds.
  */
 const PARTITIONS_MAX = 1_000
 
-/** From this part of the quota on there are warnings, while there is still time to act. */
-const QUOTA_WARNING = 0.8
+/** Fraction of the quota at which warnings start, while there is still time to act. */
+const QUOTA_WARNING_RATIO = 0.8
 
 const QUOTA_REMEDY =
   'delete messages, or raise quota in the [services.messaging] section of the blueprint'
 
-/** Topics that are opened at a time. Most have one partition. */
-const OPENING_MAX = 16
+/** Number of topics that are opened concurrently. Most topics have one partition. */
+const OPEN_CONCURRENCY = 16
 
-/** All that one blueprint has stored, for one term of this process as its owner. */
+/** All of one blueprint's stored messaging data, for one term of this process as its owner. */
 export class Namespace implements TopicOwner {
   readonly blueprint: string
   readonly offsets: Offsets
@@ -41,7 +41,7 @@ export class Namespace implements TopicOwner {
   readonly subscriptions: Subscriptions
   readonly waits = new Set<Waiting>()
   settings: BlueprintSettings
-  /** Why it was closed. */
+  /** Reason for closing. Undefined while the namespace is open. */
   closedBecause: string | undefined
   readonly #stores: Stores
   readonly #catalog: Catalog
@@ -50,7 +50,7 @@ export class Namespace implements TopicOwner {
   readonly #changes = new Mutex()
   readonly #flights = new SingleFlight<Outcome<void>>()
   readonly #closed = new Listeners()
-  /** As last counted, and what was admitted since. */
+  /** Stored bytes at the last count, plus the bytes admitted since. */
   #usedBytes = 0
 
   constructor(stores: Stores, blueprint: string, settings: BlueprintSettings) {
@@ -63,7 +63,7 @@ export class Namespace implements TopicOwner {
     this.subscriptions = new Subscriptions(stores, this.#catalog, this)
   }
 
-  /** Takes over from the owner before. A failure closes it. */
+  /** Takes over from the previous owner and loads the namespace. A failure closes the namespace. */
   async open(): Promise<Outcome<void>> {
     const claimed = await this.#catalog.claim()
     if (!claimed.ok) {
@@ -71,7 +71,7 @@ export class Namespace implements TopicOwner {
       return claimed
     }
     const recordsIn = claimed.value
-    await concurrently(recordsIn<TopicRecord>(TOPIC_PREFIX), OPENING_MAX, async (record) => {
+    await concurrently(recordsIn<TopicRecord>(TOPIC_PREFIX), OPEN_CONCURRENCY, async (record) => {
       if (record.isDeleted) this.#deleted.add(record)
       else await this.#openTopic(record)
     })
@@ -85,8 +85,8 @@ export class Namespace implements TopicOwner {
   }
 
   /**
-   * In a backup, a log may be from an earlier moment than the offsets of its groups. Moves these
-   * back to its end, or the groups would skip what is appended next.
+   * Moves committed offsets that are past the end of their log back to the end, so that groups do
+   * not skip new messages. This happens when a backup captured a log earlier than the offsets.
    */
   async clampOffsets(offsets: Offsets): Promise<Outcome<void>> {
     const logs = new Map(this.topics().map(({ record, logs }) => [record.id, logs]))
@@ -96,7 +96,7 @@ export class Namespace implements TopicOwner {
         return offset < record.offset ? { ...record, offset } : []
       })
     if (clamped().length === 0) return ok(undefined)
-    // The ends that a replaced owner knows are out of date.
+    // A replaced owner would clamp to stale end offsets.
     const confirmed = await this.confirm()
     return confirmed.ok ? offsets.commit(clamped()) : confirmed
   }
@@ -109,12 +109,12 @@ export class Namespace implements TopicOwner {
     return sizeOf(this.topics())
   }
 
-  /** A sentence for administrators while the quota is nearly used. */
+  /** A warning for administrators if the quota is nearly full. */
   get quotaWarning(): string | undefined {
     const { quota } = this.settings
     const used = this.sizeBytes / quota
-    if (!(used >= QUOTA_WARNING)) return undefined
-    // In steps of 5 %, each of which is logged at once.
+    if (!(used >= QUOTA_WARNING_RATIO)) return undefined
+    // Round down to 5 % steps. Each step changes the text, so it is logged immediately.
     const share = `${Math.floor(used * 20) * 5} % of its quota of ${showBytes(quota)}`
     const state = `The blueprint '${this.blueprint}' uses ${share} for message storage`
     return `${state}. New messages are rejected once the quota is full: ${QUOTA_REMEDY}.`
@@ -151,7 +151,7 @@ export class Namespace implements TopicOwner {
     return ok(undefined)
   }
 
-  /** With the appends that are under way, which the quota has admitted already. */
+  /** Recounts the used bytes, including admitted appends that are still being written. */
   #countUsedBytes(): void {
     const logs = this.topics().flatMap((topic) => topic.logs)
     this.#usedBytes = logs.reduce((sum, log) => sum + log.sizeBytes + log.unwrittenBytes, 0)
@@ -178,7 +178,7 @@ export class Namespace implements TopicOwner {
       const { partitions = this.settings.partitions, validateOnly } = options
       const config = changeConfig({}, options.config ?? {})
       if (!config.ok) return config
-      const allowed = this.#allowPartitions(partitions, 0)
+      const allowed = this.#checkPartitionCount(partitions, 0)
       if (!allowed.ok || validateOnly) return allowed
       const record = { name, id: this.#stores.newId(), partitions, config: config.value }
       const written = await this.#save(record)
@@ -190,7 +190,7 @@ export class Namespace implements TopicOwner {
 
   addPartitions(name: string, partitions: number, validateOnly = false): Promise<Outcome<void>> {
     return this.#change(name, validateOnly, (record) => {
-      const allowed = this.#allowPartitions(partitions, record.partitions)
+      const allowed = this.#checkPartitionCount(partitions, record.partitions)
       return allowed.ok ? ok({ ...record, partitions }) : allowed
     })
   }
@@ -203,11 +203,11 @@ export class Namespace implements TopicOwner {
     })
   }
 
-  /** The topic is gone at once; `sweep` frees its space. */
+  /** Deletes a topic immediately. `sweep` frees its space later. */
   delete(name: string): Promise<Outcome<void>> {
     return this.#changes.run(async () => {
       const topic = this.#topics.get(name)
-      if (topic === undefined) return this.#unknown(name)
+      if (topic === undefined) return this.#unknownTopicError(name)
       const record = { ...topic.record, isDeleted: true as const }
       const written = await this.#save(record)
       if (!written.ok) return written
@@ -219,7 +219,7 @@ export class Namespace implements TopicOwner {
     })
   }
 
-  /** Deletes everything, for good. */
+  /** Permanently deletes all of the blueprint's data. */
   async purge(): Promise<Outcome<void>> {
     const unsubscribed = await this.subscriptions.deleteAll(() => true)
     if (!unsubscribed.ok) return unsubscribed
@@ -227,8 +227,8 @@ export class Namespace implements TopicOwner {
       const deleted = await this.delete(name)
       if (!deleted.ok) return deleted
     }
-    const forgotten = await this.offsets.deleteGroups()
-    const swept = forgotten.ok ? await this.offsetExpiry.sweep() : forgotten
+    const offsetsDeleted = await this.offsets.deleteGroups()
+    const swept = offsetsDeleted.ok ? await this.offsetExpiry.sweep() : offsetsDeleted
     return swept.ok ? this.sweep() : swept
   }
 
@@ -240,8 +240,8 @@ export class Namespace implements TopicOwner {
           const deleted = await deleteLog(this.#stores, name)
           if (!deleted.ok) return deleted
         }
-        const forgotten = await this.offsets.delete(({ topicId }) => topicId === record.id)
-        if (!forgotten.ok) return forgotten
+        const offsetsDeleted = await this.offsets.delete(({ topicId }) => topicId === record.id)
+        if (!offsetsDeleted.ok) return offsetsDeleted
         const written = await this.#catalog.write([[TOPIC_PREFIX + record.id, undefined]])
         if (!written.ok) return written
         this.#deleted.delete(record)
@@ -250,18 +250,19 @@ export class Namespace implements TopicOwner {
     })
   }
 
-  /** Redelivery and retention. Call it every second or so. */
+  /** Handles redelivery, retention and offset expiry. Call it about once a second. */
   async maintain(): Promise<void> {
     await this.subscriptions.maintain()
     for (const topic of this.topics()) await topic.applyRetention()
     this.#countUsedBytes()
     await this.#expireOffsets()
     const reason = this.quotaWarning
-    if (reason)
+    if (reason) {
       this.#stores.warnings.warn({ reason }, 'a messaging quota is nearly full', HOURLY_MS)
+    }
   }
 
-  /** The work that may take minutes. */
+  /** Frees deleted topics and compacts logs, which may take minutes. */
   async clean(): Promise<void> {
     await this.sweep()
     for (const topic of this.topics()) await topic.compact()
@@ -291,7 +292,7 @@ export class Namespace implements TopicOwner {
   ): Promise<Outcome<void>> {
     return this.#changes.run(async () => {
       const topic = this.#topics.get(name)
-      if (topic === undefined) return this.#unknown(name)
+      if (topic === undefined) return this.#unknownTopicError(name)
       const changed = change(topic.record)
       if (!changed.ok) return changed
       if (validateOnly) return ok(undefined)
@@ -314,20 +315,20 @@ export class Namespace implements TopicOwner {
     return this.#catalog.write([[TOPIC_PREFIX + record.id, record]])
   }
 
-  #allowPartitions(count: number, present: number): Outcome<void> {
-    if (!Number.isInteger(count) || count <= present) {
+  #checkPartitionCount(count: number, currentCount: number): Outcome<void> {
+    if (!Number.isInteger(count) || count <= currentCount) {
       return refuse(
         'invalid-partitions',
-        `The number of partitions must be greater than ${present}.`,
+        `The number of partitions must be greater than ${currentCount}.`,
       )
     }
     const used = this.topics().reduce((sum, { logs }) => sum + logs.length, 0)
-    if (used + count - present <= PARTITIONS_MAX) return ok(undefined)
+    if (used + count - currentCount <= PARTITIONS_MAX) return ok(undefined)
     const limit = `A blueprint can have at most ${PARTITIONS_MAX} partitions and queues`
     return refuse('quota-exceeded', `${limit}, and '${this.blueprint}' has ${used}.`)
   }
 
-  async #unknown(name: string): Promise<Outcome<void>> {
+  async #unknownTopicError(name: string): Promise<Outcome<void>> {
     const confirmed = await this.confirm()
     return confirmed.ok ? refuse('unknown-topic', `There is no '${name}'.`) : confirmed
   }

@@ -6,21 +6,25 @@ import type { OffsetRecord, Offsets } from './offsets.ts'
 
 const EMPTIED_PREFIX = 'emptied/'
 
-/** As Kafka's `offsets.retention.minutes`. */
+/** Default offset retention, the same as Kafka's `offsets.retention.minutes`. */
 export const OFFSET_RETENTION_DEFAULT_MS = 7 * 86_400_000
 
-/** Also the time that members have after a takeover to find their new coordinator. */
+/**
+ * Expiry check interval. It also gives members time to find their new coordinator after a takeover.
+ */
 const CHECK_INTERVAL_MS = 60_000
 
-/** Kafka's longest session. Members that were saved and have not shown up by then are gone. */
+/**
+ * Kafka's longest session timeout. Saved members that have not reconnected by then count as gone.
+ */
 export const SESSION_MS_MAX = 1_800_000
 
-/** When a group has lost its last member, by the deletion clock. */
+/** The time at which a group lost its last member, on the deletion clock. */
 type EmptiedRecord = { readonly group: string; readonly emptiedMs: number }
 
 /**
- * Deletes the offsets that Kafka's clients have committed, as Kafka does: once their group has had
- * no member, and their partition no commit, for the retention.
+ * Expires offsets committed by Kafka clients. As in Kafka, an offset is deleted once its group has
+ * had no members, and its partition no commits, for the retention period.
  */
 export class OffsetExpiry {
   readonly #stores: Stores
@@ -45,25 +49,25 @@ export class OffsetExpiry {
     this.#checkedMs = this.#openedMs
   }
 
-  /** The group has members until the result is called. */
+  /** Marks a group as having members until the returned function is called. */
   hold(group: string): () => void {
     const hold = { group }
     this.#holds.add(hold)
     return () => {
-      if (this.#holds.delete(hold)) this.#noteEmptied(group)
+      if (this.#holds.delete(hold)) this.#recordEmptied(group)
     }
   }
 
-  /** Call it every second or so. Gives the groups of which it has deleted offsets. */
+  /** Deletes expired offsets, and returns the affected groups. Call it about once a second. */
   async expire(retentionMs: number): Promise<readonly string[]> {
     const nowMs = this.#stores.timers.nowMs()
     if (nowMs - this.#checkedMs < CHECK_INTERVAL_MS) return []
     this.#checkedMs = nowMs
     const inUse = new Set(Array.from(this.#holds, ({ group }) => group))
-    const mayComeBack = nowMs - this.#openedMs <= SESSION_MS_MAX
+    const membersMayReconnect = nowMs - this.#openedMs <= SESSION_MS_MAX
     for (const group of this.#offsets.groupsWithMembership()) {
-      if (!mayComeBack && !inUse.has(group)) {
-        this.#noteEmptied(group)
+      if (!membersMayReconnect && !inUse.has(group)) {
+        this.#recordEmptied(group)
         void this.#offsets.saveMembership(group, undefined)
       }
       inUse.add(group)
@@ -82,13 +86,13 @@ export class OffsetExpiry {
     return deleted.ok ? [...expired] : []
   }
 
-  /** Deletes its records of the groups that have no offsets left. */
+  /** Deletes the `EmptiedRecord` of each group that has no offsets left. */
   async sweep(): Promise<Outcome<void>> {
     const present = new Set(this.#offsets.groups())
-    const gone = [...this.#emptiedMs.keys()].filter((group) => !present.has(group))
-    if (gone.length === 0) return ok(undefined)
-    for (const group of gone) this.#emptiedMs.delete(group)
-    return this.#catalog.write(gone.map((group) => [groupKey(group), undefined]))
+    const obsolete = [...this.#emptiedMs.keys()].filter((group) => !present.has(group))
+    if (obsolete.length === 0) return ok(undefined)
+    for (const group of obsolete) this.#emptiedMs.delete(group)
+    return this.#catalog.write(obsolete.map((group) => [groupKey(group), undefined]))
   }
 
   #expiresMs({ group, committedMs, retentionMs }: OffsetRecord, defaultMs: number): number {
@@ -97,7 +101,7 @@ export class OffsetExpiry {
     return Math.max(committedMs, this.#emptiedMs.get(group) ?? 0) + defaultMs
   }
 
-  #noteEmptied(group: string): void {
+  #recordEmptied(group: string): void {
     if (this.#offsets.of(group).every(({ committedMs }) => committedMs === undefined)) return
     const record: EmptiedRecord = { group, emptiedMs: this.#stores.deletionClock.stampMs() }
     this.#emptiedMs.set(group, record.emptiedMs)

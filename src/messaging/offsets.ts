@@ -5,16 +5,18 @@ import { refuse } from './refusal.ts'
 const OFFSET_PREFIX = 'offset/'
 const MEMBERSHIP_PREFIX = 'membership/'
 
-/** In base64 it fits into one value of the map. */
+/** Size limit for a membership, so that it fits into one map value as base64. */
 const MEMBERSHIP_BYTES_MAX = 190 * 1_024
 
-/** Fifty groups on all partitions that a blueprint may have. A takeover reads them all. */
+/**
+ * Offset limit per blueprint: fifty groups on all allowed partitions. A takeover reads them all.
+ */
 const OFFSETS_MAX = 50_000
 
-/** As Kafka's `offset.metadata.max.bytes`. */
+/** The same as Kafka's `offset.metadata.max.bytes`. */
 export const METADATA_LENGTH_MAX = 4_096
 
-/** Fits into a sort key whatever its characters are. */
+/** Length limit for a group name, so that it fits into a sort key with any characters. */
 const GROUP_LENGTH_MAX = 255
 
 export type OffsetRecord = {
@@ -23,15 +25,18 @@ export type OffsetRecord = {
   readonly partition: number
   readonly offset: number
   readonly metadata?: string | undefined
-  /** By the deletion clock. Offsets without it never expire: those of HTTP, and of 0.3.0. */
+  /**
+   * Commit time on the deletion clock. Absent for HTTP groups and 0.3.0, whose offsets never
+   * expire.
+   */
   readonly committedMs?: number | undefined
-  /** What its client has asked for in the place of the blueprint's `offset_retention`. */
+  /** Retention requested by the client, which overrides the blueprint's `offset_retention`. */
   readonly retentionMs?: number | undefined
 }
 
 type MembershipRecord = { readonly group: string; readonly base64: string }
 
-/** What is stored of one blueprint's consumer groups: their offsets, and Kafka's memberships. */
+/** The stored state of one blueprint's consumer groups: offsets and Kafka memberships. */
 export class Offsets {
   readonly #catalog: Catalog
   readonly #groups = new Map<string, Map<string, OffsetRecord>>()
@@ -63,19 +68,19 @@ export class Offsets {
   async saveMembership(group: string, bytes: Uint8Array | undefined): Promise<Outcome<void>> {
     if (!isGroupName(group)) return INVALID_GROUP
     const key = MEMBERSHIP_PREFIX + JSON.stringify(group)
-    // The members of a group that is too large join again after a takeover.
+    // An oversized membership is not stored, so its members rejoin after a takeover.
     const base64 = bytes && bytes.length <= MEMBERSHIP_BYTES_MAX ? bytes.toBase64() : undefined
     if (base64 === undefined) this.#memberships.delete(group)
     else this.#memberships.set(group, base64)
     return this.#catalog.write([[key, base64 === undefined ? undefined : { group, base64 }]])
   }
 
-  /** Deletes the offsets and the membership of one group, or of all. */
+  /** Deletes the offsets and membership of the given group, or of all groups. */
   async deleteGroups(only?: string): Promise<Outcome<void>> {
-    const isMeant = (group: string) => group === (only ?? group)
-    const groups = [...this.#memberships.keys()].filter(isMeant)
+    const matches = (group: string) => only === undefined || group === only
+    const groups = [...this.#memberships.keys()].filter(matches)
     const outcomes = await Promise.all([
-      this.delete(({ group }) => isMeant(group)),
+      this.delete(({ group }) => matches(group)),
       ...groups.map((group) => this.saveMembership(group, undefined)),
     ])
     return outcomes.find(({ ok }) => !ok) ?? outcomes[0]
@@ -127,13 +132,16 @@ export class Offsets {
     return written
   }
 
-  /** The groups with offsets that `of` does not show yet. Deleting the old would delete these. */
+  /**
+   * Returns the groups with commits in flight, which `of` does not show yet. Deleting their old
+   * offsets would also delete the new offsets.
+   */
   committingGroups(): string[] {
     return [...this.#commits].flatMap((records) => records.map(({ group }) => group))
   }
 
-  async delete(isMeant: (record: OffsetRecord) => boolean): Promise<Outcome<void>> {
-    const records = this.all().filter(isMeant)
+  async delete(matches: (record: OffsetRecord) => boolean): Promise<Outcome<void>> {
+    const records = this.all().filter(matches)
     const written = await this.#catalog.write(
       records.map((it): Change => [offsetKey(it), undefined]),
     )

@@ -1,6 +1,6 @@
 /**
- * How `messaging` of 0.3.0 talks to its peers, for the time of an upgrade: without a handshake or a
- * client certificate, and with an HMAC of the receiver's boot in each request.
+ * The peer protocol of 0.3.0, needed during an upgrade. It has no handshake or client certificate;
+ * instead, each request carries an HMAC of the receiver's boot id.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import { once } from 'node:events'
@@ -9,10 +9,10 @@ import { connect as connectTls } from 'node:tls'
 import type { ServiceStatus, ServiceView } from 'aether/slice'
 import type { Peer } from 'aether/slice/placement'
 
-/** The feature of processes that have the cluster's certificate. */
+/** Feature flag of processes that have the cluster's certificate. */
 export const TLS_FEATURE = 'tls'
 
-/** The feature of processes that accept `connectToPeer`. */
+/** Feature flag of processes that accept `connectToPeer`. */
 export const HANDSHAKE_FEATURE = 'peer-handshake'
 
 export function isOlder(status: ServiceStatus | undefined): boolean {
@@ -37,7 +37,10 @@ export function olderAuthorization(view: ServiceView, boot: string, blueprint: s
   return `Peer ${blueprint} ${proof}`
 }
 
-/** The blueprint that the header proves. It proves none once every member has the handshake. */
+/**
+ * Verifies an older peer's authorization header, and returns its blueprint. Such headers are
+ * rejected once every member supports the handshake.
+ */
 export function blueprintOfOlderPeer(view: ServiceView, boot: string, authorization = '') {
   const blueprint = /^Peer (\S+) [0-9a-f]{64}$/.exec(authorization)?.[1]
   const hasOlder =

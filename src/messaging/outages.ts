@@ -1,16 +1,18 @@
 import type { Log } from 'aether/slice'
 import type { MonotonicClock } from '../base/clock.ts'
 
-/** Longer than a takeover, or than the map takes to replace a lost primary. */
+/** Delay before a disruption counts as an outage. It outlasts a takeover or a map failover. */
 const TOLERATED_MS = 10_000
 
-/** The node refuses a status with a longer text. */
+/** Length limit for the problem text. The node rejects a status with a longer text. */
 const PROBLEM_LENGTH_MAX = 300
 
-/** Why a blueprint's messages are not served, and since when by the monotonic clock. */
+/**
+ * The reason why a blueprint's messages are not served, and the start time on the monotonic clock.
+ */
 export type Hindrance = { readonly sinceMs: number; readonly reason: string }
 
-/** Which of the blueprints that this process owns have not been served for some time. */
+/** Tracks which of this process's blueprints have been unavailable for some time. */
 export class Outages {
   readonly #log: Log
   readonly #timers: MonotonicClock
@@ -21,7 +23,7 @@ export class Outages {
     this.#timers = timers
   }
 
-  /** A sentence for the status of the service; undefined while all are served. */
+  /** Problem text for the service status. Undefined while there is no outage. */
   get problem(): string | undefined {
     const [first] = this.#outages
     if (first === undefined) return undefined
@@ -30,10 +32,10 @@ export class Outages {
     return `messages are delayed for ${blueprint}${others}: ${reason}`.slice(0, PROBLEM_LENGTH_MAX)
   }
 
-  /** Takes all that are hindered now. Logs when an outage begins and when it ends. */
-  observe(hindered: ReadonlyMap<string, Hindrance>): void {
+  /** Updates the outages from all current disruptions, and logs when an outage begins or ends. */
+  observe(disruptions: ReadonlyMap<string, Hindrance>): void {
     const nowMs = this.#timers.nowMs()
-    const outages = new Map([...hindered].filter(([, it]) => nowMs - it.sinceMs >= TOLERATED_MS))
+    const outages = new Map([...disruptions].filter(([, it]) => nowMs - it.sinceMs >= TOLERATED_MS))
     for (const [blueprint, { reason }] of outages) {
       if (this.#outages.has(blueprint)) continue
       this.#log.warn(

@@ -1,4 +1,4 @@
-/** Which process owns the topics of a blueprint, by one view of the cluster. */
+/** Determines from one cluster view which process owns a blueprint's topics. */
 import type { ServiceView } from 'aether/slice'
 import { holdersOf, type Peer, peerOf } from 'aether/slice/placement'
 import type { BlueprintSettings } from './broker.ts'
@@ -12,7 +12,7 @@ export class Ownership {
   readonly #boot: string
   readonly #holders = new Map<string, readonly ('here' | Peer | undefined)[]>()
 
-  /** `boot` names this process. */
+  /** `boot` is the boot id of this process. */
   constructor(view: ServiceView, boot: string) {
     this.view = view
     this.#boot = boot
@@ -26,8 +26,8 @@ export class Ownership {
   }
 
   /**
-   * Undefined while there is none. A process whose node is away learns of no new placement, and
-   * expects the next holder of the row to take over from it.
+   * Returns a blueprint's owner, or undefined if it has none. While its node is unreachable, this
+   * process gets no placement updates, and assumes that the row's next holder takes over from it.
    */
   ownerOf(blueprint: string, isNodeAway: boolean): 'here' | Peer | undefined {
     if (this.view.isAlone) return 'here'

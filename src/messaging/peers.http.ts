@@ -1,4 +1,4 @@
-/** Requests to the process of another node, which are HTTP on the port that clients use too. */
+/** Requests to the messaging processes of other nodes, sent over HTTP on the client port. */
 import { Agent, type ClientRequestArgs, type IncomingMessage, request } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
@@ -20,22 +20,22 @@ import { NOT_OWNER, refuse } from './refusal.ts'
 export const NOTE_HEADER = 'aether-note'
 const BLUEPRINT_HEADER = 'aether-blueprint'
 
-/** A node that is gone sends no refusal. */
+/** Connect timeout, needed because a dead host does not refuse connections. */
 const CONNECT_TIMEOUT_MS = 2_000
 
-/** A status and a JSON body. */
+/** An HTTP status and a JSON body. */
 export type Reply = { readonly status: number; readonly body: Uint8Array | string }
 
 export class Peers {
-  /** The connections that peers have made to this process, and authenticated. */
+  /** Authenticated incoming connections from peers. */
   readonly accepted = new WeakSet<Duplex>()
   readonly #boot: string
   readonly #links: PeerLinks
-  /** The agent's time-out is below the time for which the server keeps an idle connection. */
+  /** The agent's timeout is shorter than the server's keep-alive timeout. */
   readonly #agent = new Agent({ keepAlive: true, timeout: 30_000 })
   #view: ServiceView | undefined
 
-  /** `boot` names this process. */
+  /** `boot` is the boot id of this process. */
   constructor(boot: string, links: PeerLinks) {
     this.#boot = boot
     this.#links = links
@@ -50,20 +50,20 @@ export class Peers {
     this.#links.use(view)
   }
 
-  /** The blueprint for which a peer has sent this request; undefined if no peer has. */
+  /** Returns the blueprint of a peer's request, or undefined if the sender is not a peer. */
   blueprintOf({ socket, headers }: IncomingMessage): string | undefined {
     if (this.accepted.has(socket)) return `${headers[BLUEPRINT_HEADER]}`
     return this.#view && blueprintOfOlderPeer(this.#view, this.#boot, headers.authorization)
   }
 
-  /** Refuses with `unavailable` only if the peer has not got the request. */
+  /** Sends a request to a peer. Fails with `unavailable` only if the peer did not receive it. */
   post(peer: Peer, call: PeerCall, signal: AbortSignal): Promise<Outcome<Reply>> {
     return new Promise((resolve) => {
       const sent = this.#request(peer, call, {}, signal)
-      const fail = () => resolve(sent.socket ? LOST : UNREACHED)
+      const fail = () => resolve(sent.socket ? CONNECTION_LOST : UNREACHABLE)
       sent.on('error', fail).on('response', (response) => {
         const status = response.statusCode ?? 0
-        // Another process listens in its place.
+        // A different process now listens at the peer's address.
         if (status === 401) resolve(NOT_OWNER)
         buffer(response).then((body) => resolve(ok({ status, body })), fail)
       })
@@ -71,7 +71,7 @@ export class Peers {
     })
   }
 
-  /** A connection that the peer gives to its Kafka protocol. */
+  /** Opens a connection that the peer hands to its Kafka server. */
   tunnel(peer: Peer, blueprint: string, note: string, signal: AbortSignal) {
     const headers = {
       connection: 'upgrade',
@@ -80,7 +80,7 @@ export class Peers {
     }
     return new Promise<Outcome<Duplex>>((resolve) => {
       const sent = this.#request(peer, { blueprint, path: '/kafka' }, headers, signal)
-      sent.on('error', () => resolve(UNREACHED))
+      sent.on('error', () => resolve(UNREACHABLE))
       sent.on('response', (response) => {
         response.destroy()
         resolve(NOT_OWNER)
@@ -110,7 +110,7 @@ export class Peers {
   }
 }
 
-/** The agent calls `connect` when it has no idle connection to that peer. */
+/** Request options. The agent calls `connect` when it has no idle connection to the peer. */
 type PeerRequestArgs = ClientRequestArgs & { readonly connect: () => Promise<Duplex> }
 
 export type PeerCall = {
@@ -121,12 +121,12 @@ export type PeerCall = {
 
 function noop(): void {}
 
-const UNREACHED = refuse(
+const UNREACHABLE = refuse(
   'unavailable',
   'The node that hosts the topics cannot be reached: try again, or see aether cluster status.',
 )
 
-const LOST = refuse(
+const CONNECTION_LOST = refuse(
   'outcome-unknown',
   'The connection to the node that hosts the topics was lost before a response arrived.',
 )

@@ -1,4 +1,7 @@
-/** What `aether messaging` and the console call. Each asks the process that owns the blueprint. */
+/**
+ * Admin methods for `aether messaging` and the console. Each method calls the process that owns the
+ * blueprint.
+ */
 import type * as z from 'zod/mini'
 import {
   type DestinationSummary,
@@ -18,59 +21,70 @@ import type { Answer, ApiRefusal } from './operation.ts'
 import { LIST_PATH } from './routes.ts'
 import type { Details } from './statistics.ts'
 
-/** Only the processes of the service may ask for it. */
+/** Internal path that purges a blueprint. Only the service's own processes may call it. */
 export const PURGE_PATH = '/purge'
 
 export type Administration = {
-  /** Those that require the service. */
+  /** Returns the blueprints that require the messaging service. */
   blueprints(): readonly string[]
   call<T>(blueprint: string, path: string, body: object): Promise<Answer<T>>
 }
 
 type Summary = z.output<typeof DestinationSummary>
-type Named = { readonly name: string; readonly kind?: Kind | undefined }
-type Found = Pick<Summary, 'blueprint' | 'kind' | 'name'>
-type Admin<T> = Promise<Result<T, AdminRefusal>>
+type DestinationQuery = { readonly name: string; readonly kind?: Kind | undefined }
+type Destination = Pick<Summary, 'blueprint' | 'kind' | 'name'>
+type AdminResponse<T> = Promise<Result<T, AdminRefusal>>
 
-const SEND = { queue: 'send', topic: 'publish', stream: 'append' } as const
+const SEND_VERBS = { queue: 'send', topic: 'publish', stream: 'append' } as const
 
 export function adminMethods(service: Administration): AdminMethod[] {
-  const ask = async <T>({ blueprint, kind, name }: Found, verb: string, body = {}): Admin<T> =>
-    adminResult(await service.call<T>(blueprint, `/v1/${kind}s/${name}/${verb}`, body))
-  const askNamed = async <T>(
-    named: Named,
+  const callOwner = async <T>(
+    { blueprint, kind, name }: Destination,
     verb: string,
     body = {},
-  ): Admin<T & { name: string }> => {
-    const found = await find(service, named)
+  ): AdminResponse<T> =>
+    adminResult(await service.call<T>(blueprint, `/v1/${kind}s/${name}/${verb}`, body))
+  const callByName = async <T>(
+    query: DestinationQuery,
+    verb: string,
+    body = {},
+  ): AdminResponse<T & { name: string }> => {
+    const found = await find(service, query)
     if (!found.ok) return found
-    const answer = await ask<T>(found.value, verb, body)
-    return answer.ok ? ok({ name: fullName(found.value), ...answer.value }) : answer
+    const result = await callOwner<T>(found.value, verb, body)
+    return result.ok ? ok({ name: fullName(found.value), ...result.value }) : result
   }
-  /** The dead letters of a shared topic are with each blueprint that subscribes to it. */
-  const askSubscribers = async <T>(
-    named: Named,
+  /**
+   * Runs an operation for every subscribing blueprint, or only for the given subscription. Each
+   * subscriber of a shared topic has its own dead letters.
+   */
+  const callSubscribers = async <T>(
+    query: DestinationQuery,
     subscription: string | undefined,
     verb: string,
   ) => {
-    const found = await find(service, named)
+    const found = await find(service, query)
     if (!found.ok) return found
-    const details = await ask<Details>(found.value, 'stats')
+    const details = await callOwner<Details>(found.value, 'stats')
     if (!details.ok) return details
     const { blueprint: owner, kind, name } = found.value
-    const all = kind === 'topic' ? details.value.consumers.map((it) => it.name) : []
-    const users = service.blueprints().filter((it) => all.some((of) => of.startsWith(`${it}/`)))
-    const user = users.find((it) => subscription?.startsWith(`${it}/`))
-    const own = user === undefined ? subscription : subscription?.slice(user.length + 1)
-    const below = own ? `subscriptions/${encodeURIComponent(own)}/` : ''
-    const answers: T[] = []
-    for (const blueprint of subscription ? [user ?? owner] : [owner, ...users]) {
+    const consumers = kind === 'topic' ? details.value.consumers.map((it) => it.name) : []
+    const isSubscriber = (blueprint: string) =>
+      consumers.some((it) => it.startsWith(`${blueprint}/`))
+    const subscribers = service.blueprints().filter(isSubscriber)
+    const subscriber = subscribers.find((it) => subscription?.startsWith(`${it}/`))
+    const localName =
+      subscriber === undefined ? subscription : subscription?.slice(subscriber.length + 1)
+    const pathPrefix = localName ? `subscriptions/${encodeURIComponent(localName)}/` : ''
+    const targets = subscription ? [subscriber ?? owner] : [owner, ...subscribers]
+    const responses: T[] = []
+    for (const blueprint of targets) {
       const seenAs = blueprint === owner ? name : `${owner}.${name}`
-      const answer = await ask<T>({ blueprint, kind, name: seenAs }, below + verb)
-      if (!answer.ok) return answer
-      answers.push(answer.value)
+      const result = await callOwner<T>({ blueprint, kind, name: seenAs }, pathPrefix + verb)
+      if (!result.ok) return result
+      responses.push(result.value)
     }
-    return ok({ name: fullName(found.value), answers })
+    return ok({ name: fullName(found.value), responses })
   }
   return [
     defineAdminMethod(listDestinations, async () => {
@@ -85,37 +99,41 @@ export function adminMethods(service: Administration): AdminMethod[] {
       return ok({ destinations, unavailable, warnings, total })
     }),
 
-    defineAdminMethod(getDestination, (named) => askNamed<never>(named, 'stats')),
+    defineAdminMethod(getDestination, (query) => callByName<never>(query, 'stats')),
 
-    defineAdminMethod(tailMessages, ({ count, from, ...named }) =>
-      askNamed<never>(named, 'tail', { count, from }),
+    defineAdminMethod(tailMessages, ({ count, from, ...query }) =>
+      callByName<never>(query, 'tail', { count, from }),
     ),
 
-    defineAdminMethod(listDeadLetters, async ({ subscription, ...named }) => {
-      if (named.kind === 'stream') return ok({ messages: [] })
-      const asked = await askSubscribers<{ messages: never[] }>(named, subscription, 'dead-letters')
-      if (!asked.ok) return asked
-      const { name, answers } = asked.value
-      return ok({ name, messages: answers.flatMap(({ messages }) => messages) })
+    defineAdminMethod(listDeadLetters, async ({ subscription, ...query }) => {
+      if (query.kind === 'stream') return ok({ messages: [] })
+      const called = await callSubscribers<{ messages: never[] }>(
+        query,
+        subscription,
+        'dead-letters',
+      )
+      if (!called.ok) return called
+      const { name, responses } = called.value
+      return ok({ name, messages: responses.flatMap(({ messages }) => messages) })
     }),
 
-    defineAdminMethod(redriveDeadLetters, async ({ subscription, ...named }) => {
-      const asked = await askSubscribers<{ count: number }>(named, subscription, 'redrive')
-      if (!asked.ok) return asked
-      const { name, answers } = asked.value
-      return ok({ name, count: answers.reduce((sum, { count }) => sum + count, 0) })
+    defineAdminMethod(redriveDeadLetters, async ({ subscription, ...query }) => {
+      const called = await callSubscribers<{ count: number }>(query, subscription, 'redrive')
+      if (!called.ok) return called
+      const { name, responses } = called.value
+      return ok({ name, count: responses.reduce((sum, { count }) => sum + count, 0) })
     }),
 
-    defineAdminMethod(sendMessages, async ({ value, key, ...named }) => {
-      const found = await find(service, named, { mayBeNew: true })
+    defineAdminMethod(sendMessages, async ({ value, key, ...query }) => {
+      const found = await find(service, query, { mayBeNew: true })
       if (!found.ok) return found
       type Sent = { positions: [{ partition: number; offset: number }] }
       const body = { messages: [{ value, key }] }
-      const sent = await ask<Sent>(found.value, SEND[found.value.kind], body)
+      const sent = await callOwner<Sent>(found.value, SEND_VERBS[found.value.kind], body)
       return sent.ok ? ok({ name: fullName(found.value), ...sent.value.positions[0] }) : sent
     }),
 
-    defineAdminMethod(deleteDestination, (named) => askNamed(named, 'delete')),
+    defineAdminMethod(deleteDestination, (query) => callByName(query, 'delete')),
 
     defineAdminMethod(purgeBlueprint, async ({ blueprint }) =>
       adminResult(await service.call<Record<string, never>>(blueprint, PURGE_PATH, {})),
@@ -125,24 +143,24 @@ export function adminMethods(service: Administration): AdminMethod[] {
 
 async function list(service: Administration, blueprints: readonly string[]) {
   type Listed = { destinations: Summary[]; warning?: string }
-  const answers = await Promise.all(blueprints.map((it) => service.call<Listed>(it, LIST_PATH, {})))
+  const results = await Promise.all(blueprints.map((it) => service.call<Listed>(it, LIST_PATH, {})))
   return {
-    destinations: answers.flatMap((answer) => (answer.ok ? answer.value.destinations : [])),
-    unavailable: blueprints.filter((_, at) => !answers[at]?.ok),
-    warnings: answers.flatMap((answer) => (answer.ok ? (answer.value.warning ?? []) : [])),
+    destinations: results.flatMap((result) => (result.ok ? result.value.destinations : [])),
+    unavailable: blueprints.filter((_, at) => !results[at]?.ok),
+    warnings: results.flatMap((result) => (result.ok ? (result.value.warning ?? []) : [])),
   }
 }
 
 async function find(
   service: Administration,
-  named: Named,
+  query: DestinationQuery,
   { mayBeNew = false } = {},
-): Admin<Found> {
-  const [, given, name] = /^(?:([^/]+)\/)?([\w.-]+)$/.exec(named.name) ?? []
+): AdminResponse<Destination> {
+  const [, given, name] = /^(?:([^/]+)\/)?([\w.-]+)$/.exec(query.name) ?? []
   if (name === undefined) {
     return err({
       kind: 'invalid',
-      detail: `'${named.name}' is not a valid name. Use a name such as orders or shop/orders.`,
+      detail: `'${query.name}' is not a valid name. Use a name such as orders or shop/orders.`,
     })
   }
   const known = service.blueprints()
@@ -152,13 +170,14 @@ async function find(
   }
   const blueprints = given === undefined ? known : [given]
   const [blueprint] = blueprints.length === 1 ? blueprints : []
-  if (mayBeNew && blueprint && named.kind) return ok({ blueprint, kind: named.kind, name })
+  if (mayBeNew && blueprint && query.kind) return ok({ blueprint, kind: query.kind, name })
   const { destinations, unavailable } = await list(service, blueprints)
   if (unavailable.length > 0) {
     const detail = `The messages of ${unavailable.join(', ')} are temporarily unavailable.`
     return err({ kind: 'unavailable', detail })
   }
-  const found = destinations.filter((it) => it.name === name && it.kind === (named.kind ?? it.kind))
+  const hasKind = ({ kind }: Summary) => query.kind === undefined || kind === query.kind
+  const found = destinations.filter((it) => it.name === name && hasKind(it))
   const [only, ...others] = found
   if (only !== undefined && others.length === 0) return ok(only)
   if (only !== undefined) {
@@ -168,20 +187,20 @@ async function find(
       detail: `'${name}' is ambiguous: it matches ${all}. Include the blueprint in the name, or use --kind.`,
     })
   }
-  const detail = `There is no ${named.kind ?? 'queue, topic or stream'} '${named.name}'.`
+  const detail = `There is no ${query.kind ?? 'queue, topic or stream'} '${query.name}'.`
   const next = mayBeNew
     ? `To create it, use the full name <blueprint>/${name} and add --kind queue, topic or stream.`
     : 'List them with: aether messaging list'
   return err({ kind: 'not-found', detail, next })
 }
 
-function fullName({ blueprint, name }: Found): string {
+function fullName({ blueprint, name }: Destination): string {
   return `${blueprint}/${name}`
 }
 
-function adminResult<T>(answer: Answer<T>): Result<T, AdminRefusal> {
-  if (answer.ok) return answer
-  return err({ kind: ADMIN_KINDS[answer.error.kind] ?? 'invalid', detail: answer.error.detail })
+function adminResult<T>(result: Answer<T>): Result<T, AdminRefusal> {
+  if (result.ok) return result
+  return err({ kind: ADMIN_KINDS[result.error.kind] ?? 'invalid', detail: result.error.detail })
 }
 
 const ADMIN_KINDS: Readonly<Partial<Record<ApiRefusal['kind'], string>>> = {

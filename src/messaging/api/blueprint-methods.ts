@@ -1,4 +1,4 @@
-/** The operations of the HTTP interface as methods, for one message at a time and JSON values. */
+/** Exposes the HTTP API's operations as service methods, which take one JSON message at a time. */
 import {
   type BlueprintCall,
   CallError,
@@ -20,7 +20,9 @@ type Content = { readonly value: string | null; readonly encoding?: 'base64' }
 const NAME_RULE = 'must be a name of letters, digits, dots, dashes and underscores'
 const Name = z.string(NAME_RULE).check(z.regex(/^[\w.-]+$/, NAME_RULE))
 
-/** The operation validates the field. Java sends null for an absent field. */
+/**
+ * A field that the HTTP operation validates. Null counts as absent, since Java sends it that way.
+ */
 const Forwarded = z.optional(z.transform((value: unknown) => value ?? undefined))
 
 const MESSAGE = { value: JsonValue, key: Forwarded, headers: Forwarded }
@@ -39,15 +41,15 @@ const CONSUMER = {
   group: z.nullish(Name),
 }
 
-/** A long poll ends this long before the deadline, so that its messages still reach the caller. */
-const RESPONSE_MS = 250
+/** A long poll stops this long before the deadline, so that its messages still reach the caller. */
+const RESPONSE_MARGIN_MS = 250
 
 /** Defines the methods that applications call under the name `messaging`. */
 export function blueprintMethods(post: Post): Record<keyof Messaging['methods'], Method> {
   const run: Run = async <T>(call: BlueprintCall, path: string, body: object) => {
     const result = await post<T>(call, `/v1/${path}`, body)
     if (result.ok) return result.value
-    throw new CallError(KINDS[result.error.kind] ?? 'refused-input', result.error.detail)
+    throw new CallError(CALL_ERROR_KINDS[result.error.kind] ?? 'refused-input', result.error.detail)
   }
   return { ...producerMethods(run), ...consumerMethods(run) }
 }
@@ -94,7 +96,7 @@ function producerMethods(run: Run) {
 
 function consumerMethods(run: Run) {
   const poll = async (call: BlueprintCall, path: string, options: { waitMs?: unknown }) => {
-    const leftMs = Math.max(0, Math.floor(call.remainingMs - RESPONSE_MS))
+    const leftMs = Math.max(0, Math.floor(call.remainingMs - RESPONSE_MARGIN_MS))
     const waitMs =
       typeof options.waitMs === 'number' ? Math.min(options.waitMs, leftMs) : options.waitMs
     const { messages } = await run<{ messages: Content[] }>(call, path, { ...options, waitMs })
@@ -147,15 +149,18 @@ function encode({ value, ...rest }: { readonly value: unknown }): Content {
   return { ...rest, value: value === null ? null : JSON.stringify(value) }
 }
 
-/** Parses the value. A Kafka client may have sent something else, which must not fail the batch. */
+/**
+ * Parses a message value as JSON. Other content, such as a Kafka client may send, is returned as
+ * `raw` instead of failing the batch.
+ */
 function decode({ value: raw, ...rest }: Content): { value?: unknown; raw?: string } {
   if (raw === null) return { ...rest, value: null }
   const value = rest.encoding === undefined ? parseJson(raw) : undefined
   return value === undefined ? { ...rest, raw } : { ...rest, value }
 }
 
-/** The node retries `overloaded`, which says that nothing has happened. */
-const KINDS: Readonly<Partial<Record<ApiRefusal['kind'], CallErrorKind>>> = {
+/** Call error kinds by API error kind. The node retries `overloaded`, which implies no effect. */
+const CALL_ERROR_KINDS: Readonly<Partial<Record<ApiRefusal['kind'], CallErrorKind>>> = {
   unavailable: 'overloaded',
   overloaded: 'overloaded',
   'outcome-unknown': 'outcome-unknown',

@@ -1,4 +1,4 @@
-/** Receiving and acknowledging: the same for queues, subscriptions and consumer groups. */
+/** Receive and acknowledge operations, shared by queues, subscriptions and consumer groups. */
 import * as z from 'zod/mini'
 import { ok } from '../../base/result.ts'
 import type { Outcome } from '../broker.ts'
@@ -18,14 +18,14 @@ import {
   WAIT_MS_MAX,
 } from './operation.ts'
 
-/** Work that takes longer extends its time. */
-const HOURS_12_MS = 12 * 3_600_000
+/** Limit on the ack timeout and backoff. Consumers that need longer call `extend`. */
+const DELAY_MS_MAX = 12 * 3_600_000
 
-/** It is stored with the dead letter. */
+/** Length limit for a nack's error text, which is stored with the dead letter. */
 const ERROR_LENGTH_MAX = 2_000
 
 const Receipts = z.array(z.string()).check(z.maxLength(MESSAGES_MAX))
-const AckTimeout = between(100, HOURS_12_MS, DEFAULT_POLICY.ackTimeoutMs)
+const AckTimeout = between(100, DELAY_MS_MAX, DEFAULT_POLICY.ackTimeoutMs)
 
 export const receive = operation(
   {
@@ -33,7 +33,7 @@ export const receive = operation(
     waitMs: between(0, WAIT_MS_MAX, 0),
     ackTimeoutMs: AckTimeout,
     maxAttempts: between(1, 1_000_000, DEFAULT_POLICY.maxAttempts),
-    backoffMs: between(0, HOURS_12_MS, DEFAULT_POLICY.backoffMs),
+    backoffMs: between(0, DELAY_MS_MAX, DEFAULT_POLICY.backoffMs),
     delivery: z.optional(z.enum(['at-least-once', 'at-most-once'])),
     temporary: z.optional(z.boolean()),
     from: z._default(Position, 'earliest'),
@@ -57,9 +57,16 @@ export const receive = operation(
       : subscribe(target, temporary))
     if (!source.ok) return source
     const { blueprint } = broker
-    const got = await source.value.receive({ max, waitMs, policy, isAtMostOnce, blueprint, caller })
-    if (!got.ok) return got
-    const messages = got.value.map(({ record, partition, receipt, attempt }) => {
+    const received = await source.value.receive({
+      max,
+      waitMs,
+      policy,
+      isAtMostOnce,
+      blueprint,
+      caller,
+    })
+    if (!received.ok) return received
+    const messages = received.value.map(({ record, partition, receipt, attempt }) => {
       const replyTo = kind === 'queue' ? replyToOf(record) : undefined
       return { ...messageOf(record, partition), receipt, attempt, replyTo }
     })
@@ -92,11 +99,14 @@ export const deleteSubscription = operation({}, async (target) => {
   const found = subscriptionOf(target)
   if (!found.ok) return found
   const { subscriptions, id } = found.value
-  const meant = subscriptions.find(id)
-  return done(await subscriptions.deleteAll(({ subscription }) => subscription === meant))
+  const selected = subscriptions.find(id)
+  return done(await subscriptions.deleteAll(({ subscription }) => subscription === selected))
 })
 
-/** On a topic without the name of a subscription, these two mean all of the blueprint's. */
+/**
+ * Lists dead letters. On a topic without a subscription name, this operation and `redrive` cover
+ * all of the blueprint's subscriptions.
+ */
 export const deadLetters = operation(
   { max: between(1, MESSAGES_MAX, 100) },
   async (target, { max }) => {
@@ -142,8 +152,8 @@ async function joinGroup(
   const topic = await broker.ensureTopic(name)
   if (!topic.ok) return topic
   const group = broker.streamGroup(topic.value, consumer)
-  const begun = await group.begin(from)
-  return begun.ok ? ok(group) : begun
+  const initialized = await group.begin(from)
+  return initialized.ok ? ok(group) : initialized
 }
 
 async function subscribe(
@@ -157,9 +167,9 @@ async function subscribe(
 }
 
 function subscriptionOf({ broker, kind, name, consumer }: OperationTarget) {
-  const place = broker.place(kind, name)
-  if (!place.ok) return place
-  const { namespace, name: source } = place.value
+  const location = broker.place(kind, name)
+  if (!location.ok) return location
+  const { namespace, name: source } = location.value
   const isForeign = namespace !== broker.namespace && kind === 'topic'
   const id: SubscriptionId = {
     source,
@@ -172,12 +182,13 @@ async function subscriptionsOf(target: OperationTarget) {
   const found = subscriptionOf(target)
   if (!found.ok) return found
   const { subscriptions, id } = found.value
-  // Without a consumer, `id.name` is `<blueprint>/`, or empty for the owner.
+  // Without a consumer, `id.name` is `<blueprint>/`, or empty for the topic's owner.
   const isOwn = (name: string) => name.slice(0, name.indexOf('/') + 1) === id.name
-  const isMeant = (name: string) => (target.consumer ? name === id.name : isOwn(name))
-  const all = subscriptions.all().filter((it) => it.source === id.source && isMeant(it.name))
-  const confirmed = all.length === 0 ? await target.broker.confirm() : undefined
-  return confirmed?.ok === false ? confirmed : ok(all)
+  const isSelected = (name: string) => (target.consumer ? name === id.name : isOwn(name))
+  const all = subscriptions.all().filter((it) => it.source === id.source && isSelected(it.name))
+  if (all.length > 0) return ok(all)
+  const confirmed = await target.broker.confirm()
+  return confirmed.ok ? ok(all) : confirmed
 }
 
 async function withSource(

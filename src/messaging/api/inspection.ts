@@ -1,4 +1,4 @@
-/** Looking at a queue, topic or stream, and deleting it. */
+/** Operations that inspect or delete a queue, topic or stream. */
 import * as z from 'zod/mini'
 import { ok } from '../../base/result.ts'
 import type { Outcome, Partition } from '../broker.ts'
@@ -9,10 +9,10 @@ import { messageOf } from './message.ts'
 import { between, MESSAGES_MAX, missing, operation } from './operation.ts'
 import { detailsOf } from './statistics.ts'
 
-/** Short enough for a command that is interrupted. */
+/** Long-poll time when following. It is short, so that an interrupted command stops soon. */
 const FOLLOW_WAIT_MS = 5_000
 
-/** Bounds an answer over many partitions. */
+/** Size limit for a `tail` response, which may span many partitions. */
 const TAIL_BYTES = 4 * 1_024 ** 2
 
 type Message = ReturnType<typeof messageOf>
@@ -27,33 +27,33 @@ export const tail = operation(
   { count: between(0, MESSAGES_MAX, 10), from: z.optional(z.array(z.int())) },
   async (target, { count, from }) => {
     const { broker, kind, name, caller } = target
-    const place = broker.place(kind, name)
-    if (!place.ok) return place
-    const logs = place.value.namespace.topic(place.value.name)?.logs
+    const location = broker.place(kind, name)
+    if (!location.ok) return location
+    const logs = location.value.namespace.topic(location.value.name)?.logs
     if (logs === undefined) return missing(target)
-    if (from === undefined) return lastOf(logs, count)
+    if (from === undefined) return readLast(logs, count)
     const next = logs.map((_, index) => from[index] ?? 0)
     const messages = await longPoll(broker.stores.timers, {
       caller,
       waitMs: FOLLOW_WAIT_MS,
       watch: (wake) => logs.map((log) => log.onAppend(wake)),
-      attempt: () => readOn(logs, next),
+      attempt: () => readNext(logs, next),
     })
     return messages.ok ? ok({ messages: messages.value, next }) : messages
   },
 )
 
 export const deleteDestination = operation({}, async ({ broker, kind, name }) => {
-  const place = broker.ownPlace(kind, name)
-  if (!place.ok) return place
-  const { namespace, name: stored } = place.value
+  const location = broker.ownPlace(kind, name)
+  if (!location.ok) return location
+  const { namespace, name: stored } = location.value
   const unsubscribed = await namespace.subscriptions.deleteAll(({ source }) => source === stored)
   const deleted = unsubscribed.ok ? await namespace.delete(stored) : unsubscribed
-  // A send or receive may have subscribed again meanwhile.
+  // A concurrent send or receive may have created a subscription again.
   return done(deleted.ok ? await namespace.subscriptions.deleteOrphans() : deleted)
 })
 
-async function lastOf(logs: readonly Partition[], count: number) {
+async function readLast(logs: readonly Partition[], count: number) {
   const next = logs.map(({ endOffset }) => endOffset)
   let last: Message[] = []
   for (const [partition, log] of logs.entries()) {
@@ -70,8 +70,8 @@ async function lastOf(logs: readonly Partition[], count: number) {
   return ok({ messages: last, next })
 }
 
-/** Moves `next` behind the messages that it gives. */
-async function readOn(logs: readonly Partition[], next: number[]): Promise<Outcome<Message[]>> {
+/** Reads from the offsets in `next`, and advances them past the returned messages. */
+async function readNext(logs: readonly Partition[], next: number[]): Promise<Outcome<Message[]>> {
   const messages: Message[] = []
   let sizeBytes = 0
   for (const [partition, log] of logs.entries()) {
@@ -91,12 +91,12 @@ async function readOn(logs: readonly Partition[], next: number[]): Promise<Outco
 function newest(messages: readonly Message[], count: number): Message[] {
   const last = messages.toSorted(byTime).slice(-count)
   let sizeBytes = 0
-  const tooOld = last.findLastIndex(({ value }) => {
+  const lastDroppedIndex = last.findLastIndex(({ value }) => {
     const isFull = sizeBytes > TAIL_BYTES
     sizeBytes += value?.length ?? 0
     return isFull
   })
-  return last.slice(tooOld + 1)
+  return last.slice(lastDroppedIndex + 1)
 }
 
 function byTime(a: Message, b: Message): number {

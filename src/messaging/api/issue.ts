@@ -11,18 +11,18 @@ const TYPE_NAMES: Readonly<Record<string, string>> = {
   string: 'text',
 }
 
-/** Enough to recognise a field. */
+/** Length at which field names are truncated in errors, enough to recognise the field. */
 const NAME_LENGTH_MAX = 80
 
-/** What is wrong with a field of a request. `zod/mini` itself says only "Invalid input". */
+/** Describes a validation issue in a request. `zod/mini` itself says only "Invalid input". */
 export function describeIssue(issue: z.core.$ZodRawIssue): string | undefined {
   switch (issue.code) {
     case 'unrecognized_keys': {
       const known = Object.keys((issue.inst as z.ZodMiniObject).shape)
       const name = (issue.keys[0] ?? '').slice(0, NAME_LENGTH_MAX)
-      const all =
+      const validFields =
         known.length === 0 ? '; no fields are allowed' : `; valid fields: ${known.join(', ')}`
-      return `there is no field '${name}'${suggestion(name, known) || all}`
+      return `there is no field '${name}'${suggestion(name, known) || validFields}`
     }
     case 'invalid_type': {
       const expected = `must be ${TYPE_NAMES[issue.expected] ?? issue.expected}`

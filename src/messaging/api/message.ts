@@ -1,15 +1,17 @@
-/** Messages as JSON. */
+/** Conversion between log records and the JSON messages of the HTTP API. */
 import * as z from 'zod/mini'
 import type { StoredMessage } from '../../api-types/messaging.ts'
 import { text, utf8 } from '../../base/bytes.ts'
 import type { NewRecord, StoredRecord } from '../records/index.ts'
 
-/** The service's own headers begin with it. */
-const RESERVED = 'aether-'
+/** Header prefix that is reserved for the service. */
+const RESERVED_PREFIX = 'aether-'
 
 const HeaderName = z
   .string()
-  .check(z.refine((name) => !name.startsWith(RESERVED), `must not begin with ${RESERVED}`))
+  .check(
+    z.refine((name) => !name.startsWith(RESERVED_PREFIX), `must not begin with ${RESERVED_PREFIX}`),
+  )
 
 export const SentMessage = z
   .strictObject({
@@ -45,7 +47,10 @@ export function messageOf(record: StoredRecord, partition: number): z.output<typ
   return { partition, offset: record.offset, timestampMs: record.timestampMs, ...contentOf(record) }
 }
 
-/** As text if all of it is UTF-8. Of headers with the same name the last one counts. */
+/**
+ * Returns a record's key, value and headers as text if all are UTF-8, and otherwise as base64. If
+ * header names repeat, the last header wins.
+ */
 export function contentOf(record: NewRecord) {
   try {
     return contentAs(record, text)
@@ -54,11 +59,11 @@ export function contentOf(record: NewRecord) {
   }
 }
 
-function contentAs({ key, value, headers }: NewRecord, show: (bytes: Uint8Array) => string) {
+function contentAs({ key, value, headers }: NewRecord, format: (bytes: Uint8Array) => string) {
   return {
-    key: key === null ? undefined : show(key),
-    value: value && show(value),
-    headers: Object.fromEntries(headers.map((it) => [it.key, it.value ? show(it.value) : ''])),
+    key: key === null ? undefined : format(key),
+    value: value && format(value),
+    headers: Object.fromEntries(headers.map((it) => [it.key, it.value ? format(it.value) : ''])),
   }
 }
 

@@ -1,4 +1,7 @@
-/** An operation of the HTTP interface: JSON in and out, in the process that owns the blueprint. */
+/**
+ * Building blocks for HTTP API operations. An operation takes and returns JSON, and runs in the
+ * process that owns the blueprint.
+ */
 import * as z from 'zod/mini'
 import type { Result } from '../../base/result.ts'
 import { describeIssues } from '../../slice/index.ts'
@@ -8,7 +11,7 @@ import type { Caller } from '../consumers/long-poll.ts'
 import { refuse } from '../refusal.ts'
 import { describeIssue } from './issue.ts'
 
-/** `timeout` and `failed` are answers to a request: nobody has replied, or with an error. */
+/** An API error. In request-reply, `timeout` means no reply, and `failed` means an error reply. */
 export type ApiRefusal = {
   readonly kind: RefusalKind | 'timeout' | 'failed' | 'unauthorized' | 'unknown-operation'
   readonly detail: string
@@ -16,12 +19,12 @@ export type ApiRefusal = {
 
 export type Answer<T = object> = Result<T, ApiRefusal>
 
-/** What the path of a request names. */
+/** The destination and consumer that a request path addresses. */
 export type OperationTarget = {
   readonly broker: BlueprintBroker
   readonly kind: Kind
   readonly name: string
-  /** A subscription or group; empty if the path has none. */
+  /** Subscription or group name. Empty if the path has neither. */
   readonly consumer: string
   readonly caller: Caller
 }
@@ -40,10 +43,10 @@ export function operation<Shape extends z.core.$ZodLooseShape>(
   }
 }
 
-/** In one request or answer. */
+/** Limit on the messages in one request or response. */
 export const MESSAGES_MAX = 1_000
 
-/** Below the idle time-outs of proxies and HTTP clients. */
+/** Long-poll limit, below the idle timeouts of proxies and HTTP clients. */
 export const WAIT_MS_MAX = 30_000
 
 export function between(min: number, max: number, fallback: number) {
@@ -56,7 +59,7 @@ export const Position = z.union(
   { error: 'must be an offset, "earliest", "latest" or {"timestampMs": …}' },
 )
 
-/** Says that something does not exist, once it is certain that this process would know. */
+/** Returns a not-found error, after confirming that this process still owns the blueprint. */
 export async function missing({ broker, kind, name }: OperationTarget): Promise<Answer<never>> {
   const confirmed = await broker.confirm()
   return confirmed.ok ? refuse('unknown-topic', `There is no ${kind} '${name}'.`) : confirmed

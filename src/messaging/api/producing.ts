@@ -1,4 +1,4 @@
-/** Sending, and request and reply. */
+/** Send and request-reply operations. */
 import * as z from 'zod/mini'
 import { err, ok } from '../../base/result.ts'
 import type { Outcome, Partition } from '../broker.ts'
@@ -8,11 +8,11 @@ import { refuse } from '../refusal.ts'
 import { contentOf, recordOf, SentMessage } from './message.ts'
 import { between, MESSAGES_MAX, type OperationTarget, operation } from './operation.ts'
 
-/** A reply that takes longer is better sent as a message of its own. */
+/** Limit on the request-reply timeout. Slower replies should be sent as separate messages. */
 export const REQUEST_MS_MAX = 300_000
 
-/** Messages without a key go to the partitions in turn, a request at a time. */
-let turn = 0
+/** Round-robin counter for messages without a key. It advances once per request. */
+let roundRobin = 0
 
 export const send = operation(
   {
@@ -22,10 +22,14 @@ export const send = operation(
   async (target, { messages, confirm }) => {
     const logs = await logsOf(target)
     if (!logs.ok) return logs
-    const shares = divide(messages, logs.value.length, target.broker.stores.clock.nowMs())
-    if (!shares.ok) return shares
+    const batches = splitByPartition(
+      messages,
+      logs.value.length,
+      target.broker.stores.clock.nowMs(),
+    )
+    if (!batches.ok) return batches
     const positions: { partition: number; offset: number }[] = []
-    const appends = shares.value.map(async ({ partition, records, indexes }) => {
+    const appends = batches.value.map(async ({ partition, records, indexes }) => {
       const appended = await logs.value[partition]?.append(encodeBatch(records))
       if (!confirm && appended?.ok === false) {
         const fields = { [target.kind]: target.name, kind: appended.error.kind }
@@ -38,7 +42,7 @@ export const send = operation(
     })
     if (!confirm) return ok({ positions: [] })
     const refusals = (await Promise.all(appends)).flatMap((it) => (it?.ok === false ? it : []))
-    // Clients repeat the whole request after a refusal which says that nothing has happened.
+    // Prefer `outcome-unknown`: after other errors, clients assume no effect and resend everything.
     const refusal = refusals.find(({ error }) => error.kind === 'outcome-unknown') ?? refusals[0]
     if (refusal === undefined) return ok({ positions })
     if (positions.length === 0) return refusal
@@ -53,10 +57,10 @@ export const request = operation(
   { message: SentMessage, timeoutMs: between(1, REQUEST_MS_MAX, 10_000) },
   async (target, { message, timeoutMs }) => {
     const { broker, caller, name } = target
-    const place = broker.place('queue', name)
-    if (!place.ok) return place
-    const { subscriptions } = place.value.namespace
-    const log = await subscriptions.logOf(place.value.name, broker.blueprint)
+    const location = broker.place('queue', name)
+    if (!location.ok) return location
+    const { subscriptions } = location.value.namespace
+    const log = await subscriptions.logOf(location.value.name, broker.blueprint)
     if (!log.ok) return log
     const { clock, timers, newId } = broker.stores
     const id = newId()
@@ -80,12 +84,13 @@ export const request = operation(
 export const reply = operation(
   { replyTo: z.string(), message: z.optional(SentMessage), error: z.optional(z.string()) },
   async ({ broker, name }, { replyTo, message, error }) => {
-    const place = broker.place('queue', name)
-    if (!place.ok) return place
-    const answer = message === undefined ? error : recordOf(message, 0)
-    if (answer === undefined)
+    const location = broker.place('queue', name)
+    if (!location.ok) return location
+    const content = message === undefined ? error : recordOf(message, 0)
+    if (content === undefined) {
       return refuse('invalid', 'A reply must have either a message or an error.')
-    place.value.namespace.subscriptions.replies.reply(replyTo, answer)
+    }
+    location.value.namespace.subscriptions.replies.reply(replyTo, content)
     return ok({})
   },
 )
@@ -99,36 +104,42 @@ async function logsOf({
     const topic = await broker.ensureTopic(name)
     return topic.ok ? ok(topic.value.partitions) : topic
   }
-  const place = broker.place(kind, name)
-  if (!place.ok) return place
-  const log = await place.value.namespace.subscriptions.logOf(place.value.name, broker.blueprint)
+  const location = broker.place(kind, name)
+  if (!location.ok) return location
+  const { subscriptions } = location.value.namespace
+  const log = await subscriptions.logOf(location.value.name, broker.blueprint)
   return log.ok ? ok([log.value]) : log
 }
 
-/** The records for one partition, and their places in the request. */
-type Share = {
+/** The records for one partition, with their indexes in the request. */
+type PartitionBatch = {
   readonly partition: number
   readonly records: NewRecord[]
   readonly indexes: number[]
 }
 
-function divide(messages: readonly SentMessage[], count: number, nowMs: number): Outcome<Share[]> {
-  const shares = new Map<number, Share>()
-  turn++
+function splitByPartition(
+  messages: readonly SentMessage[],
+  count: number,
+  nowMs: number,
+): Outcome<PartitionBatch[]> {
+  const batches = new Map<number, PartitionBatch>()
+  roundRobin++
   for (const [index, message] of messages.entries()) {
     const record = recordOf(message, nowMs)
-    const byKey = record.key === null ? turn % count : partitionOfKey(record.key, count)
-    const { partition = byKey } = message
+    const defaultPartition =
+      record.key === null ? roundRobin % count : partitionOfKey(record.key, count)
+    const { partition = defaultPartition } = message
     if (partition >= count) {
       return refuse(
         'invalid',
         `There is no partition ${partition}: the highest partition is ${count - 1}.`,
       )
     }
-    const share = shares.get(partition) ?? { partition, records: [], indexes: [] }
-    shares.set(partition, share)
-    share.records.push(record)
-    share.indexes.push(index)
+    const batch = batches.get(partition) ?? { partition, records: [], indexes: [] }
+    batches.set(partition, batch)
+    batch.records.push(record)
+    batch.indexes.push(index)
   }
-  return ok([...shares.values()])
+  return ok([...batches.values()])
 }

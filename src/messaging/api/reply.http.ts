@@ -1,7 +1,7 @@
 import type { Reply } from '../peers.http.ts'
 import type { Answer, ApiRefusal } from './operation.ts'
 
-/** Nothing has happened, so the request can be repeated. */
+/** Status for a request that had no effect and can be retried. */
 export const TRY_AGAIN = 503
 
 const STATUS: Readonly<Record<ApiRefusal['kind'], number>> = {
@@ -27,9 +27,9 @@ const STATUS: Readonly<Record<ApiRefusal['kind'], number>> = {
   'quota-exceeded': 507,
 }
 
-export function replyOf(answer: Answer): Reply {
-  if (answer.ok) return { status: 200, body: JSON.stringify(answer.value) }
-  return { status: STATUS[answer.error.kind], body: JSON.stringify(answer.error) }
+export function replyOf(result: Answer): Reply {
+  if (result.ok) return { status: 200, body: JSON.stringify(result.value) }
+  return { status: STATUS[result.error.kind], body: JSON.stringify(result.error) }
 }
 
 export function answerOf<T>({ status, body }: Reply): Answer<T> {

@@ -1,4 +1,4 @@
-/** The paths of the HTTP interface. docs/platform/messaging.md describes each. */
+/** Routes of the HTTP API, which docs/platform/messaging.md documents. */
 import { err, ok } from '../../base/result.ts'
 import type { BlueprintBroker, Kind } from '../blueprint-broker.ts'
 import type { Caller } from '../consumers/long-poll.ts'
@@ -50,8 +50,9 @@ export async function runOperation(
     const summaries = detailsOf(broker).map(({ offsets, consumers, config, ...summary }) => summary)
     return ok({ destinations: summaries, warning: broker.namespace.quotaWarning })
   }
-  const [, kind, name = '', below, consumer = '', verb = ''] = PATH.exec(path) ?? []
-  const operations = OPERATIONS[below === undefined ? `${kind}s` : `${kind}s/${below}`]
+  const [, kind, name = '', consumerKind, consumer = '', verb = ''] = PATH.exec(path) ?? []
+  const operations =
+    OPERATIONS[consumerKind === undefined ? `${kind}s` : `${kind}s/${consumerKind}`]
   const run = operations && Object.hasOwn(operations, verb) ? operations[verb] : undefined
   if (run === undefined) {
     const detail = operations
@@ -59,9 +60,9 @@ export async function runOperation(
       : 'The path must be /v1/queues/<name>/<operation>. For a topic or stream, replace /v1/queues with /v1/topics or /v1/streams.'
     return err({ kind: 'unknown-operation', detail })
   }
-  if (below !== undefined && !CONSUMER_NAME.test(consumer)) {
+  if (consumerKind !== undefined && !CONSUMER_NAME.test(consumer)) {
     const rule = 'up to 200 letters, digits, dots, dashes and underscores'
-    return refuse('invalid-name', `Invalid name after /${below}/ in the path: use ${rule}.`)
+    return refuse('invalid-name', `Invalid name after /${consumerKind}/ in the path: use ${rule}.`)
   }
   return run({ broker, kind: kind as Kind, name, consumer, caller }, body)
 }

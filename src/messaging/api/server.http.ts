@@ -12,16 +12,18 @@ import type { Router } from '../router.driver.ts'
 import type { Answer } from './operation.ts'
 import { replyOf, TRY_AGAIN } from './reply.http.ts'
 
-/** The largest batch, with room for escapes or base64. */
+/** Request body limit: the largest batch, with room for JSON escapes or base64. */
 const BODY_BYTES_MAX = 8 * 1_024 ** 2
 
 /**
- * The bodies of all requests that are being read or answered. Parsed, they take several times as
- * much.
+ * Limit on the total body size of all requests in progress. Parsed bodies take several times as
+ * much memory.
  */
-const BODIES_BYTES_MAX = 48 * 1_024 ** 2
+const TOTAL_BODY_BYTES_MAX = 48 * 1_024 ** 2
 
-/** Longer than clients keep an idle connection, so that it is not closed under a request. */
+/**
+ * Longer than clients' idle timeouts, so that the server never closes a connection being reused.
+ */
 const KEEP_ALIVE_MS = 1_260_000
 
 export type ApiParts = {
@@ -34,12 +36,13 @@ export type ApiParts = {
 }
 
 /**
- * The HTTP interface, for clients and for the processes of other nodes. It is given its sockets.
+ * The HTTP server for clients and peer processes. It does not listen itself, but is handed accepted
+ * sockets.
  */
 export class ApiServer {
   readonly #parts: ApiParts
   readonly #server: Server
-  #bodiesBytes = 0
+  #totalBodyBytes = 0
 
   constructor(parts: ApiParts) {
     this.#parts = parts
@@ -50,7 +53,7 @@ export class ApiServer {
       })
     })
     this.#server.on('upgrade', (request, socket) => void this.#upgrade(request, socket))
-    // Starts the checks of time-outs, as listening would.
+    // Node starts its timeout checks on this event.
     this.#server.emit('listening')
   }
 
@@ -65,36 +68,40 @@ export class ApiServer {
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { router, peers } = this.#parts
-    const ofPeer = peers.blueprintOf(request)
-    const blueprint = ofPeer === undefined ? await this.#authorize(request) : ok(ofPeer)
+    const peerBlueprint = peers.blueprintOf(request)
+    const blueprint =
+      peerBlueprint === undefined ? await this.#authorize(request) : ok(peerBlueprint)
     if (!blueprint.ok) return send(response, replyOf(blueprint))
     if (request.destroyed) return
-    const gone = new AbortController()
+    const disconnected = new AbortController()
     let heldBytes = 0
     response.once('close', () => {
-      this.#bodiesBytes -= heldBytes
+      this.#totalBodyBytes -= heldBytes
       heldBytes = 0
-      if (!response.writableEnded) gone.abort()
+      if (!response.writableEnded) disconnected.abort()
     })
     const body = await readBody(request, (sizeBytes) => {
       if (heldBytes + sizeBytes > BODY_BYTES_MAX) return TOO_LARGE
-      if (this.#bodiesBytes + sizeBytes > BODIES_BYTES_MAX) return OVERLOADED
+      if (this.#totalBodyBytes + sizeBytes > TOTAL_BODY_BYTES_MAX) return OVERLOADED
       heldBytes += sizeBytes
-      this.#bodiesBytes += sizeBytes
+      this.#totalBodyBytes += sizeBytes
       return ok(undefined)
     })
     if (!body.ok) return send(response, replyOf(body))
     const call = { blueprint: blueprint.value, path: request.url ?? '', body: body.value }
-    const replying = ofPeer ? router.callHere(call, gone.signal) : router.call(call, gone.signal)
+    const replying = peerBlueprint
+      ? router.callHere(call, disconnected.signal)
+      : router.call(call, disconnected.signal)
     send(response, await replying)
   }
 
-  /** The blueprint for which a client asks. */
+  /** Authenticates a client request, and returns the blueprint that it may use. */
   async #authorize({ method, url = '', headers }: IncomingMessage): Promise<Answer<string>> {
-    const [, scheme = '', given = ''] = /^(\w+) +(\S+)$/.exec(headers.authorization ?? '') ?? []
+    const [, scheme = '', credentials = ''] =
+      /^(\w+) +(\S+)$/.exec(headers.authorization ?? '') ?? []
     const isBasic = scheme.toLowerCase() === 'basic'
     if (!isBasic && scheme.toLowerCase() !== 'bearer') return NO_TOKEN
-    const pair = isBasic ? Buffer.from(given, 'base64').toString() : `:${given}`
+    const pair = isBasic ? Buffer.from(credentials, 'base64').toString() : `:${credentials}`
     const colon = pair.indexOf(':')
     const login = await this.#parts.logins.login(pair.slice(0, colon), pair.slice(colon + 1))
     if (!login.ok) {
@@ -122,19 +129,22 @@ export class ApiServer {
   }
 }
 
-/** After a refusal the rest is discarded, so that the client gets to read the answer. */
+/**
+ * Reads a request body while `admit` accepts its chunks. After a rejection, the rest is discarded
+ * so that the client can still read the response.
+ */
 function readBody(request: IncomingMessage, admit: (sizeBytes: number) => Outcome<void>) {
   return new Promise<Outcome<Uint8Array>>((resolve, reject) => {
     const chunks: Buffer[] = []
-    const take = (chunk: Buffer) => {
+    const onData = (chunk: Buffer) => {
       const admitted = admit(chunk.length)
       chunks.push(chunk)
       if (admitted.ok) return
       chunks.length = 0
-      request.off('data', take).resume()
+      request.off('data', onData).resume()
       resolve(admitted)
     }
-    request.on('data', take).on('error', reject)
+    request.on('data', onData).on('error', reject)
     request.on('end', () => resolve(ok(Buffer.concat(chunks))))
   })
 }

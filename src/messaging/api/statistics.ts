@@ -1,4 +1,4 @@
-/** Depth, lag and dead letters, for administrators and the autoscaler. */
+/** Depth, lag and dead-letter statistics for administrators and the autoscaler. */
 import type * as z from 'zod/mini'
 import type { ConsumerSummary, DestinationDetails } from '../../api-types/messaging.ts'
 import type { BlueprintBroker, Kind } from '../blueprint-broker.ts'
@@ -9,7 +9,7 @@ import type { StoredTopic } from '../stored-topic.ts'
 export type Details = z.output<typeof DestinationDetails>
 type Consumer = z.output<typeof ConsumerSummary>
 
-/** The blueprint's own queues, topics and streams, by name. */
+/** Returns the details of the blueprint's own queues, topics and streams, sorted by name. */
 export function detailsOf({ namespace, neighbours }: BlueprintBroker): Details[] {
   const groups = groupsByTopic(neighbours())
   const subscribed = Map.groupBy(namespace.subscriptions.all(), ({ source }) => source)
@@ -27,15 +27,15 @@ export function detailsOf({ namespace, neighbours }: BlueprintBroker): Details[]
   return all.sort((a, b) => Number(a.name > b.name) - Number(a.name < b.name))
 }
 
-/** What the consumers of each blueprint have left to do, in all and by name. */
+/** Returns each blueprint's consumer lag by consumer name. The empty name holds the total. */
 export function lagsOf(all: readonly Details[], blueprints: readonly string[]) {
   const lags = new Map(blueprints.map((blueprint) => [blueprint, new Map([['', 0]])]))
   for (const { name: destination, consumers } of all) {
     for (const { name, blueprint, lag } of consumers) {
-      const ofBlueprint = lags.get(blueprint)
+      const blueprintLags = lags.get(blueprint)
       const ownName = name.startsWith(`${blueprint}/`) ? name.slice(blueprint.length + 1) : name
       for (const key of ['', ownName || destination]) {
-        ofBlueprint?.set(key, (ofBlueprint.get(key) ?? 0) + lag)
+        blueprintLags?.set(key, (blueprintLags.get(key) ?? 0) + lag)
       }
     }
   }
@@ -46,14 +46,14 @@ export function lagsOf(all: readonly Details[], blueprints: readonly string[]) {
 
 function detailsOfTopic(blueprint: string, topic: StoredTopic, consumers: Consumer[]): Details {
   const [name = '', kind = 'stream'] = topic.record.name.split(':').reverse()
-  const lag = consumers.reduce((most, consumer) => Math.max(most, consumer.lag), 0)
-  const kept = topic.logs.reduce((sum, log) => sum + log.endOffset - log.startOffset, 0)
+  const lag = consumers.reduce((max, consumer) => Math.max(max, consumer.lag), 0)
+  const retainedCount = topic.logs.reduce((sum, log) => sum + log.endOffset - log.startOffset, 0)
   return {
     blueprint,
     kind: kind as Kind,
     name,
     partitions: topic.logs.length,
-    depth: kind === 'queue' ? lag : kept,
+    depth: kind === 'queue' ? lag : retainedCount,
     sizeBytes: topic.sizeBytes,
     lag,
     deadLetters: consumers.reduce((sum, { deadLetters }) => sum + deadLetters, 0),

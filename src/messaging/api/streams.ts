@@ -1,4 +1,4 @@
-/** What only streams have: partitions, settings, and reading from any position. */
+/** Stream-only operations: partitions, settings, and reading from any position. */
 import * as z from 'zod/mini'
 import { ok } from '../../base/result.ts'
 import type { Topic } from '../broker.ts'
@@ -18,7 +18,9 @@ const SettingValue = z.pipe(
   z.transform(String),
 )
 
-/** A stream that exists stays as it is, with a warning if that differs from the request. */
+/**
+ * Creates a stream. An existing stream is left unchanged, with a warning if its settings differ.
+ */
 export const create = operation(
   { partitions: z.optional(z.int()), config: z.optional(z.record(z.string(), SettingValue)) },
   async (target, { partitions, config = {} }) => {
@@ -80,14 +82,15 @@ export const seek = operation(
     const topic = await broker.ensureTopic(name)
     if (!topic.ok) return topic
     const all = [...topic.value.partitions.keys()]
-    if (partition !== undefined && partition >= all.length)
+    if (partition !== undefined && partition >= all.length) {
       return noPartition(topic.value, partition)
+    }
     const group = broker.streamGroup(topic.value, consumer)
     return done(await group.seek(to, partition === undefined ? all : [partition]))
   },
 )
 
-/** Forgets the group's offsets in this stream. */
+/** Deletes the group's offsets in this stream. */
 export const deleteGroup = operation({}, async (target) => {
   const { broker, name, consumer } = target
   const topic = broker.topic(name)
@@ -95,14 +98,14 @@ export const deleteGroup = operation({}, async (target) => {
   return done(await broker.streamGroup(topic, consumer).delete())
 })
 
-/** What the stream has in the place of what was asked for. */
-function differencesOf(topic: Topic, partitions: number | undefined, asked: TopicConfig) {
-  const checked = changeConfig({}, asked)
-  const config = checked.ok ? checked.value : asked
-  const present = new Map(topic.config().map(({ name, value }) => [name, value]))
+/** Returns the stream's settings that differ from the requested settings, as `name=value`. */
+function differencesOf(topic: Topic, partitions: number | undefined, requested: TopicConfig) {
+  const checked = changeConfig({}, requested)
+  const config = checked.ok ? checked.value : requested
+  const current = new Map(topic.config().map(({ name, value }) => [name, value]))
   const differences = Object.keys(config)
-    .filter((name) => present.get(name) !== config[name])
-    .map((name) => `${name}=${present.get(name) ?? 'its default'}`)
+    .filter((name) => current.get(name) !== config[name])
+    .map((name) => `${name}=${current.get(name) ?? 'its default'}`)
   const { length } = topic.partitions
   return (partitions ?? length) === length ? differences : [`partitions=${length}`, ...differences]
 }

@@ -1,25 +1,25 @@
-/** What queues, subscriptions and consumer groups have in common. */
+/** Delivery types and the retry policy shared by queues, subscriptions and consumer groups. */
 import { backOffMs } from '../../base/back-off.ts'
 import type { Outcome } from '../broker.ts'
 import type { StoredRecord } from '../records/index.ts'
 import type { Caller } from './long-poll.ts'
 
-/** A message that keeps failing is still tried a few times an hour. */
+/** Backoff cap, so that a message that keeps failing is still retried several times an hour. */
 const BACKOFF_MS_MAX = 300_000
 
 export type Delivery = {
   readonly record: StoredRecord
   readonly partition: number
-  /** Names this delivery in `ack`, `nack` and `extend`. */
+  /** Identifies this delivery in `ack`, `nack` and `extend`. */
   readonly receipt: string
-  /** From 1. */
+  /** Delivery attempt, starting at 1. */
   readonly attempt: number
 }
 
 export type RetryPolicy = {
   readonly ackTimeoutMs: number
   readonly maxAttempts: number
-  /** Before the second attempt. It doubles with each further one. */
+  /** Delay before the second attempt. It doubles with each further attempt. */
   readonly backoffMs: number
 }
 
@@ -38,7 +38,7 @@ export type Receive = {
   readonly caller: Caller
 }
 
-/** Receipts that are outdated or malformed are ignored: their messages come again. */
+/** A message source. It ignores stale or malformed receipts, so their messages are redelivered. */
 export interface Consumable {
   receive(request: Receive): Promise<Outcome<readonly Delivery[]>>
   ack(receipts: readonly string[]): Promise<Outcome<void>>

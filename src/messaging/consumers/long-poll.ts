@@ -1,29 +1,31 @@
 import type { MonotonicClock } from '../../base/clock.ts'
 import type { Outcome } from '../broker.ts'
 
-/** The request of a client that may go away. */
+/** The client behind a request, which may disconnect while the request waits. */
 export type Caller = {
   readonly isGone: boolean
-  /** The result removes the listener. */
+  /** Calls `listener` when the client disconnects. Returns an unsubscribe function. */
   onGone(listener: () => void): () => void
 }
 
 export type Poll<T> = {
   readonly caller: Caller
   readonly waitMs: number
-  /** Subscribes to all that may change the result of `attempt`. */
+  /** Subscribes `wake` to every event that may change the result of `attempt`. */
   watch(wake: () => void): readonly (() => void)[]
   attempt(): Promise<Outcome<readonly T[]>>
-  /** When an attempt may succeed without any event, if the last one began at `attemptMs`. */
+  /**
+   * Returns when to retry even without an event, given that the last attempt began at `attemptMs`.
+   */
   dueMs?(attemptMs: number): number
 }
 
-/** Repeats an attempt until it finds something, fails, or the time is up. */
+/** Repeats `poll.attempt` until it returns items, fails, or the wait time expires. */
 export async function longPoll<T>(
   timers: MonotonicClock,
   poll: Poll<T>,
 ): Promise<Outcome<readonly T[]>> {
-  const untilMs = timers.nowMs() + poll.waitMs
+  const deadlineMs = timers.nowMs() + poll.waitMs
   let woken = Promise.withResolvers<void>()
   const wake = () => woken.resolve()
   const subscriptions = [...poll.watch(wake), poll.caller.onGone(wake)]
@@ -31,8 +33,8 @@ export async function longPoll<T>(
     for (;;) {
       const attemptMs = timers.nowMs()
       const found = await poll.attempt()
-      if (!found.ok || found.value.length > 0 || timers.nowMs() >= untilMs) return found
-      const nextMs = Math.min(untilMs, poll.dueMs?.(attemptMs) ?? untilMs)
+      if (!found.ok || found.value.length > 0 || timers.nowMs() >= deadlineMs) return found
+      const nextMs = Math.min(deadlineMs, poll.dueMs?.(attemptMs) ?? deadlineMs)
       const timer = timers.after(Math.max(1, nextMs - timers.nowMs()), wake)
       await woken.promise
       timer.cancel()

@@ -1,42 +1,46 @@
 import { boundedMap } from '../../base/bounded-map.ts'
 import type { StoredRecord } from '../records/index.ts'
 
-/** Two of the largest batches unpacked, or thirty of those that clients build by default. */
+/** Cache limit: two decoded batches of the largest size, or thirty of clients' default size. */
 const READ_AHEAD_BYTES_MAX = 32 * 1_024 ** 2
 
-/** Roughly what the objects of a record, or of one of its headers, take on the heap. */
+/** Approximate heap overhead of one record or header. */
 const OBJECT_BYTES = 256
 
-/** Unpacked records, of which a reader has given out those before the index `at`. */
+/** Decoded records. The reader has already returned the records before index `at`. */
 export type Unpacked = {
   readonly records: readonly StoredRecord[]
   readonly at: number
   readonly sizeBytes: number
 }
 
-/** The records that readers have unpacked and not given out yet. The longest unused are dropped. */
+/** An LRU cache of the records that readers have decoded but not yet returned. */
 export class ReadAhead {
-  /** The newest stays whatever its size, or its batch would be unpacked for every read. */
-  readonly #kept = boundedMap<symbol, Unpacked>(READ_AHEAD_BYTES_MAX, ({ sizeBytes }) =>
+  /**
+   * Sizes are capped so that an oversized batch is cached too, instead of decoded on every read.
+   */
+  readonly #cache = boundedMap<symbol, Unpacked>(READ_AHEAD_BYTES_MAX, ({ sizeBytes }) =>
     Math.min(sizeBytes, READ_AHEAD_BYTES_MAX),
   )
 
   get sizeBytes(): number {
-    return this.#kept.calculatedSize
+    return this.#cache.calculatedSize
   }
 
   take(reader: symbol): Unpacked | undefined {
-    const unpacked = this.#kept.get(reader)
-    this.#kept.delete(reader)
+    const unpacked = this.#cache.get(reader)
+    this.#cache.delete(reader)
     return unpacked
   }
 
   keep(reader: symbol, unpacked: Unpacked): void {
-    this.#kept.set(reader, unpacked)
+    this.#cache.set(reader, unpacked)
   }
 }
 
-/** The fields of records are views, which keep their whole buffers in memory. */
+/**
+ * Estimates the memory that records retain. Their fields are views, which keep whole buffers alive.
+ */
 export function retainedBytesOf(records: readonly StoredRecord[]): number {
   const buffers = new Set<ArrayBufferLike | undefined>()
   let sizeBytes = 0

@@ -1,4 +1,4 @@
-/** A receipt names one delivery of a queue or subscription: `<id>.<attempt>.<instance>`. */
+/** A receipt identifies one delivery from a queue or subscription: `<id>.<attempt>.<instance>`. */
 
 type Delivered = { readonly id: number; readonly attempt: number }
 
@@ -6,14 +6,14 @@ export function receiptOf({ id, attempt }: Delivered, instance: string | undefin
   return instance === undefined ? `${id}.${attempt}` : `${id}.${attempt}.${instance}`
 }
 
-/** Leaves out malformed receipts, and those of another instance of the subscription. */
+/** Parses receipts. Skips those that are malformed or from another instance of the subscription. */
 export function parseReceipts(
   receipts: readonly string[],
   instance: string | undefined,
 ): Delivered[] {
   return receipts.flatMap((receipt) => {
-    const [, id, attempt, given] = /^(-?\d+)\.(\d+)(?:\.(\w+))?$/.exec(receipt) ?? []
-    if (id === undefined || given !== instance) return []
+    const [, id, attempt, receiptInstance] = /^(-?\d+)\.(\d+)(?:\.(\w+))?$/.exec(receipt) ?? []
+    if (id === undefined || receiptInstance !== instance) return []
     return { id: Number(id), attempt: Number(attempt) }
   })
 }

@@ -4,25 +4,27 @@ import { batchesOf } from '../log/batches.ts'
 import { decodeRecords, type StoredRecord } from '../records/index.ts'
 import { ReadAhead, retainedBytesOf } from './read-ahead.ts'
 
-/** Bounds an answer, but for one batch that is larger. */
+/** Size limit for one read. A single larger batch is still returned. */
 const READ_BYTES = 512 * 1_024
 
-/** Reads single records. It keeps the rest of a batch, so that no batch is unpacked twice. */
+/** Reads individual records. It caches the rest of a batch, so that no batch is decoded twice. */
 export class RecordReader {
   readonly #log: Partition
   readonly #readAhead: ReadAhead
   readonly #key = Symbol()
 
-  /** A reader that outlives a request has to use the `ReadAhead` of the process. */
+  /** A reader that outlives a request must be given the process-wide `ReadAhead`. */
   constructor(log: Partition, readAhead = new ReadAhead()) {
     this.#log = log
     this.#readAhead = readAhead
   }
 
-  /** Up to `max` records from `offset` on; none only at the end of the log. */
+  /**
+   * Returns up to `max` records starting at `offset`. The list is empty only at the end of the log.
+   */
   async read(offset: number, max: number): Promise<Outcome<readonly StoredRecord[]>> {
-    const kept = this.#readAhead.take(this.#key)
-    const ahead = kept?.records[kept.at]?.offset === offset ? kept : undefined
+    const cached = this.#readAhead.take(this.#key)
+    const ahead = cached?.records[cached.at]?.offset === offset ? cached : undefined
     const read = ahead === undefined ? await this.#unpack(offset, max) : ok(ahead.records)
     if (!read.ok) return read
     const records = read.value
@@ -42,11 +44,13 @@ export class RecordReader {
     for (const piece of pieces.value) {
       for (const [batch, header] of batchesOf(piece)) {
         if (records.length >= max) return ok(records)
-        for (const record of decodeRecords(batch)) if (record.offset >= offset) records.push(record)
+        for (const record of decodeRecords(batch)) {
+          if (record.offset >= offset) records.push(record)
+        }
         endOffset = header.lastOffset + 1
       }
     }
-    // Compaction may have removed all that the batches had from `offset` on.
+    // Compaction may have removed all of these batches' records from `offset` on.
     return records.length === 0 && endOffset > offset ? this.#unpack(endOffset, max) : ok(records)
   }
 }

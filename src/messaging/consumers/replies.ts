@@ -3,16 +3,18 @@ import type { NewRecord, StoredRecord } from '../records/index.ts'
 
 const REPLY_TO = 'aether-reply-to'
 
-/** The responder's message, or the text of its error. */
+/** The responder's message, or its error text. */
 export type Reply = NewRecord | string
 
-/** The requests that wait for a reply. They are in memory only, as their connections are. */
+/** Requests that await a reply. They are not persisted, since they end with their connections. */
 export class Replies {
   readonly #waiting = new Map<string, (reply: Reply) => void>()
 
-  /** Gives the request to send. `replied` is called until `forget`. */
-  expect(id: string, record: NewRecord, replied: (reply: Reply) => void): NewRecord {
-    this.#waiting.set(id, replied)
+  /**
+   * Registers `onReply` until `forget` is called. Returns the record with a reply-to header added.
+   */
+  expect(id: string, record: NewRecord, onReply: (reply: Reply) => void): NewRecord {
+    this.#waiting.set(id, onReply)
     return { ...record, headers: [...record.headers, { key: REPLY_TO, value: utf8(id) }] }
   }
 
@@ -24,14 +26,14 @@ export class Replies {
     this.#waiting.get(id)?.(reply)
   }
 
-  /** Whether it is a request whose sender no longer waits. */
+  /** Reports whether the record is a request whose sender has stopped waiting. */
   isAbandoned(record: StoredRecord): boolean {
     const id = replyToOf(record)
     return id !== undefined && !this.#waiting.has(id)
   }
 }
 
-/** Only for the records of queues: no client can set this header there. */
+/** Returns the reply-to id. Use it only on queue records, where clients cannot set this header. */
 export function replyToOf({ headers }: NewRecord): string | undefined {
   const id = headers.find(({ key }) => key === REPLY_TO)?.value
   return id ? text(id) : undefined

@@ -1,6 +1,6 @@
 /**
- * A consumer group over HTTP. It has no members: a consumer leases one partition with each
- * `receive`, so the order within a partition holds, and nothing is ever rebalanced.
+ * A consumer group for HTTP clients. It has no members: each `receive` leases one partition, which
+ * preserves the order within a partition and makes rebalancing unnecessary.
  */
 import type { MonotonicClock } from '../../base/clock.ts'
 import { Mutex } from '../../base/mutex.ts'
@@ -23,18 +23,18 @@ import { RecordReader } from './record-reader.ts'
 export type Position = number | 'earliest' | 'latest' | { readonly timestampMs: number }
 
 type Lease = {
-  /** Undefined during the back-off after a failure. */
+  /** Lease id, which receipts contain. Undefined during the backoff after a nack. */
   id: string | undefined
   dueMs: number
   readonly endOffset: number
-  /** The first offset that is not acknowledged, and how often it was delivered. */
+  /** First unacknowledged offset. `attempt` counts its deliveries. */
   offset: number
   attempt: number
   readonly policy: RetryPolicy
 }
 
 export class StreamGroup implements Consumable {
-  /** When a consumer has asked last. */
+  /** Time of the last consumer request. */
   usedMs: number
   readonly #timers: MonotonicClock
   readonly #newId: () => string
@@ -44,7 +44,7 @@ export class StreamGroup implements Consumable {
   readonly #group: string
   readonly #leases = new Map<number, Lease>()
   readonly #readers = new Map<number, RecordReader>()
-  readonly #turns = new Mutex()
+  readonly #mutex = new Mutex()
   readonly #released = new Listeners()
   #lastPartition = -1
 
@@ -58,23 +58,23 @@ export class StreamGroup implements Consumable {
     this.usedMs = stores.timers.nowMs()
   }
 
-  /** Gives a group without offsets its first ones. */
+  /** Sets the initial offsets if the group has no offsets yet. */
   begin(from: Position): Promise<Outcome<void>> {
-    return this.#turns.run(async () => {
+    return this.#mutex.run(async () => {
       const indexes = [...this.#topic.partitions.keys()]
       const isNew = indexes.every((index) => this.#committed(index) === undefined)
       return isNew ? this.#seek(from, indexes) : ok(undefined)
     })
   }
 
-  /** Moves the group. What its consumers still acknowledge is ignored. */
+  /** Moves the group's offsets. Acknowledgements of earlier deliveries are then ignored. */
   seek(to: Position, indexes: readonly number[]): Promise<Outcome<void>> {
-    return this.#turns.run(() => this.#seek(to, indexes))
+    return this.#mutex.run(() => this.#seek(to, indexes))
   }
 
-  /** Deletes its offsets. What its consumers still acknowledge is ignored. */
+  /** Deletes the group's offsets. Acknowledgements of earlier deliveries are then ignored. */
   delete(): Promise<Outcome<void>> {
-    return this.#turns.run(async () => {
+    return this.#mutex.run(async () => {
       this.#leases.clear()
       const deleted = await this.#offsets.delete(
         ({ group, topicId }) => group === this.#group && topicId === this.#topic.id,
@@ -92,15 +92,15 @@ export class StreamGroup implements Consumable {
         ...this.#topic.partitions.map((log) => log.onAppend(wake)),
         this.#released.add(wake),
       ],
-      attempt: () => this.#turns.run(() => this.#take(request)),
+      attempt: () => this.#mutex.run(() => this.#take(request)),
       dueMs: (attemptMs) => {
-        const dues = [...this.#leases.values()].map(({ dueMs }) => dueMs)
-        return Math.min(...dues.filter((dueMs) => dueMs > attemptMs))
+        const dueTimes = [...this.#leases.values()].map(({ dueMs }) => dueMs)
+        return Math.min(...dueTimes.filter((dueMs) => dueMs > attemptMs))
       },
     })
   }
 
-  /** Commits up to the last of these messages in each partition. */
+  /** Commits each partition up to and including its last acknowledged message. */
   async ack(receipts: readonly string[]): Promise<Outcome<void>> {
     const moved = new Map<number, Lease>()
     for (const { partition, offset, lease } of this.#leased(receipts)) {
@@ -117,7 +117,7 @@ export class StreamGroup implements Consumable {
     return committed
   }
 
-  /** What is not acknowledged of their partitions comes again after the back-off. */
+  /** Redelivers the unacknowledged messages of the receipts' partitions after the backoff. */
   async nack(receipts: readonly string[]): Promise<Outcome<void>> {
     for (const { lease } of this.#leased(receipts)) {
       lease.id = undefined
@@ -132,7 +132,7 @@ export class StreamGroup implements Consumable {
     for (const { lease } of this.#leased(receipts)) lease.dueMs = this.usedMs + ackTimeoutMs
   }
 
-  /** Whether forgetting it loses nothing. */
+  /** Reports whether the group has been unused since `sinceMs`, and can be unloaded safely. */
   isIdle(sinceMs: number): boolean {
     return this.usedMs < sinceMs && [...this.#leases.values()].every((it) => it.dueMs < sinceMs)
   }
@@ -143,8 +143,8 @@ export class StreamGroup implements Consumable {
     for (let step = 1; step <= partitions.length && !caller.isGone; step++) {
       const partition = (this.#lastPartition + step) % partitions.length
       const log = partitions[partition]
-      const before = this.#leases.get(partition)
-      if (log === undefined || (before !== undefined && before.dueMs > this.usedMs)) continue
+      const previous = this.#leases.get(partition)
+      if (log === undefined || (previous !== undefined && previous.dueMs > this.usedMs)) continue
       const committed = Math.min(this.#committed(partition) ?? 0, log.endOffset)
       const reader = this.#readers.get(partition) ?? new RecordReader(log, this.#readAhead)
       this.#readers.set(partition, reader)
@@ -153,7 +153,7 @@ export class StreamGroup implements Consumable {
       const [first] = read.value
       if (first === undefined) continue
       const id = this.#newId().slice(0, 12)
-      const attempt = before === undefined ? 1 : before.attempt + 1
+      const attempt = previous === undefined ? 1 : previous.attempt + 1
       const endOffset = (read.value.at(-1) ?? first).offset + 1
       const dueMs = this.#timers.nowMs() + policy.ackTimeoutMs
       this.#leases.set(partition, { id, dueMs, endOffset, offset: first.offset, attempt, policy })
@@ -197,14 +197,16 @@ export class StreamGroup implements Consumable {
   }
 
   #commit(offsets: readonly (readonly [number, number])[]): Promise<Outcome<void>> {
-    const of = { group: this.#group, topicId: this.#topic.id }
+    const scope = { group: this.#group, topicId: this.#topic.id }
     return this.#offsets.commit(
-      offsets.map(([partition, offset]) => ({ ...of, partition, offset })),
+      offsets.map(([partition, offset]) => ({ ...scope, partition, offset })),
     )
   }
 }
 
-/** The end of the log for a time after its last record. */
+/**
+ * Resolves a position to an offset. A timestamp after the last record resolves to the end offset.
+ */
 export async function offsetOf(log: Partition, position: Position): Promise<Outcome<number>> {
   if (position === 'earliest') return ok(log.startOffset)
   if (position === 'latest') return ok(log.endOffset)

@@ -1,7 +1,7 @@
 /**
- * A subscription hands each record of a log to one of its consumers until one acknowledges it. A
- * queue is a log with one subscription. Its state is one record of the catalog: how far it has
- * read, and which messages before that are unacknowledged.
+ * A subscription delivers each record of a log to one consumer at a time until the record is
+ * acknowledged. A queue is a log with one subscription. The state is one catalog record, which
+ * holds the read position and the unacknowledged messages before it.
  */
 import type { MonotonicClock } from '../../base/clock.ts'
 import { Mutex } from '../../base/mutex.ts'
@@ -26,26 +26,35 @@ import { parseReceipts, receiptOf } from './receipt.ts'
 import { RecordReader } from './record-reader.ts'
 import type { Replies } from './replies.ts'
 
-/** Their list fits into one value of the map. No new message is delivered beyond it. */
+/**
+ * Limit on unacknowledged messages, so that their list fits into one map value. New deliveries
+ * pause at the limit.
+ */
 const UNACKED_MAX = 10_000
 
-/** Bounds the answer to one `receive` together with the reader's limit. */
+/** Size limit for the redeliveries in one `receive`. The reader limits other messages. */
 const REDELIVERY_BYTES = 512 * 1_024
 
-/** What is stored of a subscription. `message-id.ts` explains the ids. */
+/** A subscription's stored state. `message-id.ts` explains the ids. */
 export type Progress = {
   /** The first offset that was never delivered. */
   readonly next: number
-  /** The same among the dead letters, of which those before `redriveEnd` are sent again. */
+  /** Next dead letter to redrive. Dead letters before `redriveEnd` are delivered again. */
   readonly deadNext: number
   readonly redriveEnd: number
   readonly unacked: readonly (readonly [id: number, attempts: number])[]
-  /** The retry policy of the consumer that has received last. */
+  /** Retry policy of the most recent consumer. */
   readonly policy: RetryPolicy
   readonly consumer: string
-  /** In its receipts, so that they mean nothing to a later one of its name. Absent up to 0.3.0. */
+  /**
+   * Random id in receipts, which makes them invalid for a recreated subscription with the same
+   * name. Absent in records of 0.3.0 and earlier.
+   */
   readonly instance?: string | undefined
-  /** With a consumer that takes one message at a time: whether that one waits for its retry. */
+  /**
+   * Set while a consumer takes one message at a time. `held-up` means that this message awaits a
+   * retry.
+   */
   readonly order?: 'kept' | 'held-up' | undefined
 }
 
@@ -54,7 +63,7 @@ export type SubscriptionParts = {
   readonly timers: MonotonicClock
   readonly readAhead: ReadAhead
   readonly replies: Replies
-  /** The log of its dead letters, once there has been one. */
+  /** Returns the dead-letter log, or undefined until the first dead letter. */
   deadLog(): Partition | undefined
   createDeadLog(): Promise<Outcome<Partition>>
   save(progress: Progress): Promise<Outcome<void>>
@@ -63,21 +72,24 @@ export type SubscriptionParts = {
 
 type Unacked = {
   attempts: number
-  /** `delivered` until its time-out, `waiting` until its back-off is over. */
+  /** A message is `delivered` until its ack timeout, and `waiting` during its backoff. */
   state: 'delivered' | 'waiting' | 'dead'
   dueMs: number
   error?: string
 }
 
 export class Subscription implements Consumable {
-  /** When a consumer has asked last. */
+  /** Time of the last consumer request. */
   usedMs: number
-  /** In a backup, a log may be from an earlier moment than the progress, which is moved back. */
+  /**
+   * True if the stored progress was past the end of a log and had to be moved back. This happens
+   * when a backup captured the log earlier than the progress.
+   */
   readonly wasAheadOfLog: boolean
   readonly #parts: SubscriptionParts
   readonly #reader: RecordReader
   readonly #unacked = new Map<number, Unacked>()
-  readonly #turns = new Mutex()
+  readonly #mutex = new Mutex()
   readonly #saves = new SingleFlight<Outcome<void>>()
   readonly #changed = new Listeners()
   #next: number
@@ -86,7 +98,9 @@ export class Subscription implements Consumable {
   #policy: RetryPolicy
   #consumer: string
   readonly #instance: string | undefined
-  /** Each message was taken alone, after the one before was done. A retry then keeps its turn. */
+  /**
+   * True while messages are taken and finished one at a time. A retry then blocks later messages.
+   */
   #isInOrder: boolean
 
   constructor(parts: SubscriptionParts, progress: Progress) {
@@ -101,7 +115,7 @@ export class Subscription implements Consumable {
     this.#consumer = progress.consumer
     this.#instance = progress.instance
     this.#isInOrder = progress.order !== undefined
-    // Their consumers may still be at work, and acknowledge them here.
+    // Consumers may still be processing restored messages, and can acknowledge them here.
     const state = progress.order === 'held-up' ? 'waiting' : 'delivered'
     const { ackTimeoutMs, backoffMs } = progress.policy
     const dueMs = this.usedMs + (state === 'waiting' ? backoffMs : ackTimeoutMs)
@@ -119,16 +133,16 @@ export class Subscription implements Consumable {
   get counts() {
     const { log } = this.#parts
     const dead = this.#parts.deadLog() ?? { startOffset: 0, endOffset: 0 }
-    const fresh = log.endOffset - Math.max(this.#next, log.startOffset)
+    const undelivered = log.endOffset - Math.max(this.#next, log.startOffset)
     const redriven = Math.max(0, this.#redriveEnd - Math.max(this.#deadNext, dead.startOffset))
     return {
-      lag: fresh + redriven + this.#unacked.size,
+      lag: undelivered + redriven + this.#unacked.size,
       inFlight: [...this.#unacked.values()].filter(({ state }) => state === 'delivered').length,
       deadLetters: dead.endOffset - Math.max(this.#redriveEnd, dead.startOffset),
     }
   }
 
-  /** The offsets before which it needs no record of its log, and none of its dead letters. */
+  /** The lowest offsets that the subscription still needs in its log and its dead-letter log. */
   get floors(): { readonly log: number; readonly dead: number } {
     const floors = { log: this.#next, dead: this.#deadNext }
     for (const id of this.#unacked.keys()) {
@@ -143,12 +157,12 @@ export class Subscription implements Consumable {
       caller: request.caller,
       waitMs: request.waitMs,
       watch: (wake) => [this.#parts.log.onAppend(wake), this.#changed.add(wake)],
-      attempt: () => this.#turns.run(() => this.#take(request)),
+      attempt: () => this.#mutex.run(() => this.#take(request)),
       dueMs: () => this.#firstDueMs(),
     })
   }
 
-  /** An acknowledgement counts even after its time-out: the work is done. */
+  /** Acknowledges messages, even after their timeout, since the work has been done. */
   ack(receipts: readonly string[]): Promise<Outcome<void>> {
     const wasBlocked = this.#unacked.size >= UNACKED_MAX || this.#isHeldUp
     for (const { id } of parseReceipts(receipts, this.#instance)) this.#unacked.delete(id)
@@ -168,19 +182,19 @@ export class Subscription implements Consumable {
     for (const message of this.#delivered(receipts)) message.dueMs = this.usedMs + ackTimeoutMs
   }
 
-  /** Handles the time-outs that are due, and moves messages to the dead letters. */
+  /** Handles expired ack timeouts, and moves exhausted messages to the dead-letter log. */
   expire(): Promise<Outcome<void>> {
-    return this.#turns.run(() => this.#expire())
+    return this.#mutex.run(() => this.#expire())
   }
 
-  /** The oldest dead letters. */
+  /** Returns the oldest dead letters. */
   async deadLetters(max: number): Promise<Outcome<readonly StoredRecord[]>> {
     const dead = this.#parts.deadLog()
     if (dead === undefined) return ok([])
     return new RecordReader(dead).read(Math.max(this.#redriveEnd, dead.startOffset), max)
   }
 
-  /** Delivers all dead letters again, to this subscription alone. Gives their number. */
+  /** Redelivers all dead letters to this subscription only, and returns their count. */
   async redrive(): Promise<Outcome<number>> {
     const { deadLetters } = this.counts
     this.#redriveEnd = this.#parts.deadLog()?.endOffset ?? 0
@@ -199,12 +213,19 @@ export class Subscription implements Consumable {
         policy: this.#policy,
         consumer: this.#consumer,
         instance: this.#instance,
-        order: this.#isHeldUp ? 'held-up' : this.#isInOrder ? 'kept' : undefined,
+        order: this.#order,
       }),
     )
   }
 
-  /** In order there is at most one unacknowledged message. */
+  get #order(): Progress['order'] {
+    if (this.#isHeldUp) return 'held-up'
+    return this.#isInOrder ? 'kept' : undefined
+  }
+
+  /**
+   * True if an in-order message awaits a retry. In that mode at most one message is unacknowledged.
+   */
   get #isHeldUp(): boolean {
     return this.#isInOrder && this.#unacked.values().next().value?.state === 'waiting'
   }
@@ -224,10 +245,13 @@ export class Subscription implements Consumable {
       if (found.value.length === 0) return ok([])
       const dueMs = timers.nowMs() + request.policy.ackTimeoutMs
       for (const [id, record] of found.value) {
-        // In one step with `#unacked`, so that `floors` and `save` never miss the message.
-        if (positionOf(id).log === 'dead')
+        // Advance the position together with `#unacked`, so that `floors` and `save` never miss the
+        // message.
+        if (positionOf(id).log === 'dead') {
           this.#deadNext = Math.max(this.#deadNext, record.offset + 1)
-        else this.#next = Math.max(this.#next, record.offset + 1)
+        } else {
+          this.#next = Math.max(this.#next, record.offset + 1)
+        }
         const attempt = (this.#unacked.get(id)?.attempts ?? 0) + 1
         const isAbandoned = replies.isAbandoned(record)
         if (isAbandoned || request.isAtMostOnce) this.#unacked.delete(id)
@@ -237,36 +261,40 @@ export class Subscription implements Consumable {
         const receipt = receiptOf({ id, attempt }, this.#instance)
         deliveries.push({ record: withoutFailure(record), partition: 0, receipt, attempt })
       }
-      // Losing this write repeats deliveries, which only at-least-once allows.
+      // Losing this write repeats deliveries, so only at-most-once delivery has to wait for it.
       const saving = this.save()
-      const saved = request.isAtMostOnce ? await saving : undefined
-      if (saved?.ok === false) return saved
+      if (request.isAtMostOnce) {
+        const saved = await saving
+        if (!saved.ok) return saved
+      }
     }
     return ok(deliveries)
   }
 
-  /** Messages whose back-off is over come first, then dead letters, then new messages. */
-  async #find(max: number): Promise<Outcome<readonly Found[]>> {
+  /**
+   * Finds messages to deliver: due retries first, then redriven dead letters, then new messages.
+   */
+  async #find(max: number): Promise<Outcome<readonly Deliverable[]>> {
     const due = await this.#findDue(max)
-    const room = this.#isHeldUp ? 0 : Math.min(max, UNACKED_MAX - this.#unacked.size)
-    if (!due.ok || due.value.length > 0 || room <= 0) return due
+    const capacity = this.#isHeldUp ? 0 : Math.min(max, UNACKED_MAX - this.#unacked.size)
+    if (!due.ok || due.value.length > 0 || capacity <= 0) return due
     const dead = this.#parts.deadLog()
     const deadFrom = Math.max(this.#deadNext, dead?.startOffset ?? 0)
     if (dead !== undefined && deadFrom < this.#redriveEnd) {
-      const count = Math.min(room, this.#redriveEnd - deadFrom)
+      const count = Math.min(capacity, this.#redriveEnd - deadFrom)
       const read = await new RecordReader(dead).read(deadFrom, count)
       if (!read.ok) return read
       return ok(read.value.map((record) => [redrivenId(record.offset), record]))
     }
     const from = Math.max(this.#next, this.#parts.log.startOffset)
-    const read = await this.#reader.read(from, room)
+    const read = await this.#reader.read(from, capacity)
     if (!read.ok) return read
     return ok(read.value.map((record) => [record.offset, record]))
   }
 
-  async #findDue(max: number): Promise<Outcome<readonly Found[]>> {
+  async #findDue(max: number): Promise<Outcome<readonly Deliverable[]>> {
     const nowMs = this.#parts.timers.nowMs()
-    const found: Found[] = []
+    const found: Deliverable[] = []
     const readers = new Map<Partition, RecordReader>()
     let sizeBytes = 0
     for (const [id, { state, dueMs }] of this.#unacked) {
@@ -281,13 +309,13 @@ export class Subscription implements Consumable {
     return ok(found.filter(([id]) => this.#unacked.has(id)))
   }
 
-  /** Undefined when retention has deleted it. */
+  /** Reads the record of a message. Returns undefined if retention has deleted it. */
   async #recordOf(
     id: number,
     readers: Map<Partition, RecordReader>,
   ): Promise<Outcome<StoredRecord | undefined>> {
-    const { log: which, offset } = positionOf(id)
-    const log = which === 'dead' ? this.#parts.deadLog() : this.#parts.log
+    const { log: logName, offset } = positionOf(id)
+    const log = logName === 'dead' ? this.#parts.deadLog() : this.#parts.log
     if (log === undefined || offset < log.startOffset) return ok(undefined)
     const reader = readers.get(log) ?? new RecordReader(log)
     readers.set(log, reader)
@@ -307,7 +335,10 @@ export class Subscription implements Consumable {
     return this.#moveToDeadLetters(dead)
   }
 
-  /** Stops at one that cannot be stored, which is the last to be tried the next time. */
+  /**
+   * Moves messages to the dead-letter log. Stops at the first failure, and requeues that message so
+   * that it is tried last next time.
+   */
   async #moveToDeadLetters(dead: readonly [number, Unacked][]): Promise<Outcome<void>> {
     const readers = new Map<Partition, RecordReader>()
     for (const [index, [id, message]] of dead.entries()) {
@@ -339,7 +370,7 @@ export class Subscription implements Consumable {
     if (message.state === 'dead') message.error = error
   }
 
-  /** The messages that are still with the consumer that has these receipts. */
+  /** Returns the messages whose current delivery matches one of the receipts. */
   #delivered(receipts: readonly string[]): Unacked[] {
     return parseReceipts(receipts, this.#instance).flatMap(({ id, attempt }) => {
       const message = this.#unacked.get(id)
@@ -356,4 +387,4 @@ export class Subscription implements Consumable {
   }
 }
 
-type Found = readonly [id: number, record: StoredRecord]
+type Deliverable = readonly [id: number, record: StoredRecord]

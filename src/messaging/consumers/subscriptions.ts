@@ -11,19 +11,19 @@ import { type Progress, Subscription } from './subscription.ts'
 
 const SUBSCRIPTION_PREFIX = 'subscription/'
 
-/** One for each instance of a large blueprint on each of its topics. */
+/** Limit per blueprint, enough for every instance of a large blueprint on each of its topics. */
 const SUBSCRIPTIONS_MAX = 5_000
 
-/** Twice the longest wait of a consumer. */
-const TEMPORARY_MS = 60_000
+/** Idle time after which a temporary subscription is deleted: twice the longest long poll. */
+const TEMPORARY_IDLE_MS = 60_000
 
-/** A queue keeps a message until it is acknowledged; the quota bounds it. */
-const QUEUE: TopicOptions = {
+/** Queue settings. Messages stay until they are acknowledged, limited only by the quota. */
+const QUEUE_OPTIONS: TopicOptions = {
   partitions: 1,
   config: { 'retention.ms': '-1', 'retention.bytes': '-1' },
 }
 
-/** What subscriptions need of their namespace. */
+/** The part of a namespace that subscriptions use. */
 type Topics = {
   readonly isClosed: boolean
   topics(): readonly StoredTopic[]
@@ -35,7 +35,7 @@ type Topics = {
 export type SubscriptionId = {
   /** `queue:<name>` or `topic:<name>`. */
   readonly source: string
-  /** Empty for a queue. Those of another blueprint are called `<blueprint>/<name>`. */
+  /** Subscription name. Empty for a queue, and `<blueprint>/<name>` for another blueprint. */
   readonly name: string
   readonly isTemporary?: boolean | undefined
 }
@@ -45,7 +45,7 @@ export type Subscribed = SubscriptionId & {
   readonly log: Partition
 }
 
-/** The queues and the subscriptions to the topics of one blueprint. */
+/** One blueprint's queues and topic subscriptions. */
 export class Subscriptions {
   readonly replies = new Replies()
   readonly #stores: Stores
@@ -60,7 +60,10 @@ export class Subscriptions {
     this.#topics = topics
   }
 
-  /** Stores what it corrects, since a log that has grown no longer shows what was wrong. */
+  /**
+   * Loads the subscriptions. Progress that was ahead of its log is corrected and saved immediately,
+   * since the mismatch is undetectable once the log grows.
+   */
   async restore(recordsIn: <T>(prefix: string) => T[]): Promise<Outcome<void>> {
     const writes = recordsIn<SubscriptionRecord>(SUBSCRIPTION_PREFIX).map(({ id, progress }) => {
       const log = this.#topics.topic(id.source)?.logs[0]
@@ -79,7 +82,7 @@ export class Subscriptions {
     return this.#all.get(subscriptionKey(id))?.subscription
   }
 
-  /** The log of a queue or topic, which is created if there is none. */
+  /** Returns the log of a queue or topic, and creates it if necessary. */
   async logOf(source: string, blueprint: string): Promise<Outcome<Partition>> {
     const log = await this.#ensureLog(source)
     if (!log.ok || !isQueue(source)) return log
@@ -87,7 +90,10 @@ export class Subscriptions {
     return subscribed.ok ? log : subscribed
   }
 
-  /** A new subscription to a topic gets what is published from now on. */
+  /**
+   * Returns a subscription, and creates it if necessary. A new topic subscription receives only
+   * messages published afterwards.
+   */
   async ensure(id: SubscriptionId, consumer: string): Promise<Outcome<Subscription>> {
     const log = await this.#ensureLog(id.source)
     if (!log.ok) return log
@@ -112,10 +118,10 @@ export class Subscriptions {
     return saved.ok ? ok(subscription) : saved
   }
 
-  /** Deletes subscriptions with their dead letters. */
-  deleteAll(isMeant: (subscribed: Subscribed) => boolean): Promise<Outcome<void>> {
+  /** Deletes the matching subscriptions and their dead letters. */
+  deleteAll(matches: (subscribed: Subscribed) => boolean): Promise<Outcome<void>> {
     return this.#deletions.run(async () => {
-      for (const subscribed of this.all().filter(isMeant)) {
+      for (const subscribed of this.all().filter(matches)) {
         const deadName = deadNameOf(subscribed)
         const deleted = this.#topics.topic(deadName) && (await this.#topics.delete(deadName))
         if (deleted?.ok === false) return deleted
@@ -132,10 +138,12 @@ export class Subscriptions {
     return this.deleteAll((it) => this.#isOrphan(it))
   }
 
-  /** Handles time-outs, and deletes the messages that no subscription needs any more. */
+  /** Handles timeouts, and deletes the messages that no subscription needs. */
   async maintain(): Promise<void> {
     const nowMs = this.#stores.timers.nowMs()
-    await this.deleteAll((it) => !!it.isTemporary && nowMs - it.subscription.usedMs > TEMPORARY_MS)
+    const isExpired = ({ isTemporary, subscription }: Subscribed) =>
+      isTemporary === true && nowMs - subscription.usedMs > TEMPORARY_IDLE_MS
+    await this.deleteAll(isExpired)
     for (const { subscription } of this.all()) await subscription.expire()
     const floors = new Map<string, number>()
     for (const subscribed of this.all().filter((it) => !this.#isOrphan(it))) {
@@ -144,8 +152,11 @@ export class Subscriptions {
       floors.set(deadNameOf(subscribed), dead)
     }
     const trims = this.#topics.topics().flatMap(({ record: { name }, logs: [log] }) => {
-      const offset = floors.get(name) ?? (name.startsWith('topic:') ? log?.endOffset : 0) ?? 0
-      return log !== undefined && offset > log.startOffset ? { log, offset } : []
+      if (log === undefined) return []
+      // A topic without subscriptions keeps no messages.
+      const defaultFloor = name.startsWith('topic:') ? log.endOffset : 0
+      const offset = floors.get(name) ?? defaultFloor
+      return offset > log.startOffset ? { log, offset } : []
     })
     await Promise.all(trims.map(({ log, offset }) => log.deleteBefore(offset)))
   }
@@ -155,10 +166,10 @@ export class Subscriptions {
   }
 
   #ensureLog(source: string): Promise<Outcome<Partition>> {
-    return this.#onlyLog(source, isQueue(source) ? QUEUE : { partitions: 1 })
+    return this.#ensureSingleLog(source, isQueue(source) ? QUEUE_OPTIONS : { partitions: 1 })
   }
 
-  async #onlyLog(name: string, options: TopicOptions): Promise<Outcome<Partition>> {
+  async #ensureSingleLog(name: string, options: TopicOptions): Promise<Outcome<Partition>> {
     const topic = await this.#topics.ensure(name, options)
     if (!topic.ok) return topic
     const [log] = topic.value.logs
@@ -176,7 +187,7 @@ export class Subscriptions {
         replies: this.replies,
         deadLog: () => this.#topics.topic(deadNameOf(id))?.logs[0],
         createDeadLog: async () =>
-          isClosed() ? NOT_OWNER : this.#onlyLog(deadNameOf(id), { partitions: 1 }),
+          isClosed() ? NOT_OWNER : this.#ensureSingleLog(deadNameOf(id), { partitions: 1 }),
         save: async (progress) =>
           isClosed() ? NOT_OWNER : this.#catalog.write([[key, { id, progress }]]),
         isClosed,

@@ -1,19 +1,19 @@
-/** Most requests are lists, with an answer for each item. */
+/** Async mapping for Kafka requests, most of which are lists that need a response for each item. */
 
-/** Begins `answer` for all items in their order before it waits for any. */
-export function answerEach<Item, Answer>(
+/** Starts `handle` for all items in order, and then waits for the results. */
+export function answerEach<Item, Output>(
   items: readonly Item[],
-  answer: (item: Item) => Promise<Answer>,
-): Promise<Answer[]> {
-  return Promise.all(items.map(answer))
+  handle: (item: Item) => Promise<Output>,
+): Promise<Output[]> {
+  return Promise.all(items.map(handle))
 }
 
-/** One after the other, for answers that each read or write the map. */
-export async function answerInTurn<Item, Answer>(
+/** Runs `handle` for one item at a time. Use it when each call reads or writes the map. */
+export async function answerInTurn<Item, Output>(
   items: readonly Item[],
-  answer: (item: Item) => Promise<Answer>,
-): Promise<Answer[]> {
-  const answers: Answer[] = []
-  for (const item of items) answers.push(await answer(item))
-  return answers
+  handle: (item: Item) => Promise<Output>,
+): Promise<Output[]> {
+  const results: Output[] = []
+  for (const item of items) results.push(await handle(item))
+  return results
 }

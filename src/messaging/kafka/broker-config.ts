@@ -1,4 +1,4 @@
-/** What holds here, under the names by which Kafka's tools ask for it. */
+/** Aether's effective settings, under the names that Kafka's tools query. */
 import type { BlueprintSettings, ConfigEntry } from '../broker.ts'
 import { OFFSET_RETENTION_DEFAULT_MS } from '../offset-expiry.ts'
 import { METADATA_LENGTH_MAX } from '../offsets.ts'
@@ -8,8 +8,8 @@ import { INITIAL_DELAY_MS, SESSION_TIMEOUT_MS } from './group/group.ts'
 /** Java's largest `long`. */
 const NO_LIMIT = '9223372036854775807'
 
-/** The defaults that `Topic.config` leaves out, since they limit nothing. */
-const FURTHER_DEFAULTS = {
+/** Topic defaults that `Topic.config` omits because they impose no limit. */
+const EXTRA_DEFAULTS = {
   'compression.type': 'producer',
   'max.compaction.lag.ms': NO_LIMIT,
   'message.timestamp.after.max.ms': NO_LIMIT,
@@ -19,7 +19,7 @@ const FURTHER_DEFAULTS = {
   'unclean.leader.election.enable': 'false',
 }
 
-/** The broker's names for the defaults of topics. */
+/** Broker-level setting names, by the topic setting that they provide the default for. */
 const BROKER_NAMES: Readonly<Record<string, string>> = {
   'cleanup.policy': 'log.cleanup.policy',
   'compression.type': 'compression.type',
@@ -41,11 +41,11 @@ const BROKER_NAMES: Readonly<Record<string, string>> = {
 
 export function topicConfigOf(entries: readonly ConfigEntry[]): ConfigEntry[] {
   const isMissing = ({ name }: ConfigEntry) => entries.every((entry) => entry.name !== name)
-  return [...entries, ...defaultEntries(FURTHER_DEFAULTS).filter(isMissing)]
+  return [...entries, ...defaultEntries(EXTRA_DEFAULTS).filter(isMissing)]
 }
 
 export function brokerConfigOf(settings: BlueprintSettings): ConfigEntry[] {
-  const ofTopics = topicConfigOf(describeConfig({}, settings)).flatMap((entry) => {
+  const topicDefaults = topicConfigOf(describeConfig({}, settings)).flatMap((entry) => {
     const name = BROKER_NAMES[entry.name]
     return name === undefined ? [] : { ...entry, name }
   })
@@ -63,7 +63,7 @@ export function brokerConfigOf(settings: BlueprintSettings): ConfigEntry[] {
     'offsets.retention.minutes': Math.round(offsetRetention / 60_000),
     'sasl.enabled.mechanisms': 'PLAIN',
   })
-  return [...ofTopics, ...others]
+  return [...topicDefaults, ...others]
 }
 
 function defaultEntries(values: Record<string, string | number | boolean>): ConfigEntry[] {

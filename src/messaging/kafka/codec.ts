@@ -3,16 +3,16 @@ import { bytesOfHex, hex, utf8 } from '../../base/bytes.ts'
 import { MalformedError, type WireReader, type WireWriter } from '../records/index.ts'
 import type { Field, Fields } from './messages.ts'
 
-/** How one message is laid out. */
+/** The wire layout of one message version. */
 export type Layout = { readonly version: number; readonly isFlexible: boolean }
 
 /**
- * Of all arrays of one message together. A request for each partition of a blueprint is far below;
- * one byte for each element would otherwise turn a large frame into gigabytes of objects.
+ * Limit on the total array elements in one message, far above a request for all partitions of a
+ * blueprint. Without it, a large frame of one-byte elements would decode into gigabytes of objects.
  */
 const ELEMENTS_MAX = 100_000
 
-/** Before flexible versions, the length of a text is an int16. */
+/** String size limit. Non-flexible versions encode the length as an int16. */
 const TEXT_BYTES_MAX = 0x7fff
 
 const NO_UUID = '0'.repeat(32)
@@ -20,7 +20,9 @@ const NO_BYTES = new Uint8Array()
 
 type Struct = Record<string, unknown>
 
-/** Throws a `MalformedError`. Bytes in the result are views of the reader's. */
+/**
+ * Decodes a message, or throws a `MalformedError`. Byte fields are views of the reader's buffer.
+ */
 export function decodeMessage(reader: WireReader, fields: Fields, layout: Layout): Struct {
   return new Decoder(reader, layout).struct(fields)
 }
@@ -34,7 +36,9 @@ export function encodeMessage(
   new Encoder(writer, layout).struct(fields, message as Struct)
 }
 
-/** None of the tagged fields of the served versions concerns a broker without replicas. */
+/**
+ * Skips tagged fields. In the supported versions, none is relevant to a broker without replicas.
+ */
 export function skipTaggedFields(reader: WireReader): void {
   for (let count = reader.unsignedVarint(); count > 0; count--) {
     reader.unsignedVarint()
@@ -92,8 +96,9 @@ class Decoder {
         return hex(reader.bytes(16))
       case 'string': {
         const length = this.#length('int16')
-        if (length > TEXT_BYTES_MAX)
+        if (length > TEXT_BYTES_MAX) {
           throw new MalformedError(`a string is too long (${length} bytes)`)
+        }
         return length < 0 ? null : reader.text(length)
       }
       case 'bytes':
@@ -140,16 +145,29 @@ class Encoder {
 
   #value({ type, fields = {} }: Field, value: unknown): void {
     const writer = this.#writer
-    if (type === undefined) this.struct(fields, value as Struct)
-    else if (type === 'uuid') writer.bytes(bytesOfHex(value as string))
-    else if (type === 'bool') writer.int8(Number(value))
-    else if (type === 'string')
-      this.#sized(utf8(value as string).subarray(0, TEXT_BYTES_MAX), 'int16')
-    else if (type === 'bytes' || type === 'records') this.#sized(value as Pieces, 'int32')
-    else writer[type](value as number)
+    switch (type) {
+      case undefined:
+        this.struct(fields, value as Struct)
+        break
+      case 'uuid':
+        writer.bytes(bytesOfHex(value as string))
+        break
+      case 'bool':
+        writer.int8(Number(value))
+        break
+      case 'string':
+        this.#lengthPrefixed(utf8(value as string).subarray(0, TEXT_BYTES_MAX), 'int16')
+        break
+      case 'bytes':
+      case 'records':
+        this.#lengthPrefixed(value as Pieces, 'int32')
+        break
+      default:
+        writer[type](value as number)
+    }
   }
 
-  #sized(value: Pieces, fixed: 'int16' | 'int32'): void {
+  #lengthPrefixed(value: Pieces, fixed: 'int16' | 'int32'): void {
     const pieces = value instanceof Uint8Array ? [value] : value
     this.#length(sizeOf(pieces), fixed)
     for (const piece of pieces) this.#writer.bytes(piece)

@@ -1,4 +1,4 @@
-/** The requests that show and change settings. */
+/** Handlers for the Kafka requests that describe and change settings. */
 import type { Broker, ConfigChanges, ConfigEntry, Topic } from '../broker.ts'
 import { RULES, WITHOUT_EFFECT } from '../topic-rules.ts'
 import { answerInTurn } from './answers.ts'
@@ -38,7 +38,9 @@ export async function describeConfigs(
   return { results }
 }
 
-/** Replaces the whole configuration: what the request does not name goes back to its default. */
+/**
+ * Replaces a topic's whole configuration. Settings that the request omits are reset to defaults.
+ */
 export async function alterConfigs(
   broker: Broker,
   { resources, validateOnly }: Request<'AlterConfigs'>,
@@ -71,7 +73,7 @@ async function entriesOf(
   { resourceType, resourceName }: Resource,
   ownershipCheck: OwnershipCheck,
 ): Promise<readonly ConfigEntry[] | Failure> {
-  // Without a name, Kafka shows what was changed for all brokers while they ran.
+  // An empty name selects Kafka's dynamic cluster-wide settings, which Aether does not have.
   if (resourceType === RESOURCE.broker) return resourceName ? brokerConfigOf(broker.settings) : []
   if (resourceType !== RESOURCE.topic) return ONLY_TOPICS
   const topic = broker.topic(resourceName)
@@ -85,14 +87,14 @@ async function alter(
   changes: readonly Change[],
   { validateOnly, others }: { readonly validateOnly: boolean; readonly others: ConfigChanges },
 ) {
-  const refusal = resourceType === RESOURCE.topic ? refuseMalformed(changes) : ONLY_TOPICS
+  const refusal = resourceType === RESOURCE.topic ? validateChanges(changes) : ONLY_TOPICS
   if (refusal !== undefined) return refusal
   const topic = broker.topic(resourceName)
   const values = Object.fromEntries(changes.map((each) => [each.name, valueAfter(each, topic)]))
   return statusOf(await broker.alterConfig(resourceName, { ...others, ...values }, validateOnly))
 }
 
-function refuseMalformed(changes: readonly Change[]): Failure | undefined {
+function validateChanges(changes: readonly Change[]): Failure | undefined {
   const invalid = (errorMessage: string) => ({ errorCode: ERROR.invalidRequest, errorMessage })
   const seen = new Set<string>()
   for (const { name, value, configOperation } of changes) {
@@ -108,17 +110,17 @@ function refuseMalformed(changes: readonly Change[]): Failure | undefined {
   return undefined
 }
 
-/** Null for the default. */
+/** Returns a setting's value after a change. Null stands for the default. */
 function valueAfter({ name, configOperation, value }: Change, topic?: Topic): string | null {
   if (configOperation === OPERATION.set) return value
   if (configOperation === OPERATION.delete) return null
   const listOf = (text?: string | null): string[] => text?.match(/[^\s,]+/g) ?? []
   const before = listOf(topic?.config().find((entry) => entry.name === name)?.value)
-  const named = listOf(value)
+  const operands = listOf(value)
   const after =
     configOperation === OPERATION.append
-      ? [...new Set([...before, ...named])]
-      : before.filter((item) => !named.includes(item))
+      ? [...new Set([...before, ...operands])]
+      : before.filter((item) => !operands.includes(item))
   return after.join(',')
 }
 

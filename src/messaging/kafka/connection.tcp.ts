@@ -2,24 +2,27 @@ import type { Duplex } from 'node:stream'
 import { decodeRequest, FrameSplitter, type RequestFrame } from './frame.ts'
 import type { Answer, Session } from './session.driver.ts'
 
-/** Java's producer sends at most 1 MiB by default; kafkajs sends what one call is given. */
+/**
+ * Request size limit. Java's producer sends at most 1 MiB by default, but kafkajs sends all
+ * messages of one call together.
+ */
 const REQUEST_BYTES_MAX = 16 * 1024 * 1024
 
-/** A producer that has more than this unanswered is slowed down: its socket is not read. */
+/** Limits on requests in flight. Beyond them, the socket is not read, which slows the producer. */
 const IN_FLIGHT = { requestsMax: 256, bytesMax: 8 * 1024 * 1024 }
 
 type Waiting = { readonly request: RequestFrame; readonly sizeBytes: number }
-type Started = Waiting & { answer?: Answer }
+type Started = Waiting & { response?: Answer }
 
 type Events = {
-  /** The connection is closed for something that the client has done. */
+  /** Called when the connection is closed because of a client error. */
   refused(reason: string): void
   failed(error: unknown): void
 }
 
 /**
- * Serves an authenticated connection. Requests take effect and are answered in their order. Each
- * waits for the one before, but for Produce after Produce: these overlap, and so share writes.
+ * Serves an authenticated connection. Requests are processed and responded to in order, one at a
+ * time. Only consecutive Produce requests overlap, so that they can share writes.
  */
 export class Connection {
   readonly #socket: Duplex
@@ -42,7 +45,7 @@ export class Connection {
     socket.on('data', (chunk: Uint8Array) => {
       const refusal = this.#enqueue(chunk)
       if (refusal === undefined) this.#advance()
-      else this.#refuse(refusal)
+      else this.#reject(refusal)
     })
     socket.on('drain', () => this.#advance())
     socket.on('end', () => socket.end())
@@ -53,7 +56,9 @@ export class Connection {
     socket.resume()
   }
 
-  /** Gives the reason if the bytes are refused. */
+  /**
+   * Decodes and queues the requests in a chunk. Returns an error message if the bytes are invalid.
+   */
   #enqueue(chunk: Uint8Array): string | undefined {
     const frames = this.#splitter.push(chunk)
     if (!frames.ok) return frames.error
@@ -65,9 +70,14 @@ export class Connection {
     return undefined
   }
 
-  /** Goes on after the client has closed: with `acks=0` it does so as soon as it has sent. */
+  /**
+   * Starts queued requests. It continues after the client has closed the connection, which a
+   * producer with `acks=0` may do right after sending.
+   */
   #advance(): void {
-    for (let next = this.#waiting[0]; next && this.#mayStart(next); next = this.#waiting[0]) {
+    while (true) {
+      const next = this.#waiting[0]
+      if (next === undefined || !this.#mayStart(next)) break
       this.#waiting.shift()
       this.#start(next)
     }
@@ -88,8 +98,8 @@ export class Connection {
     this.#started.push(started)
     this.#startedBytes += started.sizeBytes
     this.#session.answer(started.request, this.#closed.signal).then(
-      (answer) => {
-        started.answer = answer
+      (response) => {
+        started.response = response
         this.#flush()
       },
       (error) => {
@@ -102,19 +112,24 @@ export class Connection {
   #flush(): void {
     const socket = this.#socket
     socket.cork()
-    for (let first = this.#started[0]; first?.answer !== undefined; first = this.#started[0]) {
-      const { answer } = first
+    while (true) {
+      const first = this.#started[0]
+      if (first?.response === undefined) break
+      const { response } = first
       this.#started.shift()
       this.#startedBytes -= first.sizeBytes
-      if ('closeBecause' in answer) this.#refuse(answer.closeBecause)
-      else if (socket.writable) for (const piece of answer) socket.write(piece)
+      if ('closeBecause' in response) {
+        this.#reject(response.closeBecause)
+      } else if (socket.writable) {
+        for (const piece of response) socket.write(piece)
+      }
     }
-    // Requests that shared a write to the log share one to the socket.
+    // Delay the uncork, so that requests that shared a log write also share a socket write.
     process.nextTick(() => socket.uncork())
     this.#advance()
   }
 
-  #refuse(reason: string): void {
+  #reject(reason: string): void {
     this.#waiting.length = 0
     this.#events.refused(reason)
     this.#socket.destroy()

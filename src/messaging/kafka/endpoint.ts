@@ -1,36 +1,42 @@
 import { crc32 } from 'node:zlib'
 import { utf8 } from '../../base/bytes.ts'
 
-/** The one broker that a client sees: the node that it has reached, as it can reach it again. */
+/**
+ * The only broker that a client sees: the node it connected to, at an address that it can reach.
+ */
 export type Endpoint = { readonly nodeId: number; readonly host: string; readonly port: number }
 
-/** What a node knows of a connection. */
-type Arrival = {
+/** The addresses of an incoming connection. */
+type ConnectionInfo = {
   readonly localAddress: string
   readonly localPort: number
   readonly remoteAddress: string
-  /** The host name that the client has asked for in its TLS handshake. */
+  /** The host name from the client's TLS handshake (SNI). */
   readonly serverName: string | undefined
 }
 
-/** Ids of six digits can be read, and differ for the nodes of one cluster. */
+/** Range of broker ids. Six digits are readable, and make collisions within a cluster unlikely. */
 const NODE_IDS = 1_000_000
 
 /**
- * Clients connect again to the address that they are told, and check the certificate against it.
- * `advertise` is the node's setting, `host` or `host:port`, for clients on other machines.
+ * Returns the endpoint to advertise to a client, which reconnects to it and verifies the
+ * certificate against it. `advertise` is the node's setting for clients on other machines, as
+ * `host` or `host:port`.
  */
-export function endpointOf(arrival: Arrival, advertise: string | undefined): Endpoint {
-  const isOnThisMachine = /^(127\.|::1$)/.test(plainAddress(arrival.remoteAddress))
-  const given = isOnThisMachine ? undefined : advertise?.trim()
-  const [, givenHost = given, givenPort] = /^(\[.*\]|[^:]*):(\d+)$/.exec(given ?? '') ?? []
+export function endpointOf(connection: ConnectionInfo, advertise: string | undefined): Endpoint {
+  const isOnThisMachine = /^(127\.|::1$)/.test(plainAddress(connection.remoteAddress))
+  const advertised = isOnThisMachine ? undefined : advertise?.trim()
+  const [, advertisedHost = advertised, advertisedPort] =
+    /^(\[.*\]|[^:]*):(\d+)$/.exec(advertised ?? '') ?? []
   const host =
-    givenHost?.replace(/^\[|\]$/g, '') || arrival.serverName || plainAddress(arrival.localAddress)
-  const port = givenPort === undefined ? arrival.localPort : Number(givenPort)
+    advertisedHost?.replace(/^\[|\]$/g, '') ||
+    connection.serverName ||
+    plainAddress(connection.localAddress)
+  const port = advertisedPort === undefined ? connection.localPort : Number(advertisedPort)
   return { nodeId: crc32(utf8(`${host}:${port}`)) % NODE_IDS, host, port }
 }
 
-/** A socket that listens on `::` shows IPv4 addresses with a prefix. */
+/** Strips the `::ffff:` prefix that a socket listening on `::` adds to IPv4 addresses. */
 export function plainAddress(address: string): string {
   return address.replace(/^::ffff:(?=\d+\.)/, '')
 }

@@ -1,6 +1,6 @@
 import type { Outcome, Refusal, RefusalKind } from '../broker.ts'
 
-/** Kafka's error codes, as far as they are used. */
+/** The Kafka error codes that Aether uses. */
 export const ERROR = {
   none: 0,
   offsetOutOfRange: 1,
@@ -51,7 +51,10 @@ export const ERROR = {
   unsupportedEndpointType: 115,
 } as const
 
-/** Clients try the first three again. Only a time-out leaves open whether something was written. */
+/**
+ * Kafka error codes by broker error kind. Clients retry the first three. Only a timeout leaves open
+ * whether the write happened.
+ */
 const CODES: Readonly<Record<RefusalKind, number>> = {
   unavailable: ERROR.notLeaderOrFollower,
   overloaded: ERROR.notEnoughReplicas,
@@ -76,15 +79,16 @@ export type Failure = { readonly errorCode: number; readonly errorMessage: strin
 export const SUCCESS = { errorCode: ERROR.none, errorMessage: null }
 
 /**
- * Clients expect different codes for "try again" from each request, and give up on others: pass
- * the request's as `transientCode`.
+ * Converts a broker error to a Kafka error. Each request type has its own retryable code, and
+ * clients give up on other codes, so callers pass that code as `transientCode`.
  */
 export function failureOf(refusal: Refusal, transientCode?: number): Failure {
-  const errorCode = (isTransient(refusal) ? transientCode : undefined) ?? CODES[refusal.kind]
+  const usesTransientCode = isTransient(refusal) && transientCode !== undefined
+  const errorCode = usesTransientCode ? transientCode : CODES[refusal.kind]
   return { errorCode, errorMessage: refusal.detail }
 }
 
-/** For the requests that administer topics. */
+/** Converts a result to the status fields of a topic administration response. */
 export function statusOf(outcome: Outcome<unknown>) {
   return outcome.ok ? SUCCESS : failureOf(outcome.error, ERROR.requestTimedOut)
 }

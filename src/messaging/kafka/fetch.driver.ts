@@ -7,24 +7,27 @@ import { ERROR, failureOf } from './errors.ts'
 import type { Request, Response } from './messages.ts'
 import { OwnershipCheck } from './ownership-check.ts'
 
-/** Clients ask for 50 MiB, which each of them would hold in this process. They simply ask again. */
+/**
+ * Response size limit. Clients request 50 MiB, which this process would have to buffer for each
+ * client. They fetch the rest with further requests.
+ */
 const RESPONSE_BYTES_MAX = 4 * 1024 * 1024
 
-/** Clients wait for half a second to five; their requests time out after 30 s. */
+/** Wait limit. Clients typically wait 0.5 to 5 s, and their requests time out after 30 s. */
 const WAIT_MS_MAX = 30_000
 
-/** From this version on, topics are named by their ids. */
+/** First Fetch version that identifies topics by id. */
 const TOPIC_IDS_FROM = 13
 
-type WantedTopic = Request<'Fetch'>['topics'][number]
-type WantedPartition = WantedTopic['partitions'][number]
+type RequestedTopic = Request<'Fetch'>['topics'][number]
+type RequestedPartition = RequestedTopic['partitions'][number]
 type FetchedTopic = NonNullable<Response<'Fetch'>['responses']>[number]
 type FetchedPartition = NonNullable<FetchedTopic['partitions']>[number]
 
 /**
- * Answers once `minBytes` are there or more waits than fits, a partition has an error, the time is
- * up, or `signal` aborts.
- * Fetch sessions are declined, so every request names all its partitions.
+ * Handles a Fetch request. Responds once `minBytes` are available, more data is available than
+ * fits, a partition has an error, the wait time expires, or `signal` aborts. Fetch sessions are
+ * declined, so every request lists all its partitions.
  */
 export async function fetchRecords(
   broker: Broker,
@@ -43,7 +46,7 @@ export async function fetchRecords(
   }
 }
 
-/** Reads what is there now. */
+/** One pass over the requested partitions, which reads the available data without waiting. */
 class FetchAttempt {
   /** The end offset of each partition before it was read. */
   readonly endOffsets = new Map<Partition, number>()
@@ -68,33 +71,41 @@ class FetchAttempt {
   }
 
   read(): Promise<FetchedTopic[]> {
-    return answerInTurn(this.#request.topics, async (wanted) => ({
-      topic: wanted.topic,
-      topicId: wanted.topicId,
-      partitions: await answerInTurn(wanted.partitions, (each) => this.#read(wanted, each)),
+    return answerInTurn(this.#request.topics, async (requested) => ({
+      topic: requested.topic,
+      topicId: requested.topicId,
+      partitions: await answerInTurn(requested.partitions, (each) => this.#read(requested, each)),
     }))
   }
 
-  async #read(from: WantedTopic, wanted: WantedPartition): Promise<FetchedPartition> {
+  async #read(
+    requestedTopic: RequestedTopic,
+    requested: RequestedPartition,
+  ): Promise<FetchedPartition> {
     const broker = this.#broker
-    const { partition: index, fetchOffset } = wanted
-    const topic = this.#usesIds ? broker.topicById(from.topicId) : broker.topic(from.topic)
+    const { partition: index, fetchOffset } = requested
+    const topic = this.#usesIds
+      ? broker.topicById(requestedTopic.topicId)
+      : broker.topic(requestedTopic.topic)
     const partition = topic?.partitions[index]
     if (partition === undefined) {
-      const failed = this.#fail(index, await this.#ownershipCheck.ofPartition(from.topic, index))
+      const refusal = await this.#ownershipCheck.ofPartition(requestedTopic.topic, index)
+      const failed = this.#fail(index, refusal)
       const isUnknownId =
         this.#usesIds && topic === undefined && failed.errorCode === ERROR.unknownTopicOrPartition
       return isUnknownId ? { ...failed, errorCode: ERROR.unknownTopicId } : failed
     }
     this.endOffsets.set(partition, partition.endOffset)
-    const roomBytes = Math.min(wanted.partitionMaxBytes, this.#bytesMax - this.#sizeBytes)
-    // Only the first batch of the whole answer may exceed the limits, so that a consumer advances.
+    const remainingBytes = Math.min(requested.partitionMaxBytes, this.#bytesMax - this.#sizeBytes)
+    // Only the response's first batch may exceed the limits, so that a consumer always advances.
     const isFirst = this.#sizeBytes === 0
-    const read =
-      isFirst || roomBytes > 0 ? await partition.read(fetchOffset, Math.max(roomBytes, 1)) : ok([])
+    const shouldRead = isFirst || remainingBytes > 0
+    const read = shouldRead
+      ? await partition.read(fetchOffset, Math.max(remainingBytes, 1))
+      : ok([])
     if (!read.ok) return this.#fail(index, read.error)
-    const records = isFirst || sizeOf(read.value) <= roomBytes ? read.value : []
-    // Waiting for `minBytes` is of no use to a consumer that is behind.
+    const records = isFirst || sizeOf(read.value) <= remainingBytes ? read.value : []
+    // A consumer that is behind should not wait for `minBytes`.
     this.#isFinal ||= read.value.length > 0 && offsetAfter(records) < partition.endOffset
     this.#sizeBytes += sizeOf(records)
     return {
@@ -113,13 +124,13 @@ class FetchAttempt {
   }
 }
 
-/** The offset of the record after the last batch in `pieces`. */
+/** Returns the offset that follows the last batch in `pieces`. */
 function offsetAfter(pieces: readonly Uint8Array[]): number {
   const last = pieces.slice(-1).flatMap(splitBatches).at(-1)
   return last === undefined ? 0 : batchHeader(last).lastOffset + 1
 }
 
-/** Resolves when a partition has grown beyond its offset, or after `waitMs`, or on `signal`. */
+/** Resolves when a partition grows past its given offset, `waitMs` elapses, or `signal` aborts. */
 function nextAppend(
   endOffsets: ReadonlyMap<Partition, number>,
   waitMs: number,

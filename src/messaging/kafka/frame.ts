@@ -1,4 +1,4 @@
-/** Kafka's frames: a size of four bytes, a header, and a message. */
+/** Kafka framing. A frame consists of a four-byte size, a header and a message. */
 import { concat } from '../../base/bytes.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { MalformedError, WireReader, WireWriter } from '../records/index.ts'
@@ -21,19 +21,23 @@ export type RequestFrame = {
   [Name in ApiName]: RequestHeader & { readonly name: Name; readonly body: Request<Name> }
 }[ApiName]
 
-/** Cuts a stream of bytes into frames. It holds no more memory than what has arrived. */
+/**
+ * Splits a byte stream into frames. It allocates only for bytes received, not for announced sizes.
+ */
 export class FrameSplitter {
   readonly #frameBytesMax: number
   #chunks: Uint8Array[] = []
   #bufferedBytes = 0
-  /** The size of the frame that is arriving, once its first four bytes are there. */
+  /** Size of the current frame, once its four-byte prefix has arrived. */
   #frameBytes: number | undefined
 
   constructor(frameBytesMax: number) {
     this.#frameBytesMax = frameBytesMax
   }
 
-  /** The frames that `chunk` completes, without their sizes. After a refusal the stream is lost. */
+  /**
+   * Returns the frames that `chunk` completes, without size prefixes. An error ruins the stream.
+   */
   push(chunk: Uint8Array): Result<Uint8Array[], string> {
     const frames: Uint8Array[] = []
     for (let rest = chunk; ; ) {
@@ -60,14 +64,16 @@ export class FrameSplitter {
   }
 }
 
-/** The size that the first four bytes of a frame announce. */
+/** Reads and validates a frame's four-byte size prefix. */
 export function frameSizeOf(bytes: Uint8Array, bytesMax: number): Result<number, string> {
   const size = new WireReader(bytes).int32()
   if (size >= 0 && size <= bytesMax) return ok(size)
   return err(`the request has ${size} bytes, but the limit is ${bytesMax}`)
 }
 
-/** A refusal cannot be answered, since the layout of the answer is unknown. */
+/**
+ * Decodes a request frame. Errors cannot be sent to the client, as the response layout is unknown.
+ */
 export function decodeRequest(frame: Uint8Array): Result<RequestFrame, string> {
   try {
     const reader = new WireReader(frame)
@@ -95,14 +101,15 @@ export function decodeRequest(frame: Uint8Array): Result<RequestFrame, string> {
   }
 }
 
-/** The frame that answers `header`, in pieces. Records are not copied. */
+/** Encodes the response frame for a request, in pieces. Records are not copied. */
 export function encodeResponse<Name extends ApiName>(
   { name, version, correlationId }: RequestHeader & { readonly name: Name },
   response: Response<Name>,
 ): Uint8Array[] {
   const layout = layoutOf(name, version)
   const writer = new WireWriter().int32(0).int32(correlationId)
-  // A client reads the answer to ApiVersions before it knows whether the broker has flexible ones.
+  // The ApiVersions response header is never flexible, since clients read it before they know which
+  // versions the broker supports.
   if (layout.isFlexible && name !== 'ApiVersions') writer.unsignedVarint(0)
   encodeMessage(writer, definitionOf(name).response, response, layout)
   const pieces = writer.parts()
@@ -111,7 +118,7 @@ export function encodeResponse<Name extends ApiName>(
   return pieces
 }
 
-/** A version that is too new gets the list in the layout of version 0, and asks again. */
+/** Encodes the ApiVersions response. A client that is too new gets it in version 0, and retries. */
 export function answerApiVersions(header: RequestHeader): Uint8Array[] {
   const isKnown = header.version <= DEFINITIONS.ApiVersions.max
   return encodeResponse(

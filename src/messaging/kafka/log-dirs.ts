@@ -2,7 +2,9 @@ import type { Broker } from '../broker.ts'
 import { ERROR } from './errors.ts'
 import type { Request, Response } from './messages.ts'
 
-/** The sizes of the partitions, in one directory that is as large as the blueprint's quota. */
+/**
+ * Reports the partition sizes under one virtual directory, whose capacity is the blueprint's quota.
+ */
 export async function describeLogDirs(
   broker: Broker,
   request: Request<'DescribeLogDirs'>,
@@ -10,9 +12,9 @@ export async function describeLogDirs(
   const logDir = `/aether/${broker.blueprint}`
   const confirmed = await broker.confirm()
   if (!confirmed.ok) return { results: [{ logDir, errorCode: ERROR.requestTimedOut }] }
-  const wanted = request.topics && new Map(request.topics.map((it) => [it.topic, it.partitions]))
+  const requested = request.topics && new Map(request.topics.map((it) => [it.topic, it.partitions]))
   const topics = broker.topics().flatMap(({ name, partitions: all }) => {
-    const indexes = new Set(wanted === null ? all.keys() : wanted.get(name))
+    const indexes = new Set(requested === null ? all.keys() : requested.get(name))
     const partitions = all
       .map(({ sizeBytes }, partitionIndex) => ({ partitionIndex, partitionSize: sizeBytes }))
       .filter(({ partitionIndex }) => indexes.has(partitionIndex))

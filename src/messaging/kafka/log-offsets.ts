@@ -1,4 +1,4 @@
-/** The requests about the ends of a log. */
+/** Handlers for ListOffsets and DeleteRecords. */
 import { err, ok } from '../../base/result.ts'
 import type { Broker, Outcome, Partition, TimedOffset } from '../broker.ts'
 import { outOfRange } from '../log/log-reader.ts'
@@ -14,7 +14,7 @@ export async function listOffsets(
   broker: Broker,
   request: Request<'ListOffsets'>,
 ): Promise<Response<'ListOffsets'>> {
-  // The end that a replaced owner knows is out of date.
+  // A replaced owner would report stale end offsets.
   const confirmed = await broker.confirm()
   const ownershipCheck = new OwnershipCheck(broker)
   const find = async (name: string, index: number, timestampMs: number) => {
@@ -26,7 +26,7 @@ export async function listOffsets(
   const topics = await answerInTurn(request.topics, async ({ name, partitions }) => ({
     name,
     partitions: await answerInTurn(partitions, async ({ partitionIndex, timestamp }) => {
-      // The other special values, such as the largest timestamp, belong to later versions.
+      // Other special values, such as the one for the largest timestamp, need later versions.
       if (timestamp < EARLIEST) return { partitionIndex, errorCode: ERROR.unsupportedVersion }
       const found = await find(name, partitionIndex, timestamp)
       if (!found.ok) return { partitionIndex, ...failureOf(found.error, ERROR.notLeaderOrFollower) }

@@ -1,4 +1,4 @@
-/** The beginning of a connection: ApiVersions, and SASL PLAIN with a blueprint and a token. */
+/** The Kafka login phase: ApiVersions, then SASL PLAIN with a blueprint name and a token. */
 import type { Socket } from 'node:net'
 import { concat } from '../../base/bytes.ts'
 import { err, ok, type Result } from '../../base/result.ts'
@@ -13,10 +13,10 @@ import {
   SIZE_BYTES,
 } from './frame.ts'
 
-/** A token is far smaller. */
+/** Frame size limit before login, far above the size of a token. */
 const FRAME_BYTES_MAX = 16 * 1024
 
-/** A client needs four: ApiVersions twice, the handshake and its password. */
+/** Request limit before login. Clients need four: ApiVersions twice, handshake and password. */
 const REQUESTS_MAX = 8
 
 const MECHANISM = 'PLAIN'
@@ -25,13 +25,13 @@ const NEEDS_SASL =
   'the client has not logged in: set security.protocol=SASL_PLAINTEXT or SASL_SSL. Set ' +
   'sasl.mechanism=PLAIN. Use the blueprint name as the username and a token as the password'
 
-/** `answer` tells the client of its success: send it when the connection can be served. */
+/** A successful login. `answer` is the response frame to send once the connection can be served. */
 type Accepted = { readonly login: Login; readonly answer: Uint8Array }
 
-/** `reason` is for the log, and absent if the client has just gone. */
+/** A failed login. `reason` is for the log, and is absent if the client simply disconnected. */
 type Rejected = { readonly reason?: string; readonly answer?: Uint8Array }
 
-/** Reads from the paused `socket` exactly the requests of a login. */
+/** Performs a login on a paused socket, without reading past the login requests. */
 export async function logIn(socket: Socket, gateway: Gateway): Promise<Result<Accepted, Rejected>> {
   let hasMechanism = false
   for (let count = 0; count < REQUESTS_MAX; count++) {
@@ -51,10 +51,11 @@ export async function logIn(socket: Socket, gateway: Gateway): Promise<Result<Ac
       if (request.version === 0) return logInUnframed(socket, gateway)
     } else if (request.name === 'SaslAuthenticate' && hasMechanism) {
       const login = await checkPassword(request.body.authBytes, gateway)
-      if (login.ok)
+      if (login.ok) {
         return ok({ login: login.value, answer: concat(encodeResponse(request, SUCCESS)) })
+      }
       const reason = login.error.detail
-      // Clients give up for good on a failed authentication, but connect again after a close.
+      // Clients treat an authentication error as fatal, but reconnect after a plain close.
       if (login.error.kind !== 'forbidden') return err({ reason })
       const failure = { errorCode: ERROR.saslAuthenticationFailed, errorMessage: reason }
       return err({ reason, answer: concat(encodeResponse(request, failure)) })
@@ -65,7 +66,10 @@ export async function logIn(socket: Socket, gateway: Gateway): Promise<Result<Ac
   return err({ reason: NEEDS_SASL })
 }
 
-/** After version 0 of the handshake the password comes without a header. Success is an empty frame. */
+/**
+ * Logs in after a version 0 handshake: the password has no header, and an empty frame means
+ * success.
+ */
 async function logInUnframed(
   socket: Socket,
   gateway: Gateway,
@@ -77,7 +81,7 @@ async function logInUnframed(
   return ok({ login: login.value, answer: new Uint8Array(SIZE_BYTES) })
 }
 
-/** RFC 4616: an identity to act as, which is ignored, the user and the password. */
+/** Checks a SASL PLAIN message (RFC 4616): authorization identity (ignored), user and password. */
 function checkPassword(message: Uint8Array, gateway: Gateway): ReturnType<Gateway['login']> {
   const [, user = '', token = ''] = Buffer.from(message).toString().split('\0')
   return gateway.login(user, token)
@@ -92,7 +96,7 @@ async function readFrame(socket: Socket): Promise<Result<Uint8Array, Rejected>> 
   return frame === undefined ? err({}) : ok(frame)
 }
 
-/** Undefined if the connection ends before. */
+/** Reads exactly `size` bytes. Returns undefined if the connection closes first. */
 function readBytes(socket: Socket, size: number): Promise<Uint8Array | undefined> {
   return new Promise((resolve) => {
     const attempt = () => {

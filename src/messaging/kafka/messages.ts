@@ -3,26 +3,32 @@ import { DEFINITIONS } from './definitions.ts'
 
 export type ApiName = keyof typeof DEFINITIONS
 
-/** Fields that the request's version lacks have their defaults. A UUID is 32 hex digits. */
+/** A decoded request. Fields missing from its version have defaults. A UUID is 32 hex digits. */
 export type Request<Name extends ApiName> = Decoded<(typeof DEFINITIONS)[Name]['request']>
 
-/** Fields that are left out get their defaults, and those that the version lacks are ignored. */
+/**
+ * A response to encode. Omitted fields get defaults, and fields missing from the version are
+ * ignored.
+ */
 export type Response<Name extends ApiName> = Encodable<(typeof DEFINITIONS)[Name]['response']>
 
 export type Definition = {
   readonly key: number
   readonly min: number
   readonly max: number
-  /** From this version on, lengths are varints and each structure ends with tagged fields. */
+  /**
+   * First flexible version, in which lengths are varints and each structure ends with tagged
+   * fields.
+   */
   readonly flexibleFrom?: number
   readonly request: Fields
   readonly response: Fields
 }
 
-/** In the order in which they are sent. */
+/** The fields of a structure, in wire order. */
 export type Fields = Readonly<Record<string, Field>>
 
-/** It has either a `type` or `fields`. */
+/** A field definition. Primitives have a `type`, and structures have `fields`. */
 export type Field = {
   readonly type?: keyof Primitives
   readonly fields?: Fields
@@ -38,7 +44,7 @@ const NAMES = new Map<number, ApiName>(
   Object.entries(DEFINITIONS).map(([name, { key }]) => [key, name as ApiName]),
 )
 
-/** Undefined if that request is not served. */
+/** Returns the request name for an API key, or undefined if the request is unsupported. */
 export function apiNameOf(key: number): ApiName | undefined {
   return NAMES.get(key)
 }
@@ -77,10 +83,12 @@ type Encodable<Struct> = {
   >
 }
 
-type PrimitiveOf<Of> = Of extends { type: infer Type extends keyof Primitives }
+type PrimitiveOf<FieldDefinition> = FieldDefinition extends {
+  type: infer Type extends keyof Primitives
+}
   ? Primitives[Type]
   : never
 
-type Wrapped<Of, Value> =
-  | (Of extends { array: true } ? readonly Value[] : Value)
-  | (Of extends { nullableFrom: number } ? null : never)
+type Wrapped<FieldDefinition, Value> =
+  | (FieldDefinition extends { array: true } ? readonly Value[] : Value)
+  | (FieldDefinition extends { nullableFrom: number } ? null : never)

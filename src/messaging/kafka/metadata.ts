@@ -1,4 +1,7 @@
-/** The requests by which a client finds its way. They all lead to the node that it has reached. */
+/**
+ * Handlers for Kafka's discovery requests. Every response points to the node that the client
+ * reached.
+ */
 import type { Broker, Topic } from '../broker.ts'
 import { answerInTurn } from './answers.ts'
 import type { Endpoint } from './endpoint.ts'
@@ -52,8 +55,12 @@ export async function metadata(
     return { name: null, topicId, errorCode }
   }
   const wantsAll = topics === null || (version === 0 && topics.length === 0)
-  // A topic that is named many times is described once.
-  const wanted = new Map(topics?.map((topic) => [topic.name || topic.topicId, topic]))
+  // A topic that is listed several times is described once.
+  const requested = new Map(topics?.map((topic) => [topic.name || topic.topicId, topic]))
+  const lookUp = ({ name, topicId }: { name: string | null; topicId: string }) => {
+    const isNilId = /^0+$/.test(topicId)
+    return name || isNilId ? byName(name ?? '') : byId(topicId)
+  }
   return {
     brokers: [endpoint],
     clusterId: clusterIdOf(broker),
@@ -61,9 +68,7 @@ export async function metadata(
     clusterAuthorizedOperations: clusterOperations(request),
     topics: wantsAll
       ? broker.topics().map(describe)
-      : await answerInTurn([...wanted.values()], ({ name, topicId }) =>
-          name || /^0+$/.test(topicId) ? byName(name ?? '') : byId(topicId),
-        ),
+      : await answerInTurn([...requested.values()], lookUp),
   }
 }
 
@@ -92,28 +97,33 @@ export function describeCluster(
 
 const KEY_TYPE = { group: 0, transaction: 1 }
 
-/** librdkafka asks in no later version, and Java's clients do from 2.4 on. */
+/**
+ * Highest FindCoordinator version that librdkafka uses. Java clients use later versions since 2.4.
+ */
 const LIBRDKAFKA_VERSION_MAX = 2
 
-/** A transactional producer begins here, and this is the first answer that can carry a message. */
+/**
+ * Handles FindCoordinator. Transactions are rejected here, since this is the first response to a
+ * transactional producer that can carry an error message.
+ */
 export function findCoordinator(
   broker: Broker,
   endpoint: Endpoint,
   { keyType, coordinatorKeys }: Request<'FindCoordinator'>,
   { version, clientId }: { readonly version: number; readonly clientId: string },
 ): Response<'FindCoordinator'> {
-  const forAll = (answer: Omit<Response<'FindCoordinator'>, 'coordinators'>) => {
-    return { ...answer, coordinators: coordinatorKeys.map((key) => ({ ...answer, key })) }
+  const forAllKeys = (response: Omit<Response<'FindCoordinator'>, 'coordinators'>) => {
+    return { ...response, coordinators: coordinatorKeys.map((key) => ({ ...response, key })) }
   }
-  if (keyType === KEY_TYPE.group) return forAll({ ...SUCCESS, ...endpoint })
+  if (keyType === KEY_TYPE.group) return forAllKeys({ ...SUCCESS, ...endpoint })
   const isTransaction = keyType === KEY_TYPE.transaction
   const refusal = refuseFeature(broker, clientId, isTransaction ? NO_TRANSACTIONS : NO_SHARE_GROUPS)
-  // librdkafka repeats the request in silence after any other error; Java hides this one's message.
+  // librdkafka silently retries after any other error code, but Java hides this code's message.
   const errorCode =
     isTransaction && version <= LIBRDKAFKA_VERSION_MAX
       ? ERROR.transactionalIdAuthorizationFailed
       : refusal.errorCode
-  return forAll({ ...refusal, errorCode, nodeId: -1, host: '', port: -1 })
+  return forAllKeys({ ...refusal, errorCode, nodeId: -1, host: '', port: -1 })
 }
 
 function clusterOperations(request: { readonly includeClusterAuthorizedOperations: boolean }) {

@@ -1,4 +1,6 @@
-/** What a client may do, as the bits of Kafka's `AclOperation`. Tools offer only these. */
+/**
+ * Client permissions as bit sets of Kafka's `AclOperation`. Tools offer only the listed operations.
+ */
 
 const READ = 1 << 3
 const WRITE = 1 << 4
@@ -15,6 +17,6 @@ export const OPERATIONS = {
   ownTopic: READ | WRITE | CREATE | DELETE | ALTER | DESCRIBE | DESCRIBE_CONFIGS | ALTER_CONFIGS,
   sharedTopic: READ | WRITE | DESCRIBE | DESCRIBE_CONFIGS,
   group: READ | DELETE | DESCRIBE,
-  /** The answer to a request that has not asked. */
+  /** Kafka's placeholder when a request does not include authorized operations. */
   notAsked: -(2 ** 31),
 }

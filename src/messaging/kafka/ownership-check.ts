@@ -1,8 +1,9 @@
 import type { Broker, Outcome, Refusal } from '../broker.ts'
 
 /**
- * Refuses for one request what does not exist. A process that has been replaced without knowing
- * must say "unavailable" instead, or consumers would start over; so it asks a majority, once.
+ * Builds the errors for topics and partitions that a request does not find. A process that was
+ * replaced without noticing must return "unavailable" instead of "unknown", or consumers would
+ * start over. Ownership is therefore confirmed with a majority, once per request.
  */
 export class OwnershipCheck {
   readonly #broker: Broker

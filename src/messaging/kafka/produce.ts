@@ -7,15 +7,15 @@ import type { Request, Response } from './messages.ts'
 import { OwnershipCheck } from './ownership-check.ts'
 import { NO_TRANSACTIONS } from './unsupported.ts'
 
-/** Batches are unpacked on the event loop, which all blueprints share. */
+/** Limit on decompressed bytes per request, since all blueprints share the event loop. */
 const REQUEST_UNPACKED_BYTES_MAX = 128 * 1024 * 1024
 
 type Batch = Request<'Produce'>['topicData'][number]['partitionData'][number]
 type Appended = { readonly baseOffset: number; readonly logStartOffset: number }
 
 /**
- * Appends in the order of the calls, so the next need not wait for this one. Whatever `acks` asks
- * for, the answer comes when a majority has synced.
+ * Handles a Produce request. Batches are appended in call order, so calls may overlap. The response
+ * is sent once a majority has synced, regardless of `acks`.
  */
 export async function produce(
   broker: Broker,
@@ -25,20 +25,23 @@ export async function produce(
     ownershipCheck: new OwnershipCheck(broker),
     budget: { unpackedBytes: REQUEST_UNPACKED_BYTES_MAX },
   }
-  const refusal = refuseRequest(request)
+  const refusal = validateRequest(request)
   const responses = await answerEach(request.topicData, async ({ name, partitionData }) => ({
     name,
     partitionResponses: await answerEach(partitionData, async (batch) => {
       const { index } = batch
       const stored = refusal ?? (await store(broker, name, batch, shared))
-      // The definition's default is offset 0, which some clients take for success.
+      // Send -1, since some clients take the default offset 0 as success.
       return stored.ok ? { index, ...stored.value } : { index, baseOffset: -1, ...stored.error }
     }),
   }))
   return { responses }
 }
 
-/** Every call gives a new id, also to a producer that asks for its next epoch, as Kafka does. */
+/**
+ * Returns a new producer id on every call, even if the producer requests its next epoch, as Kafka
+ * does.
+ */
 export function initProducerId(
   broker: Broker,
   { transactionalId }: Request<'InitProducerId'>,
@@ -66,7 +69,7 @@ async function store(
   return ok({ baseOffset: appended.value, logStartOffset: partition.startOffset })
 }
 
-function refuseRequest({ acks, transactionalId }: Request<'Produce'>) {
+function validateRequest({ acks, transactionalId }: Request<'Produce'>) {
   if (transactionalId) return err(TRANSACTION_FAILURE)
   if (acks >= -1 && acks <= 1) return undefined
   return err({ errorCode: ERROR.invalidRequiredAcks, errorMessage: 'acks must be all, 1 or 0' })

@@ -10,40 +10,40 @@ import { GroupRequests } from './group/requests.driver.ts'
 import { logIn } from './login.tcp.ts'
 import { type Origin, Session } from './session.driver.ts'
 
-/** A login is three round trips. */
+/** Time limit for a login, which takes three round trips. */
 const LOGIN_TIMEOUT_MS = 10_000
 
 /**
- * The connections of one blueprint. A consumer has two or three, and each holds a response in
- * memory.
+ * Connection limit per blueprint. A consumer opens two or three connections, and each can hold a
+ * response in memory.
  */
 const CONNECTIONS_MAX = 2_000
 
-/** How long a connection outlives its token. */
+/** Revocation check interval. A connection outlives its token by at most this long. */
 const REVOCATION_CHECK_MS = 1_000
 
-/** A client that is refused tries again many times a second. */
+/** Minimum time between warnings, since a rejected client retries many times a second. */
 const WARNING_INTERVAL_MS = 1_000
 
 type Dependencies = {
   readonly gateway: Gateway
   readonly log: Log
-  /** The node's setting: how clients on other machines reach it. */
+  /** The address that clients on other machines use to reach this node. */
   readonly advertise?: string | undefined
 }
 
-/** What the connections of one blueprint share, in the process that owns it. */
-type Served = { readonly groups: GroupRequests; readonly sockets: Set<Duplex> }
+/** State shared by one blueprint's connections in the owning process. */
+type BlueprintState = { readonly groups: GroupRequests; readonly sockets: Set<Duplex> }
 
 /**
- * The Kafka protocol. A client logs in at any node, and is then served by the process that owns
- * its blueprint's topics, to which the whole connection is forwarded.
+ * The Kafka protocol server. A client logs in at any node, which forwards the whole connection to
+ * the process that owns the blueprint's topics.
  */
 export class KafkaServer implements KafkaProtocol {
   readonly #gateway: Gateway
   readonly #log: Log
   readonly #advertise: string | undefined
-  readonly #served = new WeakMap<Broker, Served>()
+  readonly #states = new WeakMap<Broker, BlueprintState>()
   #warnedAtMs = -Infinity
 
   constructor({ gateway, log, advertise }: Dependencies) {
@@ -55,7 +55,7 @@ export class KafkaServer implements KafkaProtocol {
   accept(socket: Socket): void {
     socket.on('error', () => socket.destroy())
     this.#admit(socket).catch((error) => {
-      this.#fail(error)
+      this.#logFailure(error)
       socket.destroy()
     })
   }
@@ -96,7 +96,7 @@ export class KafkaServer implements KafkaProtocol {
       socket.destroy()
       return
     }
-    const { groups, sockets } = this.#servedOf(broker)
+    const { groups, sockets } = this.#stateOf(broker)
     if (sockets.size >= CONNECTIONS_MAX) {
       this.#warn(
         origin,
@@ -109,19 +109,19 @@ export class KafkaServer implements KafkaProtocol {
     socket.once('close', () => sockets.delete(socket))
     new Connection(socket, new Session(broker, groups, origin), {
       refused: (reason) => this.#warn(origin, reason),
-      failed: (error) => this.#fail(error),
+      failed: (error) => this.#logFailure(error),
     }).serve()
   }
 
-  #servedOf(broker: Broker): Served {
-    const known = this.#served.get(broker)
+  #stateOf(broker: Broker): BlueprintState {
+    const known = this.#states.get(broker)
     if (known !== undefined) return known
-    const served = { groups: new GroupRequests(broker), sockets: new Set<Duplex>() }
-    this.#served.set(broker, served)
+    const state = { groups: new GroupRequests(broker), sockets: new Set<Duplex>() }
+    this.#states.set(broker, state)
     broker.onClose(() => {
-      for (const socket of served.sockets) socket.destroy()
+      for (const socket of state.sockets) socket.destroy()
     })
-    return served
+    return state
   }
 
   #originOf(socket: Socket): Origin {
@@ -138,12 +138,12 @@ export class KafkaServer implements KafkaProtocol {
     this.#log.warn({ client: clientHost.slice(1), reason }, 'closed a Kafka connection')
   }
 
-  #fail(error: unknown): void {
+  #logFailure(error: unknown): void {
     this.#log.error({ error: (error as Error).stack }, 'a Kafka request failed')
   }
 }
 
-/** What one side has sent still reaches the other after it has closed. */
+/** Pipes two sockets together. When one side closes, its remaining data is still delivered. */
 function forward(client: Duplex, owner: Duplex): void {
   owner.on('error', () => owner.destroy())
   for (const [from, to] of [
@@ -156,7 +156,9 @@ function forward(client: Duplex, owner: Duplex): void {
 }
 
 function closeWhenRevoked(socket: Socket, login: Login): void {
-  const check = setInterval(() => login.isRevoked() && socket.destroy(), REVOCATION_CHECK_MS)
+  const check = setInterval(() => {
+    if (login.isRevoked()) socket.destroy()
+  }, REVOCATION_CHECK_MS)
   check.unref()
   socket.once('close', () => clearInterval(check))
 }

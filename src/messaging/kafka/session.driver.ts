@@ -13,13 +13,13 @@ import { initProducerId, produce } from './produce.ts'
 import { createPartitions, createTopics, deleteTopics } from './topic-admin.ts'
 import { NO_NEW_GROUP_PROTOCOL, refuseFeature } from './unsupported.ts'
 
-/** What the node that a client has reached knows of it. */
+/** Connection details from the node that accepted the client. */
 export type Origin = { readonly endpoint: Endpoint; readonly clientHost: string }
 
-/** The pieces of a frame, which are none with `acks=0`; or the reason to close the connection. */
+/** The pieces of a response frame (empty with `acks=0`), or a reason to close the connection. */
 export type Answer = readonly Uint8Array[] | { readonly closeBecause: string }
 
-/** Answers the requests of one authenticated connection. */
+/** Dispatches the requests of one authenticated connection. */
 export class Session {
   readonly #broker: Broker
   readonly #groups: GroupRequests
@@ -31,7 +31,10 @@ export class Session {
     this.#origin = origin
   }
 
-  /** `signal` ends a long poll. A Produce request has its place in the log when this returns. */
+  /**
+   * Handles a request. `signal` cancels a long poll. A Produce request is queued in the log before
+   * the promise is returned, which preserves the order.
+   */
   async answer(request: RequestFrame, signal: AbortSignal): Promise<Answer> {
     const broker = this.#broker
     const groups = this.#groups
@@ -108,7 +111,7 @@ export class Session {
   }
 }
 
-/** With `acks=0`, a closed connection is the only way to tell the producer of an error. */
+/** With `acks=0`, closing the connection is the only way to report an error to the producer. */
 function unacknowledged({ responses = [] }: Response<'Produce'>): Answer {
   const failed = responses
     .flatMap(({ partitionResponses = [] }) => partitionResponses)

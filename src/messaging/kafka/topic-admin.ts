@@ -1,4 +1,4 @@
-/** The requests that create, grow and delete topics. */
+/** Handlers for CreateTopics, DeleteTopics and CreatePartitions. */
 import type { Broker } from '../broker.ts'
 import { changeConfig, describeConfig } from '../topic-config.ts'
 import { answerInTurn } from './answers.ts'
@@ -6,31 +6,40 @@ import { describeEntry } from './configs.ts'
 import { ERROR, type Failure, SUCCESS, statusOf } from './errors.ts'
 import type { Request, Response } from './messages.ts'
 
+/** Kafka's placeholder for the default partition count or replication factor. */
 const DEFAULT = -1
 
-/** Any replication factor is accepted, and so are any brokers: the cluster decides both. */
+const DUPLICATE_TOPIC = {
+  errorCode: ERROR.invalidRequest,
+  errorMessage: 'the request lists the topic twice',
+}
+
+/**
+ * Creates topics. Replication factors and broker assignments are ignored, as the cluster decides
+ * both.
+ */
 export async function createTopics(
   broker: Broker,
   { topics, validateOnly }: Request<'CreateTopics'>,
 ): Promise<Response<'CreateTopics'>> {
   const byName = [...Map.groupBy(topics, ({ name }) => name)]
-  const answers = await answerInTurn(byName, async ([name, [wanted, ...others]]) => {
-    const answer =
-      wanted === undefined || others.length > 0
-        ? { errorCode: ERROR.invalidRequest, errorMessage: 'the request lists the topic twice' }
-        : (refuseMalformed(wanted) ?? (await createTopic(broker, wanted, validateOnly)))
-    const { errorCode, errorMessage: reason } = answer
+  const topicResults = await answerInTurn(byName, async ([name, [requested, ...duplicates]]) => {
+    const result =
+      requested === undefined || duplicates.length > 0
+        ? DUPLICATE_TOPIC
+        : (validateTopic(requested) ?? (await createTopic(broker, requested, validateOnly)))
+    const { errorCode, errorMessage: reason } = result
     if (errorCode !== ERROR.none && errorCode !== ERROR.topicAlreadyExists && !validateOnly) {
       const next = 'it will be created with the defaults on first use'
       broker.warn({ topic: name, reason }, `could not create a topic as requested; ${next}`)
     }
-    return { name, ...answer }
+    return { name, ...result }
   })
-  return { topics: answers }
+  return { topics: topicResults }
 }
 
-async function createTopic(broker: Broker, wanted: WantedTopic, validateOnly: boolean) {
-  const { name, numPartitions, assignments, configs } = wanted
+async function createTopic(broker: Broker, requested: RequestedTopic, validateOnly: boolean) {
+  const { name, numPartitions, assignments, configs } = requested
   const partitions =
     numPartitions === DEFAULT ? assignments.length || broker.settings.partitions : numPartitions
   const config = Object.fromEntries(configs.map((entry) => [entry.name, entry.value]))
@@ -69,11 +78,11 @@ export async function createPartitions(
   return { results }
 }
 
-type WantedTopic = Request<'CreateTopics'>['topics'][number]
+type RequestedTopic = Request<'CreateTopics'>['topics'][number]
 
-/** What Kafka refuses before it looks at the settings. */
-function refuseMalformed(wanted: WantedTopic): Failure | undefined {
-  const { numPartitions, replicationFactor, assignments, configs } = wanted
+/** Performs the checks that Kafka makes before it validates the topic's settings. */
+function validateTopic(requested: RequestedTopic): Failure | undefined {
+  const { numPartitions, replicationFactor, assignments, configs } = requested
   const unset = configs.find(({ value }) => value === null)
   if (unset !== undefined) {
     return { errorCode: ERROR.invalidConfig, errorMessage: `${unset.name} has no value` }

@@ -1,4 +1,4 @@
-/** The parts of Kafka that are refused by name. */
+/** Error messages for the Kafka features that Aether does not support. */
 import type { Broker } from '../broker.ts'
 import { ERROR, type Failure } from './errors.ts'
 
@@ -12,16 +12,22 @@ export const NO_SHARE_GROUPS =
 export const NO_NEW_GROUP_PROTOCOL =
   "Aether does not support Kafka's new group protocol: set group.protocol=classic"
 
-/** Also logs the reason, since some clients show only the name of the error. */
+const TRANSACTION_API_KEYS = [24, 25, 26, 27, 28, 65, 66]
+const NEW_GROUP_API_KEYS = [69, 88, 89]
+const SHARE_GROUP_API_KEYS = [76, 77, 78, 79, 90, 91, 92]
+
+/**
+ * Returns the error for an unsupported feature. Also logs it, as some clients show only its code.
+ */
 export function refuseFeature(broker: Broker, clientId: string, reason: string): Failure {
   broker.warn({ clientId }, reason)
   return { errorCode: ERROR.unsupportedVersion, errorMessage: reason }
 }
 
-/** Why a request with this API key is not served. */
+/** Returns the error message for an unsupported API key. */
 export function describeUnsupported(key: number): string {
-  if ([24, 25, 26, 27, 28, 65, 66].includes(key)) return NO_TRANSACTIONS
-  if ([69, 88, 89].includes(key)) return NO_NEW_GROUP_PROTOCOL
-  if ([76, 77, 78, 79, 90, 91, 92].includes(key)) return NO_SHARE_GROUPS
+  if (TRANSACTION_API_KEYS.includes(key)) return NO_TRANSACTIONS
+  if (NEW_GROUP_API_KEYS.includes(key)) return NO_NEW_GROUP_PROTOCOL
+  if (SHARE_GROUP_API_KEYS.includes(key)) return NO_SHARE_GROUPS
   return `Aether does not support the Kafka request with API key ${key}`
 }

@@ -1,7 +1,7 @@
-/** Record batches that lie one after the other, as in a chunk or a block. */
+/** Functions for concatenated record batches, as stored in a chunk or block. */
 import { type BatchHeader, batchHeader } from '../records/index.ts'
 
-/** Each batch as a view, with its header. */
+/** Yields a view of each batch with its header. */
 export function* batchesOf(bytes: Uint8Array): Generator<[batch: Uint8Array, header: BatchHeader]> {
   for (let at = 0; at < bytes.length; ) {
     const header = batchHeader(bytes, at)
@@ -10,7 +10,7 @@ export function* batchesOf(bytes: Uint8Array): Generator<[batch: Uint8Array, hea
   }
 }
 
-/** The batches that have `offset` or later ones: at most `maxBytes`, but always the first. */
+/** Returns the batches from `offset` on: at most `maxBytes`, but always the first batch. */
 export function batchesFrom(bytes: Uint8Array, offset: number, maxBytes: number): Uint8Array {
   let start: number | undefined
   for (let at = 0; at < bytes.length; ) {

@@ -3,12 +3,12 @@ import { boundedMap } from '../../base/bounded-map.ts'
 import type { Outcome } from '../broker.ts'
 import { type Block, readBlock } from './segment.ts'
 
-/** Two blocks each for a dozen consumers that are behind. */
+/** Cache size: two blocks each for a dozen lagging consumers. */
 const CACHE_BYTES_MAX = 24 * 1_024 ** 2
 
 type Cached = { readonly sizeBytes: number; readonly read: Promise<Outcome<Uint8Array>> }
 
-/** The blocks that were read last. Concurrent readers of a block share one read. */
+/** A cache of recently read segment blocks. Concurrent readers of a block share one read. */
 export class BlockCache {
   readonly #blobs: BlobStore
   readonly #cached = boundedMap<string, Cached>(CACHE_BYTES_MAX, ({ sizeBytes }) => sizeBytes)

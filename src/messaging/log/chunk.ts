@@ -1,6 +1,6 @@
 /**
- * A chunk is the batches of one write to a log's tail. It is stored in consecutive slots, which are
- * entries of the map: the time of the write, the size of the batches, and the batches.
+ * A chunk holds the batches of one write to a log's tail. It is stored in consecutive map entries,
+ * called slots, as the write time, the total batch size and the batches.
  */
 import type { MapOperation } from 'aether/slice'
 import { concat, viewOf } from '../../base/bytes.ts'
@@ -10,10 +10,10 @@ import { numberedKey } from './entry.ts'
 
 export const SLOT_PREFIX = 't/'
 
-/** The largest value of the map. */
+/** Slot size, equal to the map's value size limit. */
 const SLOT_BYTES = 256 * 1_024
 
-const SIZE_AT = 8
+const SIZE_OFFSET = 8
 const PREFIX_BYTES = 12
 
 export type Chunk = {
@@ -22,18 +22,20 @@ export type Chunk = {
   readonly endOffset: number
   readonly maxTimestampMs: number
   readonly storedMs: number
-  /** The slot after its last one. */
+  /** The slot that follows the chunk's last slot. */
   readonly endSlot: number
 }
 
 export type ChunkPlace = { readonly offset: number; readonly slot: number; readonly nowMs: number }
 
-/** Copies the batches into a chunk and numbers them. `operations` store it. */
+/**
+ * Copies batches into a chunk and assigns their offsets. Also returns the map writes that store it.
+ */
 export function newChunk(parts: readonly Uint8Array[], { offset, slot, nowMs }: ChunkPlace) {
   const stored = concat([new Uint8Array(PREFIX_BYTES), ...parts])
   const view = viewOf(stored)
   view.setFloat64(0, nowMs)
-  view.setUint32(SIZE_AT, stored.length - PREFIX_BYTES)
+  view.setUint32(SIZE_OFFSET, stored.length - PREFIX_BYTES)
   let nextOffset = offset
   for (const [batch, { baseOffset, lastOffset }] of batchesOf(stored.subarray(PREFIX_BYTES))) {
     setBaseOffset(batch, nextOffset)
@@ -48,11 +50,11 @@ export function newChunk(parts: readonly Uint8Array[], { offset, slot, nowMs }: 
   return { chunk: chunkOf(stored, slot + operations.length), operations }
 }
 
-/** The chunks in the values of the slots from `firstSlot` on. */
+/** Rebuilds chunks from the values of consecutive slots that start at `firstSlot`. */
 export function chunksOf(values: readonly Uint8Array[], firstSlot: number): Chunk[] {
   const chunks: Chunk[] = []
   for (let at = 0, first = values[0]; first !== undefined; first = values[at]) {
-    const slots = Math.ceil((PREFIX_BYTES + viewOf(first).getUint32(SIZE_AT)) / SLOT_BYTES)
+    const slots = Math.ceil((PREFIX_BYTES + viewOf(first).getUint32(SIZE_OFFSET)) / SLOT_BYTES)
     chunks.push(chunkOf(concat(values.slice(at, at + slots)), firstSlot + at + slots))
     at += slots
   }

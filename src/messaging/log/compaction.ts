@@ -1,4 +1,7 @@
-/** Compaction keeps the last record of each key. It rewrites segments, and never the tail. */
+/**
+ * Log compaction, which keeps the last record of each key. It rewrites segments, but never the
+ * tail.
+ */
 import { hash } from 'node:crypto'
 import { ok } from '../../base/result.ts'
 import type { Outcome } from '../broker.ts'
@@ -10,23 +13,25 @@ import { sizeOf } from './log-state.ts'
 import { readBlock, SEGMENT_BYTES, type Segment, storeSegment } from './segment.ts'
 import type { Stores } from './stores.ts'
 
-/** Their offsets take some 25 MB. A log with more new keys takes several passes. */
+/**
+ * Key limit per pass, for an index of about 25 MB. A log with more new keys takes several passes.
+ */
 const KEYS_MAX = 250_000
 
 export type CompactionSettings = {
-  /** How long the tail may stay unsealed, and so uncompacted. */
+  /** Longest time that the tail may stay unsealed, and therefore uncompacted. */
   readonly segmentMs: number
-  /** Younger records are left as they are. */
+  /** Minimum age at which records are compacted. */
   readonly compactionLagMs: number
-  /** Older records are compacted, however few they are. */
+  /** Age at which records are compacted regardless of `dirtyRatio`. */
   readonly compactionLagMaxMs: number
-  /** How much of the log has to be new for a pass. */
+  /** Uncompacted fraction of the log that triggers a pass. */
   readonly dirtyRatio: number
-  /** How long consumers have to see a tombstone. */
+  /** Time for which tombstones are kept, so that consumers can see them. */
   readonly tombstoneMs: number
 }
 
-/** Makes one pass over the log, if one is due. */
+/** Runs one compaction pass over the log if a pass is due. */
 export async function compact(
   stores: Stores,
   log: Log,
@@ -36,26 +41,26 @@ export async function compact(
   const sealMs = Math.min(settings.segmentMs, settings.compactionLagMaxMs)
   if (nowMs - (log.state.tail[0]?.storedMs ?? nowMs) >= sealMs) await log.seal()
   const all = log.state.segments
-  const young = all.findIndex(
+  const firstRecentIndex = all.findIndex(
     ({ storedMs }) => Math.max(0, nowMs - storedMs) < settings.compactionLagMs,
   )
-  const segments = young < 0 ? all : all.slice(0, young)
-  const pass = new Pass(stores, log, nowMs - settings.tombstoneMs)
+  const segments = firstRecentIndex < 0 ? all : all.slice(0, firstRecentIndex)
+  const pass = new CompactionPass(stores, log, nowMs - settings.tombstoneMs)
   const dirty = segments.filter(isDirty)
   const dirtyBytes = sizeOf(dirty)
   const dirtySinceMs = dirty[0]?.firstStoredMs ?? dirty[0]?.storedMs ?? nowMs
+  const isDirtyEnough = dirtyBytes > 0 && dirtyBytes >= settings.dirtyRatio * sizeOf(segments)
+  const isOverdue = nowMs - dirtySinceMs >= settings.compactionLagMaxMs
   const isDue =
-    (dirtyBytes > 0 && dirtyBytes >= settings.dirtyRatio * sizeOf(segments)) ||
-    nowMs - dirtySinceMs >= settings.compactionLagMaxMs ||
-    segments.some((segment) => pass.dropsTombstones(segment))
+    isDirtyEnough || isOverdue || segments.some((segment) => pass.dropsTombstones(segment))
   return isDue ? pass.run(segments) : ok(undefined)
 }
 
-class Pass {
+class CompactionPass {
   readonly #stores: Stores
   readonly #log: Log
   readonly #tombstonesBeforeMs: number
-  /** By the digest of each key, the offset of its last record before `#endOffset`. */
+  /** Offset of each key's last record before `#endOffset`, by key digest. */
   readonly #latest = new Map<string, number>()
   #endOffset = 0
 
@@ -70,7 +75,7 @@ class Pass {
     return hasTombstones && !isDirty(segment) && atMs <= this.#tombstonesBeforeMs
   }
 
-  /** Oldest first, so that a tombstone never goes before the records that it deletes. */
+  /** Compacts segments oldest first, so that a tombstone outlives the records that it deletes. */
   async run(segments: readonly Segment[]): Promise<Outcome<void>> {
     const covered: Segment[] = []
     for (const segment of segments) {
@@ -108,11 +113,11 @@ class Pass {
     const { blobs, deletionClock } = this.#stores
     const pieces: Uint8Array[] = []
     const compacted = { endOffset: 0, atMs: 0, hasTombstones: false }
-    let facts = { endOffset: 0, storedMs: 0, compacted }
+    let metadata = { endOffset: 0, storedMs: 0, compacted }
     for (const segment of group) {
       const { digest, blocks, endOffset, storedMs } = segment
       const keep = (record: StoredRecord) => {
-        // Consumers reach the end of the log only through its last record.
+        // Keep the log's last record, since consumers cannot reach the end offset without it.
         const isLast = record.offset === this.#log.endOffset - 1
         if (isLast || record.key === null) return true
         if ((this.#latest.get(digestOf(record.key)) ?? 0) > record.offset) return false
@@ -132,11 +137,11 @@ class Pass {
       const cleanMs = isDirty(segment) ? deletionClock.stampMs() : (segment.compacted?.atMs ?? 0)
       compacted.atMs = Math.max(compacted.atMs, cleanMs)
       compacted.endOffset = Math.min(endOffset, this.#endOffset)
-      facts = { endOffset, storedMs, compacted }
+      metadata = { endOffset, storedMs, compacted }
     }
     if (pieces.length === 0) return this.#log.replace(group, undefined)
     if (this.#isUnchanged(group, pieces)) return ok(undefined)
-    const stored = await storeSegment(blobs, pieces, facts)
+    const stored = await storeSegment(blobs, pieces, metadata)
     return stored.ok ? this.#log.replace(group, stored.value) : stored
   }
 
@@ -147,7 +152,7 @@ class Pass {
   }
 }
 
-/** Neighbours that fit into one segment, and whose entries one write can replace. */
+/** Groups adjacent segments that fit into one segment and can be replaced in one map write. */
 function groupsOf(segments: readonly Segment[]): Segment[][] {
   const groups: Segment[][] = []
   for (const segment of segments) {
@@ -163,7 +168,7 @@ function isDirty({ compacted, endOffset }: Segment): boolean {
   return (compacted?.endOffset ?? 0) < endOffset
 }
 
-/** Keys may be long. Kafka's cleaner takes their MD5 too. */
+/** Hashes a key to bound the index size. Kafka's log cleaner also uses MD5. */
 function digestOf(key: Uint8Array): string {
   return hash('md5', key, 'hex')
 }

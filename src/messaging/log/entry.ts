@@ -1,6 +1,6 @@
-/** The keys of the service's entries in the map. */
+/** Sort keys for the service's map entries. */
 
-/** A sort key that ascends with `number`. */
+/** Returns a sort key that sorts in numeric order of `number`. */
 export function numberedKey(prefix: string, number: number): string {
   return prefix + number.toString(16).padStart(14, '0')
 }

@@ -1,6 +1,4 @@
-/**
- * Fencing: writes to a key by compare-and-swap, which fail once another process has taken it over.
- */
+/** Fenced map writes, which use compare-and-swap and fail once another process has taken over. */
 import type { MapOperation, MapSpace, Page, Unavailable, Version } from 'aether/slice'
 import { compareBytes, utf8 } from '../../base/bytes.ts'
 import { decodeJson } from '../../base/json.ts'
@@ -14,16 +12,16 @@ import type { Stores, Term } from './stores.ts'
 
 export const HEAD = 'head'
 
-/** The map's 64, less the one for the head. */
+/** The map's limit of 64 operations per write, minus one for the head. */
 export const OPERATIONS_MAX = 63
 
 const TAKEN_OVER = 'another process has taken over the topics'
 
 /**
- * A partition key of the map with one writer. Claiming it rewrites its entry `head`, and each write
- * is conditional on the version of that entry, so an earlier owner's next write fails. Calls are
- * repeated while the map is slow. One that fails ends the term, unless the disk is full. Make one
- * write at a time.
+ * A partition key of the map with a single writer. Claiming the key rewrites its `head` entry, and
+ * every write is conditional on that entry's version, so a previous owner's next write fails. Calls
+ * are retried while the map is slow. A failed call closes the term, unless the disk is full.
+ * Callers must make one write at a time.
  */
 export class FencedKey {
   readonly #stores: Stores
@@ -37,7 +35,7 @@ export class FencedKey {
     this.#key = key
   }
 
-  /** Gives the head, which is `initial` for a new key. */
+  /** Claims the key and returns its head, which is `initial` for a new key. */
   async claim<Head extends object>(initial: Head): Promise<Outcome<Head>> {
     const found = await this.#read(() => this.#stores.space.get(this.#key, HEAD))
     if (!found.ok) return found
@@ -60,12 +58,12 @@ export class FencedKey {
     let mayBeWritten = false
     while (!this.#term.isClosed) {
       const written = await space.write(this.#key, all, options)
-      if (written.ok) return this.#adopt(first, written.value.version)
+      if (written.ok) return this.#recordWrite(first, written.value.version)
       const refusal = written.error
       if (refusal.kind === 'conflict') {
         const own = await this.#findOwnWrite(all)
         if (!own.ok) return own
-        if (own.value !== undefined) return this.#adopt(first, own.value)
+        if (own.value !== undefined) return this.#recordWrite(first, own.value)
         this.#term.close(TAKEN_OVER)
         break
       }
@@ -77,32 +75,36 @@ export class FencedKey {
     return mayBeWritten ? OUTCOME_UNKNOWN : NOT_OWNER
   }
 
-  /** Whether nobody has claimed the key since. Only for a key whose head is never replaced. */
+  /**
+   * Confirms that no other process has claimed the key. Valid only if the head is never replaced.
+   */
   async confirm(): Promise<Outcome<void>> {
     const found = await this.#stores.space.get(this.#key, HEAD)
     if (!found.ok) return refuse('unavailable', found.error.reason)
-    const mine = this.#version
-    const isMine = mine !== 'absent' && found.value && isSameVersion(found.value.version, mine)
-    if (!isMine) this.#term.close(TAKEN_OVER)
+    const ownVersion = this.#version
+    const isOwner =
+      ownVersion !== 'absent' && found.value && isSameVersion(found.value.version, ownVersion)
+    if (!isOwner) this.#term.close(TAKEN_OVER)
     return this.#term.isClosed ? NOT_OWNER : ok(undefined)
   }
 
-  /** All entries with this prefix, or those after a sort key. */
+  /** Returns the entries with this prefix, optionally only those after the sort key `from`. */
   scan(prefix: string, from?: string): Promise<Outcome<Page['entries']>> {
     const scan = (...call: Parameters<MapSpace['scan']>) =>
       this.#read(() => this.#stores.space.scan(...call))
     return scanAll({ scan }, this.#key, prefix, from ? { after: from } : {})
   }
 
-  /** Takes note of a write that has succeeded. */
-  #adopt(fence: MapOperation, version: Version): Outcome<void> {
+  /** Tracks the head's version after a successful write. */
+  #recordWrite(fence: MapOperation, version: Version): Outcome<void> {
     if (fence.kind === 'put') this.#version = version
     return ok(undefined)
   }
 
   /**
-   * A busy map soon forgets a request's id, and then refuses its repetition for a conflict with the
-   * first attempt. Gives the version of that attempt if a conditional entry has its bytes.
+   * Checks whether a conflict came from an earlier attempt of the same write, which happens because
+   * a busy map forgets request ids quickly. Returns that attempt's version if the write's
+   * conditional entry already holds the same bytes.
    */
   async #findOwnWrite(operations: readonly MapOperation[]): Promise<Outcome<Version | undefined>> {
     const put = operations.find((it) => it.kind === 'put' && it.condition !== undefined)
@@ -125,14 +127,14 @@ export class FencedKey {
 }
 
 /**
- * No other write has these bytes. A process of 0.3.0 copies all fields when it claims the key, but
- * not the line break.
+ * Encodes a head so that its bytes are unique to this write. The newline is needed because 0.3.0
+ * copies all fields, including the request id, when it claims the key.
  */
 function encodeHead(head: object, requestId: string): Uint8Array {
   return utf8(`${JSON.stringify({ ...head, requestId })}\n`)
 }
 
-/** Deletes entries that no owner will use again, and so needs no fence. */
+/** Deletes entries without fencing. Use it only for entries that no owner will use again. */
 export async function deleteEntries(
   stores: Stores,
   key: string,
@@ -141,11 +143,12 @@ export async function deleteEntries(
   for (let at = 0; at < sortKeys.length; at += OPERATIONS_MAX) {
     const operations = sortKeys.slice(at, at + OPERATIONS_MAX).map(deletion)
     const written = await stores.space.write(key, operations, { requestId: stores.newRequestId() })
-    if (!written.ok)
+    if (!written.ok) {
       return refuse(
         'unavailable',
         `The cluster's data store rejected the write: ${written.error.kind}.`,
       )
+    }
   }
   return ok(undefined)
 }

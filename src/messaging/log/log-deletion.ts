@@ -7,7 +7,7 @@ import { deleteEntries, OPERATIONS_MAX } from './fenced-key.ts'
 import { releaseSegments, SEGMENT_PREFIX, type Segment } from './segment.ts'
 import type { Stores } from './stores.ts'
 
-/** Deletes all of a closed log, the head first, which fences every writer. May be repeated. */
+/** Deletes a closed log. The head goes first, which fences off every writer. Safe to repeat. */
 export async function deleteLog(stores: Stores, name: string): Promise<Outcome<void>> {
   for await (const page of scanPages(stores.space, name, '', { limit: OPERATIONS_MAX })) {
     if (!page.ok) return refuse('unavailable', page.error.reason)

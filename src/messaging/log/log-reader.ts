@@ -16,7 +16,7 @@ export class LogReader {
     this.#blocks = blocks
   }
 
-  /** As `Partition.read`. Of a segment it gives one block at most. */
+  /** Implements `Partition.read`. It returns at most one block from a segment. */
   async read(offset: number, maxBytes: number): Promise<Outcome<readonly Uint8Array[]>> {
     const { segments, startOffset, endOffset } = this.#state
     if (offset < startOffset || offset > endOffset) return outOfRange(offset, this.#state)
@@ -35,21 +35,21 @@ export class LogReader {
     return isReplaced ? this.read(offset, maxBytes) : bytes
   }
 
-  /** As `Partition.offsetAt`. Only the batch that has the record is unpacked. */
+  /** Implements `Partition.offsetAt`. It decodes only the batch that contains the record. */
   async offsetAt(timestampMs: number): Promise<Outcome<TimedOffset | undefined>> {
     const { segments, tail, startOffset } = this.#state
-    const mayHave = (part: { endOffset: number; maxTimestampMs: number }) =>
+    const mayContain = (part: { endOffset: number; maxTimestampMs: number }) =>
       part.endOffset > startOffset && part.maxTimestampMs >= timestampMs
     for (const { digest, blocks } of segments) {
-      for (const block of blocks.filter(mayHave)) {
+      for (const block of blocks.filter(mayContain)) {
         const bytes = await this.#blocks.get(digest, block)
         if (!bytes.ok) return this.#state.segments === segments ? bytes : this.offsetAt(timestampMs)
-        const found = firstAt(bytes.value, timestampMs, startOffset)
+        const found = findByTimestamp(bytes.value, timestampMs, startOffset)
         if (found !== undefined) return ok(found)
       }
     }
-    for (const { batches } of tail.filter(mayHave)) {
-      const found = firstAt(batches, timestampMs, startOffset)
+    for (const { batches } of tail.filter(mayContain)) {
+      const found = findByTimestamp(batches, timestampMs, startOffset)
       if (found !== undefined) return ok(found)
     }
     return ok(undefined)
@@ -58,14 +58,16 @@ export class LogReader {
   #readTail(offset: number, maxBytes: number): Uint8Array[] {
     const { tail } = this.#state
     const pieces: Uint8Array[] = []
-    let room = maxBytes
-    for (let at = indexAfter(tail, offset), chunk = tail[at]; chunk; chunk = tail[++at]) {
-      const piece = batchesFrom(chunk.batches, offset, room)
-      if (piece.length > room && pieces.length > 0) break
+    let remainingBytes = maxBytes
+    for (let at = indexAfter(tail, offset); at < tail.length; at++) {
+      const chunk = tail[at]
+      if (chunk === undefined) break
+      const piece = batchesFrom(chunk.batches, offset, remainingBytes)
+      if (piece.length > remainingBytes && pieces.length > 0) break
       pieces.push(piece)
-      room -= piece.length
-      const isCut = endOf(piece) < endOf(chunk.batches)
-      if (isCut || room <= 0) break
+      remainingBytes -= piece.length
+      const isTruncated = endOf(piece) < endOf(chunk.batches)
+      if (isTruncated || remainingBytes <= 0) break
     }
     return pieces
   }
@@ -78,7 +80,7 @@ export class LogReader {
   }
 }
 
-function firstAt(bytes: Uint8Array, timestampMs: number, startOffset: number) {
+function findByTimestamp(bytes: Uint8Array, timestampMs: number, startOffset: number) {
   for (const [batch, header] of batchesOf(bytes)) {
     if (header.maxTimestampMs < timestampMs) continue
     const found = decodeRecords(batch).find(

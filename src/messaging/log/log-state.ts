@@ -8,12 +8,12 @@ import { numberedKey } from './entry.ts'
 import type { FencedKey } from './fenced-key.ts'
 import { SEGMENT_PREFIX, type Segment } from './segment.ts'
 
-/** The entry `head` of a log. Appends do not change it. */
+/** A log's `head` entry. Appends do not change it. */
 export type Head = {
   readonly startOffset: number
   /** The first slot of the tail. */
   readonly firstSlot: number
-  /** The end of the log when this was written, up to which `producers` has all batches. */
+  /** The log's end offset when the head was written. `producers` covers all batches before it. */
   readonly endOffset: number
   /** A `ProducerTable` in base64. */
   readonly producers: string
@@ -21,12 +21,12 @@ export type Head = {
 
 const EMPTY_HEAD: Head = { startOffset: 0, firstSlot: 0, endOffset: 0, producers: '' }
 
-/** What is committed of a log. */
+/** The committed state of a log. */
 export class LogState {
   endOffset: number
   tailBytes = 0
   sealedBytes = 0
-  /** Also has the batches of the write that is under way. */
+  /** Idempotent producer state, including the batches of the write in progress. */
   producers = new ProducerTable()
   #head: Head
   #segments: readonly Segment[] = []
@@ -37,7 +37,7 @@ export class LogState {
     this.endOffset = head.endOffset
   }
 
-  /** Fences the owner before, and reads what it has left. */
+  /** Fences off the previous owner, and loads the log's stored state. */
   static async claim(key: FencedKey): Promise<Outcome<LogState>> {
     const head = await key.claim(EMPTY_HEAD)
     if (!head.ok) return head
@@ -82,7 +82,7 @@ export class LogState {
     this.sealedBytes = sizeOf(segments)
   }
 
-  /** Makes `producers` that of the committed batches. */
+  /** Rebuilds `producers` from the committed batches only. */
   restoreProducers(): void {
     this.producers = ProducerTable.decode(Uint8Array.fromBase64(this.#head.producers))
     for (const { batches } of this.#tail) {
@@ -98,7 +98,7 @@ export class LogState {
     this.endOffset = Math.max(this.endOffset, chunk.endOffset)
   }
 
-  /** The head of this log without its records before `startOffset` and its tail before another. */
+  /** Returns a head that starts at `startOffset` and drops the tail chunks before `tailOffset`. */
   headWithout(startOffset: number, tailOffset: number): Head {
     const lastDropped = this.#tail[indexAfter(this.#tail, tailOffset) - 1]
     const firstSlot = lastDropped?.endSlot ?? this.firstSlot
@@ -113,7 +113,7 @@ export class LogState {
   }
 }
 
-/** The index of the first of the ascending parts that ends after `offset`, or their number. */
+/** Returns the index of the first sorted part that ends after `offset`, or `parts.length`. */
 export function indexAfter(parts: readonly { readonly endOffset: number }[], offset: number) {
   let low = 0
   let high = parts.length

@@ -1,6 +1,6 @@
 /**
- * The log under queues, topics and streams. Appends go to its tail, which is entries of the map and
- * is kept in memory too. A full tail is sealed into a segment, which is a blob.
+ * The log behind queues, topics and streams. Appends go to the tail, which is stored in map entries
+ * and also kept in memory. A full tail is sealed into a segment, which is a blob.
  */
 import type { MapOperation } from 'aether/slice'
 import { Mutex } from '../../base/mutex.ts'
@@ -24,13 +24,13 @@ import {
 } from './segment.ts'
 import type { Stores, Term } from './stores.ts'
 
-/** A takeover reads them in four pages. */
+/** Slot count at which the tail is sealed. A takeover reads this many in four pages. */
 const TAIL_SLOTS_MAX = 4_000
 
-/** Appends share a write up to this size. Larger ones would hold up the writes of builds. */
+/** Size limit for a group commit. Larger writes would delay the Maven repository's writes. */
 const GROUP_BYTES = 1_024 ** 2
 
-/** What a log needs of its topic. */
+/** The interface that a log needs from its topic. */
 export type LogOwner = Term & {
   readonly batchBytesMax: number
   /** Counts the bytes against the quota. */
@@ -54,8 +54,8 @@ export class Log implements Partition {
   readonly #writes = new Mutex()
   readonly #appended = new Listeners()
   readonly #waiting: Append[] = []
-  /** By idempotent producer, the sequence of a batch that was refused and will come again. */
-  readonly #postponed = new Map<number, number>()
+  /** For each idempotent producer, the sequence number of a rejected batch that it will retry. */
+  readonly #rejectedSequences = new Map<number, number>()
   #unwrittenBytes = 0
   #isDraining = false
   #sealing: Promise<Outcome<void>> | undefined
@@ -72,7 +72,7 @@ export class Log implements Partition {
     stores.tails.tailBytes += this.tailBytes
   }
 
-  /** Takes over the log in the partition key `name`, or creates it. */
+  /** Takes over the log stored under the partition key `name`, or creates it. */
   static async open(stores: Stores, owner: LogOwner, name: string): Promise<Outcome<Log>> {
     const key = new FencedKey(stores, owner, name)
     const state = await LogState.claim(key)
@@ -99,7 +99,7 @@ export class Log implements Partition {
     return this.state.sealedBytes + this.state.tailBytes
   }
 
-  /** The bytes of the appends that were admitted and are not answered yet. */
+  /** Bytes of admitted appends that have not completed yet. */
   get unwrittenBytes(): number {
     return this.#unwrittenBytes
   }
@@ -110,10 +110,10 @@ export class Log implements Partition {
     if (!admitted.ok) return Promise.resolve(admitted)
     this.#stores.tails.waitingBytes += batch.length
     this.#unwrittenBytes += batch.length
-    return new Promise((answer) => {
+    return new Promise((settle) => {
       const resolve = (outcome: Outcome<number>) => {
         this.#unwrittenBytes -= batch.length
-        answer(outcome)
+        settle(outcome)
       }
       this.#waiting.push({ batch, header, resolve })
       if (!this.#isDraining) void this.#drain()
@@ -122,7 +122,8 @@ export class Log implements Partition {
 
   async read(offset: number, maxBytes: number): Promise<Outcome<readonly Uint8Array[]>> {
     if (offset > this.endOffset) {
-      // The client may have read on at a later owner, and would start over if it were refused.
+      // The client may have read further from a newer owner. An out-of-range error would make it
+      // start over.
       const confirmed = await this.#owner.confirm()
       if (!confirmed.ok) return confirmed
     }
@@ -146,7 +147,7 @@ export class Log implements Partition {
     }
   }
 
-  /** Moves the tail into a segment. Joins the seal that is under way, if there is one. */
+  /** Moves the tail into a segment, or joins the seal in progress. */
   seal(): Promise<Outcome<void>> {
     this.#sealing ??= this.#seal().finally(() => {
       this.#sealing = undefined
@@ -154,15 +155,18 @@ export class Log implements Partition {
     return this.#sealing
   }
 
-  /** For compaction: `segment`, or nothing, takes the place of consecutive segments. */
+  /**
+   * Replaces consecutive segments with their compacted `segment`, or deletes them if it is
+   * undefined.
+   */
   replace(old: readonly Segment[], segment: Segment | undefined): Promise<Outcome<void>> {
     const added = segment === undefined ? [] : [segment]
     return this.#writes.run(async () => {
       const { segments } = this.state
-      const isThere = old.every((it) => segments.includes(it))
-      const gone = old.filter(({ endOffset }) => endOffset !== segment?.endOffset)
-      const operations = [...gone.map(segmentKey).map(deletion), ...added.map(segmentEntry)]
-      const written = isThere ? await this.#write(operations) : DELETED_MEANWHILE
+      const areCurrent = old.every((it) => segments.includes(it))
+      const removed = old.filter(({ endOffset }) => endOffset !== segment?.endOffset)
+      const operations = [...removed.map(segmentKey).map(deletion), ...added.map(segmentEntry)]
+      const written = areCurrent ? await this.#write(operations) : DELETED_MEANWHILE
       if (!written.ok) return this.#abandon(added, written)
       const kept = segments.filter((it) => !old.includes(it))
       this.state.segments = [...kept, ...added].sort((a, b) => a.endOffset - b.endOffset)
@@ -171,7 +175,9 @@ export class Log implements Partition {
     })
   }
 
-  /** Refuses what waits. Resolves when the write that is under way has ended. */
+  /**
+   * Closes the log and rejects queued appends. Resolves when the write in progress has finished.
+   */
   close(): Promise<void> {
     if (!this.#isClosed) {
       this.#isClosed = true
@@ -189,17 +195,20 @@ export class Log implements Partition {
       const sizes = `${sizeBytes} bytes, but the limit is ${batchBytesMax}`
       return refuse('too-large', `The message batch is ${sizes} (max.message.bytes).`)
     }
-    // The log takes any sequence of a producer that is new to it, so the order is kept here.
-    if (baseSequence > (this.#postponed.get(producerId) ?? baseSequence)) return OVERLOADED
-    this.#postponed.delete(producerId)
+    // The log accepts any first sequence number from a new producer, so enforce the order here.
+    const awaitedSequence = this.#rejectedSequences.get(producerId)
+    if (awaitedSequence !== undefined && baseSequence > awaitedSequence) return OVERLOADED
+    this.#rejectedSequences.delete(producerId)
     const { tails } = this.#stores
     if (tails.hasRoomFor(sizeBytes) && !tails.isExhausted) return this.#owner.admit(sizeBytes)
-    if (producerId >= 0) this.#postponed.set(producerId, baseSequence)
+    if (producerId >= 0) this.#rejectedSequences.set(producerId, baseSequence)
     void tails.relieve()
     return OVERLOADED
   }
 
-  /** Group commit: what arrives during one write forms the next. */
+  /**
+   * Writes the queued appends by group commit: appends that arrive during one write form the next.
+   */
   async #drain(): Promise<void> {
     this.#isDraining = true
     while (this.#waiting.length > 0) {
@@ -221,7 +230,8 @@ export class Log implements Partition {
     const outcomes = group.map(({ batch, header }): Outcome<number> => {
       const verdict = producers.check(header)
       if (verdict.kind === 'duplicate') return ok(verdict.baseOffset)
-      if (verdict.kind !== 'new') return verdict.kind === 'stale-epoch' ? STALE : OUT_OF_ORDER
+      if (verdict.kind === 'stale-epoch') return STALE
+      if (verdict.kind !== 'new') return OUT_OF_ORDER
       const baseOffset = nextOffset
       nextOffset += header.recordCount
       producers.record({ ...header, baseOffset, lastOffset: nextOffset - 1 })
@@ -247,8 +257,8 @@ export class Log implements Partition {
 
   async #writeChunk(parts: readonly Uint8Array[]): Promise<Outcome<void>> {
     const nowMs = this.#stores.deletionClock.stampMs()
-    const place = { offset: this.endOffset, slot: this.state.nextSlot, nowMs }
-    const { chunk, operations } = newChunk(parts, place)
+    const position = { offset: this.endOffset, slot: this.state.nextSlot, nowMs }
+    const { chunk, operations } = newChunk(parts, position)
     const written = await this.#write(operations)
     if (!written.ok) return written
     this.#changeTail(() => this.state.add(chunk))
@@ -261,8 +271,8 @@ export class Log implements Partition {
     if (last === undefined || this.#isClosed) return ok(undefined)
     const { endOffset, storedMs } = last
     const pieces = this.state.tail.map(({ batches }) => batches)
-    const facts = { endOffset, storedMs, firstStoredMs: this.state.tail[0]?.storedMs }
-    const stored = await storeSegment(this.#stores.blobs, pieces, facts)
+    const metadata = { endOffset, storedMs, firstStoredMs: this.state.tail[0]?.storedMs }
+    const stored = await storeSegment(this.#stores.blobs, pieces, metadata)
     if (!stored.ok) {
       this.#stores.logger.warn(
         { log: this.#name, ...stored.error },
@@ -276,12 +286,14 @@ export class Log implements Partition {
       const head = this.state.headWithout(this.startOffset, endOffset)
       const written = await this.#write([segmentEntry(segment)], head)
       if (!written.ok) return this.#abandon([segment], written)
-      this.#adopt(head, [...this.state.segments, segment])
+      this.#applyHead(head, [...this.state.segments, segment])
       return written
     })
   }
 
-  /** As many segments as one write can delete. Gives whether those were all. */
+  /**
+   * Deletes as many segments before `offset` as fit into one write. Reports whether none are left.
+   */
   async #deleteSome(offset: number): Promise<Outcome<boolean>> {
     const { segments, startOffset } = this.state
     const count = indexAfter(segments, offset)
@@ -290,12 +302,12 @@ export class Log implements Partition {
     const head = this.state.headWithout(Math.max(offset, startOffset), offset)
     const written = await this.#write(deleted.map(segmentKey).map(deletion), head)
     if (!written.ok) return written
-    this.#adopt(head, segments.slice(deleted.length))
+    this.#applyHead(head, segments.slice(deleted.length))
     void releaseSegments(this.#stores.blobs, deleted)
     return ok(deleted.length === count)
   }
 
-  #adopt(head: Head, segments: readonly Segment[]): void {
+  #applyHead(head: Head, segments: readonly Segment[]): void {
     const { firstSlot } = this.state
     this.state.segments = segments
     this.#changeTail(() => this.state.adopt(head))
@@ -312,14 +324,14 @@ export class Log implements Partition {
     return this.#isClosed ? NOT_OWNER : this.#key.write(operations, head)
   }
 
-  /** Releases segments whose entries were certainly not written. */
-  async #abandon(segments: readonly Segment[], refused: Outcome<never>): Promise<Outcome<void>> {
-    const mayBeWritten = !refused.ok && refused.error.kind === 'outcome-unknown'
+  /** Releases new segments after a failed write, unless the write may have succeeded. */
+  async #abandon(segments: readonly Segment[], failure: Outcome<never>): Promise<Outcome<void>> {
+    const mayBeWritten = !failure.ok && failure.error.kind === 'outcome-unknown'
     if (!mayBeWritten) await releaseSegments(this.#stores.blobs, segments)
-    return refused
+    return failure
   }
 
-  /** If this fails, the next owner finds them. */
+  /** Deletes unused slots. If this fails, the next owner deletes them. */
   async #deleteSlots(first: number, end: number): Promise<void> {
     const slots = Array.from({ length: end - first }, (_, at) => first + at)
     const sortKeys = slots.map((slot) => numberedKey(SLOT_PREFIX, slot))

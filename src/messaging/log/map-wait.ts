@@ -2,21 +2,29 @@ import { backOffMs } from '../../base/back-off.ts'
 import type { MonotonicClock } from '../../base/clock.ts'
 import type { Term, Waiting } from './stores.ts'
 
-/** The pauses double, so that repetitions do not add to the load of a busy map. */
+/** Retry delays. They double, so that retries do not add to the load of a busy map. */
 const BACK_OFF = { firstMs: 50, maxMs: 500 }
 
-/** From then on a write that fails also reads, to tell a slow map from one that is out of reach. */
-const LONG_MS = 1_000
+/**
+ * After this long, a failing write also tries a read, to tell a slow map from an unreachable map.
+ */
+const LONG_WAIT_MS = 1_000
 
-/** Longer than the map takes to replace a lost primary. Clients then look for another node. */
+/**
+ * Time without a successful read after which the term is closed and clients try another node. It is
+ * longer than the map takes to replace a lost primary.
+ */
 const UNREACHABLE_MS = 10_000
 
-/** The requests that queue behind a call take memory, and their clients have given up by then. */
+/**
+ * Limit on the total wait. Requests queued behind the call use memory, and their clients have given
+ * up by then.
+ */
 const WAIT_MS_MAX = 300_000
 
 /**
- * The repetitions of one call to the map. Ending the term would add the load of opening all topics
- * again, so it ends only when the map does not even answer reads.
+ * Retry state of one map call. Closing the term adds the load of reopening all topics, so it
+ * happens only if even reads fail, or after `WAIT_MS_MAX`.
  */
 export class MapWait implements Waiting {
   readonly sinceMs: number
@@ -34,18 +42,17 @@ export class MapWait implements Waiting {
   }
 
   get isLong(): boolean {
-    return this.#timers.nowMs() - this.sinceMs >= LONG_MS
+    return this.#timers.nowMs() - this.sinceMs >= LONG_WAIT_MS
   }
 
   async read<Read extends { readonly ok: boolean }>(call: () => Promise<Read>): Promise<Read> {
     const read = await call()
-    this.#unreadableSinceMs = read.ok
-      ? undefined
-      : (this.#unreadableSinceMs ?? this.#timers.nowMs())
+    if (read.ok) this.#unreadableSinceMs = undefined
+    else this.#unreadableSinceMs ??= this.#timers.nowMs()
     return read
   }
 
-  /** Waits before the next attempt, or ends the term. */
+  /** Waits before the next attempt, or closes the term if a time limit has passed. */
   async pause(reason: string): Promise<void> {
     this.reason = reason
     const nowMs = this.#timers.nowMs()

@@ -1,11 +1,11 @@
 import type { LogState } from './log-state.ts'
 
-/** Infinity keeps everything. */
+/** A log's retention limits. Infinity means no limit. */
 export type Retention = { readonly retentionMs: number; readonly retentionBytes: number }
 
 /**
- * The offset before which retention deletes. Age counts from the append, not from the timestamps
- * that producers give. At least `retentionBytes` stay, as in Kafka.
+ * Returns the first offset that retention keeps. Age counts from the append time, not from producer
+ * timestamps. As in Kafka, the size limit leaves at least `retentionBytes` in the log.
  */
 export function retainedFrom(state: LogState, retention: Retention, nowMs: number): number {
   let offset = state.startOffset

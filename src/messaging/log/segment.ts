@@ -1,4 +1,4 @@
-/** A segment is sealed batches in a blob. It is read in blocks, which begin and end with a batch. */
+/** A segment is a blob of sealed batches. It is read in blocks, which are aligned to batches. */
 import type { BlobReference, BlobStore, Digest, MapOperation } from 'aether/slice'
 import { encodeJson } from '../../base/json.ts'
 import { ok } from '../../base/result.ts'
@@ -9,10 +9,13 @@ import { numberedKey } from './entry.ts'
 
 export const SEGMENT_PREFIX = 's/'
 
-/** A takeover reads the tail from the map; retention deletes whole segments. */
+/**
+ * Target segment size. It bounds the tail that a takeover reads from the map, and is the unit in
+ * which retention deletes.
+ */
 export const SEGMENT_BYTES = 8 * 1_024 ** 2
 
-/** What Kafka's consumers fetch of a partition at a time. */
+/** Target block size, equal to what Kafka consumers fetch per partition by default. */
 const BLOCK_BYTES = 1_024 ** 2
 
 export type Segment = {
@@ -20,9 +23,11 @@ export type Segment = {
   readonly reference: BlobReference
   readonly sizeBytes: number
   readonly endOffset: number
-  /** When its last batch was appended. */
+  /** Time at which the last batch was appended. */
   readonly storedMs: number
-  /** When its first was. Absent after a compaction, and in segments of 0.3.0. */
+  /**
+   * Time at which the first batch was appended. Absent after compaction, and in segments of 0.3.0.
+   */
   readonly firstStoredMs?: number | undefined
   readonly blocks: readonly Block[]
   readonly compacted?: Compacted | undefined
@@ -35,22 +40,22 @@ export type Block = {
   readonly maxTimestampMs: number
 }
 
-/** What the last compaction has left. */
+/** The result of a segment's last compaction. */
 export type Compacted = {
-  /** Before this offset no key occurs twice in the log. */
+  /** Offset before which no key occurs twice in the log. */
   readonly endOffset: number
-  /** Since when that is so. */
+  /** Time of the compaction that removed the duplicates. */
   readonly atMs: number
   readonly hasTombstones: boolean
 }
 
 export type SegmentFacts = Pick<Segment, 'endOffset' | 'storedMs' | 'firstStoredMs' | 'compacted'>
 
-/** Puts the batches into a blob. The caller records the segment, or releases it. */
+/** Stores batches in a blob. The caller must either record the segment or release it. */
 export async function storeSegment(
   blobs: BlobStore,
   pieces: readonly Uint8Array[],
-  facts: SegmentFacts,
+  metadata: SegmentFacts,
 ): Promise<Outcome<Segment>> {
   const stored = await blobs.put(
     (async function* () {
@@ -59,7 +64,7 @@ export async function storeSegment(
   )
   if (!stored.ok) return refuse('unavailable', `A segment was not stored: ${stored.error.kind}.`)
   const { digest, reference, sizeBytes } = stored.value
-  return ok({ digest, reference, sizeBytes, blocks: blocksOf(pieces), ...facts })
+  return ok({ digest, reference, sizeBytes, blocks: blocksOf(pieces), ...metadata })
 }
 
 export async function readBlock(
@@ -84,9 +89,12 @@ export async function readBlock(
   }
 }
 
-/** The store repeats a release that fails. */
-export async function releaseSegments(blobs: BlobStore, all: readonly Segment[]): Promise<void> {
-  for (const { digest, reference } of all) await blobs.release(digest, reference)
+/** Releases the segments' blobs. The blob store retries failed releases. */
+export async function releaseSegments(
+  blobs: BlobStore,
+  segments: readonly Segment[],
+): Promise<void> {
+  for (const { digest, reference } of segments) await blobs.release(digest, reference)
 }
 
 export function segmentKey({ endOffset }: Segment): string {
@@ -115,7 +123,8 @@ function blocksOf(pieces: readonly Uint8Array[]): Block[] {
 }
 
 function unreadable(digest: Digest, kind: 'missing' | 'corrupt' | 'unavailable'): Outcome<never> {
-  if (kind === 'unavailable')
+  if (kind === 'unavailable') {
     return refuse(kind, 'None of the nodes that store the segment is responding.')
+  }
   return refuse('corrupt', `The segment ${digest} is ${kind}: run aether verify.`)
 }

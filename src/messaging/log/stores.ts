@@ -5,7 +5,7 @@ import type { Warnings } from '../warnings.ts'
 import type { BlockCache } from './block-cache.ts'
 import type { TailBudget } from './tail-budget.ts'
 
-/** What all logs of a process share. */
+/** Dependencies shared by all logs in a process. */
 export type Stores = {
   readonly space: MapSpace
   readonly blobs: BlobStore
@@ -13,25 +13,25 @@ export type Stores = {
   readonly tails: TailBudget
   readonly readAhead: ReadAhead
   readonly clock: Clock
-  /** For retention and compaction, and the stamps that they go by. */
+  /** Clock for retention and compaction, and for the timestamps that they compare. */
   readonly deletionClock: DeletionClock
   readonly timers: MonotonicClock
   readonly logger: Log
   readonly warnings: Warnings
   auditPurge(subject: string, detail: string): void
   newRequestId(): RequestId
-  /** 32 random hex digits. */
+  /** Returns 32 random hex digits. */
   newId(): string
 }
 
-/** The time for which this process owns a blueprint's topics. */
+/** The period during which this process owns a blueprint's topics. */
 export type Term = {
   readonly isClosed: boolean
-  /** The calls to the map that are under way, the oldest first. */
+  /** Map calls in progress, oldest first. */
   readonly waits: Set<Waiting>
-  /** Ends it. What is in memory may be wrong by now; the next term reads it again. */
+  /** Closes the term. In-memory state may be stale at this point, so the next term reloads it. */
   close(reason: string): void
 }
 
-/** `sinceMs` is by `timers`, and `reason` is why the last attempt has failed. */
+/** A pending map call: its start time on the `timers` clock, and why its last attempt failed. */
 export type Waiting = { readonly sinceMs: number; readonly reason: string }

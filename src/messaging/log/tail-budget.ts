@@ -1,18 +1,21 @@
-/** Above this the largest tails are sealed early. A takeover reads as much from the map. */
+/**
+ * Total tail size above which the largest tails are sealed early. A takeover reads about this much
+ * from the map.
+ */
 const SEAL_BYTES = 32 * 1_024 ** 2
 
-/** Above this writes wait for the seals. */
+/** Total tail size above which writes wait for seals. */
 const THROTTLE_BYTES = 64 * 1_024 ** 2
 
-/** Appends that wait to be written; further ones are refused. Two buffers of a Java producer. */
+/** Limit on queued appends, equal to two Java producer buffers. Further appends are rejected. */
 const WAITING_BYTES_MAX = 64 * 1_024 ** 2
 
-/** Enough to keep the disk busy, and few beside the uploads of builds. */
+/** Limit on concurrent early seals: enough to keep the disk busy, but few next to Maven uploads. */
 const EARLY_SEALS_MAX = 4
 
 type Sealable = { readonly tailBytes: number; seal(): Promise<unknown> }
 
-/** Bounds the memory that the tails of all logs of a process take together. */
+/** Limits the total memory of all log tails in a process. */
 export class TailBudget {
   tailBytes = 0
   waitingBytes = 0
@@ -23,7 +26,7 @@ export class TailBudget {
     return this.waitingBytes + sizeBytes <= WAITING_BYTES_MAX
   }
 
-  /** Begins the seals that are due. If writes have to wait, the result is what they wait for. */
+  /** Starts an early seal if needed. Returns a promise to wait for if writes must be throttled. */
   relieve(): Promise<unknown> | undefined {
     if (this.tailBytes <= SEAL_BYTES) return undefined
     const largest = this.#seals.size < EARLY_SEALS_MAX ? this.#largest() : undefined
@@ -35,12 +38,12 @@ export class TailBudget {
     return mustWait ? Promise.race(this.#seals.values()) : undefined
   }
 
-  /** While seals fail, the tails must not grow without end. */
+  /** True if appends must be rejected, so that tails stay bounded while seals fail. */
   get isExhausted(): boolean {
     return this.tailBytes > 2 * THROTTLE_BYTES
   }
 
-  /** The largest of the tails that are not being sealed, if those alone are too much. */
+  /** Returns the largest tail that is not being sealed, unless the running seals free enough. */
   #largest(): Sealable | undefined {
     let largest: Sealable | undefined
     let unsealedBytes = 0

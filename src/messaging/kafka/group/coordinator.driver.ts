@@ -4,28 +4,29 @@ import { ERROR, failureOf } from '../errors.ts'
 import { Group, type GroupInput, type GroupReply, type GroupRequest } from './group.ts'
 import { decodeMembership, encodeMembership, type Membership, memberBytes } from './member.ts'
 
-/** The memory of the groups of one blueprint: ten thousand ordinary consumers. */
+/** Memory limit for one blueprint's groups, enough for ten thousand typical consumers. */
 const GROUPS_BYTES_MAX = 16 * 1024 * 1024
 
-/** It has to fit into a value of the map. A larger group rebalances after a takeover instead. */
+/**
+ * Size limit for a saved membership, which must fit into one map value. A larger group is not
+ * saved, and rebalances after a takeover.
+ */
 const SAVED_BYTES_MAX = 190_000
 
 type Running = {
   readonly group: Group
   sizeBytes: number
   timer?: NodeJS.Timeout
-  /** Lets its offsets expire. Absent until it has had a member. */
+  /** Releases the hold on the group's offsets. Absent until the group has had a member. */
   release?: () => void
 }
 
-/**
- * Runs the groups of one blueprint: their timers, their waiting requests, and their saved state.
- */
+/** Runs one blueprint's consumer groups: manages their timers, pending requests and saved state. */
 export class Coordinator {
   readonly #broker: Broker
-  /** Only groups with members are in memory. */
+  /** The groups in memory. Groups without members are unloaded. */
   readonly #running = new Map<string, Running>()
-  /** Counts the groups that have become empty, to notice a read that is out of date. */
+  /** Number of times that a group has become empty. Used to detect a stale read of saved state. */
   #emptiedCount = 0
   readonly #saving = new Map<string, Promise<unknown>>()
   readonly #waiting = new Map<number, (reply: GroupReply) => void>()
@@ -40,24 +41,25 @@ export class Coordinator {
     })
   }
 
-  /** The groups that have members. */
+  /** Returns the groups that have members. */
   groups(): Map<string, Group> {
     return new Map(Array.from(this.#running, ([groupId, { group }]) => [groupId, group]))
   }
 
-  /** An empty group if there is none. */
+  /** Returns the group with this id, or an empty group if it does not exist. */
   async find(groupId: string): Promise<Outcome<Group>> {
-    return this.#with(groupId, (running) => {
+    return this.#withGroup(groupId, (running) => {
       this.#step(groupId, running, { kind: 'tick' })
       return running.group
     })
   }
 
   async send(groupId: string, request: GroupRequest): Promise<GroupReply> {
-    if (this.#sizeBytes + growthOf(request) > GROUPS_BYTES_MAX && growthOf(request) > 0) {
+    const growthBytes = growthOf(request)
+    if (growthBytes > 0 && this.#sizeBytes + growthBytes > GROUPS_BYTES_MAX) {
       return { errorCode: ERROR.groupMaxSizeReached }
     }
-    const sent = await this.#with(groupId, (running) => {
+    const sent = await this.#withGroup(groupId, (running) => {
       const ticket = this.#nextTicket++
       const reply = new Promise<GroupReply>((resolve) => this.#waiting.set(ticket, resolve))
       this.#step(groupId, running, { ...request, ticket })
@@ -67,8 +69,8 @@ export class Coordinator {
     return { errorCode: failureOf(sent.error, ERROR.coordinatorNotAvailable).errorCode }
   }
 
-  /** Calls `use` with the group, which is read from the map unless it is in memory. */
-  async #with<T>(groupId: string, use: (running: Running) => T): Promise<Outcome<T>> {
+  /** Calls `use` with the group, after loading it from the map if it is not in memory. */
+  async #withGroup<T>(groupId: string, use: (running: Running) => T): Promise<Outcome<T>> {
     while (!this.#broker.isClosed) {
       const known = this.#running.get(groupId)
       if (known !== undefined) return ok(use(known))
@@ -109,7 +111,9 @@ export class Coordinator {
     }
   }
 
-  /** Nobody waits for it: members that find an older state after a takeover join again. */
+  /**
+   * Saves a membership in the background. Members that find stale state after a takeover rejoin.
+   */
   #save(groupId: string, membership: Membership | undefined): void {
     const bytes = membership && encodeMembership(membership)
     const fitting = bytes !== undefined && bytes.length <= SAVED_BYTES_MAX ? bytes : undefined

@@ -1,7 +1,7 @@
 /**
- * A consumer group of Kafka's classic protocol, without I/O. All members join (PreparingRebalance);
- * their leader computes the assignment and sends it with SyncGroup (CompletingRebalance); then they
- * send heartbeats (Stable). A member that comes, goes or changes begins the next generation.
+ * A sans-IO consumer group for Kafka's classic protocol. All members join (PreparingRebalance), the
+ * leader computes the assignment and sends it with SyncGroup (CompletingRebalance), and then
+ * members send heartbeats (Stable). A new generation starts when a member joins, leaves or changes.
  */
 import { SESSION_MS_MAX } from '../../offset-expiry.ts'
 import { ERROR } from '../errors.ts'
@@ -19,11 +19,14 @@ import {
 
 export type GroupState = 'Empty' | 'PreparingRebalance' | 'CompletingRebalance' | 'Stable'
 
-/** Who a request claims to be from. */
+/** The member that a request claims to come from. */
 export type Identity = { readonly memberId: string; readonly groupInstanceId: string | null }
 type Claim = Identity & { readonly generationId: number }
 
-/** Each input but `tick` gets exactly one reply with its ticket, perhaps in a later step. */
+/**
+ * An input to `step`. Each request gets exactly one reply with its ticket, possibly in a later
+ * step.
+ */
 export type GroupInput = { readonly kind: 'tick' } | (GroupRequest & { readonly ticket: number })
 
 export type GroupRequest =
@@ -31,12 +34,12 @@ export type GroupRequest =
   | { readonly kind: 'sync'; readonly request: Request<'SyncGroup'> }
   | { readonly kind: 'heartbeat'; readonly claim: Claim }
   | { readonly kind: 'leave'; readonly identity: Identity }
-  /** Asks whether offsets may be committed. */
+  /** Checks whether the sender may commit offsets. */
   | { readonly kind: 'commit'; readonly claim: Claim }
 
 type Join = {
   readonly kind: 'join'
-  /** If `isNew`, its id is one that no member has had. */
+  /** The joining member. If `isNew` is set, it has a newly generated id. */
   readonly member: GroupMember
   readonly isNew: boolean
   readonly protocolType: string
@@ -48,23 +51,29 @@ export type GroupReply = Response<'JoinGroup'> & Response<'SyncGroup'> & { error
 
 export type GroupEffect =
   | { readonly kind: 'reply'; readonly ticket: number; readonly reply: GroupReply }
-  /** Without a membership the group has become empty. */
+  /** Saves the membership. Undefined means that the group has become empty. */
   | { readonly kind: 'save'; readonly membership: Membership | undefined }
 
-/** The consumers of one application start together, and so need one rebalance, not one each. */
+/** Delay before the first rebalance, so that consumers that start together share a rebalance. */
 export const INITIAL_DELAY_MS = 300
 
-/** Kafka's defaults for `group.min.session.timeout.ms` and its maximum. */
+/** Kafka's defaults for `group.min.session.timeout.ms` and `group.max.session.timeout.ms`. */
 export const SESSION_TIMEOUT_MS = { min: 6_000, max: SESSION_MS_MAX }
 
-/** A new member first fetches its id, so that a repeated join adds no second member (KIP-394). */
+/**
+ * First JoinGroup version in which a new member must fetch its id first, so that a retried join
+ * does not add a second member (KIP-394).
+ */
 const MEMBER_ID_REQUIRED_FROM = 4
 const SKIP_ASSIGNMENT_FROM = 9
 
 type MemberSession = {
   member: GroupMember
   expiresAtMs: number
-  /** The ticket of its JoinGroup or SyncGroup that waits. Meanwhile it needs no heartbeats. */
+  /**
+   * Ticket of the member's pending JoinGroup or SyncGroup. No heartbeats are needed while it is
+   * set.
+   */
   ticket: number | undefined
 }
 
@@ -75,15 +84,15 @@ export class Group {
   #generationId = 0
   #leader = ''
   readonly #sessions = new Map<string, MemberSession>()
-  /** Ids that were handed out and have not joined yet, with the time until which they may. */
-  readonly #promisedIds = new Map<string, number>()
-  /** When the present phase of a rebalance stops waiting for members. */
+  /** Member ids that were issued but have not joined yet, with their expiry times. */
+  readonly #pendingIds = new Map<string, number>()
+  /** Time at which the current rebalance phase stops waiting for members. */
   #phaseEndsAtMs = Infinity
   #isInitialDelay = false
   #nowMs = 0
   #effects: GroupEffect[] = []
 
-  /** The members of a `saved` group get a whole session to find their new coordinator. */
+  /** Members restored from `saved` get a full session timeout to find their new coordinator. */
   constructor(saved: Membership | undefined, nowMs: number) {
     if (saved === undefined) return
     this.state = 'Stable'
@@ -99,16 +108,16 @@ export class Group {
     return Array.from(this.#sessions.values(), ({ member }) => member)
   }
 
-  /** About what the group takes in memory; 0 when nothing is lost by dropping it. */
+  /** Approximate memory use. 0 means that the group can be dropped without losing state. */
   get sizeBytes(): number {
-    const promisedBytes = this.#promisedIds.size * MEMBER_OVERHEAD_BYTES
-    return this.members.reduce((sum, member) => sum + memberBytes(member), promisedBytes)
+    const pendingBytes = this.#pendingIds.size * MEMBER_OVERHEAD_BYTES
+    return this.members.reduce((sum, member) => sum + memberBytes(member), pendingBytes)
   }
 
-  /** When the next `tick` is due. */
+  /** Time at which the next `tick` is due. */
   get deadlineMs(): number {
     let earliest = this.#phaseEndsAtMs
-    for (const atMs of this.#promisedIds.values()) earliest = Math.min(earliest, atMs)
+    for (const atMs of this.#pendingIds.values()) earliest = Math.min(earliest, atMs)
     for (const { ticket, expiresAtMs } of this.#sessions.values()) {
       if (ticket === undefined) earliest = Math.min(earliest, expiresAtMs)
     }
@@ -128,7 +137,7 @@ export class Group {
     return this.#effects
   }
 
-  /** Undefined if the reply comes later. */
+  /** Handles a request. Returns undefined if the reply is deferred. */
   #handle(input: GroupRequest, ticket: number): GroupReply | undefined {
     switch (input.kind) {
       case 'join':
@@ -136,14 +145,14 @@ export class Group {
       case 'sync':
         return this.#sync(input.request, ticket)
       case 'heartbeat':
-        return { errorCode: this.#hear(input.claim, 'PreparingRebalance') }
+        return { errorCode: this.#renewSession(input.claim, 'PreparingRebalance') }
       case 'leave':
         return { errorCode: this.#leave(input.identity) }
       case 'commit': {
-        // Tools, and consumers that assign their partitions themselves, have no generation.
-        const isFromOutside = input.claim.generationId < 0 && this.state === 'Empty'
-        if (isFromOutside) return { errorCode: ERROR.none }
-        return { errorCode: this.#hear(input.claim, 'CompletingRebalance') }
+        // Admin tools and consumers with manually assigned partitions have no generation.
+        const isStandalone = input.claim.generationId < 0 && this.state === 'Empty'
+        if (isStandalone) return { errorCode: ERROR.none }
+        return { errorCode: this.#renewSession(input.claim, 'CompletingRebalance') }
       }
     }
   }
@@ -152,7 +161,7 @@ export class Group {
     const { member, isNew, protocolType, version } = join
     const { memberId, groupInstanceId } = member
     const known = isNew ? this.#sessionOfInstance(groupInstanceId) : this.#sessions.get(memberId)
-    if (!isNew && !this.#promisedIds.has(memberId)) {
+    if (!isNew && !this.#pendingIds.has(memberId)) {
       const errorCode = this.#identify(member)
       if (errorCode !== ERROR.none) return { errorCode, memberId }
     }
@@ -162,10 +171,10 @@ export class Group {
       return { errorCode: ERROR.inconsistentGroupProtocol }
     }
     if (isNew && groupInstanceId === null && version >= MEMBER_ID_REQUIRED_FROM) {
-      this.#promisedIds.set(memberId, this.#nowMs + member.sessionTimeoutMs)
+      this.#pendingIds.set(memberId, this.#nowMs + member.sessionTimeoutMs)
       return { errorCode: ERROR.memberIdRequired, memberId }
     }
-    this.#promisedIds.delete(memberId)
+    this.#pendingIds.delete(memberId)
     this.protocolType = protocolType
     if (known !== undefined) {
       const reply = isNew ? this.#replace(known, join) : this.#rejoin(known, member)
@@ -176,44 +185,48 @@ export class Group {
     return undefined
   }
 
-  /** A follower that has only missed its answer gets it again. The leader wants to reassign. */
+  /**
+   * Handles a known member's join. A member that only missed its response gets it again. Returns
+   * undefined to rebalance, as when the leader rejoins a stable group.
+   */
   #rejoin(session: MemberSession, member: GroupMember): GroupReply | undefined {
     this.#reply(session, { errorCode: ERROR.rebalanceInProgress })
-    const isRepetition =
+    const isRetry =
       this.state === 'CompletingRebalance' ||
       (this.state === 'Stable' && member.memberId !== this.#leader)
-    return isRepetition && haveSameProtocols(session.member, member)
-      ? this.#joined(member)
+    return isRetry && haveSameProtocols(session.member, member)
+      ? this.#joinReply(member)
       : undefined
   }
 
-  /** A static member has restarted. In a stable group it takes over its partitions (KIP-345). */
+  /** Replaces a restarted static member. In a stable group it keeps its partitions (KIP-345). */
   #replace(old: MemberSession, { member, version }: Join): GroupReply | undefined {
     const oldLeader = this.#leader
     this.#reply(old, { errorCode: ERROR.fencedInstanceId })
     this.#sessions.delete(old.member.memberId)
     if (oldLeader === old.member.memberId) this.#leader = member.memberId
     this.#addSession({ ...member, assignment: old.member.assignment }, undefined)
-    if (this.state !== 'Stable' || electProtocol(this.members) !== this.protocolName)
+    if (this.state !== 'Stable' || electProtocol(this.members) !== this.protocolName) {
       return undefined
-    this.#save()
-    // A leader would compute an assignment that nobody gets, so older ones are not told that they
-    // lead.
-    if (version < SKIP_ASSIGNMENT_FROM) {
-      return { ...this.#joined(member), leader: oldLeader, members: [] }
     }
-    return { ...this.#joined(member), skipAssignment: member.memberId === this.#leader }
+    this.#save()
+    // Older clients cannot skip the assignment, which would be discarded, so they are not told that
+    // they are the leader.
+    if (version < SKIP_ASSIGNMENT_FROM) {
+      return { ...this.#joinReply(member), leader: oldLeader, members: [] }
+    }
+    return { ...this.#joinReply(member), skipAssignment: member.memberId === this.#leader }
   }
 
   #sync(request: Request<'SyncGroup'>, ticket: number): GroupReply | undefined {
-    const errorCode = this.#hear(request, 'PreparingRebalance')
+    const errorCode = this.#renewSession(request, 'PreparingRebalance')
     const session = this.#sessions.get(request.memberId)
     if (errorCode !== ERROR.none || session === undefined) return { errorCode }
     const isConsistent =
       (request.protocolType ?? this.protocolType) === this.protocolType &&
       (request.protocolName ?? this.protocolName) === this.protocolName
     if (!isConsistent) return { errorCode: ERROR.inconsistentGroupProtocol }
-    if (this.state === 'Stable') return this.#synced(session.member)
+    if (this.state === 'Stable') return this.#syncReply(session.member)
     this.#reply(session, { errorCode: ERROR.rebalanceInProgress })
     session.ticket = ticket
     if (request.memberId === this.#leader) this.#assign(request.assignments)
@@ -229,19 +242,19 @@ export class Group {
         ...session.member,
         assignment: Uint8Array.from(byMember.get(memberId) ?? []),
       }
-      this.#reply(session, this.#synced(session.member))
+      this.#reply(session, this.#syncReply(session.member))
     }
     this.#save()
   }
 
-  /** Renews the session of a member of this generation, and gives the error code of its request. */
-  #hear(claim: Claim, refusedIn: GroupState): number {
+  /** Renews the session of a current-generation member, and returns its request's error code. */
+  #renewSession(claim: Claim, rejectedState: GroupState): number {
     const errorCode = this.#identify(claim)
     const session = this.#sessions.get(claim.memberId)
     if (errorCode !== ERROR.none || session === undefined) return errorCode
     if (claim.generationId !== this.#generationId) return ERROR.illegalGeneration
     session.expiresAtMs = this.#nowMs + session.member.sessionTimeoutMs
-    return this.state === refusedIn ? ERROR.rebalanceInProgress : ERROR.none
+    return this.state === rejectedState ? ERROR.rebalanceInProgress : ERROR.none
   }
 
   #identify({ memberId, groupInstanceId }: Identity): number {
@@ -253,9 +266,9 @@ export class Group {
     return session.member.memberId === memberId ? ERROR.none : ERROR.fencedInstanceId
   }
 
-  /** An administrator removes a static member by its instance id alone. */
+  /** Removes a member. An administrator may identify a static member by its instance id alone. */
   #leave({ memberId, groupInstanceId }: Identity): number {
-    if (this.#promisedIds.delete(memberId)) return ERROR.none
+    if (this.#pendingIds.delete(memberId)) return ERROR.none
     const id = memberId || (this.#sessionOfInstance(groupInstanceId)?.member.memberId ?? '')
     const errorCode = this.#identify({ memberId: id, groupInstanceId })
     if (errorCode === ERROR.none) this.#remove((session) => session.member.memberId === id)
@@ -263,8 +276,8 @@ export class Group {
   }
 
   #expire(): void {
-    for (const [id, untilMs] of this.#promisedIds) {
-      if (untilMs <= this.#nowMs) this.#promisedIds.delete(id)
+    for (const [id, untilMs] of this.#pendingIds) {
+      if (untilMs <= this.#nowMs) this.#pendingIds.delete(id)
     }
     const isSyncOverdue = this.state === 'CompletingRebalance' && this.#phaseEndsAtMs <= this.#nowMs
     this.#remove(
@@ -294,10 +307,11 @@ export class Group {
 
   #completeJoinIfDue(): void {
     const isAbsent = (session: MemberSession) => session.ticket === undefined
-    const isAwaited = this.#isInitialDelay || this.#promisedIds.size > 0
-    const isComplete = !isAwaited && ![...this.#sessions.values()].some(isAbsent)
-    if (!isComplete && this.#sessions.size > 0 && this.#nowMs < this.#phaseEndsAtMs) return
-    // Static members stay until their session ends.
+    const expectsMoreMembers = this.#isInitialDelay || this.#pendingIds.size > 0
+    const isComplete = !expectsMoreMembers && ![...this.#sessions.values()].some(isAbsent)
+    const canWait = this.#sessions.size > 0 && this.#nowMs < this.#phaseEndsAtMs
+    if (!isComplete && canWait) return
+    // Static members stay until their session expires.
     this.#remove((session) => isAbsent(session) && session.member.groupInstanceId === null)
     const present = [...this.#sessions]
       .filter(([, session]) => !isAbsent(session))
@@ -320,8 +334,9 @@ export class Group {
     this.#leader = leader
     this.protocolName = electProtocol(this.members) ?? ''
     this.#beginPhase('CompletingRebalance')
-    for (const session of this.#sessions.values())
-      this.#reply(session, this.#joined(session.member))
+    for (const session of this.#sessions.values()) {
+      this.#reply(session, this.#joinReply(session.member))
+    }
   }
 
   #beginPhase(state: GroupState): void {
@@ -330,7 +345,7 @@ export class Group {
     this.#phaseEndsAtMs = this.#nowMs + timeoutMs
   }
 
-  #joined({ memberId }: GroupMember): GroupReply {
+  #joinReply({ memberId }: GroupMember): GroupReply {
     const described = (member: GroupMember) => ({
       memberId: member.memberId,
       groupInstanceId: member.groupInstanceId,
@@ -347,7 +362,7 @@ export class Group {
     }
   }
 
-  #synced({ assignment }: GroupMember): GroupReply {
+  #syncReply({ assignment }: GroupMember): GroupReply {
     const { protocolType, protocolName } = this
     return { errorCode: ERROR.none, protocolType, protocolName, assignment }
   }
@@ -371,7 +386,7 @@ export class Group {
     )
   }
 
-  /** Answers the request of `session` that waits, if there is one. */
+  /** Replies to the session's pending request, if there is one. */
   #reply(session: MemberSession, reply: GroupReply): void {
     if (session.ticket === undefined) return
     this.#effects.push({ kind: 'reply', ticket: session.ticket, reply })

@@ -1,10 +1,10 @@
-/** A member of a consumer group, and what of a group outlives its coordinator. */
+/** Consumer group members, and the group state that is saved for the next coordinator. */
 import { compareBytes } from '../../../base/bytes.ts'
 import { MalformedError, WireReader, WireWriter } from '../../records/index.ts'
 import { decodeMessage, encodeMessage } from '../codec.ts'
 import type { Fields } from '../messages.ts'
 
-/** An assignment strategy that a member offers, with its subscription. */
+/** An assignment strategy that a member supports, with the member's subscription. */
 export type Protocol = { readonly name: string; readonly metadata: Uint8Array }
 
 export type GroupMember = {
@@ -15,12 +15,12 @@ export type GroupMember = {
   readonly clientHost: string
   readonly sessionTimeoutMs: number
   readonly rebalanceTimeoutMs: number
-  /** The preferred one comes first. */
+  /** Supported protocols, in order of preference. */
   readonly protocols: readonly Protocol[]
   readonly assignment: Uint8Array
 }
 
-/** A stable group. */
+/** The saved state of a stable group. */
 export type Membership = {
   readonly generationId: number
   readonly protocolType: string
@@ -29,7 +29,7 @@ export type Membership = {
   readonly members: readonly GroupMember[]
 }
 
-/** The protocol that all members offer and most of them prefer. */
+/** Returns the protocol that most members prefer among the protocols that all members support. */
 export function electProtocol(members: readonly GroupMember[]): string | undefined {
   const shared = sharedProtocols(members)
   const votes = members.map(({ protocols }) => protocols.find(({ name }) => shared.has(name))?.name)
@@ -59,7 +59,9 @@ export function metadataOf(member: GroupMember, protocolName: string): Uint8Arra
   return member.protocols.find(({ name }) => name === protocolName)?.metadata ?? new Uint8Array()
 }
 
-/** The topics that consumers subscribe to; undefined if a subscription cannot be read. */
+/**
+ * Returns the topics that the members subscribe to, or undefined if a subscription is malformed.
+ */
 export function subscribedTopics(members: readonly GroupMember[]): Set<string> | undefined {
   const topicsIn = ({ metadata }: Protocol) => {
     const layout = { version: 0, isFlexible: false }
@@ -74,13 +76,13 @@ export function subscribedTopics(members: readonly GroupMember[]): Set<string> |
   }
 }
 
-/** How every version of a consumer's subscription begins. */
+/** The leading fields of a consumer subscription, which are the same in every version. */
 const SUBSCRIPTION_FIELDS: Fields = {
   version: { type: 'int16' },
   topics: { type: 'string', array: true },
 }
 
-/** About what a member takes in memory. */
+/** Estimates a member's memory use. */
 export function memberBytes(member: GroupMember): number {
   const texts = [member.memberId, member.groupInstanceId ?? '', member.clientId]
   let size = MEMBER_OVERHEAD_BYTES + member.assignment.length
@@ -104,7 +106,7 @@ export function decodeMembership(bytes: Uint8Array): Membership {
   return decodeMessage(new WireReader(bytes), MEMBERSHIP_FIELDS, LAYOUT) as Membership
 }
 
-/** A later version can add tagged fields, which this one skips. */
+/** The stored layout is flexible, so that later releases can add tagged fields. */
 const LAYOUT = { version: 0, isFlexible: true }
 
 const MEMBERSHIP_FIELDS: Fields = {

@@ -1,4 +1,4 @@
-/** The requests of consumer groups, and of the tools that look after them. */
+/** Handlers for the Kafka requests of consumer groups and group administration tools. */
 import { randomUUID } from 'node:crypto'
 import type { Broker, Refusal } from '../../broker.ts'
 import { METADATA_LENGTH_MAX } from '../../offsets.ts'
@@ -11,16 +11,16 @@ import { Coordinator } from './coordinator.driver.ts'
 import { type Group, type GroupReply, type GroupRequest, SESSION_TIMEOUT_MS } from './group.ts'
 import { metadataOf, subscribedTopics } from './member.ts'
 
-/** A group's id is part of a key of the map. */
+/** Length limit for a group id, which is part of a map key. */
 const GROUP_ID_LENGTH_MAX = 255
 
-/** So much of a client's id goes into the ids of its members. */
+/** Length limit for the client or instance id that prefixes a member id. */
 const MEMBER_PREFIX_LENGTH_MAX = 200
 
-/** From this version on, LeaveGroup names several members, each with its own error. */
+/** First LeaveGroup version that lists several members, each with its own error code. */
 const LEAVE_BATCHES_FROM = 3
 
-/** From this version on, OffsetFetch names several groups. */
+/** First OffsetFetch version that lists several groups. */
 const FETCH_BATCHES_FROM = 8
 
 type Client = { readonly version: number; readonly clientId: string; readonly clientHost: string }
@@ -49,7 +49,7 @@ export class GroupRequests {
       clientHost,
       sessionTimeoutMs,
       rebalanceTimeoutMs: rebalanceTimeoutMs > 0 ? rebalanceTimeoutMs : sessionTimeoutMs,
-      // Copies, since a view would keep the whole frame in memory.
+      // Copy the metadata, since a view would keep the whole frame in memory.
       protocols: request.protocols.map(({ name, metadata }) => ({
         name,
         metadata: new Uint8Array(metadata),
@@ -128,7 +128,7 @@ export class GroupRequests {
 
   async deleteOffsets(request: Request<'OffsetDelete'>): Promise<Response<'OffsetDelete'>> {
     const { groupId } = request
-    const group = await this.#existing(groupId)
+    const group = await this.#findExisting(groupId)
     if (typeof group === 'number') return { errorCode: group }
     if (group.state !== 'Empty' && group.protocolType !== 'consumer') {
       return { errorCode: ERROR.nonEmptyGroup }
@@ -138,25 +138,25 @@ export class GroupRequests {
     const topics = await answerInTurn(request.topics, async ({ name, partitions }) => ({
       name,
       partitions: await answerEach(partitions, async ({ partitionIndex }) => {
-        const absent = await this.#checkPartition(name, partitionIndex, ownershipCheck)
+        const errorCode = await this.#checkPartition(name, partitionIndex, ownershipCheck)
+        if (errorCode !== ERROR.none) return { partitionIndex, errorCode }
         const isInUse = subscribed?.has(name) ?? true
-        const errorCode = absent || (isInUse ? ERROR.groupSubscribedToTopic : ERROR.none)
-        return { partitionIndex, errorCode }
+        return { partitionIndex, errorCode: isInUse ? ERROR.groupSubscribedToTopic : ERROR.none }
       }),
     }))
-    const meant = topics.flatMap(({ name, partitions }) =>
+    const deletable = topics.flatMap(({ name, partitions }) =>
       partitions
         .filter(({ errorCode }) => errorCode === ERROR.none)
         .map(({ partitionIndex }) => ({ topic: name, partition: partitionIndex })),
     )
-    const deleted = await this.#broker.deleteOffsets(groupId, meant)
+    const deleted = await this.#broker.deleteOffsets(groupId, deletable)
     return deleted.ok ? { topics } : { errorCode: groupCodeOf(deleted.error) }
   }
 
   async describe(request: Request<'DescribeGroups'>): Promise<Response<'DescribeGroups'>> {
     const { groups, includeAuthorizedOperations } = request
     const described = await answerInTurn([...new Set(groups)], async (groupId) => {
-      const group = await this.#existing(groupId)
+      const group = await this.#findExisting(groupId)
       if (group === ERROR.groupIdNotFound) return { groupId, groupState: 'Dead' }
       if (typeof group === 'number') return { groupId, errorCode: group }
       const isStable = group.state === 'Stable'
@@ -188,7 +188,7 @@ export class GroupRequests {
 
   async delete({ groupsNames }: Request<'DeleteGroups'>): Promise<Response<'DeleteGroups'>> {
     const results = await answerInTurn(groupsNames, async (groupId) => {
-      const group = await this.#existing(groupId)
+      const group = await this.#findExisting(groupId)
       if (typeof group === 'number') return { groupId, errorCode: group }
       if (group.state !== 'Empty') return { groupId, errorCode: ERROR.nonEmptyGroup }
       const deleted = await this.#broker.deleteGroup(groupId)
@@ -202,23 +202,25 @@ export class GroupRequests {
     return this.#coordinator.send(groupId, request)
   }
 
-  /** The group if it has members or offsets, or else an error code. */
-  async #existing(groupId: string): Promise<Group | number> {
+  /** Returns the group if it has members or offsets, and otherwise an error code. */
+  async #findExisting(groupId: string): Promise<Group | number> {
     if (!isGroupId(groupId)) return ERROR.invalidGroupId
     const found = await this.#coordinator.find(groupId)
     if (!found.ok) return groupCodeOf(found.error)
     if (found.value.state !== 'Empty' || this.#broker.groups().includes(groupId)) return found.value
-    return (await this.#broker.confirm()).ok ? ERROR.groupIdNotFound : ERROR.coordinatorNotAvailable
+    const confirmed = await this.#broker.confirm()
+    return confirmed.ok ? ERROR.groupIdNotFound : ERROR.coordinatorNotAvailable
   }
 
   async #checkCommit(
     topic: string,
-    wanted: WantedCommit,
+    requested: PartitionCommit,
     ownershipCheck: OwnershipCheck,
   ): Promise<number> {
-    const absent = await this.#checkPartition(topic, wanted.partitionIndex, ownershipCheck)
-    const isTooLarge = (wanted.committedMetadata?.length ?? 0) > METADATA_LENGTH_MAX
-    return absent || (isTooLarge ? ERROR.offsetMetadataTooLarge : ERROR.none)
+    const errorCode = await this.#checkPartition(topic, requested.partitionIndex, ownershipCheck)
+    if (errorCode !== ERROR.none) return errorCode
+    const isTooLarge = (requested.committedMetadata?.length ?? 0) > METADATA_LENGTH_MAX
+    return isTooLarge ? ERROR.offsetMetadataTooLarge : ERROR.none
   }
 
   async #checkPartition(
@@ -230,33 +232,39 @@ export class GroupRequests {
     return groupCodeOf(await ownershipCheck.ofPartition(topic, index))
   }
 
-  /** An error is in each partition too: version 1 has no other place for it. */
+  /**
+   * Returns a group's offsets. Errors are repeated in each partition, as version 1 has no other
+   * field for them.
+   */
   async #offsetsOf({ groupId, topics }: Request<'OffsetFetch'>['groups'][number]) {
     const read = isGroupId(groupId) ? await this.#broker.committedOffsets(groupId) : undefined
-    const errorCode =
-      read === undefined ? ERROR.invalidGroupId : read.ok ? ERROR.none : groupCodeOf(read.error)
+    let errorCode: number = ERROR.none
+    if (read === undefined) errorCode = ERROR.invalidGroupId
+    else if (!read.ok) errorCode = groupCodeOf(read.error)
     const committed = read?.ok ? read.value : []
     const byPartition = new Map(committed.map((each) => [`${each.partition}/${each.topic}`, each]))
-    const wanted =
+    const requested =
       topics ??
       Array.from(
         Map.groupBy(committed, ({ topic }) => topic),
         ([name, offsets]) => ({ name, partitionIndexes: offsets.map((each) => each.partition) }),
       )
-    const answers = wanted.map(({ name, partitionIndexes }) => ({
+    const topicOffsets = requested.map(({ name, partitionIndexes }) => ({
       name,
       partitions: partitionIndexes.map((partitionIndex) => {
         const { offset = -1, metadata = '' } = byPartition.get(`${partitionIndex}/${name}`) ?? {}
         return { partitionIndex, committedOffset: offset, metadata, errorCode }
       }),
     }))
-    return { groupId, errorCode, topics: answers }
+    return { groupId, errorCode, topics: topicOffsets }
   }
 }
 
-type WantedCommit = Request<'OffsetCommit'>['topics'][number]['partitions'][number]
+type PartitionCommit = Request<'OffsetCommit'>['topics'][number]['partitions'][number]
 
-/** Tools show the offsets only of groups whose type is `consumer`. */
+/**
+ * Summarizes a group. The type defaults to `consumer`, since tools show offsets only for that type.
+ */
 function summaryOf(groupId: string, group: Group | undefined) {
   return {
     groupId,
