@@ -132,6 +132,11 @@ function FailureNotices({ status }: { readonly status: BlueprintStatus }) {
         </Notice>
       )}
       {status.unplaced && <Notice tone="bad">{status.unplaced}</Notice>}
+      {status.missingJavas?.map((text) => (
+        <Notice key={text} tone="bad">
+          {text}
+        </Notice>
+      ))}
       {failedServices.length > 0 && (
         <Notice tone="bad">Required services failed to start: {failedServices.join(', ')}.</Notice>
       )}
@@ -144,7 +149,15 @@ function FailureNotices({ status }: { readonly status: BlueprintStatus }) {
 
 const SLICE_COLUMNS: readonly Column<SliceSummary>[] = [
   { title: 'Slice', isOptional: true, cell: ({ name }) => name },
-  { title: 'Artifact', cell: ({ artifact }) => <ArtifactLink artifact={artifact} /> },
+  {
+    title: 'Artifact',
+    cell: ({ artifact, java }) => (
+      <div class="row">
+        <ArtifactLink artifact={artifact} />
+        {java !== undefined && <Badge tone="info">Java {java}</Badge>}
+      </div>
+    ),
+  },
   {
     title: 'Healthy',
     cell: ({ healthy, wanted, autoscaling }) => (
