@@ -13,6 +13,7 @@ import { isLeader } from '../scheduler/leader.ts'
 import type { PlatformPeers } from '../state/peers.driver.ts'
 import { CLEANUPS, type CleanupRecord, type Read } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
+import { unfinishedTasks } from '../state/task-record.ts'
 import { descriptorOf } from './descriptors.ts'
 
 export type DataDeletionOptions = {
@@ -89,14 +90,21 @@ export class DataDeletion {
   }
 
   #check(): void {
-    const { blueprints, assignments, cleanups } = this.#options.state.records
+    const { blueprints, cleanups } = this.#options.state.records
     if (this.#isClosed) return
     for (const blueprint of this.#waiting) {
       // Cancel the deletion if the blueprint has been applied again.
       if (blueprints.has(blueprint)) this.#waiting.delete(blueprint)
-      else if (!assignments.has(blueprint)) void this.#deleteEverywhere(blueprint)
+      else if (this.#hasStopped(blueprint)) void this.#deleteEverywhere(blueprint)
     }
     if (cleanups.size > 0) this.#job.wake(WAKE_DELAY_MS)
+  }
+
+  /** Reports whether all instances and tasks of a blueprint have stopped writing. */
+  #hasStopped(blueprint: string): boolean {
+    const { assignments, tasks } = this.#options.state.records
+    if (assignments.has(blueprint)) return false
+    return unfinishedTasks(tasks).every((task) => task.blueprint !== blueprint)
   }
 
   async #deleteEverywhere(blueprint: string): Promise<void> {
@@ -120,7 +128,7 @@ export class DataDeletion {
     const { state, members } = this.#options
     if (isLeader(members.status())) {
       for (const [blueprint, cleanup] of state.records.cleanups) {
-        if (!state.records.assignments.has(blueprint)) await this.#callServices(blueprint, cleanup)
+        if (this.#hasStopped(blueprint)) await this.#callServices(blueprint, cleanup)
       }
     }
     if (state.records.cleanups.size === 0) return ok(undefined)

@@ -191,6 +191,8 @@ export class TaskSequence {
       begin()
       await platform.sleep(ms)
       await platform.open()
+      // Runners measure every second, which makes nodes resend the reports that were lost.
+      cluster.measure(() => 1)
     }
     const faults = {
       restartNode: () => platform.restartNode(node),

@@ -16,6 +16,18 @@ import { programOf, Witness } from './program.ts'
 
 const LAUNCHER = join(import.meta.dirname, '../../../bin/aether.mjs')
 
+/** With the witness's URL, it writes to its map a second after SIGTERM. Otherwise it reads. */
+const LATE_WRITER = `export const slice = {
+  async start(context) {
+    const [witness] = process.argv.slice(2)
+    const map = context.map('notes')
+    if (witness === undefined) process.exit(console.log((await map.get('last'))?.value))
+    const write = () => map.set('last', 'late').then(() => process.exit())
+    process.on('SIGTERM', () => setTimeout(write, 1_000))
+    await fetch(witness + '/' + process.env.AETHER_TASK + '?wait')
+  },
+}`
+
 const node = new TeamNode()
 const witness = new Witness()
 let witnessUrl: string
@@ -183,12 +195,36 @@ describe('tasks', { shuffle: false }, () => {
     expect((await node.json('blueprint status mall')).instances).toEqual([])
   })
 
-  test('deleting a blueprint stops its task', async () => {
-    const running = node.run('task run mall -- wait')
+  test('deleting a blueprint stops its task, and only then deletes its data', async () => {
+    node.write('notes.jar', await moduleJarOf(LATE_WRITER))
+    await node.ok('deploy notes.jar --group com.acme --artifact notes --version 1')
+    const notes = `[slices."com.acme:notes:1"]\ninstances = 0\nmemory = "128MB"`
+    await node.apply('notes', notes)
+    const running = node.run('task run notes --', witnessUrl)
     const { isAlive } = await witness.next()
-    await node.ok('blueprint delete mall --data')
+    await node.ok('blueprint delete notes --data')
     expect((await running).exitCode).not.toBe(0)
     await expect.poll(isAlive).toBe(false)
+    await node.apply('notes', notes)
+    expect((await node.ok('task run notes')).stdout).toBe('undefined\n')
+  })
+
+  test('a restore runs no task, and does not roll out a revision that was waiting', async () => {
+    const applying = apply(1, ['wait', 'exit=1'])
+    const { id, release } = await witness.next()
+    await node.ok('backup create backup --key backup.key')
+    release()
+    await applying
+
+    const restored = new TeamNode()
+    await restored.start()
+    const [backup, key] = ['backup', 'backup.key'].map((name) => join(node.directory, name))
+    await restored.ok('backup restore', backup, '--key', key)
+    const status = () => restored.json('blueprint status shop')
+    await expect.poll(status).toMatchObject({ state: 'healthy', failure: { instance: id } })
+    expect(await restored.get('/shop/')).toBe('2')
+    expect((await restored.run('task logs', id)).stderr).toContain('when the backup was taken')
+    await restored.server.terminate()
   })
 
   test('aether stop stops a task, which does not start again', async () => {

@@ -28,6 +28,7 @@ import { PLACEMENT_MUTANTS } from './placement-list.ts'
 import { REPLICATION_MUTANTS } from './replication-list.ts'
 import { REPOSITORY_MUTANTS } from './repository-list.ts'
 import { REVISION_MUTANTS } from './revision-list.ts'
+import { TASK_MUTANTS } from './task-list.ts'
 import { judge, SURVIVED, type Verdict, verdictOfProperties, verdictOfTests } from './verdict.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
@@ -127,6 +128,7 @@ const OTHERS = [
     program: undefined,
     tests: ['scheduler/scheduler', 'platform/lease'],
   },
+  { mutants: TASK_MUTANTS, program: undefined, tests: ['platform/model-based/tasks'] },
 ] as const
 
 /** These run with the few seeds of CI, since the model's 300 seeds would exceed `TIMEOUT_MS`. */

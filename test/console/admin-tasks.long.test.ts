@@ -1,0 +1,34 @@
+/** The tasks of an application, in a browser. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'vitest'
+import { startCompany } from '../node/access/fixture.ts'
+import { programOf, Witness } from '../platform/tasks/program.ts'
+import { moduleJarOf } from '../support/fixture/jar.ts'
+import { rows } from './admin-fixture.ts'
+import { checkPage, openConsole, see } from './fixture.ts'
+
+test('shows which task a rollout is waiting for, its result and its output', async () => {
+  const { admin } = await startCompany('')
+  const witness = new Witness()
+  const blueprint = `[blueprint]
+    name = "shop"
+    [slices."com.acme:web:1"]
+    memory = "128MB"
+    env = { WITNESS = "${await witness.listen()}" }
+    [before_rollout]
+    args = ["wait"]`
+  writeFileSync(join(admin.home, 'web.jar'), await moduleJarOf(programOf(1)))
+  writeFileSync(join(admin.home, 'shop.toml'), blueprint)
+  await admin.ok('deploy web.jar --group com.acme --artifact web --version 1')
+  await admin.ok('blueprint apply shop.toml --no-wait')
+  const { id, release } = await witness.next()
+
+  const page = await openConsole(admin.url, '/applications/shop', { token: admin.token })
+  await see(page, /Revision 1 is waiting for its task .*, which is running on/)
+  await checkPage(page, 'application-task')
+  release()
+  await rows(page, 'Tasks', id, 'exited with code 0').waitFor()
+  await page.getByRole('link', { name: id }).last().click()
+  await see(page, 'a warning')
+})
