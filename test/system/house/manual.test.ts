@@ -9,7 +9,7 @@ const ROOT = join(import.meta.dirname, '../../..')
 const read = (path: string) => readFileSync(join(ROOT, path), 'utf8')
 const withoutCode = (text: string) => text.replace(/^ *```.*?^ *```/gms, '')
 
-const patterns = ['*.md', 'docs/**/*.md', '{src,examples}/*/README.md']
+const patterns = ['*.md', 'docs/**/*.md', '{src,examples}/*/README.md', '{src,lib}/**/DECISIONS.md']
 const PAGES = globSync(patterns, { cwd: ROOT }).map((path) => ({ path, text: read(path) }))
 const WRITTEN = PAGES.filter(({ path }) => !path.startsWith('docs/reference/'))
 
