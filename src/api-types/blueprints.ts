@@ -139,6 +139,8 @@ export const BlueprintStatus = z.extend(BlueprintSummary, {
         slice: z.string(),
         from: z.number(),
         to: z.number(),
+        /** `up`, `down`, `lack-of-memory`, `unreported` or `reported`. */
+        kind: z.optional(z.string()),
         reason: z.string(),
       }),
     ),

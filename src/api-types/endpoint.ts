@@ -118,7 +118,21 @@ export const ProblemBody = z.object({
   next: z.optional(z.string()),
   /** The invalid inputs by name, if `detail` describes only what a valid request looks like. */
   issues: z.optional(z.string()),
+  /** Each invalid input, with its path as `name` and its part of the error message as `text`. */
+  inputs: z.optional(z.array(z.object({ name: z.string(), text: z.string() }))),
+  /** The missing permission, if the kind is `forbidden`. */
+  needed: z.optional(
+    z.object({
+      action: z.string(),
+      repository: z.optional(z.string()),
+      groupId: z.optional(z.string()),
+    }),
+  ),
   /** All errors found in a blueprint. */
-  faults: z.optional(z.array(z.object({ line: z.optional(z.int()), detail: z.string() }))),
+  faults: z.optional(
+    z.array(
+      z.object({ line: z.optional(z.int()), detail: z.string(), kind: z.optional(z.string()) }),
+    ),
+  ),
   requestId: z.optional(z.string()),
 })

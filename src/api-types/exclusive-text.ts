@@ -7,10 +7,13 @@ import { shellWord } from '../base/shell-word.ts'
 export const WITHOUT_EXCLUSIVE =
   'exclusive is not set, so an artifact that this proxy has supplied with its credentials is not requested from other upstreams'
 
+/** How to set an empty list on the command line. The console shows its own form's way instead. */
+export const EMPTY_EXCLUSIVE_HINT = "(or '' for none)"
+
 export function proposeExclusive(proxy: string, groupIds: readonly string[]): string {
   const quotedList = groupIds.length === 0 ? '<groupIds>' : shellWord(groupIds.join(','))
   const command = `aether repo set ${shellWord(proxy)} --exclusive ${quotedList}`
-  return `list all groupIds that only this upstream may supply (or '' for none): ${command}`
+  return `list all groupIds that only this upstream may supply ${EMPTY_EXCLUSIVE_HINT}: ${command}`
 }
 
 export function exclusiveWarning(proxy: string, groupIds: readonly string[]): string {

@@ -40,6 +40,22 @@ export type Grant = Infer<typeof Grant>
 /** A warning about a likely mistake, such as a subject that matches nobody. */
 const Warning = z.optional(z.string())
 
+/** The separate warnings that a `warning` field joins. */
+export const WarningParts = z.optional(
+  z.array(
+    z.object({
+      /** `not-in-effect`, `subject`, `target`, `ungranted-groups` or `open-access`. */
+      kind: z.string(),
+      text: z.string(),
+    }),
+  ),
+)
+
+export type JoinedWarnings = {
+  readonly warning?: string | undefined
+  readonly warningParts?: Infer<typeof WarningParts>
+}
+
 /** A permission with its source, such as `the grant to group:payments`. */
 export const ExplainedPermission = z.extend(Permission, { source: z.string() })
 export type ExplainedPermission = Infer<typeof ExplainedPermission>
@@ -73,7 +89,12 @@ export const addGrant = endpoint({
   right: 'administer',
   audit: { action: 'grant' },
   body: Grant,
-  response: z.object({ grant: Grant, isNew: z.boolean(), warning: Warning }),
+  response: z.object({
+    grant: Grant,
+    isNew: z.boolean(),
+    warning: Warning,
+    warningParts: WarningParts,
+  }),
 })
 
 export const removeGrant = endpoint({

@@ -2,9 +2,11 @@
  * Routes for local users, whose passwords and groups are stored in Aether rather than an identity
  * provider.
  */
+
 import * as z from 'zod/mini'
 import { PASSWORD_LENGTH_MIN } from '../base/password-link.ts'
 import { endpoint, type Infer } from './endpoint.ts'
+import { WarningParts } from './grants.ts'
 import { looksLikeToken } from './tokens.ts'
 import { SignedIn, TypedName, TypedPassword, User } from './users.ts'
 
@@ -43,6 +45,7 @@ export const Invitation = z.object({
   /** The `public_url` setting, which is the base of the link. */
   publicUrl: z.optional(z.string()),
   warning: z.optional(z.string()),
+  warningParts: WarningParts,
 })
 export type Invitation = Infer<typeof Invitation>
 

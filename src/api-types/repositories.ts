@@ -118,7 +118,11 @@ export const previewRepository = adminSpec({
     name: RepositoryName,
     settings: z.optional(z.record(z.string(), z.unknown())),
   }),
-  output: z.object({ warnings: Strings }),
+  output: z.object({
+    warnings: Strings,
+    /** The warnings that are about a permission, each with the command that revokes it. */
+    permissions: z.optional(z.array(z.object({ warning: z.string(), revokeCommand: z.string() }))),
+  }),
 })
 
 export const removeRepository = adminSpec({
@@ -275,6 +279,12 @@ export const searchArtifacts = adminSpec({
   output: SearchResult,
 })
 
+/**
+ * Why a request to an upstream failed: `dns`, `unreachable`, `slow`, `timeout`, `certificate`,
+ * `not-tls`, `tls`, `denied` (by the HTTP proxy), `slow-proxy`, `proxy`, `password` or `other`.
+ */
+const UpstreamCause = z.optional(z.string())
+
 /** Status of a proxy repository's upstream, as observed by one node since its start. */
 export const UpstreamStatus = z.object({
   name: z.string(),
@@ -294,6 +304,7 @@ export const UpstreamStatus = z.object({
     z.object({
       timeMs: z.number(),
       reason: z.string(),
+      cause: UpstreamCause,
       /** The percent-encoded path of the file, until a request for it succeeds. */
       failingPath: z.optional(z.string()),
       /** The upstream's own error text. Only administrators may see a private explanation. */
@@ -314,7 +325,9 @@ export const UpstreamSummary = z.extend(UpstreamStatus, {
   /** Cache hit ratio, from 0 to 1. Absent until a client has requested a file. */
   hitRatio: z.optional(z.number()),
   /** Recent errors, newest first. */
-  errors: z.array(z.object({ timeMs: z.number(), node: z.string(), reason: z.string() })),
+  errors: z.array(
+    z.object({ timeMs: z.number(), node: z.string(), reason: z.string(), cause: UpstreamCause }),
+  ),
   /** A suggested fix. Present only while there is a problem. */
   advice: z.optional(z.string()),
 })

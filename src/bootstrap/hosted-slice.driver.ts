@@ -141,6 +141,11 @@ export class HostedSlice {
     return found.invoke(input)
   }
 
+  /** Reports whether the slice is active in a version that does not have the method. */
+  isMissingMethod(method: string): boolean {
+    return this.#state === 'ACTIVE' && this.#loaded?.slice.methods[method] === undefined
+  }
+
   #whileActive(method: AdminMethod): AdminMethod {
     const inactive = err({ kind: 'unavailable', detail: `${this.name} is not active.` })
     let info: AdminMethodInfo | undefined

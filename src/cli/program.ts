@@ -381,8 +381,8 @@ function print(
     else if (text !== '') stdout.write(`${text}\n`)
     return exitCode
   }
-  const { kind, message, next, lines, data } = result.error
-  const document = { ...data, error: { kind, message, next, lines } }
+  const { kind, cause, statusCode, message, next, lines, data } = result.error
+  const document = { ...data, error: { kind, cause, statusCode, message, next, lines } }
   if (json) stdout.write(`${JSON.stringify(document, null, 2)}\n`)
   const details = [...(lines ?? []), ...(next === undefined ? [] : [`  ${next}`])]
   stderr.write([`aether: ${message}`, ...details, ''].join('\n'))

@@ -1,4 +1,5 @@
 import { errorMessage } from '../base/text.ts'
+import type { Permission } from '../slice/index.ts'
 
 /**
  * A command failure. `message` describes the problem, and `next` says what to do about it. Both are
@@ -14,6 +15,24 @@ export type Failure = {
   readonly data?: object
   /** The HTTP status, if a server rejected the request. */
   readonly statusCode?: number
+  /** A kebab-case code that is more specific than `kind`, such as the kind of a server's error. */
+  readonly cause?: string | undefined
+  /** The server's error, if a server rejected the request. */
+  readonly problem?: ServerProblem
+}
+
+/** The parts of a server's error, for commands that present it in their own way. */
+export type ServerProblem = {
+  /** The server's message, without the request that `Failure.message` ends with. */
+  readonly detail: string
+  /** The permission that the token is missing. */
+  readonly needed?: Permission | undefined
+  /** The errors in a submitted file. */
+  readonly faults: readonly {
+    readonly kind?: string | undefined
+    readonly line?: number | undefined
+    readonly detail: string
+  }[]
 }
 
 /** Returns the process exit code for a failure. */
@@ -40,6 +59,11 @@ export function badUsage(message: string, next?: string): Failure {
 
 /** Converts a file system error into a readable failure. */
 export function fileFailure(path: string, error: unknown): Failure {
+  return refused(`${path}: ${describeFileError(error)}`)
+}
+
+/** Describes a file system error in plain words, without the file's path. */
+export function describeFileError(error: unknown): string {
   const code = error instanceof Error && 'code' in error ? String(error.code) : ''
   const descriptions: Record<string, string> = {
     ENOENT: 'there is no such file or directory',
@@ -50,8 +74,7 @@ export function fileFailure(path: string, error: unknown): Failure {
     ENOSPC: 'the disk is full',
     EROFS: 'the file system is read-only',
   }
-  const reason = errorMessage(error)
-  return refused(`${path}: ${descriptions[code] ?? reason}`)
+  return descriptions[code] ?? errorMessage(error)
 }
 
 /** Reports whether the server is down or failing, so that a later attempt may succeed. */

@@ -1,6 +1,10 @@
 import type { RequestError, Response } from 'got'
+import * as z from 'zod/mini'
+import { parseJson } from '../base/json.ts'
+import { releasedFaultKind, releasedProblemKind } from '../base/released-wording.ts'
 import { describeRoute } from '../outbound/transport.ts'
-import type { Failure } from './failure.ts'
+import { ACTIONS } from '../slice/index.ts'
+import type { Failure, ServerProblem } from './failure.ts'
 
 type ErrorResponse = Pick<Response, 'statusCode' | 'statusMessage' | 'body' | 'url'> & {
   readonly request: { readonly options: { readonly method: string } }
@@ -17,14 +21,20 @@ export function responseFailure(response: ErrorResponse, token: string | undefin
   // Only Aether's own API sends multi-line messages.
   const isAetherApi = response.url.includes('/api/v1/')
   const [first = '', ...more] = isAetherApi ? serverMessage.split('\n') : [serverMessage]
-  const lines = [...more, ...problem.faults].map(clean)
+  const faults = problem.faults.map(({ kind, line, detail }) => {
+    return { kind: kind ?? releasedFaultKind(detail), line, detail: clean(detail) }
+  })
+  const lines = [...more.map(clean), ...faults.map(faultText)]
   const request = `${statusCode} for ${response.request.options.method} ${response.url}`
+  const cause = problem.kind ?? releasedProblemKind(problem)
   return {
     kind: 'refused',
     message: lines.length > 0 ? clean(first) : `${clean(first)} (${request})`,
     ...(lines.length > 0 && { lines }),
-    next: problem.next === undefined ? advice(response, serverMessage, token) : clean(problem.next),
+    next: problem.next === undefined ? advice(response, cause, token) : clean(problem.next),
     statusCode,
+    cause: cause && clean(cause),
+    problem: { detail: clean(first), needed: problem.needed, faults },
   }
 }
 
@@ -85,34 +95,37 @@ const UNREACHABLE_REASONS: Readonly<Record<string, string>> = {
 /** Maximum length of a server message to print to the terminal. */
 const MESSAGE_LENGTH_MAX = 2_000
 
-type ProblemDetails = {
-  readonly detail?: string
-  readonly title?: string
-  readonly next?: string
-  /** The errors in a submitted file, each with its line number. */
-  readonly faults: readonly string[]
+const Text = z.catch(z.optional(z.string()), undefined)
+
+const Needed = z.object({ action: z.enum(ACTIONS), repository: Text, groupId: Text })
+
+const Fault = z.object({
+  kind: Text,
+  line: z.catch(z.optional(z.number()), undefined),
+  detail: z.string(),
+})
+
+/** A problem document. Any server or proxy may have sent it, so malformed fields are ignored. */
+const ProblemDocument = z.object({
+  kind: Text,
+  title: Text,
+  detail: Text,
+  next: Text,
+  needed: z.catch(z.optional(Needed), undefined),
+  faults: z.catch(z.array(Fault), []),
+})
+
+function readProblem(body: unknown): z.output<typeof ProblemDocument> {
+  return ProblemDocument.safeParse(parseJson(String(body))).data ?? { faults: [] }
 }
 
-function readProblem(body: unknown): ProblemDetails {
-  try {
-    const problem: unknown = JSON.parse(String(body))
-    if (typeof problem !== 'object' || problem === null) return { faults: [] }
-    const entries = Object.entries(problem).filter(([, value]) => typeof value === 'string')
-    const faults = 'faults' in problem && Array.isArray(problem.faults) ? problem.faults : []
-    return { ...Object.fromEntries(entries), faults: faults.map(faultText) }
-  } catch {
-    return { faults: [] }
-  }
-}
-
-function faultText(fault: { readonly line?: unknown; readonly detail?: unknown }): string {
-  const location = typeof fault?.line === 'number' ? `line ${fault.line}: ` : ''
-  return `  ${location}${fault?.detail}`
+function faultText({ line, detail }: ServerProblem['faults'][number]): string {
+  return line === undefined ? `  ${detail}` : `  line ${line}: ${detail}`
 }
 
 function advice(
-  { statusCode, url, body }: ErrorResponse,
-  serverMessage: string,
+  { statusCode, url }: ErrorResponse,
+  cause: string | undefined,
   token: string | undefined,
 ): string | undefined {
   if (statusCode === 401) {
@@ -122,8 +135,7 @@ function advice(
   }
   if (statusCode === 403) {
     // A repository also returns 403 if an upstream denies it a file. Another token would not help.
-    const { title = 'Forbidden' } = readProblem(body)
-    if (!title.startsWith('Forbidden') || !/\btoken\b/.test(serverMessage)) return undefined
+    if (cause !== 'forbidden') return undefined
     const alternative = url.includes('/repository/') ? ', or another --repository' : ''
     return `Use a token with the required permission${alternative}.`
   }
@@ -132,7 +144,7 @@ function advice(
   if (statusCode === 421) return "Add the host name to the server's `hosts` setting."
   if (statusCode === 507) {
     // A quota error already includes its own advice.
-    return /\bquota\b/.test(serverMessage) ? undefined : 'Free up disk space on the server.'
+    return cause === 'quota' ? undefined : 'Free up disk space on the server.'
   }
   if (statusCode >= 500) return 'See the server log for details.'
   return undefined

@@ -1,8 +1,9 @@
-import { addGrant, removeGrant } from '../api-types/grants.ts'
+import { addGrant, type JoinedWarnings, removeGrant } from '../api-types/grants.ts'
 import { addBlock, removeBlock } from '../api-types/lifecycle.ts'
 import { addRepository, changeRepository, removeRepository } from '../api-types/repositories.ts'
 import { addTrustRule, removeTrustRule } from '../api-types/trust.ts'
 import { addWebhook, removeWebhook } from '../api-types/webhooks.ts'
+import { isReleasedNoMatchWarning } from '../base/released-wording.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import { callApi, callRepository } from '../client/api.ts'
 import type { Caller } from '../client/caller.ts'
@@ -18,21 +19,25 @@ export type Applied = {
   readonly signingSecrets: Readonly<Record<string, string>>
 }
 
-type CallResponse = {
+type CallResponse = JoinedWarnings & {
   readonly name?: unknown
   readonly target?: unknown
   readonly grant?: unknown
-  readonly warning?: string | undefined
   readonly warnings?: readonly string[] | undefined
 }
 
-/** Applies the changes in order, and stops at the first failure. */
+/**
+ * Applies the changes in order, and stops at the first failure. `futureSubjects` get their members
+ * afterwards, so a successful run omits the warning that they match nobody.
+ */
 export async function applyChanges(
   changes: readonly Change[],
   caller: Caller,
   warn: (text: string) => void,
+  futureSubjects: readonly string[] = [],
 ): Promise<Result<Applied, Failure>> {
   const warnings = new Set<string>()
+  const premature = new Set<string | undefined>()
   const signingSecrets: Record<string, string> = {}
   for (const change of changes) {
     const { name } = change
@@ -46,10 +51,19 @@ export async function applyChanges(
       }
       if ('secret' in response.value) signingSecrets[name] = String(response.value.secret)
       if (response.value.warning !== undefined) warnings.add(response.value.warning)
+      const subject = call.kind === 'grant' ? call.grant.subject : ''
+      if (futureSubjects.includes(subject) && warnsOfSubject(response.value, subject)) {
+        premature.add(response.value.warning)
+      }
       for (const warning of response.value.warnings ?? []) warnings.add(`${name}: ${warning}`)
     }
   }
-  return ok({ warnings: [...warnings], signingSecrets })
+  return ok({ warnings: [...warnings].filter((it) => !premature.has(it)), signingSecrets })
+}
+
+function warnsOfSubject({ warning = '', warningParts }: JoinedWarnings, subject: string): boolean {
+  if (warningParts === undefined) return isReleasedNoMatchWarning(warning, subject)
+  return warningParts.some(({ kind }) => kind === 'subject')
 }
 
 export function signingSecretLines(secrets: Applied['signingSecrets']): readonly string[] {

@@ -180,10 +180,9 @@ export class ConfigurationFile implements Configuration {
     if (read.issues === undefined) return read.value
     for (const issue of read.issues) {
       // Redact the invalid value that the message quotes, because it may be a secret.
-      const message = issue.message
-        .replace(/^(password\b.*?), not .*/i, '$1')
-        .replace(/(:\/\/)[^/\s]*@/, '$1…@')
-        .replace(/^: /, '')
+      const isPassword = String(issue.path?.[0]).toLowerCase() === 'password'
+      const text = isPassword ? (issue.withoutValue ?? issue.message) : issue.message
+      const message = text.replace(/(:\/\/)[^/\s]*@/, '$1…@').replace(/^: /, '')
       const subPath = (issue.path ?? []) as Path
       this.faults.push({ path: [...path, ...subPath], message: `${tableNameOf(path)}: ${message}` })
     }

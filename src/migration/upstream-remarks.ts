@@ -90,7 +90,8 @@ function remediesForDenial(proxy: string): readonly string[] {
 
 async function failureOnServer(server: Server, repository: string, path: string) {
   const response = await callRepository(server, getUpstreamChecksum, { repository, path })
-  return response.ok ? undefined : response.error.message.replace(/\.? \(\d{3} for .*/, '')
+  if (response.ok) return undefined
+  return response.error.problem?.detail.replace(/\.$/, '') ?? response.error.message
 }
 
 /** Probes the upstream from this machine, without credentials, which may be unavailable here. */

@@ -19,8 +19,7 @@ export function artifactsOf(slice: HostedSlice): Artifacts {
     open: (artifact, repository) => methods.resolve({ repository, artifact }),
     async classPath(query) {
       const method = query.list === undefined ? 'classPath' : 'listedClassPath'
-      const resolved = await methods[method](query)
-      if (resolved.ok || !resolved.error.detail.endsWith(`has no method ${method}`)) return resolved
+      if (!slice.isMissingMethod(method)) return methods[method](query)
       return err({
         detail: `${slice.name} is too old for this request. Upgrade it: aether infra upgrade ${shellWord(slice.name)}`,
       })

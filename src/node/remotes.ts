@@ -1,15 +1,15 @@
 import { readFile } from 'node:fs/promises'
 import type { Socket } from 'node:net'
 import type { SecureContext } from 'node:tls'
-import got, { type Got, type Request, RequestError, type Response, TimeoutError } from 'got'
+import got, { type Got, type Request, RequestError, type Response } from 'got'
 import { err, ok, type Result } from '../base/result.ts'
 import { errorMessage } from '../base/text.ts'
 import { isUnknownAuthority, trustAuthority } from '../outbound/authority.ts'
-import { listProxyHosts } from '../outbound/proxy-selection.ts'
+import { listProxyHosts, selectProxy } from '../outbound/proxy-selection.ts'
 import { RedirectGate } from '../outbound/redirect-gate.ts'
 import { LOOKUP_TIMEOUT_MS, Transport } from '../outbound/transport.ts'
-import { TUNNEL_DENIED } from '../outbound/tunnel-agent.ts'
-import type { Remote, RemoteFailure, RemoteResponse, Remotes } from '../slice/index.ts'
+import type { Remote, RemoteCause, RemoteFailure, RemoteResponse, Remotes } from '../slice/index.ts'
+import { remoteCauseOf } from './remote-cause.ts'
 
 /**
  * Connection limit per remote, enough for a build's 16 parallel downloads and their checksum files.
@@ -87,7 +87,7 @@ export class HttpRemotes implements Remotes {
     const waitMs = QUEUE_MS_MAX + (remote.timeoutMs ?? RESPONSE_MS_MAX)
     const deadline = setTimeout(() => {
       const message = `timeout after ${waitMs / 1_000} s while waiting for a free connection or a response`
-      stream.destroy(new RequestError(message, {}, stream))
+      stream.destroy(new RequestError(message, { code: 'ETIMEDOUT' }, stream))
     }, waitMs).unref()
     try {
       const response = await responseOf(stream)
@@ -112,11 +112,12 @@ export class HttpRemotes implements Remotes {
         transport.closeIdle()
         if (!isRetry) return this.get(remote, path, headers, method, true)
       }
-      const reason = transport.explain(stream.options.url ?? url, cause)
+      const target = new URL(stream.options.url ?? url)
+      const reason = transport.explain(target, cause)
       // Only repositories have a `name`, and only they have a setting for a CA.
       const canSetAuthority = isUnknownAuthority(cause.code) && 'name' in remote
       const message = canSetAuthority ? `${reason}. ${SET_AUTHORITY_HINT}` : reason
-      return noResponse(message, causeOf(cause))
+      return noResponse(message, remoteCauseOf(cause, selectProxy(transport.rules, target)))
     } finally {
       clearTimeout(deadline)
     }
@@ -195,7 +196,10 @@ async function authorityOf(
   try {
     return ok(await trustAuthority(given))
   } catch (cause) {
-    return noResponse(`its certificate_authority cannot be read: ${errorMessage(cause)}`)
+    return noResponse(
+      `its certificate_authority cannot be read: ${errorMessage(cause)}`,
+      'certificate',
+    )
   }
 }
 
@@ -272,7 +276,10 @@ async function authorizationOf(
   }
   const token = password.value.trim()
   if (!/^[\x20-\x7e]+$/.test(token)) {
-    return noResponse('the configured upstream token must be a single line of ASCII characters')
+    return noResponse(
+      'the configured upstream token must be a single line of ASCII characters',
+      'password',
+    )
   }
   return ok(header === undefined ? { authorization: `Bearer ${token}` } : { [header]: token })
 }
@@ -285,22 +292,19 @@ async function passwordOf(
     const password = process.env[variable]
     return password
       ? ok(password)
-      : noResponse(`the password variable ${variable} is empty or not set`)
+      : noResponse(`the password variable ${variable} is empty or not set`, 'password')
   }
   try {
     // Strip the trailing newline and the byte order mark that editors may add.
     return ok((await readFile(file, 'utf8')).replace(/^\uFEFF|[\r\n]+$/g, ''))
   } catch (cause) {
-    return noResponse(`the configured upstream password cannot be read: ${errorMessage(cause)}`)
+    return noResponse(
+      `the configured upstream password cannot be read: ${errorMessage(cause)}`,
+      'password',
+    )
   }
 }
 
-function causeOf(error: RequestError): RemoteFailure['cause'] {
-  if (error.code === TUNNEL_DENIED) return 'denied'
-  const isSlow = error instanceof TimeoutError && ['response', 'socket'].includes(error.event)
-  return isSlow ? 'slow' : undefined
-}
-
-function noResponse(reason: string, cause?: RemoteFailure['cause']): Result<never, RemoteFailure> {
-  return err({ kind: 'no-answer', reason, ...(cause && { cause }) })
+function noResponse(reason: string, cause: RemoteCause): Result<never, RemoteFailure> {
+  return err({ kind: 'no-answer', reason, cause })
 }

@@ -88,7 +88,7 @@ export async function checkStart(config: Config, slices: string | undefined): Pr
 export function settingsWarnings({ given }: Config): string[] {
   const unexpanded = findUnexpanded(given.all())
   return [
-    ...unexpanded.map(({ path, sentence }) => given.locate(sentence, path, [])),
+    ...unexpanded.map(({ path, sentence }) => given.locate(sentence, path)),
     ...(given.dataWarning === undefined ? [] : [given.dataWarning]),
   ]
 }

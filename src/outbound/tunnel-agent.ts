@@ -65,17 +65,19 @@ export class TunnelAgent extends Agent {
     const socket = super.createConnection(options, finish) as Duplex
     const deadline = setTimeout(() => {
       const message = `the HTTP proxy did not open a tunnel within the timeout of ${this.#timeoutMs / 1_000} s`
-      finish(new Error(message), socket)
+      finish(Object.assign(new Error(message), { code: TUNNEL_TIMEOUT }), socket)
     }, this.#timeoutMs).unref()
     return socket
   }
 }
 
-/**
- * Error code for a tunnel that the proxy denied. Not used for 5xx, which means that the proxy could
- * not reach the server.
- */
+/** Error code for a tunnel that the proxy denied with a 4xx. */
 export const TUNNEL_DENIED = 'ERR_TUNNEL_DENIED'
+
+/** Error code for a 502, 503 or 504, which mean that the proxy could not reach the server. */
+export const TUNNEL_UNREACHABLE = 'ERR_TUNNEL_UNREACHABLE'
+
+export const TUNNEL_TIMEOUT = 'ERR_TUNNEL_TIMEOUT'
 
 function describeRejection(error: Error & { readonly statusCode?: number }): Error {
   const { statusCode } = error
@@ -85,5 +87,7 @@ function describeRejection(error: Error & { readonly statusCode?: number }): Err
       ? 'the HTTP proxy requires a valid user name and password (407)'
       : `the HTTP proxy rejected the tunnel with status ${statusCode}`,
   )
-  return statusCode < 500 ? Object.assign(rejection, { code: TUNNEL_DENIED }) : rejection
+  if (statusCode < 500) return Object.assign(rejection, { code: TUNNEL_DENIED })
+  const isUnreachable = [502, 503, 504].includes(statusCode)
+  return isUnreachable ? Object.assign(rejection, { code: TUNNEL_UNREACHABLE }) : rejection
 }

@@ -7,7 +7,7 @@ import * as z from 'zod/mini'
 import { err, type Result } from '../base/result.ts'
 import type { AuditEvent } from './audit.ts'
 import type { Principal } from './principal.ts'
-import type { Problem } from './problem.ts'
+import type { InvalidInput, Problem } from './problem.ts'
 
 const JsonSchema = z.record(z.string(), z.unknown())
 export type JsonSchema = z.output<typeof JsonSchema>
@@ -105,7 +105,12 @@ export type WriteAudit = (
 
 /** The error of an admin method. Unless it is a `Problem`, `kind` determines the HTTP status. */
 export type AdminRefusal =
-  | { readonly kind: string; readonly detail: string; readonly next?: string }
+  | {
+      readonly kind: string
+      readonly detail: string
+      readonly next?: string
+      readonly inputs?: readonly InvalidInput[]
+    }
   | Problem
 
 export type AdminMethod = {
@@ -148,7 +153,9 @@ export function defineAdminMethod<Input extends z.ZodMiniType, Output extends z.
     async invoke(input, call) {
       const parsed = spec.input.safeParse(input)
       if (parsed.success) return handler(parsed.data, call)
-      return err({ kind: 'invalid', detail: spec.usage ?? describeIssues(parsed.error) })
+      if (spec.usage !== undefined) return err({ kind: 'invalid', detail: spec.usage })
+      const inputs = invalidInputsOf(parsed.error)
+      return err({ kind: 'invalid', detail: describeIssues(parsed.error), inputs })
     },
   }
 }
@@ -166,9 +173,15 @@ export function jsonSchemaOf(schema: z.core.$ZodType): JsonSchema {
 const ISSUES_MAX = 5
 
 /** Formats validation issues for a person, such as `name: Invalid input: expected string.` */
-export function describeIssues({ issues }: z.core.$ZodError): string {
-  const texts = issues
-    .slice(0, ISSUES_MAX)
-    .map(({ path, message }) => (path.length === 0 ? message : `${path.join('.')}: ${message}`))
+export function describeIssues(error: z.core.$ZodError): string {
+  const texts = invalidInputsOf(error).map(({ text }) => text)
   return `${texts.join('; ')}.`
+}
+
+/** Lists the issues of `describeIssues` by input, so that a form can show each at its field. */
+export function invalidInputsOf({ issues }: z.core.$ZodError): InvalidInput[] {
+  return issues.slice(0, ISSUES_MAX).map(({ path, message }) => {
+    const name = path.join('.')
+    return { name, text: name === '' ? message : `${name}: ${message}` }
+  })
 }

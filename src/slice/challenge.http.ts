@@ -34,7 +34,8 @@ export function challengeOf(
     needed === undefined ? '' : ` It needs permission to ${describePermission(needed)}.`
   const hint = needed === undefined ? '' : limitHint(explainLimit?.(needed)) + grantHint(instanceOf)
   const detail = `The token '${name}' is not allowed to make this request.${missing}${hint}`
-  return { problem: { status: 403, title: 'Forbidden', detail }, headers: {} }
+  const problem = { status: 403, title: 'Forbidden', detail, kind: 'forbidden' }
+  return { problem: needed === undefined ? problem : { ...problem, needed }, headers: {} }
 }
 
 /** Returns a hint that a personal token allows less than its user's grants, or an empty string. */

@@ -20,6 +20,10 @@ export type SchemaResult<T> =
 
 export type SchemaIssue = {
   readonly message: string
+  /** `message` without the invalid value that it quotes, for values that may be secret. */
+  readonly withoutValue?: string | undefined
+  /** Set by `readSettings` for the issues that callers treat specially. */
+  readonly kind?: 'missing' | 'unknown-key' | undefined
   /** The path of the invalid value, starting at the outermost table. */
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined
 }

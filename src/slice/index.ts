@@ -13,6 +13,7 @@ export {
   describeIssues,
   HttpMethod,
   type Immutable,
+  invalidInputsOf,
   type JsonSchema,
   jsonSchemaOf,
   type WriteAudit,
@@ -74,8 +75,8 @@ export {
   type Target,
   targetOf,
 } from './principal.ts'
-export type { Problem } from './problem.ts'
-export type { Remote, RemoteFailure, RemoteResponse, Remotes } from './remotes.ts'
+export type { InvalidInput, Problem } from './problem.ts'
+export type { Remote, RemoteCause, RemoteFailure, RemoteResponse, Remotes } from './remotes.ts'
 export type {
   AdvisoryQuery,
   ArtifactLocations,

@@ -1,3 +1,12 @@
+import type { Permission } from './principal.ts'
+
+/** An invalid input of a request. `text` is its part of the error message. */
+export type InvalidInput = {
+  /** The input's path, such as `groupIds.1`. Empty if the error concerns the whole request. */
+  readonly name: string
+  readonly text: string
+}
+
 /**
  * An error response in the format of RFC 9457 (`application/problem+json`). Maven 3.9.11 and later,
  * Maven 4 and Gradle print `detail`. Older Maven prints only the reason phrase, so `title` is also
@@ -13,4 +22,9 @@ export type Problem = {
   readonly kind?: string
   /** The next command to run, if there is one. */
   readonly next?: string
+  /** The missing permission, if the kind is `forbidden`. */
+  readonly needed?: Permission
+  /** The invalid inputs as one text, if `detail` describes only what a valid request looks like. */
+  readonly issues?: string
+  readonly inputs?: readonly InvalidInput[]
 }

@@ -58,9 +58,32 @@ export type RemoteFailure = {
   readonly kind: 'no-answer'
   /** A sentence fragment for error messages. It contains no secrets. */
   readonly reason: string
-  /**
-   * `slow`: `timeoutMs` has passed. `denied`: the HTTP proxy rejected the tunnel with a 4xx.
-   * Nodes up to 0.6.0 report no cause.
-   */
-  readonly cause?: 'slow' | 'denied' | undefined
+  /** Nodes up to 0.6.0 report no cause. */
+  readonly cause?: RemoteCause | undefined
 }
+
+/** Why a request to a remote failed. */
+export type RemoteCause =
+  /** The host name was not found. */
+  | 'dns'
+  /** The host refused the connection, or there is no route to it. */
+  | 'unreachable'
+  /** The remote did not respond within `timeoutMs`. */
+  | 'slow'
+  /** Waiting for a connection took too long. */
+  | 'timeout'
+  /** The remote's certificate is not trusted, or the configured CA cannot be read. */
+  | 'certificate'
+  /** The port does not use TLS. */
+  | 'not-tls'
+  /** The TLS handshake failed for another reason. */
+  | 'tls'
+  /** The HTTP proxy rejected the request with a 4xx. */
+  | 'denied'
+  /** The HTTP proxy did not open a tunnel within `timeoutMs`. */
+  | 'slow-proxy'
+  /** The HTTP proxy is unreachable, broken or wrongly configured. */
+  | 'proxy'
+  /** The password or token cannot be read, or the remote rejected it. */
+  | 'password'
+  | 'other'

@@ -119,6 +119,7 @@ function describe(issue: z.core.$ZodIssue, given: unknown): SchemaIssue[] {
     const where = name === '' ? 'valid settings are' : `valid keys in ${name} are`
     const validKeys = issue.message.split(', ')
     return issue.keys.map((key) => ({
+      kind: 'unknown-key',
       path: [...path, key],
       message: `unknown key ${key}; ${where} ${issue.message}${suggestion(key, validKeys)}`,
     }))
@@ -126,11 +127,14 @@ function describe(issue: z.core.$ZodIssue, given: unknown): SchemaIssue[] {
   if (issue.code === 'custom' && issue.params?.['isSentence'])
     return [{ path, message: issue.message }]
   const value = valueAt(given, path)
-  if (value === undefined) return [{ path, message: `${name}: ${issue.message}, but is missing` }]
+  if (value === undefined) {
+    return [{ kind: 'missing', path, message: `${name}: ${issue.message}, but is missing` }]
+  }
   const omitsValue = issue.code === 'invalid_key' || issue.code === 'too_small'
   const found = omitsValue ? '' : `, not ${formatValue(value)}`
   const hint = typeof value === 'string' ? suggestion(value, valuesOf(issue)) : ''
-  return [{ path, message: `${name}: ${issue.message}${found}${hint}` }]
+  const withoutValue = `${name}: ${issue.message}`
+  return [{ path, message: `${withoutValue}${found}${hint}`, withoutValue }]
 }
 
 /** Returns a "did you mean" hint with the most similar name, or an empty string. */

@@ -24,6 +24,23 @@ test.each([
     '',
   ],
   ['The name needs keep_age; see "keepAge".', {}, 'The name needs “Keep for”; see "keepAge".'],
-])('places %s', (detail, byField, rest) => {
-  expect(placeErrors(detail, FIELDS)).toEqual({ byField: new Map(Object.entries(byField)), rest })
+])('places the error of an older server: %s', (detail, byField, rest) => {
+  expect(placeErrors({ detail }, FIELDS)).toEqual({
+    byField: new Map(Object.entries(byField)),
+    rest,
+  })
+})
+
+test('places errors by the names of their inputs, whatever their wording', () => {
+  const inputs = [
+    { name: 'keep_age', text: 'write a duration; example: 30d' },
+    { name: 'groupIds.1', text: 'groupIds.1: must be a groupId' },
+    { name: 'other', text: 'other: must be set' },
+  ]
+  const { byField, rest } = placeErrors({ detail: 'Three inputs are invalid.', inputs }, FIELDS)
+  expect(Object.fromEntries(byField)).toEqual({
+    keepAge: 'write a duration; example: 30d.',
+    groupIds: '“Maven groups” must be a groupId.',
+  })
+  expect(rest).toBe('other: must be set.')
 })

@@ -40,6 +40,10 @@ afterAll(async () => {
   await second.close()
 })
 
+async function causeOf(remote: Remote) {
+  return (await new HttpRemotes('1').get(remote, 'a')).error.cause
+}
+
 async function statusOf(remote: Remote, path: string): Promise<number | string> {
   const answered = await new HttpRemotes('1').get(remote, path, { 'x-any': 'a' })
   if (!answered.ok) return answered.error.reason
@@ -64,6 +68,7 @@ test('asks nobody when there is no password', async () => {
   expect(await statusOf(missing, 'a')).toContain('/no/such/file')
   const unset = { url: first.url, username: 'ci', passwordVariable: 'NO_SUCH_VARIABLE' }
   expect(await statusOf(unset, 'a')).toContain('NO_SUCH_VARIABLE')
+  expect(await causeOf(unset)).toBe('password')
   expect(first.requests.length).toBe(before)
 })
 
@@ -89,6 +94,29 @@ describe('over HTTPS', () => {
       expect(await statusOf({ url, certificateAuthority }, 'a')).toBe(200)
     }
     expect(await statusOf({ url, certificateAuthority: '/no/such' }, 'a')).toContain('/no/such')
+  })
+
+  test('tells an untrusted certificate from a port without TLS', async () => {
+    expect(await causeOf({ url: secure.url })).toBe('certificate')
+    expect(await causeOf({ url: first.url.replace('http:', 'https:') })).toBe('not-tls')
+  })
+
+  test.each([
+    [403, 'denied'],
+    [503, 'unreachable'],
+    [500, 'proxy'],
+    [undefined, 'slow-proxy'],
+  ])('a tunnel that gets the status %s has the cause %s', async (status, cause) => {
+    const proxy = createServer().listen(0, '127.0.0.1')
+    proxy.on('connect', (_, socket) => {
+      onTestFinished(() => void socket.destroy())
+      if (status !== undefined) socket.end(`HTTP/1.1 ${status} No\r\n\r\n`)
+    })
+    await once(proxy, 'listening')
+    const httpProxy = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`
+    const timeoutMs = status === undefined ? 50 : undefined
+    expect(await causeOf({ url: secure.url, httpProxy, timeoutMs })).toBe(cause)
+    proxy.close()
   })
 
   test('goes through the HTTP proxy that is named for it', async () => {
@@ -147,6 +175,7 @@ test('waits for an answer as long as it is told', async () => {
   const { port } = silent.address() as AddressInfo
   const remote = { url: `http://127.0.0.1:${port}`, timeoutMs: 50 }
   expect(await statusOf(remote, 'a')).toMatch(/timeout/i)
+  expect(await causeOf(remote)).toBe('slow')
   silent.close()
   silent.closeAllConnections()
 })

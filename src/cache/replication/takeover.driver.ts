@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { backOffMs } from '../../base/back-off.ts'
 import { ChangeSignal } from '../../base/change-signal.ts'
+import { isReleasedUnknownCommand } from '../../base/released-wording.ts'
 import { systemClock } from '../../base/system-clock.driver.ts'
 import type { Caches } from '../caches.ts'
 import type { NamedCache } from '../named-cache.ts'
@@ -54,7 +55,7 @@ async function historyOf(
     const reply = await Promise.race([request, sleep(deadlineMs - performance.now())])
     if (reply instanceof Uint8Array) return { peer, history: JSON.parse(`${Buffer.from(reply)}`) }
     // Older versions do not support this request.
-    if (reply instanceof ReplyError && reply.message.includes('unknown command')) return undefined
+    if (reply instanceof ReplyError && isReleasedUnknownCommand(reply.message)) return undefined
     await sleep(backOffMs(BACK_OFF, failures))
   }
   return undefined

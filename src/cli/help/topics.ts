@@ -36,7 +36,9 @@ const EXIT_CODES = `  0   success
   75  aether start: a restart was requested, and the supervisor must start the node again
 
 aether stage run, stage test and mirror record return the build's exit code if the build fails.
-With --json, a failure is printed as {"error":{"kind":…,"message":…}}.
+With --json, a failure is printed as {"error":{"kind":…,"message":…}}. If the server rejected a
+request, "statusCode" is its HTTP status, and "cause" is a code such as "blocked", if there is one.
+Scripts should use these fields, since the wording of a message may change.
 `
 
 /** General help topics, keyed by the word after `aether help`. */

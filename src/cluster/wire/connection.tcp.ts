@@ -14,6 +14,10 @@ import { LENGTH_BYTES, SHARED_BYTES_MAX, Splitter } from './splitter.ts'
 import { TLS_FIRST_BYTE } from './tls-offer.ts'
 import { type Channel, SLOW_PEER_FACTOR } from './transport.ts'
 
+/** The reasons for a connection that closed without an error. */
+export const CLOSED = 'closed'
+export const CLOSED_BY_PEER = 'closed by the other side'
+
 /**
  * A dialed or accepted TCP connection between nodes. It carries the length-prefixed pieces of a
  * handshake until `open` is called, and frames after that. It closes at the first protocol error,
@@ -45,8 +49,8 @@ export class Connection {
       const problem = isKeyRefused(code) ? "it rejected this node's key" : certificateFault(code)
       this.end(problem ?? (message || `${code}`))
     })
-    socket.on('end', () => this.end('closed by the other side'))
-    socket.on('close', () => this.end('closed'))
+    socket.on('end', () => this.end(CLOSED_BY_PEER))
+    socket.on('close', () => this.end(CLOSED))
   }
 
   get hasEnded(): boolean {

@@ -3,7 +3,7 @@ import { isIP } from 'node:net'
 import { backOffMs } from '../../base/back-off.ts'
 import { formatAddress, parseAddress } from './address.ts'
 import { certificateFault } from './certificate.ts'
-import { Connection } from './connection.tcp.ts'
+import { CLOSED, CLOSED_BY_PEER, Connection } from './connection.tcp.ts'
 import { DialingHandshake, NONCE_BYTES } from './handshake.ts'
 import { needsMacs, startTls } from './secret-tls.tcp.ts'
 import { SendQueue } from './send-queue.ts'
@@ -295,7 +295,7 @@ export class Dialer {
     }
     if (this.#awaitsResponse) return '; check that both nodes have the same secret'
     const { tls } = this.#options.transport
-    const wasClosedEarly = this.#awaitsGreeting && reason.startsWith('closed')
+    const wasClosedEarly = this.#awaitsGreeting && (reason === CLOSED || reason === CLOSED_BY_PEER)
     if (!wasClosedEarly || tls === undefined) return ''
     return hasExpired(tls.certificate, Date.now())
       ? '; the certificate of this node has expired: renew it'

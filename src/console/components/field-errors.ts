@@ -2,6 +2,10 @@
  * Maps the parts of an error message to form fields, and replaces field names with labels. Pure.
  */
 
+import { releasedInvalidInputs } from '../../base/released-wording.ts'
+import type { InvalidInput } from '../../slice/index.ts'
+import type { Problem } from '../api/api-error.ts'
+
 export type FormField = { readonly name: string; readonly label: string; readonly value: string }
 
 export type PlacedErrors = {
@@ -21,28 +25,36 @@ export class FieldError extends Error {
   }
 }
 
-/** The node lists invalid inputs as `path: message; path: message.` */
-const ISSUE_SEPARATOR = /; (?=[\w.]+: )/
-const ISSUE = /^([\w.]+): (.*?)\.?$/s
-
-export function placeErrors(detail: string, fields: readonly FormField[]): PlacedErrors {
+export function placeErrors(
+  problem: Pick<Problem, 'detail' | 'issues' | 'inputs'>,
+  fields: readonly FormField[],
+): PlacedErrors {
+  const whole = problem.issues ?? problem.detail
   const byField = new Map<string, string>()
   const rest: string[] = []
-  for (const issue of detail.split(ISSUE_SEPARATOR)) {
-    const placed = placeByPath(issue, fields) ?? placeByValue(issue, fields)
-    if (placed === undefined) rest.push(withLabels(issue, fields))
+  for (const input of problem.inputs ?? releasedInvalidInputs(whole)) {
+    const placed = placeByName(input, fields) ?? placeByValue(input.text, fields)
+    if (placed === undefined) rest.push(input.text)
     else if (!byField.has(placed.name)) byField.set(placed.name, withLabels(placed.text, fields))
   }
-  return { byField, rest: rest.join('; ') }
+  if (rest.length === 0) return { byField, rest: '' }
+  const unplaced = byField.size === 0 ? whole : asSentence(rest.join('; '))
+  return { byField, rest: withLabels(unplaced, fields) }
 }
 
-function placeByPath(issue: string, fields: readonly FormField[]) {
-  const [, path = '', message = ''] = ISSUE.exec(issue) ?? []
+function placeByName({ name: path, text }: InvalidInput, fields: readonly FormField[]) {
   const names = path.split('.').map(normalizeName)
   const field = fields.find(({ name }) => names.includes(normalizeName(name)))
   if (field === undefined) return undefined
+  const prefix = `${path}: `
+  if (!text.startsWith(prefix)) return { name: field.name, text: asSentence(text) }
+  const message = text.slice(prefix.length)
   const separator = /^(?:must|is|has) /.test(message) ? '' : ':'
-  return { name: field.name, text: `“${field.label}”${separator} ${message}.` }
+  return { name: field.name, text: asSentence(`“${field.label}”${separator} ${message}`) }
+}
+
+function asSentence(text: string): string {
+  return /[.?]$/.test(text) ? text : `${text}.`
 }
 
 /** Matches an error that starts with the value of exactly one field: `"My repo" is not valid`. */

@@ -59,7 +59,7 @@ export function Form(props: FormProps) {
     if (cause instanceof FieldError) return setErrors(new Map([[cause.field, cause.message]]))
     const problem = problemOf(cause)
     if (problem.status !== 400 || problem.faults !== undefined) throw cause
-    const { byField, rest } = placeErrors(problem.issues ?? problem.detail, fieldsOf(form.current))
+    const { byField, rest } = placeErrors(problem, fieldsOf(form.current))
     setErrors(byField)
     if (rest !== '') throw new ApiError({ ...problem, title: '', detail: rest })
   }

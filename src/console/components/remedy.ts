@@ -1,5 +1,10 @@
-/** Maps the CLI command at the end of a message to its equivalent in the console. Pure. */
+/**
+ * Maps the CLI command at the end of a message to its equivalent in the console. It recognizes only
+ * commands and flags, which never change, so the words around them are free to. Pure.
+ */
+import { EMPTY_EXCLUSIVE_HINT } from '../../api-types/exclusive-text.ts'
 import type { Grant } from '../../api-types/grants.ts'
+import { FOR_EACH } from '../../safeguards/doctor/data-checks.ts'
 
 export type Remedy =
   | { readonly kind: 'page'; readonly label: string; readonly href: string }
@@ -28,7 +33,7 @@ export function splitRemedy(message: string): { readonly text: string; readonly 
   const [, before = '', command = ''] = /^(?:(.*?): )??aether (.*)$/.exec(message) ?? []
   const remedy = remedyFor(command)
   if (remedy === undefined) return { text: message }
-  const isOnlyCommand = before === '' || before === 'for each'
+  const isOnlyCommand = before === '' || before === FOR_EACH
   return { text: isOnlyCommand ? '' : `${before}:`, remedy }
 }
 
@@ -42,9 +47,10 @@ export function withEditSettings(advice: string): string {
       /aether repo set \S+ --username <name> --password/,
       'choose Edit settings, and fill in Upstream credentials',
     )
+    .replace(EMPTY_EXCLUSIVE_HINT, '(or “none”)')
     .replace(
-      /\(or '' for none\): aether repo set \S+ --exclusive \S+$/,
-      '(or “none”): choose Edit settings, and fill in Exclusive groups.',
+      /aether repo set \S+ --exclusive \S+$/,
+      'choose Edit settings, and fill in Exclusive groups.',
     )
 }
 

@@ -1,4 +1,6 @@
 import { useState } from 'preact/hooks'
+import type { JoinedWarnings } from '../../api-types/grants.ts'
+import { splitReleasedWarning } from '../../base/released-wording.ts'
 import { Advice } from './advice.tsx'
 import { Button } from './button.tsx'
 import { Notice } from './feedback.tsx'
@@ -6,8 +8,7 @@ import type { Warnings } from './form.tsx'
 
 /** Shows warnings from the node or the safeguards. Renders nothing if there are none. */
 export function WarningList({ warnings = [] }: { readonly warnings: Warnings | undefined }) {
-  // The node joins several warnings with "Also, ", so split them again.
-  const clauses = warnings.flatMap((warning) => warning?.split(/(?<=[.?]) Also, /) ?? [])
+  const clauses = warnings.filter((warning) => warning !== undefined)
   if (clauses.length === 0) return null
   return (
     <Notice tone="warning">
@@ -16,6 +17,12 @@ export function WarningList({ warnings = [] }: { readonly warnings: Warnings | u
       ))}
     </Notice>
   )
+}
+
+/** Returns the separate warnings of a response, so that each gets its own line and button. */
+export function warningsOf({ warning, warningParts }: JoinedWarnings): Warnings {
+  if (warning === undefined) return []
+  return warningParts?.map(({ text }) => text) ?? splitReleasedWarning(warning)
 }
 
 /** The announced warnings. They are module state, since signing in remounts the layout. */

@@ -5,6 +5,7 @@ import type { Infer } from '../../api-types/endpoint.ts'
 import type { deleteArtifacts } from '../../api-types/lifecycle.ts'
 import { TRASH_DAYS } from '../../api-types/trash-retention.ts'
 import { showBytes } from '../../base/quantity.ts'
+import { isReleasedDryRunRejection } from '../../base/released-wording.ts'
 import { showCount } from '../../base/text.ts'
 import { callRepository } from '../api/client.ts'
 import { useLoad } from '../api/use-load.ts'
@@ -79,7 +80,7 @@ function DeleteDialog(props: DeleteProps & { readonly onClose: () => void }) {
   }
   // `artifact-repo` before 0.6.0 rejects dry runs, but can still delete the narrowest scope.
   const isDryRunUnsupported =
-    preview.problem?.detail.includes('dryRun') === true && scope === scopes[0]
+    isReleasedDryRunRejection(preview.problem?.detail ?? '') && scope === scopes[0]
   return (
     <Dialog title={`Delete ${title}?`} onClose={onClose}>
       <Form

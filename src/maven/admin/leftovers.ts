@@ -23,7 +23,10 @@ export type LeftoverParts = {
   readonly context: Pick<RepositoryHost, 'rightsOn'>
 }
 
-type Warnings = Result<readonly string[], Refusal>
+/** `revokeCommand` is set if the warning is about a permission. */
+export type LeftoverWarning = { readonly text: string; readonly revokeCommand?: string }
+
+type Warnings = Result<readonly LeftoverWarning[], Refusal>
 
 type SampleFile =
   | { readonly kind: 'deployed'; readonly path: string }
@@ -55,7 +58,8 @@ export async function checkLeftovers(
   const permissions = await permissionWarnings(parts, change)
   if (!permissions.ok) return permissions
   const files = file.value === undefined ? [] : fileWarnings(change, file.value)
-  return ok([...files, ...trash.value, ...permissions.value])
+  const stored = [...files, ...trash.value].map((text) => ({ text }))
+  return ok([...stored, ...permissions.value])
 }
 
 /**
@@ -132,7 +136,10 @@ function fileWarnings({ name, before, after }: RepositoryChange, file: SampleFil
   )
 }
 
-async function trashWarnings({ trash }: LeftoverParts, name: string): Promise<Warnings> {
+async function trashWarnings(
+  { trash }: LeftoverParts,
+  name: string,
+): Promise<Result<readonly string[], Refusal>> {
   const listed = await trash.list(({ repository }) => repository === name, 1)
   if (!listed.ok) return listed
   const { files } = listed.value.total
@@ -149,7 +156,8 @@ async function permissionWarnings(
   { name, after }: RepositoryChange,
 ): Promise<Warnings> {
   if (context.rightsOn === undefined) {
-    return ok(['Any earlier grants on this name still apply. List them: aether access list'])
+    const text = 'Any earlier grants on this name still apply. List them: aether access list'
+    return ok([{ text }])
   }
   const permissions = await context.rightsOn(name)
   if (!permissions.ok) return err(refusal('unavailable', permissions.error.detail))
@@ -157,11 +165,11 @@ async function permissionWarnings(
     after === undefined ? 'would apply to a new repository with this name' : 'still applies'
   const shown = permissions.value
     .slice(0, PERMISSIONS_SHOWN_MAX)
-    .map(
-      ({ description, revokeCommand }) =>
-        `The ${description} ${effect}. To revoke it: ${revokeCommand}`,
-    )
+    .map(({ description, revokeCommand }) => ({
+      text: `The ${description} ${effect}. To revoke it: ${revokeCommand}`,
+      revokeCommand,
+    }))
   const hiddenCount = permissions.value.length - shown.length
   const others = `Not shown: ${showCount(hiddenCount, 'more permission')}. See aether access list, aether token list and aether trust list.`
-  return ok(hiddenCount > 0 ? [...shown, others] : shown)
+  return ok(hiddenCount > 0 ? [...shown, { text: others }] : shown)
 }

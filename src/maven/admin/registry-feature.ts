@@ -1,4 +1,4 @@
-import type { Result } from '../../base/result.ts'
+import { ok, type Result } from '../../base/result.ts'
 import type { Log } from '../../slice/index.ts'
 import type { AdvisoryStore } from '../advisories/osv/advisory-store.ts'
 import { checkLimits } from '../lifecycle/cleanup/rule-limits.ts'
@@ -41,7 +41,10 @@ export function registryFeature(parts: Parts, caches: Caches) {
     hooks,
     refresh: (artifactDirectory) => proxies.forget(artifactDirectory),
     resetUpstream: (name) => proxies.reset(name),
-    checkLeftovers: (change) => checkLeftovers(parts, change),
+    async checkLeftovers(change) {
+      const warnings = await checkLeftovers(parts, change)
+      return warnings.ok ? ok(warnings.value.map(({ text }) => text)) : warnings
+    },
   })
   return {
     registry,

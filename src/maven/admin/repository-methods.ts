@@ -33,7 +33,12 @@ export function repositoryMethods(parts: () => AdminParts): AdminMethod[] {
 
     defineAdminMethod(api.previewRepository, async (input) => {
       const previewed = await parts().backend.previewRepository(input)
-      return previewed.ok ? ok({ warnings: previewed.value }) : withNextStep(previewed)
+      if (!previewed.ok) return withNextStep(previewed)
+      const warnings = previewed.value.map(({ text }) => text)
+      const permissions = previewed.value.flatMap(({ text, revokeCommand }) =>
+        revokeCommand === undefined ? [] : { warning: text, revokeCommand },
+      )
+      return ok(permissions.length === 0 ? { warnings } : { warnings, permissions })
     }),
 
     defineAdminMethod(api.removeRepository, async (input) => {

@@ -1,10 +1,10 @@
 import { ownValue } from '../../base/own-value.ts'
-import { err, ok, type Result } from '../../base/result.ts'
-import { type Refusal, refusal } from '../model/refusal.ts'
+import { ok, type Result } from '../../base/result.ts'
+import type { Refusal } from '../model/refusal.ts'
 import type { Repositories } from '../repositories/repository.ts'
 import { checkAdded, withDefaultSettings } from '../repositories/settings.ts'
 import { warningsOn } from '../repositories/warnings.ts'
-import { checkLeftovers, type LeftoverParts } from './leftovers.ts'
+import { checkLeftovers, type LeftoverParts, type LeftoverWarning } from './leftovers.ts'
 
 export type PreviewParts = LeftoverParts & { readonly repositories: Repositories }
 
@@ -20,13 +20,13 @@ export type PreviewRequest = {
 export async function previewRepository(
   parts: PreviewParts,
   { name, settings }: PreviewRequest,
-): Promise<Result<readonly string[], Refusal>> {
+): Promise<Result<readonly LeftoverWarning[], Refusal>> {
   const all = parts.repositories.settings
   const validated = settings && checkAdded(name, settings, all)
-  if (validated && !validated.ok) return err(refusal('invalid', validated.error))
+  if (validated && !validated.ok) return validated
   const after = validated && withDefaultSettings(validated.value)
   const leftovers = await checkLeftovers(parts, { name, before: ownValue(all, name), after })
   if (!leftovers.ok) return leftovers
   const settingsWarnings = after ? warningsOn(after) : []
-  return ok([...leftovers.value, ...settingsWarnings])
+  return ok([...leftovers.value, ...settingsWarnings.map((text) => ({ text }))])
 }

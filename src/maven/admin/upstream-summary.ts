@@ -5,8 +5,9 @@ import {
   type UpstreamSummaries,
   type UpstreamSummary,
 } from '../../api-types/repositories.ts'
+import { releasedUpstreamCause } from '../../base/released-wording.ts'
 import { shellWord } from '../../base/shell-word.ts'
-import type { UpstreamReports } from '../../slice/index.ts'
+import type { RemoteCause, UpstreamReports } from '../../slice/index.ts'
 import { METADATA_FILE } from '../model/layout.ts'
 import { encodePath } from '../model/path.ts'
 import { baseVersionOf } from '../model/version.ts'
@@ -90,7 +91,13 @@ function merge(
   const hits = sum(statuses.map((status) => status.hits))
   const misses = sum(statuses.map((status) => status.misses))
   const errors = statuses
-    .flatMap(({ node, errors }) => errors.map((error) => ({ ...error, node })))
+    .flatMap(({ node, errors }) =>
+      errors.map((error) => ({
+        ...error,
+        cause: error.cause ?? releasedUpstreamCause(error.reason),
+        node,
+      })),
+    )
     .sort((a, b) => b.timeMs - a.timeMs)
     .slice(0, ERRORS_MAX)
   const outcomes = new Set(statuses.flatMap(({ requests }) => Object.keys(requests)))
@@ -111,7 +118,11 @@ function merge(
     ),
     // The figure is cluster-wide, so any node's report will do.
     stored: first.stored,
-    errors: errors.map((error) => ({ ...visibleError(error, isAdministrator), node: error.node })),
+    errors: errors.map((error) => ({
+      ...visibleError(error, isAdministrator),
+      cause: error.cause,
+      node: error.node,
+    })),
     ...(missingStatus !== undefined && { missingStatus }),
     ...(isFailing && { isFailing }),
     ...(advice !== undefined && { advice }),
@@ -135,7 +146,7 @@ function adviceOn(
   const isRecent = nowMs - newest.timeMs < RECENT_MS
   const isHealthy = state === 'ok' && !isFailing
   if (isHealthy && !isRecent) return undefined
-  const found = REMEDIES.find(({ reason }) => reason.test(newest.reason))
+  const found = REMEDIES.find(({ causes }) => causes.some((cause) => cause === newest.cause))
   if (found !== undefined) return found.remedy(setCommand)
   return state === 'ok'
     ? undefined
@@ -143,34 +154,36 @@ function adviceOn(
         `To serve only cached files: ${setCommand} --offline`
 }
 
-type Remedy = { readonly reason: RegExp; readonly remedy: (setCommand: string) => string }
+type Remedy = {
+  readonly causes: readonly RemoteCause[]
+  readonly remedy: (setCommand: string) => string
+}
 
-/** Advice for upstream errors, selected by the error's reason text. */
 const REMEDIES: readonly Remedy[] = [
   {
-    reason: /certificate/i,
+    causes: ['certificate'],
     remedy: (setCommand) =>
       "Specify the certificate authority that signed the upstream's certificate: " +
       `${setCommand} --certificate-authority <file>`,
   },
   {
-    reason: /answers 407|HTTP proxy answers 403|tunnel with status 403|\(407\)/,
+    causes: ['denied'],
     remedy: (setCommand) =>
       `The HTTP proxy rejected the request. To use another proxy: ${setCommand} --http-proxy <address>`,
   },
   {
-    reason: /answers 40[13]|\(403\)|password/,
+    causes: ['password'],
     remedy: (setCommand) =>
       `Check the upstream's user and password: ${setCommand} --username <name> --password. Then run "aether repo test" again. Some upstreams return 401 or 403 for missing files. Only if yours does, run: ${setCommand} --not-found-statuses <401 or 403>`,
   },
   {
-    reason: /ENOTFOUND|EAI_AGAIN|ECONNREFUSED|EHOSTUNREACH|ENETUNREACH/,
+    causes: ['dns', 'unreachable', 'proxy'],
     remedy: (setCommand) =>
       'Check the upstream address, or configure an HTTP proxy to reach it: ' +
       `${setCommand} --url <address> or --http-proxy <address>`,
   },
   {
-    reason: /time(?:d ?)?out/i,
+    causes: ['slow', 'slow-proxy', 'timeout'],
     remedy: (setCommand) =>
       `If the upstream is just slow, increase the timeout: ${setCommand} --timeout-seconds 30`,
   },

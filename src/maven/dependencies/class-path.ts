@@ -15,7 +15,7 @@ import {
   type TreeNode,
 } from './dependency-tree.ts'
 import { Descriptors } from './descriptors.ts'
-import { EffectivePoms } from './effective-poms.ts'
+import { EffectivePoms, type PomFault } from './effective-poms.ts'
 import { describeInvalid, isValidGav, type PomSource } from './pom-source.ts'
 import type { SystemProperties } from './profile-activation.ts'
 import { scopesOf } from './scopes.ts'
@@ -30,7 +30,7 @@ export type ClassPath = {
 /**
  * A class path error. `detail` is a clause that names the artifact and the dependency path to it.
  */
-export type Unresolvable = { readonly kind: 'unresolvable'; readonly detail: string }
+export type Unresolvable = PomFault & { readonly kind: 'unresolvable' }
 
 /**
  * Resolves a project's runtime class path, with the same result as `mvn dependency:build-classpath
@@ -47,13 +47,13 @@ export async function resolveClassPath(
   const project = await poms.of(gav)
   if (project === undefined)
     return refuse(`${formatGav(gav)} has no POM: deploy it together with a POM`)
-  if (project.faults[0] !== undefined) return refuse(project.faults[0])
+  if (project.faults[0] !== undefined) return err({ ...project.faults[0], kind: 'unresolvable' })
   const tree = await resolveTree(project, new Descriptors(poms, source))
   if (!tree.ok) return refuse(tree.error)
   const scopes = scopesOf(tree.value)
   const needed = tree.value.filter((it) => ['compile', 'runtime'].includes(scopes.get(it) ?? ''))
   const [fault] = needed.flatMap((conflict) => faultIn(conflict) ?? [])
-  if (fault !== undefined) return refuse(fault)
+  if (fault !== undefined) return err({ ...fault, kind: 'unresolvable' })
   const nodes = inPreorder(needed.flatMap(({ winner }) => winner ?? []))
   const files = nodes.map((node) => ({
     file: fileOf(node.dependency),
@@ -74,19 +74,19 @@ export function describeNeededBy(neededBy: readonly string[]): string {
 }
 
 /** Returns the reason why the artifact or its dependencies cannot be resolved, if there is one. */
-export function faultIn({ nodes, winner }: Conflict): string | undefined {
-  if (winner === undefined) return describeRanges(nodes)
+export function faultIn({ nodes, winner }: Conflict): PomFault | undefined {
+  if (winner === undefined) return { detail: describeRanges(nodes) }
   const { dependency, descriptor } = winner
   const ancestors = ancestorNames(winner)
   const name = formatCoordinates(fileOf(dependency))
   if (!isValidGav(dependency) || name.includes('${') || !parseCoordinates(name).ok) {
-    return describeInvalid(name) + describeNeededBy(ancestors)
+    return { detail: describeInvalid(name) + describeNeededBy(ancestors) }
   }
-  if (descriptor.fault === undefined || !needsPom(winner)) return undefined
-  const isNamed = descriptor.fault.includes(formatGav(dependency))
-  return (
-    descriptor.fault + describeNeededBy(isNamed ? ancestors : [...ancestors, formatGav(dependency)])
-  )
+  const { fault } = descriptor
+  if (fault === undefined || !needsPom(winner)) return undefined
+  const isNamed = fault.detail.includes(formatGav(dependency))
+  const neededBy = isNamed ? ancestors : [...ancestors, formatGav(dependency)]
+  return { ...fault, detail: fault.detail + describeNeededBy(neededBy) }
 }
 
 function describeRanges(nodes: readonly TreeNode[]): string {

@@ -170,7 +170,9 @@ class Walk {
       isEligible: version !== undefined || isCycle,
       isScopeManaged,
       formerKeys: relocatedFrom.map(conflictKey),
-      descriptor: isCycle ? { ...NO_POM, fault: 'its relocations form a cycle' } : descriptor,
+      descriptor: isCycle
+        ? { ...NO_POM, fault: { detail: 'its relocations form a cycle' } }
+        : descriptor,
     }
     return [node, ...relocated]
   }

@@ -2,7 +2,7 @@ import { formatGav, type Gav } from '../model/coordinates.ts'
 import { sortVersions } from '../model/version.ts'
 import { parseVersionRange } from '../model/version-range.ts'
 import type { Dependency } from './dependency.ts'
-import type { EffectivePom, EffectivePoms } from './effective-poms.ts'
+import type { EffectivePom, EffectivePoms, PomFault } from './effective-poms.ts'
 import type { PomSource } from './pom-source.ts'
 import { isAbsolutePath } from './profile-activation.ts'
 
@@ -11,9 +11,11 @@ export type Descriptor = {
   readonly dependencies: readonly Dependency[]
   readonly relocation: Gav | undefined
   /** The reason why the dependencies cannot be determined. */
-  readonly fault: string | undefined
+  readonly fault: PomFault | undefined
   /** The reason why Maven would print a warning and use the artifact without its dependencies. */
   readonly warning: string | undefined
+  /** Whether `warning` is about a POM that no repository has. */
+  readonly isMissing?: boolean
 }
 
 export const NO_POM: Descriptor = {
@@ -89,7 +91,7 @@ export class Descriptors {
 const IDENTIFIER = /^[\w.-]+$/
 
 function toDescriptor(name: string, pom: EffectivePom | undefined): Descriptor {
-  if (pom === undefined) return { ...NO_POM, warning: `${name} has no POM` }
+  if (pom === undefined) return { ...NO_POM, warning: `${name} has no POM`, isMissing: true }
   const { dependencies, relocation, faults } = pom
   if (faults.length > 0) return { ...NO_POM, fault: faults[0] }
   const invalid = dependencies.find(isInvalid)

@@ -33,11 +33,15 @@ export type EffectivePom = Gav & {
    * parent selected by a version range is listed with both the range and the selected version.
    */
   readonly sources: ReadonlySet<string>
-  /**
-   * Error clauses for the POMs that could not be read. If there are any, the other fields are
-   * incomplete.
-   */
-  readonly faults: readonly string[]
+  /** The POMs that could not be read. If there are any, the other fields are incomplete. */
+  readonly faults: readonly PomFault[]
+}
+
+export type PomFault = {
+  /** A clause for error messages. */
+  readonly detail: string
+  /** The parent or BOM that no repository has. Absent if a POM exists but is unusable. */
+  readonly missing?: Gav
 }
 
 /** Depth limit for parent chains and nested BOM imports. Real projects stay below it. */
@@ -62,7 +66,7 @@ type ReadPom = { readonly pom: Parsed; readonly sizeBytes: number }
 /** State collected while one effective POM is built. Imported BOMs share the budget. */
 type BuildState = {
   readonly budget: Budget
-  readonly faults: string[]
+  readonly faults: PomFault[]
   readonly sources: Set<string>
 }
 
@@ -115,8 +119,8 @@ export class EffectivePoms {
       return variants
     } catch (cause) {
       if (!(cause instanceof OverBudget)) throw cause
-      const fault = `the POM of ${formatGav(gav)} and its profiles are too large: ${cause.message} in total`
-      return variants.with(0, { ...base, faults: [...base.faults, fault] })
+      const detail = `the POM of ${formatGav(gav)} and its profiles are too large: ${cause.message} in total`
+      return variants.with(0, { ...base, faults: [...base.faults, { detail }] })
     }
   }
 
@@ -152,7 +156,7 @@ export class EffectivePoms {
     importers: readonly string[],
     budget: Budget,
   ): Promise<EffectivePom> {
-    const faults = typeof own === 'string' ? [own] : []
+    const faults = typeof own === 'string' ? [{ detail: own }] : []
     const build = { budget, faults, sources: new Set([formatGav(gav)]) }
     const pom = typeof own === 'string' ? EMPTY : await this.#inherit(own, build)
     return this.#complete(gav, pom, importers, build)
@@ -202,7 +206,7 @@ export class EffectivePoms {
       managed,
       plugins: packaging === 'pom' ? pom.plugins.map((each) => values.gav(each)) : [],
       sources: build.sources,
-      faults: [...new Set(build.faults)],
+      faults: [...new Map(build.faults.map((fault) => [fault.detail, fault])).values()],
     }
   }
 
@@ -211,13 +215,13 @@ export class EffectivePoms {
     budget.spend('dependencies and properties', countEntries(pom))
     if (pom.parent === undefined) return pom
     if (depth >= DEPTH_MAX) {
-      faults.push(`the parent ${formatGav(pom.parent)} inherits from itself`)
+      faults.push({ detail: `the parent ${formatGav(pom.parent)} inherits from itself` })
       return pom
     }
     const gav = await this.#newestIn(pom.parent)
-    const parent = (await this.#read(gav, budget)) ?? describeMissing('parent', gav)
-    if (typeof parent === 'string') {
-      faults.push(parent)
+    const parent = await this.#read(gav, budget)
+    if (typeof parent !== 'object') {
+      faults.push(parent === undefined ? missingPom('parent', gav) : { detail: parent })
       return pom
     }
     sources.add(formatGav(pom.parent)).add(formatGav(gav))
@@ -239,7 +243,7 @@ export class EffectivePoms {
     { budget, faults, sources }: BuildState,
   ): Promise<readonly Dependency[]> {
     if (imports.length > IMPORTS_MAX) {
-      faults.push(`${importers.at(-1)} imports more than ${IMPORTS_MAX} BOMs`)
+      faults.push({ detail: `${importers.at(-1)} imports more than ${IMPORTS_MAX} BOMs` })
       return []
     }
     // Fetch the BOMs concurrently, but build them sequentially, so that each is built only once.
@@ -264,12 +268,12 @@ export class EffectivePoms {
   async #bom(gav: Gav, importers: readonly string[], budget: Budget): Promise<Bom> {
     const name = formatGav(gav)
     if (importers.includes(name) || importers.length > DEPTH_MAX) {
-      return failedBom(`the BOM ${name} imports itself`)
+      return failedBom({ detail: `the BOM ${name} imports itself` })
     }
     const bom =
       this.#boms.get(name) ??
       (await this.#build(gav, importers, budget)) ??
-      failedBom(describeMissing('BOM', gav))
+      failedBom(missingPom('BOM', gav))
     this.#boms.set(name, bom)
     return bom
   }
@@ -317,7 +321,7 @@ function chargeBudget(budget: Budget, gav: Gav, { pom, sizeBytes }: ReadPom): Pa
 
 type Bom = Pick<EffectivePom, 'managed' | 'sources' | 'faults'>
 
-function failedBom(fault: string): Bom {
+function failedBom(fault: PomFault): Bom {
   return { managed: [], sources: new Set(), faults: [fault] }
 }
 
@@ -332,15 +336,8 @@ function hasReferences({ properties, dependencies, managed, plugins }: Profile):
   return properties.size + dependencies.length + managed.length + versioned.length > 0
 }
 
-const MISSING = 'no repository has the'
-
-function describeMissing(role: string, gav: Gav): string {
-  return `${MISSING} ${role} ${formatGav(gav)}`
-}
-
-/** Reports whether an error message means that a POM is missing, as opposed to unreadable. */
-export function isMissingPom(fault: string): boolean {
-  return fault.startsWith(MISSING)
+function missingPom(role: 'parent' | 'BOM', gav: Gav): PomFault {
+  return { detail: `no repository has the ${role} ${formatGav(gav)}`, missing: gav }
 }
 
 function isImport({ scope, type }: Dependency): boolean {

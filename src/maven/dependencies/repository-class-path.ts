@@ -54,9 +54,8 @@ export async function classPathOf(
       ? resolveClassPath(project.value, gradle, system)
       : listedClassPath(project.value, query.list, source))
     if (!resolved.ok) {
-      const { detail } = resolved.error
-      const isMissing = detail.startsWith('no repository has')
-      return err(refusal('invalid', isMissing ? `${detail}. ${source.hint()}` : detail))
+      const { detail, missing } = resolved.error
+      return err(refusal('invalid', missing ? `${detail}. ${source.hint()}` : detail))
     }
     const jars = resolved.value.jars.map(({ file, neededBy }) => ({
       artifact: formatCoordinates(file),

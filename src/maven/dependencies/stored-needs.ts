@@ -11,6 +11,7 @@ import type { HostedRepository } from '../repositories/repository.ts'
 import { type ArtifactKey, partitionKeyOf } from '../store/partition-key.ts'
 import type { Entry } from '../store/store.ts'
 import { wasRemovedDeliberately } from '../write/removal-note.ts'
+import type { PomFault } from './effective-poms.ts'
 import { needsOfModule } from './gradle-module.ts'
 import { type Need, needsOf } from './needs.ts'
 import { type ResolverParts, searchOrderOf } from './resolver.ts'
@@ -20,12 +21,12 @@ import { VersionChoice } from './version-choice.ts'
 export type StoredVersion = ArtifactKey & { readonly version: string }
 
 /**
- * The needs of a version. If `fault` (an error clause) is set, a POM could not be read and the list
+ * The needs of a version. If `fault` is set, a POM could not be read and the list
  * may be incomplete.
  */
 export type Needs = {
   readonly needs: readonly Need[]
-  readonly fault: string | undefined
+  readonly fault: PomFault | undefined
   /**
    * The parents and BOMs that were used. Set only if the needs depend on nothing but these POMs and
    * the records that the caller passed.
@@ -49,7 +50,7 @@ const CACHED_POM_BYTES_MAX = 16 * 1_024 * 1_024
 /** Number of sorted versions cached for resolving ranges, about 10 MB. */
 const SORTED_VERSIONS_MAX = 200_000
 
-const UNREADABLE = 'its POM or .module file is damaged or too large'
+const UNREADABLE: PomFault = { detail: 'its POM or .module file is damaged or too large' }
 
 /**
  * Computes the needs of stored versions from the locally stored POMs. Use one instance per request

@@ -77,7 +77,8 @@ function describeMissingPermission(needed: Permission | undefined): string {
 function problemOf(refusal: Refusal): ProblemResponse {
   const { status, title: name } = STATUS[refusal.kind]
   const title = refusal.summary === undefined ? name : `${name}: ${refusal.summary}`
-  return { problem: { status, title, detail: refusal.detail }, headers: headersOf(refusal) }
+  const { kind, detail } = refusal
+  return { problem: { status, title, detail, kind }, headers: headersOf(refusal) }
 }
 
 function headersOf({

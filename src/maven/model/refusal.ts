@@ -1,6 +1,6 @@
 import type { Conflict, NoSpace, OutcomeUnknown, Unavailable } from '../../base/port.ts'
 import { err, type Result } from '../../base/result.ts'
-import type { Permission } from '../../slice/index.ts'
+import type { InvalidInput, Permission } from '../../slice/index.ts'
 
 /** The reason why the repository rejects a request. `detail` is a sentence for the user. */
 export type Refusal = {
@@ -15,6 +15,8 @@ export type Refusal = {
   readonly retryAfterS?: number
   /** The permission that the principal is missing. */
   readonly needed?: Permission | undefined
+  /** The invalid settings that `detail` lists. */
+  readonly inputs?: readonly InvalidInput[]
   /** Whether `detail` reveals the content of another repository, which some readers may not see. */
   readonly namesOtherRepository?: boolean
   /**

@@ -7,7 +7,7 @@ import { algorithmsOf, announcedSums } from './download-validation.ts'
 import { startOf } from './explanation.ts'
 import type { Exchange, RequestHeaders, UpstreamClient } from './upstream-client.ts'
 import { type Get, type MissingStatus, probe } from './upstream-probe.ts'
-import { failureWithoutResponse, type UpstreamFault } from './upstream-refusal.ts'
+import { causeOfResponse, failureWithoutResponse, type UpstreamFault } from './upstream-refusal.ts'
 
 /**
  * After this many consecutive files that needed a checksum file, it is requested in parallel with
@@ -74,7 +74,8 @@ export class ChecksumFiles {
     }
     const reason = `it answers ${status} for ${path}`
     const maySkip = allowsSkipping(response)
-    return err({ by: 'upstream', reason, explanation, isSilent: false, maySkip })
+    const cause = causeOfResponse(response)
+    return err({ by: 'upstream', reason, cause, explanation, isSilent: false, maySkip })
   }
 
   /** Starts reading the `.sha1` in parallel with its file, if recent files have needed theirs. */

@@ -1,8 +1,11 @@
 /**
  * Tests whether this node can reach an upstream, without affecting its circuit breaker or status.
  */
+
 import type { UpstreamTest } from '../../api-types/repositories.ts'
+import { releasedUpstreamCause } from '../../base/released-wording.ts'
 import { shellWord } from '../../base/shell-word.ts'
+import type { RemoteCause } from '../../slice/index.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import {
   classify,
@@ -59,6 +62,21 @@ const CAUSES = {
 
 type Cause = keyof typeof CAUSES
 
+const FAILED_STEPS: Readonly<Record<RemoteCause, Cause>> = {
+  dns: 'dns',
+  unreachable: 'connection',
+  slow: 'connection',
+  timeout: 'connection',
+  certificate: 'tls',
+  'not-tls': 'tls',
+  tls: 'tls',
+  denied: 'proxy',
+  'slow-proxy': 'proxy',
+  proxy: 'proxy',
+  password: 'password',
+  other: 'connection',
+}
+
 /**
  * Tests the connection by requesting a path that cannot exist. No real file is known yet, and
  * upstreams treat listing requests as scraping.
@@ -81,9 +99,9 @@ async function sendTest(
 ): Promise<UpstreamTest> {
   const sent = await remotes.get(proxy, IMPOSSIBLE_PATH, viaHeader(proxy, serverId))
   if (!sent.ok) {
-    const { reason } = sent.error
-    const isPlainHttp = /wrong version number|packet length too long/.test(reason)
-    return failed(proxy, causeOf(reason), isPlainHttp ? 'the port does not use TLS' : reason)
+    const { reason, cause = releasedUpstreamCause(reason) } = sent.error
+    const detail = cause === 'not-tls' ? 'the port does not use TLS' : reason
+    return failed(proxy, FAILED_STEPS[cause], detail)
   }
   const explanation = await readExplanation(sent.value, sleep)
   return judgeResponse(proxy, { ...sent.value, explanation })
@@ -122,14 +140,6 @@ function causeAtHttpProxy({ headers }: ResponseHead): Cause {
   const code = headers['x-squid-error'] ?? ''
   if (code.startsWith('ERR_DNS_FAIL')) return 'dns'
   return code.startsWith('ERR_CONNECT_FAIL') ? 'connection' : 'proxy'
-}
-
-function causeOf(reason: string): Cause {
-  if (/certificate|\bTLS\b|SSL|EPROTO|'secureConnect'/.test(reason)) return 'tls'
-  if (/tunnel with status 50[234]/.test(reason)) return 'connection'
-  if (/HTTP proxy|https?_proxy /i.test(reason)) return 'proxy'
-  if (/ENOTFOUND|EAI_|'lookup'/.test(reason)) return 'dns'
-  return /password|upstream token/.test(reason) ? 'password' : 'connection'
 }
 
 function failed({ name, url }: ProxyRepository, cause: Cause, detail: string): UpstreamTest {

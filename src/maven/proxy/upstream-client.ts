@@ -1,6 +1,7 @@
 import type { Clock } from '../../base/clock.ts'
+import { releasedUpstreamCause } from '../../base/released-wording.ts'
 import { Semaphore } from '../../base/semaphore.ts'
-import type { RemoteFailure, RemoteResponse, Remotes } from '../../slice/index.ts'
+import type { RemoteCause, RemoteResponse, Remotes } from '../../slice/index.ts'
 import { type RedirectTarget, redirectTarget } from '../repositories/redirect-target.ts'
 import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
 import {
@@ -50,7 +51,7 @@ export type Rejected = Routed & {
 type NoResponse = Routed & {
   readonly kind: 'no-response' | 'excluded' | 'busy'
   readonly reason: string
-  readonly cause?: RemoteFailure['cause']
+  readonly cause?: RemoteCause
 }
 
 /** A request that a circuit breaker or a rate limit has stopped. */
@@ -71,7 +72,11 @@ type Route = {
 
 export type RequestHeaders = Readonly<Record<string, string>>
 
-const BUSY: Exchange = { kind: 'busy', reason: 'timeout while waiting for a free connection' }
+const BUSY: Exchange = {
+  kind: 'busy',
+  reason: 'timeout while waiting for a free connection',
+  cause: 'timeout',
+}
 
 /** Sends single requests to an upstream: queue, circuit breaker, transport, classification. */
 export class UpstreamClient {
@@ -156,7 +161,7 @@ export class UpstreamClient {
     }
     const sent = await remotes.get({ ...this.#proxy, mayRedirect }, path, headers)
     if (!sent.ok) {
-      const { reason, cause } = sent.error
+      const { reason, cause = releasedUpstreamCause(reason) } = sent.error
       const isDenied = cause === 'denied'
       route.admission?.breaker.fail(route.admission.ticket, clock.nowMs(), { isDenied })
       return route.stop ?? { kind: 'no-response', reason, cause, redirect: route.redirect }

@@ -63,6 +63,7 @@ export class UpstreamHistory {
     const error = {
       timeMs: this.#parts.clock.nowMs(),
       reason,
+      cause: failure.cause ?? 'other',
       failingPath: path,
       ...(text && { explanation: { text, isPrivate: hasCredentials(this.#proxy) } }),
     }

@@ -1,7 +1,7 @@
 /** Builds the errors for a failing upstream, including the command that fixes the cause. */
 
 import { shellWord } from '../../base/shell-word.ts'
-import type { RemoteFailure } from '../../slice/index.ts'
+import type { RemoteCause, RemoteFailure } from '../../slice/index.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import {
@@ -23,6 +23,7 @@ const RETRY_AFTER_S_MAX = 60
  */
 export type Failure = {
   readonly reason: string
+  readonly cause?: RemoteCause | undefined
   readonly explanation?: string | undefined
   readonly remedy?: string | undefined
   /** Whether a group may skip the upstream: true for a connection error, timeout, 5xx or 429. */
@@ -35,11 +36,19 @@ export type UpstreamFault = Failure & { readonly by: 'upstream'; readonly isSile
 export function failureOf(response: ResponseHead): Failure {
   const { status, explanation } = response
   const maySkip = allowsSkipping(response)
+  const cause = causeOfResponse(response)
   if (isFromHttpProxy(response)) {
-    return { reason: `the HTTP proxy answers ${status}`, explanation, maySkip }
+    return { reason: `the HTTP proxy answers ${status}`, cause, explanation, maySkip }
   }
   const page = status === SIGN_IN_PAGE ? ', a sign-in page that requires a password' : ''
-  return { reason: `it answers ${status}${page}`, explanation, maySkip }
+  return { reason: `it answers ${status}${page}`, cause, explanation, maySkip }
+}
+
+/** Returns the cause of an error response that concerns credentials. */
+export function causeOfResponse(response: ResponseHead): RemoteCause | undefined {
+  const { status } = response
+  if (status === 407 || (status === 403 && isFromHttpProxy(response))) return 'denied'
+  return [401, 403, SIGN_IN_PAGE].includes(status) ? 'password' : undefined
 }
 
 /** Describes a request that got no response. */
@@ -49,7 +58,7 @@ export function failureWithoutResponse(
 ): Failure {
   const command = `aether repo set ${shellWord(name)} --timeout-seconds <seconds>`
   const remedy = `If the upstream needs more time, raise timeout_seconds: ${command}`
-  return { reason, maySkip: cause !== 'denied', ...(cause === 'slow' && { remedy }) }
+  return { reason, cause, maySkip: cause !== 'denied', ...(cause === 'slow' && { remedy }) }
 }
 
 /** Builds the error after the last attempt. The upstream gets no requests for `pauseMs`. */

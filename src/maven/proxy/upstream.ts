@@ -28,6 +28,7 @@ import { type Availability, UpstreamHealth } from './upstream-health.ts'
 import { type Fetched, UpstreamHistory, type UpstreamHistoryParts } from './upstream-history.ts'
 import { type Get, MissingStatus, probe } from './upstream-probe.ts'
 import {
+  causeOfResponse,
   type Failure,
   failureOf,
   failureWithoutResponse,
@@ -336,7 +337,9 @@ export class Upstream {
     const { status, explanation } = response
     const reason = `it is rate limiting requests (${status})`
     const maySkip = allowsSkipping(response)
-    const failure = this.history.fail(path, 'refused', { reason, explanation, remedy, maySkip })
+    const cause = causeOfResponse(response)
+    const limit = { reason, cause, explanation, remedy, maySkip }
+    const failure = this.history.fail(path, 'refused', limit)
     return { kind: 'failed', failure, isOutage: false }
   }
 

@@ -133,7 +133,7 @@ export class RepositoryRegistry {
     const versions = given['type'] === 'hosted' ? { versions: 'any' } : {}
     const withDefaults = { type: 'proxy', ...versions, ...given }
     const checked = checkAdded(name, withDefaults, repositories.settings)
-    if (!checked.ok) return err(refusal('invalid', checked.error))
+    if (!checked.ok) return checked
     const typeOf = (each: string) =>
       (each === name ? checked.value : repositories.settings[each])?.type
     const written = await this.#apply(name, withDefaultSettings(checked.value), () =>
@@ -247,7 +247,7 @@ export class RepositoryRegistry {
     const current: RawSettings = entry?.given ?? settings[name] ?? {}
     const merged = Object.entries({ ...current, ...changes }).filter(([, value]) => value !== null)
     const checked = checkAdded(name, Object.fromEntries(merged), settings)
-    if (!checked.ok) return err(refusal('invalid', checked.error))
+    if (!checked.ok) return checked
     const problem = validateChange(current, checked.value, changes)
     return problem === undefined ? checked : err(refusal('invalid', problem))
   }

@@ -12,11 +12,13 @@ import { parseBytes } from '../../base/quantity.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import {
   boolean,
+  type InvalidInput,
   quantity,
   readSettings,
   type SliceSettings,
   settingsSchema,
 } from '../../slice/index.ts'
+import { invalid, type Refusal } from '../model/refusal.ts'
 import { BUILT_IN, memberNamesOf, proxySettings, type RepositorySettings } from './repository.ts'
 import { listSchema, valueSchema } from './setting-schemas.ts'
 
@@ -114,19 +116,27 @@ export function checkAdded(
   name: string,
   given: Readonly<Record<string, unknown>>,
   others: RepositorySettings,
-): Result<GivenRepository, string> {
+): Result<GivenRepository, Refusal> {
   const parsedName = z.safeParse(RepositoryName, name)
   if (!parsedName.success) {
-    return err(`"${name}" is not a valid name: ${parsedName.error.issues[0]?.message}.`)
+    const text = `"${name}" is not a valid name: ${parsedName.error.issues[0]?.message}`
+    return invalidSettings([{ name: 'name', text }])
   }
   const misplaced = validateSettingsForType(name, given)
-  if (misplaced !== undefined) return err(misplaced)
+  if (misplaced !== undefined) return invalid(misplaced)
   const read = readSettings(RepositorySchema, given)
   if (read.issues !== undefined) {
-    return err(`${read.issues.map((each) => each.message).join('; ')}.`)
+    return invalidSettings(
+      read.issues.map(({ path = [], message }) => ({ name: path.join('.'), text: message })),
+    )
   }
   const problem = validate(name, { ...others, [name]: withDefaultSettings(read.value) })
-  return problem === undefined ? ok(read.value) : err(`${problem}.`)
+  return problem === undefined ? ok(read.value) : invalid(`${problem}.`)
+}
+
+function invalidSettings(inputs: readonly InvalidInput[]): Result<never, Refusal> {
+  const detail = `${inputs.map(({ text }) => text).join('; ')}.`
+  return err({ kind: 'invalid', detail, inputs })
 }
 
 function validateSettingsForType(

@@ -2,7 +2,7 @@ import { createReadStream, readFile as readFileThen } from 'node:fs'
 import { readdir, realpath, stat } from 'node:fs/promises'
 import { sep } from 'node:path'
 import { promisify } from 'node:util'
-import { fileFailure } from '../../client/failure.ts'
+import { describeFileError } from '../../client/failure.ts'
 import type { Child, FileTree, Listed } from './file-tree.ts'
 import type { LeftOut, Opened } from './source.ts'
 
@@ -54,7 +54,7 @@ export class DirectoryTree implements FileTree<LocalAddress> {
         }
       }
     } catch (error) {
-      listed.leftOut.push({ place: directory.place, why: reasonOf(error) })
+      listed.leftOut.push({ place: directory.place, why: describeFileError(error) })
     }
     return listed
   }
@@ -71,11 +71,6 @@ export class DirectoryTree implements FileTree<LocalAddress> {
     const { size: sizeBytes, mtimeMs: modifiedMs } = await stat(at.path)
     return { sizeBytes, sum: undefined, modifiedMs, bytes: () => bytesOf(at.path, sizeBytes) }
   }
-}
-
-/** Describes a file error in the same words as other commands, without the `<path>: ` prefix. */
-export function reasonOf(error: unknown): string {
-  return fileFailure('', error).message.slice(2)
 }
 
 type Entry = {
@@ -136,7 +131,7 @@ async function followLink(
     if (!isCycle) return ['directory', { path, links: [...links, real] }]
     return [{ place: link.place, why: `it links back to ${real}` }, link.at]
   } catch (error) {
-    return [{ place: link.place, why: reasonOf(error) }, link.at]
+    return [{ place: link.place, why: describeFileError(error) }, link.at]
   }
 }
 

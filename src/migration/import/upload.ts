@@ -4,6 +4,7 @@ import { streamOf } from '../../base/bytes.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import type { Failure } from '../../client/failure.ts'
+import { describeFileError } from '../../client/failure.ts'
 import type { Server } from '../../client/server.ts'
 import type { SmallUploads } from '../../client/small-uploads.ts'
 import {
@@ -15,7 +16,6 @@ import {
   parseMetadataHint,
 } from '../../maven/index.ts'
 import { concurrencyLimit } from './concurrency-limit.ts'
-import { reasonOf } from './directory.ts'
 import { FileBatches } from './file-batches.ts'
 import { dateOf, historyHeaders } from './history.ts'
 import { ServerGone } from './remote-server.ts'
@@ -103,7 +103,7 @@ export class ImportUpload {
     } catch (error) {
       return error instanceof ServerGone
         ? err(toConnectionFailure(error))
-        : ok({ missing: reasonOf(error) })
+        : ok({ missing: describeFileError(error) })
     }
   }
 
@@ -131,7 +131,7 @@ export class ImportUpload {
     } catch (error) {
       return error instanceof ServerGone
         ? err(toConnectionFailure(error))
-        : ok({ why: reasonOf(error) })
+        : ok({ why: describeFileError(error) })
     }
   }
 
@@ -316,14 +316,14 @@ function toConnectionFailure({ message }: ServerGone): Failure {
 }
 
 /** Reports whether a failure affects only this file, and not all following files. */
-function isFileSpecific({ statusCode = 0, message }: Failure): boolean {
-  if (statusCode === 403) return message.startsWith('Blocked: ')
+function isFileSpecific({ statusCode = 0, cause }: Failure): boolean {
+  if (statusCode === 403) return cause === 'blocked'
   return [400, 409, 412, 413].includes(statusCode)
 }
 
 /** Returns a failure's message without the trailing status and request. */
-function reasonIn({ message }: Failure): string {
-  return message.replace(/ \(\d{3} for PUT .*\)$/, '')
+function reasonIn({ problem, message }: Failure): string {
+  return problem?.detail ?? message
 }
 
 /** Reports whether the server stores the file as part of a version, under the same name. */

@@ -1,5 +1,6 @@
+import type * as z from 'zod/mini'
 import type { OutcomeUnknown, Unavailable } from '../../base/port.ts'
-import type { Problem } from '../../slice/index.ts'
+import { describeIssues, invalidInputsOf, type Problem } from '../../slice/index.ts'
 import { RETRY_SOON } from '../http/refusal.ts'
 
 /** An error response of the management API. */
@@ -14,6 +15,14 @@ export type HandlerResult = ApiRefusal | undefined | Promise<ApiRefusal | undefi
 /** Returns a 400, for a request that is invalid regardless of the cluster's state. */
 export function badRequest(detail: string): ApiRefusal {
   return { problem: { status: 400, title: 'Bad request', detail } }
+}
+
+/** Returns a 400 for a request that fails its schema. `usage` describes a valid request. */
+export function invalidRequest(error: z.core.$ZodError, usage?: string): ApiRefusal {
+  const issues = describeIssues(error)
+  const inputs = invalidInputsOf(error)
+  const problem = { ...badRequest(usage ?? issues).problem, kind: 'invalid', inputs }
+  return { problem: usage === undefined ? problem : { ...problem, issues } }
 }
 
 export function notFound(detail: string): ApiRefusal {

@@ -2,9 +2,9 @@ import * as z from 'zod/mini'
 import { type Endpoint, isPayload, type Schema } from '../../api-types/endpoint.ts'
 import { KEY_BYTES_MAX } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { describeIssues, type Exchange } from '../../slice/index.ts'
+import type { Exchange } from '../../slice/index.ts'
 import { exceedsContentLength, readBody } from '../http/request-body.ts'
-import { type ApiRefusal, badRequest } from './api-refusal.ts'
+import { type ApiRefusal, badRequest, invalidRequest } from './api-refusal.ts'
 
 /**
  * Default body size limit. It equals the value limit of the control state, where most bodies go.
@@ -109,9 +109,5 @@ function validate(
   { usage }: Endpoint,
 ): Result<unknown, ApiRefusal> {
   const parsed = z.safeParse(schema, value)
-  if (parsed.success) return ok(parsed.data)
-  const issues = describeIssues(parsed.error)
-  if (usage === undefined) return err(badRequest(issues))
-  const problem = { ...badRequest(usage).problem, issues }
-  return err({ problem })
+  return parsed.success ? ok(parsed.data) : err(invalidRequest(parsed.error, usage))
 }

@@ -13,12 +13,15 @@ import { hasExpired } from '../../cluster/wire/socket.tcp.ts'
  */
 export type CertificateFiles = Readonly<Record<keyof TransportTls | 'directory', string>>
 
+/** An error in the `[cluster]` section. `setting` is its key, if it concerns a single key. */
+export type ClusterSettingError = { readonly setting?: string; readonly detail: string }
+
 /** The last valid certificate, key and certificate authority read from the files in `[cluster]`. */
 export class ClusterCertificates implements NodeCertificates {
   readonly #files: CertificateFiles
   #current: TransportTls
 
-  static read(files: CertificateFiles): Result<ClusterCertificates, string> {
+  static read(files: CertificateFiles): Result<ClusterCertificates, ClusterSettingError> {
     const parts = readTlsFiles(files)
     return parts.ok ? ok(new ClusterCertificates(files, parts.value)) : parts
   }
@@ -42,7 +45,7 @@ export class ClusterCertificates implements NodeCertificates {
 
   reload(): Result<'renewed' | 'unchanged', { readonly reason: string }> {
     const parts = readTlsFiles(this.#files)
-    if (!parts.ok) return err({ reason: parts.error })
+    if (!parts.ok) return err({ reason: parts.error.detail })
     const isSame = PARTS.every((part) => Buffer.compare(parts.value[part], this[part]) === 0)
     if (isSame) return ok('unchanged')
     const reason = renewalProblem(parts.value, this.#current)
@@ -54,17 +57,19 @@ export class ClusterCertificates implements NodeCertificates {
 
 const PARTS = ['certificate', 'key', 'authority'] as const
 
-function readTlsFiles(files: CertificateFiles): Result<TransportTls, string> {
+function readTlsFiles(files: CertificateFiles): Result<TransportTls, ClusterSettingError> {
   const parts = { certificate: EMPTY, key: EMPTY, authority: EMPTY }
   for (const part of PARTS) {
     try {
       parts[part] = readFileSync(resolve(files.directory, files[part]))
     } catch (cause) {
-      return err(`cluster.tls_${part}: ${errorMessage(cause)}`)
+      const setting = `tls_${part}`
+      return err({ setting, detail: `cluster.${setting}: ${errorMessage(cause)}` })
     }
   }
   if (allowsServerAndClientAuth(parts.certificate)) return ok(parts)
-  return err(`the certificate ${files.certificate} of cluster.tls_certificate ${BOTH_PURPOSES}`)
+  const detail = `the certificate ${files.certificate} of cluster.tls_certificate ${BOTH_PURPOSES}`
+  return err({ detail })
 }
 
 const EMPTY: Uint8Array = new Uint8Array(0)

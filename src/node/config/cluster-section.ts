@@ -9,7 +9,7 @@ import type { Peering } from '../../cluster/peering.driver.ts'
 import { parseAddress, SECRET_BYTES_MIN } from '../../cluster/wire/index.ts'
 import { boolean, durationWithUnit } from '../../slice/index.ts'
 import { isWildcard } from '../access/guard.ts'
-import { ClusterCertificates } from './cluster-certificates.ts'
+import { ClusterCertificates, type ClusterSettingError } from './cluster-certificates.ts'
 
 /** The validated `[cluster]` section, with the contents of its files. */
 export type ClusterConfig = Peering & {
@@ -125,13 +125,13 @@ const LISTEN_DEFAULT = '127.0.0.1:8090'
 export function readClusterConfig(
   section: z.output<typeof ClusterSection>,
   file: string,
-): Result<ClusterConfig, string> {
+): Result<ClusterConfig, ClusterSettingError> {
   const { name, advertise, join, autoJoin, zone, replaceAfter } = section
   if (section.peers === undefined && (advertise === undefined || autoJoin)) {
-    return err(
+    const detail =
       'cluster.peers is missing: add it and list the nodes. ' +
-        'Alternatively, remove [cluster]. Then run aether cluster init or aether cluster join',
-    )
+      'Alternatively, remove [cluster]. Then run aether cluster init or aether cluster join'
+    return err({ setting: 'peers', detail })
   }
   const id = section.id as NodeId
   const peers = new Map(
@@ -142,11 +142,16 @@ export function readClusterConfig(
   const ownAddress = peers.get(id)
   const listen = section.listen ?? ownAddress ?? LISTEN_DEFAULT
   const address = ownAddress ?? listen
-  const problem = findPeerProblem({ id, join, autoJoin, needsEnrollment, peers, address })
-  if (problem !== undefined) return err(problem)
+  const problem = findPeerProblem({ id, join, autoJoin, needsEnrollment, peers })
+  if (problem !== undefined) return err({ setting: 'peers', detail: problem })
+  if (isWildcard(parseAddress(address)?.host ?? '')) {
+    const needs = needsEnrollment ? 'cluster.advertise needs' : `cluster.peers needs ${id} =`
+    const detail = `the other nodes cannot reach ${address}: ${needs} "host:port" with an address of this machine`
+    return err({ detail })
+  }
   const directory = dirname(resolve(file))
   const secretFile = resolve(directory, section.secretFile)
-  const secret = readSecret('cluster.secret_file', secretFile)
+  const secret = readSecret('secret_file', secretFile)
   if (!secret.ok) return secret
   const previousSecret = readPreviousSecret(section, directory)
   if (!previousSecret.ok) return previousSecret
@@ -176,13 +181,10 @@ export function readClusterConfig(
   })
 }
 
-type PeerSettings = Pick<
-  ClusterConfig,
-  'id' | 'join' | 'autoJoin' | 'needsEnrollment' | 'peers' | 'address'
->
+type PeerSettings = Pick<ClusterConfig, 'id' | 'join' | 'autoJoin' | 'needsEnrollment' | 'peers'>
 
 function findPeerProblem(settings: PeerSettings): string | undefined {
-  const { id, join, autoJoin, needsEnrollment, peers, address } = settings
+  const { id, join, autoJoin, needsEnrollment, peers } = settings
   if (autoJoin && !peers.has(id)) {
     return (
       `cluster.peers has no entry for this node, ${id}; with auto_join, ` +
@@ -205,10 +207,6 @@ function findPeerProblem(settings: PeerSettings): string | undefined {
     )
   }
   if (new Set(peers.values()).size < peers.size) return 'cluster.peers has a duplicate address'
-  if (isWildcard(parseAddress(address)?.host ?? '')) {
-    const needs = needsEnrollment ? 'cluster.advertise needs' : `cluster.peers needs ${id} =`
-    return `the other nodes cannot reach ${address}: ${needs} "host:port" with an address of this machine`
-  }
   return undefined
 }
 
@@ -223,20 +221,20 @@ function isAddress(text: string): boolean {
 function readPreviousSecret(
   { previousSecretFile }: z.output<typeof ClusterSection>,
   directory: string,
-): Result<Uint8Array | undefined, string> {
+): Result<Uint8Array | undefined, ClusterSettingError> {
   if (previousSecretFile === undefined) return ok(undefined)
-  return readSecret('cluster.previous_secret_file', resolve(directory, previousSecretFile))
+  return readSecret('previous_secret_file', resolve(directory, previousSecretFile))
 }
 
-function readSecret(setting: string, path: string): Result<Uint8Array, string> {
+function readSecret(setting: string, path: string): Result<Uint8Array, ClusterSettingError> {
   const file = readFile(setting, path)
   if (!file.ok) return file
   // Editors and `echo` add trailing white space, which may differ between machines.
   const secret = Buffer.from(file.value.toString('latin1').trimEnd(), 'latin1')
   if (secret.length >= SECRET_BYTES_MIN) return ok(secret)
-  return err(
-    `the secret in ${path} is ${secret.length} bytes long, but must be at least ${SECRET_BYTES_MIN}: generate one with \`(umask 077; openssl rand -hex 32 > ${shellWord(path)})\` and copy it to every node`,
-  )
+  return err({
+    detail: `the secret in ${path} is ${secret.length} bytes long, but must be at least ${SECRET_BYTES_MIN}: generate one with \`(umask 077; openssl rand -hex 32 > ${shellWord(path)})\` and copy it to every node`,
+  })
 }
 
 /**
@@ -252,23 +250,23 @@ export function isReadableByOthers(path: string): boolean {
 function readTls(
   section: z.output<typeof ClusterSection>,
   directory: string,
-): Result<Peering['tls'], string> {
+): Result<Peering['tls'], ClusterSettingError> {
   const { tlsCertificate, tlsKey, tlsAuthority } = section
   const given = [tlsCertificate, tlsKey, tlsAuthority].filter((path) => path !== undefined)
   if (given.length === 0) return ok(undefined)
   if (tlsCertificate === undefined || tlsKey === undefined || tlsAuthority === undefined) {
-    return err(
-      'cluster.tls_certificate, cluster.tls_key and cluster.tls_authority must be set together',
-    )
+    const detail =
+      'cluster.tls_certificate, cluster.tls_key and cluster.tls_authority must be set together'
+    return err({ setting: 'tls_certificate', detail })
   }
   const files = { certificate: tlsCertificate, key: tlsKey, authority: tlsAuthority }
   return ClusterCertificates.read({ ...files, directory })
 }
 
-function readFile(setting: string, path: string): Result<Buffer, string> {
+function readFile(setting: string, path: string): Result<Buffer, ClusterSettingError> {
   try {
     return ok(readFileSync(path))
   } catch (cause) {
-    return err(`${setting}: ${errorMessage(cause)}`)
+    return err({ setting, detail: `cluster.${setting}: ${errorMessage(cause)}` })
   }
 }

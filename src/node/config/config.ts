@@ -193,21 +193,17 @@ export function readConfig(flags: Flags, env: Variables): Result<Config, ConfigR
   if ((tlsCertificate === undefined) !== (tlsKey === undefined)) {
     const presentSetting = tlsKey === undefined ? 'tls_certificate' : 'tls_key'
     return refuse(
-      given.locate(
-        'tls_certificate and tls_key must be set together',
-        [presentSetting],
-        SETTING_NAMES,
-      ),
+      given.locate('tls_certificate and tls_key must be set together', [presentSetting]),
     )
   }
   const keys = readEncryptionKeys(settings)
-  if (!keys.ok) return refuse(given.locate(keys.error.detail, [keys.error.setting], SETTING_NAMES))
+  if (!keys.ok) return refuse(given.locate(keys.error.detail, [keys.error.setting]))
   const encryptionKeys = keys.value
   if (section === undefined) return ok({ ...settings, given, encryptionKeys, cluster: undefined })
   const cluster = readClusterConfig(section, given.path)
   if (cluster.ok) return ok({ ...settings, given, encryptionKeys, cluster: cluster.value })
-  const [, setting = ''] = /^cluster\.(\w+)/.exec(cluster.error) ?? []
-  return refuse(given.locate(cluster.error, ['cluster', setting], SETTING_NAMES))
+  const { setting = '', detail } = cluster.error
+  return refuse(given.locate(detail, ['cluster', setting]))
 }
 
 /** A slice that has loaded or has failed to load. */

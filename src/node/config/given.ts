@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
+import { releasedIssueKind } from '../../base/released-wording.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { errorMessage } from '../../base/text.ts'
 import { TomlFile } from '../../base/toml.ts'
@@ -90,26 +91,28 @@ export class GivenSettings {
     })
   }
 
-  /** Prefixes an error message with the setting's source. `names` lists all known settings. */
-  locate(sentence: string, path: readonly PropertyKey[], names: readonly string[]): string {
+  /** Prefixes an error message with the setting's source. */
+  locate(sentence: string, path: readonly PropertyKey[]): string {
     const [first] = path
     const given = this.#all.find(({ key }) => key === first)
-    const last = `${String(path.at(-1))}`
-    // In TOML, a section header applies to everything after it, which surprises users who append a
-    // line to the file.
-    const isMisplaced =
-      path.length > 1 && names.includes(last) && sentence.startsWith('unknown key')
-    const advice = isMisplaced ? `; the setting ${last} belongs above the first [section]` : ''
-    const source = given === undefined ? '' : `${given.placeOf(path)}: `
-    return `${source}${sentence}${advice}`
+    return given === undefined ? sentence : `${given.placeOf(path)}: ${sentence}`
   }
 
-  /** Formats a schema issue as an error message, prefixed with the setting's source. */
+  /**
+   * Formats a schema issue as an error message, prefixed with the setting's source. `names` lists
+   * all top-level settings.
+   */
   explain(issue: SchemaIssue, vendor: string, names: readonly string[]): string {
     const path = (issue.path ?? []).map((part) => (typeof part === 'object' ? part.key : part))
     const isCompleteMessage = vendor === SETTINGS_VENDOR
     const sentence = isCompleteMessage ? issue.message : `${path.join('.')}: ${issue.message}`
-    return this.locate(sentence, path, names)
+    const last = String(path.at(-1))
+    const isUnknownKey = (issue.kind ?? releasedIssueKind(sentence)) === 'unknown-key'
+    // In TOML, a section header applies to everything after it, which surprises users who append a
+    // line to the file.
+    const isMisplaced = isUnknownKey && path.length > 1 && names.includes(last)
+    const advice = isMisplaced ? `; the setting ${last} belongs above the first [section]` : ''
+    return this.locate(sentence + advice, path)
   }
 }
 

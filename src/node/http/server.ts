@@ -7,6 +7,7 @@ import {
 import { createServer as createTlsServer, type ServerOptions } from 'node:https'
 import type { AddressInfo, Socket } from 'node:net'
 import type { Logger } from 'pino'
+import { releasedProblemKind } from '../../base/released-wording.ts'
 import { FRAME_PROTOCOL } from '../../slice/calls/index.ts'
 import { CHALLENGE, challengeOf } from '../../slice/challenge.http.ts'
 import { CONTEXT_PROTOCOL } from '../../slice/context/index.ts'
@@ -346,12 +347,10 @@ export class HttpServer {
 
 /**
  * Reports whether the request was rejected because the disk is full. Status 507 is ambiguous, since
- * quotas use it too. The repository's problems have no `kind`, so their title is checked.
+ * quotas use it too.
  */
 function isDiskFullResponse({ problem }: HttpExchange): boolean {
-  return (
-    problem !== undefined && (problem.kind === 'no-space' || problem.title.startsWith('Disk full'))
-  )
+  return problem?.status === 507 && (problem.kind ?? releasedProblemKind(problem)) === 'no-space'
 }
 
 /**

@@ -37,7 +37,7 @@ export function givenTableOf(
   const [key, table] = own
   if (general === undefined) return ok({ path: [key], table })
   const sentence = `[${key}] and [services.${service}] configure the same service: keep only one of these sections`
-  return refuse(given.locate(sentence, path, []))
+  return refuse(given.locate(sentence, path))
 }
 
 /** Keeps the keys that are in `names`, and lists the remaining keys in `others`. */
@@ -68,8 +68,8 @@ export function checkSettings(
   const schema = z.object({ [name]: schemaOfSettings(descriptor.settings) })
   const read = readSettings(schema, { [name]: table })
   if (read.issues !== undefined) {
-    const errors = read.issues.map(({ message, path: inner = [] }) => {
-      const issue = { message, path: [...path, ...inner.slice(1)] }
+    const errors = read.issues.map(({ kind, message, path: inner = [] }) => {
+      const issue = { kind, message, path: [...path, ...inner.slice(1)] }
       return given.explain(issue, SETTINGS_VENDOR, SETTING_NAMES)
     })
     return refuse(...errors)
@@ -80,7 +80,7 @@ export function checkSettings(
     if (!isGiven(values[portSetting])) continue
     const key = snakeCase(portSetting)
     const sentence = `${key} needs ${snakeCase(onlyWith)} in the same section`
-    return refuse(given.locate(sentence, [...path, key], []))
+    return refuse(given.locate(sentence, [...path, key]))
   }
   return ok(values)
 }

@@ -165,7 +165,7 @@ export class Autoscaler {
       roomFor: (count) => reserve(placer, slice, count),
     })
     if (verdict === undefined) return undefined
-    const decision = { atMs, slice: slice.name, from, to: verdict.to, reason: verdict.reason }
+    const decision = { atMs, slice: slice.name, from, ...verdict }
     // Record a memory shortage once, not at every poll.
     const isRepeated = isLackOfMemory(decision) && last?.from === from && isLackOfMemory(last)
     return isRepeated ? undefined : decision

@@ -9,6 +9,7 @@
  */
 
 import { backOffMs } from '../../base/back-off.ts'
+import { releasedScalingKind } from '../../base/released-wording.ts'
 import type { Autoscaling } from '../blueprint/index.ts'
 import type { ScalingDecision } from '../state/records.ts'
 import type { Sample } from './sample.ts'
@@ -33,7 +34,7 @@ export type ScalingInput = {
  * A scaling verdict. `to` equals the current count if the verdict only explains why the count does
  * not change.
  */
-export type Verdict = Pick<ScalingDecision, 'to' | 'reason'>
+export type Verdict = Pick<ScalingDecision, 'to' | 'kind' | 'reason'>
 
 /**
  * Maximum gap between samples. They are taken every two seconds, so a longer gap means that metrics
@@ -70,32 +71,31 @@ function noteUnreported(input: ScalingInput): Verdict | undefined {
   const isFullyReported = latest === undefined
   const isStable = recent.every((unreported) => (unreported === undefined) === isFullyReported)
   if (!isStable) return undefined
+  const wasUnreported = last !== undefined && kindOf(last) === 'unreported'
   if (latest === undefined) {
-    const wasNoted = last?.reason.startsWith(UNREPORTED)
-    return wasNoted
-      ? { to: current, reason: 'all metrics listed in the load setting are now reported' }
-      : undefined
+    const reason = 'all metrics listed in the load setting are now reported'
+    return wasUnreported ? { to: current, kind: 'reported', reason } : undefined
   }
-  const others = latest.others.join(', ') || 'none'
-  const text = `${UNREPORTED} ${latest.names.join(', ')}, so the autoscaler will not scale down; reported metrics: ${others}`
+  const summary = `no service reports ${latest.names.join(', ')}, so the autoscaler will not scale down`
+  // Compare only the summary. The list of reported metrics varies with usage, which must not cause
+  // writes to the control state.
+  if (wasUnreported && last.reason.startsWith(summary.slice(0, REASON_LENGTH_MAX))) return undefined
+  const text = `${summary}; reported metrics: ${latest.others.join(', ') || 'none'}`
   const reason = text.length > REASON_LENGTH_MAX ? `${text.slice(0, REASON_LENGTH_MAX)}…` : text
-  // Ignore the list of reported metrics. It varies with usage, which must not cause writes to the
-  // control state.
-  const isNoted = last?.reason.split(';')[0] === reason.split(';')[0]
-  return isNoted ? undefined : { to: current, reason }
+  return { to: current, kind: 'unreported', reason }
 }
-
-const UNREPORTED = 'no service reports'
 
 /** Keeps reasons short, since twenty decisions share one control state value. */
 const REASON_LENGTH_MAX = 250
 
 /** Reports whether a decision only records that there was not enough memory for more instances. */
-export function isLackOfMemory({ from, to, reason }: ScalingDecision): boolean {
-  return from === to && reason.includes(LACK_OF_MEMORY)
+export function isLackOfMemory(decision: ScalingDecision): boolean {
+  return decision.from === decision.to && kindOf(decision) === 'lack-of-memory'
 }
 
-const LACK_OF_MEMORY = 'the nodes lack memory'
+function kindOf({ kind, reason }: ScalingDecision): ScalingDecision['kind'] {
+  return kind ?? releasedScalingKind(reason)
+}
 
 /**
  * Adds instances if the load has stayed above its target. At most doubles the count, since a
@@ -111,7 +111,8 @@ function scaleUp(input: ScalingInput): Verdict | undefined {
   const wanted = Math.min(Math.ceil(least.instances), 2 * current, autoscaling.max)
   const to = current + roomFor(wanted - current)
   const reason = `at least ${describe(least, PEAK_MS)}`
-  return { to, reason: to < wanted ? `${reason}; ${LACK_OF_MEMORY} for ${wanted}` : reason }
+  if (to >= wanted) return { to, kind: 'up', reason }
+  return { to, kind: 'lack-of-memory', reason: `${reason}; the nodes lack memory for ${wanted}` }
 }
 
 /**
@@ -127,7 +128,8 @@ function scaleDown(input: ScalingInput): Verdict | undefined {
   const most = demands.reduce((a, b) => (b.instances > a.instances ? b : a))
   const needed = Math.ceil(most.instances / SCALE_DOWN_RATIO)
   const to = Math.max(needed, Math.ceil(current / 2), autoscaling.min)
-  return to < current ? { to, reason: `at most ${describe(most, coolDownMs)}` } : undefined
+  if (to >= current) return undefined
+  return { to, kind: 'down', reason: `at most ${describe(most, coolDownMs)}` }
 }
 
 /** The back-off doubles the cool-down at most three times. */

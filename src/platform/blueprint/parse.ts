@@ -14,7 +14,7 @@ export type ParsedBlueprint = {
   readonly lineOf: (path: readonly PropertyKey[]) => number
 }
 
-export type FaultAt = { readonly line?: number | undefined; readonly detail: string }
+export type FaultAt = Omit<Fault, 'path'> & { readonly line?: number | undefined }
 
 /** Parses a blueprint file, or returns all its errors with their line numbers. */
 export function parseBlueprint(file: Uint8Array): Result<ParsedBlueprint, readonly FaultAt[]> {
@@ -37,7 +37,7 @@ export function examineBlueprint(bytes: Uint8Array): {
   const { settings, invalid } = validSettings(tableOf(file))
   if (errors.length > 0) {
     // A setting that seems to be missing may be on a line that could not be parsed.
-    const others = invalid.filter(({ detail }) => !detail.endsWith('is missing'))
+    const others = invalid.filter(({ kind }) => kind !== 'missing')
     return { faults: sortByLine([...errors, ...others.map(withLine)]) }
   }
   if (settings === undefined) return { faults: sortByLine(invalid.map(withLine)) }
@@ -45,9 +45,8 @@ export function examineBlueprint(bytes: Uint8Array): {
   // A default that replaces an invalid value must not cause follow-up errors.
   const isInvalid = (...path: string[]) =>
     invalid.some((fault) => path.every((part, at) => fault.path[at] === part))
-  const semanticFaults = faults.filter(({ path: [, artifact = ''], detail }) => {
-    const isFollowUp =
-      detail.startsWith('there is no port') && isInvalid('slices', artifact, 'ports')
+  const semanticFaults = faults.filter(({ path: [, artifact = ''], kind }) => {
+    const isFollowUp = kind === 'unknown-port' && isInvalid('slices', artifact, 'ports')
     return !isFollowUp
   })
   const slices = blueprint.slices.map((slice) =>
@@ -68,8 +67,8 @@ export function sortByLine(faults: readonly FaultAt[]): readonly FaultAt[] {
 /** Parses the valid settings. Invalid settings are removed from `table` and returned as errors. */
 function validSettings(table: Table) {
   let read = readSettings(BlueprintFile, table)
-  const invalid = (read.issues ?? []).map(({ path = [], message }): Fault => {
-    return { path: path.map(String), detail: message }
+  const invalid = (read.issues ?? []).map(({ path = [], message, kind }): Fault => {
+    return { path: path.map(String), detail: message, kind }
   })
   for (let round = 0; read.issues !== undefined && round < ROUNDS_MAX; round++) {
     for (const { path = [] } of read.issues) remove(table, path.map(String), round > 0)

@@ -211,7 +211,8 @@ export function contradictionsIn(slice: SliceSpec): readonly Fault[] {
   const checkPort = (name: string, ...path: string[]) => {
     if (ports.includes(name)) return
     const list = JSON.stringify([...ports, name]).replaceAll(',', ', ')
-    addFault(`there is no port "${name}": add it with ports = ${list}`, ...path)
+    const detail = `there is no port "${name}": add it with ports = ${list}`
+    faults.push({ path: ['slices', keyOf(slice), ...path], detail, kind: 'unknown-port' })
   }
   if (slice.isSingleton && instances > 1) {
     addFault(`a singleton can have only one instance, not ${instances}`, 'instances')

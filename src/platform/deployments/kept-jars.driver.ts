@@ -3,10 +3,12 @@ import { sha256Hex } from '../../base/hash.ts'
 import type { BlobStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { ResolvedClassPath } from '../../slice/index.ts'
-import { parseSliceArtifact } from '../blueprint/index.ts'
+import { type Fault, parseSliceArtifact } from '../blueprint/index.ts'
 import type { Artifacts, Opened } from '../services/catalog.driver.ts'
 import { encodeClassPathList, readClassPathList } from '../state/class-path-list.ts'
 import type { DeployedSlice, Jar, KeptClassPath } from '../state/records.ts'
+
+type JarFault = Omit<Fault, 'path'>
 
 /**
  * Concurrent jar operations: enough to hide upstream and disk latency, but too few to slow down
@@ -40,17 +42,22 @@ export class KeptJars {
   }
 
   /**
-   * Retains the repository's current jar for `artifact`, or returns an error message. The returned
+   * Retains the repository's current jar for `artifact`, or returns an error. The returned
    * `coordinates` identify the file that was found, in Maven notation.
    */
-  async keep(artifact: string): Promise<Result<{ jar: Jar; coordinates: string }, string>> {
+  async keep(artifact: string): Promise<Result<{ jar: Jar; coordinates: string }, JarFault>> {
     const { coordinates, found } = await this.#open(artifact)
     if (!found.ok) {
-      const hint = found.error.kind === 'not-found' && (await this.suggestClassifier(artifact))
-      return err(hint ? `no repository has ${coordinates}. ${hint}` : found.error.detail)
+      const { kind, detail } = found.error
+      if (kind !== 'not-found') return err({ detail })
+      const hint = await this.suggestClassifier(artifact)
+      if (hint === undefined) return err({ kind: 'not-deployed', detail })
+      return err({ detail: `no repository has ${coordinates}. ${hint}` })
     }
     const stored = await this.#blobs.put(found.value.bytes, { digest: found.value.sha256 })
-    if (!stored.ok) return err(`cannot store the jar of ${artifact}: ${stored.error.kind}`)
+    if (!stored.ok) {
+      return err({ detail: `cannot store the jar of ${artifact}: ${stored.error.kind}` })
+    }
     const { digest, sizeBytes, reference } = stored.value
     return ok({ jar: { artifact, digest, reference, sizeBytes }, coordinates })
   }

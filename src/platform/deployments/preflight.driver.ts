@@ -157,7 +157,7 @@ export class Preflight {
       ...(tooLarge === undefined ? [] : [{ path: ['slices'], detail: tooLarge }]),
       ...placementFaults(blueprint.name, wanted, records, statusReports.hosts()),
     ]
-    const located = clusterFaults.map(({ path, detail }) => ({ line: lineOf(path), detail }))
+    const located = clusterFaults.map(({ path, ...fault }) => ({ line: lineOf(path), ...fault }))
     const faults = sortByLine([...fileFaults, ...located])
     if (faults.length === 0 && required.ok && planned.ok && task.ok) {
       const { taskId, created } = task.value

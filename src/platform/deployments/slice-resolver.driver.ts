@@ -46,7 +46,7 @@ export async function resolveSlice(
   const { blueprint, kept, secrets, clientKeys, running, services } = resolution
   const path = ['slices', keyOf(slice)]
   const found = await kept.keep(slice.artifact)
-  if (!found.ok) return err({ path, detail: found.error })
+  if (!found.ok) return err({ ...found.error, path })
   const { jar } = found.value
   const examined = await examine(slice, found.value, resolution)
   if (!examined.ok) {

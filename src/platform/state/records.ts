@@ -130,6 +130,8 @@ export type ScalingDecision = {
   readonly from: number
   /** New instance count. Equal to `from` if there was no room, or a load figure is missing. */
   readonly to: number
+  /** Absent in the decisions of 0.6.0 and older. */
+  readonly kind?: 'up' | 'down' | 'lack-of-memory' | 'unreported' | 'reported' | undefined
   /** Human-readable reason, including the load figures. */
   readonly reason: string
 }

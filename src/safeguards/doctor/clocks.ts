@@ -3,31 +3,41 @@ import { CLOCK_OFFSET_MAX_MS } from '../../base/deletion-clock.ts'
 import { roughDuration } from '../../base/duration.ts'
 
 /** Returns a status line about clock skew or a clock jump, or no line if the known clocks agree. */
-export function describeClocks({ clocks, hasQuorum }: ClusterStatus): string[] {
-  if (clocks === undefined || !hasQuorum) return []
+export function describeClocks(status: ClusterStatus): string[] {
+  const found = clockProblemOf(status)
+  return found === undefined ? [] : [`${found.label}: ${found.text}`]
+}
+
+type ClockProblem = { readonly label: string; readonly text: string }
+
+export function clockProblemOf({ clocks, hasQuorum }: ClusterStatus): ClockProblem | undefined {
+  if (clocks === undefined || !hasQuorum) return undefined
   const { isKnown, offsets, jump } = clocks
   if (!isKnown) {
-    return [
-      'clocks: too few voters report their clock time, so this node cannot check its own clock. It has paused deleting data by age',
-    ]
+    return {
+      label: 'clocks',
+      text: 'too few voters report their clock time, so this node cannot check its own clock. It has paused deleting data by age',
+    }
   }
   if (jump !== undefined) {
     const jumped = `JUMPED ${roughDuration(Math.abs(jump.byMs))}`
     const how =
       jump.byMs > 0 ? `${jumped} forward (or the machine was off for that long)` : `${jumped} back`
     const wait = `for another ${roughDuration(jump.waitMs)}`
-    return [
-      `clock: ${how}. Aether tracks the time both with and without the jump ${wait}. It uses the earlier time to decide which data has expired. Check the machine's date.`,
-    ]
+    return {
+      label: 'clock',
+      text: `${how}. Aether tracks the time both with and without the jump ${wait}. It uses the earlier time to decide which data has expired. Check the machine's date.`,
+    }
   }
   const skewed = offsets
     .filter(({ aheadMs }) => Math.abs(aheadMs) > CLOCK_OFFSET_MAX_MS)
     .map(({ node, aheadMs }) => {
       return `${node} is ${roughDuration(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead' : 'behind'}`
     })
-  if (skewed.length === 0) return []
+  if (skewed.length === 0) return undefined
   const next = 'Check time synchronization on each machine.'
-  return [
-    `clocks: out of sync (${skewed.join(', ')}). Age-based deletion uses the time that most nodes agree on. ${next}`,
-  ]
+  return {
+    label: 'clocks',
+    text: `out of sync (${skewed.join(', ')}). Age-based deletion uses the time that most nodes agree on. ${next}`,
+  }
 }

@@ -3,7 +3,7 @@ import { describeWeakness } from '../../api-types/cluster-strength.ts'
 import { roughDuration } from '../../base/duration.ts'
 import { showBytes } from '../../base/quantity.ts'
 import { shellWord } from '../../base/shell-word.ts'
-import { describeClocks } from './clocks.ts'
+import { clockProblemOf } from './clocks.ts'
 import type { Facts } from './facts.ts'
 import {
   type Finding,
@@ -19,6 +19,9 @@ import {
   warning,
 } from './finding.ts'
 import { failuresOf } from './storage.ts'
+
+/** Introduces a command that must be run for each listed item. A console button replaces both. */
+export const FOR_EACH = 'for each'
 
 const STATUS_COMMAND = 'aether cluster status'
 
@@ -118,14 +121,9 @@ export function checkClocks({ cluster }: Facts): Finding[] {
           STATUS_COMMAND,
         ),
       ]
-    const [clockProblem] = describeClocks(status)
+    const clockProblem = clockProblemOf(status)
     if (clockProblem !== undefined) {
-      return [
-        problem(
-          clockProblem.replace(/^clocks?: /, ''),
-          'on each machine: timedatectl set-ntp true',
-        ),
-      ]
+      return [problem(clockProblem.text, 'on each machine: timedatectl set-ntp true')]
     }
     if (members.length === 1) return [good('no clock jumps were detected')]
     // Exclude members that are down, whose last clock report stays valid for a minute.
@@ -193,7 +191,7 @@ function warnIfUnlimited(
 ): Finding[] {
   if (repositories.length === 0) return []
   const names = repositories.map(({ name }) => name).join(', ')
-  const next = `for each: aether repo set <name> ${shellWord(flag)} <size>`
+  const next = `${FOR_EACH}: aether repo set <name> ${shellWord(flag)} <size>`
   return [warning(`these repositories can grow until the disks are full: ${names}`, next)]
 }
 

@@ -90,7 +90,7 @@ async function checkReferences(
     versions: async (groupId, artifactId) =>
       versionsIn(await read(`${groupId.replaceAll('.', '/')}/${artifactId}/${METADATA_FILE}`)),
   }).of(pom.gav)
-  const [pomError] = effective?.faults ?? []
+  const pomError = effective?.faults[0]?.detail
   const alternative = `specify a self-contained POM: aether deploy ${shellWord(pom.file)} --pom <file>`
   if (pomError !== undefined && failure !== undefined) {
     const reason = `its parents and BOMs could not be checked (${failure.message})`

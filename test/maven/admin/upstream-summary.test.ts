@@ -48,3 +48,18 @@ test.each([
   const told = [{ node: 'n1', remotes: [blockedBy(reason)] }]
   expect(summariseUpstreams({ told, silent: [] }, NOW_MS).remotes[0]?.advice).toContain(setting)
 })
+
+test.each([
+  ['certificate', '--certificate-authority'],
+  ['password', '--username'],
+  ['denied', '--http-proxy'],
+  ['dns', '--url'],
+  ['slow', '--timeout-seconds'],
+  ['other', '--offline'],
+])('chooses the advice by the cause %s, and not by the words in a path', (cause, setting) => {
+  const errors = [{ timeMs: NOW_MS, reason: 'org/acme/certificate/1/a.pom: it failed', cause }]
+  const told = [{ node: 'n1', remotes: [{ ...OK, state: 'blocked', errors }] }]
+  const [summary] = summariseUpstreams({ told, silent: [] }, NOW_MS).remotes
+  expect(summary.advice).toContain(setting)
+  expect(summary.errors).toMatchObject([{ cause }])
+})

@@ -104,7 +104,8 @@ test.each([
   ['the coordinates g:parent:../1 are invalid', { parent: 'g:parent:../1' }],
 ])('says %s, and has the rest', async (fault, project) => {
   const pom = await effective({ 'g:app:1': { ...project, dependencies: ['g:a:1'] } })
-  expect(pom.faults).toEqual([expect.stringContaining(fault)])
+  expect(pom.faults).toMatchObject([{ detail: expect.stringContaining(fault) }])
+  expect(pom.faults[0].missing !== undefined).toBe(fault.startsWith('no repository has'))
   expect(pom.dependencies.map(formatGav)).toEqual(['g:a:1'])
 })
 
@@ -166,7 +167,7 @@ test.each([
       managed: many(1_000, (at) => `g:a${at}:\${v}`),
     },
   })
-  expect(faults).toEqual([
+  expect(faults.map(({ detail }) => detail)).toEqual([
     expect.stringMatching(`^the POM of g:app:1 and .* more than \\d+ ${unit} in total$`),
   ])
 })

@@ -17,7 +17,9 @@ test('a setting is known to exactly the types of repository that declare it', ()
   for (const { name, of } of ALL_SETTINGS) {
     const knownTo = Object.keys(REPOSITORY_TYPES).filter(
       (type) =>
-        !/unknown key|applies only to/.test(checkAdded('a', { type, [name]: {} }, BUILT_IN).error),
+        !/unknown key|applies only to/.test(
+          checkAdded('a', { type, [name]: {} }, BUILT_IN).error?.detail,
+        ),
     )
     expect([name, knownTo]).toEqual([name, of])
   }

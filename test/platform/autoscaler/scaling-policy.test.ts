@@ -37,6 +37,7 @@ test('the figure that needs the most instances decides, and a step at most doubl
   expect(targetsOf(decisions)).toEqual([8, 12])
   expect(decisions[0]).toMatchObject({
     atMs: 30_000,
+    kind: 'up',
     reason: 'at least 600 requests in flight for 10 s, with a target of 50 per instance',
   })
 })
@@ -108,4 +109,15 @@ test('the meter gives cores and requests, and no instances once the router is si
   expect(meter.read([]).instances[0]).toEqual(web)
   await run(9)
   expect(meter.read([]).instances).toBeUndefined()
+})
+
+test.each([
+  ['its kind', { kind: 'unreported', reason: 'in any words' }],
+  ['the wording of 0.6.0', { reason: 'no service reports jobs, so the autoscaler will not' }],
+])('a note about an unreported metric is recognized by %s', (_, note) => {
+  const sample = { cpuCores: 2.5, requests: 0, load: {}, isSettled: true }
+  const samples = Array.from({ length: 7 }, (_, at) => ({ ...sample, atMs: at * 2_000 }))
+  const input = { autoscaling: RANGE, current: 4, samples, nowMs: 12_000, coolDownMs: 60_000 }
+  const last = { from: 4, to: 4, ...note }
+  expect(decideScale({ ...input, last })).toMatchObject({ to: 4, kind: 'reported' })
 })

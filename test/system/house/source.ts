@@ -25,6 +25,13 @@ type Insertion = {
   readonly line: number
 }
 
+/** A place that searches a value for fixed words, or compares the value with a phrase. */
+type TextMatch = {
+  /** The last name in the expression that is searched: `detail` in `error.detail.trim()`. */
+  readonly subject: string
+  readonly line: number
+}
+
 export type Facts = {
   readonly imports: readonly Import[]
   /** Top-level and nested declarations of functions, classes, types and variables. */
@@ -34,6 +41,7 @@ export type Facts = {
   /** The lines with a spread of `this`, or of a literal into another literal. */
   readonly packedLines: readonly number[]
   readonly insertions: readonly Insertion[]
+  readonly textMatches: readonly TextMatch[]
 }
 
 /** Every TypeScript file under `folders` of the project, in order of path. */
@@ -73,6 +81,7 @@ function readFacts(file: SourceFile): Facts {
   const found = { imports: [] as Import[], declared: [] as Named[], uses: [] as Named[] }
   const packedLines: number[] = []
   const insertions: Insertion[] = []
+  const textMatches: TextMatch[] = []
   const bindings = new Set<string>()
   const lineStarts = [...file.text.matchAll(/^/gm)].map(({ index }) => index)
   const lineOf = (node: Node) => lineStarts.findLastIndex((start) => start <= node.start) + 1
@@ -84,6 +93,8 @@ function readFacts(file: SourceFile): Facts {
     for (const insertion of insertionsOf(node, file.text)) {
       insertions.push({ ...insertion, line: lineOf(node) })
     }
+    const subject = lastNameOf(searchedIn(node))
+    if (subject !== undefined) textMatches.push({ subject, line: lineOf(node) })
     for (const name of bindingsOf(node)) bindings.add(name)
     const declared = DECLARATIONS.has(node.type) ? nameOf(node['id']) : undefined
     if (declared !== undefined) found.declared.push({ name: declared, line: lineOf(node) })
@@ -95,7 +106,8 @@ function readFacts(file: SourceFile): Facts {
   for (const [, child] of childrenOf(program as unknown as Node)) visit(child, false)
 
   const isFree = (name: string) => !bindings.has(name.replace(/^new /, '').split(/[.(]/)[0] ?? '')
-  return { ...found, packedLines, insertions, uses: found.uses.filter((use) => isFree(use.name)) }
+  const uses = found.uses.filter((use) => isFree(use.name))
+  return { ...found, packedLines, insertions, textMatches, uses }
 }
 
 type Node = {
@@ -222,4 +234,45 @@ function valuesOf(node: Node): Node[] {
     return [node['consequent'] as Node, node['alternate'] as Node].flatMap(valuesOf)
   }
   return piecesOf(node)?.filter(isNode).flatMap(valuesOf) ?? [node]
+}
+
+const SEARCH_METHODS =
+  /^(includes|startsWith|endsWith|indexOf|lastIndexOf|search|match|matchAll|split|replace|replaceAll)$/
+
+/** Returns the expression that `node` searches for words, or compares with a phrase. */
+function searchedIn(node: Node): unknown {
+  if (node.type === 'BinaryExpression' && /^[!=]==$/.test(String(node['operator']))) {
+    const right = node['right'] as Node
+    return right.type === 'Literal' && /\w \w/.test(String(right['value'])) && node['left']
+  }
+  const callee = node['callee']
+  if (node.type !== 'CallExpression' || !isNode(callee) || !isNode(callee['object'])) return
+  const method = nameOf(callee['property']) ?? ''
+  const [argument] = node['arguments'] as Node[]
+  if (argument === undefined) return
+  if (SEARCH_METHODS.test(method)) return hasWords(argument) && callee['object']
+  const isPatternTest = method === 'test' || method === 'exec'
+  const pattern = callee['object']
+  return isPatternTest && (pattern.type !== 'Literal' || hasWords(pattern)) && argument
+}
+
+/** Reports whether a pattern has words rather than only punctuation. A constant may have them. */
+function hasWords(pattern: Node): boolean {
+  if (pattern.type === 'Identifier') return /^[A-Z_]+$/.test(nameOf(pattern) ?? '')
+  const regex = (pattern['regex'] as { pattern: string } | undefined)?.pattern
+  const text =
+    regex?.replace(/\\p\{\w+\}|\\./g, ' ') ?? piecesOf(pattern)?.filter((it) => !isNode(it))
+  return /[a-z]{2}/i.test(String(text ?? ''))
+}
+
+function lastNameOf(node: unknown): string | undefined {
+  if (!isNode(node)) return undefined
+  if (node.type === 'MemberExpression') {
+    return node['computed'] ? undefined : nameOf(node['property'])
+  }
+  if (node.type === 'CallExpression') {
+    const callee = node['callee'] as Node
+    return lastNameOf(callee['object'] ?? callee)
+  }
+  return node.type === 'Identifier' ? nameOf(node) : lastNameOf(node['expression'] ?? node['left'])
 }

@@ -18,13 +18,12 @@ export function scopedRoleOf({ role, group, blueprint }: RoleFlags, session: Ses
 
 /** Validates a request before it is sent, and reports the first invalid value as a usage error. */
 export function checkUsage<T>(schema: z.ZodMiniType<T>, request: object): Result<T, Failure> {
-  const parsed = schema.safeParse(request)
+  const parsed = schema.safeParse(request, { error: () => 'is not valid here' })
   if (parsed.success) return ok(parsed.data)
   const [{ path = [], message = '' } = {}] = parsed.error.issues
   const value = path.reduce<unknown>((parent, key) => Object(parent)[key], request)
   const subject = typeof value === 'string' ? JSON.stringify(value) : String(path[0])
-  const problem = message.startsWith('must') ? message : 'is not valid here'
-  return err(badUsage(`${subject} ${problem}`))
+  return err(badUsage(`${subject} ${message}`))
 }
 
 /**

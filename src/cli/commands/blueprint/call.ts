@@ -26,7 +26,7 @@ export async function call(
   if (!response.ok) {
     const { error } = response
     // Drop the request URL from the message. The user typed only a service and a method name.
-    const message = error.message.replace(/ \(\d+ for POST [^ ]+\)$/, '')
+    const message = error.problem?.detail ?? error.message
     return err(
       error.kind === 'refused' ? { ...error, message: `${service}.${method}: ${message}` } : error,
     )

@@ -3,6 +3,7 @@
 import { cleanUp } from '../../../api-types/lifecycle.ts'
 import { ARTIFACT_REPO, previewRepository } from '../../../api-types/repositories.ts'
 import { showBytes } from '../../../base/quantity.ts'
+import { isReleasedPermissionWarning } from '../../../base/released-wording.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
@@ -91,13 +92,18 @@ async function serverWarnings(plan: Plan, change: Change, { server }: Session): 
     return err({ ...previewed.error, message })
   }
   const revocations = plan.changes.flatMap(revokeCommandsOf)
-  const isResolved = (warning: string) => revocations.some((command) => warning.endsWith(command))
-  return ok(previewed.value.warnings.filter((warning) => !isResolved(warning)))
+  const { warnings, permissions } = previewed.value
+  const isAbout = (warning: string, command: string) =>
+    permissions === undefined
+      ? isReleasedPermissionWarning(warning, command)
+      : permissions.some((it) => it.warning === warning && it.revokeCommand === command)
+  const isResolved = (warning: string) => revocations.some((command) => isAbout(warning, command))
+  return ok(warnings.filter((warning) => !isResolved(warning)))
 }
 
 /**
  * Returns the commands that revoke the same permissions as this change. A warning about a
- * permission ends with such a command, and is irrelevant if the plan already revokes it.
+ * permission is irrelevant if the plan already revokes it.
  */
 function revokeCommandsOf({ action, name, calls: [call] }: Change): readonly string[] {
   if (call?.kind === 'revoke') return [rightOfGrant(call.grant).revokeCommand]

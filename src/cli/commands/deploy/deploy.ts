@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { basename, resolve as resolvePath } from 'node:path'
 import { utf8 } from '../../../base/bytes.ts'
+import { withReleasedDeployPermission } from '../../../base/released-wording.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { stageView } from '../../../base/stage-marker.ts'
@@ -25,7 +26,7 @@ import {
   misspeltSnapshotWarning,
   requiredExtension,
 } from '../../../safeguards/upload/version-checks.ts'
-import { SERVICE_GROUP, type SliceManifest } from '../../../slice/index.ts'
+import { describePermission, SERVICE_GROUP, type SliceManifest } from '../../../slice/index.ts'
 import { Progress } from '../../output/progress.ts'
 import { warn } from '../../output/warn.ts'
 import { type Part, partOfBytes, partOfFile } from '../../session/part.ts'
@@ -154,11 +155,13 @@ function destinationOf(
  * missing read permission although the user needs deploy permission.
  */
 function withDeployPermission(failure: Failure): Failure {
-  const message = failure.message.replace(
-    /needs (?:permission|the right) to read /,
-    'needs permission to deploy ',
-  )
-  return { ...failure, message }
+  const needed = failure.problem?.needed
+  if (needed === undefined) {
+    return { ...failure, message: withReleasedDeployPermission(failure.message) }
+  }
+  if (needed.action !== 'read') return failure
+  const deploying = describePermission({ ...needed, action: 'deploy' })
+  return { ...failure, message: failure.message.replace(describePermission(needed), deploying) }
 }
 
 /** A part of a deploy. `uploaded` is false if the server already had it. */

@@ -129,8 +129,8 @@ export class ImportReport implements Results {
       this.#missingFiles > 0
         ? `${this.#missingFiles} of ${this.#files} files are missing on the server`
         : `${showCount(different, 'file differs', 'files differ')} after the copy, which can happen if builds are still deploying to the source server`
-    const next = this.#missing.length === 0 ? RETRY_HINT : `${RETRY_HINT}\n  ${ACCEPT_HINT}`
-    return err({ kind: 'refused', message, lines, next, data })
+    const next = this.#missing.length === 0 ? RETRY_HINT : leftoversAdvice()
+    return err({ kind: 'refused', cause: 'incomplete-import', message, lines, next, data })
   }
 
   /** Returns the command line that repeats this import. */
@@ -255,7 +255,13 @@ function hiddenArtifactWarnings(
 const PRIVACY_NOTE =
   '--as-cached sends the name of every artifact to the upstreams. To keep your own names private, first add your own groupIds to the private_groups setting.'
 
-const ACCEPT_HINT =
-  'To skip files, copy their lines from this report into a file, and add --accept-leftovers <file>'
+/** Returns the advice after an import that left files out. `path` is a file that lists them. */
+export function leftoversAdvice(path?: string): string {
+  const how =
+    path === undefined
+      ? 'copy their lines from this report into a file, and add --accept-leftovers <file>'
+      : `add: --accept-leftovers ${shellWord(path)}`
+  return `${RETRY_HINT}\n  To skip files, ${how}`
+}
 
 const RETRY_HINT = 'Fix the errors and run the command again. It resumes where it stopped.'

@@ -170,15 +170,11 @@ export class ConfigurationSteps {
 
   async #apply({ changes, record }: RunPlan): Promise<Result<void, Failure>> {
     const session = this.#session
-    const applied = await applyChanges(changes, session, (text) => warn(session, text))
-    if (!applied.ok) return applied
     // Users are created after grants, so a warning that one of their groups is empty is premature.
-    const groups = this.users.changes.flatMap((user) => user.groups)
-    const isPremature = (text: string) =>
-      groups.some((group) => text.startsWith(`group:${group} matches nobody`))
-    for (const warning of applied.value.warnings) {
-      if (!isPremature(warning)) warn(session, warning)
-    }
+    const groups = this.users.changes.flatMap((user) => user.groups.map((it) => `group:${it}`))
+    const applied = await applyChanges(changes, session, (text) => warn(session, text), groups)
+    if (!applied.ok) return applied
+    for (const warning of applied.value.warnings) warn(session, warning)
     printLines(session, signingSecretLines(applied.value.signingSecrets))
     return this.#saveRecord(record)
   }

@@ -7,7 +7,6 @@ import { writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { resolve } from 'node:path'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
 import { type Failure, fileFailure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
@@ -42,6 +41,7 @@ import type { CommandOutcome, Session } from '../../session/session.ts'
 import { showChanges } from '../config/show-plan.ts'
 import { importSource } from '../import/command.ts'
 import { ImportProgress } from '../import/progress.ts'
+import { leftoversAdvice } from '../import/report.ts'
 import { ConfigurationSteps, printLines } from './configuration-steps.ts'
 import { withEdits } from './file-edits.ts'
 import { replay } from './replay.ts'
@@ -344,14 +344,8 @@ class Migration implements Disposable {
     const text = missing.map(({ file, why }) => `${leftoverLine(file, why)}\n`).join('')
     const { cwd } = this.#session.environment
     const written = await writeFile(resolve(cwd, path), text).then(ok, err)
-    if (!written.ok) return imported
-    return err({
-      ...imported.error,
-      next: imported.error.next?.replace(
-        /copy their lines .*/,
-        `add: --accept-leftovers ${shellWord(path)}`,
-      ),
-    })
+    if (!written.ok || imported.error.cause !== 'incomplete-import') return imported
+    return err({ ...imported.error, next: leftoversAdvice(path) })
   }
 
   async #compareResponses({ endpoints, steps }: Survey): Promise<Result<object, Failure>> {

@@ -74,8 +74,9 @@ export async function run(
     : applyWithWorkingRoute({ name, settings, apply }, session))
   if (applied.ok) return applied
   // Remove the line numbers, which refer to a generated file that the user has not seen.
-  const lines = applied.error.lines?.map((line) => line.replace(/^ {2}line \d+: /, '  '))
-  const isNotDeployed = !isFile && lines?.some((line) => line.includes('store it with'))
+  const faults = applied.error.problem?.faults ?? []
+  const lines = faults.length > 0 ? faults.map(({ detail }) => `  ${detail}`) : applied.error.lines
+  const isNotDeployed = !isFile && faults.some(({ kind }) => kind === 'not-deployed')
   const downloadHint = `Only artifacts deployed to this server can run. For a program from another server: aether resolve ${shellWord(jarOrCoordinates)} -o ${shellWord(name)}.jar && aether run ${shellWord(name)}.jar`
   return err({ ...applied.error, lines, ...(isNotDeployed && { next: downloadHint }) })
 }
@@ -190,7 +191,7 @@ function secondsIfNumber(duration: string | undefined): string | undefined {
 
 /** A setting's path in a blueprint error, such as `slices.run:shop:1-SNAPSHOT.memory`. */
 const SETTING_PATH =
-  /^(?:blueprint|slices\.\S*?)\.(name|memory|health|classpath|java|env|\w+_time(?:out)?)\b/
+  /\b(?:blueprint|slices\.\S*?)\.(name|memory|health|classpath|java|env|\w+_time(?:out)?)\b/
 
 function optionOf(_path: string, setting: string): string {
   return `--${setting.replaceAll('_', '-')}`

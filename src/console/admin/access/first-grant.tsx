@@ -3,8 +3,9 @@ import type { User } from '../../../api-types/users.ts'
 import { describePermission } from '../../../slice/principal.ts'
 import { call } from '../../api/client.ts'
 import { Dialog } from '../../components/dialog.tsx'
-import { Form, type FormValues } from '../../components/form.tsx'
+import { Form, type FormValues, type Warnings } from '../../components/form.tsx'
 import { toast } from '../../components/toast.tsx'
+import { warningsOf } from '../../components/warning-list.tsx'
 import { GrantFields, grantOf } from './rights-fields.tsx'
 
 /**
@@ -23,7 +24,7 @@ export async function subjectWithoutGrant({
 
 type Props = {
   readonly subject: string
-  readonly onGranted: (warning: string | undefined) => void
+  readonly onGranted: (warnings: Warnings) => void
   readonly onClose: () => void
 }
 
@@ -31,9 +32,9 @@ type Props = {
 export function FirstGrantDialog({ subject, onGranted, onClose }: Props) {
   const add = async (values: FormValues) => {
     const body = grantOf(values)
-    const { grant, warning } = await call<typeof addGrant>('POST', '/grants', { body })
+    const { grant, ...response } = await call<typeof addGrant>('POST', '/grants', { body })
     toast(`${grant.subject} may now ${describePermission(grant)}.`)
-    onGranted(warning)
+    onGranted(warningsOf(response))
   }
   return (
     <Dialog title="Grant permissions" onClose={onClose}>

@@ -5,25 +5,25 @@ import { call } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { DialogButton } from '../../components/dialog.tsx'
 import { Badge, Empty, Loaded } from '../../components/feedback.tsx'
-import type { FormValues } from '../../components/form.tsx'
+import type { FormValues, Warnings } from '../../components/form.tsx'
 import { Card } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { toast } from '../../components/toast.tsx'
-import { WarningList } from '../../components/warning-list.tsx'
+import { WarningList, warningsOf } from '../../components/warning-list.tsx'
 import { ConfirmButton } from '../components/confirm-button.tsx'
 import { useLockoutReview } from './lockout.ts'
 import { GrantFields, grantOf } from './rights-fields.tsx'
 
 export function Grants() {
   const listed = useLoad((signal) => call<typeof listGrants>('GET', '/grants', { signal }), [])
-  const [warning, setWarning] = useState<string>()
+  const [warnings, setWarnings] = useState<Warnings>()
   const review = useLockoutReview()
   const add = async (values: FormValues) => {
-    const { grant, isNew, warning } = await call<typeof addGrant>('POST', '/grants', {
+    const { grant, isNew, ...response } = await call<typeof addGrant>('POST', '/grants', {
       body: grantOf(values),
     })
     toast(`${grant.subject} ${isNew ? 'may now' : 'already could'} ${describePermission(grant)}.`)
-    setWarning(warning)
+    setWarnings(warningsOf(response))
     listed.reload()
   }
   const revoke = (query: Grant) =>
@@ -61,7 +61,7 @@ export function Grants() {
   )
   return (
     <Card title="Grants" actions={addButton}>
-      <WarningList warnings={[warning]} />
+      <WarningList warnings={warnings} />
       <Loaded from={listed}>
         {({ grants, artifactGrants = [] }) => (
           <Table

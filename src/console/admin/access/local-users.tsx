@@ -1,4 +1,5 @@
 /** Admin controls for local users. */
+
 import { useState } from 'preact/hooks'
 import { useLocation } from 'wouter-preact'
 import type { addUser, changeUser, Invitation, resetUser } from '../../../api-types/local-users.ts'
@@ -11,8 +12,8 @@ import { useSession } from '../../api/session.ts'
 import { storeToken } from '../../api/stored-token.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { DialogButton } from '../../components/dialog.tsx'
-import { Field, type FormValues, Select } from '../../components/form.tsx'
-import { WarningList } from '../../components/warning-list.tsx'
+import { Field, type FormValues, Select, type Warnings } from '../../components/form.tsx'
+import { WarningList, warningsOf } from '../../components/warning-list.tsx'
 import { showDateTime } from '../../format.ts'
 import { NODE_URL } from '../../location.ts'
 import { SecretDialog } from '../components/secret-dialog.tsx'
@@ -22,7 +23,7 @@ import { RevokeAccessButton } from './user-actions.tsx'
 
 export type UserChange = {
   readonly invitation?: Invitation
-  readonly warning?: string | undefined
+  readonly warnings?: Warnings | undefined
   /** The subject to offer a first grant, after the invitation is shown. */
   readonly ungranted?: string | undefined
 }
@@ -35,7 +36,7 @@ export function AddUser({ onChange }: Props) {
     const invitation = await call<typeof addUser>('POST', '/users', { body })
     // Ignore errors: the invitation link is returned only once, and must always be shown.
     const ungranted = await subjectWithoutGrant(invitation.user).catch(() => undefined)
-    onChange({ invitation, warning: invitation.warning, ungranted })
+    onChange({ invitation, warnings: warningsOf(invitation), ungranted })
   }
   return (
     <DialogButton
@@ -61,7 +62,7 @@ export function LocalUserActions({ user, onChange }: Props & { readonly user: Us
   const setGroups = async (values: FormValues) => {
     const body = { groups: splitList(values.text('groups')) }
     const { warning } = await call<typeof changeUser>('PATCH', '/users/{name}', { params, body })
-    onChange({ warning })
+    onChange({ warnings: [warning] })
   }
   const reset = async () => {
     const invitation = await call<typeof resetUser>('POST', '/users/{name}/reset', { params })

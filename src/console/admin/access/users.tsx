@@ -18,7 +18,7 @@ export function Users() {
     [],
     REGULARLY,
   )
-  const [{ invitation, warning, ungranted }, setChange] = useState<UserChange>({})
+  const [{ invitation, warnings, ungranted }, setChange] = useState<UserChange>({})
   const onChange = (change: UserChange) => {
     setChange(change)
     listed.reload()
@@ -40,15 +40,15 @@ export function Users() {
   return (
     <Card title="Users" actions={<AddUser onChange={onChange} />}>
       <WarningList warnings={[listed.value?.warning]} />
-      <WarningList warnings={[warning]} />
+      <WarningList warnings={warnings} />
       {invitation && (
-        <LinkDialog invitation={invitation} onClose={() => setChange({ warning, ungranted })} />
+        <LinkDialog invitation={invitation} onClose={() => setChange({ warnings, ungranted })} />
       )}
       {!invitation && ungranted && (
         <FirstGrantDialog
           subject={ungranted}
-          onGranted={(warning) => setChange({ warning })}
-          onClose={() => setChange({ warning })}
+          onGranted={(warnings) => setChange({ warnings })}
+          onClose={() => setChange({ warnings })}
         />
       )}
       <Loaded from={listed}>

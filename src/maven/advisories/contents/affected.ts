@@ -32,11 +32,9 @@ export async function parseWanted(
   scope: Scope,
   text: string,
 ): Promise<Result<WantedLibrary[], Refusal>> {
-  const target = parseBlockTarget(text)
-  if (!target.ok) {
-    const explanation = 'is neither a library nor an advisory ID such as CVE-2021-44228'
-    return err(refusal('invalid', target.error.detail.replace('cannot be blocked', explanation)))
-  }
+  const complaint = 'is neither a library nor an advisory ID such as CVE-2021-44228'
+  const target = parseBlockTarget(text, complaint)
+  if (!target.ok) return target
   if (target.value.kind === 'versions') {
     return ok([{ ...idsOf(target.value.artifactDirectory), includes: target.value.includes }])
   }

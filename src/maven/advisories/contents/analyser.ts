@@ -67,6 +67,8 @@ class Analyser {
   readonly #draft = new AnalysisDraft()
   readonly #dependencies: RuntimeDependency[] = []
   readonly #consulted: Coordinates[] = []
+  /** The libraries whose missing POM or jar causes a gap. */
+  readonly #incomplete: Gav[] = []
 
   constructor(parts: IdentifierParts, subject: AnalysisSubject) {
     this.#parts = parts
@@ -129,7 +131,7 @@ class Analyser {
   async #resolvePom(project: Gav, pom: Uint8Array): Promise<void> {
     const { libraries } = this.#parts
     const { gradle, classPath, inventories } = this.#subject
-    const { dependencies, gaps, changing, consulted } = await runtimeDependenciesOf(
+    const { dependencies, gaps, missingPoms, changing, consulted } = await runtimeDependenciesOf(
       libraries,
       project,
       pom,
@@ -138,6 +140,7 @@ class Analyser {
     this.#dependencies.push(...dependencies)
     if (classPath !== undefined) return
     for (const gap of gaps) this.#draft.addGap(gap)
+    this.#incomplete.push(...missingPoms)
     for (const name of changing) this.#draft.addAwaited(name)
     for (const gav of consulted) this.#consulted.push({ ...gav, extension: 'pom' })
     // Nested libraries already show which versions Gradle chose.
@@ -194,6 +197,7 @@ class Analyser {
   #recordMissingJars(dependencies: readonly RuntimeDependency[]): void {
     if (dependencies.length === 0) return
     for (const { file } of dependencies) {
+      this.#incomplete.push(file)
       this.#draft.addAwaited(`${file.artifactId}:${file.version}`)
     }
     const names = abbreviateList(dependencies.map(({ file }) => formatGav(file)))
@@ -206,8 +210,9 @@ class Analyser {
 
   async #missingPoms(): Promise<Gav[]> {
     const { libraries } = this.#parts
-    const { components, gaps } = this.#draft
-    const missing = gaps.flatMap(({ text }) => libraries.missingPomsIn(text)).map(parseGav)
+    const { components } = this.#draft
+    const names = this.#incomplete.filter((gav) => libraries.isPomMissing(gav)).map(formatGav)
+    const missing = [...new Set(names)].map(parseGav)
     for (const { artifactId, version } of missing.filter(isIndexable)) {
       this.#draft.addAwaited(`${artifactId}:${baseVersionOf(version)}`)
     }

@@ -1,9 +1,11 @@
 /** Resolves the transitive runtime dependencies of a POM, using only stored POMs. */
+
 import { assert } from '../../../base/assert.ts'
 import { faultIn, needsPom } from '../../dependencies/class-path.ts'
 import { type Dependency, fileOf } from '../../dependencies/dependency.ts'
 import { pathTo, resolveTree, type TreeNode } from '../../dependencies/dependency-tree.ts'
 import type { DescriptorSource } from '../../dependencies/descriptors.ts'
+import type { PomFault } from '../../dependencies/effective-poms.ts'
 import type { ModuleRequest } from '../../dependencies/gradle-module.ts'
 import { scopesOf } from '../../dependencies/scopes.ts'
 import { type Coordinates, formatGav, type Gav } from '../../model/coordinates.ts'
@@ -24,6 +26,8 @@ export type RuntimeDependency = WithPlaces<{
 export type RuntimeDependencies = {
   readonly dependencies: readonly RuntimeDependency[]
   readonly gaps: readonly WithPlaces<{ readonly text: string }>[]
+  /** The POMs whose absence causes a gap. */
+  readonly missingPoms: readonly Gav[]
   /** `artifactId:version` of each SNAPSHOT dependency. */
   readonly changing: readonly string[]
   /** The POMs and ranges on which the result depends. */
@@ -46,7 +50,8 @@ export async function runtimeDependenciesOf(
   const effective = await libraries.poms.of(project, pom)
   assert(effective !== undefined, 'no effective POM was built from the POM that the caller passed')
   const ownPlaces = libraries.placesOf([...effective.sources].filter((name) => name !== own))
-  const gaps = effective.faults.map((text) => ({ text, places: ownPlaces }))
+  const gaps = effective.faults.map(({ detail }) => ({ text: detail, places: ownPlaces }))
+  const missingPoms = effective.faults.flatMap(({ missing }) => missing ?? [])
   const direct = [...effective.dependencies, ...onlyInModule(requests, effective.dependencies)]
   const requested = new Set<string>()
   const tree = await resolveTree(
@@ -58,7 +63,8 @@ export async function runtimeDependenciesOf(
     .filter((name) => name !== own)
     .map(parseGav)
   if (!tree.ok) {
-    return { dependencies: [], gaps: [...gaps, { text: tree.error }], changing: [], consulted }
+    const allGaps = [...gaps, { text: tree.error }]
+    return { dependencies: [], gaps: allGaps, missingPoms, changing: [], consulted }
   }
 
   const placesByNode = new Map<TreeNode | undefined, string | undefined>([[undefined, ownPlaces]])
@@ -78,10 +84,9 @@ export async function runtimeDependenciesOf(
     const node = winner ?? nodes[0]
     if (node === undefined) continue
     const { dependency, descriptor, parent, range } = node
-    const warning = descriptor.warning?.replace(/^(.*) has no POM$/, 'the POM of $1 is not here')
-    const text =
-      faultIn(conflict) ?? (needsPom(node) ? warning : undefined) ?? coordinatesFault(dependency)
-    if (text !== undefined) gaps.push({ text, places: placesBelow(node) })
+    const fault = faultIn(conflict) ?? ignoredPomFault(node) ?? coordinatesFault(dependency)
+    if (fault !== undefined) gaps.push({ text: fault.detail, places: placesBelow(node) })
+    if (fault?.missing !== undefined) missingPoms.push(fault.missing)
 
     if (winner === undefined || !isIndexable(dependency)) continue
     const file = { ...fileOf(dependency), version: baseVersionOf(dependency.version) }
@@ -92,7 +97,7 @@ export async function runtimeDependenciesOf(
     const declared = descriptor.dependencies.filter((it) => isAtRuntime(it) && !it.isOptional)
     dependencies.push({ file, chain, places, declared, placesBelow: placesBelow(node) })
   }
-  return { dependencies, gaps, changing, consulted }
+  return { dependencies, gaps, missingPoms, changing, consulted }
 }
 
 /** Wraps `descriptors` so that each version and range that is looked up is added to `requested`. */
@@ -109,8 +114,16 @@ function recordLookups(descriptors: DescriptorSource, requested: Set<string>): D
   }
 }
 
-function coordinatesFault(gav: Gav): string | undefined {
-  return isIndexable(gav) ? undefined : `${formatGav(gav)} has no usable coordinates`
+/** Returns an error for a POM that Maven would ignore with a warning. */
+function ignoredPomFault(node: TreeNode): PomFault | undefined {
+  const { dependency, descriptor } = node
+  if (descriptor.warning === undefined || !needsPom(node)) return undefined
+  if (!descriptor.isMissing) return { detail: descriptor.warning }
+  return { detail: `the POM of ${formatGav(dependency)} is not here`, missing: dependency }
+}
+
+function coordinatesFault(gav: Gav): PomFault | undefined {
+  return isIndexable(gav) ? undefined : { detail: `${formatGav(gav)} has no usable coordinates` }
 }
 
 function isAtRuntime({ scope }: Dependency): boolean {

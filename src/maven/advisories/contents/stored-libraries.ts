@@ -148,10 +148,10 @@ export class StoredLibraries implements PomSource {
     return joinPlaces(...Array.from(poms, (name) => this.#places.get(name)))
   }
 
-  /** Returns the coordinates in an error message whose POMs were requested and are missing. */
-  missingPomsIn(fault: string): string[] {
-    const names = fault.match(/[\w.-]+:[\w.-]+:[^\s:]*[^\s:,)]/g) ?? []
-    return names.filter((name) => this.#places.has(name) && this.#places.get(name) === undefined)
+  /** Reports whether the POM was requested and is missing. */
+  isPomMissing(gav: Gav): boolean {
+    const name = formatGav(gav)
+    return this.#places.has(name) && this.#places.get(name) === undefined
   }
 
   /**

@@ -1,5 +1,4 @@
 import { ok, type Result } from '../../../base/result.ts'
-import { isMissingPom } from '../../dependencies/effective-poms.ts'
 import { type Need, rangeOf } from '../../dependencies/needs.ts'
 import { type Needed, reasonOf, type StoredNeeds } from '../../dependencies/stored-needs.ts'
 import type { Refusal } from '../../model/refusal.ts'
@@ -44,9 +43,9 @@ export async function leftBehind(
     if (!found.ok) return found
     const { fault } = found.value
     // A missing POM is normal: often nobody has fetched an upstream parent yet.
-    if (fault !== undefined && !isMissingPom(fault)) {
+    if (fault !== undefined && fault.missing === undefined) {
       warnings.push(
-        `The dependency list of ${versionName(dependent.artifactDirectory, dependent.version)} may be incomplete: ${fault}.`,
+        `The dependency list of ${versionName(dependent.artifactDirectory, dependent.version)} may be incomplete: ${fault.detail}.`,
       )
     }
     for (const need of found.value.needs) {

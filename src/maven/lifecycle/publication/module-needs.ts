@@ -3,7 +3,6 @@
  * builds could not resolve.
  */
 import { ok, type Result } from '../../../base/result.ts'
-import { isMissingPom } from '../../dependencies/effective-poms.ts'
 import { isUnknown, type Need, rangeOf } from '../../dependencies/needs.ts'
 import { reasonOf, type StoredNeeds } from '../../dependencies/stored-needs.ts'
 import type { Refusal } from '../../model/refusal.ts'
@@ -54,8 +53,8 @@ export async function needsOfRelease(
     if (!found.ok) return found
     const { needs, fault } = found.value
     // A missing POM is normal: often nobody has fetched an upstream parent yet.
-    if (fault !== undefined && !isMissingPom(fault))
-      unread.push(`The dependency list of ${nameOf(dependent)} may be incomplete: ${fault}.`)
+    if (fault !== undefined && fault.missing === undefined)
+      unread.push(`The dependency list of ${nameOf(dependent)} may be incomplete: ${fault.detail}.`)
     const needed = new Set<string>()
     edges.set(nameOf(dependent), needed)
     for (const need of needs) {

@@ -30,7 +30,11 @@ export type BlockTarget = { readonly text: string } & (
 
 const CHECKSUM = /^(?:(?:sha-?1:)?([0-9a-f]{40})|(?:sha-?256:)?([0-9a-f]{64}))$/
 
-export function parseBlockTarget(input: string): Result<BlockTarget, Refusal> {
+/** Parses a library or a checksum. `complaint` follows the input in the error if it is neither. */
+export function parseBlockTarget(
+  input: string,
+  complaint = 'cannot be blocked',
+): Result<BlockTarget, Refusal> {
   const [, sha1, sha256] = CHECKSUM.exec(input.toLowerCase()) ?? []
   const hex = sha1 ?? sha256
   if (hex !== undefined) {
@@ -39,7 +43,7 @@ export function parseBlockTarget(input: string): Result<BlockTarget, Refusal> {
   }
   const [groupId = '', artifactId, version, ...rest] = input.split(':')
   if (artifactId === undefined || rest.length > 0 || /^(?:sha-?\d+|md5)$/i.test(groupId)) {
-    return invalid(`"${input}" cannot be blocked. ${SYNTAX_HINT}`)
+    return invalid(`"${input}" ${complaint}. ${SYNTAX_HINT}`)
   }
   const artifact = parseArtifactSelector(`${groupId}:${artifactId}`)
   if (!artifact.ok) return artifact

@@ -104,7 +104,7 @@ function problemOf({ faults, dependencies, licences }: EffectivePom): string | u
   const clauses = [
     ...truncationNote(dependencies, DEPENDENCIES_MAX, 'dependencies'),
     ...truncationNote(licences, LICENCES_MAX, 'licences'),
-    ...faults,
+    ...faults.map(({ detail }) => detail),
   ]
   return clauses.length === 0
     ? undefined

@@ -29,7 +29,7 @@ export function adminRefusal(refusal: AdminRefusal, principal: Principal): ApiRe
   return problem.status === 503 ? { problem, headers: RETRY_SOON } : { problem }
 }
 
-function problemOf({ kind, detail, next }: Exclude<AdminRefusal, Problem>): Problem {
+function problemOf({ kind, detail, next, inputs }: Exclude<AdminRefusal, Problem>): Problem {
   const [status, title] = ownValue(STATUS, kind) ?? [500, 'Failed']
-  return { status, title, detail, kind, ...(next !== undefined && { next }) }
+  return { status, title, detail, kind, ...(next && { next }), ...(inputs && { inputs }) }
 }

@@ -6,6 +6,7 @@ import {
   type AdminMethodInfo,
   type AdminRefusal,
   describeIssues,
+  invalidInputsOf,
 } from '../../../slice/index.ts'
 
 /** Sends an admin call to a service that runs in its own process. */
@@ -31,7 +32,8 @@ export function describedMethods(
         schema ??= z.fromJSONSchema(info.input)
         const parsed = schema.safeParse(input)
         if (parsed.success) return send(info.name, parsed.data, call)
-        return err({ kind: 'invalid', detail: describeIssues(parsed.error) })
+        const inputs = invalidInputsOf(parsed.error)
+        return err({ kind: 'invalid', detail: describeIssues(parsed.error), inputs })
       },
     }
   })

@@ -11,10 +11,10 @@ import {
 } from '../../../platform/index.ts'
 import type { Platform } from '../../../platform/platform.driver.ts'
 import { challengeOf } from '../../../slice/challenge.http.ts'
-import { describeIssues, type Exchange, type Principal } from '../../../slice/index.ts'
+import type { Exchange, Principal } from '../../../slice/index.ts'
 import { ReportedTraffic, type RouteMetrics } from '../../metrics/route-metrics.ts'
 import { ReportedMetrics, type SliceMetrics } from '../../metrics/slice-metrics.ts'
-import { type ApiRefusal, badRequest, notFound } from '../api-refusal.ts'
+import { type ApiRefusal, badRequest, invalidRequest, notFound } from '../api-refusal.ts'
 import { platformRefusal } from '../platform-refusal.ts'
 import { readJson } from '../request.ts'
 import { type Route, route } from '../route.ts'
@@ -99,7 +99,7 @@ async function readReport<T>(
   const body = await readJson(exchange, endpoint)
   if (!body.ok) return body
   const { success, data, error } = schema.safeParse(body.value)
-  return success ? ok(data) : err(badRequest(describeIssues(error)))
+  return success ? ok(data) : err(invalidRequest(error))
 }
 
 const UNKNOWN_PORT = err(

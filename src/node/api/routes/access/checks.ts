@@ -1,5 +1,7 @@
 /** Checks and warnings that the access control routes share. */
+
 import type { IncomingMessage } from 'node:http'
+import type { JoinedWarnings } from '../../../../api-types/grants.ts'
 import { leafRepositories } from '../../../../api-types/group-members.ts'
 import { listRepositories } from '../../../../api-types/repositories.ts'
 import type { ScopedRole } from '../../../../api-types/tokens.ts'
@@ -91,12 +93,14 @@ export function openAccessWarning({ anonymous }: AccessControl): string | undefi
   )
 }
 
-/** Joins warnings into one text, since a response has only one warning field. */
-export function joinWarnings(...clauses: readonly (string | undefined)[]): string | undefined {
-  const [first, ...others] = clauses.filter((clause) => clause !== undefined)
-  if (first === undefined) return undefined
-  return others.reduce(
-    (text, next) => `${text}${text.endsWith('?') ? '' : '.'} Also, ${next}`,
-    first,
+/** Converts warnings by kind to a response's fields: one text for people, and its parts. */
+export function joinWarnings(byKind: Readonly<Record<string, string | undefined>>): JoinedWarnings {
+  const warningParts = Object.entries(byKind).flatMap(([kind, text]) =>
+    text === undefined ? [] : { kind, text },
   )
+  if (warningParts.length === 0) return {}
+  const warning = warningParts
+    .map(({ text }) => text)
+    .reduce((text, next) => `${text}${text.endsWith('?') ? '' : '.'} Also, ${next}`)
+  return { warning, warningParts }
 }

@@ -58,12 +58,14 @@ export function grantRoutes(parts: AccessRouteParts): Route[] {
         )
       }
       if (added.value) await audit(describeGrant(grant))
-      const warning = joinWarnings(
-        whyNotInEffect(parts, grant) ?? subjectAccess.value.warning,
-        await unmatchedTargetWarning(parts.repository, grant),
-        openAccessWarning(access),
-      )
-      return ok({ grant, isNew: added.value, warning })
+      const notInEffect = whyNotInEffect(parts, grant)
+      const warnings = joinWarnings({
+        'not-in-effect': notInEffect,
+        subject: notInEffect === undefined ? subjectAccess.value.warning : undefined,
+        target: await unmatchedTargetWarning(parts.repository, grant),
+        'open-access': openAccessWarning(access),
+      })
+      return ok({ grant, isNew: added.value, ...warnings })
     }),
 
     route(removeGrant, async ({ query, audit }) => {

@@ -35,15 +35,15 @@ export function localUserRoutes({ access, publicUrlFor }: AccessRouteParts): Rou
       if (!added.ok) return err(accountRefusal(added.error))
       const { groups } = added.value.user
       await audit(`user:${name} (groups: ${groups.join(', ')})`)
-      const warning = joinWarnings(
-        await ungrantedGroupsWarning(access, groups),
-        openAccessWarning(access),
-      )
+      const warnings = joinWarnings({
+        'ungranted-groups': await ungrantedGroupsWarning(access, groups),
+        'open-access': openAccessWarning(access),
+      })
       return ok({
         ...added.value,
         user: showUser(added.value.user),
         publicUrl: publicUrlFor(exchange.request),
-        warning,
+        ...warnings,
       })
     }),
 

@@ -1,0 +1,92 @@
+/**
+ * Recognizes errors of Aether 0.6.0 and older by their wording, since they carry no kind. Released
+ * wording cannot change, so these patterns never follow a reworded message. No other file may match
+ * the text of our own messages. Call these functions only if the structured field is missing.
+ */
+
+type ReleasedProblem = { readonly title?: string | undefined; readonly detail?: string | undefined }
+
+/** Returns the kind of a problem document, if it is a kind that callers handle. */
+export function releasedProblemKind({
+  title = '',
+  detail = '',
+}: ReleasedProblem): string | undefined {
+  if (title.startsWith('Disk full')) return 'no-space'
+  if (title.startsWith('Quota exceeded')) return 'quota'
+  if (title.startsWith('Blocked') || detail.startsWith('Blocked: ')) return 'blocked'
+  if (title.startsWith('Forbidden') && /\btoken\b/.test(detail)) return 'forbidden'
+  return undefined
+}
+
+/** Returns the kind of an error in a submitted blueprint. */
+export function releasedFaultKind(detail: string): 'not-deployed' | undefined {
+  return detail.includes('store it with') ? 'not-deployed' : undefined
+}
+
+/** Returns the kind of an error in the settings of a service. */
+export function releasedIssueKind(message: string): 'unknown-key' | undefined {
+  return message.startsWith('unknown key') ? 'unknown-key' : undefined
+}
+
+/** The causes of upstream errors, by their reason. The first match wins. */
+const UPSTREAM_CAUSES = [
+  [/wrong version number|packet length too long/, 'not-tls'],
+  [/certificate/i, 'certificate'],
+  [/\bTLS\b|SSL|EPROTO|'secureConnect'/, 'tls'],
+  [/answers 407|HTTP proxy answers 403|tunnel with status 403|\(407\)/, 'denied'],
+  [/tunnel with status 50[234]/, 'unreachable'],
+  [/answers 40[13]|\(403\)|password|upstream token/, 'password'],
+  [/HTTP proxy|https?_proxy /i, 'proxy'],
+  [/ENOTFOUND|EAI_|'lookup'/, 'dns'],
+  [/ECONNREFUSED|EHOSTUNREACH|ENETUNREACH/, 'unreachable'],
+  [/time(?:d ?)?out/i, 'timeout'],
+] as const
+
+/** Returns the cause of a failed request to an upstream. */
+export function releasedUpstreamCause(reason: string) {
+  return UPSTREAM_CAUSES.find(([pattern]) => pattern.test(reason))?.[1] ?? 'other'
+}
+
+/** Returns the kind of a stored autoscaler decision that left the instance count unchanged. */
+export function releasedScalingKind(reason: string): 'lack-of-memory' | 'unreported' | undefined {
+  if (reason.startsWith('no service reports')) return 'unreported'
+  return reason.includes('the nodes lack memory') ? 'lack-of-memory' : undefined
+}
+
+/** Splits the validation error `path: message; path: message.` into its invalid inputs. */
+export function releasedInvalidInputs(detail: string): { name: string; text: string }[] {
+  return detail.split(/; (?=[\w.]+: )/).map((text) => {
+    const [, name = ''] = /^([\w.]+): /.exec(text) ?? []
+    return { name, text }
+  })
+}
+
+/** Splits a `warning` field into the warnings that it joins. */
+export function splitReleasedWarning(warning: string): string[] {
+  return warning.split(/(?<=[.?]) Also, /)
+}
+
+/** Reports whether a grant's warning says that nobody belongs to its subject. */
+export function isReleasedNoMatchWarning(warning: string, subject: string): boolean {
+  return warning.startsWith(`${subject} matches nobody`)
+}
+
+/** Reports whether a repository's warning is about the permission that `command` revokes. */
+export function isReleasedPermissionWarning(warning: string, command: string): boolean {
+  return warning.endsWith(command)
+}
+
+/** Rewrites the error about a missing read permission as one about the deploy permission. */
+export function withReleasedDeployPermission(message: string): string {
+  return message.replace(/needs (?:permission|the right) to read /, 'needs permission to deploy ')
+}
+
+/** Reports whether `artifact-repo` rejected a deletion because it does not support dry runs. */
+export function isReleasedDryRunRejection(detail: string): boolean {
+  return detail.includes('dryRun')
+}
+
+/** Reports whether a cache node's error reply means that it does not have the command. */
+export function isReleasedUnknownCommand(message: string): boolean {
+  return message.includes('unknown command')
+}

@@ -1,0 +1,35 @@
+import { type RequestError, TimeoutError } from 'got'
+import { isUnknownAuthority } from '../outbound/authority.ts'
+import type { ProxyChoice } from '../outbound/proxy-selection.ts'
+import { TUNNEL_DENIED, TUNNEL_TIMEOUT, TUNNEL_UNREACHABLE } from '../outbound/tunnel-agent.ts'
+import type { RemoteCause } from '../slice/index.ts'
+
+const TUNNEL_CAUSES: Readonly<Record<string, RemoteCause>> = {
+  [TUNNEL_DENIED]: 'denied',
+  [TUNNEL_TIMEOUT]: 'slow-proxy',
+  [TUNNEL_UNREACHABLE]: 'unreachable',
+}
+
+/** OpenSSL's errors for a response that is not TLS. Node gives them only the code `EPROTO`. */
+const NOT_TLS = /wrong version number|packet length too long/
+
+/** Node's error for a connection that is closed during the handshake. Its code is `ECONNRESET`. */
+const HANDSHAKE_CLOSED = /before secure TLS connection/
+
+/** Classifies a request that got no response. `route` is the HTTP proxy that it used, if any. */
+export function remoteCauseOf(error: RequestError, route: ProxyChoice): RemoteCause {
+  const { code, message } = error
+  const expiredPhase = error instanceof TimeoutError ? error.event : undefined
+  if (expiredPhase === 'response' || expiredPhase === 'socket') return 'slow'
+  const tunnelCause = TUNNEL_CAUSES[code]
+  if (tunnelCause !== undefined) return tunnelCause
+  if (NOT_TLS.test(message)) return 'not-tls'
+  if (isUnknownAuthority(code) || /CERT|^INVALID_(?:CA|PURPOSE)$/.test(code)) return 'certificate'
+  if (/^EPROTO$|SSL|TLS/.test(code) || HANDSHAKE_CLOSED.test(message)) return 'tls'
+  if (expiredPhase === 'secureConnect') return 'tls'
+  // Through an HTTP proxy, the node looks up and connects to only that proxy.
+  if (route.kind !== 'direct') return 'proxy'
+  if (expiredPhase === 'lookup' || /^(?:ENOTFOUND|EAI_)/.test(code)) return 'dns'
+  if (['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH'].includes(code)) return 'unreachable'
+  return code === 'ETIMEDOUT' ? 'timeout' : 'other'
+}
