@@ -1,0 +1,11 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>com.acme</groupId>
+    <artifactId>order-system</artifactId>
+    <version>${revision}</version>
+  </parent>
+
+  <artifactId>inventory-service</artifactId>
+</project>
