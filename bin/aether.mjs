@@ -1,8 +1,10 @@
 #!/usr/bin/env node
 ':' /*
-# This file is both a JavaScript module and a shell script, which the systemd unit runs. Node
-# versions before 24 may not have process.execve, so they would stay in memory as the parent of the
-# bundled Node. Instead they only print the path of the bundled Node, and the shell execs it.
+# This file is a JavaScript module, and also a shell script that the systemd unit runs. For
+# JavaScript this block is a comment, and the shell never reads beyond its `exec`.
+#
+# Node versions before 24 may not have process.execve, so they would stay in memory as the parent of
+# the bundled Node. Instead they only print the path of the bundled Node, and the shell execs it.
 node=node
 case $(node --version 2>/dev/null) in
   v1?.* | v2[0-3].*) node=$(NODE_OPTIONS= NAME_NODE_OF_AETHER=1 node "$0") || exit ;;
@@ -40,6 +42,8 @@ const THREAD_POOL_SIZE = 16
 /** Signals that request termination. */
 const STOP_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP']
 
+// The names of the three private variables below avoid the prefix `AETHER_`, which is for settings.
+
 /** Environment variable that gives the child Node the PID of the launcher that waits for it. */
 const LAUNCHER_PID_VARIABLE = 'LAUNCHER_OF_AETHER'
 
@@ -62,19 +66,27 @@ const platform = `${process.platform}-${process.arch}`
 const nodeMajor = Number.parseInt(process.versions.node, 10)
 const isWindows = process.platform === 'win32'
 
-const isChildOfLauncher = process.env[LAUNCHER_PID_VARIABLE] === `${process.ppid}`
-if (isChildOfLauncher || isAwaitedByNpm()) exitWithAncestors()
+await main()
 
-if (process.env[CHECK_ONLY_VARIABLE] !== undefined) {
+async function main() {
+  const isChildOfLauncher = process.env[LAUNCHER_PID_VARIABLE] === `${process.ppid}`
+  if (isChildOfLauncher || isAwaitedByNpm()) exitWithAncestors()
+
+  if (process.env[CHECK_ONLY_VARIABLE] !== undefined) checkBundledNode()
+  else if (nodeMajor < NODE_MAJOR_NEEDED || prefersBundledNode()) relaunchOnBundledNode()
+  else await runInThisProcess()
+}
+
+function checkBundledNode() {
   const node = findBundledNode()
   if (node !== undefined) checkStart(node)
-} else if (nodeMajor >= NODE_MAJOR_NEEDED && !prefersBundledNode()) {
+}
+
+async function runInThisProcess() {
   process.env['UV_THREADPOOL_SIZE'] ??= `${THREAD_POOL_SIZE}`
   if (process.pid === 1) exitOnSignals()
   const entry = await entryPoint()
   if (entry !== undefined) await import(entry)
-} else {
-  relaunchOn(findBundledNode())
 }
 
 /**
@@ -116,14 +128,16 @@ function findBundledNode() {
 
 /** Reports whether this Node is a newer, untested major version and the bundled Node starts. */
 function prefersBundledNode() {
-  const node = nodeMajor > NODE_MAJOR_NEEDED ? findBundledNode() : undefined
+  if (nodeMajor <= NODE_MAJOR_NEEDED) return false
+  const node = findBundledNode()
   if (node === undefined) return false
   const { stdout } = spawnSync(node, ['--version'], { encoding: 'utf8' })
   return stdout?.startsWith(`v${NODE_MAJOR_NEEDED}.`) === true
 }
 
-/** Runs the current command on the `node` binary, replacing this process where possible. */
-function relaunchOn(node) {
+/** Runs the current command on the bundled Node, replacing this process where possible. */
+function relaunchOnBundledNode() {
+  const node = findBundledNode()
   if (node === undefined) return fail('and the installation has no bundled Node')
   // Check first, because a failed exec kills the process without an error message.
   if (!checkStart(node)) return
@@ -154,9 +168,8 @@ function loaderAdvice(node, reason) {
   }
   // Without glibc the dynamic loader is missing, which the OS reports as ENOENT for the program.
   const isLoaderMissing = reason.includes('ENOENT') && existsSync(node)
-  if (!isLoaderMissing && !/GLIBC|Error relocating|Error loading shared library/.test(reason)) {
-    return undefined
-  }
+  const isWrongLibc = /GLIBC|Error relocating|Error loading shared library/.test(reason)
+  if (!isLoaderMissing && !isWrongLibc) return undefined
   const folder = dirname(dirname(node)).replace(/'/g, "'\\''")
   return (
     '  The bundled Node requires glibc 2.28 or newer, which Alpine and Red Hat 7 do not have. Install a Node\n' +
@@ -194,7 +207,10 @@ function runAsChild(node, args) {
  */
 function isAwaitedByNpm() {
   const script = process.env['npm_lifecycle_script'] ?? ''
-  return /(^|[\s/'"])aether(\.mjs)?(['"\s]|$)/.test(script) && !/(?<![&<>])&(?!&)/.test(script)
+  const runsAether = /(^|[\s/'"])aether(\.mjs)?(['"\s]|$)/.test(script)
+  // A single `&` that is not part of `&&` or of a redirection such as `2>&1`.
+  const startsBackgroundJob = /(?<![&<>])&(?!&)/.test(script)
+  return runsAether && !startsBackgroundJob
 }
 
 /**
@@ -220,7 +236,9 @@ function ancestors() {
   try {
     const [, option] = readFileSync(`/proc/${ppid}/cmdline`, 'utf8').split('\0')
     if (option !== '-c') return `${ppid}`
-    return `${ppid} ${/^PPid:.*/m.exec(readFileSync(`/proc/${ppid}/status`, 'utf8'))}`
+    const parentStatus = readFileSync(`/proc/${ppid}/status`, 'utf8')
+    const grandparent = /^PPid:.*/m.exec(parentStatus)
+    return `${ppid} ${grandparent}`
   } catch {
     return `${ppid}`
   }
