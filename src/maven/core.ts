@@ -1,5 +1,6 @@
 import { bytesToFree } from '../base/disk-shortage.ts'
 import type { Jobs } from '../base/jobs.ts'
+import type { Pace } from '../base/pace.ts'
 import type { ArtifactLocations, AuditRecorder, InlineContext } from '../slice/index.ts'
 import { AdvisoryPolicy } from './advisories/osv/advisory-policy.ts'
 import { AdvisoryStore } from './advisories/osv/advisory-store.ts'
@@ -19,7 +20,7 @@ import { ArtifactSources } from './proxy/artifact-sources.ts'
 import { CacheImport } from './proxy/cache-import.ts'
 import type { Decompress } from './proxy/content-encoding.ts'
 import { Ownership } from './proxy/ownership.ts'
-import { ProxyCache } from './proxy/proxy-cache.ts'
+import { Proxies } from './proxy/proxies.ts'
 import { ProxyStorage } from './proxy/proxy-storage.ts'
 import { Reader } from './read/reader.ts'
 import { Quotas } from './repositories/quotas.ts'
@@ -47,6 +48,7 @@ export type Runtime = {
   readonly jobs: Jobs
   readonly sleep: (ms: number) => Promise<void>
   readonly decompress: Decompress
+  readonly pace: Pace
 }
 
 /**
@@ -61,9 +63,10 @@ const NO_AUDIT: AuditRecorder = { record: async () => {}, enqueue: () => {} }
 /** Creates the stores, the download policy, admission and removal, and the reader. */
 export function createCore(context: InlineContext, runtime: Runtime) {
   const stores = createStores(context, runtime)
+  // The policy needs the date of a POM, which the proxies may have to fetch.
   const rules = createPolicy(stores, (proxy, layout) => reads.proxies.fetchForAge(proxy, layout))
-  const writes = createWrites({ ...stores, ...rules })
-  const reads: Reads = createReads({ ...stores, ...rules, ...writes })
+  const writes = createWrites(stores, rules)
+  const reads: Reads = createReads(stores, rules, writes)
   return { ...stores, ...rules, ...writes, ...reads }
 }
 
@@ -80,7 +83,10 @@ function createStores(context: InlineContext, runtime: Runtime) {
   const announce = async (locations: ArtifactLocations) =>
     context.cluster?.announceLocations?.(locations)
   return {
-    ...runtime,
+    jobs: runtime.jobs,
+    sleep: runtime.sleep,
+    decompress: runtime.decompress,
+    pace: runtime.pace,
     context,
     control,
     map,
@@ -109,7 +115,8 @@ function createPolicy(
   stores: Stores,
   fetch: (proxy: ProxyRepository, layout: ArtifactPath) => Promise<ProxyRepository>,
 ) {
-  const { store, map, control, repositories, hosting, jobs, newRequestId, sleep } = stores
+  const { store, tree, facts, map, control, repositories, privateGroups } = stores
+  const { hosting, jobs, newRequestId, sleep } = stores
   const blocks = new Blocks()
   const blockStore = new BlockStore({ control, blocks, newRequestId, sleep })
   const advisories = new AdvisoryStore(stores)
@@ -118,7 +125,7 @@ function createPolicy(
   const counter = new DownloadCounter(downloads, store, gaps)
   const firstDownloads = new FirstDownloads(store, jobs)
   const claimStore = new ClaimStore(stores)
-  const claims = new Claims({ ...stores, claimStore })
+  const claims = new Claims({ store, tree, repositories, hosting, claimStore })
   return {
     claimStore,
     claims,
@@ -134,9 +141,9 @@ function createPolicy(
       hosting,
       neededVersion: () => neededVersion(blockStore, repositories, stores.stageStore),
     }),
-    ownership: new Ownership({ ...stores, claims }),
+    ownership: new Ownership({ store, tree, facts, repositories, privateGroups, claims }),
     policy: new DownloadPolicy({
-      privateGroups: stores.privateGroups,
+      privateGroups,
       repositories,
       blocks,
       counter,
@@ -147,19 +154,47 @@ function createPolicy(
   }
 }
 
-function createWrites(parts: Stores & Rules) {
-  const { hosting } = parts
-  const quotas = new Quotas(parts)
+function createWrites(stores: Stores, { claims, policy, counter }: Rules) {
+  const { store, tree, facts, locations, repositories, uploadBytesMax } = stores
+  const { hosting, audit, jobs } = stores
+  const quotas = new Quotas(stores)
+  // Removals are accounted to `storage`, which itself removes files to evict them.
   const accounting = new Accounting(quotas, (proxy, change) => storage.add(proxy, change))
-  const outbox = new Outbox(parts)
+  const outbox = new Outbox(stores)
   const isShortOfSpace = async () =>
     hosting === undefined || bytesToFree(await hosting.freeSpace()) > 0
-  const journal = new Journal(parts.store)
-  const reservations = new Reservations(parts.store, journal)
-  const admission = new Admission({ ...parts, accounting, outbox, reservations })
-  const removal = new Removal({ ...parts, accounting, outbox, reservations, isShortOfSpace })
-  const remover = new Remover({ ...parts, removal, reservations })
-  const storage: ProxyStorage = new ProxyStorage({ ...parts, removal })
+  const journal = new Journal(store)
+  const reservations = new Reservations(store, journal)
+  const admission = new Admission({
+    store,
+    tree,
+    claims,
+    locations,
+    policy,
+    counter,
+    accounting,
+    outbox,
+    reservations,
+  })
+  const removal = new Removal({
+    store,
+    tree,
+    claims,
+    audit,
+    accounting,
+    outbox,
+    reservations,
+    isShortOfSpace,
+  })
+  const remover = new Remover({ store, tree, facts, removal, reservations })
+  const storage: ProxyStorage = new ProxyStorage({
+    store,
+    tree,
+    repositories,
+    audit,
+    jobs,
+    removal,
+  })
   return {
     quotas,
     outbox,
@@ -169,24 +204,47 @@ function createWrites(parts: Stores & Rules) {
     removal,
     remover,
     storage,
-    trash: new Trash({ ...parts, admission }),
-    deployer: new Deployer({ ...parts, admission, remover }),
-    cacheImport: new CacheImport({ ...parts, admission }),
+    trash: new Trash({ store, tree, repositories, admission }),
+    deployer: new Deployer({ store, tree, facts, uploadBytesMax, admission, remover }),
+    cacheImport: new CacheImport({ store, repositories, policy, uploadBytesMax, admission }),
   }
 }
 
-function createReads(parts: Stores & Rules & Writes) {
-  const count = parts.metrics.counter(
+function createReads(
+  stores: Stores,
+  { ownership, policy, claims }: Rules,
+  { admission, storage, deployer }: Writes,
+) {
+  const { store, tree, facts, locations, repositories, audit } = stores
+  const count = stores.metrics.counter(
     'aether_remote_requests_total',
     'Upstream requests made by proxy repositories, by outcome.',
     ['repository', 'outcome'],
   )
-  const proxies = new ProxyCache({ ...parts, count })
-  const library = parts.context.javaLibrary
-  const bundled = library && new BundledLibrary({ ...parts, library })
+  const proxies = new Proxies({
+    store,
+    tree,
+    facts,
+    repositories,
+    ownership,
+    policy,
+    claims,
+    admission,
+    storage,
+    count,
+    remotes: stores.remotes,
+    privateGroups: stores.privateGroups,
+    uploadBytesMax: stores.uploadBytesMax,
+    serverId: stores.serverId,
+    decompress: stores.decompress,
+    sleep: stores.sleep,
+    log: stores.log,
+  })
+  const library = stores.context.javaLibrary
+  const bundled = library && new BundledLibrary({ store, repositories, deployer, audit, library })
   return {
     proxies,
-    sources: new ArtifactSources(parts),
-    reader: new Reader({ ...parts, proxies, bundled }),
+    sources: new ArtifactSources({ store, tree, facts, repositories, ownership, policy, claims }),
+    reader: new Reader({ store, tree, facts, locations, policy, proxies, bundled }),
   }
 }

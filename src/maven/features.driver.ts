@@ -34,8 +34,7 @@ export type Features = ReturnType<typeof createFeatures>
 export function createFeatures(context: InlineContext) {
   const jobs = systemJobs((fields, message) => context.log.warn(fields, message))
   context.metrics.jobs?.(() => jobs.statuses())
-  const core = createCore(context, { jobs, sleep, decompress })
-  const pace = new Pace(systemEventLoop)
+  const core = createCore(context, { jobs, sleep, decompress, pace: new Pace(systemEventLoop) })
   const features: Feature[] = [core.blockStore, core.advisories, core.quotas, core.storage]
   const add = <Added extends Feature>(feature: Added) => {
     features.push(feature)
@@ -44,17 +43,17 @@ export function createFeatures(context: InlineContext) {
 
   const caches = new BuildCaches(core)
   const { registry } = add(registryFeature(core, caches))
-  const catalog = add(new ArtifactCatalog({ ...core, pace }))
-  const advisories = add(advisoriesFeature({ ...core, pace }, catalog))
-  const mirror = new Mirror({ ...core, update: advisories.updates.update })
-  const cleanup = add(cleanupFeature({ ...core, pace }))
-  const { stages } = add(stageFeature({ ...core, contents: advisories.contents }))
+  const catalog = add(new ArtifactCatalog(core))
+  const advisories = add(advisoriesFeature(core, catalog))
+  const mirror = new Mirror(core, advisories.updates.update)
+  const cleanup = add(cleanupFeature(core))
+  const { stages } = add(stageFeature(core, advisories.contents))
   add(caches)
   add(trashFeature(core, caches.eviction))
   add(usageFeature(core))
-  const space = add(new SpaceMonitor({ ...core, pace }, catalog.search, caches))
-  const claimDerivation = add(new ClaimDerivation({ ...core, pace }))
-  add(new LocationBackfill({ ...core, pace }))
+  const space = add(new SpaceMonitor(core, catalog.search, caches))
+  const claimDerivation = add(new ClaimDerivation(core))
+  add(new LocationBackfill(core))
   const recovery = new OutboxRecovery(core)
   const service = new ArtifactService(core)
 
@@ -69,7 +68,7 @@ export function createFeatures(context: InlineContext) {
     claimDerivation,
     service,
     jsonService: new JsonService(service, core.repositories),
-    backend: createBackend({ ...core, registry, catalog, mirror }),
+    backend: createBackend(core, { registry, catalog, mirror }),
     async open(): Promise<void> {
       for (const feature of features) await feature.open?.()
       recovery.open()

@@ -1,5 +1,5 @@
 import type { Exchange, HttpHandler } from '../slice/index.ts'
-import { BuildCacheHttp } from './build-cache/build-cache.http.ts'
+import { serveBuildCaches } from './build-cache/build-cache.http.ts'
 import type { BuildCaches } from './build-cache/build-caches.ts'
 import type { Mirror } from './bundles/mirror.ts'
 import type { Core } from './core.ts'
@@ -7,10 +7,11 @@ import { sendBadge } from './http/badge.http.ts'
 import { ComponentHttp } from './http/component.http.ts'
 import { MavenHttp } from './http/http.ts'
 import { JarContentsHttp } from './http/jar-contents.http.ts'
-import { withRecording } from './http/mirror-recorder.http.ts'
+import { chain } from './http/middleware.ts'
+import { recordDownloads } from './http/mirror-recorder.http.ts'
 import { OLD_PREFIXES, oldUrlHandler } from './http/old-urls.http.ts'
 import { refuse } from './http/problem.http.ts'
-import { StageHttp } from './http/stage.http.ts'
+import { serveStages } from './http/stage.http.ts'
 import type { Refusal } from './model/refusal.ts'
 import type { ArtifactCatalog } from './search/feature.driver.ts'
 
@@ -22,16 +23,56 @@ type Features = {
 
 /** Mounts all HTTP routes of the repository. */
 export function mountAll(core: Core, { catalog, mirror, caches }: Features): void {
-  const { repositories, blobs, context } = core
+  const { repositories, store, tree, facts, reader, policy, deployer, remover, context } = core
   const { search, jars, details, archetypes } = catalog
   // A 0.2.0 node does not provide `rootUrlOf`.
   const rootUrlOf = context.rootUrlOf ?? (({ headers }) => `http://${headers.host}`)
-  const maven = new MavenHttp({ ...core, archetypes })
-  const files = new StageHttp({ ...core, maven }, withRecording(maven.handle, mirror)).handle
-  const repository = new BuildCacheHttp({ caches, repositories, blobs }).before(files)
-  const components = new ComponentHttp({ ...core, search, rootUrlOf })
+  const maven = new MavenHttp({
+    repositories,
+    store,
+    tree,
+    facts,
+    reader,
+    policy,
+    deployer,
+    remover,
+    archetypes,
+    cacheImport: core.cacheImport,
+    keepsHistory: core.keepsHistory,
+    serverId: core.serverId,
+  })
+  const repository = chain(
+    [
+      serveBuildCaches({ caches, repositories, blobs: core.blobs }),
+      serveStages({ repositories, store, tree, facts, reader, stageStore: core.stageStore, maven }),
+      recordDownloads(mirror),
+    ],
+    maven.handle,
+  )
+  const components = new ComponentHttp({
+    repositories,
+    store,
+    tree,
+    policy,
+    deployer,
+    remover,
+    search,
+    rootUrlOf,
+    admission: core.admission,
+    stageStore: core.stageStore,
+    downloads: core.downloads,
+    flushDownloads: core.flushDownloads,
+  })
   const nexus = oldUrlHandler(repositories, repository, components.handle)
-  const contents = new JarContentsHttp({ ...core, jars, tickets: details.tickets })
+  const contents = new JarContentsHttp({
+    repositories,
+    store,
+    tree,
+    reader,
+    jars,
+    tickets: details.tickets,
+    sleep: core.sleep,
+  })
   const jarContents = readOnly((exchange) => contents.handle(exchange))
   const badge = readOnly((exchange) => sendBadge(core, exchange))
   context.http.mount('/javadoc/', jarContents)

@@ -7,7 +7,7 @@ import { invalid, type Refusal } from '../model/refusal.ts'
 import {
   type ArtifactSources,
   type ConnectionTestParts,
-  type ProxyCache,
+  type Proxies,
   testConnection,
 } from '../proxy/index.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
@@ -18,14 +18,17 @@ import { type PreviewParts, type PreviewRequest, previewRepository } from './rep
 type BackendParts = EvictionParts &
   PreviewParts &
   ConnectionTestParts & {
-    readonly registry: RepositoryRegistry
     readonly sources: ArtifactSources
-    readonly catalog: {
-      searchPlainly(text: string, caller?: Principal): Promise<Result<SearchResult, Refusal>>
-    }
-    readonly proxies: ProxyCache
-    readonly mirror: Mirror
+    readonly proxies: Proxies
   }
+
+type BackendFeatures = {
+  readonly registry: RepositoryRegistry
+  readonly catalog: {
+    searchPlainly(text: string, caller?: Principal): Promise<Result<SearchResult, Refusal>>
+  }
+  readonly mirror: Mirror
+}
 
 type SettingsRequest = { name: string; settings: Readonly<Record<string, unknown>> }
 /**
@@ -40,8 +43,8 @@ type ImportRequest = PartRequest & FrameContents & { frame: Frame }
  * Creates the operations behind the admin methods. Their names and inputs match the slice methods
  * of release 0.2.0, so that the same admin code can also call a jar of that release.
  */
-export function createBackend(parts: BackendParts) {
-  const { registry, sources, catalog, proxies, mirror } = parts
+export function createBackend(parts: BackendParts, { registry, catalog, mirror }: BackendFeatures) {
+  const { repositories, sources, proxies } = parts
   return {
     repositories: () => registry.list(),
     async addRepository({ name, settings }: SettingsRequest) {
@@ -57,11 +60,11 @@ export function createBackend(parts: BackendParts) {
     switchRemotes: ({ offline }: { offline: boolean }) => registry.switchRemotes(offline),
     remotes: () => proxies.status(),
     async testUpstream({ name }: { name: string }) {
-      const proxy = await findProxy(parts, name)
+      const proxy = await findProxy(registry, repositories, name)
       return proxy.ok ? ok(await testConnection(parts, proxy.value)) : proxy
     },
     async resetUpstream({ name }: { name: string }) {
-      const proxy = await findProxy(parts, name)
+      const proxy = await findProxy(registry, repositories, name)
       return proxy.ok ? registry.resetUpstream(name) : proxy
     },
     search: ({ text, caller }: { text: string; caller?: Principal }) =>
@@ -95,7 +98,8 @@ export function createBackend(parts: BackendParts) {
 }
 
 async function findProxy(
-  { registry, repositories }: BackendParts,
+  registry: RepositoryRegistry,
+  repositories: BackendParts['repositories'],
   name: string,
 ): Promise<Result<ProxyRepository, Refusal>> {
   // Listing the repositories picks up any change that another node has just made.

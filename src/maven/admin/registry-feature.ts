@@ -4,7 +4,7 @@ import type { AdvisoryStore } from '../advisories/osv/advisory-store.ts'
 import { checkLimits } from '../lifecycle/cleanup/rule-limits.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { exclusiveProposal, keepsItsArtifacts } from '../proxy/exclusive-proposal.ts'
-import type { ProxyCache } from '../proxy/proxy-cache.ts'
+import type { Proxies } from '../proxy/proxies.ts'
 import type { Quotas } from '../repositories/quotas.ts'
 import {
   RepositoryRegistry,
@@ -20,7 +20,7 @@ type Parts = Pick<RepositoryRegistryParts, 'control' | 'repositories' | 'newRequ
     readonly guard: VersionGuard
     readonly quotas: Quotas
     readonly advisories: AdvisoryStore
-    readonly proxies: ProxyCache
+    readonly proxies: Proxies
     readonly log: Log
   }
 
@@ -37,7 +37,10 @@ export function registryFeature(parts: Parts, caches: Caches) {
   const { repositories, proxies, log } = parts
   const hooks = settingsHooks(parts, caches)
   const registry = new RepositoryRegistry({
-    ...parts,
+    repositories,
+    control: parts.control,
+    newRequestId: parts.newRequestId,
+    sleep: parts.sleep,
     hooks,
     refresh: (artifactDirectory) => proxies.forget(artifactDirectory),
     resetUpstream: (name) => proxies.reset(name),

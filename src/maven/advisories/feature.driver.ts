@@ -27,17 +27,33 @@ const SHORT_SCAN_BYTES = 1_024 * 1_024
  * Wires up the advisory updates, the analysis of version contents, and the alerts for new findings.
  */
 export function advisoriesFeature(parts: Parts, catalog: ArtifactCatalog) {
+  const { store, reader, policy, repositories, advisories, jobs, sleep } = parts
+  const { search } = catalog
   const updates = new AdvisoryUpdates(parts)
   const contents = new ContentsService({
-    ...parts,
-    ...catalog.search,
-    inventories: new Inventories(parts.store, {
+    store,
+    reader,
+    policy,
+    repositories,
+    jobs,
+    sleep,
+    tree: parts.tree,
+    blocks: parts.blocks,
+    locations: parts.locations,
+    hosting: parts.hosting,
+    serverId: parts.serverId,
+    pace: parts.pace,
+    log: parts.log,
+    space: search.space,
+    catalog: search.catalog,
+    refresh: search.refresh,
+    inventories: new Inventories(store, {
       ...UNPACKERS,
       pause: (bytes) => (bytes < SHORT_SCAN_BYTES ? setImmediate() : parts.pace.pause()),
     }),
   })
   catalog.follower = contents.index
-  const findings = { ...parts, contents, search: catalog.search }
+  const findings = { store, reader, policy, repositories, advisories, contents, search, sleep }
   return {
     updates,
     contents,
@@ -46,7 +62,18 @@ export function advisoriesFeature(parts: Parts, catalog: ArtifactCatalog) {
     open() {
       updates.open()
       contents.index.open()
-      new Alerts({ ...findings, update: updates.update }).open()
+      const alerts = new Alerts({
+        store,
+        repositories,
+        advisories,
+        contents,
+        update: updates.update,
+        jobs,
+        sleep,
+        audit: parts.audit,
+        metrics: parts.metrics,
+      })
+      alerts.open()
     },
     close: () => contents.index.close(),
   }

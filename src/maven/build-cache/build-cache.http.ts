@@ -5,9 +5,10 @@
  */
 import { finished } from 'node:stream/promises'
 import type { BlobStore } from '../../base/port.ts'
-import type { Action, Exchange, HttpHandler } from '../../slice/index.ts'
+import type { Action, Exchange } from '../../slice/index.ts'
 import { bodyOf } from '../http/body.http.ts'
 import { cachedOutputHead } from '../http/head.http.ts'
+import type { Middleware } from '../http/middleware.ts'
 import { refuse } from '../http/problem.http.ts'
 import { sendBytes, sendFile } from '../http/response.http.ts'
 import { parseRequestUrl } from '../model/path.ts'
@@ -16,7 +17,7 @@ import type { CacheRepository, Repositories } from '../repositories/repository.t
 import type { BuildCaches, FoundOutput } from './build-caches.ts'
 import { type EntryPath, parseEntryPath } from './entry-path.ts'
 
-export type BuildCacheHttpParts = {
+type BuildCacheHttpParts = {
   readonly caches: BuildCaches
   readonly repositories: Repositories
   readonly blobs: BlobStore
@@ -36,28 +37,29 @@ const INVALID_PATH_MESSAGE =
   'entries (v1.1/<groupId>/<artifactId>/<hash>/<file>). ' +
   'Artifacts belong in a hosted repository.'
 
-export class BuildCacheHttp {
+/** Creates the middleware that serves the requests for build caches. */
+export function serveBuildCaches(parts: BuildCacheHttpParts): Middleware {
+  const { repositories } = parts
+  const http = new BuildCacheHttp(parts)
+  return (next) => (exchange) => {
+    if (repositories.caches.size === 0) return next(exchange)
+    const target = parseRequestUrl(exchange.request.url ?? '')
+    const cache = target.ok ? repositories.caches.get(target.value.repository) : undefined
+    if (!target.ok || cache === undefined) return next(exchange)
+    return http.handle(exchange, cache, target.value.path).then((denial) => {
+      if (denial !== undefined) refuse(exchange, denial)
+    })
+  }
+}
+
+class BuildCacheHttp {
   readonly #parts: BuildCacheHttpParts
 
   constructor(parts: BuildCacheHttpParts) {
     this.#parts = parts
   }
 
-  /** Returns a handler that serves build cache requests and passes all other requests to `next`. */
-  before(next: HttpHandler): HttpHandler {
-    const { repositories } = this.#parts
-    return (exchange) => {
-      if (repositories.caches.size === 0) return next(exchange)
-      const target = parseRequestUrl(exchange.request.url ?? '')
-      const cache = target.ok ? repositories.caches.get(target.value.repository) : undefined
-      if (!target.ok || cache === undefined) return next(exchange)
-      return this.#handle(exchange, cache, target.value.path).then((denial) => {
-        if (denial !== undefined) refuse(exchange, denial)
-      })
-    }
-  }
-
-  async #handle(
+  async handle(
     exchange: Exchange,
     cache: CacheRepository,
     rawPath: string,

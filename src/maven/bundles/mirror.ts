@@ -43,7 +43,6 @@ type MirrorParts = Pick<InlineContext, 'map' | 'blobs' | 'newRequestId'> &
     readonly store: ArtifactStore
     readonly keepsHistory: () => Promise<boolean>
     readonly advisories: AdvisoryStore
-    readonly update: SetUpdate
   }
 
 /** An air-gapped site, as seen by the exporting server. */
@@ -77,18 +76,50 @@ export class Mirror {
   readonly #importedBundles: ImportedBundles
   readonly #parts: MirrorParts
 
-  constructor(parts: MirrorParts) {
+  constructor(parts: MirrorParts, update: SetUpdate) {
+    const { store, repositories, policy, claims, claimStore, audit } = parts
     this.#parts = parts
     this.#importedBundles = new ImportedBundles(parts)
     this.sites = new SiteStore(parts)
-    this.answers = new SiteAnswers(parts.store)
-    const advisories = new BundledAdvisories({ ...parts, answers: this.answers })
-    this.export = new PartExport({ ...parts, advisories, sites: this.sites, answers: this.answers })
+    this.answers = new SiteAnswers(store)
+    const advisories = new BundledAdvisories({
+      store,
+      advisories: parts.advisories,
+      update,
+      answers: this.answers,
+    })
+    this.export = new PartExport({
+      store,
+      repositories,
+      policy,
+      claims,
+      claimStore,
+      audit,
+      reader: parts.reader,
+      advisories,
+      sites: this.sites,
+      answers: this.answers,
+    })
     this.import = new PartImport({
-      ...parts,
+      store,
+      repositories,
+      policy,
+      claims,
+      claimStore,
+      audit,
+      admission: parts.admission,
+      outbox: parts.outbox,
+      deployer: parts.deployer,
+      cacheImport: parts.cacheImport,
+      keepsHistory: parts.keepsHistory,
       advisories,
       importedBundles: this.#importedBundles,
-      withdrawals: new WithdrawalImport({ ...parts, importedBundles: this.#importedBundles }),
+      withdrawals: new WithdrawalImport({
+        store,
+        repositories,
+        remover: parts.remover,
+        importedBundles: this.#importedBundles,
+      }),
       metadata: new MetadataImport(parts),
     })
   }

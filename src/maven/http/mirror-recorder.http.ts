@@ -4,6 +4,7 @@ import type { Mirror } from '../bundles/mirror.ts'
 import { type ChecksumPath, type LayoutPath, parseLayout } from '../model/layout.ts'
 import { parseRequestUrl } from '../model/path.ts'
 import type { Refusal } from '../model/refusal.ts'
+import type { Middleware } from './middleware.ts'
 import { refuse } from './problem.http.ts'
 
 /** The file that a request refers to. */
@@ -12,19 +13,23 @@ type Requested = { readonly repository: string; readonly layout: Exclude<LayoutP
 type ErrorResponse = Parameters<Exchange['refuse']>
 
 /**
- * Wraps a handler to record the requests of recorded builds. Each request is recorded before its
- * response is sent, so the site's list has every file that the build relies on. Other requests pass
- * through unchanged.
+ * Creates the middleware that records the requests of recorded builds. Each request is recorded
+ * before its response is sent, so the site's list has every file that the build relies on.
  */
-export function withRecording(handler: HttpHandler, mirror: Mirror): HttpHandler {
-  return (exchange) => {
+export function recordDownloads(mirror: Mirror): Middleware {
+  return (next) => (exchange) => {
     const { records } = exchange.principal
     const requested = records === undefined ? undefined : requestedIn(exchange)
-    if (records && requested) return record(exchange, records, requested)
-    return handler(exchange)
+    if (records && requested) return record(exchange, records, requested, next)
+    return next(exchange)
   }
 
-  async function record(exchange: Exchange, site: string, requested: Requested): Promise<void> {
+  async function record(
+    exchange: Exchange,
+    site: string,
+    requested: Requested,
+    next: HttpHandler,
+  ): Promise<void> {
     const { repository, layout } = requested
     const recording = exchange.principal.name
     const name = `${repository}/${layout.path}`
@@ -33,7 +38,7 @@ export function withRecording(handler: HttpHandler, mirror: Mirror): HttpHandler
       noted = await mirror.noteVersions(site, repository, layout)
     }
     if (!noted.ok) return refuse(exchange, noted.error)
-    const errorResponse = await runDeferringError(handler, exchange)
+    const errorResponse = await runDeferringError(next, exchange)
     const status = errorResponse?.[0].status ?? exchange.response.statusCode
     if (NO_FILE_STATUSES.has(status)) await mirror.sites.drop(site, recording, name)
     const notedAbsent: Result<void, Refusal> =

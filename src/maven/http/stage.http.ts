@@ -10,6 +10,7 @@ import { type HostedRepository, isStage } from '../repositories/repository.ts'
 import type { StageRecord } from '../repositories/stage-store.ts'
 import { UploadRouter, type UploadRouterParts } from '../stages/upload-router.ts'
 import type { MavenHttp } from './http.ts'
+import type { Middleware } from './middleware.ts'
 import { refuse } from './problem.http.ts'
 import { StageReadHttp, type StageReadParts } from './stage-read.http.ts'
 import { markerOf, stageNamed, viewAt } from './stage-request.http.ts'
@@ -22,13 +23,17 @@ type Handled = Promise<Refusal | undefined>
 const MOUNT = `/repository/${STAGE_PREFIX}`
 
 /**
- * Serves Maven's protocol for requests that refer to a stage:
+ * Creates the middleware that serves Maven's protocol for requests that refer to a stage:
  *
  *     /repository/stage-<id>/<path>              the stage only
  *     /repository/stage-<id>-in/<name>/<path>    a repository with the stage overlaid
  *     PUT /repository/<name>/<path>              an upload with a stage marker (see `markerOf`)
  */
-export class StageHttp {
+export function serveStages(parts: StageHttpParts): Middleware {
+  return (next) => new StageHttp(parts, next).handle
+}
+
+class StageHttp {
   readonly #parts: StageHttpParts
   readonly #next: HttpHandler
   readonly #router: UploadRouter

@@ -18,11 +18,12 @@ import {
   recordKeyOf,
 } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
+import { ABSENT, COPIED, type FetchOutcome } from './fetch-outcome.ts'
 
 type OfflineParts = { readonly store: ArtifactStore; readonly facts: FactSource }
 
 /** The partition key of the paths that bundles have declared not to exist. */
-const ABSENT = 'absent'
+const ABSENT_PARTITION_KEY = 'absent'
 
 /** Responds on behalf of the upstream of an offline proxy repository. */
 export class OfflineAnswers {
@@ -35,25 +36,26 @@ export class OfflineAnswers {
   }
 
   /**
-   * Returns true if the file is cached, and false if it does not exist. Fails with `withheld` if it
-   * may exist upstream: clients cache a 404 for a day, and would miss the file after the next
-   * import.
+   * Returns `copied` if the file is cached, and `absent` if it does not exist. Fails with
+   * `withheld` if it may exist upstream: clients cache a 404 for a day, and would miss the file
+   * after the next import.
    */
-  async has(
+  async lookUp(
     { name }: ProxyRepository,
     layout: ArtifactPath | OtherPath,
-  ): Promise<Result<boolean, Refusal>> {
-    if (layout.kind === 'other') return ok(false)
+  ): Promise<Result<FetchOutcome, Refusal>> {
+    if (layout.kind === 'other') return ABSENT
     const known = await this.#parts.facts.of(name, layout.artifactDirectory)
     if (!known.ok) return known
     const files = known.value.files.filter(({ baseVersion }) => baseVersion === layout.baseVersion)
-    if (files.some(({ path }) => path === layout.path)) return ok(true)
+    if (files.some(({ path }) => path === layout.path)) return COPIED
     const mayArrive =
       files.length === 0 ? ok(true) : await this.#isMainFileMissing(name, layout, files)
-    if (!mayArrive.ok || !mayArrive.value) return mayArrive
+    if (!mayArrive.ok) return mayArrive
+    if (!mayArrive.value) return ABSENT
     const isAbsent = await isDeclaredAbsent(this.#parts.store, layout.path)
     if (!isAbsent.ok) return isAbsent
-    if (isAbsent.value) return ok(false)
+    if (isAbsent.value) return ABSENT
     const { groupId, artifactId, version } = layout.coordinates
     const cacheState = files.length === 0 ? 'No files are cached' : 'Only the POM is cached'
     const detail = `'${name}' is offline. ${cacheState} for ${groupId}:${artifactId}:${version}.`
@@ -67,8 +69,8 @@ export class OfflineAnswers {
   ): Promise<Refusal | undefined> {
     for (const proxy of proxies) {
       if (!proxy.offline || reasonNotToRequest(proxy, layout) !== undefined) continue
-      const has = await this.has(proxy, layout)
-      if (!has.ok) return has.error
+      const found = await this.lookUp(proxy, layout)
+      if (!found.ok) return found.error
     }
     return undefined
   }
@@ -152,7 +154,7 @@ export async function isDeclaredAbsent(
   store: ArtifactStore,
   path: string,
 ): Promise<Result<boolean, Refusal>> {
-  const found = await store.mirror.get(ABSENT, path)
+  const found = await store.mirror.get(ABSENT_PARTITION_KEY, path)
   return found.ok ? ok(found.value !== undefined) : err(storeRefusal(found.error))
 }
 
@@ -165,7 +167,7 @@ export async function declareAbsent(
     const operations = paths
       .slice(at, at + OPERATIONS_MAX)
       .map((sortKey) => ({ kind: 'put', sortKey, value: new Uint8Array() }) as const)
-    const written = await store.write(store.mirror, ABSENT, operations)
+    const written = await store.write(store.mirror, ABSENT_PARTITION_KEY, operations)
     if (!written.ok) return err(storeRefusal(written.error))
   }
   return ok(undefined)

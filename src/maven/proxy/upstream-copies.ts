@@ -11,14 +11,16 @@ import { partitionKeyOf, type RecordKey } from '../store/partition-key.ts'
 import type { Sums } from '../store/record.ts'
 import type { StoredFile } from '../store/store.ts'
 import type { Admission } from '../write/admission.ts'
-import { type ArrivingFile, Fetch, type FetchOutcome, fetchOutcomeOf } from './arriving-file.ts'
+import type { ArrivingFile } from './arriving-file.ts'
 import { isSkippable } from './classification.ts'
 import type { Decompress } from './content-encoding.ts'
 import { DownloadReceiver } from './download-receiver.ts'
 import { FetchLeases } from './fetch-lease.ts'
-import { Interruptible } from './interruptible.ts'
+import { ABSENT, COPIED, type FetchOutcome } from './fetch-outcome.ts'
+import { InterruptibleBody } from './interruptible-body.ts'
 import { NegativeCache } from './negative-cache.ts'
 import type { ProxyStorage } from './proxy-storage.ts'
+import { SharedFetch } from './shared-fetch.ts'
 import { type FetchResult, Upstream, type UpstreamParts } from './upstream.ts'
 import { viaHeader } from './via.ts'
 
@@ -40,8 +42,6 @@ export const REFRESH_MS_MAX = 5_000
 /** Maximum number of unstored files whose checksums are kept: enough for a large build. */
 const PASSED_ON_MAX = 10_000
 
-type SharedFetch = Fetch<Result<boolean, Refusal>>
-
 /**
  * Fetches upstream files and caches them in their proxy repository. Immutable files are fetched
  * once. Other files, such as metadata, are refreshed when they are old, and the old copy is served
@@ -54,7 +54,7 @@ export class UpstreamCopies {
   readonly #upstreams = new Map<string, Upstream>()
   readonly #receiver: DownloadReceiver
   readonly #leases: FetchLeases
-  readonly #bodies = new Set<Interruptible>()
+  readonly #bodies = new Set<InterruptibleBody>()
   #isClosed = false
   readonly #negativeCache = new NegativeCache()
   /** Fetches in progress, shared by all requests for the same file. */
@@ -69,11 +69,8 @@ export class UpstreamCopies {
     this.#leases = new FetchLeases(parts)
   }
 
-  /**
-   * Fetches a file unless a current copy exists. Resolves with true if there is a copy to read, and
-   * with false if the upstream has no such file.
-   */
-  async fetch(proxy: ProxyRepository, path: UpstreamPath): Promise<Result<boolean, Refusal>> {
+  /** Fetches a file unless a current copy exists. */
+  async fetch(proxy: ProxyRepository, path: UpstreamPath): Promise<Result<FetchOutcome, Refusal>> {
     const copy = await this.#refreshMutable(proxy, path)
     return copy ?? this.#sharedFetch(proxy, path).ended
   }
@@ -87,11 +84,11 @@ export class UpstreamCopies {
     path: UpstreamPath,
   ): Promise<Result<FetchOutcome | ArrivingFile, Refusal>> {
     const copy = await this.#refreshMutable(proxy, path)
-    if (copy !== undefined) return fetchOutcomeOf(copy)
+    if (copy !== undefined) return copy
     for (;;) {
       const fetch = this.#sharedFetch(proxy, path)
       const begun = await fetch.begun()
-      if (begun.kind === 'ended') return fetchOutcomeOf(await fetch.ended)
+      if (begun.kind === 'ended') return fetch.ended
       if (begun.body.isReadableFromStart) return ok(begun)
       await fetch.ended
     }
@@ -174,13 +171,13 @@ export class UpstreamCopies {
   async #refreshMutable(
     proxy: ProxyRepository,
     path: UpstreamPath,
-  ): Promise<Result<boolean, Refusal> | undefined> {
+  ): Promise<Result<FetchOutcome, Refusal> | undefined> {
     if (isImmutable(path)) return undefined
     const found = await this.#parts.store.file(placeOf(proxy, path))
     if (!found.ok) return found
     if (found.value === undefined) return undefined
-    if (this.isCurrent(proxy, path, found.value)) return ok(true)
-    const timeout = this.#parts.sleep(REFRESH_MS_MAX).then(() => ok(true))
+    if (this.isCurrent(proxy, path, found.value)) return COPIED
+    const timeout = this.#parts.sleep(REFRESH_MS_MAX).then(() => COPIED)
     return Promise.race([this.#sharedFetch(proxy, path).ended, timeout])
   }
 
@@ -189,7 +186,7 @@ export class UpstreamCopies {
     const key = fetchKeyOf(proxy, path)
     const inFlight = this.#inFlight.get(key)
     if (inFlight !== undefined) return inFlight
-    const started: SharedFetch = new Fetch((fetch) =>
+    const started = new SharedFetch((fetch) =>
       this.#update(proxy, path, fetch).finally(() => this.#inFlight.delete(key)),
     )
     this.#inFlight.set(key, started)
@@ -201,20 +198,21 @@ export class UpstreamCopies {
     path: UpstreamPath,
     fetch: SharedFetch,
     hasWaited = false,
-  ): Promise<Result<boolean, Refusal>> {
+  ): Promise<Result<FetchOutcome, Refusal>> {
     // Another request may have fetched the file since the caller looked it up.
     const found = await this.#parts.store.file(placeOf(proxy, path))
     if (!found.ok) return found
     const copy = found.value
-    if (copy !== undefined && this.isCurrent(proxy, path, copy)) return ok(true)
+    if (copy !== undefined && this.isCurrent(proxy, path, copy)) return COPIED
     const key = keyOf(proxy, path)
     const ownCopy = copy && isFromUpstreamOf(proxy, copy) ? copy : undefined
     // If the copy came from this upstream, the file counts as gone only after a second miss.
-    const isGone = (misses: number) => misses >= (ownCopy === undefined ? 1 : 2)
+    const missesUntilGone = ownCopy === undefined ? 1 : 2
+    const outcomeAfter = (misses: number) => (misses >= missesUntilGone ? ABSENT : COPIED)
     const isRuleLifted = this.#negativeCache.excludedUrl(key) && !this.excludedBy(proxy, path)
     if (isRuleLifted) this.#negativeCache.forget(key)
     const missCount = this.#negativeCache.countMiss(key, this.#clock.nowMs())
-    if (missCount > 0) return ok(!isGone(missCount))
+    if (missCount > 0) return outcomeAfter(missCount)
     const download = () => this.#download(proxy, path, copy, fetch)
     const usesLease = copy === undefined && proxy.via === undefined && !hasWaited
     const fetched = await (usesLease
@@ -224,35 +222,33 @@ export class UpstreamCopies {
     if (!fetched.ok) {
       if (copy === undefined) return fetched
       this.upstreamOf(proxy).history.count('outdated')
-      return ok(true)
+      return COPIED
     }
     const { outcome, redirect } = fetched.value
     if (outcome === 'looped') {
-      if (copy !== undefined) return ok(true)
-      return proxy.via === undefined ? ok(false) : err(LOOPED)
+      if (copy !== undefined) return COPIED
+      return proxy.via === undefined ? ABSENT : err(LOOPED)
     }
     if (outcome === 'absent') {
       const excludedUrl = redirect?.exclusion === undefined ? undefined : redirect.url
       const newMissCount = this.#negativeCache.add(key, this.#clock.nowMs(), excludedUrl)
-      return ok(!isGone(newMissCount))
+      return outcomeAfter(newMissCount)
     }
     this.#negativeCache.forget(key)
-    return outcome === 'unchanged'
-      ? this.#markChecked(placeOf(proxy, path), redirect?.url)
-      : ok(true)
+    return outcome === 'unchanged' ? this.#markChecked(placeOf(proxy, path), redirect?.url) : COPIED
   }
 
   async #markChecked(
     place: RecordKey,
     redirectedTo: string | undefined,
-  ): Promise<Result<boolean, Refusal>> {
+  ): Promise<Result<FetchOutcome, Refusal>> {
     const checkedMs = this.#clock.nowMs()
     const updated = await this.#parts.store.changeFile(place, (record) =>
       record.origin === undefined
         ? undefined
         : { ...record, origin: { ...record.origin, checkedMs, redirectedTo } },
     )
-    return updated.ok ? ok(true) : updated
+    return updated.ok ? COPIED : updated
   }
 
   /** Reports whether the copy can be served without a request to its upstream. */
@@ -291,7 +287,7 @@ export class UpstreamCopies {
       passedOn: (sums: Sums) => this.#passedOn.set(keyOf(proxy, layout), sums),
     }
     return upstream.fetch(request, async ({ response, redirect }, earlySha1) => {
-      const body = new Interruptible(response.body)
+      const body = new InterruptibleBody(response.body)
       if (this.#isClosed) body.interrupt(STOPPING)
       this.#bodies.add(body)
       try {
@@ -309,7 +305,11 @@ export class UpstreamCopies {
     let known = this.#upstreams.get(key)
     if (known === undefined) {
       const healthOf = (each: ProxyRepository) => this.upstreamOf(each).health
-      known = new Upstream({ ...this.#parts, clock: this.#clock, healthOf }, proxy)
+      const { store, tree, repositories, remotes, count, sleep, log } = this.#parts
+      known = new Upstream(
+        { store, tree, repositories, remotes, count, sleep, log, clock: this.#clock, healthOf },
+        proxy,
+      )
       this.#upstreams.set(key, known)
     }
     return known

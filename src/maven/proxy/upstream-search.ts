@@ -10,7 +10,8 @@ import {
   standingInFor,
 } from '../repositories/repository.ts'
 import type { FactSource } from '../store/facts.ts'
-import { ABSENT, type ArrivingFile, type FetchOutcome, fetchOutcomeOf } from './arriving-file.ts'
+import type { ArrivingFile } from './arriving-file.ts'
+import { ABSENT, type FetchOutcome } from './fetch-outcome.ts'
 import type { OfflineAnswers } from './offline-answers.ts'
 import type { UpstreamCopies } from './upstream-copies.ts'
 
@@ -87,7 +88,7 @@ export class UpstreamSearch<Found extends ArrivingFile> {
     const earlier = upstreams.slice(0, upstreams.indexOf(proxy))
     const skipped = earlier.filter((each) => isSkipped(this.#misses.get(each)))
     const found = proxy.offline
-      ? fetchOutcomeOf(await this.#parts.offline.has(proxy, layout))
+      ? await this.#parts.offline.lookUp(proxy, layout)
       : await fetch(standingInFor(proxy, skipped))
     if (found.ok) {
       if (found.value.kind !== 'absent') return found

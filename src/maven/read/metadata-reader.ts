@@ -16,7 +16,7 @@ import { fitsXml, fittingXml } from '../model/metadata/xml-characters.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { isSnapshot } from '../model/version.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
-import type { ProxyCache } from '../proxy/index.ts'
+import type { Proxies } from '../proxy/index.ts'
 import { hostedOf, membersOf, type Repository } from '../repositories/repository.ts'
 import { Derived } from '../store/derived.ts'
 import type { FactSource } from '../store/facts.ts'
@@ -32,7 +32,7 @@ export type ReaderParts = {
   readonly tree: Tree
   readonly locations: LocationIndex
   readonly policy: DownloadPolicy
-  readonly proxies: ProxyCache
+  readonly proxies: Proxies
   /** The bundled Java library. It is undefined on nodes that were built without it. */
   readonly bundled?: BundledLibrary | undefined
 }

@@ -10,7 +10,7 @@ import {
 } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
 import type { JudgedFile, Use } from '../policy/download-policy.ts'
-import type { FetchOutcome } from '../proxy/arriving-file.ts'
+import type { FetchOutcome } from '../proxy/fetch-outcome.ts'
 import type { ArrivingFile } from '../proxy/index.ts'
 import { proxiesOf, type Repository } from '../repositories/repository.ts'
 import { checksumOf, type Source } from '../store/content.ts'

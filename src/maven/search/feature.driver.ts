@@ -83,7 +83,14 @@ export class ArtifactCatalog {
     this.#parts = parts
     this.jars = new JarReader(store, sleep)
     this.index = new SearchIndex({
-      ...parts,
+      context,
+      store,
+      sleep,
+      tree: parts.tree,
+      repositories: parts.repositories,
+      serverId: parts.serverId,
+      jobs: parts.jobs,
+      pace: parts.pace,
       jars: this.jars,
       space,
       log,

@@ -57,7 +57,18 @@ export class SpaceMonitor {
     search: Pick<SearchParts, 'space' | 'refresh'>,
     caches: InventoryParts['caches'],
   ) {
-    this.#parts = { ...parts, searchSpace: search.space, caches }
+    this.#parts = {
+      store: parts.store,
+      tree: parts.tree,
+      repositories: parts.repositories,
+      stageStore: parts.stageStore,
+      hosting: parts.hosting,
+      metrics: parts.metrics,
+      jobs: parts.jobs,
+      pace: parts.pace,
+      searchSpace: search.space,
+      caches,
+    }
     this.#refreshIndex = search.refresh
     this.#history = new SpaceHistory(parts.store, search.space)
     this.#attemptedMs = parts.store.nowMs()

@@ -19,13 +19,15 @@ import { isActiveStage } from '../repositories/stage-store.ts'
 import { StageExpiry } from './stage-expiry.ts'
 import { Stages, type StagesParts } from './stages.ts'
 
+type Parts = Omit<StagesParts, 'contents' | 'onEnded'> & { readonly jobs: Jobs }
+
 /** Interval of the recovery job. A run costs one read if there is no publication. */
 const RECOVERY_INTERVAL_MS = 5_000
 
 const EXPIRY_INTERVAL_MS = 10 * 60_000
 
 /** Creates the stage feature. Its jobs run until the owner of `jobs` closes them. */
-export function stageFeature(parts: Omit<StagesParts, 'onEnded'> & { readonly jobs: Jobs }) {
+export function stageFeature(parts: Parts, contents: StagesParts['contents']) {
   const { jobs } = parts
   const expiry: Job = jobs.add({
     name: 'stage-expiry',
@@ -41,8 +43,32 @@ export function stageFeature(parts: Omit<StagesParts, 'onEnded'> & { readonly jo
       'this node could not finish publishing a release that another node started; will retry',
     backOff: 'none',
   })
+  const stages = new Stages({
+    context: parts.context,
+    hosting: parts.hosting,
+    store: parts.store,
+    tree: parts.tree,
+    repositories: parts.repositories,
+    stageStore: parts.stageStore,
+    journal: parts.journal,
+    outbox: parts.outbox,
+    admission: parts.admission,
+    reservations: parts.reservations,
+    removal: parts.removal,
+    remover: parts.remover,
+    reader: parts.reader,
+    policy: parts.policy,
+    claims: parts.claims,
+    ownership: parts.ownership,
+    advisories: parts.advisories,
+    guard: parts.guard,
+    audit: parts.audit,
+    sleep: parts.sleep,
+    contents,
+    onEnded: () => expiry.wake(),
+  })
   return {
-    stages: new Stages({ ...parts, onEnded: () => expiry.wake() }),
+    stages,
     open() {
       expiry.start()
       recovery.start()

@@ -22,7 +22,26 @@ const INTERVAL_MS = 10 * 60_000
 /** Creates the job that applies the cleanup rules on their schedule. */
 export function cleanupFeature(core: Parts) {
   const { store, repositories, hosting, jobs } = core
-  const parts: CleanupParts = { ...core, artifactsInUse: () => artifactsInUse(hosting) }
+  const parts: CleanupParts = {
+    store,
+    repositories,
+    hosting,
+    context: core.context,
+    map: core.map,
+    tree: core.tree,
+    facts: core.facts,
+    journal: core.journal,
+    stageStore: core.stageStore,
+    reader: core.reader,
+    remover: core.remover,
+    policy: core.policy,
+    downloads: core.downloads,
+    gaps: core.gaps,
+    flushDownloads: core.flushDownloads,
+    pace: core.pace,
+    newRequestId: core.newRequestId,
+    artifactsInUse: () => artifactsInUse(hosting),
+  }
   const run = (repository: HostedRepository, isCancelled: () => boolean) => {
     const cause = newRemovalCause(store, serverActor('cleanup'))
     return new Cleanup(parts, { repository, cause, isScheduled: true, isCancelled }).run()

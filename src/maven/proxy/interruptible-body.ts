@@ -2,7 +2,7 @@
  * Wraps a body so that another task can interrupt its reader. A stalled source is not cancelled,
  * and finishes later on its own.
  */
-export class Interruptible implements AsyncIterable<Uint8Array> {
+export class InterruptibleBody implements AsyncIterable<Uint8Array> {
   readonly #source: AsyncIterator<Uint8Array>
   #reject: ((cause: Error) => void) | undefined
   #cause: Error | undefined

@@ -10,10 +10,11 @@ import { isDirectory } from '../repositories/directories.ts'
 import { type ProxyRepository, proxiesOf, type Repository } from '../repositories/repository.ts'
 import type { FoundFile } from '../store/found-file.ts'
 import type { Sums } from '../store/record.ts'
-import { ABSENT, type ArrivingFile, type FetchOutcome, fetchOutcomeOf } from './arriving-file.ts'
+import type { ArrivingFile } from './arriving-file.ts'
 import { AwaitedVersions, type AwaitedVersionsParts } from './awaited-versions.ts'
 import { type ClaimAdviceParts, type Spared, withClaimAdvice } from './claim-advice.ts'
 import { explainDeletion } from './deleted-release.ts'
+import { ABSENT, type FetchOutcome } from './fetch-outcome.ts'
 import { OfflineAnswers } from './offline-answers.ts'
 import type { Verdict } from './ownership.ts'
 import { buildsIn } from './upstream-builds.ts'
@@ -23,7 +24,7 @@ import { UpstreamReport } from './upstream-report.ts'
 import { type Searched, UpstreamSearch } from './upstream-search.ts'
 import { VersionLists, type VersionListsParts } from './version-lists.ts'
 
-export type ProxyCacheParts = UpstreamCopiesParts &
+export type ProxiesParts = UpstreamCopiesParts &
   AwaitedVersionsParts &
   VersionListsParts &
   ClaimAdviceParts
@@ -38,12 +39,12 @@ type UpstreamBuilds = {
 }
 
 /**
- * The cache of proxy repositories. A file is fetched on its first request and then stored as a
- * normal record, so all nodes can serve it even when the upstream is down. This class selects the
- * upstreams to query, and combines their responses.
+ * Serves requests from proxy repositories: selects the upstreams to query, and combines their
+ * responses. `UpstreamCopies` stores a file as a normal record on its first request, so all nodes
+ * can serve it even when the upstream is down.
  */
-export class ProxyCache {
-  readonly #parts: ProxyCacheParts
+export class Proxies {
+  readonly #parts: ProxiesParts
   readonly #copies: UpstreamCopies
   readonly #report: UpstreamReport
   readonly #offline: OfflineAnswers
@@ -51,12 +52,14 @@ export class ProxyCache {
   readonly #lists: VersionLists
   readonly #builds = new WeakMap<Metadata, ArtifactFacts>()
 
-  constructor(parts: ProxyCacheParts) {
+  constructor(parts: ProxiesParts) {
     this.#parts = parts
     this.#copies = new UpstreamCopies(parts)
     this.#offline = new OfflineAnswers(parts)
     const metadata = new UpstreamMetadata({
-      ...parts,
+      store: parts.store,
+      facts: parts.facts,
+      repositories: parts.repositories,
       copies: this.#copies,
       offline: this.#offline,
     })
@@ -70,9 +73,7 @@ export class ProxyCache {
     repository: Repository,
     layout: ArtifactPath | OtherPath,
   ): Promise<Result<FetchOutcome, Refusal>> {
-    return this.#search<never>(repository, layout, async (proxy) =>
-      fetchOutcomeOf(await this.#copies.fetch(proxy, layout)),
-    )
+    return this.#search<never>(repository, layout, (proxy) => this.#copies.fetch(proxy, layout))
   }
 
   /** Fetches like `fetch`, but returns a large file as soon as it begins to arrive. */
@@ -127,7 +128,7 @@ export class ProxyCache {
     return proxy
   }
 
-  /** Stops the cache. Nothing is fetched or stored after this resolves. */
+  /** Aborts all fetches. Nothing is fetched or stored after this resolves. */
   close(): Promise<void> {
     return this.#copies.close()
   }
@@ -213,7 +214,8 @@ export class ProxyCache {
   ): Promise<Searched<Found>> {
     const all = proxiesOf(repository)
     const isFile = all.length === 0 ? ok(true) : await this.#mayBeFile(repository, layout)
-    if (!isFile.ok || !isFile.value) return fetchOutcomeOf(isFile)
+    if (!isFile.ok) return isFile
+    if (!isFile.value) return ABSENT
     const verdict = await this.#parts.ownership.judge(all, layout)
     if (!verdict.ok) return verdict
     const parts = { facts: this.#parts.facts, copies: this.#copies, offline: this.#offline }
