@@ -4,7 +4,7 @@ import type { Result } from './result.ts'
 export type FollowerOptions = {
   readonly control: ControlStore
   /** Resolves, possibly immediately, when the control state is likely to be available. */
-  readonly waitUntilAvailable?: () => Promise<void>
+  readonly waitUntilAvailable?: (() => Promise<void>) | undefined
   readonly sleep: (ms: number) => Promise<void>
 }
 

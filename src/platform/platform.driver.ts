@@ -3,37 +3,31 @@ import type { BlueprintStatus, Instance } from '../api-types/blueprints.ts'
 import { ChangeSignal } from '../base/change-signal.ts'
 import type { NodeId } from '../base/ids.ts'
 import type { Job } from '../base/jobs.ts'
-import type { DistributedMap } from '../base/port.ts'
 import { ok, type Result } from '../base/result.ts'
 import { systemClock } from '../base/system-clock.driver.ts'
-import type { PeerNetwork } from '../cluster/wire/index.ts'
 import { releasedHostFields } from '../compat/index.ts'
 import type { ArtifactLocations } from '../slice/index.ts'
-import { Agent } from './agent/agent.driver.ts'
-import { memoryForInstances, reasonForNoUsers } from './agent/host.process.ts'
-import { InstalledJavas } from './agent/installed-javas.driver.ts'
-import { InstanceCredentials } from './agent/instance-credentials.tcp.ts'
+import { memoryForInstances } from './agent/host.process.ts'
+import type { InstanceCredentials } from './agent/instance-credentials.tcp.ts'
 import { JarFiles } from './agent/jars.disk.ts'
 import { InstanceLogs } from './agent/logs.driver.ts'
-import { NodeLease } from './agent/node-lease.driver.ts'
-import { Preparation } from './agent/preparation.driver.ts'
-import { RunnerConnection } from './agent/runner-connection.driver.ts'
-import { StatusReports, type StatusReportsOptions } from './agent/status-reports.driver.ts'
-import { classPathListsIn, digestsIn, LEASE_MS, leaseMsOf, SERVICE_OWNER } from './agent/tasks.ts'
+import { StatusReports } from './agent/status-reports.driver.ts'
+import { SERVICE_OWNER } from './agent/tasks.ts'
 import { Autoscaler } from './autoscaler/autoscaler.driver.ts'
-import { type AgedFigure, LoadMeter } from './autoscaler/load-meter.ts'
+import { LoadMeter } from './autoscaler/load-meter.ts'
 import { SliceMaps } from './calls/slice-maps.driver.ts'
 import { DataDirectories } from './data/data-directories.driver.ts'
 import { directoryDisk } from './data/directories.disk.ts'
 import { ClientKeys } from './deployments/client-keys.driver.ts'
-import { Deployments, type DeploymentsOptions } from './deployments/deployments.driver.ts'
+import { Deployments } from './deployments/deployments.driver.ts'
 import { PlatformHistory } from './deployments/history.driver.ts'
 import { recordRunningJavas } from './deployments/java-recorder.driver.ts'
 import { Operations } from './deployments/operations.driver.ts'
 import { instancesOf, statusesOf, type View } from './deployments/overview.ts'
 import { Secrets } from './deployments/secrets.driver.ts'
+import { LocalInstances } from './local-instances.driver.ts'
 import { askAll, type NodeAnswers } from './node-answers.driver.ts'
-import type { PlatformFeature } from './refusal.ts'
+import type { PlatformOptions } from './platform-options.ts'
 import { AnsweredRequests } from './routes/answered-requests.ts'
 import { withHost } from './routes/owned-routes.ts'
 import { RouteRegistry } from './routes/route-registry.driver.ts'
@@ -41,34 +35,13 @@ import { RouteTables } from './routes/route-tables.driver.ts'
 import { remainingOn } from './scheduler/drain.ts'
 import { Reconciler } from './scheduler/reconciler.driver.ts'
 import type { ServiceFeed } from './services/feed.driver.ts'
-import {
-  createServices,
-  type ServiceOptions,
-  type ServiceParts,
-} from './services/service-parts.driver.ts'
+import { createServices, type ServiceParts } from './services/service-parts.driver.ts'
 import type { Services } from './services/services.driver.ts'
 import { type NodeTopic, type PeerRequest, PlatformPeers } from './state/peers.driver.ts'
 import type { InstanceReport, NodeReport } from './state/report.ts'
 import { PlatformState } from './state/state.driver.ts'
 import { TaskParts } from './tasks/task-parts.driver.ts'
 import type { Tasks } from './tasks/tasks.driver.ts'
-
-export type PlatformOptions = ServiceOptions & {
-  readonly members: StatusReportsOptions['members']
-  readonly zone: string | undefined
-  readonly map: DistributedMap
-  readonly network: PeerNetwork
-  readonly isKnownByAll: (feature: PlatformFeature) => boolean
-  readonly audit: DeploymentsOptions['audit']
-  readonly answer: (topic: NodeTopic) => Promise<unknown>
-  readonly learnLocations: (locations: ArtifactLocations) => Promise<unknown>
-  /** Returns the load figures that this node's services report for the autoscaler. */
-  readonly loadFigures: () => readonly AgedFigure[]
-  /** Returns the URL at which instances reach this node. */
-  readonly url: () => string
-  /** Host name of a load balancer in front of the routers. Used in the URLs shown to users. */
-  readonly publicHost?: string | undefined
-}
 
 /**
  * Runs applications and services on this node. This class wires the platform's components together,
@@ -101,25 +74,19 @@ export class Platform {
   readonly changes = new ChangeSignal(systemClock)
   readonly #options: PlatformOptions
   readonly #peers: PlatformPeers
-  readonly #agent: Agent
+  readonly #local: LocalInstances
   readonly #reconciler: Reconciler
   readonly #autoscaler: Autoscaler
   readonly #serviceParts: ServiceParts
-  readonly #connection: RunnerConnection
   readonly #taskParts: TaskParts
   #isKnown = false
   #jarCleanup: Job | undefined
-  readonly #javas: InstalledJavas
-  readonly #preparation: Preparation
   readonly #stopping = new AbortController()
-  /** Reason why slices cannot run as separate users, if any. See `HostReport.withoutUsers`. */
-  readonly #reasonForNoUsers: string | undefined
 
   constructor(options: PlatformOptions) {
     const { self, directory, control, map, blobs, members, network } = options
     const { isKnownByAll, newRequestId } = options
     this.#options = options
-    this.#reasonForNoUsers = reasonForNoUsers([process.execPath, import.meta.filename, directory])
     const state = new PlatformState(control)
     const peers = new PlatformPeers(network, (from, request) =>
       this.#handlePeerRequest(from, request),
@@ -129,8 +96,8 @@ export class Platform {
       peers,
       isKnownByAll,
       report: () => this.#report(),
-      isResuming: () => this.#connection.isResuming,
-      findJavas: () => this.#javas.detect(),
+      isResuming: () => this.#local.connection.isResuming,
+      findJavas: () => this.#local.javas.detect(),
       changed: () => this.changes.notify(),
     })
     this.state = state
@@ -144,36 +111,24 @@ export class Platform {
     this.clientKeys = new ClientKeys({ control, state, newRequestId, isKnownByAll })
     this.registered = new RouteRegistry({ control, state, newRequestId, isKnownByAll })
     this.routes = new RouteTables({ self, state, statusReports })
-    const lease = this.#createLease()
-    this.#connection = this.#createRunnerConnection(lease)
-    this.credentials = new InstanceCredentials({
+    this.#local = new LocalInstances(options, {
       state,
-      isKnown: () => this.#isKnown,
-      hasSliceUsers: () =>
-        (this.#connection.mayHaveInstances || this.#taskParts.connection.mayHaveInstances) &&
-        this.#reasonForNoUsers === undefined,
-    })
-    const hasUsers = this.#reasonForNoUsers === undefined
-    const { host, url, jobs } = options
-    this.#preparation = new Preparation({
-      self,
-      directory,
-      state,
+      peers,
+      statusReports,
       jars: this.jars,
-      hasUsers,
-      host,
-      url,
+      routes: this.routes,
+      load: this.load,
+      isKnown: () => this.#isKnown,
+      taskConnection: () => this.#taskParts.connection,
+      onPrepared: (id) => this.directories.notePrepared(id),
     })
-    this.#agent = this.#createAgent()
-    this.#javas = new InstalledJavas({
-      state,
-      jobs,
-      hasUsers,
-      instances: () => this.own(),
-      detected: () => statusReports.publish(),
-    })
+    this.credentials = this.#local.credentials
     this.directories = new DataDirectories({
-      ...options,
+      control,
+      members,
+      isKnownByAll,
+      newRequestId,
+      jobs: options.jobs,
       state,
       disk: directoryDisk(directory),
       isRunning: (id) => this.own().some((it) => it.id === id),
@@ -194,12 +149,12 @@ export class Platform {
     this.#reconciler = this.#createReconciler()
     this.changes.listen(() => this.#reconciler.reconcile())
     state.onChange(() => this.changes.notify())
-    state.onChange(() => this.isKnown && this.#javas.watchIfNeeded())
+    state.onChange(() => this.isKnown && this.#local.javas.watchIfNeeded())
     this.#autoscaler = this.#createAutoscaler()
-    this.deployments = this.#createDeployments(this.jars, this.history, services)
+    this.deployments = this.#createDeployments(services)
     const unknown = (name: string) => this.deployments.unknown(name)
     this.operations = new Operations({ control, state, newRequestId, statusReports, unknown })
-    this.#taskParts = this.#createTaskParts(lease)
+    this.#taskParts = this.#createTaskParts()
     this.tasks = this.#taskParts.tasks
   }
 
@@ -208,63 +163,25 @@ export class Platform {
     return this.#isKnown
   }
 
-  #createLease(): NodeLease {
-    const { isAlone, members } = this.#options
-    return new NodeLease({
-      isAlone,
-      members,
-      sendHeartbeat: async (id, isBack) => {
-        // A late response still renews the instances that have the longer lease.
-        const timeoutMs = isBack ? undefined : LEASE_MS
-        return (await this.#peers.ask(id, { kind: 'greeting', isBack }, timeoutMs)).ok
-      },
-      read: async () => (await this.state.read()).ok,
-      renewed: () => {
-        this.#connection.runner?.repeat()
-        this.#taskParts.connection.runner?.repeat()
-      },
-    })
-  }
-
-  #createRunnerConnection(lease: NodeLease): RunnerConnection {
-    const { directory, report } = this.#options
-    return new RunnerConnection({
-      directory,
-      lease,
-      onState: (statuses) => {
-        this.load.noteStatuses(statuses)
-        this.#agent.noteStatuses(statuses)
-      },
-      report,
-    })
-  }
-
-  #createAgent(): Agent {
-    const { self, isAlone } = this.#options
-    const { state } = this
-    return new Agent({
-      self,
-      state,
-      prepare: (task) =>
-        this.#preparation
-          .prepare(task, this.#connection.runner?.isOutdated ?? false)
-          .finally(() => this.directories.notePrepared(task.id)),
-      run: (specs) => void this.#connection.run(specs),
-      isBusy: (id) => this.routes.isBusy(id),
-      // In a single-node setup no other node takes over, so instances need no lease.
-      outlivesNodeMs: (task) => (isAlone ? undefined : leaseMsOf(task)),
-      changed: () => this.statusReports.publish(),
-    })
-  }
-
-  #createTaskParts(lease: NodeLease): TaskParts {
+  #createTaskParts(): TaskParts {
+    const { self, isAlone, directory, control, members, jobs } = this.#options
+    const { audit, isKnownByAll, newRequestId, report } = this.#options
     return new TaskParts({
-      ...this.#options,
-      lease,
+      self,
+      isAlone,
+      directory,
+      control,
+      members,
+      jobs,
+      audit,
+      isKnownByAll,
+      newRequestId,
+      report,
+      lease: this.#local.lease,
       state: this.state,
       peers: this.#peers,
       statusReports: this.statusReports,
-      prepare: (task) => this.#preparation.prepare(task, false),
+      prepare: (task) => this.#local.preparation.prepare(task, false),
       isActive: (name) => this.services.lifecycleOf(name) === 'ACTIVE',
       unknown: (name) => this.deployments.unknown(name),
     })
@@ -311,17 +228,13 @@ export class Platform {
     })
   }
 
-  #createDeployments(
-    jars: JarFiles,
-    history: PlatformHistory,
-    services: ServiceParts,
-  ): Deployments {
+  #createDeployments(services: ServiceParts): Deployments {
     const { control, blobs, sources, audit, isKnownByAll, newRequestId, report } = this.#options
     return new Deployments({
       control,
       blobs,
-      jars,
-      history,
+      jars: this.jars,
+      history: this.history,
       audit,
       state: this.state,
       statusReports: this.statusReports,
@@ -342,23 +255,15 @@ export class Platform {
   async open(waitUntilAvailable: () => Promise<void>): Promise<void> {
     await this.state.open(waitUntilAvailable)
     // Instances survive a node restart, and must be known before any scheduling decision.
-    await this.#connection.resume()
-    this.#agent.update()
+    await this.#local.connection.resume()
+    this.#local.agent.update()
     await this.#taskParts.open()
     if (this.state.records.blueprints.size > 0) await this.statusReports.ask()
     this.#isKnown = true
     this.changes.notify()
     this.directories.start()
-    this.#javas.watchIfNeeded()
-    this.#jarCleanup = this.#options.jobs.start({
-      name: 'unused-jars',
-      intervalMs: JAR_CLEANUP_INTERVAL_MS,
-      run: async () => {
-        await this.jars.keep(digestsIn(this.state.records), classPathListsIn(this.state.records))
-        await this.#preparation.removeUnused(this.own().map(({ id }) => id))
-      },
-      failure: 'could not remove unused jars',
-    })
+    this.#local.javas.watchIfNeeded()
+    this.#jarCleanup = this.#local.startJarCleanup()
   }
 
   /** Returns the status of every blueprint. */
@@ -415,7 +320,7 @@ export class Platform {
 
   /** Returns the instances on this node. */
   own(): readonly InstanceReport[] {
-    return this.#agent.reports()
+    return this.#local.agent.reports()
   }
 
   /** Completes all long-polling requests. Call it when the node is about to stop. */
@@ -431,7 +336,7 @@ export class Platform {
 
   /** The longest time that an instance on this node may take to stop. */
   get stopTimeoutMs(): number {
-    return Math.max(this.#connection.stopTimeoutMs, this.#taskParts.connection.stopTimeoutMs)
+    return Math.max(this.#local.connection.stopTimeoutMs, this.#taskParts.connection.stopTimeoutMs)
   }
 
   /**
@@ -440,21 +345,21 @@ export class Platform {
    */
   async stopApplications(): Promise<void> {
     const services = this.own().filter(({ blueprint }) => blueprint === SERVICE_OWNER)
-    this.#agent.close()
+    this.#local.agent.close()
     const ids = services.map(({ id }) => id)
-    await Promise.all([this.#connection.stopAllExcept(ids), this.#taskParts.stopAll()])
+    await Promise.all([this.#local.connection.stopAllExcept(ids), this.#taskParts.stopAll()])
   }
 
   /** Closes the platform. Instances keep running in their runner unless `stopsInstances` is set. */
   async close(stopsInstances: boolean): Promise<void> {
     const parts = [this.#jarCleanup, this.#reconciler, this.#autoscaler, this.#serviceParts]
-    const closing = [...parts, this.directories, this.#javas].map((part) => part?.close())
-    this.#agent.close()
+    const closing = [...parts, this.directories, this.#local.javas].map((part) => part?.close())
+    this.#local.agent.close()
     this.state.close()
     this.#peers.close()
     await Promise.all([
       ...closing,
-      this.#connection.close(stopsInstances),
+      this.#local.connection.close(stopsInstances),
       this.#taskParts.close(stopsInstances),
     ])
   }
@@ -481,7 +386,7 @@ export class Platform {
         this.statusReports.noteHeartbeat(from)
         return request.isBack ? this.#reconciler.settled().then(() => null) : Promise.resolve(null)
       case 'tell':
-        return this.#javas.detect().then(() => this.#report())
+        return this.#local.javas.detect().then(() => this.#report())
       case 'load':
         return Promise.resolve(this.load.read(this.#options.loadFigures()))
       case 'remotes':
@@ -511,13 +416,13 @@ export class Platform {
     const { self, zone } = this.#options
     return {
       node: self,
-      seen: this.#agent.seen,
-      instances: this.#agent.reports().map((it) => ({ ...it, ...this.answered.of(it.id) })),
+      seen: this.#local.agent.seen,
+      instances: this.#local.agent.reports().map((it) => ({ ...it, ...this.answered.of(it.id) })),
       host: {
         zone,
         memoryBytes: memoryForInstances(),
-        ...this.#javas.report,
-        withoutUsers: this.#reasonForNoUsers,
+        ...this.#local.javas.report,
+        withoutUsers: this.#local.reasonForNoUsers,
         router: this.routes.url,
         services: this.feed.statuses,
         ...releasedHostFields(this.feed.statuses),
@@ -532,6 +437,3 @@ export class Platform {
 }
 
 const FAILURE_LOG_LINES = 20
-
-/** Interval for removing unused jars. */
-const JAR_CLEANUP_INTERVAL_MS = 5 * 60_000

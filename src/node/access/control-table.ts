@@ -40,7 +40,8 @@ export class ControlTable<T> {
 
   constructor(options: ControlTableOptions<T>) {
     this.#options = options
-    this.#follower = new ControlFollower({ ...options.access, sleep })
+    const { control, waitUntilAvailable } = options.access
+    this.#follower = new ControlFollower({ control, waitUntilAvailable, sleep })
   }
 
   /** Most recently read rows, sorted by key. */

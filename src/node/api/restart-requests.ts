@@ -23,7 +23,8 @@ export class RestartRequests {
   constructor(options: RestartOptions) {
     const { promise, resolve } = Promise.withResolvers<void>()
     this.#options = options
-    this.#follower = new ControlFollower({ ...options, sleep })
+    const { control, waitUntilAvailable } = options
+    this.#follower = new ControlFollower({ control, waitUntilAvailable, sleep })
     this.granted = promise
     this.#grant = resolve
   }

@@ -1,0 +1,138 @@
+import type { Job } from '../base/jobs.ts'
+import { Agent } from './agent/agent.driver.ts'
+import { reasonForNoUsers } from './agent/host.process.ts'
+import { InstalledJavas } from './agent/installed-javas.driver.ts'
+import { InstanceCredentials } from './agent/instance-credentials.tcp.ts'
+import type { JarFiles } from './agent/jars.disk.ts'
+import { NodeLease } from './agent/node-lease.driver.ts'
+import { Preparation } from './agent/preparation.driver.ts'
+import { RunnerConnection } from './agent/runner-connection.driver.ts'
+import type { StatusReports } from './agent/status-reports.driver.ts'
+import { classPathListsIn, digestsIn, LEASE_MS, leaseMsOf } from './agent/tasks.ts'
+import type { LoadMeter } from './autoscaler/load-meter.ts'
+import type { PlatformOptions } from './platform-options.ts'
+import type { RouteTables } from './routes/route-tables.driver.ts'
+import type { PlatformPeers } from './state/peers.driver.ts'
+import type { PlatformState } from './state/state.driver.ts'
+
+/** Interval for removing unused jars. */
+const JAR_CLEANUP_INTERVAL_MS = 5 * 60_000
+
+type Options = Pick<
+  PlatformOptions,
+  'self' | 'isAlone' | 'directory' | 'members' | 'host' | 'url' | 'jobs' | 'report'
+>
+
+type Parts = {
+  readonly state: PlatformState
+  readonly peers: PlatformPeers
+  readonly statusReports: StatusReports
+  readonly jars: JarFiles
+  readonly routes: RouteTables
+  readonly load: LoadMeter
+  /** Reports whether this node has learned about the cluster's instances since it started. */
+  readonly isKnown: () => boolean
+  /** Returns the connection to the runner of tasks, which shares the lease and the users. */
+  readonly taskConnection: () => RunnerConnection
+  /** Called when the preparation of an instance has finished or failed. */
+  readonly onPrepared: (id: string) => void
+}
+
+/** Wires up the components that prepare and run the instances on this node. */
+export class LocalInstances {
+  readonly lease: NodeLease
+  readonly connection: RunnerConnection
+  readonly credentials: InstanceCredentials
+  readonly preparation: Preparation
+  readonly agent: Agent
+  readonly javas: InstalledJavas
+  /** Reason why slices cannot run as separate users, if any. See `HostReport.withoutUsers`. */
+  readonly reasonForNoUsers: string | undefined
+  readonly #options: Options
+  readonly #parts: Parts
+
+  constructor(options: Options, parts: Parts) {
+    const { self, directory, host, url, jobs, report } = options
+    const { state, statusReports, jars, load, isKnown, taskConnection } = parts
+    this.#options = options
+    this.#parts = parts
+    this.reasonForNoUsers = reasonForNoUsers([process.execPath, import.meta.filename, directory])
+    const hasUsers = this.reasonForNoUsers === undefined
+    this.lease = this.#createLease()
+    this.connection = new RunnerConnection({
+      directory,
+      lease: this.lease,
+      onState: (statuses) => {
+        load.noteStatuses(statuses)
+        this.agent.noteStatuses(statuses)
+      },
+      report,
+    })
+    this.credentials = new InstanceCredentials({
+      state,
+      isKnown,
+      hasSliceUsers: () =>
+        (this.connection.mayHaveInstances || taskConnection().mayHaveInstances) && hasUsers,
+    })
+    this.preparation = new Preparation({ self, directory, state, jars, hasUsers, host, url })
+    this.agent = this.#createAgent()
+    this.javas = new InstalledJavas({
+      state,
+      jobs,
+      hasUsers,
+      instances: () => this.agent.reports(),
+      detected: () => statusReports.publish(),
+    })
+  }
+
+  /** Starts the job that removes the jars and files that no instance needs. */
+  startJarCleanup(): Job {
+    const { state, jars } = this.#parts
+    return this.#options.jobs.start({
+      name: 'unused-jars',
+      intervalMs: JAR_CLEANUP_INTERVAL_MS,
+      run: async () => {
+        await jars.keep(digestsIn(state.records), classPathListsIn(state.records))
+        await this.preparation.removeUnused(this.agent.reports().map(({ id }) => id))
+      },
+      failure: 'could not remove unused jars',
+    })
+  }
+
+  #createLease(): NodeLease {
+    const { isAlone, members } = this.#options
+    const { state, peers, taskConnection } = this.#parts
+    return new NodeLease({
+      isAlone,
+      members,
+      sendHeartbeat: async (id, isBack) => {
+        // A late response still renews the instances that have the longer lease.
+        const timeoutMs = isBack ? undefined : LEASE_MS
+        return (await peers.ask(id, { kind: 'greeting', isBack }, timeoutMs)).ok
+      },
+      read: async () => (await state.read()).ok,
+      renewed: () => {
+        this.connection.runner?.repeat()
+        taskConnection().runner?.repeat()
+      },
+    })
+  }
+
+  #createAgent(): Agent {
+    const { self, isAlone } = this.#options
+    const { state, statusReports, routes, onPrepared } = this.#parts
+    return new Agent({
+      self,
+      state,
+      prepare: (task) =>
+        this.preparation
+          .prepare(task, this.connection.runner?.isOutdated ?? false)
+          .finally(() => onPrepared(task.id)),
+      run: (specs) => void this.connection.run(specs),
+      isBusy: (id) => routes.isBusy(id),
+      // In a single-node setup no other node takes over, so instances need no lease.
+      outlivesNodeMs: (task) => (isAlone ? undefined : leaseMsOf(task)),
+      changed: () => statusReports.publish(),
+    })
+  }
+}
