@@ -1,4 +1,3 @@
-import { exclusiveWarning } from '../../api-types/exclusive-text.ts'
 import type { Repository as Listed } from '../../api-types/repositories.ts'
 import { ControlFollower } from '../../base/control-follower.ts'
 import type { RequestId } from '../../base/ids.ts'
@@ -6,6 +5,7 @@ import type { ControlOperation, ControlStore, Revision } from '../../base/port.t
 import { err, ok, type Result } from '../../base/result.ts'
 import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
+import { describeRepository, type ListingHooks } from './listed-repository.ts'
 import { isListStored, leavePublic, publicMembers, putPublic } from './public-members.ts'
 import {
   type HostedRepository,
@@ -16,7 +16,6 @@ import {
   withJoined,
 } from './repository.ts'
 import { checkAdded, type GivenRepository, withDefaultSettings } from './settings.ts'
-import { shownSettings } from './shown-settings.ts'
 import {
   DECIDED,
   decodeRepositories,
@@ -42,21 +41,15 @@ export type RepositoryRegistryParts = {
 }
 
 /** Callbacks for the features that depend on repository settings. */
-export type SettingsHooks = {
+export type SettingsHooks = ListingHooks & {
   /** Runs `write`, which stores the settings or removes the repository, or rejects the change. */
   apply(
     name: string,
     settings: RepositorySettings[string] | undefined,
     write: () => Promise<Result<void, Refusal>>,
   ): Promise<Result<void, Refusal>>
-  /** Returns the warnings that are shown wherever the repository is listed. */
-  warnings(settings: RepositorySettings[string]): readonly string[]
   /** Returns warnings about settings that depend on the repository's content. May take seconds. */
   check(name: string): Promise<readonly string[]>
-  /** Returns the groupIds to propose if a proxy needs an `exclusive` list, otherwise undefined. */
-  proposedExclusive(name: string): Promise<readonly string[] | undefined>
-  /** Returns the figures that are shown next to a repository's settings. */
-  figures(name: string): Promise<Readonly<Record<string, number>>>
 }
 
 /** Unvalidated repository settings as a user entered them, possibly partial. */
@@ -292,36 +285,8 @@ export class RepositoryRegistry {
     return ok(warnings.length === 0 ? listed : { ...listed, warnings })
   }
 
-  async #describe(name: string): Promise<Listed | undefined> {
-    const { repositories } = this.#parts
-    const found = repositories.find(name)
-    const settings = repositories.settings[name]
-    if (settings === undefined) return undefined
-    const isDeclared = repositories.isDeclared(name)
-    const isAdded = repositories.isAdded(name)
-    const { type } = settings
-    const isOffline = found.ok && found.value.type === 'proxy' && found.value.offline
-    const isGloballyOffline = isOffline && settings.type === 'proxy' && !settings.offline
-    const offline = isGloballyOffline ? { offline: true, isOfflineWithAll: true } : {}
-    // `public` may list repositories that an older release removed or aether.toml does not declare.
-    const exists = (member: string) => repositories.find(member).ok
-    const members = settings.type === 'group' ? { members: settings.members.filter(exists) } : {}
-    const figures = await this.#parts.hooks.figures(name)
-    const proposed = await this.#parts.hooks.proposedExclusive(name)
-    const warnings = [...this.#parts.hooks.warnings(settings)]
-    if (proposed) warnings.push(exclusiveWarning(name, proposed))
-    return {
-      name,
-      type,
-      ...shownSettings(settings),
-      ...members,
-      ...offline,
-      ...figures,
-      ...(proposed && { proposedExclusive: [...proposed] }),
-      ...(warnings.length > 0 && { warnings }),
-      isAdded,
-      isDeclared,
-    }
+  #describe(name: string): Promise<Listed | undefined> {
+    return describeRepository(this.#parts.repositories, this.#parts.hooks, name)
   }
 
   async #write(

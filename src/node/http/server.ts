@@ -8,9 +8,7 @@ import { createServer as createTlsServer, type ServerOptions } from 'node:https'
 import type { AddressInfo, Socket } from 'node:net'
 import type { Logger } from 'pino'
 import { releasedProblemKind } from '../../base/released-wording.ts'
-import { FRAME_PROTOCOL } from '../../slice/calls/index.ts'
 import { CHALLENGE, challengeOf } from '../../slice/challenge.http.ts'
-import { CONTEXT_PROTOCOL } from '../../slice/context/index.ts'
 import type { HttpHandler, Principal, Problem } from '../../slice/index.ts'
 import type { AccessState, Authenticator } from '../access/authenticator.ts'
 import type { Guard } from '../access/guard.ts'
@@ -25,6 +23,7 @@ import { type ExchangeSettings, HttpExchange } from './exchange.ts'
 import { retainHiddenClasses } from './hidden-classes.ts'
 import { Mounts, SliceMounts } from './mounts.ts'
 import { routedTarget } from './path-prefix.ts'
+import { isForConsole, isFrameUpgrade, isProbeRequest, PROBE_METHODS } from './request-class.ts'
 import { splitTarget, violationOf } from './request-head.ts'
 import { logRequest, type RequestLog } from './request-log.ts'
 
@@ -125,11 +124,6 @@ export class HttpServer {
 
   get tls(): Certificates | undefined {
     return this.#parts.tls
-  }
-
-  /** Reports whether the server is stopping or about to stop. */
-  get isDraining(): boolean {
-    return this.#draining
   }
 
   /**
@@ -236,7 +230,7 @@ export class HttpServer {
       exchange.refuse(GUARD_PROBLEMS['bad-request'](violation))
       return
     }
-    const isProbe = PROBE.test(path) || (method === 'OPTIONS' && path === '/')
+    const isProbe = isProbeRequest(method, path)
     // Probes skip the guard, because load balancers send no Host or their own name. That is safe:
     // the response is public and the request changes nothing. Absolute-form targets do not qualify,
     // because load balancers do not send them and they may route elsewhere:
@@ -353,25 +347,6 @@ function isDiskFullResponse({ problem }: HttpExchange): boolean {
   return problem?.status === 507 && (problem.kind ?? releasedProblemKind(problem)) === 'no-space'
 }
 
-/**
- * Reports whether the request upgrades to one of Aether's frame protocols. Other upgrade offers,
- * such as cleartext HTTP/2, may be ignored by a server.
- */
-function isFrameUpgrade({ headers }: IncomingMessage): boolean {
-  return headers.upgrade === FRAME_PROTOCOL || headers.upgrade === CONTEXT_PROTOCOL
-}
-
-/**
- * Reports whether the console serves the request. Clients that do not accept HTML get the start
- * page as text.
- */
-function isForConsole({ method, headers }: IncomingMessage, path: string): boolean {
-  if (/^\/console(?:[/?]|$)/.test(path)) return true
-  if (method !== 'GET' && method !== 'HEAD') return false
-  const wantsPage = headers.accept?.includes('text/html') === true
-  return /^\/(?:search|sign-in)(?:\?|$)/.test(path) || (wantsPage && /^\/(?:\?|$)/.test(path))
-}
-
 function tlsServer(options: ServerOptions, certificates: Certificates): Server {
   const pair = () => ({ cert: certificates.current[0]?.chain, key: certificates.current[0]?.key })
   const server = createTlsServer({ ...options, ...pair() })
@@ -396,15 +371,6 @@ const TOKEN_NEEDED: Problem = {
     'Send a token as `Bearer <token>` or as the Basic authentication password. ' +
     'Only /health/ is available without a token.',
 }
-
-/** Methods that probes use. HAProxy defaults to OPTIONS, for `/` or a configured path. */
-const PROBE_METHODS: ReadonlySet<string | undefined> = new Set(['GET', 'HEAD', 'OPTIONS'])
-
-/**
- * Probe paths, which load balancers and orchestrators request without a token. Dots and escapes are
- * excluded, because some routers would resolve `/health/../metrics`.
- */
-const PROBE = /^\/health\/[\w/-]*(?:\?|$)/
 
 const INTERNAL_ERROR: Problem = {
   status: 500,

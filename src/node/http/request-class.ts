@@ -1,0 +1,36 @@
+/** Recognizes the requests that the server treats specially. */
+import type { IncomingMessage } from 'node:http'
+import { FRAME_PROTOCOL } from '../../slice/calls/index.ts'
+import { CONTEXT_PROTOCOL } from '../../slice/context/index.ts'
+
+/** Methods that probes use. HAProxy defaults to OPTIONS, for `/` or a configured path. */
+export const PROBE_METHODS: ReadonlySet<string | undefined> = new Set(['GET', 'HEAD', 'OPTIONS'])
+
+/**
+ * Probe paths, which load balancers and orchestrators request without a token. Dots and escapes are
+ * excluded, because some routers would resolve `/health/../metrics`.
+ */
+const PROBE = /^\/health\/[\w/-]*(?:\?|$)/
+
+export function isProbeRequest(method: string | undefined, path: string): boolean {
+  return PROBE.test(path) || (method === 'OPTIONS' && path === '/')
+}
+
+/**
+ * Reports whether the request upgrades to one of Aether's frame protocols. Other upgrade offers,
+ * such as cleartext HTTP/2, may be ignored by a server.
+ */
+export function isFrameUpgrade({ headers }: IncomingMessage): boolean {
+  return headers.upgrade === FRAME_PROTOCOL || headers.upgrade === CONTEXT_PROTOCOL
+}
+
+/**
+ * Reports whether the console serves the request. Clients that do not accept HTML get the start
+ * page as text.
+ */
+export function isForConsole({ method, headers }: IncomingMessage, path: string): boolean {
+  if (/^\/console(?:[/?]|$)/.test(path)) return true
+  if (method !== 'GET' && method !== 'HEAD') return false
+  const wantsPage = headers.accept?.includes('text/html') === true
+  return /^\/(?:search|sign-in)(?:\?|$)/.test(path) || (wantsPage && /^\/(?:\?|$)/.test(path))
+}
