@@ -20,13 +20,13 @@ export const ROUTING_MUTANTS: readonly Mutant[] = [
     'ask again with another request id',
     ROUTER,
     'request ??= encodeCall(call)',
-    "request = encodeCall({ ...call, ...('requestId' in call && { requestId: call.requestId + leftMs }) } as MapCall)",
+    "request = encodeCall({ ...call, ...('requestId' in call && { requestId: call.requestId + remainingMs }) } as MapCall)",
   ),
   mutant(
     'say that a write did not happen when nobody knows',
     ROUTER,
     "if (call.kind === 'write' && error.kind === 'outcome-unknown')",
-    "if (call.kind === 'write' && error.kind === 'outcome-unknown' && leftMs < 0)",
+    "if (call.kind === 'write' && error.kind === 'outcome-unknown' && remainingMs < 0)",
   ),
   mutant(
     'begin a write anew that may have been made',
@@ -83,8 +83,8 @@ export const BLOB_MUTANTS: readonly Mutant[] = [
   mutant(
     'keep a chunk whose bytes are others',
     RECEIVER,
-    "if (arrival.hash.digest('hex') !== arrival.digest) return 'unexpected'",
-    "if (arrival.hash.digest('hex') === '') return 'unexpected'",
+    "if (incoming.hash.digest('hex') !== incoming.digest) return 'unexpected'",
+    "if (incoming.hash.digest('hex') === '') return 'unexpected'",
   ),
   mutant(
     'leave what was found damaged',
@@ -101,7 +101,7 @@ export const BLOB_MUTANTS: readonly Mutant[] = [
   mutant(
     'overlook a reference that comes without its chunk',
     REPAIR,
-    'if (!isHere) inventory.invalidate()',
+    'if (!isPresent) inventory.invalidate()',
     '',
   ),
   mutant(
@@ -129,8 +129,8 @@ export const REMOVAL_MUTANTS: readonly Mutant[] = [
   mutant(
     'remove a blob with its first reference',
     MANIFESTS,
-    'const isLast = left.length === 0',
-    'const isLast = left.length >= 0',
+    'const isLast = remaining.length === 0',
+    'const isLast = remaining.length >= 0',
   ),
   mutant(
     'sweep before all chunks have their references',
@@ -141,14 +141,14 @@ export const REMOVAL_MUTANTS: readonly Mutant[] = [
   mutant(
     'sweep without asking the primary',
     SWEEPER,
-    '!isReferenced.value || this.#hasMoved(digest)',
+    '!isNeeded.value || this.#hasMoved(digest)',
     'true',
   ),
   mutant(
     'remove a moved chunk that its replicas lack',
     SWEEPER,
-    'answers.every((held) => held?.[0] === true)',
-    'answers.some((held) => held?.[0] === true)',
+    'responses.every((held) => held?.[0] === true)',
+    'responses.some((held) => held?.[0] === true)',
   ),
   mutant(
     'answer an upload without confirming its chunks',

@@ -38,8 +38,8 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'let the coin decide',
     SLOT,
-    'return stateFrom(phase + 1, coin(voterSet.epoch, number, phase) === 1 ? batch : undefined)',
-    'return { decided: coin(voterSet.epoch, number, phase) === 1 ? batch : undefined }',
+    'return stateFrom(phase + 1, flip === 1 ? batch : undefined)',
+    'return { decided: flip === 1 ? batch : undefined }',
   ),
   mutant(
     'count messages instead of senders',
@@ -60,8 +60,8 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'forget R17: decide on equal proposals of a quorum',
     SLOT,
-    'return ballots.length === n && isSure',
-    'return ballots.length >= quorum(n) && isSure',
+    'return ballots.length === n && isConclusive',
+    'return ballots.length >= quorum(n) && isConclusive',
   ),
   mutant(
     'forget R17: decide what most of all proposals name',
@@ -189,14 +189,14 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'forget the last ballot in a restart',
     AGREEMENT,
-    'emptySlot(this.#recorded)',
-    'emptySlot(this.#recorded.slice(0, -1))',
+    'emptySlot(this.#replayed)',
+    'emptySlot(this.#replayed.slice(0, -1))',
   ),
   mutant(
     'begin the slot anew after a restart',
     AGREEMENT,
-    'if (this.#recorded.length > 0) {',
-    'if (this.#recorded.length < 0) {',
+    'if (this.#replayed.length > 0) {',
+    'if (this.#replayed.length < 0) {',
   ),
   mutant(
     'take any write for that of the ballot',
@@ -207,14 +207,14 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'take a refusal of the full disk for a success',
     RABIA,
-    'this.#sequencer.journal.refuse(input.token)',
+    'this.#sequencer.journal.writeFailed(input.token)',
     'this.#sequencer.persisted(input.token)',
   ),
   mutant(
     'forfeit a slot whose batch is not known',
     AGREEMENT,
-    'this.#missing = body ? undefined : batch',
-    'this.#missing = undefined',
+    'this.#missingBody = body ? undefined : batch',
+    'this.#missingBody = undefined',
   ),
   mutant(
     'apply out of order',
@@ -318,7 +318,7 @@ export const MUTANTS: readonly Mutant[] = [
     'carry out a command above the gate',
     MACHINE,
     'if (command.format > this.#gate) {',
-    'if (command.format > this.#knows) {',
+    'if (command.format > this.#supportedFormat) {',
   ),
   mutant(
     'enable a format that some do not know',

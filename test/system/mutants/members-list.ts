@@ -61,8 +61,8 @@ export const MEMBER_MUTANTS: readonly Mutant[] = [
   mutant(
     'believe that a snapshot is durable which the disk has refused',
     ARCHIVE,
-    'if (this.#saving?.slot === slot) this.#pauseTicks = PAUSE_TICKS',
-    'if (this.saved(slot)) this.#pauseTicks = PAUSE_TICKS',
+    'if (this.#saving?.slot === slot) this.#retryTicks = RETRY_TICKS',
+    'if (this.saved(slot)) this.#retryTicks = RETRY_TICKS',
   ),
   mutant(
     'leave the sessions out of the snapshot',
@@ -104,14 +104,14 @@ export const MEMBER_MUTANTS: readonly Mutant[] = [
   mutant(
     'forget R15: remember nothing of others',
     PEERS,
-    'slot: heard?.slot ?? 0, ballot: heard?.ballot }',
-    'slot: 0 * (heard?.slot ?? 0), ballot: undefined }',
+    'slot: lastBallot?.slot ?? 0, ballot: lastBallot?.ballot }',
+    'slot: 0 * (lastBallot?.slot ?? 0), ballot: undefined }',
   ),
   mutant(
     'forget R15: compare with what was learned since the start',
     DISK_CHECK,
-    'includes(this.#start ?? now, slot, ballot)',
-    'includes(slot < 0 ? (this.#start ?? now) : now, slot, ballot)',
+    'couldHaveCast(this.#start ?? now, slot, ballot)',
+    'couldHaveCast(slot < 0 ? (this.#start ?? now) : now, slot, ballot)',
   ),
   mutant(
     'let in whoever has the name of a member',

@@ -41,8 +41,8 @@ export const MOVE_MUTANTS: readonly Mutant[] = [
   mutant(
     'add a replica before the row has begun its epoch',
     STEP,
-    'return isSettled && !isEarly ?',
-    'return !isEarly ?',
+    'return isSettled && !shouldWait ?',
+    'return !shouldWait ?',
   ),
   mutant('add a learner that is not ready', STEP, 'learners.find(isReady)', 'learners.at(0)'),
   mutant(
@@ -60,7 +60,7 @@ export const MOVE_MUTANTS: readonly Mutant[] = [
   mutant(
     'remove a good copy while another replica lacks data',
     STEP,
-    '(down === undefined ? replicas.length : majority(replicas.length))',
+    'down === undefined ? replicas.length : majority(replicas.length)',
     'majority(replicas.length)',
   ),
   mutant(
@@ -78,8 +78,8 @@ export const MOVE_MUTANTS: readonly Mutant[] = [
   mutant(
     'delete a copy by an older table',
     REMOVAL,
-    'epoch >= Math.max(promise.epoch, ...written)',
-    'epoch >= Math.min(0, ...written)',
+    'epoch >= Math.max(promise.epoch, ...writtenEpochs)',
+    'epoch >= Math.min(0, ...writtenEpochs)',
   ),
   mutant(
     'forget the promise with the copy',

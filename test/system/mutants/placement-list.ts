@@ -29,13 +29,13 @@ export const PLACEMENT_MUTANTS: readonly Mutant[] = [
     'let old instances leave before the new are healthy',
     ROLLOUT,
     'Math.max(0, wanted.instances - healthy)',
-    'Math.max(0, wanted.instances - renewed.length)',
+    'Math.max(0, wanted.instances - updated.length)',
   ),
   mutant(
     'replace all instances with data at once',
     ROLLOUT,
-    '!renewed.every(isDone)',
-    'renewed.length > wanted.instances',
+    '!updated.every(isDone)',
+    'updated.length > wanted.instances',
   ),
   mutant(
     'take a moment of health for a good version',
@@ -46,8 +46,8 @@ export const PLACEMENT_MUTANTS: readonly Mutant[] = [
   mutant(
     'make room twice at a time',
     ROLLOUT,
-    '!isMissed && kept.length === staying.length',
-    '!isMissed',
+    '!isOnlyInstance && !isAnyLeaving',
+    '!isOnlyInstance',
   ),
   mutant(
     'take over from a node that only restarts',
@@ -61,12 +61,7 @@ export const PLACEMENT_MUTANTS: readonly Mutant[] = [
     '(seen?.get(name) ?? 0) >= revision',
     '(seen?.get(name) ?? 0) >= 0 * revision',
   ),
-  mutant(
-    'leave a broken version running',
-    ROLLBACK,
-    'desired: restored, failure: found',
-    "state: 'failed', failure: found",
-  ),
+  mutant('leave a broken version running', ROLLBACK, 'desired: restored,', "state: 'failed',"),
   mutant(
     'fall silent too late for singletons',
     'src/platform/agent/node-lease.driver.ts',
@@ -88,7 +83,7 @@ export const PLACEMENT_MUTANTS: readonly Mutant[] = [
   mutant(
     'take a late answer for a fresh one',
     'src/platform/runner/supervisor.ts',
-    'heard(nowMs - input.agoMs)',
-    'heard(nowMs)',
+    'renewLease(nowMs - input.agoMs)',
+    'renewLease(nowMs)',
   ),
 ]

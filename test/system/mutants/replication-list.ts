@@ -33,7 +33,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   mutant(
     'answer a seal without a promise',
     REPLICA,
-    '        this.#observe(message.epoch)\n        if (this.#copy.seal(message.epoch, from)) this',
+    '        this.#observeEpoch(message.epoch)\n        if (this.#copy.seal(message.epoch, from)) this',
     '        this',
   ),
   mutant(
@@ -53,7 +53,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     'serve before the empty write is committed',
     PRIMARY,
     '    this.#isServing = this.isAlone\n',
-    '    this.#isServing = true\n    host.serving(epoch)\n    if (others.length > 0) this.#orderNothing()\n',
+    '    this.#isServing = true\n    host.serving(epoch)\n    if (others.length > 0) this.#orderEmptyWrite()\n',
   ),
   mutant(
     'keep writes that the primary lacks',
@@ -64,14 +64,14 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   mutant(
     'drop records and keep their entries',
     SOURCE,
-    'for (const key of keys) {\n      const found = this.#lacking([key], entries)',
-    'for (const key of keys.slice(keys.length)) {\n      const found = this.#lacking([key], entries)',
+    'for (const key of keys) {\n      const found = this.#readNewEntries([key], entries)',
+    'for (const key of keys.slice(keys.length)) {\n      const found = this.#readNewEntries([key], entries)',
   ),
   mutant(
     'count a retry at another primary twice',
     PRIMARY,
-    "if (typeof first === 'object') {",
-    "if (typeof first === 'object' && first.epoch === this.#options.epoch) {",
+    "if (typeof original === 'object') {",
+    "if (typeof original === 'object' && original.epoch === this.#options.epoch) {",
   ),
   mutant(
     'make a write whose earlier attempts would not show',
@@ -106,26 +106,26 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   mutant(
     'trust a disk that may be lost while an incomplete replica had more',
     TAKEOVER,
-    ' && !answers.some(isBeyond)',
+    ' && !responses.some(hadMore)',
     '',
   ),
   mutant(
     'count a replica that may have lost its disk',
     TAKEOVER,
-    'answer.had === undefined ? isTrusted',
-    'answer.had === undefined ? isTrusted || answers.length > 0',
+    'response.had === undefined ? countsUnknown',
+    'response.had === undefined ? countsUnknown || responses.length > 0',
   ),
   mutant(
     'forget to be incomplete in a crash',
     FETCH,
-    'if (isComplete() !== (had === undefined)) operations',
-    'if (!isComplete() && had === undefined) operations',
+    'if (isComplete() !== becomesComplete) operations',
+    'if (!isComplete() && becomesComplete) operations',
   ),
   mutant(
     'be complete with entries that are too new',
     FETCH,
-    'isFull && compareWriteVersions(last, this.#until) >= 0',
-    'isFull && last.seq >= 0',
+    'hasAllRecords && compareWriteVersions(last, this.#until) >= 0',
+    'hasAllRecords && last.seq >= 0',
   ),
   mutant(
     'miss what changes while the log is not followed',
@@ -155,7 +155,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   mutant(
     'be complete without a key that was purged later',
     FETCH,
-    'if (purged !== undefined) this.#see(purged)',
+    'if (purged !== undefined) this.#raiseUntil(purged)',
     '',
   ),
   mutant(
@@ -178,7 +178,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     'if (purged?.length === 0) return purged.map(',
   ),
   mutant('repair a key that was purged since', REPAIR, '[...written, ...pending', '[...pending'),
-  mutant('repair from another history', REPAIR, 'log.reachesBackTo(at) && ', ''),
+  mutant('repair from another history', REPAIR, 'if (!log.reachesBackTo(at)) return undefined', ''),
   mutant(
     'take a page for another one',
     FETCH,
@@ -188,8 +188,8 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   mutant(
     'read past writes in flight',
     PRIMARY,
-    'this.#inFlight.findLast(isSeen)?.version ?? this.#committed',
-    'this.#inFlight.findLast((write) => isSeen(write) && write.age < 0)?.version ?? this.#committed',
+    'this.#inFlight.findLast(affectsRead)?.version ?? this.#committed',
+    'this.#inFlight.findLast((write) => affectsRead(write) && write.age < 0)?.version ?? this.#committed',
   ),
   mutant(
     'read without confirmation',
@@ -236,8 +236,8 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   mutant(
     'take a later record for the one that it replaced',
     RECORD,
-    'record && isSameVersion(readHead(new BinaryReader(record)), version) ? record : undefined',
-    'record && isSameVersion(version, version) ? record : undefined',
+    'isSameVersion(storedVersion, version) ? record : undefined',
+    'isSameVersion(version, version) ? record : undefined',
   ),
   mutant(
     'acknowledge a repeated write that is not durable yet',

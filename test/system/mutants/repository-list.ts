@@ -5,8 +5,8 @@ export const REPOSITORY_MUTANTS: readonly Mutant[] = [
   mutant(
     'repository: let a deploy pass without the right on its path',
     'src/maven/write/entry-points.ts',
-    'deploy: { needsDeployRight: true',
-    'deploy: { needsDeployRight: false',
+    'deploy: { needsDeployPermission: true',
+    'deploy: { needsDeployPermission: false',
   ),
   mutant(
     'repository: read from all members of a group with the right on one',
@@ -65,7 +65,7 @@ export const REPOSITORY_MUTANTS: readonly Mutant[] = [
   mutant(
     'repository: store no claim at a deploy',
     'src/maven/write/admission.ts',
-    'claims.make(own,',
+    'claims.make(toClaim,',
     'claims.make([],',
   ),
   mutant(
