@@ -57,11 +57,13 @@ export function tableNode(
       if (key === undefined) list.push(value(frame))
       else entries.push([key(frame), value(frame)])
     }
-    const table = new Table(last === undefined ? list : list.concat(last(frame)))
+    const positional = last === undefined ? list : list.concat(last(frame))
+    const positionalCount = positional.length
+    const table = new Table(positional)
     for (const [key, value] of entries) {
       // In Lua, a positional item overrides an explicit key with the same index.
       const isOverridden =
-        typeof key === 'number' && Number.isInteger(key) && key > 0 && key <= list.length
+        typeof key === 'number' && Number.isInteger(key) && key > 0 && key <= positionalCount
       if (!isOverridden) store(frame.run, table, key, value, line)
     }
     return table
