@@ -6,8 +6,8 @@ import {
   areSameSettings,
   type CacheSettings,
   type CacheUse,
+  DEFAULT_SETTINGS,
   isDatabase,
-  PLAIN,
   spaceOf,
 } from './settings.ts'
 import { type Opened, SettingsRegistry } from './settings-registry.ts'
@@ -112,7 +112,7 @@ export class Caches {
     this.registry.forget(blueprint)
     for (const cache of this.list().filter(({ name }) => spaceOf(name) === blueprint)) {
       cache.uses = []
-      this.configure(cache, PLAIN)
+      this.configure(cache, DEFAULT_SETTINGS)
       cache.clear()
     }
   }

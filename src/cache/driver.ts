@@ -21,7 +21,7 @@ import { RedisServer } from './redis/server/server.tcp.ts'
 import { Group, type GroupOptions } from './replication/group.driver.ts'
 import { copyCommands } from './replication/index.ts'
 import { scriptGuards } from './script-guard.driver.ts'
-import { NOBODY, Users } from './users.ts'
+import { DEFAULT_SPACE, Users } from './users.ts'
 
 /** Service settings, as declared in `service.toml`. */
 type Settings = {
@@ -86,7 +86,7 @@ export const slice: Slice = {
       users.use(view)
       listener.use(view)
       links.use(view)
-      caches.declare({ ...declared, [NOBODY]: {} }, revisions)
+      caches.declare({ ...declared, [DEFAULT_SPACE]: {} }, revisions)
       if (cluster === undefined) {
         for (const cache of caches.list()) caches.applySettings(cache)
         return

@@ -3,9 +3,9 @@ import {
   areSameSettings,
   type CacheSettings,
   type CacheUse,
+  DEFAULT_SETTINGS,
   describeSettings,
   isDatabase,
-  PLAIN,
   spaceOf,
 } from './settings.ts'
 
@@ -90,13 +90,13 @@ export class SettingsRegistry {
    * error message if another slice of the same revision uses different settings.
    */
   withUse(cache: string, use: CacheUse, nowMs: number): Opened | string | undefined {
-    const { settings = PLAIN, uses = [], version = 0 } = this.opened.get(cache) ?? {}
+    const { settings = DEFAULT_SETTINGS, uses = [], version = 0 } = this.opened.get(cache) ?? {}
     const before = uses.find(({ digest }) => digest === use.digest)
     if (before !== undefined && areSameSettings(before.settings, use.settings)) return undefined
     const isStable = this.#isStable(cache, use)
     const [declared] = this.declaredForJar(cache, use.digest)
     const other = before ?? uses.findLast((it) => this.#isSiblingUse(cache, use, it))
-    const otherSettings = other?.settings ?? PLAIN
+    const otherSettings = other?.settings ?? DEFAULT_SETTINGS
     const expected = this.#merged(isStable ? settings : otherSettings, declared)
     if (other !== undefined && !areSameSettings(expected, this.#merged(use.settings, declared))) {
       const [wanted, used] = [use, other].map((it) => describeSettings(it.settings))
@@ -165,7 +165,7 @@ export class SettingsRegistry {
    * Returns the settings that the cache was opened with, overridden by the blueprint's settings.
    */
   settingsOf(cache: string): CacheSettings {
-    return this.#merged(this.openedOf(cache)?.settings ?? PLAIN, this.declaredFor(cache))
+    return this.#merged(this.openedOf(cache)?.settings ?? DEFAULT_SETTINGS, this.declaredFor(cache))
   }
 
   /** Reports whether the stable revision cannot have used the cache. */

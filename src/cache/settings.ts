@@ -28,7 +28,7 @@ export type CacheUse = {
 }
 
 /** Default settings for caches that are used without being opened, as Redis clients do. */
-export const PLAIN: CacheSettings = { eviction: 'lru' }
+export const DEFAULT_SETTINGS: CacheSettings = { eviction: 'lru' }
 
 /** The cache metadata that a replica needs besides the entries. */
 export type CacheDescription = {

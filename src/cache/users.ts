@@ -27,7 +27,7 @@ export class Users {
 
   anonymous(address: string): User | undefined {
     const isLoopback = /^(::ffff:)?127\.|^::1$/.test(address)
-    return this.#isOpen && isLoopback ? { name: 'anonymous', space: NOBODY } : undefined
+    return this.#isOpen && isLoopback ? { name: 'anonymous', space: DEFAULT_SPACE } : undefined
   }
 
   /**
@@ -46,12 +46,12 @@ export class Users {
     }
     const holder = checked.value
     const space = holder.kind === 'administrator' ? name : holder.blueprint
-    if (name !== NOBODY && name !== space) {
+    if (name !== DEFAULT_SPACE && name !== space) {
       return `This token is for the blueprint '${space}': use that name as the username, or omit the username.`
     }
     // Skip the blueprint check, so that instances of a deleted blueprint can finish their requests.
     if (holder.kind === 'application') return { name: `instance of ${space}`, space }
-    if (space !== NOBODY && !this.#blueprints.includes(space)) {
+    if (space !== DEFAULT_SPACE && !this.#blueprints.includes(space)) {
       const all = this.#blueprints.join(', ')
       const hint = holder.kind === 'administrator' ? `; available: ${all}` : ''
       return `Invalid username '${space}': expected the name of a blueprint that sets requires = ["caching"]${hint}.`
@@ -61,7 +61,7 @@ export class Users {
 }
 
 /** Namespace of the databases that belong to no blueprint. No blueprint can have this name. */
-export const NOBODY = 'default'
+export const DEFAULT_SPACE = 'default'
 
 const TOKEN_REQUIRED =
   'The password must be an administrator token or a token with the release role (aether token create). ' +

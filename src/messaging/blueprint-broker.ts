@@ -2,9 +2,9 @@ import { ok } from '../base/result.ts'
 import type {
   BlueprintSettings,
   Broker,
+  BrokerResult,
   CommittedOffset,
   ConfigChanges,
-  Outcome,
   Topic,
   TopicOptions,
   TopicPartition,
@@ -17,10 +17,10 @@ import type { OffsetRecord } from './offsets.ts'
 import { NOT_OWNER, refuse } from './refusal.ts'
 import type { StoredTopic } from './stored-topic.ts'
 
-export type Kind = 'stream' | 'queue' | 'topic'
+export type DestinationKind = 'stream' | 'queue' | 'topic'
 
 /** Location of a topic: the owning blueprint's namespace, and the name within it. */
-export type Place = { readonly namespace: Namespace; readonly name: string }
+export type TopicLocation = { readonly namespace: Namespace; readonly name: string }
 
 /** Kafka's rule for topic names. */
 const NAME = /^(?!\.\.?$)[\w.-]{1,249}$/
@@ -39,7 +39,7 @@ export class BlueprintBroker implements Broker {
   readonly neighbours: () => readonly Namespace[]
   readonly #streamGroups = new Map<string, { group: StreamGroup; release: () => void }>()
   /** Topics shared with this blueprint, keyed by `<owner>.<name>`. */
-  readonly #shared: ReadonlyMap<string, Place>
+  readonly #shared: ReadonlyMap<string, TopicLocation>
   readonly #namespaces: readonly Namespace[]
   readonly #closed = new Listeners()
   readonly #unsubscribe: readonly (() => void)[]
@@ -48,7 +48,7 @@ export class BlueprintBroker implements Broker {
   constructor(
     stores: Stores,
     namespace: Namespace,
-    shared: readonly Place[],
+    shared: readonly TopicLocation[],
     neighbours: () => readonly Namespace[],
   ) {
     this.neighbours = neighbours
@@ -83,7 +83,7 @@ export class BlueprintBroker implements Broker {
     return this.#closed.add(listener)
   }
 
-  async confirm(): Promise<Outcome<void>> {
+  async confirm(): Promise<BrokerResult<void>> {
     const all = await Promise.all(this.#namespaces.map((it) => it.confirm()))
     return all.find((it) => !it.ok) ?? (this.#isClosed ? NOT_OWNER : ok(undefined))
   }
@@ -118,7 +118,7 @@ export class BlueprintBroker implements Broker {
   }
 
   /** Returns where a stream, queue or topic with this name is stored, or would be created. */
-  place(kind: Kind, name: string): Outcome<Place> {
+  locate(kind: DestinationKind, name: string): BrokerResult<TopicLocation> {
     if (!NAME.test(name)) {
       const rule = 'use up to 249 letters, digits, dots, dashes and underscores'
       return refuse('invalid-name', `'${name.slice(0, 300)}' is not a valid ${kind} name: ${rule}.`)
@@ -128,14 +128,14 @@ export class BlueprintBroker implements Broker {
   }
 
   /** Locates a destination that this blueprint owns. Fails if another blueprint owns it. */
-  ownPlace(kind: Kind, name: string): Outcome<Place> {
+  locateOwned(kind: DestinationKind, name: string): BrokerResult<TopicLocation> {
     const owner = this.#shared.get(name)?.namespace.blueprint
-    if (owner === undefined) return this.place(kind, name)
+    if (owner === undefined) return this.locate(kind, name)
     return refuse('forbidden', `Only the blueprint '${owner}' can change or delete '${name}'.`)
   }
 
-  checkOwnership(name: string): Outcome<void> {
-    const location = this.ownPlace('stream', name)
+  checkOwnership(name: string): BrokerResult<void> {
+    const location = this.locateOwned('stream', name)
     return location.ok ? ok(undefined) : location
   }
 
@@ -157,25 +157,28 @@ export class BlueprintBroker implements Broker {
     return names.map((name) => this.topic(name)).find((topic) => topic?.id === id)
   }
 
-  async ensureTopic(name: string): Promise<Outcome<Topic>> {
-    const location = this.place('stream', name)
+  async ensureTopic(name: string): Promise<BrokerResult<Topic>> {
+    const location = this.locate('stream', name)
     if (!location.ok) return location
     const stored = await location.value.namespace.ensure(location.value.name)
     return stored.ok ? ok(topicOf(name, stored.value)) : stored
   }
 
-  async createTopic(name: string, options: TopicOptions = {}): Promise<Outcome<Topic | undefined>> {
+  async createTopic(
+    name: string,
+    options: TopicOptions = {},
+  ): Promise<BrokerResult<Topic | undefined>> {
     const existsAsShared = this.#shared.has(name) && this.topic(name) !== undefined
     if (existsAsShared) return refuse('topic-exists', `'${name}' already exists.`)
     const created = await this.#asOwner(name, () => this.namespace.create(name, options))
     return created.ok ? ok(this.topic(name)) : created
   }
 
-  deleteTopic(name: string): Promise<Outcome<void>> {
+  deleteTopic(name: string): Promise<BrokerResult<void>> {
     return this.#asOwner(name, () => this.namespace.delete(name))
   }
 
-  addPartitions(name: string, count: number, validateOnly?: boolean): Promise<Outcome<void>> {
+  addPartitions(name: string, count: number, validateOnly?: boolean): Promise<BrokerResult<void>> {
     return this.#asOwner(name, () => this.namespace.addPartitions(name, count, validateOnly))
   }
 
@@ -187,7 +190,7 @@ export class BlueprintBroker implements Broker {
     return this.namespace.offsets.groups()
   }
 
-  async committedOffsets(group: string): Promise<Outcome<CommittedOffset[]>> {
+  async committedOffsets(group: string): Promise<BrokerResult<CommittedOffset[]>> {
     const confirmed = await this.confirm()
     if (!confirmed.ok) return confirmed
     const names = new Map(this.topics().map(({ id, name }) => [id, name]))
@@ -204,7 +207,7 @@ export class BlueprintBroker implements Broker {
     group: string,
     offsets: readonly CommittedOffset[],
     retentionMs?: number,
-  ): Promise<Outcome<void>> {
+  ): Promise<BrokerResult<void>> {
     const committedMs = this.stores.deletionClock.stampMs()
     const records: OffsetRecord[] = []
     for (const { topic: name, partition, offset, metadata } of offsets) {
@@ -236,22 +239,22 @@ export class BlueprintBroker implements Broker {
     }
   }
 
-  deleteOffsets(group: string, partitions: readonly TopicPartition[]): Promise<Outcome<void>> {
+  deleteOffsets(group: string, partitions: readonly TopicPartition[]): Promise<BrokerResult<void>> {
     const selected = new Set(partitions.map((it) => `${this.topic(it.topic)?.id} ${it.partition}`))
     return this.namespace.offsets.delete(
       (record) => record.group === group && selected.has(`${record.topicId} ${record.partition}`),
     )
   }
 
-  async groupMembership(group: string): Promise<Outcome<Uint8Array | undefined>> {
+  async groupMembership(group: string): Promise<BrokerResult<Uint8Array | undefined>> {
     return this.#isClosed ? NOT_OWNER : ok(this.namespace.offsets.membership(group))
   }
 
-  saveGroupMembership(group: string, bytes: Uint8Array | undefined): Promise<Outcome<void>> {
+  saveGroupMembership(group: string, bytes: Uint8Array | undefined): Promise<BrokerResult<void>> {
     return this.namespace.offsets.saveMembership(group, bytes)
   }
 
-  deleteGroup(group: string): Promise<Outcome<void>> {
+  deleteGroup(group: string): Promise<BrokerResult<void>> {
     return this.namespace.offsets.deleteGroups(group)
   }
 
@@ -260,7 +263,10 @@ export class BlueprintBroker implements Broker {
     return Number.parseInt(this.stores.newId().slice(0, 13), 16)
   }
 
-  async #asOwner(name: string, change: () => Promise<Outcome<void>>): Promise<Outcome<void>> {
+  async #asOwner(
+    name: string,
+    change: () => Promise<BrokerResult<void>>,
+  ): Promise<BrokerResult<void>> {
     const owned = this.checkOwnership(name)
     return owned.ok ? change() : owned
   }

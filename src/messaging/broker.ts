@@ -33,7 +33,7 @@ export interface Broker {
    * Confirms with a majority that no other process has taken over. Call it before reporting that a
    * topic or group does not exist.
    */
-  confirm(): Promise<Outcome<void>>
+  confirm(): Promise<BrokerResult<void>>
   /** Logs a reason that the client's protocol cannot convey. Repeated warnings are suppressed. */
   warn(fields: object, message: string): void
 
@@ -42,18 +42,22 @@ export interface Broker {
   topic(name: string): Topic | undefined
   topicById(id: string): Topic | undefined
   /** Returns the topic, and creates it with the blueprint's defaults if it does not exist. */
-  ensureTopic(name: string): Promise<Outcome<Topic>>
+  ensureTopic(name: string): Promise<BrokerResult<Topic>>
   /** Creates a topic. With `validateOnly`, it creates nothing and returns no topic. */
-  createTopic(name: string, options?: TopicOptions): Promise<Outcome<Topic | undefined>>
+  createTopic(name: string, options?: TopicOptions): Promise<BrokerResult<Topic | undefined>>
   /**
    * Returns an error if another blueprint owns the topic and only shares it with this blueprint.
    */
-  checkOwnership(name: string): Outcome<void>
-  deleteTopic(name: string): Promise<Outcome<void>>
+  checkOwnership(name: string): BrokerResult<void>
+  deleteTopic(name: string): Promise<BrokerResult<void>>
   /** Grows a topic to a total of `count` partitions. */
-  addPartitions(name: string, count: number, validateOnly?: boolean): Promise<Outcome<void>>
+  addPartitions(name: string, count: number, validateOnly?: boolean): Promise<BrokerResult<void>>
   /** Changes a topic's settings. Null resets a setting to its default. */
-  alterConfig(name: string, changes: ConfigChanges, validateOnly?: boolean): Promise<Outcome<void>>
+  alterConfig(
+    name: string,
+    changes: ConfigChanges,
+    validateOnly?: boolean,
+  ): Promise<BrokerResult<void>>
 
   /** Returns the groups that have committed offsets. */
   groups(): readonly string[]
@@ -61,7 +65,7 @@ export interface Broker {
    * Returns a group's offsets. The list is empty only if the group has definitely committed
    * nothing.
    */
-  committedOffsets(group: string): Promise<Outcome<readonly CommittedOffset[]>>
+  committedOffsets(group: string): Promise<BrokerResult<readonly CommittedOffset[]>>
   /**
    * Commits offsets, and resolves once they are durable on a majority. The last call wins. Offsets
    * expire only while the group has no members: after the blueprint's `offset_retention`, or
@@ -71,18 +75,18 @@ export interface Broker {
     group: string,
     offsets: readonly CommittedOffset[],
     retentionMs?: number,
-  ): Promise<Outcome<void>>
+  ): Promise<BrokerResult<void>>
   /**
    * Keeps a group's offsets from expiring until the returned function is called or the broker
    * closes.
    */
   holdOffsets(group: string): () => void
-  deleteOffsets(group: string, partitions: readonly TopicPartition[]): Promise<Outcome<void>>
+  deleteOffsets(group: string, partitions: readonly TopicPartition[]): Promise<BrokerResult<void>>
   /** Returns the membership that a Kafka group's coordinator last saved for its successor. */
-  groupMembership(group: string): Promise<Outcome<Uint8Array | undefined>>
+  groupMembership(group: string): Promise<BrokerResult<Uint8Array | undefined>>
   /** Saves a membership of at most 190 KB. Undefined deletes it. The last call wins. */
-  saveGroupMembership(group: string, bytes: Uint8Array | undefined): Promise<Outcome<void>>
-  deleteGroup(group: string): Promise<Outcome<void>>
+  saveGroupMembership(group: string, bytes: Uint8Array | undefined): Promise<BrokerResult<void>>
+  deleteGroup(group: string): Promise<BrokerResult<void>>
 
   /** Returns a new id for an idempotent producer, as a safe integer. Its epoch starts at 0. */
   newProducerId(): number
@@ -112,13 +116,13 @@ export interface Partition {
    * the next. A duplicate batch from an idempotent producer gets its original offset. The bytes are
    * not modified, and must not change until the call resolves.
    */
-  append(batch: Uint8Array): Promise<Outcome<number>>
+  append(batch: Uint8Array): Promise<BrokerResult<number>>
   /**
    * Reads whole batches, starting with the batch that contains `offset`, as consecutive pieces.
    * Returns at most `maxBytes`, but always the first batch, and nothing at `endOffset`. Callers
    * must not modify the pieces.
    */
-  read(offset: number, maxBytes: number): Promise<Outcome<readonly Uint8Array[]>>
+  read(offset: number, maxBytes: number): Promise<BrokerResult<readonly Uint8Array[]>>
   /**
    * Calls `listener` after each append and when the log closes. Returns an unsubscribe function.
    */
@@ -127,9 +131,9 @@ export interface Partition {
    * Finds the first record at or after this timestamp. Returns undefined if there is no such
    * record.
    */
-  offsetAt(timestampMs: number): Promise<Outcome<TimedOffset | undefined>>
+  offsetAt(timestampMs: number): Promise<BrokerResult<TimedOffset | undefined>>
   /** Deletes the records before `offset`, and returns the new `startOffset`. */
-  deleteBefore(offset: number): Promise<Outcome<number>>
+  deleteBefore(offset: number): Promise<BrokerResult<number>>
 }
 
 export type Login = {
@@ -163,7 +167,7 @@ export type CommittedOffset = TopicPartition & {
   readonly metadata?: string | undefined
 }
 
-export type Outcome<T> = Result<T, Refusal>
+export type BrokerResult<T> = Result<T, Refusal>
 
 /** A broker error. `detail` is shown to users. Only `outcome-unknown` may have had an effect. */
 export type Refusal = { readonly kind: RefusalKind; readonly detail: string }

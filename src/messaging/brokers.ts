@@ -1,9 +1,9 @@
 import { ok } from '../base/result.ts'
-import { BlueprintBroker, type Place } from './blueprint-broker.ts'
-import type { BlueprintSettings, Outcome } from './broker.ts'
+import { BlueprintBroker, type TopicLocation } from './blueprint-broker.ts'
+import type { BlueprintSettings, BrokerResult } from './broker.ts'
 import type { Stores } from './log/stores.ts'
 import { Namespace } from './namespace.ts'
-import { type Hindrance, Outages } from './outages.ts'
+import { type Disruption, Outages } from './outages.ts'
 import { NOT_OWNER } from './refusal.ts'
 import type { Share } from './shares.ts'
 
@@ -21,14 +21,14 @@ const NO_SETTINGS: BlueprintSettings = {
   partitions: 1,
 }
 
-type Opening = { readonly namespace: Namespace; readonly opened: Promise<Outcome<void>> }
+type Opening = { readonly namespace: Namespace; readonly opened: Promise<BrokerResult<void>> }
 
 /** Opens and closes the namespaces and brokers of this process as its assignment changes. */
 export class Brokers {
   readonly outages: Outages
   readonly #stores: Stores
   /** Assigned blueprints that have no open broker, with the reason. */
-  readonly #unopened = new Map<string, Hindrance>()
+  readonly #unopened = new Map<string, Disruption>()
   readonly #namespaces = new Map<string, Opening>()
   readonly #brokers = new Map<string, BlueprintBroker>()
   readonly #purging = new Set<string>()
@@ -64,7 +64,7 @@ export class Brokers {
     return [...this.#brokers.values()]
   }
 
-  async get(blueprint: string): Promise<Outcome<BlueprintBroker>> {
+  async get(blueprint: string): Promise<BrokerResult<BlueprintBroker>> {
     const known = this.#brokers.get(blueprint)
     if (known !== undefined) return ok(known)
     const assignment = this.#assignment
@@ -82,7 +82,7 @@ export class Brokers {
   }
 
   /** Deletes all of a blueprint's data. Only the owning process may call this. */
-  async purge(blueprint: string): Promise<Outcome<void>> {
+  async purge(blueprint: string): Promise<BrokerResult<void>> {
     this.#purging.add(blueprint)
     const { namespace, opened } = this.#open(blueprint)
     const outcome = await opened
@@ -107,12 +107,12 @@ export class Brokers {
     })
   }
 
-  #disruptions(): Map<string, Hindrance> {
+  #disruptions(): Map<string, Disruption> {
     const { settings } = this.#assignment
     for (const blueprint of this.#unopened.keys()) {
       if (!settings.has(blueprint)) this.#unopened.delete(blueprint)
     }
-    const disruptions = new Map<string, Hindrance>()
+    const disruptions = new Map<string, Disruption>()
     for (const blueprint of settings.keys()) {
       if (!this.#brokers.has(blueprint)) this.#recordUnopened(blueprint, undefined)
       const [wait] = this.#namespaces.get(blueprint)?.namespace.waits ?? []
@@ -139,7 +139,7 @@ export class Brokers {
    * Opens a namespace for appends. Also opens the namespaces that it shares topics with, since
    * their groups' offsets must be clamped first.
    */
-  async #prepare(blueprint: string, { settings, shares }: Assignment): Promise<Outcome<void>> {
+  async #prepare(blueprint: string, { settings, shares }: Assignment): Promise<BrokerResult<void>> {
     const own = this.#open(blueprint)
     const users = shares.filter(({ owner, user }) => owner === blueprint && settings.has(user))
     const readers = new Set([own, ...users.map(({ user }) => this.#open(user))])
@@ -174,7 +174,7 @@ export class Brokers {
     return opening
   }
 
-  #add(namespace: Namespace, shared: readonly Place[]): BlueprintBroker {
+  #add(namespace: Namespace, shared: readonly TopicLocation[]): BlueprintBroker {
     const neighbours = () => [...this.#namespaces.values()].map((it) => it.namespace)
     const broker = new BlueprintBroker(this.#stores, namespace, shared, neighbours)
     broker.onClose(() => this.#brokers.delete(namespace.blueprint))

@@ -2,7 +2,7 @@ import type { MapOperation } from 'aether/slice'
 import { decodeJson, encodeJson } from '../base/json.ts'
 import { Mutex } from '../base/mutex.ts'
 import { ok } from '../base/result.ts'
-import type { Outcome } from './broker.ts'
+import type { BrokerResult } from './broker.ts'
 import { deletion, FencedKey, HEAD, OPERATIONS_MAX } from './log/fenced-key.ts'
 import type { Stores, Term } from './log/stores.ts'
 
@@ -16,14 +16,14 @@ export type Change = readonly [key: string, value: unknown]
 export class Catalog {
   readonly #key: FencedKey
   readonly #writes = new Mutex()
-  #next: { changes: Map<string, unknown>; written: Promise<Outcome<void>> } | undefined
+  #next: { changes: Map<string, unknown>; written: Promise<BrokerResult<void>> } | undefined
 
   constructor(stores: Stores, term: Term, blueprint: string) {
     this.#key = new FencedKey(stores, term, `catalog/${blueprint}`)
   }
 
   /** Fences off the previous owner and loads the records. Returns a lookup by key prefix. */
-  async claim(): Promise<Outcome<<T>(prefix: string) => T[]>> {
+  async claim(): Promise<BrokerResult<<T>(prefix: string) => T[]>> {
     const claimed = await this.#key.claim({})
     const all = claimed.ok ? await this.#key.scan('') : claimed
     if (!all.ok) return all
@@ -34,7 +34,7 @@ export class Catalog {
     )
   }
 
-  confirm(): Promise<Outcome<void>> {
+  confirm(): Promise<BrokerResult<void>> {
     return this.#key.confirm()
   }
 
@@ -42,13 +42,13 @@ export class Catalog {
    * Writes changes in call order. Concurrent calls share map writes. A failure may leave only the
    * first changes written.
    */
-  write(changes: readonly Change[]): Promise<Outcome<void>> {
+  write(changes: readonly Change[]): Promise<BrokerResult<void>> {
     this.#next ??= { changes: new Map(), written: this.#writes.run(() => this.#flush()) }
     for (const [key, value] of changes) this.#next.changes.set(key, value)
     return this.#next.written
   }
 
-  async #flush(): Promise<Outcome<void>> {
+  async #flush(): Promise<BrokerResult<void>> {
     const changes = this.#next?.changes ?? []
     this.#next = undefined
     let operations: MapOperation[] = []

@@ -13,8 +13,8 @@ import { TokenCheck } from '../slice/service/index.ts'
 import { serviceJobs } from '../slice/service/service-jobs.driver.ts'
 import { adminMethods } from './api/admin-methods.ts'
 import { blueprintMethods } from './api/blueprint-methods.ts'
-import type { Answer } from './api/operation.ts'
-import { answerOf } from './api/reply.http.ts'
+import type { ApiResult } from './api/operation.ts'
+import { resultOf } from './api/reply.http.ts'
 import { ApiServer } from './api/server.http.ts'
 import { Brokers } from './brokers.ts'
 import { ReadAhead } from './consumers/read-ahead.ts'
@@ -191,10 +191,10 @@ async function post<T>(
   { blueprint, signal }: Pick<BlueprintCall, 'blueprint' | 'signal'>,
   path: string,
   input: object,
-): Promise<Answer<T>> {
+): Promise<ApiResult<T>> {
   if (messaging === undefined) return NOT_OWNER
   const call = { blueprint, path, body: utf8(JSON.stringify(input)) }
-  return answerOf(await messaging.router.call(call, signal))
+  return resultOf(await messaging.router.call(call, signal))
 }
 
 function storesOf(context: SliceContext): Stores {

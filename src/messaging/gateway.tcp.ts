@@ -1,7 +1,7 @@
 /** The interfaces between the service's listener and its Kafka protocol implementation. */
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
-import type { Broker, Login, Outcome } from './broker.ts'
+import type { Broker, BrokerResult, Login } from './broker.ts'
 
 /** Authenticates connections, and routes them to the process that owns the blueprint's topics. */
 export type Gateway = {
@@ -9,13 +9,13 @@ export type Gateway = {
    * Checks a token and returns its blueprint. Administrators select the blueprint with `user`.
    * Fails with `forbidden`, or with `unavailable` if the token cannot be checked.
    */
-  login(user: string, token: string): Promise<Outcome<Login>>
+  login(user: string, token: string): Promise<BrokerResult<Login>>
   /**
    * Finds the blueprint's owner, waiting a few seconds if necessary. For a remote owner, the caller
    * pipes the client's bytes through `socket` to the owner's `KafkaProtocol.acceptForwarded`, which
    * also receives `note`.
    */
-  route(blueprint: string, note: string): Promise<Outcome<Route>>
+  route(blueprint: string, note: string): Promise<BrokerResult<Route>>
 }
 
 export type Route =

@@ -1,7 +1,7 @@
 import type { ServiceView } from 'aether/slice'
 import { ok } from '../base/result.ts'
 import type { TokenCheck, TokenRefusal } from '../slice/service/index.ts'
-import type { Login, Outcome } from './broker.ts'
+import type { BrokerResult, Login } from './broker.ts'
 import { refuse } from './refusal.ts'
 
 /** Authenticates messaging clients, and determines which blueprint they may use. */
@@ -21,7 +21,7 @@ export class Logins {
   /**
    * Checks a token. Administrators select the blueprint with `user`; other tokens determine it.
    */
-  async login(user: string, token: string): Promise<Outcome<Login>> {
+  async login(user: string, token: string): Promise<BrokerResult<Login>> {
     let checked = this.#tokens.check(token)
     if (!checked.ok && checked.error.kind === 'unavailable' && checked.error.asked) {
       await checked.error.asked
@@ -45,7 +45,7 @@ export class Logins {
   }
 }
 
-function refusalOf(refusal: TokenRefusal): Outcome<never> {
+function refusalOf(refusal: TokenRefusal): BrokerResult<never> {
   if (refusal.kind === 'unknown') return UNKNOWN_TOKEN
   return refuse(refusal.kind === 'expired' ? 'forbidden' : 'unavailable', refusal.detail)
 }

@@ -3,7 +3,7 @@ import { Mutex } from '../base/mutex.ts'
 import { showBytes } from '../base/quantity.ts'
 import { ok } from '../base/result.ts'
 import { SingleFlight } from '../base/single-flight.ts'
-import type { BlueprintSettings, ConfigChanges, Outcome, TopicOptions } from './broker.ts'
+import type { BlueprintSettings, BrokerResult, ConfigChanges, TopicOptions } from './broker.ts'
 import { Catalog } from './catalog.ts'
 import { Subscriptions } from './consumers/subscriptions.ts'
 import { Listeners } from './listeners.ts'
@@ -48,7 +48,7 @@ export class Namespace implements TopicOwner {
   readonly #topics = new Map<string, StoredTopic>()
   readonly #deleted = new Set<TopicRecord>()
   readonly #changes = new Mutex()
-  readonly #flights = new SingleFlight<Outcome<void>>()
+  readonly #flights = new SingleFlight<BrokerResult<void>>()
   readonly #closed = new Listeners()
   /** Stored bytes at the last count, plus the bytes admitted since. */
   #usedBytes = 0
@@ -64,7 +64,7 @@ export class Namespace implements TopicOwner {
   }
 
   /** Takes over from the previous owner and loads the namespace. A failure closes the namespace. */
-  async open(): Promise<Outcome<void>> {
+  async open(): Promise<BrokerResult<void>> {
     const claimed = await this.#catalog.claim()
     if (!claimed.ok) {
       this.close(claimed.error.detail)
@@ -88,7 +88,7 @@ export class Namespace implements TopicOwner {
    * Moves committed offsets that are past the end of their log back to the end, so that groups do
    * not skip new messages. This happens when a backup captured a log earlier than the offsets.
    */
-  async clampOffsets(offsets: Offsets): Promise<Outcome<void>> {
+  async clampOffsets(offsets: Offsets): Promise<BrokerResult<void>> {
     const logs = new Map(this.topics().map(({ record, logs }) => [record.id, logs]))
     const clamped = () =>
       offsets.all().flatMap((record) => {
@@ -135,11 +135,11 @@ export class Namespace implements TopicOwner {
     return this.#closed.add(listener)
   }
 
-  confirm(): Promise<Outcome<void>> {
+  confirm(): Promise<BrokerResult<void>> {
     return this.#flights.run('confirm', () => this.#catalog.confirm())
   }
 
-  admit(sizeBytes: number, quotaFactor: number): Outcome<void> {
+  admit(sizeBytes: number, quotaFactor: number): BrokerResult<void> {
     const { quota } = this.settings
     if (this.#usedBytes + sizeBytes > quota * quotaFactor) {
       const full = `The blueprint '${this.blueprint}' has reached its messaging quota of ${showBytes(quota)}`
@@ -165,14 +165,14 @@ export class Namespace implements TopicOwner {
     return this.#topics.get(name)
   }
 
-  async ensure(name: string, options: TopicOptions = {}): Promise<Outcome<StoredTopic>> {
+  async ensure(name: string, options: TopicOptions = {}): Promise<BrokerResult<StoredTopic>> {
     const created = this.#topics.has(name) ? undefined : await this.create(name, options)
     const topic = this.#topics.get(name)
     if (topic !== undefined) return ok(topic)
     return created?.ok === false ? created : NOT_OWNER
   }
 
-  create(name: string, options: TopicOptions): Promise<Outcome<void>> {
+  create(name: string, options: TopicOptions): Promise<BrokerResult<void>> {
     return this.#changes.run(async () => {
       if (this.#topics.has(name)) return refuse('topic-exists', `'${name}' already exists.`)
       const { partitions = this.settings.partitions, validateOnly } = options
@@ -188,14 +188,22 @@ export class Namespace implements TopicOwner {
     })
   }
 
-  addPartitions(name: string, partitions: number, validateOnly = false): Promise<Outcome<void>> {
+  addPartitions(
+    name: string,
+    partitions: number,
+    validateOnly = false,
+  ): Promise<BrokerResult<void>> {
     return this.#change(name, validateOnly, (record) => {
       const allowed = this.#checkPartitionCount(partitions, record.partitions)
       return allowed.ok ? ok({ ...record, partitions }) : allowed
     })
   }
 
-  alterConfig(name: string, changes: ConfigChanges, validateOnly = false): Promise<Outcome<void>> {
+  alterConfig(
+    name: string,
+    changes: ConfigChanges,
+    validateOnly = false,
+  ): Promise<BrokerResult<void>> {
     return this.#change(name, validateOnly, (record) => {
       const config = changeConfig(record.config, changes)
       if (config.ok && !validateOnly) this.#warnAbout(name, changes)
@@ -204,7 +212,7 @@ export class Namespace implements TopicOwner {
   }
 
   /** Deletes a topic immediately. `sweep` frees its space later. */
-  delete(name: string): Promise<Outcome<void>> {
+  delete(name: string): Promise<BrokerResult<void>> {
     return this.#changes.run(async () => {
       const topic = this.#topics.get(name)
       if (topic === undefined) return this.#unknownTopicError(name)
@@ -220,7 +228,7 @@ export class Namespace implements TopicOwner {
   }
 
   /** Permanently deletes all of the blueprint's data. */
-  async purge(): Promise<Outcome<void>> {
+  async purge(): Promise<BrokerResult<void>> {
     const unsubscribed = await this.subscriptions.deleteAll(() => true)
     if (!unsubscribed.ok) return unsubscribed
     for (const name of [...this.#topics.keys()]) {
@@ -233,7 +241,7 @@ export class Namespace implements TopicOwner {
   }
 
   /** Deletes the logs and offsets of deleted topics. */
-  sweep(): Promise<Outcome<void>> {
+  sweep(): Promise<BrokerResult<void>> {
     return this.#flights.run('sweep', async () => {
       for (const record of this.#deleted) {
         for (const name of logNamesOf(record)) {
@@ -277,7 +285,7 @@ export class Namespace implements TopicOwner {
     }
   }
 
-  async #openTopic(record: TopicRecord): Promise<Outcome<void>> {
+  async #openTopic(record: TopicRecord): Promise<BrokerResult<void>> {
     const topic = new StoredTopic(this.#stores, this, record)
     const opened = await topic.use(record)
     if (opened.ok) this.#topics.set(record.name, topic)
@@ -288,8 +296,8 @@ export class Namespace implements TopicOwner {
   #change(
     name: string,
     validateOnly: boolean,
-    change: (record: TopicRecord) => Outcome<TopicRecord>,
-  ): Promise<Outcome<void>> {
+    change: (record: TopicRecord) => BrokerResult<TopicRecord>,
+  ): Promise<BrokerResult<void>> {
     return this.#changes.run(async () => {
       const topic = this.#topics.get(name)
       if (topic === undefined) return this.#unknownTopicError(name)
@@ -311,11 +319,11 @@ export class Namespace implements TopicOwner {
     }
   }
 
-  #save(record: TopicRecord): Promise<Outcome<void>> {
+  #save(record: TopicRecord): Promise<BrokerResult<void>> {
     return this.#catalog.write([[TOPIC_PREFIX + record.id, record]])
   }
 
-  #checkPartitionCount(count: number, currentCount: number): Outcome<void> {
+  #checkPartitionCount(count: number, currentCount: number): BrokerResult<void> {
     if (!Number.isInteger(count) || count <= currentCount) {
       return refuse(
         'invalid-partitions',
@@ -328,7 +336,7 @@ export class Namespace implements TopicOwner {
     return refuse('quota-exceeded', `${limit}, and '${this.blueprint}' has ${used}.`)
   }
 
-  async #unknownTopicError(name: string): Promise<Outcome<void>> {
+  async #unknownTopicError(name: string): Promise<BrokerResult<void>> {
     const confirmed = await this.confirm()
     return confirmed.ok ? refuse('unknown-topic', `There is no '${name}'.`) : confirmed
   }

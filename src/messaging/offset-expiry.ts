@@ -1,5 +1,5 @@
 import { ok } from '../base/result.ts'
-import type { Outcome } from './broker.ts'
+import type { BrokerResult } from './broker.ts'
 import type { Catalog } from './catalog.ts'
 import type { Stores } from './log/stores.ts'
 import type { OffsetRecord, Offsets } from './offsets.ts'
@@ -87,7 +87,7 @@ export class OffsetExpiry {
   }
 
   /** Deletes the `EmptiedRecord` of each group that has no offsets left. */
-  async sweep(): Promise<Outcome<void>> {
+  async sweep(): Promise<BrokerResult<void>> {
     const present = new Set(this.#offsets.groups())
     const obsolete = [...this.#emptiedMs.keys()].filter((group) => !present.has(group))
     if (obsolete.length === 0) return ok(undefined)

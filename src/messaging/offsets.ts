@@ -1,4 +1,4 @@
-import type { Outcome } from './broker.ts'
+import type { BrokerResult } from './broker.ts'
 import type { Catalog, Change } from './catalog.ts'
 import { refuse } from './refusal.ts'
 
@@ -65,7 +65,7 @@ export class Offsets {
     return [...this.#memberships.keys()]
   }
 
-  async saveMembership(group: string, bytes: Uint8Array | undefined): Promise<Outcome<void>> {
+  async saveMembership(group: string, bytes: Uint8Array | undefined): Promise<BrokerResult<void>> {
     if (!isGroupName(group)) return INVALID_GROUP
     const key = MEMBERSHIP_PREFIX + JSON.stringify(group)
     // An oversized membership is not stored, so its members rejoin after a takeover.
@@ -76,7 +76,7 @@ export class Offsets {
   }
 
   /** Deletes the offsets and membership of the given group, or of all groups. */
-  async deleteGroups(only?: string): Promise<Outcome<void>> {
+  async deleteGroups(only?: string): Promise<BrokerResult<void>> {
     const matches = (group: string) => only === undefined || group === only
     const groups = [...this.#memberships.keys()].filter(matches)
     const outcomes = await Promise.all([
@@ -111,7 +111,7 @@ export class Offsets {
     }
   }
 
-  async commit(records: readonly OffsetRecord[]): Promise<Outcome<void>> {
+  async commit(records: readonly OffsetRecord[]): Promise<BrokerResult<void>> {
     if (!records.every(({ group }) => isGroupName(group))) return INVALID_GROUP
     if (records.some(({ metadata = '' }) => metadata.length > METADATA_LENGTH_MAX)) {
       return refuse(
@@ -140,7 +140,7 @@ export class Offsets {
     return [...this.#commits].flatMap((records) => records.map(({ group }) => group))
   }
 
-  async delete(matches: (record: OffsetRecord) => boolean): Promise<Outcome<void>> {
+  async delete(matches: (record: OffsetRecord) => boolean): Promise<BrokerResult<void>> {
     const records = this.all().filter(matches)
     const written = await this.#catalog.write(
       records.map((it): Change => [offsetKey(it), undefined]),

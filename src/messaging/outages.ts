@@ -10,13 +10,13 @@ const PROBLEM_LENGTH_MAX = 300
 /**
  * The reason why a blueprint's messages are not served, and the start time on the monotonic clock.
  */
-export type Hindrance = { readonly sinceMs: number; readonly reason: string }
+export type Disruption = { readonly sinceMs: number; readonly reason: string }
 
 /** Tracks which of this process's blueprints have been unavailable for some time. */
 export class Outages {
   readonly #log: Log
   readonly #timers: MonotonicClock
-  #outages: ReadonlyMap<string, Hindrance> = new Map()
+  #outages: ReadonlyMap<string, Disruption> = new Map()
 
   constructor(log: Log, timers: MonotonicClock) {
     this.#log = log
@@ -33,7 +33,7 @@ export class Outages {
   }
 
   /** Updates the outages from all current disruptions, and logs when an outage begins or ends. */
-  observe(disruptions: ReadonlyMap<string, Hindrance>): void {
+  observe(disruptions: ReadonlyMap<string, Disruption>): void {
     const nowMs = this.#timers.nowMs()
     const outages = new Map([...disruptions].filter(([, it]) => nowMs - it.sinceMs >= TOLERATED_MS))
     for (const [blueprint, { reason }] of outages) {

@@ -8,7 +8,7 @@ import type { Peer } from 'aether/slice/placement'
 import type { PeerLinks } from 'aether/slice/service'
 import { assert } from '../base/assert.ts'
 import { ok } from '../base/result.ts'
-import type { Outcome } from './broker.ts'
+import type { BrokerResult } from './broker.ts'
 import {
   blueprintOfOlderPeer,
   connectToOlderPeer,
@@ -57,7 +57,7 @@ export class Peers {
   }
 
   /** Sends a request to a peer. Fails with `unavailable` only if the peer did not receive it. */
-  post(peer: Peer, call: PeerCall, signal: AbortSignal): Promise<Outcome<Reply>> {
+  post(peer: Peer, call: PeerCall, signal: AbortSignal): Promise<BrokerResult<Reply>> {
     return new Promise((resolve) => {
       const sent = this.#request(peer, call, {}, signal)
       const fail = () => resolve(sent.socket ? CONNECTION_LOST : UNREACHABLE)
@@ -78,7 +78,7 @@ export class Peers {
       upgrade: 'kafka',
       [NOTE_HEADER]: encodeURIComponent(note),
     }
-    return new Promise<Outcome<Duplex>>((resolve) => {
+    return new Promise<BrokerResult<Duplex>>((resolve) => {
       const sent = this.#request(peer, { blueprint, path: '/kafka' }, headers, signal)
       sent.on('error', () => resolve(UNREACHABLE))
       sent.on('response', (response) => {

@@ -1,7 +1,7 @@
 import { err } from '../base/result.ts'
-import type { Outcome, RefusalKind } from './broker.ts'
+import type { BrokerResult, RefusalKind } from './broker.ts'
 
-export function refuse(kind: RefusalKind, detail: string): Outcome<never> {
+export function refuse(kind: RefusalKind, detail: string): BrokerResult<never> {
   return err({ kind, detail })
 }
 

@@ -7,12 +7,12 @@ import { ok } from '../base/result.ts'
 import { systemClock } from '../base/system-clock.driver.ts'
 import { errorMessage } from '../base/text.ts'
 import { PURGE_PATH } from './api/admin-methods.ts'
-import { done } from './api/consuming.ts'
-import type { Answer } from './api/operation.ts'
+import { withEmptyBody } from './api/consuming.ts'
+import type { ApiResult } from './api/operation.ts'
 import { replyOf } from './api/reply.http.ts'
 import { runOperation } from './api/routes.ts'
 import type { BlueprintBroker } from './blueprint-broker.ts'
-import type { Outcome } from './broker.ts'
+import type { BrokerResult } from './broker.ts'
 import type { Brokers } from './brokers.ts'
 import type { Caller } from './consumers/long-poll.ts'
 import type { Route } from './gateway.tcp.ts'
@@ -104,7 +104,7 @@ export class Router {
   async callHere({ blueprint, path, body }: PeerCall, clientGone: AbortSignal): Promise<Reply> {
     const misdirected = { ...replyOf(NOT_OWNER), status: MISDIRECTED }
     if (this.#ownerOf(blueprint) !== 'here') return misdirected
-    if (path === PURGE_PATH) return replyOf(done(await this.#brokers.purge(blueprint)))
+    if (path === PURGE_PATH) return replyOf(withEmptyBody(await this.#brokers.purge(blueprint)))
     const ended = this.#tenureOf(blueprint)
     const broker = await raceAbort(ended, this.#brokers.get(blueprint), NOT_OWNER)
     if (!broker.ok) return misdirected
@@ -112,11 +112,11 @@ export class Router {
     if (!input.ok) return replyOf(input)
     const caller = callerOf(clientGone, broker.value)
     const running = runOperation(broker.value, path, input.value, caller)
-    return replyOf(await raceAbort<Answer>(ended, running, MOVED))
+    return replyOf(await raceAbort<ApiResult>(ended, running, MOVED))
   }
 
   /** Implements `Gateway.route`. A tunnel is destroyed when its remote end loses ownership. */
-  route(blueprint: string, note: string): Promise<Outcome<Route>> {
+  route(blueprint: string, note: string): Promise<BrokerResult<Route>> {
     return this.#withOwner<Route>(blueprint, async (owner, ended) => {
       if (owner === 'here') {
         const broker = await raceAbort(ended, this.#brokers.get(blueprint), NOT_OWNER)
@@ -134,8 +134,8 @@ export class Router {
   /** Runs `attempt` against the current owner, and retries while the owner is unavailable. */
   async #withOwner<T>(
     blueprint: string,
-    attempt: (owner: 'here' | Peer, ended: AbortSignal) => Promise<Outcome<T>>,
-  ): Promise<Outcome<T>> {
+    attempt: (owner: 'here' | Peer, ended: AbortSignal) => Promise<BrokerResult<T>>,
+  ): Promise<BrokerResult<T>> {
     const deadlineMs = performance.now() + OWNER_WAIT_MS
     for (let failures = 1; ; failures++) {
       const owner = this.#ownerOf(blueprint)
@@ -194,7 +194,7 @@ function callerOf(clientGone: AbortSignal, broker: BlueprintBroker): Caller {
 
 const decoder = new TextDecoder('utf-8', { fatal: true })
 
-function parseBody(body: Uint8Array | undefined): Outcome<unknown> {
+function parseBody(body: Uint8Array | undefined): BrokerResult<unknown> {
   try {
     return ok(body?.length ? JSON.parse(decoder.decode(body)) : {})
   } catch (cause) {

@@ -1,7 +1,7 @@
 import { concurrently } from '../base/concurrently.ts'
 import { ok } from '../base/result.ts'
 import { showCount } from '../base/text.ts'
-import type { BlueprintSettings, ConfigEntry, Outcome } from './broker.ts'
+import type { BlueprintSettings, BrokerResult, ConfigEntry } from './broker.ts'
 import { compact } from './log/compaction.ts'
 import { Log, type LogOwner } from './log/log.ts'
 import { sizeOf } from './log/log-state.ts'
@@ -39,7 +39,7 @@ export type TopicOwner = Omit<LogOwner, 'batchBytesMax' | 'admit'> & {
   readonly blueprint: string
   readonly settings: BlueprintSettings
   /** Adds the bytes to the usage, or fails if that would exceed `quotaFactor` times the quota. */
-  admit(sizeBytes: number, quotaFactor: number): Outcome<void>
+  admit(sizeBytes: number, quotaFactor: number): BrokerResult<void>
 }
 
 /** A topic and its open logs. */
@@ -93,11 +93,11 @@ export class StoredTopic implements LogOwner {
     this.#owner.close(reason)
   }
 
-  admit(sizeBytes: number): Outcome<void> {
+  admit(sizeBytes: number): BrokerResult<void> {
     return this.#owner.admit(sizeBytes, this.#holdsDeadLetters ? DEAD_LETTER_QUOTA_FACTOR : 1)
   }
 
-  confirm(): Promise<Outcome<void>> {
+  confirm(): Promise<BrokerResult<void>> {
     return this.#owner.confirm()
   }
 
@@ -118,11 +118,11 @@ export class StoredTopic implements LogOwner {
   }
 
   /** Applies a record that is already stored, and opens the logs of any new partitions. */
-  async use(record: TopicRecord): Promise<Outcome<void>> {
+  async use(record: TopicRecord): Promise<BrokerResult<void>> {
     this.#record = record
     this.#settings = undefined
     const names = logNamesOf(record).slice(this.logs.length)
-    const opened: Outcome<Log>[] = []
+    const opened: BrokerResult<Log>[] = []
     await concurrently(names.entries(), OPEN_CONCURRENCY, async ([at, name]) => {
       opened[at] = this.isClosed ? NOT_OWNER : await Log.open(this.#stores, this, name)
       if (!opened[at].ok) this.close(opened[at].error.detail)

@@ -5,9 +5,9 @@ import {
   BATCH_BYTES_DEFAULT,
   BATCH_BYTES_MAX,
   type BlueprintSettings,
+  type BrokerResult,
   type ConfigChanges,
   type ConfigEntry,
-  type Outcome,
 } from './broker.ts'
 import type { CompactionSettings } from './log/compaction.ts'
 import type { Retention } from './log/retention.ts'
@@ -35,7 +35,10 @@ const RETENTION_BYTES_DEFAULT = 1_024 ** 3
  * Validates and applies `changes`, where null resets a setting. Resetting an unknown setting
  * succeeds, because MirrorMaker resets every setting that its source cluster has.
  */
-export function changeConfig(config: TopicConfig, changes: ConfigChanges): Outcome<TopicConfig> {
+export function changeConfig(
+  config: TopicConfig,
+  changes: ConfigChanges,
+): BrokerResult<TopicConfig> {
   const changed = new Map(Object.entries(config))
   for (const [name, value] of Object.entries(changes)) {
     const checked = value === null ? undefined : checkValue(name, value.trim())
@@ -98,7 +101,7 @@ export function settingsOf(config: TopicConfig, blueprint: BlueprintSettings): T
 }
 
 /** Validates a setting, and returns the value to store. */
-function checkValue(name: string, value: string): Outcome<string> {
+function checkValue(name: string, value: string): BrokerResult<string> {
   const rule = RULES.get(name)
   if (rule === undefined) {
     const hint =

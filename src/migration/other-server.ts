@@ -3,7 +3,7 @@ import { errorMessage } from '../base/text.ts'
 import type { Environment } from '../client/caller.ts'
 import { badUsage, type Failure, refused } from '../client/failure.ts'
 import { netrcAuthorization } from '../client/netrc.ts'
-import { type Answer, RemoteServer, type RequestOptions } from './import/remote-server.ts'
+import { type BufferedResponse, RemoteServer, type RequestOptions } from './import/remote-server.ts'
 
 export const SIGN_IN =
   'Sign in as an administrator of the source server: use --user <name>, or put the credentials in ~/.netrc.'
@@ -61,7 +61,7 @@ export class OtherServer {
    * Sends a request and returns the response, regardless of its status. Fails on a redirect to
    * another origin. `path` is relative to `url`, and percent-encoded.
    */
-  async get(path: string, options?: RequestOptions): Promise<Result<Answer, Failure>> {
+  async get(path: string, options?: RequestOptions): Promise<Result<BufferedResponse, Failure>> {
     try {
       const response = await this.remote.ask(this.url + path, options)
       const { origin } = new URL(response.redirectedTo ?? this.url)

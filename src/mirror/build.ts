@@ -23,7 +23,7 @@ import { gradleScript } from './gradle-script.ts'
 import { sbtVariables } from './sbt.ts'
 
 /** The repository through which a build resolves its dependencies while it is recorded. */
-export type Recorded = {
+export type RecordingTarget = {
   readonly baseUrl: string
   readonly repository: string
   readonly token: string
@@ -50,10 +50,10 @@ const SKIP_CACHE = '-Dmaven.build.cache.skipCache=true'
  * `directory` receives the generated files, which contain the token. `cwd` is the command's working
  * directory.
  */
-export async function redirected(
+export async function redirectBuild(
   words: readonly string[],
   env: Variables,
-  recorded: Recorded,
+  recorded: RecordingTarget,
   directory: string,
   cwd = '.',
 ): Promise<Result<Command, Failure>> {
@@ -89,7 +89,7 @@ export async function redirected(
  */
 async function settingsFlags(
   { userSettings, globalSettings }: MavenCommand,
-  { baseUrl, repository, token }: Recorded,
+  { baseUrl, repository, token }: RecordingTarget,
   directory: string,
 ): Promise<readonly string[]> {
   const userCopy = join(directory, 'settings.xml')

@@ -5,7 +5,7 @@ import { sbtLogin, sbtRepositoryLine } from '../base/build-settings/sbt.ts'
 import type { BuildAccess } from '../base/build-settings/snippet.ts'
 import type { Variables } from '../build-tools/installations.ts'
 import { writeSecret } from '../build-tools/run-build.ts'
-import { has, type Recorder } from './wrappers.ts'
+import { type Recorder, recordFile } from './wrappers.ts'
 
 type Source = Pick<BuildAccess, 'id' | 'baseUrl' | 'realm'> & {
   readonly repository: string
@@ -61,6 +61,6 @@ export async function recordSbtCache(directory: string, recorder: Recorder): Pro
     const name = file.name.replace(/^\.(.*)\.error$/, '$1')
     const path = folder.slice(folder.indexOf(root) + root.length) + name
     // Coursier percent-encodes some characters in its file names, such as the plus sign.
-    if (!name.includes('__')) await has(server, repository, decodeURIComponent(path))
+    if (!name.includes('__')) await recordFile(server, repository, decodeURIComponent(path))
   }
 }

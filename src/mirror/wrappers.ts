@@ -50,7 +50,7 @@ async function recordMaven(
     (key) => /\/((?:org\/apache\/maven|io\/takari)\/\S+)/.exec(properties.get(key) ?? '')?.[1],
   )
   if (!properties.has('distributionUrl')) return undefined
-  if (distribution === undefined || !(await has(server, repository, distribution))) {
+  if (distribution === undefined || !(await recordFile(server, repository, distribution))) {
     const why = `'${repository}' does not have the file specified by distributionUrl in ${MAVEN_PROPERTIES}`
     return {
       isRecorded: false,
@@ -58,8 +58,8 @@ async function recordMaven(
     }
   }
   // On a machine without unzip, the wrapper downloads the tarball instead.
-  await has(server, repository, distribution.replace(/\.zip$/, '.tar.gz'))
-  if (wrapper !== undefined) await has(server, repository, wrapper)
+  await recordFile(server, repository, distribution.replace(/\.zip$/, '.tar.gz'))
+  if (wrapper !== undefined) await recordFile(server, repository, wrapper)
   const note = `The Maven distribution for mvnw was recorded for export. In the air-gapped network, set MVNW_REPOURL=${AIR_GAPPED_URL}/public`
   return { isRecorded: true, note }
 }
@@ -81,7 +81,7 @@ async function recordGradle(
   if (name !== undefined && path !== undefined) candidates.push({ name, path })
   candidates.push({ name: repository, path: basename(url.pathname) })
   for (const candidate of candidates) {
-    if (!(await has(server, candidate.name, candidate.path))) continue
+    if (!(await recordFile(server, candidate.name, candidate.path))) continue
     const setting = `distributionUrl=${AIR_GAPPED_URL}/${candidate.name}/${candidate.path}`
     return `The Gradle distribution for gradlew was recorded for export. In the air-gapped network, set this in ${GRADLE_PROPERTIES}: ${setting}`
   }
@@ -90,7 +90,11 @@ async function recordGradle(
 }
 
 /** Requests a file, which records it for the site, and reports whether the file exists. */
-export async function has(server: Server, repository: string, path: string): Promise<boolean> {
+export async function recordFile(
+  server: Server,
+  repository: string,
+  path: string,
+): Promise<boolean> {
   if (!checkPath(path).ok) return false
   const found = await server.stat(server.urlOf(repository, path))
   return found.ok && found.value !== undefined

@@ -27,7 +27,7 @@ for (const [network, prefix] of [
 }
 
 /** Reports whether `host` is an internal IP address. Returns undefined for a host name. */
-export function isInsideAddress(host: string): boolean | undefined {
+export function isInternalAddress(host: string): boolean | undefined {
   const address = host.replace(/^\[(.*)\]$/, '$1')
   const family = isIP(address)
   return family === 0 ? undefined : INTERNAL_RANGES.check(address, family === 6 ? 'ipv6' : 'ipv4')

@@ -1,6 +1,6 @@
 import { lookup } from 'node:dns'
 import type { LookupFunction } from 'node:net'
-import { isInsideAddress } from './inside-address.ts'
+import { isInternalAddress } from './inside-address.ts'
 
 /**
  * Rejects unsafe redirects: from HTTPS to HTTP, and from a public server to an internal address
@@ -18,7 +18,7 @@ export class RedirectGate {
   constructor(remote: URL, proxies: ReadonlySet<string> = new Set()) {
     this.#remote = remote
     this.#proxies = proxies
-    this.#isRemoteInternal = isInsideAddress(remote.hostname)
+    this.#isRemoteInternal = isInternalAddress(remote.hostname)
   }
 
   /** Throws if a redirect to the URL must not be followed. */
@@ -26,7 +26,7 @@ export class RedirectGate {
     if (this.#remote.protocol === 'https:' && protocol !== 'https:') {
       throw new Error(`it redirects from HTTPS to ${origin}`)
     }
-    const isInternal = isInsideAddress(hostname) === true || this.#proxies.has(hostname)
+    const isInternal = isInternalAddress(hostname) === true || this.#proxies.has(hostname)
     this.#rejectInternal(hostname, isInternal)
   }
 
@@ -35,7 +35,7 @@ export class RedirectGate {
     lookup(hostname, options, (error, address, family) => {
       if (error !== null || this.#proxies.has(hostname)) return callback(error, address, family)
       const addresses = Array.isArray(address) ? address.map((each) => each.address) : [address]
-      const isInternal = addresses.some((each) => isInsideAddress(each) === true)
+      const isInternal = addresses.some((each) => isInternalAddress(each) === true)
       if (hostname === this.#remote.hostname) this.#isRemoteInternal = isInternal
       try {
         this.#rejectInternal(hostname, isInternal)

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { isInsideAddress } from '../../src/outbound/inside-address.ts'
+import { isInternalAddress } from '../../src/outbound/inside-address.ts'
 import { RedirectGate } from '../../src/outbound/redirect-gate.ts'
 
 const outside = new RedirectGate(new URL('https://192.0.2.1/maven2'))
@@ -45,5 +45,5 @@ test.each([
   ['192.0.2.1', false],
   ['upstream.example', undefined],
 ])('knows whether %s is an address of the internal network: %s', (address, isInside) => {
-  expect(isInsideAddress(address)).toBe(isInside)
+  expect(isInternalAddress(address)).toBe(isInside)
 })

@@ -4,12 +4,12 @@ import { errorMessage } from '../../base/text.ts'
 import type { Caches, Journals } from '../caches.ts'
 import type { NamedCache } from '../named-cache.ts'
 import type { Opened } from '../settings-registry.ts'
-import { FILES, fileOf } from './file-name.ts'
+import { CACHES_FOLDER, fileOf } from './file-name.ts'
 import { FrameFile } from './frame-file.disk.ts'
-import { CacheJournal, NEXT } from './journal.disk.ts'
+import { CacheJournal, NEXT_SUFFIX } from './journal.disk.ts'
 import type { Journal } from './journaled-cache.ts'
-import { savedIn } from './saved-cache.ts'
-import { readSettings, SETTINGS, writeSettings } from './settings-file.disk.ts'
+import { readDescription } from './saved-cache.ts'
+import { readSettings, SETTINGS_SUFFIX, writeSettings } from './settings-file.disk.ts'
 
 /**
  * Stores the journals of persistent caches, and the settings of all caches, in the service's data
@@ -43,7 +43,7 @@ export class CacheFiles implements Journals {
 
   saveSettings(name: string, opened: Opened): void {
     try {
-      writeSettings(join(this.#directory, `${fileOf(name)}${SETTINGS}`), name, opened)
+      writeSettings(join(this.#directory, `${fileOf(name)}${SETTINGS_SUFFIX}`), name, opened)
     } catch (cause) {
       this.#warn(`${name}: ${errorMessage(cause)}`)
     }
@@ -51,11 +51,11 @@ export class CacheFiles implements Journals {
 
   /** Restores every cache that has a file. Settings files are loaded before journals. */
   restore(caches: Caches): void {
-    const isSettings = (path: string) => path.endsWith(SETTINGS)
+    const isSettings = (path: string) => path.endsWith(SETTINGS_SUFFIX)
     const settingsFirst = (a: string, b: string) => Number(isSettings(b)) - Number(isSettings(a))
     for (const path of this.#paths().toSorted(settingsFirst)) {
       try {
-        if (path.endsWith(NEXT)) fs.rmSync(path)
+        if (path.endsWith(NEXT_SUFFIX)) fs.rmSync(path)
         else if (isSettings(path)) this.#restoreSettings(path, caches)
         else this.#restoreJournal(path, caches)
       } catch (cause) {
@@ -71,8 +71,8 @@ export class CacheFiles implements Journals {
   }
 
   #restoreJournal(path: string, caches: Caches): void {
-    const firstFrame = FrameFile.firstOf(path)
-    const saved = firstFrame && savedIn(firstFrame)
+    const firstFrame = FrameFile.readFirstFrame(path)
+    const saved = firstFrame && readDescription(firstFrame)
     if (saved === undefined) return
     const cache = caches.open(saved.name, saved.settings)
     this.#journals.get(saved.name)?.restore(cache)
@@ -91,7 +91,7 @@ export class CacheFiles implements Journals {
 
   #paths(): readonly string[] {
     const options = { recursive: true, withFileTypes: true } as const
-    const folder = join(this.#directory, FILES)
+    const folder = join(this.#directory, CACHES_FOLDER)
     if (!fs.existsSync(folder)) return []
     return fs
       .readdirSync(folder, options)

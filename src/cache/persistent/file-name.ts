@@ -1,11 +1,11 @@
 import { sha256Hex } from '../../base/hash.ts'
 
 /** Folder that holds all cache files, relative to the service's data directory. */
-export const FILES = 'caches'
+export const CACHES_FOLDER = 'caches'
 
 /** Returns the folder that holds a blueprint's cache files. */
 export function folderOf(blueprint: string): string {
-  return `${FILES}/${sha256Hex(blueprint)}`
+  return `${CACHES_FOLDER}/${sha256Hex(blueprint)}`
 }
 
 /** Returns the journal path for a full cache name such as `shop/prices`. */

@@ -2,7 +2,7 @@ import fs from 'node:fs'
 import { dirname } from 'node:path'
 import { promisify } from 'node:util'
 import { Mutex } from '../../base/mutex.ts'
-import { FRAME_BYTES_MAX, frameBytes, HEAD_BYTES, isWhole } from './frame.ts'
+import { FRAME_BYTES_MAX, frameBytes, HEAD_BYTES, isIntact } from './frame.ts'
 
 const read = promisify(fs.read)
 const write = promisify(fs.write)
@@ -49,7 +49,7 @@ export class FrameFile {
   }
 
   /** Returns a file's first frame, or undefined if that frame is missing or damaged. */
-  static firstOf(path: string): Uint8Array | undefined {
+  static readFirstFrame(path: string): Uint8Array | undefined {
     const descriptor = fs.openSync(path, 'r')
     try {
       return framesOf(descriptor).next().value
@@ -150,7 +150,7 @@ function* framesOf(descriptor: number): Generator<Uint8Array, undefined> {
       const count = fs.readSync(descriptor, bytes, end, bytes.length - end, fileOffset + end)
       if (count === 0) return undefined
       end += count
-    } else if (size === HEAD_BYTES || !isWhole(bytes.subarray(start, start + size))) {
+    } else if (size === HEAD_BYTES || !isIntact(bytes.subarray(start, start + size))) {
       return undefined
     } else {
       yield bytes.subarray(start, start + size)

@@ -150,7 +150,7 @@ export function frameBytes(bytes: Uint8Array, at: number): number {
 }
 
 /** Reports whether a frame is complete and matches its checksum. */
-export function isWhole(frame: Uint8Array): boolean {
+export function isIntact(frame: Uint8Array): boolean {
   return (
     frame.length >= CHANGES_OFFSET &&
     viewOf(frame).getUint32(4) === crc32(frame.subarray(HEAD_BYTES))

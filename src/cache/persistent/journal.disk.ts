@@ -4,7 +4,7 @@ import { SnapshotCursor } from '../snapshot-cursor.ts'
 import { FRAME_BYTES, Frame } from './frame.ts'
 import { FrameFile } from './frame-file.disk.ts'
 import type { Journal } from './journaled-cache.ts'
-import { aboutOf, replay } from './saved-cache.ts'
+import { encodeDescription, replay } from './saved-cache.ts'
 
 export type JournalOptions = {
   readonly path: string
@@ -124,7 +124,7 @@ export class CacheJournal implements Journal {
     if (this.#frame.isEmpty && isMetadataCurrent(this.#writtenMetadata, cache)) return
     const { settings, uses, epoch, number, isPartial } = cache
     if (this.#writtenMetadata?.settings !== settings || this.#writtenMetadata.uses !== uses) {
-      this.#frame.about(aboutOf(cache))
+      this.#frame.about(encodeDescription(cache))
     }
     this.#writtenMetadata = { settings, uses, epoch, number, isPartial }
     const frame = this.#frame.take(cache)
@@ -170,7 +170,7 @@ export class CacheJournal implements Journal {
   /** Starts writing a new file that will replace the current file. */
   #startCompaction(cache: NamedCache): void {
     this.#attempt(() => {
-      this.#nextFile = FrameFile.create(`${this.#options.path}${NEXT}`)
+      this.#nextFile = FrameFile.create(`${this.#options.path}${NEXT_SUFFIX}`)
       this.#writtenMetadata = undefined
       this.#cursor = new SnapshotCursor(cache.engine)
       this.#writeSnapshotBatch(cache, this.#nextFile, this.#cursor)
@@ -245,7 +245,7 @@ function isMetadataCurrent(written: CacheMetadata | undefined, cache: NamedCache
 }
 
 /** Suffix of a file that is still being written. */
-export const NEXT = '.next'
+export const NEXT_SUFFIX = '.next'
 
 /**
  * A file is compacted when it exceeds this size plus twice the size of its cache. Small files are

@@ -6,12 +6,12 @@ import { type FrameReader, readFrame } from './frame.ts'
 /** The description of a cache that is stored in the first frame of its files. */
 export type SavedCache = CacheDescription & { readonly name: string; readonly version?: number }
 
-export function aboutOf({ name, settings, uses }: NamedCache): string {
-  return JSON.stringify({ format: FORMAT, name, settings, uses })
+export function encodeDescription({ name, settings, uses }: NamedCache): string {
+  return JSON.stringify({ format: FORMAT_VERSION, name, settings, uses })
 }
 
 /** Returns the description in a file's first frame, or undefined if a newer release wrote it. */
-export function savedIn(firstFrame: Uint8Array): SavedCache | undefined {
+export function readDescription(firstFrame: Uint8Array): SavedCache | undefined {
   let saved: (SavedCache & { readonly format: number }) | undefined
   const ignore = () => {}
   const about = (text: string) => {
@@ -26,7 +26,7 @@ export function savedIn(firstFrame: Uint8Array): SavedCache | undefined {
     putItem: ignore,
     deleteItem: ignore,
   })
-  return saved?.format === FORMAT ? saved : undefined
+  return saved?.format === FORMAT_VERSION ? saved : undefined
 }
 
 /** Applies a frame's changes to the cache. Frames must be replayed in file order. */
@@ -53,4 +53,4 @@ function readerFor(cache: NamedCache): FrameReader {
 }
 
 /** Version of the file format. Files of other versions are ignored. */
-export const FORMAT = 1
+export const FORMAT_VERSION = 1

@@ -3,11 +3,11 @@ import { dirname } from 'node:path'
 import type { Opened } from '../settings-registry.ts'
 import { Frame } from './frame.ts'
 import { FrameFile } from './frame-file.disk.ts'
-import { NEXT } from './journal.disk.ts'
-import { FORMAT, savedIn } from './saved-cache.ts'
+import { NEXT_SUFFIX } from './journal.disk.ts'
+import { FORMAT_VERSION, readDescription } from './saved-cache.ts'
 
 /** Suffix of the file that stores the settings with which a cache was opened. */
-export const SETTINGS = '.settings'
+export const SETTINGS_SUFFIX = '.settings'
 
 /**
  * Writes a cache's settings durably. The file is a single frame, so that older releases can read it
@@ -15,21 +15,21 @@ export const SETTINGS = '.settings'
  */
 export function writeSettings(path: string, name: string, { settings, version }: Opened): void {
   const frame = new Frame()
-  frame.about(JSON.stringify({ format: FORMAT, name, settings, uses: [], version }))
+  frame.about(JSON.stringify({ format: FORMAT_VERSION, name, settings, uses: [], version }))
   const { O_CREAT, O_DSYNC, O_TRUNC, O_WRONLY } = fs.constants
   fs.mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
-  const file = fs.openSync(`${path}${NEXT}`, O_WRONLY | O_CREAT | O_TRUNC | O_DSYNC, 0o600)
+  const file = fs.openSync(`${path}${NEXT_SUFFIX}`, O_WRONLY | O_CREAT | O_TRUNC | O_DSYNC, 0o600)
   try {
     fs.writeFileSync(file, frame.take({ epoch: 0, number: 0, isPartial: false }))
   } finally {
     fs.closeSync(file)
   }
-  fs.renameSync(`${path}${NEXT}`, path)
+  fs.renameSync(`${path}${NEXT_SUFFIX}`, path)
 }
 
 /** Reads a settings file. Returns undefined if it is damaged, or a newer release wrote it. */
 export function readSettings(path: string): (Opened & { readonly name: string }) | undefined {
-  const frame = FrameFile.firstOf(path)
-  const saved = frame && savedIn(frame)
+  const frame = FrameFile.readFirstFrame(path)
+  const saved = frame && readDescription(frame)
   return saved && { ...saved, version: saved.version ?? 0 }
 }

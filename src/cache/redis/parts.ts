@@ -3,17 +3,21 @@ import type { Client } from './server/client.ts'
 import { textIn } from './values.ts'
 
 /** A subcommand, such as LIST in CLIENT LIST. */
-export type Part = {
+export type Subcommand = {
   /** Arity as in `Command`, counting both the command and the subcommand. */
   readonly arity: number
   readonly usage: string
   run(client: Client): undefined
 }
 
-export type Parts = Readonly<Record<string, Part>>
+export type Subcommands = Readonly<Record<string, Subcommand>>
 
 /** Runs the subcommand that the request names. HELP replies with the usage of all subcommands. */
-export function answerPart(client: Client, command: string, subcommands: Parts): undefined {
+export function runSubcommand(
+  client: Client,
+  command: string,
+  subcommands: Subcommands,
+): undefined {
   const { reply, count } = client
   const name = textIn(client.arg(1)).toLowerCase()
   const subcommand = ownValue(subcommands, name)

@@ -40,7 +40,7 @@ export class Copies implements Changes {
   }
 
   /** Sets the replicas and their connections by node. Undefined marks an unreachable replica. */
-  use(epoch: number, links: ReadonlyMap<string, RedisConnection | undefined>): void {
+  setReplicas(epoch: number, links: ReadonlyMap<string, RedisConnection | undefined>): void {
     this.#epoch = epoch
     this.#areReplicasKnown = true
     for (const [node, copy] of this.#copies) {
@@ -94,7 +94,7 @@ export class Copies implements Changes {
    * Waits until every replica has acknowledged all writes so far, even during its initial sync.
    * Resolves anyway if a replica does not respond in time.
    */
-  async spread(): Promise<true> {
+  async waitForAll(): Promise<true> {
     const sent = this.#sentCounts()
     const isCaughtUp = (copy: Copy) => {
       if (copy.link === undefined || copy.hasFailed) return false

@@ -5,7 +5,7 @@ import { copyInto, copyItemInto, deleteFrom, deleteItemFrom, renameIn } from '..
 import type { NamedCache } from '../named-cache.ts'
 import { wholeCacheOf } from '../partitions.ts'
 import { type Client, type Command, type Commands, numberAt, OK, textIn } from '../redis/index.ts'
-import { type CacheDescription, PLAIN } from '../settings.ts'
+import { type CacheDescription, DEFAULT_SETTINGS } from '../settings.ts'
 import type { History } from './history.ts'
 
 export type CopyParts = {
@@ -107,7 +107,7 @@ function changeHandler(caches: Caches, apply: Change) {
       cache.epoch = numberAt(client, 2)
       cache.number = numberAt(client, 3)
     }
-    return client.reply.ready(OK)
+    return client.reply.raw(OK)
   }
 }
 
@@ -156,11 +156,11 @@ function memberCommands({ caches, table, led, mayAnswer, heardFrom, copyTo }: Co
     /** Announces that another process holds entries of a cache that this process should lead. */
     'aether.held': peerOnly(2, (client) => {
       caches.open(textIn(client.arg(1)))
-      return client.reply.ready(OK)
+      return client.reply.raw(OK)
     }),
     'aether.copy': peerOnly(3, (client) => {
       const isSent = copyTo(textIn(client.arg(1)), textIn(client.arg(2)))
-      return isSent ? client.reply.ready(OK) : client.reply.error('ERR there is nothing to copy')
+      return isSent ? client.reply.raw(OK) : client.reply.error('ERR there is nothing to copy')
     }),
     /**
      * Drops the local copy. The leader sends this once all of the cache's replicas are complete.
@@ -172,10 +172,10 @@ function memberCommands({ caches, table, led, mayAnswer, heardFrom, copyTo }: Co
         cache.leader = undefined
         cache.engine.clear()
         // Resetting the settings also deletes the cache's file.
-        caches.configure(cache, PLAIN)
+        caches.configure(cache, DEFAULT_SETTINGS)
         Object.assign(cache, { epoch: 0, number: 0, isPartial: false } satisfies History)
       }
-      return client.reply.ready(OK)
+      return client.reply.raw(OK)
     }),
     'aether.beat': peerOnly(3, (client) =>
       client.reply.integer(heardFrom(textIn(client.arg(1)), numberAt(client, 2))),
@@ -188,12 +188,12 @@ function memberCommands({ caches, table, led, mayAnswer, heardFrom, copyTo }: Co
     ),
     'aether.purge': peerOnly(2, (client) => {
       caches.purge(textIn(client.arg(1)))
-      return client.reply.ready(OK)
+      return client.reply.raw(OK)
     }),
     'aether.empty': peerOnly(2, (client) => {
       const name = textIn(client.arg(1))
       for (const cache of led()) if (wholeCacheOf(cache.name) === name) cache.clear()
-      return client.reply.ready(OK)
+      return client.reply.raw(OK)
     }),
   }
 }

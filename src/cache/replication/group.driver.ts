@@ -105,13 +105,13 @@ export class Group implements Locations {
     }
     this.#connect()
     // The heartbeat follows all earlier changes on the connection, so it marks their end.
-    for (const peer of this.#peers.values()) peer.beat()
+    for (const peer of this.#peers.values()) peer.sendHeartbeat()
     this.#poll()
   }
 
   /** Records another process's heartbeat and placement epoch. Returns the local epoch. */
   heardFrom(node: string, epoch: number): number {
-    this.#leadership.confirmed(node, epoch, performance.now())
+    this.#leadership.recordConfirmation(node, epoch, performance.now())
     const own = this.table?.epoch ?? 0
     if (epoch > own) void this.#peers.get(node)?.fetchTable()
     return own
@@ -152,7 +152,7 @@ export class Group implements Locations {
     const copies = this.#led.get(cache.name)
     const { waitsForAllReplicas, settings } = cache
     cache.waitsForAllReplicas = false
-    if (waitsForAllReplicas) return copies?.spread()
+    if (waitsForAllReplicas) return copies?.waitForAll()
     const { writeQuorum = 1 } = settings
     return writeQuorum < 2 ? undefined : copies?.confirm(writeQuorum - 1)
   }
@@ -278,7 +278,7 @@ export class Group implements Locations {
     const others = nodesOfCache(table, cache.name, replicas).filter((it) => it !== this.#view.self)
     const links = others.map((node) => [node, this.#peers.get(node)?.link] as const)
     const copies = this.#led.get(cache.name)
-    copies?.use(table.epoch, new Map(links))
+    copies?.setReplicas(table.epoch, new Map(links))
     const areComplete = copies?.areCompleteIn(table.epoch)
     if (table.target === undefined && areComplete) this.#release(cache.name, others)
   }
@@ -307,7 +307,7 @@ export class Group implements Locations {
     }
     this.#announce()
     for (const member of this.#leadership.departed) {
-      if (this.#peers.get(member.node)?.hasEnded(member.boot)) this.#leadership.ended(member)
+      if (this.#peers.get(member.node)?.hasExited(member.boot)) this.#leadership.recordExit(member)
     }
     const reportJson = JSON.stringify(this.report(''))
     if (reportJson === this.#lastReportJson) return
@@ -338,9 +338,9 @@ export class Group implements Locations {
         address,
         links: this.links,
         epoch: () => this.table?.epoch ?? 0,
-        heard: (epoch, sentMs) => this.#leadership.heard(node, epoch, sentMs),
-        table: (table) => this.adopt(table),
-        met: (link) => {
+        onHeartbeat: (epoch, sentMs) => this.#leadership.recordHeartbeat(node, epoch, sentMs),
+        onTable: (table) => this.adopt(table),
+        onConnected: (link) => {
           for (const script of this.#options.loadedScripts.values()) {
             link.request(['aether.script', script], () => {})
           }

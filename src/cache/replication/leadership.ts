@@ -50,18 +50,18 @@ export class Leadership {
    * Records that `node` uses the table of this epoch, which implies that all changes it sent as an
    * earlier leader have arrived.
    */
-  confirmed(node: string, epoch: number, nowMs: number): void {
+  recordConfirmation(node: string, epoch: number, nowMs: number): void {
     this.#confirmedEpochs.set(node, epoch)
     this.#checkAgreement(nowMs)
   }
 
   /** Records the node's response to a heartbeat that was sent at `sentMs`. */
-  heard(node: string, epoch: number, sentMs: number): void {
+  recordHeartbeat(node: string, epoch: number, sentMs: number): void {
     if (epoch <= (this.#table?.epoch ?? 0)) this.#lastHeartbeatMs.set(node, sentMs)
   }
 
   /** Records that a former member's process has definitely exited. */
-  ended(member: PlacedProcess): void {
+  recordExit(member: PlacedProcess): void {
     this.#departed = this.#departed.filter((it) => !isSameProcess(it, member))
   }
 

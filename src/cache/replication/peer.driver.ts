@@ -11,11 +11,11 @@ export type PeerOptions = {
   /** Returns the epoch of this process's placement table. */
   readonly epoch: () => number
   /** Called with the peer's placement epoch when it responds to the heartbeat sent at `sentMs`. */
-  readonly heard: (epoch: number, sentMs: number) => void
+  readonly onHeartbeat: (epoch: number, sentMs: number) => void
   /** Called with the peer's placement table after it has reported a newer epoch. */
-  readonly table: (table: CachePlacement) => void
+  readonly onTable: (table: CachePlacement) => void
   /** Called after each successful connect or reconnect. */
-  readonly met: (link: RedisConnection) => void
+  readonly onConnected: (link: RedisConnection) => void
 }
 
 /**
@@ -55,13 +55,13 @@ export class Peer {
    * Reports whether the process with this boot id has definitely exited: its address refuses
    * connections, or a different process listens there.
    */
-  hasEnded(boot: string): boolean {
+  hasExited(boot: string): boolean {
     return this.#isRefused || (this.#boot !== '' && this.#boot !== boot)
   }
 
   /** Sends a heartbeat with this process's epoch. It arrives after all earlier requests. */
-  beat(): void {
-    const { self, epoch, heard: onHeartbeat } = this.#options
+  sendHeartbeat(): void {
+    const { self, epoch, onHeartbeat } = this.#options
     const sentMs = performance.now()
     this.link?.request(['aether.beat', self, epoch()], (reply) => {
       if (typeof reply !== 'number') return
@@ -73,7 +73,7 @@ export class Peer {
 
   async fetchTable(): Promise<void> {
     const reply = await this.link?.ask('aether.table')
-    if (reply instanceof Uint8Array) this.#options.table(JSON.parse(`${Buffer.from(reply)}`))
+    if (reply instanceof Uint8Array) this.#options.onTable(JSON.parse(`${Buffer.from(reply)}`))
   }
 
   close(): void {
@@ -83,7 +83,7 @@ export class Peer {
 
   #poll(): void {
     if (this.#connection === undefined) void this.#connect()
-    else this.beat()
+    else this.sendHeartbeat()
   }
 
   async #connect(): Promise<void> {
@@ -103,8 +103,8 @@ export class Peer {
     this.#isRefused = false
     this.#boot = boot
     this.#isAuthenticated = true
-    this.#options.met(connection)
-    this.beat()
+    this.#options.onConnected(connection)
+    this.sendHeartbeat()
   }
 }
 

@@ -15,7 +15,7 @@ export class ApiError extends Error {
   }
 }
 
-export const NO_ANSWER: Problem = {
+export const NO_RESPONSE: Problem = {
   status: 0,
   title: 'No response',
   detail: 'The node cannot be reached. Check the network, and that Aether is running.',
@@ -31,7 +31,7 @@ const PROXY_ERRORS: Readonly<Record<number, string>> = {
  * Converts an error response to an `ApiError`. A reverse proxy may have sent its own error page
  * instead of a JSON problem.
  */
-export function refusalOf(status: number, body: string): ApiError {
+export function apiErrorOf(status: number, body: string): ApiError {
   try {
     const problem = JSON.parse(body)
     if (typeof problem.detail === 'string') return new ApiError({ ...problem, status })

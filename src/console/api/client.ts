@@ -5,7 +5,7 @@
 import type { Endpoint, Infer, PathParams, Schema, Sent } from '../../api-types/endpoint.ts'
 import type { AdminSpec } from '../../slice/index.ts'
 import { encodePath, NODE_URL } from '../location.ts'
-import { ApiError, NO_ANSWER, type Problem, problemOf, refusalOf } from './api-error.ts'
+import { ApiError, apiErrorOf, NO_RESPONSE, type Problem, problemOf } from './api-error.ts'
 import { JSON_LINES, readResult } from './progress.ts'
 import { expireToken, storedToken } from './stored-token.ts'
 
@@ -25,17 +25,17 @@ export async function request(path: string, options: RequestOptions = {}): Promi
   // Omit credentials, or a 401 would make the browser show its own password prompt.
   const sending = fetch(NODE_URL + path, { method, headers, body, signal, credentials: 'omit' })
   const response = await sending.catch((cause: unknown) => {
-    throw signal?.aborted ? cause : new ApiError(NO_ANSWER)
+    throw signal?.aborted ? cause : new ApiError(NO_RESPONSE)
   })
   if (response.ok) return response
   const sentStoredToken = options.token === undefined && token !== undefined
   const isTokenRejected = response.status === 401 && sentStoredToken
   // The stored token may have been replaced while the request was in flight.
   if (isTokenRejected && token === storedToken()) expireToken()
-  throw refusalOf(response.status, await response.text())
+  throw apiErrorOf(response.status, await response.text())
 }
 
-export type Answer<E> = E extends { readonly response: infer Of extends Schema }
+export type ApiResponse<E> = E extends { readonly response: infer Of extends Schema }
   ? Infer<Of>
   : unknown
 
@@ -53,13 +53,17 @@ export async function call<E extends Endpoint>(
   method: E['method'],
   path: E['path'],
   { params, query, body, signal, token }: CallOptions<E> = {},
-): Promise<Answer<E>> {
+): Promise<ApiResponse<E>> {
   const values: Readonly<Record<string, string>> = params ?? {}
   const filled = path.replace(/\{(\w+)([+*]?)\}/g, (_, name: string, wildcard: string) => {
     const encode = wildcard ? encodePath : encodeURIComponent
     return encode(values[name] ?? '')
   })
-  return (await sendJson(filled + queryOf(query), body, { method, signal, token })) as Answer<E>
+  return (await sendJson(filled + queryOf(query), body, {
+    method,
+    signal,
+    token,
+  })) as ApiResponse<E>
 }
 
 /** Calls an admin method of a service. */

@@ -1,7 +1,7 @@
 import type { AdminProgress } from '../../slice/index.ts'
 import { toast } from '../components/toast.tsx'
 import { showNumber } from '../format.ts'
-import { ApiError, NO_ANSWER, type Problem } from './api-error.ts'
+import { ApiError, NO_RESPONSE, type Problem } from './api-error.ts'
 
 type Line = {
   readonly progress?: AdminProgress
@@ -33,5 +33,5 @@ export async function readResult(response: Response): Promise<unknown> {
       toast(`${progress.message}… ${counts.join(' of ')}`)
     }
   }
-  throw new ApiError(NO_ANSWER)
+  throw new ApiError(NO_RESPONSE)
 }

@@ -1,5 +1,5 @@
 import { NODE_URL } from '../location.ts'
-import { ApiError, NO_ANSWER, refusalOf } from './api-error.ts'
+import { ApiError, apiErrorOf, NO_RESPONSE } from './api-error.ts'
 import { storedToken } from './stored-token.ts'
 
 /**
@@ -17,10 +17,10 @@ export function sendForm(
     const token = storedToken()
     if (token !== undefined) request.setRequestHeader('Authorization', `Bearer ${token}`)
     request.upload.onprogress = ({ loaded, total }) => onProgress(loaded / total)
-    request.onerror = () => reject(new ApiError(NO_ANSWER))
+    request.onerror = () => reject(new ApiError(NO_RESPONSE))
     request.onload = () => {
       if (request.status < 300) resolve()
-      else reject(refusalOf(request.status, request.responseText))
+      else reject(apiErrorOf(request.status, request.responseText))
     }
     request.send(form)
   })

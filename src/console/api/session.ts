@@ -4,7 +4,7 @@ import type { revokeOwnToken } from '../../api-types/tokens.ts'
 import type { whoAmI } from '../../api-types/users.ts'
 import { createPrincipal, maySomewhere, type Principal } from '../../slice/principal.ts'
 import { NODE_URL } from '../location.ts'
-import { type Answer, call } from './client.ts'
+import { type ApiResponse, call } from './client.ts'
 import { storeToken } from './stored-token.ts'
 
 /**
@@ -16,7 +16,7 @@ export type Session = Pick<Principal, 'name' | 'isAnonymous' | 'may'> & {
   /** The server's URL for links and build files. */
   readonly publicUrl: string
   /** The response of `/me`, with the artifact permissions merged into `permissions`. */
-  readonly me: Answer<typeof whoAmI>
+  readonly me: ApiResponse<typeof whoAmI>
 }
 
 export const SessionContext = createContext(sessionOf({ name: 'anonymous', permissions: [] }))

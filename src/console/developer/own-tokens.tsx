@@ -12,7 +12,7 @@ import { ADMIN_TOKEN_IN_BUILDS } from '../../safeguards/credentials.ts'
 import { describePermission } from '../../slice/principal.ts'
 import { SecretDialog } from '../admin/components/secret-dialog.tsx'
 import { TokenUse } from '../admin/components/token-use.tsx'
-import { type Answer, call } from '../api/client.ts'
+import { type ApiResponse, call } from '../api/client.ts'
 import { useSession } from '../api/session.ts'
 import { useLoad } from '../api/use-load.ts'
 import { CodeBlock } from '../components/code.tsx'
@@ -27,7 +27,7 @@ import { WarningList } from '../components/warning-list.tsx'
 import { BuildSetup } from './build-setup.tsx'
 import { ChangePassword } from './change-password.tsx'
 
-type Created = Answer<typeof createOwnToken>
+type Created = ApiResponse<typeof createOwnToken>
 
 export function OwnTokens() {
   const { name, me, may } = useSession()

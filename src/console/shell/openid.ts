@@ -18,7 +18,7 @@ type PendingSignIn = {
 }
 
 /** Redirects the browser to the identity provider. `returnTo` is the path to show afterwards. */
-export async function leaveForProvider(returnTo: string): Promise<void> {
+export async function redirectToProvider(returnTo: string): Promise<void> {
   if (!isSecureContext)
     throw new Error('Single sign-on requires HTTPS. Open this page with an https:// URL.')
   // The `console.` prefix of `state` makes the node redirect the browser back to the console.

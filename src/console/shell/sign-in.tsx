@@ -3,7 +3,7 @@ import { useLocation } from 'wouter-preact'
 import type { signInMethod, signInWithPassword } from '../../api-types/users.ts'
 import { clearTextWarning } from '../../safeguards/credentials.ts'
 import { problemOf } from '../api/api-error.ts'
-import { type Answer, call } from '../api/client.ts'
+import { type ApiResponse, call } from '../api/client.ts'
 import { loadSession } from '../api/session.ts'
 import { hasSessionExpired, storeToken } from '../api/stored-token.ts'
 import { useAction } from '../api/use-action.ts'
@@ -14,7 +14,7 @@ import { Field, Form, type FormValues } from '../components/form.tsx'
 import { Card, Page } from '../components/page.tsx'
 import { announceWarnings, WarningList } from '../components/warning-list.tsx'
 import { CONSOLE_PATH, NODE_URL } from '../location.ts'
-import { finishWithProvider, isBackFromProvider, leaveForProvider } from './openid.ts'
+import { finishWithProvider, isBackFromProvider, redirectToProvider } from './openid.ts'
 
 const OPTION_LABELS = { provider: 'single sign-on', password: 'a password', token: 'a token' }
 
@@ -24,7 +24,7 @@ type SignInOption = keyof typeof OPTION_LABELS
 function signInOptions({
   method,
   hasLocalUsers,
-}: Answer<typeof signInMethod>): readonly SignInOption[] {
+}: ApiResponse<typeof signInMethod>): readonly SignInOption[] {
   const provider: SignInOption[] = method === 'oidc' ? ['provider'] : []
   const password: SignInOption[] = method === 'ldap' || hasLocalUsers ? ['password'] : []
   return [...provider, ...password, 'token']
@@ -69,7 +69,7 @@ export function SignIn() {
                 {selected === 'provider' && (
                   <Form
                     submit="Sign in with single sign-on"
-                    onSubmit={() => leaveForProvider(returnTo)}
+                    onSubmit={() => redirectToProvider(returnTo)}
                   />
                 )}
                 {available

@@ -16,8 +16,8 @@ import {
 } from '../../api-types/messaging.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { type AdminMethod, type AdminRefusal, defineAdminMethod } from '../../slice/index.ts'
-import type { Kind } from '../blueprint-broker.ts'
-import type { Answer, ApiRefusal } from './operation.ts'
+import type { DestinationKind } from '../blueprint-broker.ts'
+import type { ApiRefusal, ApiResult } from './operation.ts'
 import { LIST_PATH } from './routes.ts'
 import type { Details } from './statistics.ts'
 
@@ -27,11 +27,11 @@ export const PURGE_PATH = '/purge'
 export type Administration = {
   /** Returns the blueprints that require the messaging service. */
   blueprints(): readonly string[]
-  call<T>(blueprint: string, path: string, body: object): Promise<Answer<T>>
+  call<T>(blueprint: string, path: string, body: object): Promise<ApiResult<T>>
 }
 
 type Summary = z.output<typeof DestinationSummary>
-type DestinationQuery = { readonly name: string; readonly kind?: Kind | undefined }
+type DestinationQuery = { readonly name: string; readonly kind?: DestinationKind | undefined }
 type Destination = Pick<Summary, 'blueprint' | 'kind' | 'name'>
 type AdminResponse<T> = Promise<Result<T, AdminRefusal>>
 
@@ -198,7 +198,7 @@ function fullName({ blueprint, name }: Destination): string {
   return `${blueprint}/${name}`
 }
 
-function adminResult<T>(result: Answer<T>): Result<T, AdminRefusal> {
+function adminResult<T>(result: ApiResult<T>): Result<T, AdminRefusal> {
   if (result.ok) return result
   return err({ kind: ADMIN_KINDS[result.error.kind] ?? 'invalid', detail: result.error.detail })
 }

@@ -10,10 +10,10 @@ import {
 import * as z from 'zod/mini'
 import { parseJson } from '../../base/json.ts'
 import { JsonValue, methodInput } from '../../slice/service/index.ts'
-import type { Answer, ApiRefusal } from './operation.ts'
+import type { ApiRefusal, ApiResult } from './operation.ts'
 import { REQUEST_MS_MAX } from './producing.ts'
 
-type Post = <T>(call: BlueprintCall, path: string, body: object) => Promise<Answer<T>>
+type Post = <T>(call: BlueprintCall, path: string, body: object) => Promise<ApiResult<T>>
 type Run = <T>(call: BlueprintCall, path: string, body: object) => Promise<T>
 type Content = { readonly value: string | null; readonly encoding?: 'base64' }
 

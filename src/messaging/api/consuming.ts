@@ -1,7 +1,7 @@
 /** Receive and acknowledge operations, shared by queues, subscriptions and consumer groups. */
 import * as z from 'zod/mini'
 import { ok } from '../../base/result.ts'
-import type { Outcome } from '../broker.ts'
+import type { BrokerResult } from '../broker.ts'
 import { type Consumable, DEFAULT_POLICY } from '../consumers/delivery.ts'
 import { failureOf, withoutFailure } from '../consumers/failure-header.ts'
 import { replyToOf } from '../consumers/replies.ts'
@@ -9,9 +9,9 @@ import type { SubscriptionId } from '../consumers/subscriptions.ts'
 import { refuse } from '../refusal.ts'
 import { messageOf } from './message.ts'
 import {
-  between,
+  intBetween,
   MESSAGES_MAX,
-  missing,
+  notFound,
   type OperationTarget,
   operation,
   Position,
@@ -25,15 +25,15 @@ const DELAY_MS_MAX = 12 * 3_600_000
 const ERROR_LENGTH_MAX = 2_000
 
 const Receipts = z.array(z.string()).check(z.maxLength(MESSAGES_MAX))
-const AckTimeout = between(100, DELAY_MS_MAX, DEFAULT_POLICY.ackTimeoutMs)
+const AckTimeout = intBetween(100, DELAY_MS_MAX, DEFAULT_POLICY.ackTimeoutMs)
 
 export const receive = operation(
   {
-    max: between(1, MESSAGES_MAX, 16),
-    waitMs: between(0, WAIT_MS_MAX, 0),
+    max: intBetween(1, MESSAGES_MAX, 16),
+    waitMs: intBetween(0, WAIT_MS_MAX, 0),
     ackTimeoutMs: AckTimeout,
-    maxAttempts: between(1, 1_000_000, DEFAULT_POLICY.maxAttempts),
-    backoffMs: between(0, DELAY_MS_MAX, DEFAULT_POLICY.backoffMs),
+    maxAttempts: intBetween(1, 1_000_000, DEFAULT_POLICY.maxAttempts),
+    backoffMs: intBetween(0, DELAY_MS_MAX, DEFAULT_POLICY.backoffMs),
     delivery: z.optional(z.enum(['at-least-once', 'at-most-once'])),
     temporary: z.optional(z.boolean()),
     from: z._default(Position, 'earliest'),
@@ -92,7 +92,7 @@ export const extend = operation(
 
 export const createSubscription = operation(
   { temporary: z.optional(z.boolean()) },
-  async (target, { temporary }) => done(await subscribe(target, temporary)),
+  async (target, { temporary }) => withEmptyBody(await subscribe(target, temporary)),
 )
 
 export const deleteSubscription = operation({}, async (target) => {
@@ -100,7 +100,9 @@ export const deleteSubscription = operation({}, async (target) => {
   if (!found.ok) return found
   const { subscriptions, id } = found.value
   const selected = subscriptions.find(id)
-  return done(await subscriptions.deleteAll(({ subscription }) => subscription === selected))
+  return withEmptyBody(
+    await subscriptions.deleteAll(({ subscription }) => subscription === selected),
+  )
 })
 
 /**
@@ -108,7 +110,7 @@ export const deleteSubscription = operation({}, async (target) => {
  * all of the blueprint's subscriptions.
  */
 export const deadLetters = operation(
-  { max: between(1, MESSAGES_MAX, 100) },
+  { max: intBetween(1, MESSAGES_MAX, 100) },
   async (target, { max }) => {
     const all = await subscriptionsOf(target)
     if (!all.ok) return all
@@ -141,25 +143,25 @@ export const redrive = operation({}, async (target) => {
   return ok({ count })
 })
 
-export function done(outcome: Outcome<unknown>): Outcome<object> {
+export function withEmptyBody(outcome: BrokerResult<unknown>): BrokerResult<object> {
   return outcome.ok ? ok({}) : outcome
 }
 
 async function joinGroup(
   { broker, name, consumer }: OperationTarget,
   from: z.output<typeof Position>,
-): Promise<Outcome<Consumable>> {
+): Promise<BrokerResult<Consumable>> {
   const topic = await broker.ensureTopic(name)
   if (!topic.ok) return topic
   const group = broker.streamGroup(topic.value, consumer)
-  const initialized = await group.begin(from)
+  const initialized = await group.initialize(from)
   return initialized.ok ? ok(group) : initialized
 }
 
 async function subscribe(
   target: OperationTarget,
   isTemporary = false,
-): Promise<Outcome<Consumable>> {
+): Promise<BrokerResult<Consumable>> {
   const found = subscriptionOf(target)
   if (!found.ok) return found
   const id = { ...found.value.id, isTemporary: isTemporary && target.kind === 'topic' }
@@ -167,7 +169,7 @@ async function subscribe(
 }
 
 function subscriptionOf({ broker, kind, name, consumer }: OperationTarget) {
-  const location = broker.place(kind, name)
+  const location = broker.locate(kind, name)
   if (!location.ok) return location
   const { namespace, name: source } = location.value
   const isForeign = namespace !== broker.namespace && kind === 'topic'
@@ -193,12 +195,12 @@ async function subscriptionsOf(target: OperationTarget) {
 
 async function withSource(
   target: OperationTarget,
-  use: (source: Consumable) => Promise<Outcome<void>>,
+  use: (source: Consumable) => Promise<BrokerResult<void>>,
 ) {
   const { broker, kind, name, consumer } = target
   const topic = kind === 'stream' ? broker.topic(name) : undefined
   const found = subscriptionOf(target)
   const subscription = found.ok ? found.value.subscriptions.find(found.value.id) : undefined
   const source = topic === undefined ? subscription : broker.streamGroup(topic, consumer)
-  return source === undefined ? missing(target) : done(await use(source))
+  return source === undefined ? notFound(target) : withEmptyBody(await use(source))
 }

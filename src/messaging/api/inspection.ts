@@ -1,12 +1,12 @@
 /** Operations that inspect or delete a queue, topic or stream. */
 import * as z from 'zod/mini'
 import { ok } from '../../base/result.ts'
-import type { Outcome, Partition } from '../broker.ts'
+import type { BrokerResult, Partition } from '../broker.ts'
 import { longPoll } from '../consumers/long-poll.ts'
 import { RecordReader } from '../consumers/record-reader.ts'
-import { done } from './consuming.ts'
+import { withEmptyBody } from './consuming.ts'
 import { messageOf } from './message.ts'
-import { between, MESSAGES_MAX, missing, operation } from './operation.ts'
+import { intBetween, MESSAGES_MAX, notFound, operation } from './operation.ts'
 import { detailsOf } from './statistics.ts'
 
 /** Long-poll time when following. It is short, so that an interrupted command stops soon. */
@@ -20,17 +20,17 @@ type Message = ReturnType<typeof messageOf>
 export const stats = operation({}, async (target) => {
   const { broker, kind, name } = target
   const found = detailsOf(broker).find((it) => it.kind === kind && it.name === name)
-  return found === undefined ? missing(target) : ok(found)
+  return found === undefined ? notFound(target) : ok(found)
 })
 
 export const tail = operation(
-  { count: between(0, MESSAGES_MAX, 10), from: z.optional(z.array(z.int())) },
+  { count: intBetween(0, MESSAGES_MAX, 10), from: z.optional(z.array(z.int())) },
   async (target, { count, from }) => {
     const { broker, kind, name, caller } = target
-    const location = broker.place(kind, name)
+    const location = broker.locate(kind, name)
     if (!location.ok) return location
     const logs = location.value.namespace.topic(location.value.name)?.logs
-    if (logs === undefined) return missing(target)
+    if (logs === undefined) return notFound(target)
     if (from === undefined) return readLast(logs, count)
     const next = logs.map((_, index) => from[index] ?? 0)
     const messages = await longPoll(broker.stores.timers, {
@@ -44,13 +44,13 @@ export const tail = operation(
 )
 
 export const deleteDestination = operation({}, async ({ broker, kind, name }) => {
-  const location = broker.ownPlace(kind, name)
+  const location = broker.locateOwned(kind, name)
   if (!location.ok) return location
   const { namespace, name: stored } = location.value
   const unsubscribed = await namespace.subscriptions.deleteAll(({ source }) => source === stored)
   const deleted = unsubscribed.ok ? await namespace.delete(stored) : unsubscribed
   // A concurrent send or receive may have created a subscription again.
-  return done(deleted.ok ? await namespace.subscriptions.deleteOrphans() : deleted)
+  return withEmptyBody(deleted.ok ? await namespace.subscriptions.deleteOrphans() : deleted)
 })
 
 async function readLast(logs: readonly Partition[], count: number) {
@@ -71,7 +71,10 @@ async function readLast(logs: readonly Partition[], count: number) {
 }
 
 /** Reads from the offsets in `next`, and advances them past the returned messages. */
-async function readNext(logs: readonly Partition[], next: number[]): Promise<Outcome<Message[]>> {
+async function readNext(
+  logs: readonly Partition[],
+  next: number[],
+): Promise<BrokerResult<Message[]>> {
   const messages: Message[] = []
   let sizeBytes = 0
   for (const [partition, log] of logs.entries()) {

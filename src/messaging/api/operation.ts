@@ -5,7 +5,7 @@
 import * as z from 'zod/mini'
 import type { Result } from '../../base/result.ts'
 import { describeIssues } from '../../slice/index.ts'
-import type { BlueprintBroker, Kind } from '../blueprint-broker.ts'
+import type { BlueprintBroker, DestinationKind } from '../blueprint-broker.ts'
 import type { RefusalKind } from '../broker.ts'
 import type { Caller } from '../consumers/long-poll.ts'
 import { refuse } from '../refusal.ts'
@@ -17,23 +17,23 @@ export type ApiRefusal = {
   readonly detail: string
 }
 
-export type Answer<T = object> = Result<T, ApiRefusal>
+export type ApiResult<T = object> = Result<T, ApiRefusal>
 
 /** The destination and consumer that a request path addresses. */
 export type OperationTarget = {
   readonly broker: BlueprintBroker
-  readonly kind: Kind
+  readonly kind: DestinationKind
   readonly name: string
   /** Subscription or group name. Empty if the path has neither. */
   readonly consumer: string
   readonly caller: Caller
 }
 
-export type Operation = (target: OperationTarget, body: unknown) => Promise<Answer>
+export type Operation = (target: OperationTarget, body: unknown) => Promise<ApiResult>
 
 export function operation<Shape extends z.core.$ZodLooseShape>(
   shape: Shape,
-  run: (target: OperationTarget, input: z.output<z.ZodMiniObject<Shape>>) => Promise<Answer>,
+  run: (target: OperationTarget, input: z.output<z.ZodMiniObject<Shape>>) => Promise<ApiResult>,
 ): Operation {
   const schema = z.strictObject(shape)
   return async (target, body) => {
@@ -49,7 +49,7 @@ export const MESSAGES_MAX = 1_000
 /** Long-poll limit, below the idle timeouts of proxies and HTTP clients. */
 export const WAIT_MS_MAX = 30_000
 
-export function between(min: number, max: number, fallback: number) {
+export function intBetween(min: number, max: number, fallback: number) {
   const error = `must be a whole number from ${min} to ${max}`
   return z._default(z.int({ error }).check(z.gte(min, error), z.lte(max, error)), fallback)
 }
@@ -60,7 +60,7 @@ export const Position = z.union(
 )
 
 /** Returns a not-found error, after confirming that this process still owns the blueprint. */
-export async function missing({ broker, kind, name }: OperationTarget): Promise<Answer<never>> {
+export async function notFound({ broker, kind, name }: OperationTarget): Promise<ApiResult<never>> {
   const confirmed = await broker.confirm()
   return confirmed.ok ? refuse('unknown-topic', `There is no ${kind} '${name}'.`) : confirmed
 }

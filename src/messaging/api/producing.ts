@@ -1,12 +1,12 @@
 /** Send and request-reply operations. */
 import * as z from 'zod/mini'
 import { err, ok } from '../../base/result.ts'
-import type { Outcome, Partition } from '../broker.ts'
+import type { BrokerResult, Partition } from '../broker.ts'
 import type { Reply } from '../consumers/replies.ts'
 import { encodeBatch, type NewRecord, partitionOfKey } from '../records/index.ts'
 import { refuse } from '../refusal.ts'
 import { contentOf, recordOf, SentMessage } from './message.ts'
-import { between, MESSAGES_MAX, type OperationTarget, operation } from './operation.ts'
+import { intBetween, MESSAGES_MAX, type OperationTarget, operation } from './operation.ts'
 
 /** Limit on the request-reply timeout. Slower replies should be sent as separate messages. */
 export const REQUEST_MS_MAX = 300_000
@@ -54,10 +54,10 @@ export const send = operation(
 )
 
 export const request = operation(
-  { message: SentMessage, timeoutMs: between(1, REQUEST_MS_MAX, 10_000) },
+  { message: SentMessage, timeoutMs: intBetween(1, REQUEST_MS_MAX, 10_000) },
   async (target, { message, timeoutMs }) => {
     const { broker, caller, name } = target
-    const location = broker.place('queue', name)
+    const location = broker.locate('queue', name)
     if (!location.ok) return location
     const { subscriptions } = location.value.namespace
     const log = await subscriptions.logOf(location.value.name, broker.blueprint)
@@ -84,7 +84,7 @@ export const request = operation(
 export const reply = operation(
   { replyTo: z.string(), message: z.optional(SentMessage), error: z.optional(z.string()) },
   async ({ broker, name }, { replyTo, message, error }) => {
-    const location = broker.place('queue', name)
+    const location = broker.locate('queue', name)
     if (!location.ok) return location
     const content = message === undefined ? error : recordOf(message, 0)
     if (content === undefined) {
@@ -99,12 +99,12 @@ async function logsOf({
   broker,
   kind,
   name,
-}: OperationTarget): Promise<Outcome<readonly Partition[]>> {
+}: OperationTarget): Promise<BrokerResult<readonly Partition[]>> {
   if (kind === 'stream') {
     const topic = await broker.ensureTopic(name)
     return topic.ok ? ok(topic.value.partitions) : topic
   }
-  const location = broker.place(kind, name)
+  const location = broker.locate(kind, name)
   if (!location.ok) return location
   const { subscriptions } = location.value.namespace
   const log = await subscriptions.logOf(location.value.name, broker.blueprint)
@@ -122,7 +122,7 @@ function splitByPartition(
   messages: readonly SentMessage[],
   count: number,
   nowMs: number,
-): Outcome<PartitionBatch[]> {
+): BrokerResult<PartitionBatch[]> {
   const batches = new Map<number, PartitionBatch>()
   roundRobin++
   for (const [index, message] of messages.entries()) {

@@ -1,5 +1,5 @@
 import type { Reply } from '../peers.http.ts'
-import type { Answer, ApiRefusal } from './operation.ts'
+import type { ApiRefusal, ApiResult } from './operation.ts'
 
 /** Status for a request that had no effect and can be retried. */
 export const TRY_AGAIN = 503
@@ -27,12 +27,12 @@ const STATUS: Readonly<Record<ApiRefusal['kind'], number>> = {
   'quota-exceeded': 507,
 }
 
-export function replyOf(result: Answer): Reply {
+export function replyOf(result: ApiResult): Reply {
   if (result.ok) return { status: 200, body: JSON.stringify(result.value) }
   return { status: STATUS[result.error.kind], body: JSON.stringify(result.error) }
 }
 
-export function answerOf<T>({ status, body }: Reply): Answer<T> {
+export function resultOf<T>({ status, body }: Reply): ApiResult<T> {
   const json = JSON.parse(typeof body === 'string' ? body : new TextDecoder().decode(body))
   return status === 200 ? { ok: true, value: json } : { ok: false, error: json }
 }

@@ -1,11 +1,11 @@
 /** Routes of the HTTP API, which docs/platform/messaging.md documents. */
 import { err, ok } from '../../base/result.ts'
-import type { BlueprintBroker, Kind } from '../blueprint-broker.ts'
+import type { BlueprintBroker, DestinationKind } from '../blueprint-broker.ts'
 import type { Caller } from '../consumers/long-poll.ts'
 import { refuse } from '../refusal.ts'
 import * as consuming from './consuming.ts'
 import { deleteDestination, stats, tail } from './inspection.ts'
-import type { Answer, Operation } from './operation.ts'
+import type { ApiResult, Operation } from './operation.ts'
 import { reply, request, send } from './producing.ts'
 import { detailsOf } from './statistics.ts'
 import * as streams from './streams.ts'
@@ -45,7 +45,7 @@ export async function runOperation(
   path: string,
   body: unknown,
   caller: Caller,
-): Promise<Answer> {
+): Promise<ApiResult> {
   if (path === LIST_PATH) {
     const summaries = detailsOf(broker).map(({ offsets, consumers, config, ...summary }) => summary)
     return ok({ destinations: summaries, warning: broker.namespace.quotaWarning })
@@ -64,5 +64,5 @@ export async function runOperation(
     const rule = 'up to 200 letters, digits, dots, dashes and underscores'
     return refuse('invalid-name', `Invalid name after /${consumerKind}/ in the path: use ${rule}.`)
   }
-  return run({ broker, kind: kind as Kind, name, consumer, caller }, body)
+  return run({ broker, kind: kind as DestinationKind, name, consumer, caller }, body)
 }

@@ -2,14 +2,14 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { Duplex } from 'node:stream'
 import type { Log } from 'aether/slice'
 import { err, ok } from '../../base/result.ts'
-import type { Outcome } from '../broker.ts'
+import type { BrokerResult } from '../broker.ts'
 import type { Brokers } from '../brokers.ts'
 import type { KafkaProtocol } from '../gateway.tcp.ts'
 import type { Logins } from '../logins.ts'
 import { NOTE_HEADER, type Peers, type Reply } from '../peers.http.ts'
 import { refuse } from '../refusal.ts'
 import type { Router } from '../router.driver.ts'
-import type { Answer } from './operation.ts'
+import type { ApiResult } from './operation.ts'
 import { replyOf, TRY_AGAIN } from './reply.http.ts'
 
 /** Request body limit: the largest batch, with room for JSON escapes or base64. */
@@ -96,7 +96,7 @@ export class ApiServer {
   }
 
   /** Authenticates a client request, and returns the blueprint that it may use. */
-  async #authorize({ method, url = '', headers }: IncomingMessage): Promise<Answer<string>> {
+  async #authorize({ method, url = '', headers }: IncomingMessage): Promise<ApiResult<string>> {
     const [, scheme = '', credentials = ''] =
       /^(\w+) +(\S+)$/.exec(headers.authorization ?? '') ?? []
     const isBasic = scheme.toLowerCase() === 'basic'
@@ -133,8 +133,8 @@ export class ApiServer {
  * Reads a request body while `admit` accepts its chunks. After a rejection, the rest is discarded
  * so that the client can still read the response.
  */
-function readBody(request: IncomingMessage, admit: (sizeBytes: number) => Outcome<void>) {
-  return new Promise<Outcome<Uint8Array>>((resolve, reject) => {
+function readBody(request: IncomingMessage, admit: (sizeBytes: number) => BrokerResult<void>) {
+  return new Promise<BrokerResult<Uint8Array>>((resolve, reject) => {
     const chunks: Buffer[] = []
     const onData = (chunk: Buffer) => {
       const admitted = admit(chunk.length)
@@ -157,12 +157,12 @@ function send(response: ServerResponse, { status, body }: Reply): void {
   response.end(body)
 }
 
-const NO_TOKEN: Answer<never> = err({
+const NO_TOKEN: ApiResult<never> = err({
   kind: 'unauthorized',
   detail:
     'Send "Authorization: Bearer $MESSAGING_TOKEN", or use Basic authentication with a blueprint name as the username and a token as the password.',
 })
-const NO_OPERATION: Answer<never> = err({
+const NO_OPERATION: ApiResult<never> = err({
   kind: 'unknown-operation',
   detail: 'Every operation is a POST to a path below /v1, such as /v1/queues/jobs/send.',
 })

@@ -1,7 +1,7 @@
 /** Depth, lag and dead-letter statistics for administrators and the autoscaler. */
 import type * as z from 'zod/mini'
 import type { ConsumerSummary, DestinationDetails } from '../../api-types/messaging.ts'
-import type { BlueprintBroker, Kind } from '../blueprint-broker.ts'
+import type { BlueprintBroker, DestinationKind } from '../blueprint-broker.ts'
 import type { Partition } from '../broker.ts'
 import type { Namespace } from '../namespace.ts'
 import type { StoredTopic } from '../stored-topic.ts'
@@ -50,7 +50,7 @@ function detailsOfTopic(blueprint: string, topic: StoredTopic, consumers: Consum
   const retainedCount = topic.logs.reduce((sum, log) => sum + log.endOffset - log.startOffset, 0)
   return {
     blueprint,
-    kind: kind as Kind,
+    kind: kind as DestinationKind,
     name,
     partitions: topic.logs.length,
     depth: kind === 'queue' ? lag : retainedCount,

@@ -7,9 +7,16 @@ import { RecordReader } from '../consumers/record-reader.ts'
 import { offsetOf } from '../consumers/stream-group.ts'
 import { refuse } from '../refusal.ts'
 import { changeConfig, type TopicConfig, warningsAbout } from '../topic-config.ts'
-import { done } from './consuming.ts'
+import { withEmptyBody } from './consuming.ts'
 import { messageOf } from './message.ts'
-import { between, MESSAGES_MAX, missing, operation, Position, WAIT_MS_MAX } from './operation.ts'
+import {
+  intBetween,
+  MESSAGES_MAX,
+  notFound,
+  operation,
+  Position,
+  WAIT_MS_MAX,
+} from './operation.ts'
 
 const Index = z.int().check(z.gte(0))
 
@@ -28,7 +35,7 @@ export const create = operation(
     const created = await broker.createTopic(name, { partitions, config })
     if (!created.ok && created.error.kind !== 'topic-exists') return created
     const topic = broker.topic(name)
-    if (topic === undefined) return missing(target)
+    if (topic === undefined) return notFound(target)
     const warnings = warningsAbout(config)
     const differences = created.ok ? '' : differencesOf(topic, partitions, config).join(', ')
     if (differences !== '') {
@@ -44,15 +51,15 @@ export const create = operation(
 
 export const describe = operation({}, async (target) => {
   const topic = target.broker.topic(target.name)
-  return topic === undefined ? missing(target) : ok(descriptionOf(topic))
+  return topic === undefined ? notFound(target) : ok(descriptionOf(topic))
 })
 
 export const read = operation(
   {
     partition: z._default(Index, 0),
     from: z._default(Position, 'earliest'),
-    max: between(1, MESSAGES_MAX, 100),
-    waitMs: between(0, WAIT_MS_MAX, 0),
+    max: intBetween(1, MESSAGES_MAX, 100),
+    waitMs: intBetween(0, WAIT_MS_MAX, 0),
   },
   async ({ broker, name, caller }, { partition, from, max, waitMs }) => {
     const topic = await broker.ensureTopic(name)
@@ -86,7 +93,7 @@ export const seek = operation(
       return noPartition(topic.value, partition)
     }
     const group = broker.streamGroup(topic.value, consumer)
-    return done(await group.seek(to, partition === undefined ? all : [partition]))
+    return withEmptyBody(await group.seek(to, partition === undefined ? all : [partition]))
   },
 )
 
@@ -94,8 +101,8 @@ export const seek = operation(
 export const deleteGroup = operation({}, async (target) => {
   const { broker, name, consumer } = target
   const topic = broker.topic(name)
-  if (topic === undefined) return missing(target)
-  return done(await broker.streamGroup(topic, consumer).delete())
+  if (topic === undefined) return notFound(target)
+  return withEmptyBody(await broker.streamGroup(topic, consumer).delete())
 })
 
 /** Returns the stream's settings that differ from the requested settings, as `name=value`. */

@@ -1,6 +1,6 @@
 /** Delivery types and the retry policy shared by queues, subscriptions and consumer groups. */
 import { backOffMs } from '../../base/back-off.ts'
-import type { Outcome } from '../broker.ts'
+import type { BrokerResult } from '../broker.ts'
 import type { StoredRecord } from '../records/index.ts'
 import type { Caller } from './long-poll.ts'
 
@@ -29,7 +29,7 @@ export const DEFAULT_POLICY: RetryPolicy = {
   backoffMs: 1_000,
 }
 
-export type Receive = {
+export type ReceiveRequest = {
   readonly max: number
   readonly waitMs: number
   readonly policy: RetryPolicy
@@ -40,9 +40,9 @@ export type Receive = {
 
 /** A message source. It ignores stale or malformed receipts, so their messages are redelivered. */
 export interface Consumable {
-  receive(request: Receive): Promise<Outcome<readonly Delivery[]>>
-  ack(receipts: readonly string[]): Promise<Outcome<void>>
-  nack(receipts: readonly string[], error: string): Promise<Outcome<void>>
+  receive(request: ReceiveRequest): Promise<BrokerResult<readonly Delivery[]>>
+  ack(receipts: readonly string[]): Promise<BrokerResult<void>>
+  nack(receipts: readonly string[], error: string): Promise<BrokerResult<void>>
   extend(receipts: readonly string[], ackTimeoutMs: number): void
 }
 

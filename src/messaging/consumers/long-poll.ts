@@ -1,5 +1,5 @@
 import type { MonotonicClock } from '../../base/clock.ts'
-import type { Outcome } from '../broker.ts'
+import type { BrokerResult } from '../broker.ts'
 
 /** The client behind a request, which may disconnect while the request waits. */
 export type Caller = {
@@ -13,7 +13,7 @@ export type Poll<T> = {
   readonly waitMs: number
   /** Subscribes `wake` to every event that may change the result of `attempt`. */
   watch(wake: () => void): readonly (() => void)[]
-  attempt(): Promise<Outcome<readonly T[]>>
+  attempt(): Promise<BrokerResult<readonly T[]>>
   /**
    * Returns when to retry even without an event, given that the last attempt began at `attemptMs`.
    */
@@ -24,7 +24,7 @@ export type Poll<T> = {
 export async function longPoll<T>(
   timers: MonotonicClock,
   poll: Poll<T>,
-): Promise<Outcome<readonly T[]>> {
+): Promise<BrokerResult<readonly T[]>> {
   const deadlineMs = timers.nowMs() + poll.waitMs
   let woken = Promise.withResolvers<void>()
   const wake = () => woken.resolve()

@@ -1,5 +1,5 @@
 import { ok } from '../../base/result.ts'
-import type { Outcome, Partition } from '../broker.ts'
+import type { BrokerResult, Partition } from '../broker.ts'
 import { batchesOf } from '../log/batches.ts'
 import { decodeRecords, type StoredRecord } from '../records/index.ts'
 import { ReadAhead, retainedBytesOf } from './read-ahead.ts'
@@ -22,7 +22,7 @@ export class RecordReader {
   /**
    * Returns up to `max` records starting at `offset`. The list is empty only at the end of the log.
    */
-  async read(offset: number, max: number): Promise<Outcome<readonly StoredRecord[]>> {
+  async read(offset: number, max: number): Promise<BrokerResult<readonly StoredRecord[]>> {
     const cached = this.#readAhead.take(this.#key)
     const ahead = cached?.records[cached.at]?.offset === offset ? cached : undefined
     const read = ahead === undefined ? await this.#unpack(offset, max) : ok(ahead.records)
@@ -36,7 +36,7 @@ export class RecordReader {
     return ok(records.slice(first, first + max))
   }
 
-  async #unpack(offset: number, max: number): Promise<Outcome<readonly StoredRecord[]>> {
+  async #unpack(offset: number, max: number): Promise<BrokerResult<readonly StoredRecord[]>> {
     const pieces = await this.#log.read(offset, READ_BYTES)
     if (!pieces.ok) return pieces
     const records: StoredRecord[] = []

@@ -5,7 +5,7 @@
 import type { MonotonicClock } from '../../base/clock.ts'
 import { Mutex } from '../../base/mutex.ts'
 import { ok } from '../../base/result.ts'
-import type { Outcome, Partition, Topic } from '../broker.ts'
+import type { BrokerResult, Partition, Topic } from '../broker.ts'
 import { Listeners } from '../listeners.ts'
 import type { Stores } from '../log/stores.ts'
 import type { Offsets } from '../offsets.ts'
@@ -13,7 +13,7 @@ import {
   backoffMsAfter,
   type Consumable,
   type Delivery,
-  type Receive,
+  type ReceiveRequest,
   type RetryPolicy,
 } from './delivery.ts'
 import { longPoll } from './long-poll.ts'
@@ -59,7 +59,7 @@ export class StreamGroup implements Consumable {
   }
 
   /** Sets the initial offsets if the group has no offsets yet. */
-  begin(from: Position): Promise<Outcome<void>> {
+  initialize(from: Position): Promise<BrokerResult<void>> {
     return this.#mutex.run(async () => {
       const indexes = [...this.#topic.partitions.keys()]
       const isNew = indexes.every((index) => this.#committed(index) === undefined)
@@ -68,12 +68,12 @@ export class StreamGroup implements Consumable {
   }
 
   /** Moves the group's offsets. Acknowledgements of earlier deliveries are then ignored. */
-  seek(to: Position, indexes: readonly number[]): Promise<Outcome<void>> {
+  seek(to: Position, indexes: readonly number[]): Promise<BrokerResult<void>> {
     return this.#mutex.run(() => this.#seek(to, indexes))
   }
 
   /** Deletes the group's offsets. Acknowledgements of earlier deliveries are then ignored. */
-  delete(): Promise<Outcome<void>> {
+  delete(): Promise<BrokerResult<void>> {
     return this.#mutex.run(async () => {
       this.#leases.clear()
       const deleted = await this.#offsets.delete(
@@ -84,7 +84,7 @@ export class StreamGroup implements Consumable {
     })
   }
 
-  receive(request: Receive): Promise<Outcome<readonly Delivery[]>> {
+  receive(request: ReceiveRequest): Promise<BrokerResult<readonly Delivery[]>> {
     return longPoll(this.#timers, {
       caller: request.caller,
       waitMs: request.waitMs,
@@ -101,7 +101,7 @@ export class StreamGroup implements Consumable {
   }
 
   /** Commits each partition up to and including its last acknowledged message. */
-  async ack(receipts: readonly string[]): Promise<Outcome<void>> {
+  async ack(receipts: readonly string[]): Promise<BrokerResult<void>> {
     const moved = new Map<number, Lease>()
     for (const { partition, offset, lease } of this.#leased(receipts)) {
       if (offset >= lease.offset) lease.attempt = 1
@@ -118,7 +118,7 @@ export class StreamGroup implements Consumable {
   }
 
   /** Redelivers the unacknowledged messages of the receipts' partitions after the backoff. */
-  async nack(receipts: readonly string[]): Promise<Outcome<void>> {
+  async nack(receipts: readonly string[]): Promise<BrokerResult<void>> {
     for (const { lease } of this.#leased(receipts)) {
       lease.id = undefined
       lease.dueMs = this.#timers.nowMs() + backoffMsAfter(lease.attempt, lease.policy)
@@ -137,7 +137,7 @@ export class StreamGroup implements Consumable {
     return this.usedMs < sinceMs && [...this.#leases.values()].every((it) => it.dueMs < sinceMs)
   }
 
-  async #take({ max, policy, caller }: Receive): Promise<Outcome<readonly Delivery[]>> {
+  async #take({ max, policy, caller }: ReceiveRequest): Promise<BrokerResult<readonly Delivery[]>> {
     const { partitions } = this.#topic
     this.usedMs = this.#timers.nowMs()
     for (let step = 1; step <= partitions.length && !caller.isGone; step++) {
@@ -168,7 +168,7 @@ export class StreamGroup implements Consumable {
     return ok([])
   }
 
-  async #seek(to: Position, indexes: readonly number[]): Promise<Outcome<void>> {
+  async #seek(to: Position, indexes: readonly number[]): Promise<BrokerResult<void>> {
     const offsets: [number, number][] = []
     for (const [index, log] of this.#topic.partitions.entries()) {
       if (!indexes.includes(index)) continue
@@ -196,7 +196,7 @@ export class StreamGroup implements Consumable {
     return this.#offsets.get(this.#group, this.#topic.id, partition)
   }
 
-  #commit(offsets: readonly (readonly [number, number])[]): Promise<Outcome<void>> {
+  #commit(offsets: readonly (readonly [number, number])[]): Promise<BrokerResult<void>> {
     const scope = { group: this.#group, topicId: this.#topic.id }
     return this.#offsets.commit(
       offsets.map(([partition, offset]) => ({ ...scope, partition, offset })),
@@ -207,7 +207,7 @@ export class StreamGroup implements Consumable {
 /**
  * Resolves a position to an offset. A timestamp after the last record resolves to the end offset.
  */
-export async function offsetOf(log: Partition, position: Position): Promise<Outcome<number>> {
+export async function offsetOf(log: Partition, position: Position): Promise<BrokerResult<number>> {
   if (position === 'earliest') return ok(log.startOffset)
   if (position === 'latest') return ok(log.endOffset)
   if (typeof position === 'number') return ok(position)

@@ -7,7 +7,7 @@ import type { MonotonicClock } from '../../base/clock.ts'
 import { Mutex } from '../../base/mutex.ts'
 import { ok } from '../../base/result.ts'
 import { SingleFlight } from '../../base/single-flight.ts'
-import type { Outcome, Partition } from '../broker.ts'
+import type { BrokerResult, Partition } from '../broker.ts'
 import { Listeners } from '../listeners.ts'
 import { encodeBatch, type StoredRecord } from '../records/index.ts'
 import { NOT_OWNER } from '../refusal.ts'
@@ -15,7 +15,7 @@ import {
   backoffMsAfter,
   type Consumable,
   type Delivery,
-  type Receive,
+  type ReceiveRequest,
   type RetryPolicy,
 } from './delivery.ts'
 import { withFailure, withoutFailure } from './failure-header.ts'
@@ -65,8 +65,8 @@ export type SubscriptionParts = {
   readonly replies: Replies
   /** Returns the dead-letter log, or undefined until the first dead letter. */
   deadLog(): Partition | undefined
-  createDeadLog(): Promise<Outcome<Partition>>
-  save(progress: Progress): Promise<Outcome<void>>
+  createDeadLog(): Promise<BrokerResult<Partition>>
+  save(progress: Progress): Promise<BrokerResult<void>>
   isClosed(): boolean
 }
 
@@ -90,7 +90,7 @@ export class Subscription implements Consumable {
   readonly #reader: RecordReader
   readonly #unacked = new Map<number, Unacked>()
   readonly #mutex = new Mutex()
-  readonly #saves = new SingleFlight<Outcome<void>>()
+  readonly #saves = new SingleFlight<BrokerResult<void>>()
   readonly #changed = new Listeners()
   #next: number
   #deadNext: number
@@ -152,7 +152,7 @@ export class Subscription implements Consumable {
     return floors
   }
 
-  receive(request: Receive): Promise<Outcome<readonly Delivery[]>> {
+  receive(request: ReceiveRequest): Promise<BrokerResult<readonly Delivery[]>> {
     return longPoll(this.#parts.timers, {
       caller: request.caller,
       waitMs: request.waitMs,
@@ -163,14 +163,14 @@ export class Subscription implements Consumable {
   }
 
   /** Acknowledges messages, even after their timeout, since the work has been done. */
-  ack(receipts: readonly string[]): Promise<Outcome<void>> {
+  ack(receipts: readonly string[]): Promise<BrokerResult<void>> {
     const wasBlocked = this.#unacked.size >= UNACKED_MAX || this.#isHeldUp
     for (const { id } of parseReceipts(receipts, this.#instance)) this.#unacked.delete(id)
     if (wasBlocked) this.#changed.notify()
     return this.save()
   }
 
-  async nack(receipts: readonly string[], error: string): Promise<Outcome<void>> {
+  async nack(receipts: readonly string[], error: string): Promise<BrokerResult<void>> {
     for (const message of this.#delivered(receipts)) this.#fail(message, error)
     this.#changed.notify()
     const expired = await this.expire()
@@ -183,19 +183,19 @@ export class Subscription implements Consumable {
   }
 
   /** Handles expired ack timeouts, and moves exhausted messages to the dead-letter log. */
-  expire(): Promise<Outcome<void>> {
+  expire(): Promise<BrokerResult<void>> {
     return this.#mutex.run(() => this.#expire())
   }
 
   /** Returns the oldest dead letters. */
-  async deadLetters(max: number): Promise<Outcome<readonly StoredRecord[]>> {
+  async deadLetters(max: number): Promise<BrokerResult<readonly StoredRecord[]>> {
     const dead = this.#parts.deadLog()
     if (dead === undefined) return ok([])
     return new RecordReader(dead).read(Math.max(this.#redriveEnd, dead.startOffset), max)
   }
 
   /** Redelivers all dead letters to this subscription only, and returns their count. */
-  async redrive(): Promise<Outcome<number>> {
+  async redrive(): Promise<BrokerResult<number>> {
     const { deadLetters } = this.counts
     this.#redriveEnd = this.#parts.deadLog()?.endOffset ?? 0
     const saved = await this.save()
@@ -203,7 +203,7 @@ export class Subscription implements Consumable {
     return saved.ok ? ok(deadLetters) : saved
   }
 
-  save(): Promise<Outcome<void>> {
+  save(): Promise<BrokerResult<void>> {
     return this.#saves.run('', () =>
       this.#parts.save({
         next: this.#next,
@@ -230,7 +230,7 @@ export class Subscription implements Consumable {
     return this.#isInOrder && this.#unacked.values().next().value?.state === 'waiting'
   }
 
-  async #take(request: Receive): Promise<Outcome<readonly Delivery[]>> {
+  async #take(request: ReceiveRequest): Promise<BrokerResult<readonly Delivery[]>> {
     if (this.#parts.isClosed()) return NOT_OWNER
     const { timers, replies } = this.#parts
     this.usedMs = timers.nowMs()
@@ -274,7 +274,7 @@ export class Subscription implements Consumable {
   /**
    * Finds messages to deliver: due retries first, then redriven dead letters, then new messages.
    */
-  async #find(max: number): Promise<Outcome<readonly Deliverable[]>> {
+  async #find(max: number): Promise<BrokerResult<readonly Deliverable[]>> {
     const due = await this.#findDue(max)
     const capacity = this.#isHeldUp ? 0 : Math.min(max, UNACKED_MAX - this.#unacked.size)
     if (!due.ok || due.value.length > 0 || capacity <= 0) return due
@@ -292,7 +292,7 @@ export class Subscription implements Consumable {
     return ok(read.value.map((record) => [record.offset, record]))
   }
 
-  async #findDue(max: number): Promise<Outcome<readonly Deliverable[]>> {
+  async #findDue(max: number): Promise<BrokerResult<readonly Deliverable[]>> {
     const nowMs = this.#parts.timers.nowMs()
     const found: Deliverable[] = []
     const readers = new Map<Partition, RecordReader>()
@@ -313,7 +313,7 @@ export class Subscription implements Consumable {
   async #recordOf(
     id: number,
     readers: Map<Partition, RecordReader>,
-  ): Promise<Outcome<StoredRecord | undefined>> {
+  ): Promise<BrokerResult<StoredRecord | undefined>> {
     const { log: logName, offset } = positionOf(id)
     const log = logName === 'dead' ? this.#parts.deadLog() : this.#parts.log
     if (log === undefined || offset < log.startOffset) return ok(undefined)
@@ -323,7 +323,7 @@ export class Subscription implements Consumable {
     return read.ok ? ok(read.value[0]) : read
   }
 
-  async #expire(): Promise<Outcome<void>> {
+  async #expire(): Promise<BrokerResult<void>> {
     const nowMs = this.#parts.timers.nowMs()
     const dead: [number, Unacked][] = []
     for (const [id, message] of this.#unacked) {
@@ -339,7 +339,7 @@ export class Subscription implements Consumable {
    * Moves messages to the dead-letter log. Stops at the first failure, and requeues that message so
    * that it is tried last next time.
    */
-  async #moveToDeadLetters(dead: readonly [number, Unacked][]): Promise<Outcome<void>> {
+  async #moveToDeadLetters(dead: readonly [number, Unacked][]): Promise<BrokerResult<void>> {
     const readers = new Map<Partition, RecordReader>()
     for (const [index, [id, message]] of dead.entries()) {
       if (!this.#unacked.has(id)) continue
@@ -357,7 +357,7 @@ export class Subscription implements Consumable {
   async #appendDeadLetter(
     record: StoredRecord | undefined,
     { attempts, error = '' }: Unacked,
-  ): Promise<Outcome<unknown>> {
+  ): Promise<BrokerResult<unknown>> {
     if (record === undefined || this.#parts.replies.isAbandoned(record)) return ok(undefined)
     const dead = await this.#parts.createDeadLog()
     if (!dead.ok) return dead

@@ -1,6 +1,6 @@
 import { Mutex } from '../../base/mutex.ts'
 import { ok } from '../../base/result.ts'
-import type { Outcome, Partition, TopicOptions } from '../broker.ts'
+import type { BrokerResult, Partition, TopicOptions } from '../broker.ts'
 import type { Catalog } from '../catalog.ts'
 import type { Stores } from '../log/stores.ts'
 import { NOT_OWNER, refuse } from '../refusal.ts'
@@ -28,8 +28,8 @@ type Topics = {
   readonly isClosed: boolean
   topics(): readonly StoredTopic[]
   topic(name: string): StoredTopic | undefined
-  ensure(name: string, options: TopicOptions): Promise<Outcome<StoredTopic>>
-  delete(name: string): Promise<Outcome<void>>
+  ensure(name: string, options: TopicOptions): Promise<BrokerResult<StoredTopic>>
+  delete(name: string): Promise<BrokerResult<void>>
 }
 
 export type SubscriptionId = {
@@ -64,7 +64,7 @@ export class Subscriptions {
    * Loads the subscriptions. Progress that was ahead of its log is corrected and saved immediately,
    * since the mismatch is undetectable once the log grows.
    */
-  async restore(recordsIn: <T>(prefix: string) => T[]): Promise<Outcome<void>> {
+  async restore(recordsIn: <T>(prefix: string) => T[]): Promise<BrokerResult<void>> {
     const writes = recordsIn<SubscriptionRecord>(SUBSCRIPTION_PREFIX).map(({ id, progress }) => {
       const log = this.#topics.topic(id.source)?.logs[0]
       if (log === undefined) return this.#catalog.write([[subscriptionKey(id), undefined]])
@@ -83,7 +83,7 @@ export class Subscriptions {
   }
 
   /** Returns the log of a queue or topic, and creates it if necessary. */
-  async logOf(source: string, blueprint: string): Promise<Outcome<Partition>> {
+  async logOf(source: string, blueprint: string): Promise<BrokerResult<Partition>> {
     const log = await this.#ensureLog(source)
     if (!log.ok || !isQueue(source)) return log
     const subscribed = await this.ensure({ source, name: '' }, blueprint)
@@ -94,7 +94,7 @@ export class Subscriptions {
    * Returns a subscription, and creates it if necessary. A new topic subscription receives only
    * messages published afterwards.
    */
-  async ensure(id: SubscriptionId, consumer: string): Promise<Outcome<Subscription>> {
+  async ensure(id: SubscriptionId, consumer: string): Promise<BrokerResult<Subscription>> {
     const log = await this.#ensureLog(id.source)
     if (!log.ok) return log
     const known = this.#all.get(subscriptionKey(id))
@@ -119,7 +119,7 @@ export class Subscriptions {
   }
 
   /** Deletes the matching subscriptions and their dead letters. */
-  deleteAll(matches: (subscribed: Subscribed) => boolean): Promise<Outcome<void>> {
+  deleteAll(matches: (subscribed: Subscribed) => boolean): Promise<BrokerResult<void>> {
     return this.#deletions.run(async () => {
       for (const subscribed of this.all().filter(matches)) {
         const deadName = deadNameOf(subscribed)
@@ -134,7 +134,7 @@ export class Subscriptions {
   }
 
   /** Deletes the subscriptions whose log was deleted. */
-  deleteOrphans(): Promise<Outcome<void>> {
+  deleteOrphans(): Promise<BrokerResult<void>> {
     return this.deleteAll((it) => this.#isOrphan(it))
   }
 
@@ -165,11 +165,11 @@ export class Subscriptions {
     return this.#topics.topic(source)?.logs[0] !== log
   }
 
-  #ensureLog(source: string): Promise<Outcome<Partition>> {
+  #ensureLog(source: string): Promise<BrokerResult<Partition>> {
     return this.#ensureSingleLog(source, isQueue(source) ? QUEUE_OPTIONS : { partitions: 1 })
   }
 
-  async #ensureSingleLog(name: string, options: TopicOptions): Promise<Outcome<Partition>> {
+  async #ensureSingleLog(name: string, options: TopicOptions): Promise<BrokerResult<Partition>> {
     const topic = await this.#topics.ensure(name, options)
     if (!topic.ok) return topic
     const [log] = topic.value.logs

@@ -1,7 +1,7 @@
 /** Async mapping for Kafka requests, most of which are lists that need a response for each item. */
 
 /** Starts `handle` for all items in order, and then waits for the results. */
-export function answerEach<Item, Output>(
+export function mapConcurrently<Item, Output>(
   items: readonly Item[],
   handle: (item: Item) => Promise<Output>,
 ): Promise<Output[]> {
@@ -9,7 +9,7 @@ export function answerEach<Item, Output>(
 }
 
 /** Runs `handle` for one item at a time. Use it when each call reads or writes the map. */
-export async function answerInTurn<Item, Output>(
+export async function mapSequentially<Item, Output>(
   items: readonly Item[],
   handle: (item: Item) => Promise<Output>,
 ): Promise<Output[]> {

@@ -1,7 +1,7 @@
 /** Handlers for the Kafka requests that describe and change settings. */
 import type { Broker, ConfigChanges, ConfigEntry, Topic } from '../broker.ts'
 import { RULES, WITHOUT_EFFECT } from '../topic-rules.ts'
-import { answerInTurn } from './answers.ts'
+import { mapSequentially } from './answers.ts'
 import { brokerConfigOf, topicConfigOf } from './broker-config.ts'
 import { ERROR, type Failure, failureOf, SUCCESS, statusOf } from './errors.ts'
 import type { Request, Response } from './messages.ts'
@@ -20,7 +20,7 @@ export async function describeConfigs(
   { resources, includeSynonyms, includeDocumentation }: Request<'DescribeConfigs'>,
 ): Promise<Response<'DescribeConfigs'>> {
   const ownershipCheck = new OwnershipCheck(broker)
-  const results = await answerInTurn(resources, async ({ configurationKeys, ...resource }) => {
+  const results = await mapSequentially(resources, async ({ configurationKeys, ...resource }) => {
     const entries = await entriesOf(broker, resource, ownershipCheck)
     if ('errorCode' in entries) return { ...resource, ...entries }
     const configs = entries
@@ -45,7 +45,7 @@ export async function alterConfigs(
   broker: Broker,
   { resources, validateOnly }: Request<'AlterConfigs'>,
 ): Promise<Response<'AlterConfigs'>> {
-  const responses = await answerInTurn(resources, async ({ configs, ...resource }) => {
+  const responses = await mapSequentially(resources, async ({ configs, ...resource }) => {
     const changes = configs.map((each) => ({ ...each, configOperation: OPERATION.set }))
     const status = await alter(broker, resource, changes, { validateOnly, others: ALL_RESET })
     return { ...resource, ...status }
@@ -57,7 +57,7 @@ export async function incrementalAlterConfigs(
   broker: Broker,
   { resources, validateOnly }: Request<'IncrementalAlterConfigs'>,
 ): Promise<Response<'IncrementalAlterConfigs'>> {
-  const responses = await answerInTurn(resources, async ({ configs, ...resource }) => ({
+  const responses = await mapSequentially(resources, async ({ configs, ...resource }) => ({
     ...resource,
     ...(await alter(broker, resource, configs, { validateOnly, others: {} })),
   }))

@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream'
 import { decodeRequest, FrameSplitter, type RequestFrame } from './frame.ts'
-import type { Answer, Session } from './session.driver.ts'
+import type { Session, SessionResponse } from './session.driver.ts'
 
 /**
  * Request size limit. Java's producer sends at most 1 MiB by default, but kafkajs sends all
@@ -12,7 +12,7 @@ const REQUEST_BYTES_MAX = 16 * 1024 * 1024
 const IN_FLIGHT = { requestsMax: 256, bytesMax: 8 * 1024 * 1024 }
 
 type Waiting = { readonly request: RequestFrame; readonly sizeBytes: number }
-type Started = Waiting & { response?: Answer }
+type Started = Waiting & { response?: SessionResponse }
 
 type Events = {
   /** Called when the connection is closed because of a client error. */
@@ -97,7 +97,7 @@ export class Connection {
   #start(started: Started): void {
     this.#started.push(started)
     this.#startedBytes += started.sizeBytes
-    this.#session.answer(started.request, this.#closed.signal).then(
+    this.#session.handle(started.request, this.#closed.signal).then(
       (response) => {
         started.response = response
         this.#flush()

@@ -1,4 +1,4 @@
-import type { Outcome, Refusal, RefusalKind } from '../broker.ts'
+import type { BrokerResult, Refusal, RefusalKind } from '../broker.ts'
 
 /** The Kafka error codes that Aether uses. */
 export const ERROR = {
@@ -89,7 +89,7 @@ export function failureOf(refusal: Refusal, transientCode?: number): Failure {
 }
 
 /** Converts a result to the status fields of a topic administration response. */
-export function statusOf(outcome: Outcome<unknown>) {
+export function statusOf(outcome: BrokerResult<unknown>) {
   return outcome.ok ? SUCCESS : failureOf(outcome.error, ERROR.requestTimedOut)
 }
 

@@ -1,7 +1,7 @@
 import { ok } from '../../base/result.ts'
 import type { Broker, Partition, Refusal } from '../broker.ts'
 import { batchHeader, splitBatches } from '../records/index.ts'
-import { answerInTurn } from './answers.ts'
+import { mapSequentially } from './answers.ts'
 import { sizeOf } from './codec.ts'
 import { ERROR, failureOf } from './errors.ts'
 import type { Request, Response } from './messages.ts'
@@ -71,10 +71,12 @@ class FetchAttempt {
   }
 
   read(): Promise<FetchedTopic[]> {
-    return answerInTurn(this.#request.topics, async (requested) => ({
+    return mapSequentially(this.#request.topics, async (requested) => ({
       topic: requested.topic,
       topicId: requested.topicId,
-      partitions: await answerInTurn(requested.partitions, (each) => this.#read(requested, each)),
+      partitions: await mapSequentially(requested.partitions, (each) =>
+        this.#read(requested, each),
+      ),
     }))
   }
 

@@ -119,7 +119,7 @@ export function encodeResponse<Name extends ApiName>(
 }
 
 /** Encodes the ApiVersions response. A client that is too new gets it in version 0, and retries. */
-export function answerApiVersions(header: RequestHeader): Uint8Array[] {
+export function encodeApiVersions(header: RequestHeader): Uint8Array[] {
   const isKnown = header.version <= DEFINITIONS.ApiVersions.max
   return encodeResponse(
     { ...header, name: 'ApiVersions', version: isKnown ? header.version : 0 },

@@ -1,8 +1,8 @@
 /** Handlers for ListOffsets and DeleteRecords. */
 import { err, ok } from '../../base/result.ts'
-import type { Broker, Outcome, Partition, TimedOffset } from '../broker.ts'
+import type { Broker, BrokerResult, Partition, TimedOffset } from '../broker.ts'
 import { outOfRange } from '../log/log-reader.ts'
-import { answerInTurn } from './answers.ts'
+import { mapSequentially } from './answers.ts'
 import { ERROR, failureOf } from './errors.ts'
 import type { Request, Response } from './messages.ts'
 import { OwnershipCheck } from './ownership-check.ts'
@@ -23,9 +23,9 @@ export async function listOffsets(
     if (partition !== undefined) return offsetAt(partition, timestampMs)
     return err(await ownershipCheck.ofPartition(name, index))
   }
-  const topics = await answerInTurn(request.topics, async ({ name, partitions }) => ({
+  const topics = await mapSequentially(request.topics, async ({ name, partitions }) => ({
     name,
-    partitions: await answerInTurn(partitions, async ({ partitionIndex, timestamp }) => {
+    partitions: await mapSequentially(partitions, async ({ partitionIndex, timestamp }) => {
       // Other special values, such as the one for the largest timestamp, need later versions.
       if (timestamp < EARLIEST) return { partitionIndex, errorCode: ERROR.unsupportedVersion }
       const found = await find(name, partitionIndex, timestamp)
@@ -50,9 +50,9 @@ export async function deleteRecords(
     if (offset < LATEST) return outOfRange(offset, partition)
     return partition.deleteBefore(offset === LATEST ? partition.endOffset : offset)
   }
-  const topics = await answerInTurn(request.topics, async ({ name, partitions }) => ({
+  const topics = await mapSequentially(request.topics, async ({ name, partitions }) => ({
     name,
-    partitions: await answerInTurn(partitions, async ({ partitionIndex, offset }) => {
+    partitions: await mapSequentially(partitions, async ({ partitionIndex, offset }) => {
       if (isOnlyCompacted(broker, name)) {
         broker.warn(
           { topic: name },
@@ -78,7 +78,7 @@ function isOnlyCompacted(broker: Broker, topic: string): boolean {
 async function offsetAt(
   partition: Partition,
   timestampMs: number,
-): Promise<Outcome<TimedOffset | undefined>> {
+): Promise<BrokerResult<TimedOffset | undefined>> {
   if (timestampMs === LATEST) return ok({ offset: partition.endOffset, timestampMs: -1 })
   if (timestampMs === EARLIEST) return ok({ offset: partition.startOffset, timestampMs: -1 })
   return partition.offsetAt(timestampMs)

@@ -6,8 +6,8 @@ import type { Login } from '../broker.ts'
 import type { Gateway } from '../gateway.tcp.ts'
 import { ERROR, SUCCESS } from './errors.ts'
 import {
-  answerApiVersions,
   decodeRequest,
+  encodeApiVersions,
   encodeResponse,
   frameSizeOf,
   SIZE_BYTES,
@@ -41,7 +41,7 @@ export async function logIn(socket: Socket, gateway: Gateway): Promise<Result<Ac
     if (!decoded.ok) return err({ reason: decoded.error })
     const request = decoded.value
     if (request.name === 'ApiVersions') {
-      socket.write(concat(answerApiVersions(request)))
+      socket.write(concat(encodeApiVersions(request)))
     } else if (request.name === 'SaslHandshake') {
       hasMechanism = request.body.mechanism === MECHANISM
       const errorCode = hasMechanism ? ERROR.none : ERROR.unsupportedSaslMechanism

@@ -3,13 +3,13 @@
  * reached.
  */
 import type { Broker, Topic } from '../broker.ts'
-import { answerInTurn } from './answers.ts'
+import { mapSequentially } from './answers.ts'
 import type { Endpoint } from './endpoint.ts'
 import { ERROR, failureOf, SUCCESS } from './errors.ts'
 import type { Request, Response } from './messages.ts'
 import { OPERATIONS } from './operations.ts'
 import { OwnershipCheck } from './ownership-check.ts'
-import { NO_SHARE_GROUPS, NO_TRANSACTIONS, refuseFeature } from './unsupported.ts'
+import { NO_SHARE_GROUPS, NO_TRANSACTIONS, rejectFeature } from './unsupported.ts'
 
 type TopicMetadata = NonNullable<Response<'Metadata'>['topics']>[number]
 
@@ -68,7 +68,7 @@ export async function metadata(
     clusterAuthorizedOperations: clusterOperations(request),
     topics: wantsAll
       ? broker.topics().map(describe)
-      : await answerInTurn([...requested.values()], lookUp),
+      : await mapSequentially([...requested.values()], lookUp),
   }
 }
 
@@ -117,7 +117,7 @@ export function findCoordinator(
   }
   if (keyType === KEY_TYPE.group) return forAllKeys({ ...SUCCESS, ...endpoint })
   const isTransaction = keyType === KEY_TYPE.transaction
-  const refusal = refuseFeature(broker, clientId, isTransaction ? NO_TRANSACTIONS : NO_SHARE_GROUPS)
+  const refusal = rejectFeature(broker, clientId, isTransaction ? NO_TRANSACTIONS : NO_SHARE_GROUPS)
   // librdkafka silently retries after any other error code, but Java hides this code's message.
   const errorCode =
     isTransaction && version <= LIBRDKAFKA_VERSION_MAX

@@ -1,4 +1,4 @@
-import type { Broker, Outcome, Refusal } from '../broker.ts'
+import type { Broker, BrokerResult, Refusal } from '../broker.ts'
 
 /**
  * Builds the errors for topics and partitions that a request does not find. A process that was
@@ -7,7 +7,7 @@ import type { Broker, Outcome, Refusal } from '../broker.ts'
  */
 export class OwnershipCheck {
   readonly #broker: Broker
-  #confirmed: Promise<Outcome<void>> | undefined
+  #confirmed: Promise<BrokerResult<void>> | undefined
 
   constructor(broker: Broker) {
     this.#broker = broker

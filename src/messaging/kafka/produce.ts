@@ -1,7 +1,7 @@
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Broker } from '../broker.ts'
 import { type BatchRefusal, validateBatch } from '../records/index.ts'
-import { answerEach } from './answers.ts'
+import { mapConcurrently } from './answers.ts'
 import { ERROR, type Failure, failureOf } from './errors.ts'
 import type { Request, Response } from './messages.ts'
 import { OwnershipCheck } from './ownership-check.ts'
@@ -26,9 +26,9 @@ export async function produce(
     budget: { unpackedBytes: REQUEST_UNPACKED_BYTES_MAX },
   }
   const refusal = validateRequest(request)
-  const responses = await answerEach(request.topicData, async ({ name, partitionData }) => ({
+  const responses = await mapConcurrently(request.topicData, async ({ name, partitionData }) => ({
     name,
-    partitionResponses: await answerEach(partitionData, async (batch) => {
+    partitionResponses: await mapConcurrently(partitionData, async (batch) => {
       const { index } = batch
       const stored = refusal ?? (await store(broker, name, batch, shared))
       // Send -1, since some clients take the default offset 0 as success.

@@ -3,7 +3,7 @@ import { alterConfigs, describeConfigs, incrementalAlterConfigs } from './config
 import type { Endpoint } from './endpoint.ts'
 import { ERROR } from './errors.ts'
 import { fetchRecords } from './fetch.driver.ts'
-import { answerApiVersions, encodeResponse, type RequestFrame } from './frame.ts'
+import { encodeApiVersions, encodeResponse, type RequestFrame } from './frame.ts'
 import type { GroupRequests } from './group/requests.driver.ts'
 import { describeLogDirs } from './log-dirs.ts'
 import { deleteRecords, listOffsets } from './log-offsets.ts'
@@ -11,13 +11,13 @@ import type { Response } from './messages.ts'
 import { describeCluster, findCoordinator, metadata } from './metadata.ts'
 import { initProducerId, produce } from './produce.ts'
 import { createPartitions, createTopics, deleteTopics } from './topic-admin.ts'
-import { NO_NEW_GROUP_PROTOCOL, refuseFeature } from './unsupported.ts'
+import { NO_NEW_GROUP_PROTOCOL, rejectFeature } from './unsupported.ts'
 
 /** Connection details from the node that accepted the client. */
 export type Origin = { readonly endpoint: Endpoint; readonly clientHost: string }
 
 /** The pieces of a response frame (empty with `acks=0`), or a reason to close the connection. */
-export type Answer = readonly Uint8Array[] | { readonly closeBecause: string }
+export type SessionResponse = readonly Uint8Array[] | { readonly closeBecause: string }
 
 /** Dispatches the requests of one authenticated connection. */
 export class Session {
@@ -35,7 +35,7 @@ export class Session {
    * Handles a request. `signal` cancels a long poll. A Produce request is queued in the log before
    * the promise is returned, which preserves the order.
    */
-  async answer(request: RequestFrame, signal: AbortSignal): Promise<Answer> {
+  async handle(request: RequestFrame, signal: AbortSignal): Promise<SessionResponse> {
     const broker = this.#broker
     const groups = this.#groups
     const { endpoint, clientHost } = this.#origin
@@ -57,7 +57,7 @@ export class Session {
         return encodeResponse(request, await deleteRecords(broker, request.body))
 
       case 'ApiVersions':
-        return answerApiVersions(request)
+        return encodeApiVersions(request)
       case 'Metadata':
         return encodeResponse(request, await metadata(broker, endpoint, request.body, version))
       case 'DescribeCluster':
@@ -91,7 +91,7 @@ export class Session {
       case 'OffsetDelete':
         return encodeResponse(request, await groups.deleteOffsets(request.body))
       case 'ConsumerGroupHeartbeat':
-        return encodeResponse(request, refuseFeature(broker, clientId, NO_NEW_GROUP_PROTOCOL))
+        return encodeResponse(request, rejectFeature(broker, clientId, NO_NEW_GROUP_PROTOCOL))
 
       case 'CreateTopics':
         return encodeResponse(request, await createTopics(broker, request.body))
@@ -112,7 +112,7 @@ export class Session {
 }
 
 /** With `acks=0`, closing the connection is the only way to report an error to the producer. */
-function unacknowledged({ responses = [] }: Response<'Produce'>): Answer {
+function unacknowledged({ responses = [] }: Response<'Produce'>): SessionResponse {
   const failed = responses
     .flatMap(({ partitionResponses = [] }) => partitionResponses)
     .find(({ errorCode }) => errorCode)

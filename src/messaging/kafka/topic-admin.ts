@@ -1,7 +1,7 @@
 /** Handlers for CreateTopics, DeleteTopics and CreatePartitions. */
 import type { Broker } from '../broker.ts'
 import { changeConfig, describeConfig } from '../topic-config.ts'
-import { answerInTurn } from './answers.ts'
+import { mapSequentially } from './answers.ts'
 import { describeEntry } from './configs.ts'
 import { ERROR, type Failure, SUCCESS, statusOf } from './errors.ts'
 import type { Request, Response } from './messages.ts'
@@ -23,7 +23,7 @@ export async function createTopics(
   { topics, validateOnly }: Request<'CreateTopics'>,
 ): Promise<Response<'CreateTopics'>> {
   const byName = [...Map.groupBy(topics, ({ name }) => name)]
-  const topicResults = await answerInTurn(byName, async ([name, [requested, ...duplicates]]) => {
+  const topicResults = await mapSequentially(byName, async ([name, [requested, ...duplicates]]) => {
     const result =
       requested === undefined || duplicates.length > 0
         ? DUPLICATE_TOPIC
@@ -60,7 +60,7 @@ export async function deleteTopics(
   broker: Broker,
   { topicNames }: Request<'DeleteTopics'>,
 ): Promise<Response<'DeleteTopics'>> {
-  const responses = await answerInTurn(topicNames, async (name) => ({
+  const responses = await mapSequentially(topicNames, async (name) => ({
     name,
     ...statusOf(await broker.deleteTopic(name)),
   }))
@@ -71,7 +71,7 @@ export async function createPartitions(
   broker: Broker,
   { topics, validateOnly }: Request<'CreatePartitions'>,
 ): Promise<Response<'CreatePartitions'>> {
-  const results = await answerInTurn(topics, async ({ name, count }) => ({
+  const results = await mapSequentially(topics, async ({ name, count }) => ({
     name,
     ...statusOf(await broker.addPartitions(name, count, validateOnly)),
   }))

@@ -19,7 +19,7 @@ const SHARE_GROUP_API_KEYS = [76, 77, 78, 79, 90, 91, 92]
 /**
  * Returns the error for an unsupported feature. Also logs it, as some clients show only its code.
  */
-export function refuseFeature(broker: Broker, clientId: string, reason: string): Failure {
+export function rejectFeature(broker: Broker, clientId: string, reason: string): Failure {
   broker.warn({ clientId }, reason)
   return { errorCode: ERROR.unsupportedVersion, errorMessage: reason }
 }

@@ -1,12 +1,12 @@
 import type { BlobStore, Digest } from 'aether/slice'
 import { boundedMap } from '../../base/bounded-map.ts'
-import type { Outcome } from '../broker.ts'
+import type { BrokerResult } from '../broker.ts'
 import { type Block, readBlock } from './segment.ts'
 
 /** Cache size: two blocks each for a dozen lagging consumers. */
 const CACHE_BYTES_MAX = 24 * 1_024 ** 2
 
-type Cached = { readonly sizeBytes: number; readonly read: Promise<Outcome<Uint8Array>> }
+type Cached = { readonly sizeBytes: number; readonly read: Promise<BrokerResult<Uint8Array>> }
 
 /** A cache of recently read segment blocks. Concurrent readers of a block share one read. */
 export class BlockCache {
@@ -17,7 +17,7 @@ export class BlockCache {
     this.#blobs = blobs
   }
 
-  async get(digest: Digest, block: Block): Promise<Outcome<Uint8Array>> {
+  async get(digest: Digest, block: Block): Promise<BrokerResult<Uint8Array>> {
     const key = `${digest} ${block.start}`
     const cached = this.#cached.get(key) ?? {
       sizeBytes: block.end - block.start,

@@ -26,12 +26,16 @@ export type Chunk = {
   readonly endSlot: number
 }
 
-export type ChunkPlace = { readonly offset: number; readonly slot: number; readonly nowMs: number }
+export type ChunkPosition = {
+  readonly offset: number
+  readonly slot: number
+  readonly nowMs: number
+}
 
 /**
  * Copies batches into a chunk and assigns their offsets. Also returns the map writes that store it.
  */
-export function newChunk(parts: readonly Uint8Array[], { offset, slot, nowMs }: ChunkPlace) {
+export function newChunk(parts: readonly Uint8Array[], { offset, slot, nowMs }: ChunkPosition) {
   const stored = concat([new Uint8Array(PREFIX_BYTES), ...parts])
   const view = viewOf(stored)
   view.setFloat64(0, nowMs)

@@ -4,7 +4,7 @@
  */
 import { hash } from 'node:crypto'
 import { ok } from '../../base/result.ts'
-import type { Outcome } from '../broker.ts'
+import type { BrokerResult } from '../broker.ts'
 import { batchHeader, decodeRecords, filterBatch, type StoredRecord } from '../records/index.ts'
 import { batchesOf } from './batches.ts'
 import { OPERATIONS_MAX } from './fenced-key.ts'
@@ -36,7 +36,7 @@ export async function compact(
   stores: Stores,
   log: Log,
   settings: CompactionSettings,
-): Promise<Outcome<void>> {
+): Promise<BrokerResult<void>> {
   const nowMs = stores.deletionClock.reachedMs()
   const sealMs = Math.min(settings.segmentMs, settings.compactionLagMaxMs)
   if (nowMs - (log.state.tail[0]?.storedMs ?? nowMs) >= sealMs) await log.seal()
@@ -76,7 +76,7 @@ class CompactionPass {
   }
 
   /** Compacts segments oldest first, so that a tombstone outlives the records that it deletes. */
-  async run(segments: readonly Segment[]): Promise<Outcome<void>> {
+  async run(segments: readonly Segment[]): Promise<BrokerResult<void>> {
     const covered: Segment[] = []
     for (const segment of segments) {
       if (this.#latest.size >= KEYS_MAX) break
@@ -91,7 +91,7 @@ class CompactionPass {
     return ok(undefined)
   }
 
-  async #index(segment: Segment): Promise<Outcome<void>> {
+  async #index(segment: Segment): Promise<BrokerResult<void>> {
     const cleanOffset = segment.compacted?.endOffset ?? 0
     for (const block of segment.blocks.filter(({ endOffset }) => endOffset > cleanOffset)) {
       const bytes = await readBlock(this.#stores.blobs, segment.digest, block)
@@ -109,7 +109,7 @@ class CompactionPass {
     return ok(undefined)
   }
 
-  async #rewrite(group: readonly Segment[]): Promise<Outcome<void>> {
+  async #rewrite(group: readonly Segment[]): Promise<BrokerResult<void>> {
     const { blobs, deletionClock } = this.#stores
     const pieces: Uint8Array[] = []
     const compacted = { endOffset: 0, atMs: 0, hasTombstones: false }

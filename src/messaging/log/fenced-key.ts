@@ -5,7 +5,7 @@ import { decodeJson } from '../../base/json.ts'
 import { ok, type Result } from '../../base/result.ts'
 import { scanAll } from '../../base/scan.ts'
 import { isSameVersion } from '../../base/write-version.ts'
-import type { Outcome } from '../broker.ts'
+import type { BrokerResult } from '../broker.ts'
 import { NOT_OWNER, refuse } from '../refusal.ts'
 import { MapWait } from './map-wait.ts'
 import type { Stores, Term } from './stores.ts'
@@ -36,7 +36,7 @@ export class FencedKey {
   }
 
   /** Claims the key and returns its head, which is `initial` for a new key. */
-  async claim<Head extends object>(initial: Head): Promise<Outcome<Head>> {
+  async claim<Head extends object>(initial: Head): Promise<BrokerResult<Head>> {
     const found = await this.#read(() => this.#stores.space.get(this.#key, HEAD))
     if (!found.ok) return found
     this.#version = found.value?.version ?? 'absent'
@@ -46,7 +46,7 @@ export class FencedKey {
   }
 
   /** Applies the operations, and replaces the head if one is given. */
-  async write(operations: readonly MapOperation[], head?: object): Promise<Outcome<void>> {
+  async write(operations: readonly MapOperation[], head?: object): Promise<BrokerResult<void>> {
     const { space, timers } = this.#stores
     const options = { requestId: this.#stores.newRequestId() }
     const value = head && encodeHead(head, options.requestId)
@@ -78,7 +78,7 @@ export class FencedKey {
   /**
    * Confirms that no other process has claimed the key. Valid only if the head is never replaced.
    */
-  async confirm(): Promise<Outcome<void>> {
+  async confirm(): Promise<BrokerResult<void>> {
     const found = await this.#stores.space.get(this.#key, HEAD)
     if (!found.ok) return refuse('unavailable', found.error.reason)
     const ownVersion = this.#version
@@ -89,14 +89,14 @@ export class FencedKey {
   }
 
   /** Returns the entries with this prefix, optionally only those after the sort key `from`. */
-  scan(prefix: string, from?: string): Promise<Outcome<Page['entries']>> {
+  scan(prefix: string, from?: string): Promise<BrokerResult<Page['entries']>> {
     const scan = (...call: Parameters<MapSpace['scan']>) =>
       this.#read(() => this.#stores.space.scan(...call))
     return scanAll({ scan }, this.#key, prefix, from ? { after: from } : {})
   }
 
   /** Tracks the head's version after a successful write. */
-  #recordWrite(fence: MapOperation, version: Version): Outcome<void> {
+  #recordWrite(fence: MapOperation, version: Version): BrokerResult<void> {
     if (fence.kind === 'put') this.#version = version
     return ok(undefined)
   }
@@ -106,7 +106,9 @@ export class FencedKey {
    * a busy map forgets request ids quickly. Returns that attempt's version if the write's
    * conditional entry already holds the same bytes.
    */
-  async #findOwnWrite(operations: readonly MapOperation[]): Promise<Outcome<Version | undefined>> {
+  async #findOwnWrite(
+    operations: readonly MapOperation[],
+  ): Promise<BrokerResult<Version | undefined>> {
     const put = operations.find((it) => it.kind === 'put' && it.condition !== undefined)
     if (put?.kind !== 'put') return ok(undefined)
     const found = await this.#read(() => this.#stores.space.get(this.#key, put.sortKey))
@@ -115,7 +117,7 @@ export class FencedKey {
     return ok(isOwn ? found.value?.version : undefined)
   }
 
-  async #read<T>(call: () => Promise<Result<T, Unavailable>>): Promise<Outcome<T>> {
+  async #read<T>(call: () => Promise<Result<T, Unavailable>>): Promise<BrokerResult<T>> {
     using wait = new MapWait(this.#stores.timers, this.#term)
     while (!this.#term.isClosed) {
       const read = await wait.read(call)
@@ -139,7 +141,7 @@ export async function deleteEntries(
   stores: Stores,
   key: string,
   sortKeys: readonly string[],
-): Promise<Outcome<void>> {
+): Promise<BrokerResult<void>> {
   for (let at = 0; at < sortKeys.length; at += OPERATIONS_MAX) {
     const operations = sortKeys.slice(at, at + OPERATIONS_MAX).map(deletion)
     const written = await stores.space.write(key, operations, { requestId: stores.newRequestId() })

@@ -1,5 +1,5 @@
 import { ok } from '../../base/result.ts'
-import type { Outcome, TimedOffset } from '../broker.ts'
+import type { BrokerResult, TimedOffset } from '../broker.ts'
 import { decodeRecords } from '../records/index.ts'
 import { refuse } from '../refusal.ts'
 import { batchesFrom, batchesOf } from './batches.ts'
@@ -17,7 +17,7 @@ export class LogReader {
   }
 
   /** Implements `Partition.read`. It returns at most one block from a segment. */
-  async read(offset: number, maxBytes: number): Promise<Outcome<readonly Uint8Array[]>> {
+  async read(offset: number, maxBytes: number): Promise<BrokerResult<readonly Uint8Array[]>> {
     const { segments, startOffset, endOffset } = this.#state
     if (offset < startOffset || offset > endOffset) return outOfRange(offset, this.#state)
     const at = indexAfter(segments, offset)
@@ -36,7 +36,7 @@ export class LogReader {
   }
 
   /** Implements `Partition.offsetAt`. It decodes only the batch that contains the record. */
-  async offsetAt(timestampMs: number): Promise<Outcome<TimedOffset | undefined>> {
+  async offsetAt(timestampMs: number): Promise<BrokerResult<TimedOffset | undefined>> {
     const { segments, tail, startOffset } = this.#state
     const mayContain = (part: { endOffset: number; maxTimestampMs: number }) =>
       part.endOffset > startOffset && part.maxTimestampMs >= timestampMs
@@ -98,7 +98,7 @@ function endOf(bytes: Uint8Array): number {
 export function outOfRange(
   offset: number,
   { startOffset, endOffset }: { readonly startOffset: number; readonly endOffset: number },
-): Outcome<never> {
+): BrokerResult<never> {
   const range = `from ${startOffset} to ${endOffset}`
   return refuse(
     'offset-out-of-range',

@@ -1,6 +1,6 @@
 import { decodeJson } from '../../base/json.ts'
 import { ok } from '../../base/result.ts'
-import type { Outcome } from '../broker.ts'
+import type { BrokerResult } from '../broker.ts'
 import { ProducerTable } from '../records/index.ts'
 import { batchesOf } from './batches.ts'
 import { type Chunk, chunksOf, SLOT_PREFIX } from './chunk.ts'
@@ -38,7 +38,7 @@ export class LogState {
   }
 
   /** Fences off the previous owner, and loads the log's stored state. */
-  static async claim(key: FencedKey): Promise<Outcome<LogState>> {
+  static async claim(key: FencedKey): Promise<BrokerResult<LogState>> {
     const head = await key.claim(EMPTY_HEAD)
     if (!head.ok) return head
     const { firstSlot } = head.value
@@ -99,7 +99,7 @@ export class LogState {
   }
 
   /** Returns a head that starts at `startOffset` and drops the tail chunks before `tailOffset`. */
-  headWithout(startOffset: number, tailOffset: number): Head {
+  truncatedHead(startOffset: number, tailOffset: number): Head {
     const lastDropped = this.#tail[indexAfter(this.#tail, tailOffset) - 1]
     const firstSlot = lastDropped?.endSlot ?? this.firstSlot
     const producers = this.producers.encode().toBase64()

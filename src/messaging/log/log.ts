@@ -5,7 +5,7 @@
 import type { MapOperation } from 'aether/slice'
 import { Mutex } from '../../base/mutex.ts'
 import { ok } from '../../base/result.ts'
-import type { Outcome, Partition } from '../broker.ts'
+import type { BrokerResult, Partition } from '../broker.ts'
 import { Listeners } from '../listeners.ts'
 import { type BatchHeader, batchHeader } from '../records/index.ts'
 import { NOT_OWNER, refuse } from '../refusal.ts'
@@ -34,14 +34,14 @@ const GROUP_BYTES = 1_024 ** 2
 export type LogOwner = Term & {
   readonly batchBytesMax: number
   /** Counts the bytes against the quota. */
-  admit(sizeBytes: number): Outcome<void>
-  confirm(): Promise<Outcome<void>>
+  admit(sizeBytes: number): BrokerResult<void>
+  confirm(): Promise<BrokerResult<void>>
 }
 
 type Append = {
   readonly batch: Uint8Array
   readonly header: BatchHeader
-  readonly resolve: (outcome: Outcome<number>) => void
+  readonly resolve: (outcome: BrokerResult<number>) => void
 }
 
 export class Log implements Partition {
@@ -58,7 +58,7 @@ export class Log implements Partition {
   readonly #rejectedSequences = new Map<number, number>()
   #unwrittenBytes = 0
   #isDraining = false
-  #sealing: Promise<Outcome<void>> | undefined
+  #sealing: Promise<BrokerResult<void>> | undefined
   #isClosed = false
 
   private constructor(stores: Stores, owner: LogOwner, name: string, claimed: Claimed) {
@@ -73,7 +73,7 @@ export class Log implements Partition {
   }
 
   /** Takes over the log stored under the partition key `name`, or creates it. */
-  static async open(stores: Stores, owner: LogOwner, name: string): Promise<Outcome<Log>> {
+  static async open(stores: Stores, owner: LogOwner, name: string): Promise<BrokerResult<Log>> {
     const key = new FencedKey(stores, owner, name)
     const state = await LogState.claim(key)
     if (!state.ok) return state
@@ -104,14 +104,14 @@ export class Log implements Partition {
     return this.#unwrittenBytes
   }
 
-  append(batch: Uint8Array): Promise<Outcome<number>> {
+  append(batch: Uint8Array): Promise<BrokerResult<number>> {
     const header = batchHeader(batch)
     const admitted = this.#admit(header)
     if (!admitted.ok) return Promise.resolve(admitted)
     this.#stores.tails.waitingBytes += batch.length
     this.#unwrittenBytes += batch.length
     return new Promise((settle) => {
-      const resolve = (outcome: Outcome<number>) => {
+      const resolve = (outcome: BrokerResult<number>) => {
         this.#unwrittenBytes -= batch.length
         settle(outcome)
       }
@@ -120,7 +120,7 @@ export class Log implements Partition {
     })
   }
 
-  async read(offset: number, maxBytes: number): Promise<Outcome<readonly Uint8Array[]>> {
+  async read(offset: number, maxBytes: number): Promise<BrokerResult<readonly Uint8Array[]>> {
     if (offset > this.endOffset) {
       // The client may have read further from a newer owner. An out-of-range error would make it
       // start over.
@@ -138,7 +138,7 @@ export class Log implements Partition {
     return this.#isClosed ? NOT_OWNER : this.#reader.offsetAt(timestampMs)
   }
 
-  async deleteBefore(offset: number): Promise<Outcome<number>> {
+  async deleteBefore(offset: number): Promise<BrokerResult<number>> {
     if (offset > this.endOffset) return outOfRange(offset, this)
     for (;;) {
       const isDone = await this.#writes.run(() => this.#deleteSome(offset))
@@ -148,7 +148,7 @@ export class Log implements Partition {
   }
 
   /** Moves the tail into a segment, or joins the seal in progress. */
-  seal(): Promise<Outcome<void>> {
+  seal(): Promise<BrokerResult<void>> {
     this.#sealing ??= this.#seal().finally(() => {
       this.#sealing = undefined
     })
@@ -159,7 +159,7 @@ export class Log implements Partition {
    * Replaces consecutive segments with their compacted `segment`, or deletes them if it is
    * undefined.
    */
-  replace(old: readonly Segment[], segment: Segment | undefined): Promise<Outcome<void>> {
+  replace(old: readonly Segment[], segment: Segment | undefined): Promise<BrokerResult<void>> {
     const added = segment === undefined ? [] : [segment]
     return this.#writes.run(async () => {
       const { segments } = this.state
@@ -188,7 +188,7 @@ export class Log implements Partition {
     return this.#writes.run(async () => {})
   }
 
-  #admit({ sizeBytes, producerId, baseSequence }: BatchHeader): Outcome<void> {
+  #admit({ sizeBytes, producerId, baseSequence }: BatchHeader): BrokerResult<void> {
     if (this.#isClosed) return NOT_OWNER
     const { batchBytesMax } = this.#owner
     if (sizeBytes > batchBytesMax) {
@@ -227,7 +227,7 @@ export class Log implements Partition {
     const { producers } = this.state
     const parts: Uint8Array[] = []
     let nextOffset = this.endOffset
-    const outcomes = group.map(({ batch, header }): Outcome<number> => {
+    const outcomes = group.map(({ batch, header }): BrokerResult<number> => {
       const verdict = producers.check(header)
       if (verdict.kind === 'duplicate') return ok(verdict.baseOffset)
       if (verdict.kind === 'stale-epoch') return STALE
@@ -255,7 +255,7 @@ export class Log implements Partition {
     return this.#waiting.splice(0, end < 0 ? this.#waiting.length : end)
   }
 
-  async #writeChunk(parts: readonly Uint8Array[]): Promise<Outcome<void>> {
+  async #writeChunk(parts: readonly Uint8Array[]): Promise<BrokerResult<void>> {
     const nowMs = this.#stores.deletionClock.stampMs()
     const position = { offset: this.endOffset, slot: this.state.nextSlot, nowMs }
     const { chunk, operations } = newChunk(parts, position)
@@ -266,7 +266,7 @@ export class Log implements Partition {
     return written
   }
 
-  async #seal(): Promise<Outcome<void>> {
+  async #seal(): Promise<BrokerResult<void>> {
     const last = this.state.tail.at(-1)
     if (last === undefined || this.#isClosed) return ok(undefined)
     const { endOffset, storedMs } = last
@@ -283,7 +283,7 @@ export class Log implements Partition {
     const segment = stored.value
     return this.#writes.run(async () => {
       if (endOffset <= this.startOffset) return this.#abandon([segment], DELETED_MEANWHILE)
-      const head = this.state.headWithout(this.startOffset, endOffset)
+      const head = this.state.truncatedHead(this.startOffset, endOffset)
       const written = await this.#write([segmentEntry(segment)], head)
       if (!written.ok) return this.#abandon([segment], written)
       this.#applyHead(head, [...this.state.segments, segment])
@@ -294,12 +294,12 @@ export class Log implements Partition {
   /**
    * Deletes as many segments before `offset` as fit into one write. Reports whether none are left.
    */
-  async #deleteSome(offset: number): Promise<Outcome<boolean>> {
+  async #deleteSome(offset: number): Promise<BrokerResult<boolean>> {
     const { segments, startOffset } = this.state
     const count = indexAfter(segments, offset)
     if (offset <= startOffset && count === 0) return ok(true)
     const deleted = segments.slice(0, Math.min(count, OPERATIONS_MAX))
-    const head = this.state.headWithout(Math.max(offset, startOffset), offset)
+    const head = this.state.truncatedHead(Math.max(offset, startOffset), offset)
     const written = await this.#write(deleted.map(segmentKey).map(deletion), head)
     if (!written.ok) return written
     this.#applyHead(head, segments.slice(deleted.length))
@@ -320,12 +320,15 @@ export class Log implements Partition {
     if (!this.#isClosed) this.#stores.tails.tailBytes += this.tailBytes - bytesBefore
   }
 
-  async #write(operations: readonly MapOperation[], head?: Head): Promise<Outcome<void>> {
+  async #write(operations: readonly MapOperation[], head?: Head): Promise<BrokerResult<void>> {
     return this.#isClosed ? NOT_OWNER : this.#key.write(operations, head)
   }
 
   /** Releases new segments after a failed write, unless the write may have succeeded. */
-  async #abandon(segments: readonly Segment[], failure: Outcome<never>): Promise<Outcome<void>> {
+  async #abandon(
+    segments: readonly Segment[],
+    failure: BrokerResult<never>,
+  ): Promise<BrokerResult<void>> {
     const mayBeWritten = !failure.ok && failure.error.kind === 'outcome-unknown'
     if (!mayBeWritten) await releaseSegments(this.#stores.blobs, segments)
     return failure

@@ -2,7 +2,7 @@
 import type { BlobReference, BlobStore, Digest, MapOperation } from 'aether/slice'
 import { encodeJson } from '../../base/json.ts'
 import { ok } from '../../base/result.ts'
-import type { Outcome } from '../broker.ts'
+import type { BrokerResult } from '../broker.ts'
 import { refuse } from '../refusal.ts'
 import { batchesOf } from './batches.ts'
 import { numberedKey } from './entry.ts'
@@ -49,14 +49,17 @@ export type Compacted = {
   readonly hasTombstones: boolean
 }
 
-export type SegmentFacts = Pick<Segment, 'endOffset' | 'storedMs' | 'firstStoredMs' | 'compacted'>
+export type SegmentMetadata = Pick<
+  Segment,
+  'endOffset' | 'storedMs' | 'firstStoredMs' | 'compacted'
+>
 
 /** Stores batches in a blob. The caller must either record the segment or release it. */
 export async function storeSegment(
   blobs: BlobStore,
   pieces: readonly Uint8Array[],
-  metadata: SegmentFacts,
-): Promise<Outcome<Segment>> {
+  metadata: SegmentMetadata,
+): Promise<BrokerResult<Segment>> {
   const stored = await blobs.put(
     (async function* () {
       yield* pieces
@@ -71,7 +74,7 @@ export async function readBlock(
   blobs: BlobStore,
   digest: Digest,
   { start, end }: Block,
-): Promise<Outcome<Uint8Array>> {
+): Promise<BrokerResult<Uint8Array>> {
   const opened = await blobs.get(digest, { start, end })
   if (!opened.ok) return unreadable(digest, opened.error.kind)
   const bytes = new Uint8Array(end - start)
@@ -122,7 +125,10 @@ function blocksOf(pieces: readonly Uint8Array[]): Block[] {
   return [...blocks, block]
 }
 
-function unreadable(digest: Digest, kind: 'missing' | 'corrupt' | 'unavailable'): Outcome<never> {
+function unreadable(
+  digest: Digest,
+  kind: 'missing' | 'corrupt' | 'unavailable',
+): BrokerResult<never> {
   if (kind === 'unavailable') {
     return refuse(kind, 'None of the nodes that store the segment is responding.')
   }

@@ -19,13 +19,13 @@ import { REQUESTS_MAX, type RemoteServer } from '../import/remote-server.ts'
 import { sha1Of } from '../import/sum.ts'
 import { someLines } from '../stricter.ts'
 import { type MetadataDifference, metadataDifferences } from './metadata-differences.ts'
-import type { OwnAnswer, OwnReads } from './own-reads.ts'
-import { askedFor, type Questions, questionsFor } from './questions.ts'
+import type { OwnReads, OwnResponse } from './own-reads.ts'
+import { type ComparisonPaths, comparisonPathsFor, repositoriesToQuery } from './questions.ts'
 
 /** Maximum differences listed in the JSON output. Further differences are only counted. */
 const LISTED_MAX = 1_000
 
-export type AnswerDifference = {
+export type ResponseDifference = {
   readonly repository: string
   readonly path: string
   readonly why: string
@@ -34,14 +34,14 @@ export type AnswerDifference = {
 }
 
 /** Result of the comparison, in the format of the JSON output. */
-export type ComparedAnswers = {
+export type ComparedResponses = {
   metadata: number
   files: number
   anonymous: number
   /** Number of requests that could not be compared because the source server failed. */
   unanswered: number
   differentAnswers: number
-  readonly different: AnswerDifference[]
+  readonly different: ResponseDifference[]
 }
 
 type ComparisonParts = {
@@ -54,7 +54,7 @@ type ComparisonParts = {
 }
 
 export class AnswerComparison {
-  readonly result: ComparedAnswers = {
+  readonly result: ComparedResponses = {
     metadata: 0,
     files: 0,
     anonymous: 0,
@@ -71,8 +71,11 @@ export class AnswerComparison {
   }
 
   async compare(endpoints: readonly Endpoint[]): Promise<void> {
-    const endpointPaths = endpoints.map((endpoint) => ({ endpoint, ...questionsFor(endpoint) }))
-    const byPath = (kind: keyof Questions) =>
+    const endpointPaths = endpoints.map((endpoint) => ({
+      endpoint,
+      ...comparisonPathsFor(endpoint),
+    }))
+    const byPath = (kind: keyof ComparisonPaths) =>
       Map.groupBy(
         endpointPaths.flatMap((each) =>
           each[kind].map((path) => ({ path, endpoint: each.endpoint })),
@@ -112,7 +115,7 @@ export class AnswerComparison {
    * as a file that was not copied. The copy step already reports those files.
    */
   async #runComparison(
-    kind: keyof Questions,
+    kind: keyof ComparisonPaths,
     { here }: Endpoint,
     path: string,
     compare: () => Promise<void>,
@@ -140,7 +143,7 @@ export class AnswerComparison {
     documents: Map<string, readonly Metadata[]>,
   ) {
     const theirs: Metadata[] = []
-    for (const name of askedFor(endpoint, path)) {
+    for (const name of repositoriesToQuery(endpoint, path)) {
       const read = documents.get(name) ?? (await this.#fetchSourceMetadata(name, path))
       documents.set(name, read)
       theirs.push(...read)
@@ -254,7 +257,7 @@ export class AnswerComparison {
     return supplier?.remedy ?? why
   }
 
-  #fetchFromAether({ here }: Endpoint, path: string, isAnonymous = false): Promise<OwnAnswer> {
+  #fetchFromAether({ here }: Endpoint, path: string, isAnonymous = false): Promise<OwnResponse> {
     const { reads } = this.#parts
     return reads.get(reads.server.urlOf(here, path), isAnonymous)
   }
@@ -263,7 +266,7 @@ export class AnswerComparison {
     return `${this.#parts.repositoriesUrl}${encodePath(`${repository}/${path}`)}`
   }
 
-  #reportErrorResponse(endpoint: Endpoint, path: string, { status, why }: OwnAnswer): void {
+  #reportErrorResponse(endpoint: Endpoint, path: string, { status, why }: OwnResponse): void {
     this.#report(
       endpoint.here,
       path,
@@ -296,7 +299,7 @@ function abbreviateNames(names: readonly string[]): string {
   return names.slice(-NAMES_MAX).join(', ') + more
 }
 
-export function linesOfAnswers(answers: ComparedAnswers): readonly string[] {
+export function linesOfAnswers(answers: ComparedResponses): readonly string[] {
   const { metadata, files, anonymous, differentAnswers, different } = answers
   const counts = `${showCount(metadata, 'metadata file')}, ${showCount(files, 'other file')} and ${showCount(anonymous, 'anonymous request')}`
   const outcome = differentAnswers === 0 ? 'all are the same.' : `${differentAnswers} differ.`

@@ -15,7 +15,7 @@ import type { StoredFiles } from '../import/stored-files.ts'
  * A response from Aether. `status` is 0 if the request failed. `why` is the error message for any
  * status other than 200.
  */
-export type OwnAnswer = { readonly status: number; readonly body: Buffer; readonly why: string }
+export type OwnResponse = { readonly status: number; readonly body: Buffer; readonly why: string }
 
 /**
  * Whether a path can be requested from a repository without leaking its name to an upstream.
@@ -53,7 +53,7 @@ export class OwnReads {
    * Sends a GET request. Use `isAnonymous` only for checksums and metadata, which are never counted
    * as downloads.
    */
-  async get(url: string, isAnonymous = false): Promise<OwnAnswer> {
+  async get(url: string, isAnonymous = false): Promise<OwnResponse> {
     const { authorization, ...headers } = this.server.headers
     try {
       const { statusCode: status, rawBody } = await got(url, {

@@ -22,7 +22,7 @@ const PROXY_METADATA_MAX = 100
 const ANONYMOUS_MAX = 10
 
 /** Paths to request from one endpoint, by kind of comparison. */
-export type Questions = {
+export type ComparisonPaths = {
   readonly metadata: readonly string[]
   readonly files: readonly string[]
   readonly anonymous: readonly string[]
@@ -32,15 +32,15 @@ export type Questions = {
 export function requestsFor(endpoints: readonly Endpoint[]): number {
   const urls = new Set<string>()
   for (const endpoint of endpoints) {
-    const { metadata, anonymous } = questionsFor(endpoint)
+    const { metadata, anonymous } = comparisonPathsFor(endpoint)
     for (const path of metadata)
-      for (const name of askedFor(endpoint, path)) urls.add(`${name}/${path}`)
+      for (const name of repositoriesToQuery(endpoint, path)) urls.add(`${name}/${path}`)
     for (const path of anonymous) urls.add(`anonymous ${endpoint.there}/${path}`)
   }
   return urls.size
 }
 
-export function questionsFor(endpoint: Endpoint): Questions {
+export function comparisonPathsFor(endpoint: Endpoint): ComparisonPaths {
   const { stores } = endpoint
   const metadataPaths = new Set(stores.flatMap(({ holdings }) => [...holdings.metadata]))
   const isOnlyInOneProxy = (path: string) => {
@@ -58,7 +58,9 @@ export function questionsFor(endpoint: Endpoint): Questions {
     return first?.holdings.sample.has(path) || isPublic(endpoint, path)
   }
   const artifacts = files.filter((it) => parseLayout(it).kind === 'artifact' && isSafeToRequest(it))
-  const publicMetadata = metadata.filter((path) => askedFor(endpoint, path)[0] === endpoint.there)
+  const publicMetadata = metadata.filter(
+    (path) => repositoriesToQuery(endpoint, path)[0] === endpoint.there,
+  )
   const anonymous = [
     ...sampleOf(artifacts, ANONYMOUS_MAX),
     ...sampleOf(publicMetadata, ANONYMOUS_MAX),
@@ -78,7 +80,7 @@ function isPublic({ stores }: Endpoint, path: string): boolean {
 }
 
 /** Returns the source repositories from which to request the metadata file at `path`. */
-export function askedFor(endpoint: Endpoint, path: string): readonly string[] {
+export function repositoriesToQuery(endpoint: Endpoint, path: string): readonly string[] {
   const { there, stores } = endpoint
   if (stores.some((store) => store.isProxy && contributesTo(store, path))) return [there]
   return stores.filter(({ holdings }) => holdings.metadata.has(path)).map((store) => store.there)

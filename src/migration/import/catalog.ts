@@ -2,7 +2,7 @@ import * as z from 'zod/mini'
 import type { Origin } from './source.ts'
 
 /** A repository from a source server's catalog, which is the server's list of its repositories. */
-export type Cataloged = {
+export type CatalogRepository = {
   readonly name: string
   /** Path relative to the server's base URL. */
   readonly path: string
@@ -16,7 +16,7 @@ export type Cataloged = {
 /** Catalog path, relative to the base URL, and parser for each supported server. */
 export const CATALOGS: readonly {
   readonly path: string
-  readonly read: (list: readonly CatalogItem[]) => readonly Cataloged[]
+  readonly read: (list: readonly CatalogItem[]) => readonly CatalogRepository[]
 }[] = [
   { path: 'service/rest/v1/repositories', read: readNexus },
   { path: 'api/repositories', read: readArtifactory },
@@ -54,7 +54,7 @@ export function itemsOf(document: Uint8Array | undefined): readonly CatalogItem[
 export const NEXUS_FORMATS: readonly string[] = ['maven2', 'raw']
 
 /** Parses a Nexus catalog. Groups are skipped, because they store no files. */
-function readNexus(list: readonly CatalogItem[]): readonly Cataloged[] {
+function readNexus(list: readonly CatalogItem[]): readonly CatalogRepository[] {
   return list.flatMap(({ name, type, format, attributes }) => {
     if (name === undefined || !NEXUS_FORMATS.includes(format ?? '') || type === 'group') return []
     const url = attributes?.proxy?.remoteUrl
@@ -75,8 +75,8 @@ export function isSupportedPackageType(packageType = 'Maven'): boolean {
   return /maven|gradle|ivy|sbt|generic/i.test(packageType)
 }
 
-function readArtifactory(list: readonly CatalogItem[]): readonly Cataloged[] {
-  return list.flatMap(({ key, type, packageType, url }): readonly Cataloged[] => {
+function readArtifactory(list: readonly CatalogItem[]): readonly CatalogRepository[] {
+  return list.flatMap(({ key, type, packageType, url }): readonly CatalogRepository[] => {
     if (key === undefined || !isSupportedPackageType(packageType) || type === 'VIRTUAL') return []
     const plainFormat = packageType?.toLowerCase() === 'generic' ? 'generic' : undefined
     if (type !== 'REMOTE') return [{ name: key, path: `${key}/`, origin: 'deployed', plainFormat }]
@@ -86,7 +86,7 @@ function readArtifactory(list: readonly CatalogItem[]): readonly Cataloged[] {
 }
 
 /** Parses a Reposilite catalog. Reposilite stores cached and deployed files together. */
-function readReposilite(list: readonly CatalogItem[]): readonly Cataloged[] {
+function readReposilite(list: readonly CatalogItem[]): readonly CatalogRepository[] {
   return list.flatMap(({ name, type }) =>
     name === undefined || type !== 'DIRECTORY'
       ? []

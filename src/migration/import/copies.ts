@@ -25,7 +25,7 @@ type CopiesParts = {
 }
 
 /** A source file after its origin has been determined. */
-export type Sorted = {
+export type ClassifiedFile = {
   readonly file: SourceFile
   /** Set for a cached copy: the hosted repository where an earlier import would have put it. */
   readonly earlier?: { readonly repository: string; readonly sha1: string }
@@ -67,7 +67,7 @@ export class Copies {
     this.#checksums = new UpstreamChecksums(parts.server)
   }
 
-  async sort(original: SourceFile): Promise<Sorted> {
+  async classify(original: SourceFile): Promise<ClassifiedFile> {
     const layout = parseLayout(original.path)
     if (layout.kind !== 'artifact') return { file: original }
     const { coordinates } = layout
@@ -93,7 +93,10 @@ export class Copies {
   /**
    * Deletes the duplicate that an earlier import deployed, after the copy is stored in its proxy.
    */
-  async removeEarlier({ file, earlier }: Sorted): Promise<Result<unknown, Failure>> {
+  async removeDeployedDuplicate({
+    file,
+    earlier,
+  }: ClassifiedFile): Promise<Result<unknown, Failure>> {
     if (earlier === undefined) return ok(undefined)
     const { server } = this.#parts
     const found = await server.stat(server.urlOf(earlier.repository, file.path))
@@ -108,7 +111,7 @@ export class Copies {
   }
 
   /** Removes the claims created by deleted duplicates, wherever no deployed file remains. */
-  async endClaims(): Promise<Failure | undefined> {
+  async removeUnusedClaims(): Promise<Failure | undefined> {
     const { server, targets } = this.#parts
     for (const [target, directory] of this.#moved) {
       const found = await Promise.all(

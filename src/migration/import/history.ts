@@ -57,7 +57,7 @@ export function historyHeaders(
 }
 
 /** Parses a decimal Unix time in milliseconds. Returns undefined for 0 and for invalid text. */
-export function millisecondsIn(text: unknown): number | undefined {
+export function parseEpochMs(text: unknown): number | undefined {
   return /^[1-9]\d{0,13}$/.test(String(text)) ? Number(text) : undefined
 }
 
@@ -71,9 +71,9 @@ export async function historyOfNexus2<At>(
     const attributes = JSON.parse(decodeUserText(bytes ?? new Uint8Array()))
     const user: unknown = attributes['request.user']
     return {
-      deployedMs: millisecondsIn(attributes['storageItem-modified']),
+      deployedMs: parseEpochMs(attributes['storageItem-modified']),
       deployedBy: typeof user === 'string' ? user : undefined,
-      downloadedMs: millisecondsIn(attributes['storageItem-lastRequested']),
+      downloadedMs: parseEpochMs(attributes['storageItem-lastRequested']),
     }
   } catch {
     return {}
@@ -87,15 +87,15 @@ export async function historyOfArtifactory<At>(
   tree: FileTree<At>,
   directory: Child<At>,
 ): Promise<FileHistory> {
-  const [file, stats] = await describedByArtifactory(tree, directory, [
+  const [file, stats] = await readArtifactoryMetadata(tree, directory, [
     'artifactory-file',
     'artifactory.stats',
   ])
   const [additionalInfo] = childrenOf(file, 'additionalInfo')
   return {
-    deployedMs: millisecondsIn(textOf(file, 'lastModified')),
+    deployedMs: parseEpochMs(textOf(file, 'lastModified')),
     deployedBy: textOf(additionalInfo, 'modifiedBy') || textOf(additionalInfo, 'createdBy'),
-    downloadedMs: millisecondsIn(textOf(stats, 'lastDownloaded')),
+    downloadedMs: parseEpochMs(textOf(stats, 'lastDownloaded')),
   }
 }
 
@@ -103,7 +103,7 @@ export async function historyOfArtifactory<At>(
  * Parses the XML documents in an `.artifactory-metadata` directory, one for each of `roots`. Each
  * file is named after its root element.
  */
-export async function describedByArtifactory<At>(
+export async function readArtifactoryMetadata<At>(
   tree: FileTree<At>,
   directory: Child<At>,
   roots: readonly string[],

@@ -92,7 +92,7 @@ export class ImportRun {
     }
     source.leftOut?.forEach(onNotImported)
     const failure = await forEachFile(findings, UPLOADS_MAX, onNotImported, async (found) => {
-      const { file } = await copies.sort(found)
+      const { file } = await copies.classify(found)
       const target = targets.of(file)
       done += 1
       progress.show(done)
@@ -117,7 +117,7 @@ export class ImportRun {
 
   async #importFile(found: SourceFile, isDryRun: boolean): Promise<Result<Taken, Failure>> {
     const { copies, targets, upload } = this.#parts
-    const classified = await this.#limitLookups(() => copies.sort(found))
+    const classified = await this.#limitLookups(() => copies.classify(found))
     if (isDryRun) {
       const validPath = checkPath(found.path)
       if (!validPath.ok) return ok({ missing: validPath.error.detail })
@@ -126,7 +126,7 @@ export class ImportRun {
     }
     const outcome = await upload.take(classified.file)
     if (!outcome.ok || !('repository' in outcome.value)) return outcome
-    const removed = await this.#limitLookups(() => copies.removeEarlier(classified))
+    const removed = await this.#limitLookups(() => copies.removeDeployedDuplicate(classified))
     return removed.ok ? outcome : removed
   }
 

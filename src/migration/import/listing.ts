@@ -3,7 +3,13 @@ import { errorMessage } from '../../base/text.ts'
 import { badUsage, type Failure, refused } from '../../client/failure.ts'
 import { netrcAuthorization } from '../../client/netrc.ts'
 import { encodePath, METADATA_FILE } from '../../maven/index.ts'
-import { CATALOGS, type Cataloged, itemsOf, mirrorsIn, REPOSILITE_SETTINGS } from './catalog.ts'
+import {
+  CATALOGS,
+  type CatalogRepository,
+  itemsOf,
+  mirrorsIn,
+  REPOSILITE_SETTINGS,
+} from './catalog.ts'
 import type { Child, FileTree, Listed } from './file-tree.ts'
 import { hasAssets, type NexusRepository } from './nexus-assets.ts'
 import { RemoteServer } from './remote-server.ts'
@@ -43,12 +49,12 @@ export class ListingTree implements FileTree<ListingAddress> {
   readonly root: Child<ListingAddress>
   readonly remote: RemoteServer
 
-  readonly #catalog: readonly Cataloged[]
+  readonly #catalog: readonly CatalogRepository[]
 
   private constructor(
     remote: RemoteServer,
     root: Child<ListingAddress>,
-    catalog: readonly Cataloged[],
+    catalog: readonly CatalogRepository[],
   ) {
     this.remote = remote
     this.root = root
@@ -186,7 +192,10 @@ const NEXUS_LISTING = /\/service\/rest\/repository\/browse\/[^/]+\/$/
 /**
  * Returns the repositories in the catalog at `address`, or an empty list if there is no catalog.
  */
-async function catalogAt(address: string, remote: RemoteServer): Promise<readonly Cataloged[]> {
+async function catalogAt(
+  address: string,
+  remote: RemoteServer,
+): Promise<readonly CatalogRepository[]> {
   // Do not probe inside a repository: a proxy would forward the requests to its upstream.
   if (nexusRepositoryAt(address) !== undefined) return []
   for (const { path, read } of CATALOGS) {

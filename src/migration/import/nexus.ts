@@ -1,7 +1,7 @@
 import { parseProperties } from '../../base/properties.ts'
 import { checksumExtension, METADATA_FILE } from '../../maven/index.ts'
 import type { Child, FileTree } from './file-tree.ts'
-import { millisecondsIn } from './history.ts'
+import { parseEpochMs } from './history.ts'
 import type { Finding, SourceFile } from './source.ts'
 
 /**
@@ -119,7 +119,7 @@ async function blobOf<At>(
     place: `${repository}/${path} (${bytes.place})`,
     open,
     history: async () => ({
-      deployedMs: millisecondsIn(properties.get('creationTime')),
+      deployedMs: parseEpochMs(properties.get('creationTime')),
       deployedBy: properties.get('@BlobStore.created-by'),
     }),
   }

@@ -39,7 +39,7 @@ const CONSECUTIVE_FAILURES_MAX = 20
 /** Thrown when the source server has stopped responding. */
 export class ServerGone extends Error {}
 
-export type Answer = Pick<RemoteResponse, 'status' | 'headers' | 'redirectedTo'> & {
+export type BufferedResponse = Pick<RemoteResponse, 'status' | 'headers' | 'redirectedTo'> & {
   readonly body: Buffer
 }
 
@@ -66,7 +66,7 @@ export class RemoteServer {
   }
 
   /** Sends a request and returns the buffered response, regardless of its status. */
-  ask(url: string, options: RequestOptions = {}): Promise<Answer> {
+  ask(url: string, options: RequestOptions = {}): Promise<BufferedResponse> {
     return this.#limited(async () => {
       const response = await this.#send(url, options)
       return { ...response, body: await readAll(response.body) }
@@ -159,7 +159,7 @@ export class RemoteServer {
 }
 
 /** Returns the reason why a response does not contain the requested file, if any. */
-function whyNotFile(url: string, response: Omit<Answer, 'body'>): string | undefined {
+function whyNotFile(url: string, response: Omit<BufferedResponse, 'body'>): string | undefined {
   const { status, headers, redirectedTo } = response
   if (status !== 200) return `the server returned ${status}`
   const isPage = headers['content-type']?.startsWith('text/html') && !/\.html?$/i.test(url)
@@ -186,7 +186,7 @@ async function readAll(body: AsyncIterable<Uint8Array>): Promise<Buffer> {
 }
 
 /** Reads the SHA-1 from `x-checksum-sha1` (Artifactory and others) or from the ETag (Nexus). */
-function checksumIn({ headers }: Pick<Answer, 'headers'>): KnownSum | undefined {
+function checksumIn({ headers }: Pick<BufferedResponse, 'headers'>): KnownSum | undefined {
   const value =
     headers['x-checksum-sha1'] || /\{SHA1\{([0-9a-f]+)\}\}/.exec(headers['etag'] ?? '')?.[1]
   return value && /^[0-9a-f]{40}$/i.test(value) ? { algorithm: 'sha1', value } : undefined

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { decodeUserText } from '../../base/user-text.ts'
 import { CHECKSUM_ALGORITHMS, childrenOf, parseChecksumFile, textOf } from '../../maven/index.ts'
 import type { Child, FileTree } from './file-tree.ts'
-import { describedByArtifactory } from './history.ts'
+import { readArtifactoryMetadata } from './history.ts'
 import type { KnownSum, SourceFile, Summary } from './source.ts'
 
 /** Maximum size of a checksum file, which normally has one line. */
@@ -12,7 +12,7 @@ const BYTES_MAX = 64 * 1_024
  * Reads a file's checksum from a sidecar file such as `.sha1`, or from the metadata directory of an
  * Artifactory export. Returns undefined if no checksum is readable.
  */
-export async function sumBeside<At>(
+export async function readSidecarChecksum<At>(
   tree: FileTree<At>,
   { name }: Child<At>,
   files: ReadonlyMap<string, Child<At>>,
@@ -31,7 +31,7 @@ async function readArtifactoryChecksum<At>(
   tree: FileTree<At>,
   directory: Child<At>,
 ): Promise<KnownSum | undefined> {
-  const [file] = await describedByArtifactory(tree, directory, ['artifactory-file'])
+  const [file] = await readArtifactoryMetadata(tree, directory, ['artifactory-file'])
   const [additionalInfo] = childrenOf(file, 'additionalInfo')
   const [list] = childrenOf(childrenOf(additionalInfo, 'checksumsInfo')[0], 'checksums')
   const sum = childrenOf(list, 'checksum').find((each) => textOf(each, 'type') === 'sha1')

@@ -4,7 +4,10 @@ import { isSnapshot, parseLayout, repositoryNameFor } from '../../maven/index.ts
 import type { Remote, SourceFile } from './source.ts'
 
 /** A repository in Aether, as listed by the server. */
-export type Known = Pick<Repository, 'name' | 'type' | 'versions' | 'url' | 'keepAge' | 'keepUsed'>
+export type KnownRepository = Pick<
+  Repository,
+  'name' | 'type' | 'versions' | 'url' | 'keepAge' | 'keepUsed'
+>
 
 /**
  * Destination of a file, or the reason why it has none. For a cached copy, `origin` is the
@@ -15,7 +18,7 @@ export type Target =
   | { readonly missing: string; readonly next: string }
 
 /** Repositories that exist on every server. Only administrators can list the others. */
-export const USUAL: readonly Known[] = [
+export const DEFAULT_REPOSITORIES: readonly KnownRepository[] = [
   { name: 'releases', type: 'hosted', versions: 'release' },
   { name: 'snapshots', type: 'hosted', versions: 'snapshot' },
 ]
@@ -32,8 +35,8 @@ export function mayBeCopy(of: Partial<Pick<SourceFile, 'repository' | 'origin'>>
 
 /** Chooses the target repository for each imported file. */
 export class Targets {
-  readonly #known: readonly Known[]
-  readonly #named: Known | undefined
+  readonly #known: readonly KnownRepository[]
+  readonly #named: KnownRepository | undefined
   readonly #isSingle: boolean
   readonly #chosen: ReadonlyMap<string, string>
 
@@ -44,7 +47,7 @@ export class Targets {
    * - `chosen` maps source repository names to targets, and overrides everything else.
    */
   constructor(
-    known: readonly Known[],
+    known: readonly KnownRepository[],
     named: string | undefined,
     isSingle: boolean,
     chosen: ReadonlyMap<string, string> = new Map(),
@@ -95,7 +98,7 @@ export class Targets {
    * Returns the default hosted repository. Nexus-style names are preferred, because they exist only
    * if someone created them on purpose.
    */
-  #defaultRepository(kind: string): Known | undefined {
+  #defaultRepository(kind: string): KnownRepository | undefined {
     const names = [`maven-${kind}s`, `${kind}s`]
     const own = this.#known.filter((each) => each.type === 'hosted' && acceptsVersions(each, kind))
     return names.map((name) => own.find((each) => each.name === name)).find(Boolean)
@@ -121,7 +124,7 @@ export class Targets {
 
 const IMPORT_MEMBERS_HINT = 'Its files are imported through its member repositories.'
 
-function copyIn({ name, url = '' }: Known): Target {
+function copyIn({ name, url = '' }: KnownRepository): Target {
   return { repository: name, origin: url }
 }
 
@@ -137,7 +140,7 @@ function normalizeProxyName(name: string): string {
   return name.toLowerCase().replace(/^maven-|-(?:cache|remote|proxy)$/g, '')
 }
 
-function acceptsVersions({ versions = 'any' }: Known, kind: string): boolean {
+function acceptsVersions({ versions = 'any' }: KnownRepository, kind: string): boolean {
   return versions === 'any' || versions === kind
 }
 

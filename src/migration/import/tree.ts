@@ -3,7 +3,7 @@ import type { Child, FileTree, Listed } from './file-tree.ts'
 import { historyOfArtifactory, historyOfNexus2 } from './history.ts'
 import { isHousekeepingFile, originsIn } from './housekeeping-files.ts'
 import type { Finding, Origin, SourceFile, Summary } from './source.ts'
-import { sumBeside } from './sum.ts'
+import { readSidecarChecksum } from './sum.ts'
 
 /** A directory in a repository. */
 export type Position<At> = {
@@ -89,7 +89,7 @@ async function filesIn<At>(
     const nexusAttributes = attributes.get(name)
     const withSum = async <Known extends Summary>(known: Known): Promise<Known> => {
       if (known.sum !== undefined || isMetadata) return known
-      return { ...known, sum: await sumBeside(tree, file, files, artifactoryMetadata) }
+      return { ...known, sum: await readSidecarChecksum(tree, file, files, artifactoryMetadata) }
     }
     const toSourceFile = (origin: Origin, targetName = name): SourceFile => ({
       repository,

@@ -46,7 +46,7 @@ test('every request gets exactly one reply, whatever its arguments', () => {
     const service = serviceOf()
     const reply = new Reply()
     const user = { name: 'test', space: 'test' }
-    const client = service.welcome({ address: '', reply, user, wake() {} })
+    const client = service.addClient({ address: '', reply, user, wake() {} })
     for (const words of [...START.map((line) => line.split(' ')), ...asked]) {
       Object.assign(client, { args: words.map(span), count: words.length, mayWait: false })
       service.serve(client)

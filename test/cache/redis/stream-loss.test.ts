@@ -25,7 +25,7 @@ class Half {
       ...{ caches, valueBytesMax: 1_024, userOf: () => user, random: () => 0 },
     })
     this.cache = caches.open('a/0')
-    this.#client = service.welcome({ address: '', reply: new Reply(), user, wake: () => {} })
+    this.#client = service.addClient({ address: '', reply: new Reply(), user, wake: () => {} })
     this.#client.mayWait = false
   }
 

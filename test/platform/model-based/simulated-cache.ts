@@ -24,7 +24,7 @@ export class SimulatedCache {
       nowMs: 1,
       service: { caches: this.#caches },
       arg: (at) => spanOf(args[at]),
-      reply: { error: (text) => text, ready: () => undefined },
+      reply: { error: (text) => text, raw: () => undefined },
     })
   }
 

@@ -58,7 +58,7 @@ export class Collection {
   }
 
   /** Returns the number of items whose keys are smaller than `item`, which need not exist. */
-  placeOf(item: Span): number {
+  lowerBound(item: Span): number {
     return this.#cache.engine.placeOf(this.#lookUp(), item)
   }
 

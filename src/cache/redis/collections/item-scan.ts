@@ -6,7 +6,7 @@ import type { Client } from '../server/client.ts'
 import type { Collection } from './collection.ts'
 
 /** The items to scan, from index `start` up to but excluding `end`, and how to reply with them. */
-export type Scanned = {
+export type ScanSource = {
   readonly start: number
   readonly end: number
   /** Returns the part of an item key that the MATCH pattern applies to. */
@@ -20,17 +20,17 @@ export type Scanned = {
 export function scanItems(
   client: Client,
   collection: Collection,
-  { start, end, nameOf, send, width }: Scanned,
+  { start, end, nameOf, send, width }: ScanSource,
 ): undefined {
   const cursor = integerIn(client.arg(2))
   if (cursor === undefined) return client.reply.error('ERR invalid cursor')
   const options = parseOptions(client)
   if (typeof options === 'string') return client.reply.error(options)
   const { cursors, random } = client.service
-  const resumeAfter = cursors.take(textOf(client.arg(2)))
+  const resumeAfter = cursors.lastKeyOf(textOf(client.arg(2)))
   let index = start
   if (resumeAfter !== undefined) {
-    index = collection.placeOf(spanOf(resumeAfter))
+    index = collection.lowerBound(spanOf(resumeAfter))
     if (collection.has(spanOf(resumeAfter))) index++
   }
   const pageSize = end - start <= SINGLE_PAGE_ITEMS_MAX ? SINGLE_PAGE_ITEMS_MAX : options.count
@@ -45,7 +45,7 @@ export function scanItems(
   }
   client.reply.array(2)
   client.reply.text(
-    stop < end && lastVisited !== undefined ? cursors.keep(lastVisited, random()) : '0',
+    stop < end && lastVisited !== undefined ? cursors.save(lastVisited, random()) : '0',
   )
   client.reply.array(found.length * width)
   for (const { item, index } of found) send(item, index)

@@ -1,7 +1,7 @@
 import { type Span, spanOf } from '../../engine.ts'
 import type { Collection } from './collection.ts'
 
-export type End = 'left' | 'right'
+export type ListEnd = 'left' | 'right'
 
 /**
  * A Redis list, stored as a collection whose item keys encode the order. An item key is an 8-byte
@@ -24,14 +24,14 @@ export class List {
     return this.#items.valueAt(index)
   }
 
-  push(end: End, element: Span): void {
+  push(end: ListEnd, element: Span): void {
     const neighborKey = this.#items.keyAt(end === 'left' ? 0 : this.count - 1)
     const step = end === 'left' ? -1 : 1
     const sequence = neighborKey === undefined ? INITIAL_SEQUENCE : sequenceOf(neighborKey) + step
     this.#items.set(spanOf(itemKey(sequence)), element)
   }
 
-  pop(end: End): Uint8Array | undefined {
+  pop(end: ListEnd): Uint8Array | undefined {
     const index = end === 'left' ? 0 : this.count - 1
     const element = this.at(index)
     this.remove(index)

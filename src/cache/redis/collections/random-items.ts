@@ -4,7 +4,7 @@ import type { Client } from '../server/client.ts'
 import { randomIndexes } from './random-indexes.ts'
 
 /** The items to sample from, and how to reply with them. */
-export type Choice = {
+export type SampleSource = {
   readonly count: number
   /** Writes the item at `index`. */
   send(index: number): undefined
@@ -17,7 +17,7 @@ export type Choice = {
  * of items: they are distinct if it is positive, and may repeat if it is negative. Without it, the
  * reply is a single item.
  */
-export function replyRandom(client: Client, { count, send, width }: Choice): undefined {
+export function replyRandom(client: Client, { count, send, width }: SampleSource): undefined {
   const { reply, service } = client
   if (client.count === 2) {
     const [index] = randomIndexes(count, 1, service.random)

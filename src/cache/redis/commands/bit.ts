@@ -5,7 +5,7 @@ import { NO_INTEGER, SYNTAX } from '../errors.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { STRING } from '../values.ts'
-import { replace } from './string.ts'
+import { replaceValue } from './string.ts'
 
 const KEY = [1, 1, 1] as const
 
@@ -64,7 +64,7 @@ function setbit(client: Client): undefined {
   const mask = 0x80 >> (offset & 7)
   const byte = changed[offset >>> 3] as number
   changed[offset >>> 3] = bit === 1 ? byte | mask : byte & ~mask
-  if (replace(client, client.arg(1), changed)) client.reply.integer(bitAt(value, offset))
+  if (replaceValue(client, client.arg(1), changed)) client.reply.integer(bitAt(value, offset))
 }
 
 /** A range of bit offsets, from `start` up to but excluding `end`. */

@@ -2,7 +2,7 @@ import type { Commands } from '../command.ts'
 import { NO_INTEGER, SYNTAX } from '../errors.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
-import { replace } from './string.ts'
+import { replaceValue } from './string.ts'
 
 const KEY = [1, 1, 1] as const
 
@@ -35,7 +35,7 @@ function bitfield(client: Client, isReadOnly: boolean): undefined {
   const value = new Uint8Array(Math.max(old.length, ...ends))
   value.set(old)
   const results = steps.map((step) => applyStep(value, step))
-  if (writes.length > 0 && !replace(client, client.arg(1), value)) return
+  if (writes.length > 0 && !replaceValue(client, client.arg(1), value)) return
   client.reply.array(results.length)
   for (const result of results) {
     if (result === undefined) client.reply.null()

@@ -1,6 +1,6 @@
 import type { Commands } from '../command.ts'
 import { NO_INTEGER, SYNTAX } from '../errors.ts'
-import { answerPart, type Parts } from '../parts.ts'
+import { runSubcommand, type Subcommands } from '../parts.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
@@ -12,7 +12,7 @@ export const CLIENT_COMMANDS: Commands = {
     arity: -2,
     isLocal: true,
     peerRequest,
-    run: (client) => answerPart(client, 'client', SUBCOMMANDS),
+    run: (client) => runSubcommand(client, 'client', SUBCOMMANDS),
   },
   /** Identifies the client whose requests this connection will forward. */
   'aether.client': {
@@ -22,7 +22,7 @@ export const CLIENT_COMMANDS: Commands = {
     run: (client) => {
       const { ageMs, ...identity }: Identity = JSON.parse(textIn(client.arg(1)))
       Object.assign(client, identity, { connectedMs: client.nowMs - ageMs })
-      client.reply.ready(OK)
+      client.reply.raw(OK)
     },
   },
   /** Lists a blueprint's client connections to this process. */
@@ -49,7 +49,7 @@ export const CLIENT_COMMANDS: Commands = {
   },
 }
 
-const SUBCOMMANDS: Parts = {
+const SUBCOMMANDS: Subcommands = {
   id: { arity: 2, usage: 'ID', run: ({ reply, id }) => reply.integer(id) },
   info: {
     arity: 2,
@@ -66,7 +66,7 @@ const SUBCOMMANDS: Parts = {
     arity: 3,
     usage: 'SETNAME <name>',
     run: (client) => {
-      if (setName(client, textIn(client.arg(2)))) client.reply.ready(OK)
+      if (setName(client, textIn(client.arg(2)))) client.reply.raw(OK)
     },
   },
   setinfo: { arity: 4, usage: 'SETINFO LIB-NAME|LIB-VER <value>', run: setInfo },
@@ -209,7 +209,7 @@ function setInfo(client: Client): undefined {
   if (UNPRINTABLE.test(value)) return client.reply.error(`ERR ${option} ${INVALID_CHARACTERS}`)
   if (option === 'lib-name') client.library = value
   else client.libraryVersion = value
-  client.reply.ready(OK)
+  client.reply.raw(OK)
 }
 
 function setReplyMode(client: Client): undefined {
@@ -218,11 +218,11 @@ function setReplyMode(client: Client): undefined {
   if (!client.mayWait) return client.reply.error('ERR CLIENT REPLY is not allowed in a transaction')
   if (mode !== 'skip') client.replyMode = mode
   else if (client.replyMode !== 'off') client.replyMode = 'skip-next'
-  client.reply.ready(OK)
+  client.reply.raw(OK)
 }
 
 function acceptOnOrOff(client: Client): undefined {
-  if (/^(on|off)$/.test(wordAt(client, 2))) client.reply.ready(OK)
+  if (/^(on|off)$/.test(wordAt(client, 2))) client.reply.raw(OK)
   else client.reply.error(SYNTAX)
 }
 
@@ -240,7 +240,7 @@ function unblock(client: Client): undefined {
   const target = parseUnblock(client)
   if (typeof target === 'string') return client.reply.error(target)
   const isUnblockedByPeer = client.peerAnswers?.includes('true')
-  client.reply.isTrue(
+  client.reply.zeroOrOne(
     isUnblockedByPeer || unblockLocally(client, client.space, target.id, target.reason),
   )
 }

@@ -18,7 +18,7 @@ export const CONNECTION_COMMANDS: Commands = {
     run: (client) => {
       if (client.count > 3) return client.reply.error(SYNTAX)
       const name = client.count === 3 ? textIn(client.arg(1)) : DEFAULT_USER
-      if (authenticate(client, name, textIn(client.arg(client.count - 1)))) client.reply.ready(OK)
+      if (authenticate(client, name, textIn(client.arg(client.count - 1)))) client.reply.raw(OK)
     },
   },
   quit: {
@@ -28,7 +28,7 @@ export const CONNECTION_COMMANDS: Commands = {
     isImmediate: true,
     run: (client) => {
       client.isLeaving = true
-      client.reply.ready(OK)
+      client.reply.raw(OK)
     },
   },
   reset: {
@@ -54,7 +54,7 @@ export const CONNECTION_COMMANDS: Commands = {
     isLocal: true,
     run: (client) => {
       const database = textIn(client.arg(1))
-      if (!client.mayChoose(database)) {
+      if (!client.canSelect(database)) {
         const isNumber = /^\d+$/.test(database)
         const message = isNumber
           ? 'ERR DB index is out of range'
@@ -65,7 +65,7 @@ export const CONNECTION_COMMANDS: Commands = {
         return client.reply.error(`ERR the cache '${database}' is served by another node`)
       }
       client.select(database)
-      client.reply.ready(OK)
+      client.reply.raw(OK)
     },
   },
   'aether.too-large': {
@@ -75,7 +75,7 @@ export const CONNECTION_COMMANDS: Commands = {
     isImmediate: true,
     run: (client) => {
       const limit = `${Math.floor(client.service.valueBytesMax / 1_024 ** 2)} MB`
-      client.refuse(
+      client.reject(
         `ERR a value is limited to ${limit}, and a request is limited to twice that size`,
       )
     },
@@ -107,7 +107,7 @@ function authenticate(client: Client, name: string, password: string): boolean {
     else client.reply.error(`TRYAGAIN ${user.detail}`)
     return false
   }
-  client.become(user)
+  client.setUser(user)
   return true
 }
 

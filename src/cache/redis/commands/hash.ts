@@ -20,11 +20,11 @@ export const HASH_COMMANDS: Commands = {
     keys: KEY,
     isWrite: true,
     run: (client) => {
-      const hash = client.growing(client.arg(1), HASH)
+      const hash = client.collectionForWrite(client.arg(1), HASH)
       if (hash === undefined) return
       const isNew = !hash.has(client.arg(2))
       if (isNew) hash.set(client.arg(2), client.arg(3))
-      client.reply.isTrue(isNew)
+      client.reply.zeroOrOne(isNew)
     },
   },
   hget: {
@@ -71,7 +71,7 @@ export const HASH_COMMANDS: Commands = {
   hexists: {
     arity: 3,
     keys: KEY,
-    run: (client) => withHash(client, (hash) => client.reply.isTrue(hash.has(client.arg(2)))),
+    run: (client) => withHash(client, (hash) => client.reply.zeroOrOne(hash.has(client.arg(2)))),
   },
   hstrlen: {
     arity: 3,
@@ -105,11 +105,11 @@ function hset(client: Client, name: string): undefined {
   if (client.count % 2 === 1) {
     return client.reply.error(`ERR wrong number of arguments for '${name}' command`)
   }
-  const hash = client.growing(client.arg(1), HASH)
+  const hash = client.collectionForWrite(client.arg(1), HASH)
   if (hash === undefined) return
   const countBefore = hash.count
   for (let at = 2; at < client.count; at += 2) hash.set(client.arg(at), client.arg(at + 1))
-  if (name === 'hmset') client.reply.ready(OK)
+  if (name === 'hmset') client.reply.raw(OK)
   else client.reply.integer(Math.max(0, hash.count - countBefore))
 }
 
@@ -126,7 +126,7 @@ function replyEachField(
 function hincrby(client: Client): undefined {
   const increment = integerIn(client.arg(3))
   if (increment === undefined) return client.reply.error(NO_INTEGER)
-  const hash = client.growing(client.arg(1), HASH)
+  const hash = client.collectionForWrite(client.arg(1), HASH)
   if (hash === undefined) return
   const current = hash.get(client.arg(2))
   const value = current === undefined ? 0 : integerIn(spanOf(current))
@@ -141,7 +141,7 @@ function hincrbyfloat(client: Client): undefined {
   const increment = decimalIn(client.arg(3))
   if (increment === undefined) return client.reply.error('ERR value is not a valid float')
   if (!Number.isFinite(increment)) return client.reply.error('ERR value is NaN or Infinity')
-  const hash = client.growing(client.arg(1), HASH)
+  const hash = client.collectionForWrite(client.arg(1), HASH)
   if (hash === undefined) return
   const current = hash.get(client.arg(2))
   const value = current === undefined ? 0 : decimalIn(spanOf(current))

@@ -64,7 +64,7 @@ export const KEY_COMMANDS: Commands = {
       const entry = engine.peek(client.arg(1))
       const hasExpiry = entry !== 0 && engine.expiryOf(entry) !== NEVER
       if (hasExpiry) client.cache.expire(client.arg(1), entry, NEVER)
-      client.reply.isTrue(hasExpiry)
+      client.reply.zeroOrOne(hasExpiry)
     },
   },
   ttl: { arity: 2, keys: KEY, run: (client) => replyExpiry(client, 1_000, client.nowMs) },
@@ -76,7 +76,7 @@ export const KEY_COMMANDS: Commands = {
     keys: TWO_KEYS,
     isWrite: true,
     run: (client) => {
-      if (rename(client)) client.reply.ready(OK)
+      if (rename(client)) client.reply.raw(OK)
     },
   },
   renamenx: {
@@ -86,8 +86,8 @@ export const KEY_COMMANDS: Commands = {
     run: (client) => {
       const { engine } = client.cache
       const isFree = engine.peek(client.arg(2)) === 0
-      if (!isFree && engine.peek(client.arg(1)) !== 0) client.reply.isTrue(false)
-      else if (rename(client)) client.reply.isTrue(true)
+      if (!isFree && engine.peek(client.arg(1)) !== 0) client.reply.zeroOrOne(false)
+      else if (rename(client)) client.reply.zeroOrOne(true)
     },
   },
   move: { arity: 3, keys: KEY, isWrite: true, run: move },
@@ -162,7 +162,7 @@ function expire(client: Client, name: string, unitMs: number, isAbsolute: boolea
     if (timeMs <= client.nowMs) client.cache.delete(key, entry)
     else client.cache.expire(key, entry, timeMs)
   }
-  client.reply.isTrue(shouldApply)
+  client.reply.zeroOrOne(shouldApply)
 }
 
 const EXPIRE_OPTIONS = new Set(['nx', 'xx', 'gt', 'lt'])
@@ -228,10 +228,10 @@ function copyTo(client: Client): undefined {
   }
   const sourceExists = client.cache.engine.peek(from) !== 0
   const isFree = isReplacing || target.engine.peek(to) === 0
-  if (!sourceExists || !isFree) return client.reply.isTrue(false)
+  if (!sourceExists || !isFree) return client.reply.zeroOrOne(false)
   if (!copy(client, from, target, to)) return
   target.notify('copy_to', to)
-  client.reply.isTrue(true)
+  client.reply.zeroOrOne(true)
 }
 
 function move(client: Client): undefined {
@@ -241,14 +241,14 @@ function move(client: Client): undefined {
   const key = client.arg(1)
   const { cache } = client
   const entry = cache.engine.peek(key)
-  if (entry === 0 || target.engine.peek(key) !== 0) return client.reply.isTrue(false)
+  if (entry === 0 || target.engine.peek(key) !== 0) return client.reply.zeroOrOne(false)
   if (!copy(client, key, target, key)) return
   // Look the source up again: making room for the copy may have moved or evicted it.
   const old = cache.engine.peek(key)
   if (old !== 0) cache.remove(key, old)
   cache.notify('move_from', key)
   target.notify('move_to', key)
-  client.reply.isTrue(true)
+  client.reply.zeroOrOne(true)
 }
 
 /**
@@ -260,7 +260,7 @@ function targetDatabase(client: Client, number: Span | undefined): NamedCache | 
   const database = textOf(number)
   const target = client.cacheOf(database)
   if (integerIn(number) === undefined) return client.reply.error(NO_INTEGER)
-  if (!client.mayChoose(database)) return client.reply.error('ERR DB index is out of range')
+  if (!client.canSelect(database)) return client.reply.error('ERR DB index is out of range')
   if (target === undefined) {
     return client.reply.error(
       `ERR database ${database} is on another node: read the entry, then write it to that database`,
@@ -350,7 +350,7 @@ function randomKey(client: Client): undefined {
 function flush(client: Client): undefined {
   if (!hasValidFlushOptions(client)) return client.reply.error(SYNTAX)
   client.cache.clear()
-  client.reply.ready(OK)
+  client.reply.raw(OK)
 }
 
 function flushAll(client: Client): undefined {
@@ -360,7 +360,7 @@ function flushAll(client: Client): undefined {
     return client.reply.error('TRYAGAIN some databases are not served by this node at the moment')
   }
   for (const cache of caches) cache.clear()
-  client.reply.ready(OK)
+  client.reply.raw(OK)
 }
 
 function hasValidFlushOptions(client: Client): boolean {

@@ -1,5 +1,5 @@
 import { type Span, spanOf } from '../../engine.ts'
-import { type End, List } from '../collections/list.ts'
+import { List, type ListEnd } from '../collections/list.ts'
 import type { Commands } from '../command.ts'
 import { SYNTAX } from '../errors.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
@@ -13,7 +13,7 @@ const TWO_KEYS = [1, 2, 1] as const
  * Commands that pop from one of several lists, or move an element between lists. Commands that
  * begin with B block.
  */
-export const MOVING_COMMANDS: Commands = {
+export const LIST_MOVE_COMMANDS: Commands = {
   blpop: {
     arity: -3,
     keys: [1, -2, 1],
@@ -58,7 +58,7 @@ function firstNonEmpty(
   keys: readonly Span[],
 ): readonly [Span, List] | null | undefined {
   for (const key of keys) {
-    if (client.isPassedOver(key, LIST)) continue
+    if (client.shouldSkipKey(key, LIST)) continue
     const items = client.collection(key, LIST)
     if (items === undefined) return undefined
     if (items.count > 0) return [key, new List(items)]
@@ -67,7 +67,7 @@ function firstNonEmpty(
 }
 
 /** Pops up to `maxCount` elements, and replies with them. */
-export function popSome(client: Client, list: List, end: End, maxCount: number): undefined {
+export function popSome(client: Client, list: List, end: ListEnd, maxCount: number): undefined {
   const count = Math.min(maxCount, list.count)
   client.reply.array(count)
   for (let remaining = count; remaining > 0; remaining--) client.reply.bulkOrNull(list.pop(end))
@@ -77,7 +77,7 @@ function argsBetween(client: Client, start: number, end: number): readonly Span[
   return Array.from({ length: end - start }, (_, at) => client.arg(start + at))
 }
 
-function blockingPop(client: Client, end: End): undefined {
+function blockingPop(client: Client, end: ListEnd): undefined {
   const timeoutMs = timeoutIn(client.arg(client.count - 1))
   if (typeof timeoutMs === 'string') return client.reply.error(timeoutMs)
   const keys = argsBetween(client, 1, client.count - 1)
@@ -93,7 +93,7 @@ function blockingPop(client: Client, end: End): undefined {
 }
 
 /** Parses LEFT or RIGHT. */
-function parseEnd(span: Span): End | undefined {
+function parseEnd(span: Span): ListEnd | undefined {
   const text = textOf(span).toLowerCase()
   return text === 'left' || text === 'right' ? text : undefined
 }
@@ -139,7 +139,7 @@ function lmove(client: Client, timeout?: Span): undefined {
  * Pops an element from the source list and pushes it to the destination, which may be the same
  * list. If `timeout` is given, blocks while the source is empty.
  */
-function move(client: Client, from: End, to: End, timeout?: Span): undefined {
+function move(client: Client, from: ListEnd, to: ListEnd, timeout?: Span): undefined {
   const timeoutMs = timeout === undefined ? 0 : timeoutIn(timeout)
   if (typeof timeoutMs === 'string') return client.reply.error(timeoutMs)
   const [key, targetKey] = [client.arg(1), client.arg(2)]
@@ -152,7 +152,7 @@ function move(client: Client, from: End, to: End, timeout?: Span): undefined {
   }
   const source = found[1]
   const element = source.at(from === 'left' ? 0 : source.count - 1) as Uint8Array
-  const items = client.growing(targetKey, LIST, 1, element.length)
+  const items = client.collectionForWrite(targetKey, LIST, 1, element.length)
   if (items === undefined) return
   const target = areSame(key, targetKey) ? source : new List(items)
   if (source.count > 1 || target !== source) {

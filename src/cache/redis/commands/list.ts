@@ -1,12 +1,12 @@
 import { type Span, spanOf } from '../../engine.ts'
-import { type End, List } from '../collections/list.ts'
+import { List, type ListEnd } from '../collections/list.ts'
 import type { Commands } from '../command.ts'
 import { NO_INTEGER, NO_KEY, SYNTAX } from '../errors.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
 import { areSame, LIST } from '../values.ts'
-import { MOVING_COMMANDS, popSome } from './list-move.ts'
+import { LIST_MOVE_COMMANDS, popSome } from './list-move.ts'
 
 const KEY = [1, 1, 1] as const
 
@@ -29,7 +29,7 @@ export const LIST_COMMANDS: Commands = {
   lrem: { arity: 4, keys: KEY, isWrite: true, run: lrem },
   ltrim: { arity: 4, keys: KEY, isWrite: true, run: ltrim },
   lpos: { arity: -3, keys: KEY, run: lpos },
-  ...MOVING_COMMANDS,
+  ...LIST_MOVE_COMMANDS,
 }
 
 function withList(client: Client, handle: (list: List) => undefined): undefined {
@@ -37,20 +37,20 @@ function withList(client: Client, handle: (list: List) => undefined): undefined 
   if (items !== undefined) handle(new List(items))
 }
 
-function push(client: Client, end: End): undefined {
-  const items = client.growing(client.arg(1), LIST)
+function push(client: Client, end: ListEnd): undefined {
+  const items = client.collectionForWrite(client.arg(1), LIST)
   if (items === undefined) return
   const list = new List(items)
   for (let at = 2; at < client.count; at++) list.push(end, client.arg(at))
   client.reply.integer(list.count)
 }
 
-function pushToExisting(client: Client, end: End): undefined {
+function pushToExisting(client: Client, end: ListEnd): undefined {
   if (client.cache.engine.peek(client.arg(1)) === 0) client.reply.integer(0)
   else push(client, end)
 }
 
-function pop(client: Client, end: End): undefined {
+function pop(client: Client, end: ListEnd): undefined {
   if (client.count > 3) {
     const name = textOf(client.arg(0)).toLowerCase()
     return client.reply.error(`ERR wrong number of arguments for '${name}' command`)
@@ -111,21 +111,21 @@ function ltrim(client: Client): undefined {
     const [start, end] = range(list.count)
     for (let remaining = list.count - end; remaining > 0; remaining--) list.remove(list.count - 1)
     for (let remaining = start; remaining > 0; remaining--) list.remove(0)
-    client.reply.ready(OK)
+    client.reply.raw(OK)
   })
 }
 
 function lset(client: Client): undefined {
   const given = integerIn(client.arg(2))
   if (given === undefined) return client.reply.error(NO_INTEGER)
-  const items = client.growing(client.arg(1), LIST)
+  const items = client.collectionForWrite(client.arg(1), LIST)
   if (items === undefined) return
   const list = new List(items)
   const index = resolveIndex(given, list.count)
   if (list.count === 0) return client.reply.error(NO_KEY)
   if (list.at(index) === undefined) return client.reply.error('ERR index out of range')
   list.set(index, client.arg(3))
-  client.reply.ready(OK)
+  client.reply.raw(OK)
 }
 
 /** Returns the index of `element`, searching from `start` in the direction of `step`, or -1. */
@@ -139,7 +139,7 @@ function find(list: List, element: Span, start = 0, step: 1 | -1 = 1): number {
 function linsert(client: Client): undefined {
   const side = textOf(client.arg(2)).toLowerCase()
   if (side !== 'before' && side !== 'after') return client.reply.error(SYNTAX)
-  const items = client.growing(client.arg(1), LIST)
+  const items = client.collectionForWrite(client.arg(1), LIST)
   if (items === undefined) return
   const list = new List(items)
   if (list.count === 0) return client.reply.integer(0)

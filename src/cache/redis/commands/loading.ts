@@ -27,11 +27,11 @@ function claim(client: Client): undefined {
     return
   }
   const currentOwner = cache.claims.ownerOf(key, nowMs)
-  if (currentOwner !== undefined && currentOwner !== owner) return reply.isTrue(false)
+  if (currentOwner !== undefined && currentOwner !== owner) return reply.zeroOrOne(false)
   // This lookup only records a miss in the statistics.
   if (currentOwner === undefined) cache.engine.find(client.arg(1))
   cache.claim({ key, owner, endMs: nowMs + CLAIM_MS }, nowMs)
-  reply.isTrue(true)
+  reply.zeroOrOne(true)
 }
 
 function loaded(client: Client): undefined {
@@ -47,7 +47,7 @@ function loaded(client: Client): undefined {
     if (count > 3 && !client.put(client.arg(1), client.arg(3), STRING, expiry)) return
     cache.claim({ key, owner, endMs: 0 }, nowMs)
   }
-  reply.ready(OK)
+  reply.raw(OK)
 }
 
 /**

@@ -4,9 +4,9 @@ import {
   CACHE_NAME,
   type CacheSettings,
   type CacheUse,
+  DEFAULT_SETTINGS,
   describeSettings,
   isDatabase,
-  PLAIN,
 } from '../../settings.ts'
 import type { Commands } from '../command.ts'
 import { OK } from '../protocol/reply.ts'
@@ -34,7 +34,11 @@ export const OPEN_COMMANDS: Commands = {
           'ERR numbered databases (0 to 15) cannot be partitioned; use a named cache',
         )
       }
-      const use = { slice: slice ?? '', digest: digest ?? '', settings: { ...PLAIN, ...requested } }
+      const use = {
+        slice: slice ?? '',
+        digest: digest ?? '',
+        settings: { ...DEFAULT_SETTINGS, ...requested },
+      }
       const error =
         conflictWithBlueprint(client, cache, use.digest, requested) ?? useCache(client, cache, use)
       if (error !== undefined) return client.reply.error(`ERR ${error}`)
@@ -44,7 +48,7 @@ export const OPEN_COMMANDS: Commands = {
       if (places === undefined) {
         for (const partition of caches.partsOf(cache)) caches.applySettings(partition)
       }
-      return client.reply.ready(OK)
+      return client.reply.raw(OK)
     },
   },
   /** Receives the settings with which a cache was opened on another process. */
@@ -54,7 +58,7 @@ export const OPEN_COMMANDS: Commands = {
     isPeerOnly: true,
     run: (client) => {
       client.service.caches.learn(textIn(client.arg(1)), JSON.parse(textIn(client.arg(2))))
-      client.reply.ready(OK)
+      client.reply.raw(OK)
     },
   },
   'aether.stats': {

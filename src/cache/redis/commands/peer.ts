@@ -18,9 +18,9 @@ export const PEER_COMMANDS: Commands = {
       const [space, name, database, version, hops] = [1, 2, 3, 4, 5].map((at) =>
         textIn(client.arg(at)),
       ) as [string, string, string, string, string]
-      client.become({ space, name })
+      client.setUser({ space, name })
       client.select(database)
-      client.reply.ready(OK)
+      client.reply.raw(OK)
       client.reply.version = version === '3' ? 3 : 2
       client.hops = Number(hops)
       // All further requests come from the client, which must not have a peer's permissions.

@@ -1,7 +1,7 @@
 import type { Commands } from '../command.ts'
 import { SYNTAX } from '../errors.ts'
-import { answerPart, type Parts } from '../parts.ts'
-import { databaseOf, type Kind } from '../server/channels.ts'
+import { runSubcommand, type Subcommands } from '../parts.ts'
+import { type ChannelKind, databaseOf } from '../server/channels.ts'
 import type { Client } from '../server/client.ts'
 import { copyOf, textIn } from '../values.ts'
 
@@ -28,7 +28,7 @@ export const CHANNEL_COMMANDS: Commands = {
     isForScripts: true,
     run: (client) => publish(client, 'spublish'),
   },
-  pubsub: { arity: -2, isForAll: true, run: (client) => answerPart(client, 'pubsub', PUBSUB) },
+  pubsub: { arity: -2, isForAll: true, run: (client) => runSubcommand(client, 'pubsub', PUBSUB) },
 }
 
 /**
@@ -85,7 +85,7 @@ function confirm(client: Client, command: string, name: string | undefined): und
   client.reply.integer(isSharded ? shardChannels.size : channels.size + patterns.size)
 }
 
-const PUBSUB: Parts = {
+const PUBSUB: Subcommands = {
   channels: {
     arity: -2,
     usage: 'CHANNELS [<pattern>]',
@@ -113,7 +113,7 @@ const PUBSUB: Parts = {
   },
 }
 
-function listNames(client: Client, kind: Kind): undefined {
+function listNames(client: Client, kind: ChannelKind): undefined {
   if (client.count > 3) return client.reply.error(SYNTAX)
   const pattern = client.count === 3 ? client.arg(2) : undefined
   const names = client.service.channels.names(client.space, pattern, kind)
@@ -122,7 +122,7 @@ function listNames(client: Client, kind: Kind): undefined {
 }
 
 /** Replies with each channel's subscriber count, as a flat array even in RESP3. */
-function listCounts(client: Client, kind: Kind): undefined {
+function listCounts(client: Client, kind: ChannelKind): undefined {
   const { reply, service, space } = client
   reply.array(2 * (client.count - 2))
   for (let at = 2; at < client.count; at++) {

@@ -17,7 +17,7 @@ import {
 import { LimitError } from '../../undo-log.ts'
 import type { Commands } from '../command.ts'
 import { NO_INTEGER } from '../errors.ts'
-import { answerPart, type Parts } from '../parts.ts'
+import { runSubcommand, type Subcommands } from '../parts.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
 import { OK, Reply } from '../protocol/reply.ts'
 import { replyWith } from '../script-reply.ts'
@@ -31,7 +31,7 @@ export const SCRIPT_COMMANDS: Commands = {
   evalsha: { arity: -3, run: evaluateDigest },
   eval_ro: { arity: -3, run: (client) => runReadOnly(client, evaluateSource) },
   evalsha_ro: { arity: -3, run: (client) => runReadOnly(client, evaluateDigest) },
-  script: { arity: -2, run: (client) => answerPart(client, 'script', SUBCOMMANDS) },
+  script: { arity: -2, run: (client) => runSubcommand(client, 'script', SUBCOMMANDS) },
   /** Loads a script that a client has loaded on another process. */
   'aether.script': {
     arity: 2,
@@ -48,7 +48,7 @@ export const SCRIPT_COMMANDS: Commands = {
     isPeerOnly: true,
     run: ({ service, reply }) => {
       flushScripts(service)
-      reply.ready(OK)
+      reply.raw(OK)
     },
   },
 }
@@ -73,7 +73,7 @@ function runReadOnly(client: Client, run: (client: Client) => undefined): undefi
   client.mayOnlyRead = false
 }
 
-const SUBCOMMANDS: Parts = {
+const SUBCOMMANDS: Subcommands = {
   load: {
     arity: 3,
     usage: 'LOAD <script>',
@@ -88,7 +88,7 @@ const SUBCOMMANDS: Parts = {
     run: (client) => {
       client.reply.array(client.count - 2)
       for (let at = 2; at < client.count; at++) {
-        client.reply.isTrue(client.service.scripts.has(textOf(client.arg(at)).toLowerCase()))
+        client.reply.zeroOrOne(client.service.scripts.has(textOf(client.arg(at)).toLowerCase()))
       }
     },
   },
@@ -102,7 +102,7 @@ const SUBCOMMANDS: Parts = {
       }
       flushScripts(client.service)
       client.service.places?.broadcast('aether.flush-scripts')
-      client.reply.ready(OK)
+      client.reply.raw(OK)
     },
   },
   kill: {

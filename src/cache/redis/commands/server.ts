@@ -2,7 +2,7 @@ import { ownValue } from '../../../base/own-value.ts'
 import type { Commands } from '../command.ts'
 import { keysIn } from '../command-keys.ts'
 import { globOf } from '../glob.ts'
-import { answerPart, type Parts } from '../parts.ts'
+import { runSubcommand, type Subcommands } from '../parts.ts'
 import { textOf } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { textIn } from '../values.ts'
@@ -22,7 +22,7 @@ export const SERVER_COMMANDS: Commands = {
   },
   config: { arity: -2, isLocal: true, run: config },
   command: { arity: -1, isLocal: true, run: command },
-  memory: { arity: -2, keys: [2, 2, 1], run: (client) => answerPart(client, 'memory', MEMORY) },
+  memory: { arity: -2, keys: [2, 2, 1], run: (client) => runSubcommand(client, 'memory', MEMORY) },
   role: {
     arity: 1,
     isLocal: true,
@@ -46,7 +46,7 @@ export const SERVER_COMMANDS: Commands = {
   },
 }
 
-const MEMORY: Parts = {
+const MEMORY: Subcommands = {
   usage: {
     arity: -3,
     usage: 'USAGE <key>',
@@ -62,13 +62,15 @@ const MEMORY: Parts = {
 /** Handles CONFIG. Clients read these settings when they connect, but cannot change them. */
 function config(client: Client): undefined {
   const subcommand = textOf(client.arg(1)).toLowerCase()
-  if (subcommand === 'get' || subcommand === 'help') return answerPart(client, 'config', CONFIG)
+  if (subcommand === 'get' || subcommand === 'help') return runSubcommand(client, 'config', CONFIG)
   const hint =
     'Settings are in the [caches] section of the blueprint and the [caching] section of aether.toml.'
   client.reply.error(`ERR unknown subcommand '${subcommand}'. ${hint}`)
 }
 
-const CONFIG: Parts = { get: { arity: -3, usage: 'GET <pattern> [<pattern> ...]', run: getConfig } }
+const CONFIG: Subcommands = {
+  get: { arity: -3, usage: 'GET <pattern> [<pattern> ...]', run: getConfig },
+}
 
 function getConfig(client: Client): undefined {
   const { reply, service } = client
@@ -102,10 +104,10 @@ const SETTINGS = {
 
 function command(client: Client): undefined {
   if (client.count === 1) describeAll(client, namesOf(client))
-  else answerPart(client, 'command', COMMAND)
+  else runSubcommand(client, 'command', COMMAND)
 }
 
-const COMMAND: Parts = {
+const COMMAND: Subcommands = {
   count: {
     arity: 2,
     usage: 'COUNT',

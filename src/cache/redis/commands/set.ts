@@ -37,7 +37,7 @@ export const SET_COMMANDS: Commands = {
   sismember: {
     arity: 3,
     keys: KEY,
-    run: (client) => withSet(client, (set) => client.reply.isTrue(set.has(client.arg(2)))),
+    run: (client) => withSet(client, (set) => client.reply.zeroOrOne(set.has(client.arg(2)))),
   },
   smismember: {
     arity: -3,
@@ -45,7 +45,7 @@ export const SET_COMMANDS: Commands = {
     run: (client) =>
       withSet(client, (set) => {
         client.reply.array(client.count - 2)
-        for (let at = 2; at < client.count; at++) client.reply.isTrue(set.has(client.arg(at)))
+        for (let at = 2; at < client.count; at++) client.reply.zeroOrOne(set.has(client.arg(at)))
       }),
   },
   scard: {
@@ -110,7 +110,7 @@ function withSet(client: Client, handle: (set: Collection) => undefined): undefi
 }
 
 function sadd(client: Client): undefined {
-  const set = client.growing(client.arg(1), SET)
+  const set = client.collectionForWrite(client.arg(1), SET)
   if (set === undefined) return
   const countBefore = set.count
   for (let at = 2; at < client.count; at++) add(set, client.arg(at))
@@ -156,15 +156,15 @@ function smove(client: Client): undefined {
   const [key, targetKey, member] = [client.arg(1), client.arg(2), client.arg(3)]
   const from = client.collection(key, SET)
   if (from === undefined) return
-  if (from.count === 0) return client.reply.isTrue(false)
-  const to = client.growing(targetKey, SET, 1, member.end - member.start)
+  if (from.count === 0) return client.reply.zeroOrOne(false)
+  const to = client.collectionForWrite(targetKey, SET, 1, member.end - member.start)
   if (to === undefined) return
   const isMember = from.has(member)
   if (isMember && textOf(key) !== textOf(targetKey)) {
     from.delete(member)
     add(to, member)
   }
-  client.reply.isTrue(isMember)
+  client.reply.zeroOrOne(isMember)
 }
 
 /**

@@ -20,7 +20,7 @@ export const STRING_COMMANDS: Commands = {
     isWrite: true,
     run: (client) => {
       const isNew = client.cache.engine.peek(client.arg(1)) === 0
-      if (!isNew || store(client, client.arg(1), client.arg(2))) client.reply.isTrue(isNew)
+      if (!isNew || store(client, client.arg(1), client.arg(2))) client.reply.zeroOrOne(isNew)
     },
   },
   setex: { arity: 4, keys: KEY, isWrite: true, run: (client) => setWithTtl(client, 'ex') },
@@ -67,9 +67,9 @@ export const STRING_COMMANDS: Commands = {
     run: (client) => {
       if (client.count % 2 === 0) return client.reply.error(arityError('msetnx'))
       for (let at = 1; at < client.count; at += 2) {
-        if (client.cache.engine.peek(client.arg(at)) !== 0) return client.reply.isTrue(false)
+        if (client.cache.engine.peek(client.arg(at)) !== 0) return client.reply.zeroOrOne(false)
       }
-      if (storeAll(client)) client.reply.isTrue(true)
+      if (storeAll(client)) client.reply.zeroOrOne(true)
     },
   },
   strlen: {
@@ -131,7 +131,7 @@ function store(client: Client, key: Span, value: Span): boolean {
 function set(client: Client): undefined {
   const key = client.arg(1)
   if (client.count === 3) {
-    if (store(client, key, client.arg(2))) client.reply.ready(OK)
+    if (store(client, key, client.arg(2))) client.reply.raw(OK)
     return
   }
   const options = parseSetOptions(client)
@@ -156,7 +156,7 @@ function set(client: Client): undefined {
     if (options.expiryMs !== undefined) client.cache.notify('expire', key)
   }
   if (options.returnsOld) return
-  if (shouldSet) client.reply.ready(OK)
+  if (shouldSet) client.reply.raw(OK)
   else client.reply.null()
 }
 
@@ -202,7 +202,7 @@ function setWithTtl(client: Client, unit: 'ex' | 'px'): undefined {
   if (typeof expiry === 'string') return client.reply.error(expiry)
   if (!client.put(client.arg(1), client.arg(3), STRING, expiry)) return
   client.cache.notify('expire', client.arg(1))
-  client.reply.ready(OK)
+  client.reply.raw(OK)
 }
 
 function getex(client: Client): undefined {
@@ -220,7 +220,7 @@ function getex(client: Client): undefined {
 
 function mset(client: Client): undefined {
   if (client.count % 2 === 0) return client.reply.error(arityError('mset'))
-  if (storeAll(client)) client.reply.ready(OK)
+  if (storeAll(client)) client.reply.raw(OK)
 }
 
 /**
@@ -250,14 +250,14 @@ function updateValue(client: Client, transform: (value: Uint8Array) => Uint8Arra
   const entry = client.find(key)
   if (entry === undefined) return
   const value = transform(entry === 0 ? new Uint8Array(0) : client.valueOf(entry))
-  if (replace(client, key, value)) client.reply.integer(value.length)
+  if (replaceValue(client, key, value)) client.reply.integer(value.length)
 }
 
 /**
  * Stores a new value and keeps the key's expiry. Replies with an error and returns false if the
  * value is too large.
  */
-export function replace(client: Client, key: Span, value: Uint8Array): boolean {
+export function replaceValue(client: Client, key: Span, value: Uint8Array): boolean {
   const { cache, nowMs } = client
   const entry = cache.engine.peek(key)
   const expiryMs = entry === 0 ? cache.expiryFrom(nowMs) : cache.engine.expiryOf(entry)
@@ -314,7 +314,7 @@ function incrementBy(client: Client, increment: number | bigint): undefined {
   if (value === undefined) return client.reply.error(NO_INTEGER)
   const sum = sumOf(value, increment)
   if (sum === undefined) return client.reply.error('ERR increment or decrement would overflow')
-  if (replace(client, key, encoder.encode(`${sum}`))) client.reply.integer(sum)
+  if (replaceValue(client, key, encoder.encode(`${sum}`))) client.reply.integer(sum)
 }
 
 function incrbyfloat(client: Client): undefined {
@@ -331,7 +331,7 @@ function incrbyfloat(client: Client): undefined {
     return client.reply.error('ERR increment would produce NaN or Infinity')
   }
   const text = encoder.encode(decimalText(sum))
-  if (replace(client, key, text)) client.reply.bulk(text)
+  if (replaceValue(client, key, text)) client.reply.bulk(text)
 }
 
 const encoder = new TextEncoder()

@@ -12,7 +12,7 @@ export const TRANSACTION_COMMANDS: Commands = {
     run: (client) => {
       if (client.queue !== undefined) return client.reply.error('ERR MULTI calls can not be nested')
       client.queue = []
-      client.reply.ready(OK)
+      client.reply.raw(OK)
     },
   },
   exec: { arity: 1, isImmediate: true, run: exec },
@@ -22,7 +22,7 @@ export const TRANSACTION_COMMANDS: Commands = {
     run: (client) => {
       if (client.queue === undefined) return client.reply.error('ERR DISCARD without MULTI')
       client.leaveTransaction()
-      client.reply.ready(OK)
+      client.reply.raw(OK)
     },
   },
   watch: {
@@ -35,14 +35,14 @@ export const TRANSACTION_COMMANDS: Commands = {
       for (let at = 1; at < client.count; at++) {
         watch(client, spanOf(copyOf(client.arg(at))))
       }
-      client.reply.ready(OK)
+      client.reply.raw(OK)
     },
   },
   unwatch: {
     arity: 1,
     run: (client) => {
       client.unwatch()
-      client.reply.ready(OK)
+      client.reply.raw(OK)
     },
   },
 }
@@ -52,14 +52,14 @@ function watch(client: Client, key: Span): void {
   const existed = cache.engine.peek(key) !== 0
   client.watched.push({
     end: cache.watch(key, client),
-    hasGone: () => existed && cache.engine.peek(key) === 0,
+    hasDisappeared: () => existed && cache.engine.peek(key) === 0,
   })
 }
 
 function exec(client: Client): undefined {
   const { queue, isQueueSpoilt, isTouched, watched } = client
   if (queue === undefined) return client.reply.error('ERR EXEC without MULTI')
-  const hasChanged = isTouched || watched.some((key) => key.hasGone())
+  const hasChanged = isTouched || watched.some((key) => key.hasDisappeared())
   client.leaveTransaction()
   if (isQueueSpoilt) {
     return client.reply.error('EXECABORT Transaction discarded because of previous errors.')

@@ -86,7 +86,7 @@ export class RedisConnection {
    * Switches to raw mode: `onData` receives all further bytes unparsed, and the caller writes
    * complete requests with `send`.
    */
-  passOn(onData: (bytes: Buffer) => void): void {
+  startRawMode(onData: (bytes: Buffer) => void): void {
     this.#onRawData = onData
   }
 

@@ -20,7 +20,7 @@ export class ReplyError extends Error {
   override readonly name = 'ReplyError'
 }
 
-export type ReadReply = {
+export type ParsedReply = {
   readonly value: ReplyValue
   readonly end: number
   readonly isPush: boolean
@@ -30,7 +30,7 @@ export type ReadReply = {
  * Parses the reply at offset `start`. Returns undefined if it is incomplete. Bulk strings are views
  * of `bytes`, and maps become flat arrays of keys and values.
  */
-export function readReply(bytes: Uint8Array, start: number): ReadReply | undefined {
+export function readReply(bytes: Uint8Array, start: number): ParsedReply | undefined {
   const size = bytes.length
   const lineEnd = bytes.indexOf(CR, start)
   if (lineEnd < 0 || lineEnd + 2 > size) return undefined

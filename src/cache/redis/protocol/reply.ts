@@ -72,7 +72,7 @@ export class Reply {
   /** Writes a boolean, which is 0 or 1 in RESP2. */
   boolean(value: boolean): undefined {
     if (this.version === 3) this.#writeLine(HASH_SIGN, value ? 't' : 'f')
-    else this.isTrue(value)
+    else this.zeroOrOne(value)
   }
 
   /** Writes a big number, which is a bulk string in RESP2. */
@@ -93,24 +93,24 @@ export class Reply {
   }
 
   /** Writes the integer 1 or 0, in both protocol versions. */
-  isTrue(value: boolean): undefined {
-    this.ready(value ? ONE : ZERO)
+  zeroOrOne(value: boolean): undefined {
+    this.raw(value ? ONE : ZERO)
   }
 
   /** Writes an already encoded reply, such as `OK`. */
-  ready(bytes: Uint8Array): undefined {
+  raw(bytes: Uint8Array): undefined {
     this.#reserve(bytes.length)
     for (let at = 0; at < bytes.length; at++) this.bytes[this.size + at] = bytes[at] as number
     this.size += bytes.length
   }
 
   null(): undefined {
-    this.ready(this.version === 3 ? NULL : NULL_BULK)
+    this.raw(this.version === 3 ? NULL : NULL_BULK)
   }
 
   /** Writes a null in place of an array. */
   nullArray(): undefined {
-    this.ready(this.version === 3 ? NULL : NULL_ARRAY)
+    this.raw(this.version === 3 ? NULL : NULL_ARRAY)
   }
 
   /** Writes an entry's value as a bulk string. */

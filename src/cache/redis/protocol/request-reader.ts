@@ -2,7 +2,7 @@ import type { Span } from '../../engine.ts'
 import { textIn } from '../values.ts'
 
 /** The state of the next request: complete, incomplete, too large, or malformed. */
-export type Reading = 'request' | 'more' | 'too-large' | 'nonsense'
+export type ReadStatus = 'request' | 'more' | 'too-large' | 'nonsense'
 
 export type ReaderLimits = {
   /** Maximum size of a key or value. */
@@ -62,7 +62,7 @@ export class RequestReader {
     return this.#ownsBuffer ? this.#bytes.length : 0
   }
 
-  next(): Reading {
+  next(): ReadStatus {
     for (;;) {
       if (this.#remainingArgs < 0) {
         const status = this.#readHeader()
@@ -74,7 +74,7 @@ export class RequestReader {
   }
 
   /** Reads the start of a request. Returns undefined if the caller should continue with it. */
-  #readHeader(): Reading | undefined {
+  #readHeader(): ReadStatus | undefined {
     this.#start = this.#at
     this.count = 0
     if (this.#at === this.#end) {
@@ -89,7 +89,7 @@ export class RequestReader {
   }
 
   /** Reads the remaining arguments. Returns undefined if the request is empty or was discarded. */
-  #readArguments(): Reading | undefined {
+  #readArguments(): ReadStatus | undefined {
     while (this.#remainingArgs > 0) {
       const read = this.#readArgument()
       if (read !== undefined) return read
@@ -106,7 +106,7 @@ export class RequestReader {
     this.feed(EMPTY)
   }
 
-  #readArgument(): Reading | undefined {
+  #readArgument(): ReadStatus | undefined {
     if (this.#argSize < 0) {
       if (this.#at === this.#end) return 'more'
       const first = this.#bytes[this.#at] as number
@@ -138,7 +138,7 @@ export class RequestReader {
     return undefined
   }
 
-  #skip(): Reading | undefined {
+  #skip(): ReadStatus | undefined {
     const size = Math.min(this.#bytesToSkip, this.#end - this.#at)
     this.#bytesToSkip -= size
     this.#at += size
@@ -151,7 +151,7 @@ export class RequestReader {
   }
 
   /** Reads the number in a `*` or `$` header line, and consumes the line. */
-  #readLength(max: number, errorText: string): number | Reading {
+  #readLength(max: number, errorText: string): number | ReadStatus {
     const bytes = this.#bytes
     let at = this.#at + 1
     const isNegative = bytes[at] === MINUS
@@ -170,7 +170,7 @@ export class RequestReader {
   }
 
   /** Reads an inline command: one line of words separated by spaces. */
-  #readInline(): Reading | undefined {
+  #readInline(): ReadStatus | undefined {
     const end = this.#bytes.subarray(0, this.#end).indexOf(LF, this.#at)
     if (end < 0) {
       const isLong = this.#end - this.#at > INLINE_BYTES_MAX
@@ -201,7 +201,7 @@ export class RequestReader {
     this.count++
   }
 
-  #protocolError(message: string): Reading {
+  #protocolError(message: string): ReadStatus {
     this.fault = message
     return 'nonsense'
   }

@@ -18,7 +18,7 @@ function channelOf(cache: string, event: KeyEvent): string {
 }
 
 /** The part of a client that pub/sub needs. */
-type Subscriber = Readonly<Record<Kind | 'patterns', ReadonlySet<string>>> & {
+type Subscriber = Readonly<Record<ChannelKind | 'patterns', ReadonlySet<string>>> & {
   readonly space: string
   readonly isSubscribed: boolean
   deliver(head: readonly string[], message: Span): void
@@ -27,7 +27,7 @@ type Subscriber = Readonly<Record<Kind | 'patterns', ReadonlySet<string>>> & {
 /** A subscriber, and the reply elements that precede the message. */
 type Receiver = readonly [client: Subscriber, head: readonly string[]]
 
-export type Kind = 'channels' | 'shardChannels'
+export type ChannelKind = 'channels' | 'shardChannels'
 
 /** A message that is held back until the script or command that caused it has finished. */
 type HeldMessage = { readonly deliver: () => void; readonly isUndoable: boolean }
@@ -85,13 +85,13 @@ export class Channels implements KeyEvents {
     return receivers.length
   }
 
-  names(space: string, pattern: Span | undefined, kind: Kind): readonly string[] {
+  names(space: string, pattern: Span | undefined, kind: ChannelKind): readonly string[] {
     const names = new Set(this.#subscribersIn(space).flatMap((client) => [...client[kind]]))
     const matches = pattern === undefined ? () => true : globOf(pattern)
     return [...names].filter((name) => matches(utf8(name)))
   }
 
-  countOf(space: string, channel: string, kind: Kind): number {
+  countOf(space: string, channel: string, kind: ChannelKind): number {
     return this.#subscribersIn(space).filter((client) => client[kind].has(channel)).length
   }
 

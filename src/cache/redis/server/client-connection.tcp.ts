@@ -49,12 +49,12 @@ export class ClientConnection {
       ready: () => this.#onReady(),
       closed: () => {
         this.#wait?.end()
-        parts.service.leave(this.#client)
+        parts.service.removeClient(this.#client)
         this.#forwarding?.close()
       },
     })
     this.#reply = this.#socket.reply
-    this.#client = parts.service.welcome({
+    this.#client = parts.service.addClient({
       address: `${socket.remoteAddress}:${socket.remotePort}`,
       localAddress: `${socket.localAddress}:${socket.localPort}`,
       isPeer,
@@ -74,9 +74,9 @@ export class ClientConnection {
   }
 
   /** Closes the connection immediately, and discards unsent replies. */
-  cut(): void {
+  destroy(): void {
     this.#parts.service.channels.delete(this.#client)
-    this.#socket.cut()
+    this.#socket.destroy()
   }
 
   /**
@@ -85,7 +85,7 @@ export class ClientConnection {
    * Subscribers must reconnect. Also disconnects a client whose token was revoked.
    */
   check(): void {
-    if (this.#client.user?.isRevoked?.()) this.cut()
+    if (this.#client.user?.isRevoked?.()) this.destroy()
     const { places } = this.#parts.service
     if (places === undefined) return
     const hasMoved = (cache: string, key?: string) => {
@@ -99,7 +99,7 @@ export class ClientConnection {
     } else if (forwarding !== undefined) {
       if (forwarding.isLate || hasMoved(this.#forwardedCache, forwarding.key)) forwarding.close()
     } else if (this.#client.isSubscribed && this.#subscribedCache !== undefined) {
-      if (typeof places.placeOf(this.#subscribedCache) === 'object') this.cut()
+      if (typeof places.placeOf(this.#subscribedCache) === 'object') this.destroy()
     }
   }
 
@@ -111,7 +111,7 @@ export class ClientConnection {
     caches.advance(nowMs())
     if (!this.#isPaused) this.#processRequests()
     const isAnonymous = client.user === undefined && !client.isPeer
-    if (isAnonymous && this.heldBytes > ANONYMOUS_BYTES_MAX) this.cut()
+    if (isAnonymous && this.heldBytes > ANONYMOUS_BYTES_MAX) this.destroy()
   }
 
   /** Serves received requests until one must wait, or the client or the primary falls behind. */
@@ -139,7 +139,7 @@ export class ClientConnection {
     }
     this.#send()
     if (client.isLeaving) socket.end()
-    else socket.pace()
+    else socket.applyBackpressure()
   }
 
   #serve(): void {
@@ -281,7 +281,7 @@ export class ClientConnection {
           this.#socket.write(bytes)
           this.#send()
           if (this.#socket.isBehind) forwarding.pause()
-          this.#socket.pace()
+          this.#socket.applyBackpressure()
         },
         drained: () => this.#onReady(),
         opened: () => this.#unpause(),
@@ -312,7 +312,7 @@ export class ClientConnection {
       return
     }
     if (isBound || !isAtBoundary) {
-      this.cut()
+      this.destroy()
       return
     }
     if (unanswered === 1 && repeatable !== undefined && !this.#isPaused) {
@@ -379,7 +379,7 @@ export class ClientConnection {
 
   /** Schedules a write of pub/sub messages, so that one turn's messages are sent together. */
   #scheduleSend(): void {
-    if (this.heldBytes > SUBSCRIBER_BYTES_MAX) this.cut()
+    if (this.heldBytes > SUBSCRIBER_BYTES_MAX) this.destroy()
     if (this.#isSendScheduled) return
     this.#isSendScheduled = true
     setImmediate(() => {

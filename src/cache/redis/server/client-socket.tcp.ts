@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net'
 import { Reply } from '../protocol/reply.ts'
-import { type ReaderLimits, type Reading, RequestReader } from '../protocol/request-reader.ts'
+import { type ReaderLimits, type ReadStatus, RequestReader } from '../protocol/request-reader.ts'
 
 export type SocketEvents = {
   /** Called when new bytes have arrived for `next`, or the write buffer has drained. */
@@ -28,7 +28,7 @@ export class ClientSocket {
       this.#unread.push(bytes)
       this.#unreadBytes += bytes.length
       ready()
-      this.pace()
+      this.applyBackpressure()
     })
     socket.on('drain', ready)
     // An error is always followed by `close`, which does the cleanup.
@@ -60,7 +60,7 @@ export class ClientSocket {
   }
 
   /** Reads the next request into `reader`, which invalidates the previous request. */
-  next(): Reading {
+  next(): ReadStatus {
     for (;;) {
       const status = this.reader.next()
       const bytes = status === 'more' ? this.#unread.shift() : undefined
@@ -91,7 +91,7 @@ export class ClientSocket {
   }
 
   /** Pauses reading while too many request bytes are buffered, and resumes it afterwards. */
-  pace(): void {
+  applyBackpressure(): void {
     const bytesMax = this.isBehind ? PIPELINE_BYTES_MAX : UNREAD_BYTES_MAX
     if (this.#unreadBytes > bytesMax) this.#socket.pause()
     else if (this.#socket.isPaused()) this.#socket.resume()
@@ -103,10 +103,10 @@ export class ClientSocket {
    */
   end(): void {
     this.#socket.end()
-    setTimeout(() => this.cut(), LINGER_MS).unref()
+    setTimeout(() => this.destroy(), LINGER_MS).unref()
   }
 
-  cut(): void {
+  destroy(): void {
     this.#socket.destroy()
   }
 }

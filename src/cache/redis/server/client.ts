@@ -15,7 +15,7 @@ import type { User } from './user.ts'
 export type WatchedKey = {
   end(): void
   /** Reports whether the key existed at WATCH and has disappeared since. */
-  hasGone(): boolean
+  hasDisappeared(): boolean
 }
 
 /** The condition that a blocked request waits for. */
@@ -153,7 +153,7 @@ export class Client {
    * Reports whether a database number or cache name can be selected. In a cluster any valid name is
    * accepted, since this process does not know the caches of other primaries.
    */
-  mayChoose(database: string): boolean {
+  canSelect(database: string): boolean {
     const { caches, places } = this.service
     if (/^-?[\d.]+$/.test(database)) return DATABASES.includes(database)
     if (places !== undefined) return CACHE_NAME.test(wholeCacheOf(database))
@@ -165,7 +165,7 @@ export class Client {
   cacheOf(database: string): NamedCache | undefined {
     const { caches, places } = this.service
     const name = `${this.space}/${database}`
-    if (!this.mayChoose(database)) return undefined
+    if (!this.canSelect(database)) return undefined
     if (places !== undefined && places.placeOf(name) !== 'here') return undefined
     const cache = caches.open(name)
     if (places !== undefined) this.visited.add(cache).add(this.cache)
@@ -190,9 +190,9 @@ export class Client {
    * Switches the user, and keeps the selected database if possible. Redis does the same, and
    * clients rely on it when they authenticate again with renewed credentials.
    */
-  become(user: User | undefined): void {
+  setUser(user: User | undefined): void {
     this.user = user
-    this.select(this.mayChoose(this.#database) ? this.#database : '0')
+    this.select(this.canSelect(this.#database) ? this.#database : '0')
   }
 
   arg(index: number): Span {
@@ -223,7 +223,7 @@ export class Client {
    * Like `collection`, but also checks that there is room for `count` new items of `sizeBytes` in
    * total. Replies with an error and returns undefined if there is not.
    */
-  growing(
+  collectionForWrite(
     key: Span,
     kind: number,
     count = this.count,
@@ -250,7 +250,7 @@ export class Client {
    * Reports whether a retried request should ignore this key because it holds another kind of
    * value. The request then keeps waiting instead of failing.
    */
-  isPassedOver(key: Span, kind: number): boolean {
+  shouldSkipKey(key: Span, kind: number): boolean {
     const { engine } = this.cache
     const entry = this.isAwoken ? engine.peek(key) : 0
     return entry !== 0 && engine.kindOf(entry) !== kind
@@ -294,7 +294,7 @@ export class Client {
     const size = this.requestBytes
     const cost = size + REQUEST_OVERHEAD_BYTES + this.count * ARGUMENT_OVERHEAD_BYTES
     if (this.queuedBytes + cost > QUEUED_BYTES_MAX) {
-      return this.refuse(`ERR a transaction must not exceed ${QUEUED_BYTES_MAX / 1_024 ** 2} MB`)
+      return this.reject(`ERR a transaction must not exceed ${QUEUED_BYTES_MAX / 1_024 ** 2} MB`)
     }
     this.queuedBytes += cost
     const bytes = new Uint8Array(size)
@@ -306,11 +306,11 @@ export class Client {
       return { bytes, start, end }
     }
     this.queue?.push(this.args.slice(0, this.count).map(copy))
-    this.reply.ready(QUEUED)
+    this.reply.raw(QUEUED)
   }
 
   /** Rejects the current request with an error, and makes an open transaction fail. */
-  refuse(error: string): undefined {
+  reject(error: string): undefined {
     this.isQueueSpoilt = this.queue !== undefined
     this.reply.error(error)
   }
@@ -383,7 +383,7 @@ export class Client {
     this.replyMode = 'on'
     this.reply.version = 2
     this.select('0')
-    this.become(this.#options.user)
+    this.setUser(this.#options.user)
   }
 }
 

@@ -8,7 +8,7 @@ export class Cursors {
   readonly #lastKeys = boundedMap<string, Uint8Array>(CURSORS_MAX)
 
   /** Saves the last scanned item key, and returns its cursor. `random` must be below 2^32. */
-  keep(lastKey: Uint8Array, random: number): string {
+  save(lastKey: Uint8Array, random: number): string {
     const cursor = `${random + 1}`
     this.#lastKeys.set(cursor, lastKey)
     return cursor
@@ -18,7 +18,7 @@ export class Cursors {
    * Returns a cursor's last scanned item key. Returns undefined for a new scan or an evicted
    * cursor. The scan then starts over, so it may repeat items, but never skips any.
    */
-  take(cursor: string): Uint8Array | undefined {
+  lastKeyOf(cursor: string): Uint8Array | undefined {
     return this.#lastKeys.get(cursor)
   }
 }

@@ -137,7 +137,7 @@ export class ForwardingConnection {
     void this.#connection.ask('aether.client', JSON.stringify(identityOf(client)))
     const response = await this.#connection.ask('aether.as', ...session)
     if (response instanceof ReplyError) return this.close()
-    this.#connection.passOn((bytes) => this.#receive(bytes))
+    this.#connection.startRawMode((bytes) => this.#receive(bytes))
     this.isOpen = true
     this.#options.opened()
   }

@@ -55,7 +55,7 @@ export class RedisServer {
     for (const connection of all.sort((a, b) => b.heldBytes - a.heldBytes)) {
       if (bytes <= HELD_BYTES_MAX) return
       bytes -= connection.heldBytes
-      connection.cut()
+      connection.destroy()
     }
   }
 }

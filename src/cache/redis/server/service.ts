@@ -85,7 +85,7 @@ export class Service implements ServerState<Client> {
     caches.events = this.channels
   }
 
-  welcome(options: Omit<ClientOptions, 'id' | 'service'>): Client {
+  addClient(options: Omit<ClientOptions, 'id' | 'service'>): Client {
     const id = ++this.#lastId + (this.places === undefined ? 0 : this.#idBase)
     const client = new Client({ ...options, id, service: this })
     if (!client.isPeer) this.counts.connections++
@@ -93,7 +93,7 @@ export class Service implements ServerState<Client> {
     return client
   }
 
-  leave(client: Client): void {
+  removeClient(client: Client): void {
     client.reset()
     this.#clients.delete(client)
   }
@@ -145,7 +145,7 @@ export class Service implements ServerState<Client> {
     if (!client.isPeer && !client.isAwoken) this.counts.commands++
     const error =
       command === undefined ? unknownCommandError(client) : checkRequest(client, command)
-    if (error !== undefined) client.refuse(error)
+    if (error !== undefined) client.reject(error)
     else if (client.queue !== undefined && command?.isImmediate !== true) client.enqueue()
     else this.#runWithReplyLimit(client, command)
     const isPending = client.blockedOn !== undefined || client.tokenCheck !== undefined
@@ -317,7 +317,7 @@ function usesNamedCache({ database }: Client, command: Command): boolean {
 function refusalInTransaction(client: Client, command: Command): string | undefined {
   if (client.queue === undefined || command !== COMMANDS['select']) return undefined
   const database = textIn(client.arg(1))
-  if (!client.mayChoose(database) || client.cacheOf(database) !== undefined) return undefined
+  if (!client.canSelect(database) || client.cacheOf(database) !== undefined) return undefined
   return 'ERR this database is served by another node: run SELECT before MULTI'
 }
 

@@ -21,10 +21,10 @@ export type Area = {
   readonly isRound: boolean
 }
 
-export type Found = Scored & { readonly position: Position; readonly distanceM: number }
+export type GeoMatch = Scored & { readonly position: Position; readonly distanceM: number }
 
 /** Yields the members inside an area, ordered by score, which is their cell number. */
-export function* membersIn(set: SortedSet, area: Area): Generator<Found> {
+export function* membersIn(set: SortedSet, area: Area): Generator<GeoMatch> {
   const size = 2 ** (2 * BITS)
   yield* search(set, area, boundsOf(area), {
     first: 0,
@@ -46,7 +46,7 @@ type Tile = {
   readonly height: number
 }
 
-function* search(set: SortedSet, area: Area, bounds: Bounds, tile: Tile): Generator<Found> {
+function* search(set: SortedSet, area: Area, bounds: Bounds, tile: Tile): Generator<GeoMatch> {
   const { first, size, width, height } = tile
   if (!overlaps(tile, bounds)) return
   const start = set.countBelow(first, false)

@@ -3,7 +3,7 @@ import type { Commands } from '../command.ts'
 import { textOf } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { SORTED_SET } from '../values.ts'
-import { type Found, membersIn } from './geo-area.ts'
+import { type GeoMatch, membersIn } from './geo-area.ts'
 import { positionIn, replyPosition } from './geo-argument.ts'
 import { type Position, positionOf } from './geo-position.ts'
 import {
@@ -95,11 +95,11 @@ function search(client: Client, key: Span, query: Query): undefined {
 }
 
 /** Returns the matches, or undefined if a non-empty set does not contain the center member. */
-function find(set: SortedSet, query: Query): readonly Found[] | undefined {
+function find(set: SortedSet, query: Query): readonly GeoMatch[] | undefined {
   const { size, isAny, count = Number.POSITIVE_INFINITY } = query
   const center = centerOf(set, query.center)
   if (center === undefined || size === undefined) return set.count === 0 ? [] : undefined
-  const found: Found[] = []
+  const found: GeoMatch[] = []
   for (const member of membersIn(set, { center, ...size })) {
     found.push(member)
     if (isAny && found.length === count) break
@@ -118,7 +118,7 @@ function centerOf(set: SortedSet, center: Query['center']): Position | undefined
   return cell === undefined ? undefined : positionOf(cell)
 }
 
-function replyMatches({ reply }: Client, found: readonly Found[], query: Query): undefined {
+function replyMatches({ reply }: Client, found: readonly GeoMatch[], query: Query): undefined {
   const { hasDistance, hasCell, hasPosition, unitM } = query
   const extraCount = [hasDistance, hasCell, hasPosition].filter(Boolean).length
   reply.array(found.length)

@@ -71,7 +71,7 @@ function firstNonEmpty(
   keys: readonly Span[],
 ): readonly [Span, SortedSet] | null | undefined {
   for (const key of keys) {
-    if (client.isPassedOver(key, SORTED_SET)) continue
+    if (client.shouldSkipKey(key, SORTED_SET)) continue
     const items = client.collection(key, SORTED_SET)
     if (items === undefined) return undefined
     if (items.count > 0) return [key, new SortedSet(items)]

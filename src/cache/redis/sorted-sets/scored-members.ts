@@ -44,7 +44,7 @@ export function addMembers(
   options: ReadonlySet<string>,
 ): undefined {
   const { reply } = client
-  const items = client.growing(client.arg(1), SORTED_SET)
+  const items = client.collectionForWrite(client.arg(1), SORTED_SET)
   if (items === undefined) return
   const set = new SortedSet(items)
   const isIncrement = options.has('incr')

@@ -30,7 +30,7 @@ export class SortedSet {
   rankOf(member: Span): number | undefined {
     const score = this.scoreOf(member)
     if (score === undefined) return undefined
-    return this.#items.placeOf(scoreKey(score, member)) - this.count
+    return this.#items.lowerBound(scoreKey(score, member)) - this.count
   }
 
   /** Returns the member with a zero-based rank. */
@@ -52,13 +52,13 @@ export class SortedSet {
   countBelow(score: number, isInclusive: boolean): number {
     const bound = scoreKey(score, EMPTY)
     if (isInclusive) increment(bound.bytes)
-    return this.#items.placeOf(bound) - this.count
+    return this.#items.lowerBound(bound) - this.count
   }
 
   /** Returns the number of members with a smaller name, plus `member` itself if `isInclusive`. */
   countBefore(member: Span, isInclusive: boolean): number {
     const name = nameKey(member)
-    return this.#items.placeOf(name) + (isInclusive && this.#items.has(name) ? 1 : 0)
+    return this.#items.lowerBound(name) + (isInclusive && this.#items.has(name) ? 1 : 0)
   }
 
   /** Sets a member's score. Pass its current score as `oldScore` to save a lookup. */

@@ -70,7 +70,7 @@ function isEntry(claimed: ClaimResult): claimed is StreamEntry {
 function xclaim(client: Client): undefined {
   const { reply } = client
   const nowMs = Math.floor(client.nowMs)
-  const grouped = groupAt(client, client.growing(client.arg(1), STREAM))
+  const grouped = groupAt(client, client.collectionForWrite(client.arg(1), STREAM))
   if (grouped === undefined) return
   const idleMsMin = integerIn(client.arg(4))
   if (idleMsMin === undefined) {
@@ -90,10 +90,10 @@ function xclaim(client: Client): undefined {
     group.last = options.last
     group.save()
   }
-  const consumer = group.welcome(copyOf(client.arg(3)), nowMs)
+  const consumer = group.ensureConsumer(copyOf(client.arg(3)), nowMs)
   const claimed = ids.map((id) => claim(grouped, consumer, id, claimOptions, nowMs)).filter(isEntry)
   const activeMs = claimed.length > 0 ? nowMs : consumer.activeMs
-  group.note({ ...consumer, seenMs: nowMs, activeMs })
+  group.saveConsumer({ ...consumer, seenMs: nowMs, activeMs })
   replyClaimed(client, claimed, claimOptions.isJustId)
 }
 
@@ -156,10 +156,10 @@ function xautoclaim(client: Client): undefined {
       maxCount = Number(given)
     } else return reply.error(SYNTAX)
   }
-  const grouped = groupAt(client, client.growing(client.arg(1), STREAM))
+  const grouped = groupAt(client, client.collectionForWrite(client.arg(1), STREAM))
   if (grouped === undefined) return
   const { group } = grouped
-  const consumer = group.welcome(copyOf(client.arg(3)), nowMs)
+  const consumer = group.ensureConsumer(copyOf(client.arg(3)), nowMs)
   const claimOptions = {
     idleMsMin: Number(idleMsMin),
     timeMs: nowMs,
@@ -179,7 +179,7 @@ function xautoclaim(client: Client): undefined {
     next = next === ID_MAX ? undefined : pendingFrom(grouped, next + 1n)
   }
   const activeMs = claimed.length > 0 ? nowMs : consumer.activeMs
-  group.note({ ...consumer, seenMs: nowMs, activeMs })
+  group.saveConsumer({ ...consumer, seenMs: nowMs, activeMs })
   reply.array(3)
   reply.text(idText(next ?? 0n))
   replyClaimed(client, claimed, isJustId)
@@ -189,7 +189,7 @@ function xautoclaim(client: Client): undefined {
 
 /** Returns the first pending id that is not less than `id`. */
 function pendingFrom({ group: { pending } }: GroupedStream, id: StreamId): StreamId | undefined {
-  const index = pending.placeOf(id)
+  const index = pending.lowerBound(id)
   return index < pending.end ? pending.keyAt(index) : undefined
 }
 

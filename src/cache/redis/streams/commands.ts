@@ -6,7 +6,7 @@ import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
 import { STREAM } from '../values.ts'
 import { STREAM_CLAIM_COMMANDS } from './claim-commands.ts'
-import { entriesAt, fieldsIn, replyEntries } from './entry.ts'
+import { encodeFields, entriesAt, replyEntries } from './entry.ts'
 import { STREAM_GROUP_COMMANDS } from './group-commands.ts'
 import {
   highestIn,
@@ -61,7 +61,7 @@ function xadd(client: Client): undefined {
   }
   const idAfter = parseNewId(client.arg(next), Math.floor(client.nowMs))
   if (typeof idAfter === 'string') return reply.error(idAfter)
-  const items = client.growing(client.arg(1), STREAM)
+  const items = client.collectionForWrite(client.arg(1), STREAM)
   if (items === undefined) return
   const stream = new Stream(items)
   if (!stream.isThere && !mayBegin) return reply.null()
@@ -76,7 +76,7 @@ function xadd(client: Client): undefined {
       'ERR The ID specified in XADD is equal or smaller than the target stream top item',
     )
   }
-  stream.add(id, fieldsIn(client, next + 1))
+  stream.add(id, encodeFields(client, next + 1))
   if (trimming !== undefined) trim(stream, trimming)
   reply.text(idText(id))
 }
@@ -127,8 +127,8 @@ function xrange(client: Client, step: 1 | -1): undefined {
   if (stream === undefined) return
   if (maxCount === 0 && stream.isThere) return reply.nullArray()
   const { entries } = stream
-  const start = entries.placeOf(from)
-  const end = to === ID_MAX ? entries.end : entries.placeOf(to + 1n)
+  const start = entries.lowerBound(from)
+  const end = to === ID_MAX ? entries.end : entries.lowerBound(to + 1n)
   const count = Math.max(0, Math.min(maxCount, end - start))
   replyEntries(reply, entriesAt(stream, step === 1 ? start : end - 1, count, step))
 }
@@ -188,7 +188,7 @@ function xsetid(client: Client): undefined {
   stream.added = added ?? stream.added
   if (greatestDeleted > 0n) stream.greatestDeleted = greatestDeleted
   stream.save()
-  reply.ready(OK)
+  reply.raw(OK)
 }
 
 const ID_TOO_SMALL = 'ERR The ID specified in XSETID is smaller than the'

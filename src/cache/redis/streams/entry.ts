@@ -12,7 +12,7 @@ export type StreamEntry = { readonly id: StreamId; readonly fields: Uint8Array |
  * Encodes the request's fields and values from argument `first` on, each prefixed with its length
  * as a varint.
  */
-export function fieldsIn(client: Client, first: number): Span {
+export function encodeFields(client: Client, first: number): Span {
   let size = 0
   for (let at = first; at < client.count; at++) {
     const { start, end } = client.arg(at)
@@ -34,13 +34,13 @@ export function fieldsIn(client: Client, first: number): Span {
 }
 
 /** Returns the start index and the number of the ids after `last`, up to `maxCount`. */
-export function placesAfter(
+export function rangeAfter(
   ids: Section<StreamId>,
   last: StreamId,
   maxCount: number,
 ): { readonly start: number; readonly count: number } {
   const { end } = ids
-  const start = last === ID_MAX ? end : ids.placeOf(last + 1n)
+  const start = last === ID_MAX ? end : ids.lowerBound(last + 1n)
   return { start, count: Math.min(maxCount, end - start) }
 }
 

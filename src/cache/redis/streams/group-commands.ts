@@ -1,13 +1,13 @@
 import type { Commands } from '../command.ts'
 import { NO_INTEGER, SYNTAX } from '../errors.ts'
-import { answerPart, type Parts } from '../parts.ts'
+import { runSubcommand, type Subcommands } from '../parts.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
 import { copyOf, STREAM } from '../values.ts'
 import { Group, READ_UNKNOWN } from './group.ts'
-import { edgeIn, INVALID_ID, idIn, type StreamId } from './id.ts'
-import { noGroupIn } from './lookup.ts'
+import { boundIn, INVALID_ID, idIn, type StreamId } from './id.ts'
+import { noGroupError } from './lookup.ts'
 import { Stream } from './stream.ts'
 
 /** XGROUP, which manages consumer groups and their consumers. */
@@ -16,11 +16,11 @@ export const STREAM_GROUP_COMMANDS: Commands = {
     arity: -2,
     keys: [2, 2, 1],
     isWrite: true,
-    run: (client) => answerPart(client, 'xgroup', SUBCOMMANDS),
+    run: (client) => runSubcommand(client, 'xgroup', SUBCOMMANDS),
   },
 }
 
-const SUBCOMMANDS: Parts = {
+const SUBCOMMANDS: Subcommands = {
   create: {
     arity: -5,
     usage: 'CREATE <key> <group> <id|$> [MKSTREAM] [ENTRIESREAD <count>]',
@@ -38,21 +38,21 @@ const SUBCOMMANDS: Parts = {
       const stream = requireStream(client)
       if (stream === undefined) return
       const group = Group.find(stream, copyOf(client.arg(3)))
-      group?.end()
-      client.reply.isTrue(group !== undefined)
+      group?.destroy()
+      client.reply.zeroOrOne(group !== undefined)
     },
   },
   createconsumer: {
     arity: 5,
     usage: 'CREATECONSUMER <key> <group> <consumer>',
     run: (client) => {
-      if (client.growing(client.arg(2), STREAM) === undefined) return
+      if (client.collectionForWrite(client.arg(2), STREAM) === undefined) return
       const group = requireGroup(client)
       if (group === undefined) return
       const name = copyOf(client.arg(4))
       const isNew = group.consumer(name) === undefined
-      group.welcome(name, Math.floor(client.nowMs))
-      client.reply.isTrue(isNew)
+      group.ensureConsumer(name, Math.floor(client.nowMs))
+      client.reply.zeroOrOne(isNew)
     },
   },
   delconsumer: {
@@ -62,7 +62,7 @@ const SUBCOMMANDS: Parts = {
       const group = requireGroup(client)
       if (group === undefined) return
       const consumer = group.consumer(copyOf(client.arg(4)))
-      client.reply.integer(consumer === undefined ? 0 : group.dismiss(consumer))
+      client.reply.integer(consumer === undefined ? 0 : group.deleteConsumer(consumer))
     },
   },
 }
@@ -71,7 +71,7 @@ function create(client: Client): undefined {
   const { reply } = client
   const options = parseOptions(client, true)
   if (typeof options === 'string') return reply.error(options)
-  const items = client.growing(client.arg(2), STREAM)
+  const items = client.collectionForWrite(client.arg(2), STREAM)
   if (items === undefined) return
   const stream = new Stream(items)
   if (!stream.isThere && !options.createsStream) return reply.error(NO_STREAM)
@@ -82,8 +82,8 @@ function create(client: Client): undefined {
   if (Group.find(stream, name) !== undefined) {
     return reply.error('BUSYGROUP Consumer Group name already exists')
   }
-  Group.begin(stream, name, last, options.read)
-  reply.ready(OK)
+  Group.create(stream, name, last, options.read)
+  reply.raw(OK)
 }
 
 function setId(client: Client): undefined {
@@ -93,12 +93,12 @@ function setId(client: Client): undefined {
   const group = stream && requireGroup(client)
   if (group === undefined) return
   const isLast = textOf(client.arg(4)) === '$'
-  const last: StreamId | undefined = isLast ? stream?.last : edgeIn(client.arg(4), 0n)
+  const last: StreamId | undefined = isLast ? stream?.last : boundIn(client.arg(4), 0n)
   if (last === undefined) return client.reply.error(INVALID_ID)
   group.last = last
   group.read = options.read
   group.save()
-  client.reply.ready(OK)
+  client.reply.raw(OK)
 }
 
 type Options = { readonly read: number; readonly createsStream: boolean }
@@ -132,7 +132,7 @@ function requireGroup(client: Client): Group | undefined {
   const stream = requireStream(client)
   if (stream === undefined) return undefined
   const [key, name] = [client.arg(2), client.arg(3)]
-  return Group.find(stream, copyOf(name)) ?? client.reply.error(noGroupIn(key, name))
+  return Group.find(stream, copyOf(name)) ?? client.reply.error(noGroupError(key, name))
 }
 
 const NO_STREAM =

@@ -2,7 +2,7 @@ import { spanOf } from '../../engine.ts'
 import { EMPTY } from '../collections/collection.ts'
 import { ID, type StreamId } from './id.ts'
 import { RecordReader, recordOf } from './record.ts'
-import { headOf, NAME, NUMBER, Section } from './section.ts'
+import { NAME, NUMBER, prefixOf, Section } from './section.ts'
 import type { Stream } from './stream.ts'
 
 /** A consumer in a group. */
@@ -53,9 +53,9 @@ export class Group {
     this.#number = reader.number()
     this.#nextConsumerNumber = reader.number()
     this.#stream = stream
-    this.pending = new Section(stream.items, headOf('p', this.#number), ID)
-    this.#consumers = new Section(stream.items, headOf('c', this.#number), NAME)
-    this.#names = new Section(stream.items, headOf('n', this.#number), NUMBER)
+    this.pending = new Section(stream.items, prefixOf('p', this.#number), ID)
+    this.#consumers = new Section(stream.items, prefixOf('c', this.#number), NAME)
+    this.#names = new Section(stream.items, prefixOf('n', this.#number), NUMBER)
   }
 
   static find(stream: Stream, name: Uint8Array): Group | undefined {
@@ -73,7 +73,7 @@ export class Group {
   }
 
   /** Creates a group. The name must not be in use. */
-  static begin(stream: Stream, name: Uint8Array, last: StreamId, read: number): void {
+  static create(stream: Stream, name: Uint8Array, last: StreamId, read: number): void {
     const number = stream.groupsBegun++
     stream.save()
     stream.groups.set(name, recordOf(last, read, number, 0))
@@ -86,9 +86,9 @@ export class Group {
   }
 
   /** Deletes the group, in time proportional to its number of pending entries. */
-  end(): void {
-    for (const consumer of this.consumers()) this.dismiss(consumer)
-    this.pending.shorten(this.pending.count)
+  destroy(): void {
+    for (const consumer of this.consumers()) this.deleteConsumer(consumer)
+    this.pending.deleteFirst(this.pending.count)
     this.#stream.groups.delete(this.name)
   }
 
@@ -110,25 +110,25 @@ export class Group {
   }
 
   /** Returns the consumer with this name, and creates it if it does not exist. */
-  welcome(name: Uint8Array, nowMs: number): Consumer {
+  ensureConsumer(name: Uint8Array, nowMs: number): Consumer {
     const existing = this.consumer(name)
     if (existing !== undefined) return existing
     const number = this.#nextConsumerNumber++
     this.save()
     this.#names.set(number, spanOf(name))
     const consumer = { name, number, seenMs: nowMs, activeMs: NEVER_ACTIVE }
-    this.note(consumer)
+    this.saveConsumer(consumer)
     return consumer
   }
 
   /** Stores a consumer's record with its activity times. */
-  note({ name, number, seenMs, activeMs }: Consumer): void {
+  saveConsumer({ name, number, seenMs, activeMs }: Consumer): void {
     this.#consumers.set(name, recordOf(number, seenMs, activeMs))
   }
 
   /** Deletes a consumer and its pending entries, and returns the number of those entries. */
-  dismiss({ name, number }: Consumer): number {
-    const consumerPending = this.ownOf(number)
+  deleteConsumer({ name, number }: Consumer): number {
+    const consumerPending = this.pendingOf(number)
     const { start, count } = consumerPending
     for (let remaining = count; remaining > 0; remaining--) {
       const id = consumerPending.keyAt(start)
@@ -144,8 +144,8 @@ export class Group {
   }
 
   /** Returns the ids of a consumer's pending entries. */
-  ownOf(consumer: number): Section<StreamId> {
-    return new Section(this.#stream.items, headOf('o', this.#number, consumer), ID)
+  pendingOf(consumer: number): Section<StreamId> {
+    return new Section(this.#stream.items, prefixOf('o', this.#number, consumer), ID)
   }
 
   delivery(id: StreamId): Delivery | undefined {
@@ -159,10 +159,10 @@ export class Group {
   deliver(id: StreamId, { consumer, timeMs, count }: Delivery): void {
     const previousOwner = this.delivery(id)?.consumer
     if (previousOwner !== undefined && previousOwner !== consumer) {
-      this.ownOf(previousOwner).delete(id)
+      this.pendingOf(previousOwner).delete(id)
     }
     this.pending.set(id, recordOf(consumer, timeMs, count))
-    const consumerPending = this.ownOf(consumer)
+    const consumerPending = this.pendingOf(consumer)
     if (previousOwner !== consumer || !consumerPending.has(id)) consumerPending.set(id, EMPTY)
   }
 
@@ -170,7 +170,7 @@ export class Group {
   acknowledge(id: StreamId): boolean {
     const delivery = this.delivery(id)
     if (delivery === undefined) return false
-    this.ownOf(delivery.consumer).delete(id)
+    this.pendingOf(delivery.consumer).delete(id)
     return this.pending.delete(id)
   }
 }

@@ -1,7 +1,7 @@
 import type { Span } from '../../engine.ts'
 import { textOf } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
-import type { KeyForm } from './section.ts'
+import type { KeyCodec } from './section.ts'
 
 /**
  * A 128-bit entry id: milliseconds in the upper half, and a sequence number in the lower half.
@@ -45,7 +45,7 @@ export function idOf(ms: bigint, sequence: bigint): StreamId | undefined {
  * id or an error.
  */
 export function lowestIn(span: Span): StreamId | string {
-  if (!isExclusive(span)) return edgeIn(span, 0n) ?? INVALID_ID
+  if (!isExclusive(span)) return boundIn(span, 0n) ?? INVALID_ID
   const id = idIn(withoutParenthesis(span))
   if (id === undefined) return INVALID_ID
   return id === ID_MAX ? 'ERR invalid start ID for the interval' : id + 1n
@@ -53,14 +53,14 @@ export function lowestIn(span: Span): StreamId | string {
 
 /** Parses the end of a range, like `lowestIn`. Returns the last included id or an error. */
 export function highestIn(span: Span): StreamId | string {
-  if (!isExclusive(span)) return edgeIn(span, HALF_MAX) ?? INVALID_ID
+  if (!isExclusive(span)) return boundIn(span, HALF_MAX) ?? INVALID_ID
   const id = idIn(withoutParenthesis(span), HALF_MAX)
   if (id === undefined) return INVALID_ID
   return id === 0n ? 'ERR invalid end ID for the interval' : id - 1n
 }
 
 /** Parses an id, or `-` for the smallest id, or `+` for the greatest id. */
-export function edgeIn(span: Span, defaultSequence: bigint): StreamId | undefined {
+export function boundIn(span: Span, defaultSequence: bigint): StreamId | undefined {
   const text = span.end - span.start === 1 ? textOf(span) : ''
   if (text === '-') return 0n
   return text === '+' ? ID_MAX : idIn(span, defaultSequence)
@@ -70,7 +70,7 @@ export function idText(id: StreamId): string {
   return `${id >> 64n}-${id & HALF_MAX}`
 }
 
-export const ID: KeyForm<StreamId> = {
+export const ID: KeyCodec<StreamId> = {
   sizeOf: () => ID_BYTES,
   write: (id, bytes, at) => {
     view.setBigUint64(0, id >> 64n)

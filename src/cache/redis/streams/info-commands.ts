@@ -1,6 +1,6 @@
 import type { Commands } from '../command.ts'
 import { NO_INTEGER, NO_KEY, SYNTAX } from '../errors.ts'
-import { answerPart, type Parts } from '../parts.ts'
+import { runSubcommand, type Subcommands } from '../parts.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
 import type { Reply } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
@@ -8,17 +8,21 @@ import { copyOf, STREAM } from '../values.ts'
 import { entriesAt, replyEntries, replyEntry } from './entry.ts'
 import { Group, NEVER_ACTIVE, READ_UNKNOWN } from './group.ts'
 import { idText, type StreamId } from './id.ts'
-import { noGroupIn } from './lookup.ts'
+import { noGroupError } from './lookup.ts'
 import { lagOf } from './progress.ts'
 import type { Section } from './section.ts'
 import { Stream } from './stream.ts'
 import { BLOCK_ENTRIES } from './trimming.ts'
 
 export const STREAM_INFO_COMMANDS: Commands = {
-  xinfo: { arity: -2, keys: [2, 2, 1], run: (client) => answerPart(client, 'xinfo', SUBCOMMANDS) },
+  xinfo: {
+    arity: -2,
+    keys: [2, 2, 1],
+    run: (client) => runSubcommand(client, 'xinfo', SUBCOMMANDS),
+  },
 }
 
-const SUBCOMMANDS: Parts = {
+const SUBCOMMANDS: Subcommands = {
   stream: { arity: -3, usage: 'STREAM <key> [FULL [COUNT <count>]]', run: replyStream },
   groups: { arity: 3, usage: 'GROUPS <key>', run: replyGroups },
   consumers: { arity: 4, usage: 'CONSUMERS <key> <group>', run: replyConsumers },
@@ -121,7 +125,7 @@ function replyFullGroup(client: Client, stream: Stream, group: Group, maxCount: 
     consumers: () => {
       reply.array(consumers.length)
       for (const { name, number, seenMs, activeMs } of consumers) {
-        const consumerPending = group.ownOf(number)
+        const consumerPending = group.pendingOf(number)
         replyFields(reply, {
           name: () => reply.bulk(name),
           'seen-time': () => reply.integer(seenMs),
@@ -166,7 +170,7 @@ function replyConsumers(client: Client): undefined {
   if (stream === undefined) return
   const [key, name] = [client.arg(2), client.arg(3)]
   const group = Group.find(stream, copyOf(name))
-  if (group === undefined) return reply.error(noGroupIn(key, name))
+  if (group === undefined) return reply.error(noGroupError(key, name))
   const nowMs = Math.floor(client.nowMs)
   const consumers = group.consumers()
   reply.array(consumers.length)
@@ -174,7 +178,7 @@ function replyConsumers(client: Client): undefined {
     const inactiveMs = activeMs === NEVER_ACTIVE ? NEVER_ACTIVE : Math.max(0, nowMs - activeMs)
     replyFields(reply, {
       name: () => reply.bulk(consumerName),
-      pending: () => reply.integer(group.ownOf(number).count),
+      pending: () => reply.integer(group.pendingOf(number).count),
       idle: () => reply.integer(Math.max(0, nowMs - seenMs)),
       inactive: () => reply.integer(inactiveMs),
     })

@@ -20,7 +20,7 @@ export type GroupedStream = { readonly stream: Stream; readonly group: Group }
 export function groupAt(client: Client, items: Collection | undefined): GroupedStream | undefined {
   if (items === undefined) return undefined
   const found = groupIn(items, client.arg(2))
-  return found ?? client.reply.error(noGroup(client.arg(1), client.arg(2)))
+  return found ?? client.reply.error(noKeyOrGroupError(client.arg(1), client.arg(2)))
 }
 
 export function groupIn(items: Collection, name: Span): GroupedStream | undefined {
@@ -29,11 +29,11 @@ export function groupIn(items: Collection, name: Span): GroupedStream | undefine
   return group === undefined ? undefined : { stream, group }
 }
 
-export function noGroup(key: Span, group: Span): string {
+export function noKeyOrGroupError(key: Span, group: Span): string {
   return `NOGROUP No such key '${textIn(key)}' or consumer group '${textIn(group)}'`
 }
 
 /** Returns the NOGROUP error in the wording of XGROUP and XINFO. */
-export function noGroupIn(key: Span, group: Span): string {
+export function noGroupError(key: Span, group: Span): string {
   return `NOGROUP No such consumer group '${textIn(group)}' for key name '${textIn(key)}'`
 }

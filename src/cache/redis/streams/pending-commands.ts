@@ -48,7 +48,7 @@ function summarize(client: Client): undefined {
   reply.text(idText(group.pending.keyAt(start) ?? 0n))
   reply.text(idText(group.pending.keyAt(end - 1) ?? 0n))
   const consumers = group.consumers().flatMap(({ name, number }) => {
-    const { count } = group.ownOf(number)
+    const { count } = group.pendingOf(number)
     return count === 0 ? [] : { name, count }
   })
   reply.array(consumers.length)
@@ -105,10 +105,10 @@ function find(group: Group, query: PendingQuery, nowMs: number): readonly Pendin
   const { from, to, maxCount, idleMsMin, consumer: name } = query
   const consumer = name && group.consumer(name)
   if (name !== undefined && consumer === undefined) return []
-  const ids = consumer === undefined ? group.pending : group.ownOf(consumer.number)
+  const ids = consumer === undefined ? group.pending : group.pendingOf(consumer.number)
   const found: PendingEntry[] = []
   const { end } = ids
-  for (let index = ids.placeOf(from); index < end && found.length < maxCount; index++) {
+  for (let index = ids.lowerBound(from); index < end && found.length < maxCount; index++) {
     const id = ids.keyAt(index)
     if (id === undefined || id > to) break
     const delivery = group.delivery(id)

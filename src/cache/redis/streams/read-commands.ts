@@ -4,11 +4,16 @@ import { WRONG_TYPE } from '../errors.ts'
 import { textOf } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { STREAM } from '../values.ts'
-import { entriesAt, placesAfter, type StreamEntry } from './entry.ts'
+import { entriesAt, rangeAfter, type StreamEntry } from './entry.ts'
 import { INVALID_ID, idIn, idText, type StreamId } from './id.ts'
-import { type GroupedStream, groupIn, noGroup, streamAt } from './lookup.ts'
+import { type GroupedStream, groupIn, noKeyOrGroupError, streamAt } from './lookup.ts'
 import { advance } from './progress.ts'
-import { answerReading, type Reading, readingIn, type StreamFound } from './reading.ts'
+import {
+  parseReadRequest,
+  replyOrBlock,
+  type StreamFound,
+  type StreamReadRequest,
+} from './reading.ts'
 import type { Stream } from './stream.ts'
 
 /** The keys of these commands have no fixed position. */
@@ -20,13 +25,13 @@ export const STREAM_READ_COMMANDS: Commands = {
 }
 
 function xread(client: Client): undefined {
-  const request = readingIn(client, false)
+  const request = parseReadRequest(client, false)
   if (typeof request === 'string') return client.reply.error(request)
   const args = client.args.slice(0, client.count)
   const found: StreamFound[] = []
   for (const { key, from } of request.keys) {
     // A key that holds another type may become a stream again, so keep waiting.
-    if (client.isPassedOver(key, STREAM)) continue
+    if (client.shouldSkipKey(key, STREAM)) continue
     const stream = streamAt(client, key)
     if (stream === undefined) return
     const specialId = specialIdIn(client.arg(from))
@@ -43,18 +48,18 @@ function xread(client: Client): undefined {
     if (entries.length > 0) found.push({ key, entries })
   }
   client.args = args
-  answerReading(client, request, found)
+  replyOrBlock(client, request, found)
 }
 
 function xreadgroup(client: Client): undefined {
-  const request = readingIn(client, true)
+  const request = parseReadRequest(client, true)
   if (typeof request === 'string') return client.reply.error(request)
   const { group: name, keys } = request
   if (name === undefined) return
   const readyCount = countReady(client, request, name)
   if (readyCount === undefined) return
   // A retry that finds nothing must not write, or blocked clients would wake each other forever.
-  if (client.isAwoken && readyCount === 0) return answerReading(client, request, [])
+  if (client.isAwoken && readyCount === 0) return replyOrBlock(client, request, [])
   const found: StreamFound[] = []
   for (const { key, from } of keys) {
     const items = client.collection(key, STREAM)
@@ -68,14 +73,14 @@ function xreadgroup(client: Client): undefined {
         : redeliverPending(client, grouped, request, last)
     if (entries.length > 0 || last !== undefined) found.push({ key, entries })
   }
-  answerReading(client, request, found)
+  replyOrBlock(client, request, found)
 }
 
 /**
  * Returns the number of streams that have entries to deliver. Replies with an error and returns
  * undefined if a stream or group is missing, an id is malformed, or pending entries do not fit.
  */
-function countReady(client: Client, request: Reading, name: Span): number | undefined {
+function countReady(client: Client, request: StreamReadRequest, name: Span): number | undefined {
   const { reply } = client
   const { isPending, most: maxCount } = request
   let readyCount = 0
@@ -87,7 +92,7 @@ function countReady(client: Client, request: Reading, name: Span): number | unde
     if (items === undefined) return undefined
     const grouped = groupIn(items, name)
     if (grouped === undefined) {
-      return reply.error(`${noGroup(key, name)} in XREADGROUP with GROUP option`)
+      return reply.error(`${noKeyOrGroupError(key, name)} in XREADGROUP with GROUP option`)
     }
     const specialId = specialIdIn(client.arg(from))
     if (specialId === '$') return reply.error(MEANINGLESS_ID_ERROR)
@@ -96,7 +101,7 @@ function countReady(client: Client, request: Reading, name: Span): number | unde
       readyCount++
       continue
     }
-    const { count } = placesAfter(grouped.stream.entries, grouped.group.last, maxCount)
+    const { count } = rangeAfter(grouped.stream.entries, grouped.group.last, maxCount)
     if (count === 0) continue
     if (isPending && !client.hasRoomFor(key, 2, PENDING_BYTES)) return undefined
     readyCount++
@@ -106,7 +111,7 @@ function countReady(client: Client, request: Reading, name: Span): number | unde
 
 /** Returns the error for a blocked consumer whose stream was deleted or replaced. */
 function lostStreamError(client: Client, key: Span, name: Span): string {
-  return client.cache.engine.peek(key) === 0 ? noGroup(key, name) : WRONG_TYPE
+  return client.cache.engine.peek(key) === 0 ? noKeyOrGroupError(key, name) : WRONG_TYPE
 }
 
 /**
@@ -117,12 +122,12 @@ function deliverNew(
   client: Client,
   key: Span,
   { stream, group }: GroupedStream,
-  { most: maxCount, isPending, consumer: name }: Reading,
+  { most: maxCount, isPending, consumer: name }: StreamReadRequest,
 ): readonly StreamEntry[] {
   const { engine } = client.cache
   const nowMs = Math.floor(client.nowMs)
-  const consumer = group.welcome(name, nowMs)
-  let { start, count } = placesAfter(
+  const consumer = group.ensureConsumer(name, nowMs)
+  let { start, count } = rangeAfter(
     stream.entries,
     group.last,
     Math.min(maxCount, BATCH_ENTRIES_MAX),
@@ -139,7 +144,7 @@ function deliverNew(
   }
   advance(group, stream, ids)
   if (count > 0) group.save()
-  group.note({
+  group.saveConsumer({
     ...consumer,
     seenMs: nowMs,
     activeMs: isPending && count > 0 ? nowMs : consumer.activeMs,
@@ -151,14 +156,14 @@ function deliverNew(
 function redeliverPending(
   client: Client,
   { stream, group }: GroupedStream,
-  { most: maxCount, consumer: name }: Reading,
+  { most: maxCount, consumer: name }: StreamReadRequest,
   last: StreamId,
 ): readonly StreamEntry[] {
   const nowMs = Math.floor(client.nowMs)
-  const consumer = group.welcome(name, nowMs)
-  group.note({ ...consumer, seenMs: nowMs })
-  const own = group.ownOf(consumer.number)
-  const { start, count } = placesAfter(own, last, maxCount)
+  const consumer = group.ensureConsumer(name, nowMs)
+  group.saveConsumer({ ...consumer, seenMs: nowMs })
+  const own = group.pendingOf(consumer.number)
+  const { start, count } = rangeAfter(own, last, maxCount)
   const ids = Array.from({ length: count }, (_, at) => own.keyAt(start + at) ?? [])
   return ids.flat().map((id) => {
     const fields = stream.entries.get(id)
@@ -171,7 +176,7 @@ function redeliverPending(
 }
 
 function entriesAfter(stream: Stream, last: StreamId, maxCount: number): readonly StreamEntry[] {
-  const { start, count } = placesAfter(stream.entries, last, maxCount)
+  const { start, count } = rangeAfter(stream.entries, last, maxCount)
   return entriesAt(stream, start, count)
 }
 

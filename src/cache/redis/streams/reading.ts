@@ -6,7 +6,7 @@ import { copyOf } from '../values.ts'
 import { replyEntries, type StreamEntry } from './entry.ts'
 
 /** A parsed XREAD or XREADGROUP request. */
-export type Reading = {
+export type StreamReadRequest = {
   /** Maximum number of entries to read from each stream. */
   readonly most: number
   /** The BLOCK timeout. Undefined means that the request does not block, and 0 means forever. */
@@ -23,7 +23,7 @@ export type Reading = {
 export type StreamFound = { readonly key: Span; readonly entries: readonly StreamEntry[] }
 
 /** Parses the arguments of XREAD or XREADGROUP. Returns the request or an error. */
-export function readingIn(client: Client, isForGroup: boolean): Reading | string {
+export function parseReadRequest(client: Client, isForGroup: boolean): StreamReadRequest | string {
   let most = Number.POSITIVE_INFINITY
   let waitMs: number | undefined
   let group: Span | undefined
@@ -65,9 +65,9 @@ export function readingIn(client: Client, isForGroup: boolean): Reading | string
 }
 
 /** Replies with the entries that were found. Without entries, blocks if the request has BLOCK. */
-export function answerReading(
+export function replyOrBlock(
   client: Client,
-  { waitMs, group, keys }: Reading,
+  { waitMs, group, keys }: StreamReadRequest,
   found: readonly StreamFound[],
 ): undefined {
   if (found.length > 0) return replyStreams(client, found)

@@ -2,7 +2,7 @@ import { type Span, spanOf } from '../../engine.ts'
 import type { Collection } from '../collections/collection.ts'
 
 /** An encoding of keys whose byte order matches the order of the keys. */
-export type KeyForm<Key> = {
+export type KeyCodec<Key> = {
   sizeOf(key: Key): number
   write(key: Key, bytes: Uint8Array, at: number): void
   read(bytes: Uint8Array): Key
@@ -16,9 +16,9 @@ export type KeyForm<Key> = {
 export class Section<Key> {
   readonly #items: Collection
   readonly #prefix: Uint8Array
-  readonly #codec: KeyForm<Key>
+  readonly #codec: KeyCodec<Key>
 
-  constructor(items: Collection, prefix: Uint8Array, codec: KeyForm<Key>) {
+  constructor(items: Collection, prefix: Uint8Array, codec: KeyCodec<Key>) {
     this.#items = items
     this.#prefix = prefix
     this.#codec = codec
@@ -26,7 +26,7 @@ export class Section<Key> {
 
   /** Index of the first item. */
   get start(): number {
-    return this.#items.placeOf(spanOf(this.#prefix))
+    return this.#items.lowerBound(spanOf(this.#prefix))
   }
 
   /** Index after the last item. */
@@ -35,7 +35,7 @@ export class Section<Key> {
     while (this.#prefix[size - 1] === BYTE_MAX) size--
     const next = this.#prefix.slice(0, size)
     next[size - 1] = (next[size - 1] as number) + 1
-    return this.#items.placeOf(spanOf(next))
+    return this.#items.lowerBound(spanOf(next))
   }
 
   get count(): number {
@@ -60,8 +60,8 @@ export class Section<Key> {
   }
 
   /** Returns the index of the first item whose key is not less than `key`. */
-  placeOf(key: Key): number {
-    return this.#items.placeOf(this.#spanOf(key))
+  lowerBound(key: Key): number {
+    return this.#items.lowerBound(this.#spanOf(key))
   }
 
   keyAt(index: number): Key | undefined {
@@ -74,7 +74,7 @@ export class Section<Key> {
   }
 
   /** Deletes the first `count` items. */
-  shorten(count: number): void {
+  deleteFirst(count: number): void {
     const { start } = this
     for (let remaining = count; remaining > 0; remaining--) {
       const key = this.#items.keyAt(start)
@@ -92,7 +92,7 @@ export class Section<Key> {
 }
 
 /** Builds a key prefix from a letter and 32-bit numbers. */
-export function headOf(letter: string, ...numbers: readonly number[]): Uint8Array {
+export function prefixOf(letter: string, ...numbers: readonly number[]): Uint8Array {
   const bytes = new Uint8Array(1 + numbers.length * NUMBER_BYTES)
   bytes[0] = letter.charCodeAt(0)
   numbers.forEach((number, at) => {
@@ -102,13 +102,13 @@ export function headOf(letter: string, ...numbers: readonly number[]): Uint8Arra
 }
 
 /** Encoding for user-defined names, which are stored unchanged. */
-export const NAME: KeyForm<Uint8Array> = {
+export const NAME: KeyCodec<Uint8Array> = {
   sizeOf: (name) => name.length,
   write: (name, bytes, at) => bytes.set(name, at),
   read: (bytes) => bytes,
 }
 
-export const NUMBER: KeyForm<number> = {
+export const NUMBER: KeyCodec<number> = {
   sizeOf: () => NUMBER_BYTES,
   write: (number, bytes, at) => {
     for (let index = 0; index < NUMBER_BYTES; index++) {

@@ -2,7 +2,7 @@ import type { Span } from '../../engine.ts'
 import type { Collection } from '../collections/collection.ts'
 import { ID, type StreamId } from './id.ts'
 import { RecordReader, recordOf } from './record.ts'
-import { headOf, NAME, Section } from './section.ts'
+import { NAME, prefixOf, Section } from './section.ts'
 
 /**
  * A stream: its entries by id, and a metadata record. After `save`, it exists even without entries.
@@ -66,7 +66,7 @@ export class Stream {
   }
 }
 
-const METADATA = headOf('a')
-const ENTRIES = headOf('e')
-const GROUPS = headOf('g')
+const METADATA = prefixOf('a')
+const ENTRIES = prefixOf('e')
+const GROUPS = prefixOf('g')
 const EMPTY_KEY = new Uint8Array(0)

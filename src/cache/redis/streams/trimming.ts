@@ -64,7 +64,7 @@ export function trim(stream: Stream, { surplusOf, isRough, limit }: Trimming): n
   // Approximate trimming deletes only whole blocks, unless it empties the stream.
   if (isRough && surplus < count) surplus -= (stream.added - count + surplus) % BLOCK_ENTRIES
   if (surplus <= 0) return 0
-  stream.entries.shorten(surplus)
+  stream.entries.deleteFirst(surplus)
   return surplus
 }
 
@@ -92,7 +92,7 @@ function parseRule(
 }
 
 function countBefore({ entries }: Stream, id: StreamId): number {
-  return entries.placeOf(id) - entries.start
+  return entries.lowerBound(id) - entries.start
 }
 
 const CONFLICTING_RULES =

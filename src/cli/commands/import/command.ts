@@ -11,7 +11,11 @@ import { readAccepted } from '../../../migration/import/leftovers.ts'
 import type { Source } from '../../../migration/import/source.ts'
 import { GRADLE, sourceAt } from '../../../migration/import/sources.ts'
 import { StoredFiles } from '../../../migration/import/stored-files.ts'
-import { type Known, Targets, USUAL } from '../../../migration/import/target.ts'
+import {
+  DEFAULT_REPOSITORIES,
+  type KnownRepository,
+  Targets,
+} from '../../../migration/import/target.ts'
 import { ImportUpload, UPLOADS_MAX } from '../../../migration/import/upload.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { ImportProgress } from './progress.ts'
@@ -52,7 +56,7 @@ export async function importSource(
   const proxies = await proxiesOf(known.value, session)
   const asCached = flags.asCached === true
   const importsCachedFiles = asCached || (source.kind === GRADLE && repository === undefined)
-  if (importsCachedFiles && known.value === USUAL && proxies.length > 0) {
+  if (importsCachedFiles && known.value === DEFAULT_REPOSITORIES && proxies.length > 0) {
     return err(
       refused(
         'only an administrator may import cached files',
@@ -107,7 +111,7 @@ export async function importSource(
     if (repository !== undefined && others.length > 0)
       report.warn(otherTargetsWarning(repository, others))
     const hidden = await copies.hidden()
-    const claimFailure = await copies.endClaims()
+    const claimFailure = await copies.removeUnusedClaims()
     return report.end(failure ?? claimFailure, hidden, flags)
   } finally {
     smallUploads.close()
@@ -130,21 +134,26 @@ const NO_PROXY_WARNING =
 
 /**
  * Lists the server's repositories. Only administrators may do that, so other users get the default
- * list `USUAL`, and cannot import cached files.
+ * list `DEFAULT_REPOSITORIES`, and cannot import cached files.
  */
-async function repositoriesOf({ server }: Session): Promise<Result<readonly Known[], Failure>> {
+async function repositoriesOf({
+  server,
+}: Session): Promise<Result<readonly KnownRepository[], Failure>> {
   const listed = await callRepository(server, listRepositories, {})
   if (listed.ok) return ok(listed.value.repositories)
   const { statusCode } = listed.error
-  return statusCode === 401 || statusCode === 403 ? ok(USUAL) : listed
+  return statusCode === 401 || statusCode === 403 ? ok(DEFAULT_REPOSITORIES) : listed
 }
 
 /**
  * Returns the names of the proxy repositories. `central` comes first, because it is the most likely
  * to have a file.
  */
-async function proxiesOf(known: readonly Known[], { server }: Session): Promise<readonly string[]> {
-  const listed = known === USUAL ? await upstreamsOf(server) : ok(known)
+async function proxiesOf(
+  known: readonly KnownRepository[],
+  { server }: Session,
+): Promise<readonly string[]> {
+  const listed = known === DEFAULT_REPOSITORIES ? await upstreamsOf(server) : ok(known)
   const repositories = listed.ok ? listed.value : []
   const names = repositories.filter(({ url }) => url).map(({ name }) => name)
   return names.toSorted((a, b) => Number(b === 'central') - Number(a === 'central'))

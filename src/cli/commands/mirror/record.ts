@@ -8,7 +8,7 @@ import { callApi, callRepository } from '../../../client/api.ts'
 import { badUsage, type Failure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { Server } from '../../../client/server.ts'
-import { type Command, redirected } from '../../../mirror/build.ts'
+import { type Command, redirectBuild } from '../../../mirror/build.ts'
 import { recordBypassed } from '../../../mirror/bypassed.ts'
 import { recordSbtCache } from '../../../mirror/sbt.ts'
 import { recordWrappers } from '../../../mirror/wrappers.ts'
@@ -67,7 +67,7 @@ async function recordBuild(
   const wrapperVariables = { MVNW_REPOURL: url, MVNW_USERNAME: 'record', MVNW_PASSWORD: token }
   const variables = { ...env, ...(wrappers.hasMaven && wrapperVariables) }
   const recorded = { baseUrl, repository, token, realm }
-  const prepared = await redirected(command, variables, recorded, directory, cwd)
+  const prepared = await redirectBuild(command, variables, recorded, directory, cwd)
   if (!prepared.ok) return prepared
   const build = prepared.value
   const ran = await runBuild(build, session)

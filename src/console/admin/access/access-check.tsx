@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
 import type { checkAccess, ExplainedPermission, Grant } from '../../../api-types/grants.ts'
 import { describePermission } from '../../../slice/principal.ts'
-import { type Answer, call } from '../../api/client.ts'
+import { type ApiResponse, call } from '../../api/client.ts'
 import { Notice } from '../../components/feedback.tsx'
 import { Form, type FormValues } from '../../components/form.tsx'
 import { Card } from '../../components/page.tsx'
@@ -9,7 +9,7 @@ import { type Column, Table } from '../../components/table.tsx'
 import { WarningList } from '../../components/warning-list.tsx'
 import { GrantFields, grantOf } from './rights-fields.tsx'
 
-type CheckResult = Answer<typeof checkAccess> & { readonly question: Grant }
+type CheckResult = ApiResponse<typeof checkAccess> & { readonly question: Grant }
 
 /** Form that checks whether a subject has a permission, and explains the result. */
 export function AccessCheck() {

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
 import type { createToken, listTokens, revokeToken, Token } from '../../../api-types/tokens.ts'
 import { CLUSTER_TOKEN_NOTE, limitedReadingNote } from '../../../safeguards/credentials.ts'
-import { type Answer, call } from '../../api/client.ts'
+import { type ApiResponse, call } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { DialogButton } from '../../components/dialog.tsx'
 import { Badge, Empty, Loaded } from '../../components/feedback.tsx'
@@ -28,7 +28,7 @@ const LIFETIMES = [
 export function Tokens() {
   const review = useLockoutReview()
   const listed = useLoad((signal) => call<typeof listTokens>('GET', '/tokens', { signal }), [])
-  const [created, setCreated] = useState<Answer<typeof createToken>>()
+  const [created, setCreated] = useState<ApiResponse<typeof createToken>>()
   const create = async (values: FormValues) => {
     const lifetimeMs = Number(values.text('lifetimeMs')) || undefined
     const body = { name: values.text('name'), lifetimeMs, ...roleOf(values) }

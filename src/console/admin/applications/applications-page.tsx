@@ -1,6 +1,6 @@
 import { Link, Redirect } from 'wouter-preact'
 import type { listBlueprints } from '../../../api-types/blueprints.ts'
-import { type Answer, call } from '../../api/client.ts'
+import { type ApiResponse, call } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { Badge, Empty, Loaded } from '../../components/feedback.tsx'
@@ -14,7 +14,7 @@ import { ApplyButton } from './apply-button.tsx'
 import { RoutesCard } from './routes-card.tsx'
 import { SecretsCard } from './secrets-card.tsx'
 
-type Summary = Answer<typeof listBlueprints>['blueprints'][number]
+type Summary = ApiResponse<typeof listBlueprints>['blueprints'][number]
 
 export function ApplicationsPage() {
   const { may, me } = useSession()

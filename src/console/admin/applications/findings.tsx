@@ -4,7 +4,7 @@ import { callRepository } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { Loaded } from '../../components/feedback.tsx'
 import { FindingsCard, findingCount } from '../../developer/advisories/findings-card.tsx'
-import { NoAdvisories, SetAge } from '../../developer/advisories/set-status.tsx'
+import { AdvisorySetAge, NoAdvisories } from '../../developer/advisories/set-status.tsx'
 
 /**
  * Returns the content of the findings tab, and the number of open findings (undefined while
@@ -23,7 +23,7 @@ export function useFindings({ name: blueprint, revision, state, canary }: Bluepr
           <NoAdvisories />
         ) : (
           <>
-            <SetAge status={advisories} />
+            <AdvisorySetAge status={advisories} />
             {slices.map((checked) => {
               const { slice, role, artifact } = checked
               const parts = artifact.split(':')

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import type { BlueprintStatus, getBlueprintHistory } from '../../../api-types/blueprints.ts'
-import { type Answer, call } from '../../api/client.ts'
+import { type ApiResponse, call } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { Button } from '../../components/button.tsx'
 import { CodeBlock } from '../../components/code.tsx'
@@ -11,7 +11,7 @@ import { type Column, Table } from '../../components/table.tsx'
 import { Time } from '../../components/time.tsx'
 import { RollBackButton } from './rollout-buttons.tsx'
 
-type Version = Answer<typeof getBlueprintHistory>['versions'][number]
+type Version = ApiResponse<typeof getBlueprintHistory>['versions'][number]
 
 /** Loads the retained revisions, newest first. */
 export async function loadHistory(name: string, signal: AbortSignal): Promise<Version[]> {

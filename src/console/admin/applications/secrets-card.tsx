@@ -1,5 +1,5 @@
 import type { deleteSecret, listSecrets } from '../../../api-types/secrets.ts'
-import { type Answer, call, request } from '../../api/client.ts'
+import { type ApiResponse, call, request } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { DialogButton } from '../../components/dialog.tsx'
 import { Empty, Loaded } from '../../components/feedback.tsx'
@@ -10,7 +10,7 @@ import { Time } from '../../components/time.tsx'
 import { href } from '../../location.ts'
 import { ConfirmButton } from '../components/confirm-button.tsx'
 
-type Secret = Answer<typeof deleteSecret>
+type Secret = ApiResponse<typeof deleteSecret>
 
 /** Lists and manages secrets by name. The API never returns their values. */
 export function SecretsCard() {

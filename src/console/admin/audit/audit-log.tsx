@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
 import type { AuditEntry, listAudit } from '../../../api-types/audit.ts'
 import type { Sent } from '../../../api-types/endpoint.ts'
-import { type Answer, call } from '../../api/client.ts'
+import { type ApiResponse, call } from '../../api/client.ts'
 import { useAction } from '../../api/use-action.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { Button } from '../../components/button.tsx'
@@ -53,7 +53,7 @@ function Entries({
   first,
   query,
 }: {
-  readonly first: Answer<typeof listAudit>
+  readonly first: ApiResponse<typeof listAudit>
   readonly query: Query
 }) {
   const [{ entries, next }, setLoaded] = useState(first)

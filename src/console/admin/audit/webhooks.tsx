@@ -6,7 +6,7 @@ import type {
   testWebhook,
   WebhookStatus,
 } from '../../../api-types/webhooks.ts'
-import { type Answer, call } from '../../api/client.ts'
+import { type ApiResponse, call } from '../../api/client.ts'
 import { useAction } from '../../api/use-action.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { Button } from '../../components/button.tsx'
@@ -28,7 +28,7 @@ export function Webhooks() {
     [],
     REGULARLY,
   )
-  const [added, setAdded] = useState<Answer<typeof addWebhook>>()
+  const [added, setAdded] = useState<ApiResponse<typeof addWebhook>>()
   const add = async ({ text, optional, isChecked }: FormValues) => {
     const events = (['deploy', 'delete', 'advisory'] as const).filter(isChecked)
     const scope = { events, repository: optional('repository'), groupId: optional('groupId') }

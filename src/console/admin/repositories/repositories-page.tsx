@@ -17,10 +17,10 @@ import { AddRepositoryButton } from './repository-forms.tsx'
 import { CLEANUP_RULES, textOf } from './settings.ts'
 import { showHitRatio } from './upstream-card.tsx'
 import { useRepositories } from './use-repositories.ts'
-import { useWarningsOfChange } from './use-warnings.ts'
+import { useChangeWarnings } from './use-warnings.ts'
 
 export function RepositoriesPage() {
-  const warnings = useWarningsOfChange()
+  const warnings = useChangeWarnings()
   const listed = useRepositories()
   return (
     <Page

@@ -28,14 +28,14 @@ import { formSettings, textOf } from './settings.ts'
 import { UpstreamCard } from './upstream-card.tsx'
 import { UpstreamTestCard } from './upstream-test.tsx'
 import { useRepositories } from './use-repositories.ts'
-import { useWarningsOfChange } from './use-warnings.ts'
+import { useChangeWarnings } from './use-warnings.ts'
 
 export function RepositoryPage({ params: { name } }: PageProps<'name'>) {
   const { publicUrl } = useSession()
   const listed = useRepositories()
   const repository = listed.value?.repositories.find((it) => it.name === name)
   const upstream = listed.value?.upstreams.find((it) => it.name === name)
-  const warnings = [...new Set([...(repository?.warnings ?? []), ...useWarningsOfChange()])]
+  const warnings = [...new Set([...(repository?.warnings ?? []), ...useChangeWarnings()])]
   const actions = repository && !repository.isDeclared && (
     <>
       {repository.isAdded && (

@@ -7,7 +7,13 @@ import { Checkbox, Field, Form, type FormValues, Select, TextArea } from '../../
 import { toast } from '../../components/toast.tsx'
 import { BrowsedAnswer } from './browsed-answer.tsx'
 import { PanelAnswer } from './panel-answer.tsx'
-import { enteredValue, fill, fixedInput, type InputField, openFields } from './panel-values.ts'
+import {
+  enteredValue,
+  fillTemplate,
+  fixedInput,
+  type InputField,
+  remainingFields,
+} from './panel-values.ts'
 
 export type ChosenAction = {
   readonly action: PanelAction
@@ -29,7 +35,7 @@ type ActionProps = ChosenAction & {
 export function ActionDialog({ service, action, method, row, onChange, onClose }: ActionProps) {
   const [response, setResponse] = useState<unknown>()
   const { label, confirm } = action
-  const fields = openFields(action, method.input)
+  const fields = remainingFields(action, method.input)
   const fixed = fixedInput(action, row)
   const showsResponse = action.figures !== undefined || action.rows !== undefined
   const invoke = (input: object, signal?: AbortSignal) =>
@@ -56,7 +62,7 @@ export function ActionDialog({ service, action, method, row, onChange, onClose }
       return <PanelAnswer label="Results" view={action} answer={response} />
     return (
       <Form submit={label} isDangerous={confirm !== undefined} onSubmit={submit} onCancel={onClose}>
-        <p>{confirm === undefined ? method.description : fill(confirm, row)}</p>
+        <p>{confirm === undefined ? method.description : fillTemplate(confirm, row)}</p>
         {fields.map((field) => (
           <Input key={field.name} field={field} />
         ))}

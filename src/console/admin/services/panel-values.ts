@@ -36,7 +36,7 @@ export function textOf(value: unknown): string {
 }
 
 /** Replaces each `{field}` in the template with the row's value for that field. */
-export function fill(template: string, row: unknown): string {
+export function fillTemplate(template: string, row: unknown): string {
   return template.replace(/\{([\w.]+)\}/g, (_, path) => textOf(valueAt(row, path)))
 }
 
@@ -48,7 +48,7 @@ export function fixedInput({ input = {} }: PanelAction, row: unknown): Record<st
   const entries = Object.entries(input).map(([name, given]) => {
     if (typeof given !== 'string') return [name, given]
     const [, path] = /^\{([\w.]+)\}$/.exec(given) ?? []
-    return [name, path === undefined ? fill(given, row) : valueAt(row, path)]
+    return [name, path === undefined ? fillTemplate(given, row) : valueAt(row, path)]
   })
   return Object.fromEntries(entries)
 }
@@ -65,7 +65,7 @@ export type InputField = {
 }
 
 /** Returns a form field for each input property that the action does not predefine. */
-export function openFields({ input = {} }: PanelAction, schema: JsonSchema): InputField[] {
+export function remainingFields({ input = {} }: PanelAction, schema: JsonSchema): InputField[] {
   const { properties = {}, required } = schema
   const remaining = Object.entries(properties as Record<string, JsonSchema>).filter(
     ([name]) => !Object.hasOwn(input, name),

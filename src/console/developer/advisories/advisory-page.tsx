@@ -8,7 +8,7 @@ import { Time } from '../../components/time.tsx'
 import type { PageProps } from '../../page-route.ts'
 import { Affected } from '../affected.tsx'
 import { SeverityBadge } from './columns.tsx'
-import { SetAge } from './set-status.tsx'
+import { AdvisorySetAge } from './set-status.tsx'
 
 const CRUMBS = [{ label: 'Findings', href: '/findings' }]
 
@@ -34,7 +34,7 @@ export function AdvisoryPage({ params: { name } }: PageProps<'name'>) {
         <Loaded from={loading}>
           {({ records, advisories }) => (
             <>
-              {advisories && <SetAge status={advisories} />}
+              {advisories && <AdvisorySetAge status={advisories} />}
               <Affected target={name} />
               {records.map((record) => (
                 <OsvRecord key={record.id} record={record} />

@@ -19,7 +19,7 @@ import { Exemptions } from './exemptions.tsx'
 import { Gaps } from './gaps.tsx'
 import { Advisories, LIBRARY_COLUMNS } from './library-columns.tsx'
 import { LoadAdvisoriesButton } from './load-button.tsx'
-import { Doubts, NoAdvisories, SetAge } from './set-status.tsx'
+import { AdvisorySetAge, Doubts, NoAdvisories } from './set-status.tsx'
 
 /** Maximum number of findings requested, most severe first. Nobody would read a longer list. */
 const FINDINGS_MAX = 2_000
@@ -68,7 +68,7 @@ function Findings({ running }: { readonly running: boolean }) {
           <NoAdvisories />
         ) : (
           <>
-            <SetAge status={advisories} />
+            <AdvisorySetAge status={advisories} />
             <Doubts doubts={doubts} />
             <Libraries {...librariesIn(listing)} />
             <p class="faint small anywhere">{advisories.attribution.join(' ')}</p>

@@ -8,7 +8,7 @@ import { Empty, Notice } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
 import { Time } from '../../components/time.tsx'
 
-export function SetAge({ status }: { readonly status: AdvisorySetStatus }) {
+export function AdvisorySetAge({ status }: { readonly status: AdvisorySetStatus }) {
   const { records, source, checkedMs, newestMs } = status
   const staleWarning = stalenessWarning(status, Date.now())
   const age = (

@@ -5,12 +5,12 @@ import { ContentsCard } from '../../components/contents-card.tsx'
 import { DownloadLink } from '../../components/download-link.tsx'
 import { Loaded } from '../../components/feedback.tsx'
 import { href } from '../../location.ts'
-import { isCheckedAlone, type ShownArtifact } from './shown-artifact.ts'
+import { checksOwnFilesOnly, type ShownArtifact } from './shown-artifact.ts'
 
 /** Lists a version's bundled libraries and runtime dependencies. */
 export function Contents({ shown }: { readonly shown: ShownArtifact }) {
   const { artifactId, version } = shown.version
-  const input = { artifact: shown.name, version, ownOnly: isCheckedAlone(shown) }
+  const input = { artifact: shown.name, version, ownOnly: checksOwnFilesOnly(shown) }
   const loading = useLoad(
     (signal) => callRepository<typeof getContents>('contents', input, signal),
     [input],

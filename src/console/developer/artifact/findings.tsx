@@ -3,8 +3,8 @@ import { callRepository } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { Loaded } from '../../components/feedback.tsx'
 import { FindingsCard, findingCount } from '../advisories/findings-card.tsx'
-import { NoAdvisories, SetAge } from '../advisories/set-status.tsx'
-import { isCheckedAlone, type ShownArtifact } from './shown-artifact.ts'
+import { AdvisorySetAge, NoAdvisories } from '../advisories/set-status.tsx'
+import { checksOwnFilesOnly, type ShownArtifact } from './shown-artifact.ts'
 
 /**
  * Checks a version against the advisories. Returns the result, and the count and content of the
@@ -13,7 +13,7 @@ import { isCheckedAlone, type ShownArtifact } from './shown-artifact.ts'
 export function useFindings(shown: ShownArtifact) {
   const artifact = shown.name
   const { version } = shown.version
-  const input = { artifact, version, ownOnly: isCheckedAlone(shown) }
+  const input = { artifact, version, ownOnly: checksOwnFilesOnly(shown) }
   const loading = useLoad(
     (signal) => callRepository<typeof checkVersion>('check-version', input, signal),
     [input],
@@ -25,7 +25,7 @@ export function useFindings(shown: ShownArtifact) {
           <NoAdvisories />
         ) : (
           <>
-            <SetAge status={checked.advisories} />
+            <AdvisorySetAge status={checked.advisories} />
             {input.ownOnly && (
               <p class="faint small">
                 These findings are in the library's own files. Findings in its dependencies are

@@ -60,7 +60,7 @@ export async function loadArtifact(
  * Reports whether to check only the version's own files, without its dependencies. This applies to
  * proxied libraries, whose effective dependencies depend on the project that uses them.
  */
-export function isCheckedAlone({ artifact, version }: ShownArtifact): true | undefined {
+export function checksOwnFilesOnly({ artifact, version }: ShownArtifact): true | undefined {
   // `artifact-repo` before 0.7.0 has no `isProxied`, and does not support `ownOnly`.
   const isFetched = artifact.isProxied !== undefined && version.upstream !== undefined
   return artifact.isProxied || isFetched || undefined

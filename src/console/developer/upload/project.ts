@@ -11,7 +11,7 @@ import { readFileName } from './file-name.ts'
 import { zipEntries } from './zip-entries.ts'
 
 /** A selected file, and the Maven projects that its POM or embedded descriptors declare. */
-export type Described = {
+export type DescribedFile = {
   readonly name: string
   readonly isPom: boolean
   readonly projects: readonly EmbeddedProject[]
@@ -20,7 +20,7 @@ export type Described = {
 export type Guess = {
   readonly project: Gav
   /** The selected POM, or else the first archive that contains Maven descriptors. */
-  readonly source?: Described
+  readonly source?: DescribedFile
   /** The reason why the coordinates inside the archive are not proposed. */
   readonly doubt?: string
 }
@@ -46,8 +46,8 @@ export async function guessProject(files: readonly File[]): Promise<Guess> {
 }
 
 /** Returns the project in `source` that has the given groupId and artifactId. */
-export function ownProject(
-  source: Described | undefined,
+export function matchingProject(
+  source: DescribedFile | undefined,
   { groupId, artifactId }: Gav,
 ): EmbeddedProject | undefined {
   // An id that the POM builds from properties is empty here, and matches any value.
@@ -56,7 +56,7 @@ export function ownProject(
   )
 }
 
-async function describeFile(file: File): Promise<Described> {
+async function describeFile(file: File): Promise<DescribedFile> {
   const { name } = file
   if (readFileName(name).extension !== 'pom') {
     return { name, isPom: false, projects: ARCHIVE.test(name) ? await projectsIn(file) : [] }

@@ -14,14 +14,14 @@ import { attempt } from '../../api/api-error.ts'
 import { callRepository, request } from '../../api/client.ts'
 import type { Warnings } from '../../components/form.tsx'
 import { filePath } from '../links.ts'
-import { type Described, ownProject } from './project.ts'
+import { type DescribedFile, matchingProject } from './project.ts'
 import { type Asset, isPom } from './upload-form.ts'
 
 type PlannedUpload = {
   readonly gav: Gav
   readonly repository: string
   readonly assets: readonly Asset[]
-  readonly source: Described | undefined
+  readonly source: DescribedFile | undefined
   readonly addsPom: boolean
 }
 
@@ -55,7 +55,7 @@ async function checkedPom({
   source,
   addsPom,
 }: PlannedUpload): Promise<NewPom | undefined> {
-  const project = ownProject(source, gav)
+  const project = matchingProject(source, gav)
   if (source?.isPom && project === undefined) {
     throw new Error(
       `The coordinates in ${source.name} do not match the coordinates that you entered.`,

@@ -18,7 +18,7 @@ import { artifactHref } from '../links.ts'
 import { useRepositories, type VisibleRepository } from '../repositories.tsx'
 import { DropZone } from './drop-zone.tsx'
 import { readFileName } from './file-name.ts'
-import { type Described, type Guess, guessProject, ownProject } from './project.ts'
+import { type DescribedFile, type Guess, guessProject, matchingProject } from './project.ts'
 import { reviewUpload } from './review.ts'
 import { type Asset, isPom, uploadForm } from './upload-form.ts'
 
@@ -137,7 +137,7 @@ type TargetFormProps = {
   readonly project: Gav
   readonly repositories: Loading<readonly VisibleRepository[]>
   readonly rows: readonly Row[]
-  readonly source: Described | undefined
+  readonly source: DescribedFile | undefined
   readonly onChange: (change: Partial<Gav>) => void
 }
 
@@ -152,7 +152,7 @@ function TargetForm({ project, repositories, rows, source, onChange }: TargetFor
     .map(({ name }) => name)
   const defaultRepository = isSnapshot(project.version) ? 'snapshots' : 'releases'
 
-  const pom = ownProject(source, project)?.pom
+  const pom = matchingProject(source, project)?.pom
   const embeddedPom = pom && new Blob([Uint8Array.from(pom)])
   const review = ({ text, isChecked }: FormValues) =>
     reviewUpload({

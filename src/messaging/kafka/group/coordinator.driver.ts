@@ -1,5 +1,5 @@
 import { err, ok } from '../../../base/result.ts'
-import type { Broker, Outcome } from '../../broker.ts'
+import type { Broker, BrokerResult } from '../../broker.ts'
 import { ERROR, failureOf } from '../errors.ts'
 import { Group, type GroupInput, type GroupReply, type GroupRequest } from './group.ts'
 import { decodeMembership, encodeMembership, type Membership, memberBytes } from './member.ts'
@@ -47,7 +47,7 @@ export class Coordinator {
   }
 
   /** Returns the group with this id, or an empty group if it does not exist. */
-  async find(groupId: string): Promise<Outcome<Group>> {
+  async find(groupId: string): Promise<BrokerResult<Group>> {
     return this.#withGroup(groupId, (running) => {
       this.#step(groupId, running, { kind: 'tick' })
       return running.group
@@ -70,7 +70,7 @@ export class Coordinator {
   }
 
   /** Calls `use` with the group, after loading it from the map if it is not in memory. */
-  async #withGroup<T>(groupId: string, use: (running: Running) => T): Promise<Outcome<T>> {
+  async #withGroup<T>(groupId: string, use: (running: Running) => T): Promise<BrokerResult<T>> {
     while (!this.#broker.isClosed) {
       const known = this.#running.get(groupId)
       if (known !== undefined) return ok(use(known))

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import type { Broker, Refusal } from '../../broker.ts'
 import { METADATA_LENGTH_MAX } from '../../offsets.ts'
-import { answerEach, answerInTurn } from '../answers.ts'
+import { mapConcurrently, mapSequentially } from '../answers.ts'
 import { ERROR, failureOf } from '../errors.ts'
 import type { Request, Response } from '../messages.ts'
 import { OPERATIONS } from '../operations.ts'
@@ -74,7 +74,7 @@ export class GroupRequests {
       const identity = { memberId, groupInstanceId: null }
       return { errorCode: (await this.#send(groupId, { kind: 'leave', identity })).errorCode }
     }
-    const members = await answerInTurn(request.members, async (identity) => ({
+    const members = await mapSequentially(request.members, async (identity) => ({
       ...identity,
       errorCode: (await this.#send(groupId, { kind: 'leave', identity })).errorCode,
     }))
@@ -84,9 +84,9 @@ export class GroupRequests {
   async commitOffsets(request: Request<'OffsetCommit'>): Promise<Response<'OffsetCommit'>> {
     const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch } = request
     const ownershipCheck = new OwnershipCheck(this.#broker)
-    const checked = await answerEach(request.topics, async ({ name, partitions }) => ({
+    const checked = await mapConcurrently(request.topics, async ({ name, partitions }) => ({
       name,
-      partitions: await answerEach(partitions, async (partition) => ({
+      partitions: await mapConcurrently(partitions, async (partition) => ({
         ...partition,
         errorCode: await this.#checkCommit(name, partition, ownershipCheck),
       })),
@@ -123,7 +123,7 @@ export class GroupRequests {
     version: number,
   ): Promise<Response<'OffsetFetch'>> {
     if (version < FETCH_BATCHES_FROM) return this.#offsetsOf(request)
-    return { groups: await answerInTurn(request.groups, (group) => this.#offsetsOf(group)) }
+    return { groups: await mapSequentially(request.groups, (group) => this.#offsetsOf(group)) }
   }
 
   async deleteOffsets(request: Request<'OffsetDelete'>): Promise<Response<'OffsetDelete'>> {
@@ -135,9 +135,9 @@ export class GroupRequests {
     }
     const subscribed = subscribedTopics(group.members)
     const ownershipCheck = new OwnershipCheck(this.#broker)
-    const topics = await answerInTurn(request.topics, async ({ name, partitions }) => ({
+    const topics = await mapSequentially(request.topics, async ({ name, partitions }) => ({
       name,
-      partitions: await answerEach(partitions, async ({ partitionIndex }) => {
+      partitions: await mapConcurrently(partitions, async ({ partitionIndex }) => {
         const errorCode = await this.#checkPartition(name, partitionIndex, ownershipCheck)
         if (errorCode !== ERROR.none) return { partitionIndex, errorCode }
         const isInUse = subscribed?.has(name) ?? true
@@ -155,7 +155,7 @@ export class GroupRequests {
 
   async describe(request: Request<'DescribeGroups'>): Promise<Response<'DescribeGroups'>> {
     const { groups, includeAuthorizedOperations } = request
-    const described = await answerInTurn([...new Set(groups)], async (groupId) => {
+    const described = await mapSequentially([...new Set(groups)], async (groupId) => {
       const group = await this.#findExisting(groupId)
       if (group === ERROR.groupIdNotFound) return { groupId, groupState: 'Dead' }
       if (typeof group === 'number') return { groupId, errorCode: group }
@@ -187,7 +187,7 @@ export class GroupRequests {
   }
 
   async delete({ groupsNames }: Request<'DeleteGroups'>): Promise<Response<'DeleteGroups'>> {
-    const results = await answerInTurn(groupsNames, async (groupId) => {
+    const results = await mapSequentially(groupsNames, async (groupId) => {
       const group = await this.#findExisting(groupId)
       if (typeof group === 'number') return { groupId, errorCode: group }
       if (group.state !== 'Empty') return { groupId, errorCode: ERROR.nonEmptyGroup }

@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { redirected as prepare } from '../../../../src/mirror/build.ts'
+import { redirectBuild as prepare } from '../../../../src/mirror/build.ts'
 import { temporaryDirectory } from '../../fixture.ts'
 
 const RECORDED = { baseUrl: 'http://127.0.0.1', repository: 'public', token: 'aether_secret' }
