@@ -50,7 +50,7 @@ test.skipIf(isSlapdMissing)('a person of the directory makes and revokes a token
   const builds = new Actor(admin.url, /^<settings>.*<password>(.*)<\/password>/s.exec(settings)[1])
   expect(await builds.deploy('com.acme.shop:cart:1.0')).toBe(201)
   expect(settings).toContain('<mirrorOf>central</mirrorOf>')
-  await page.getByRole('tab', { name: 'Gradle', exact: true }).click()
+  await page.getByRole('tab', { name: 'Gradle (Groovy)' }).click()
   await page.getByRole('tab', { name: 'aether.gradle' }).waitFor()
   await checkPage(page, 'token-created')
   await page.getByRole('button', { name: 'Done' }).click()

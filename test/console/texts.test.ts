@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { dependencySnippets } from '../../src/console/developer/artifact/dependency-snippets.ts'
 import { showSchema } from '../../src/console/developer/reference/openapi.ts'
+import { TOOL_LABELS } from '../../src/console/developer/tool-labels.ts'
 import { showRelativeTime } from '../../src/console/format.ts'
 
 const textsOf = (more) =>
@@ -15,6 +16,11 @@ test('declares a dependency for each build tool', () => {
     "implementation 'com.acme:app:1.0'",
     'libraryDependencies += "com.acme" % "app" % "1.0"',
   ])
+})
+
+test('labels the build tools as the setup page does, since both store the selected label', () => {
+  const snippets = dependencySnippets({ groupId: 'com.acme', artifactId: 'app', version: '1.0' })
+  expect(snippets.map(({ label }) => label).sort()).toEqual(Object.values(TOOL_LABELS).sort())
 })
 
 const pomWith = (more) => ({ pom: { packaging: 'pom', dependencies: [], ...more } })

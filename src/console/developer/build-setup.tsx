@@ -6,7 +6,6 @@ import { PARALLEL_REQUIREMENT } from '../../base/build-settings/maven-parallel.t
 import {
   BUILD_TOOLS,
   type BuildAccess,
-  type BuildTool,
   DEFAULT_ID,
   NO_PROXIES,
 } from '../../base/build-settings/snippet.ts'
@@ -22,6 +21,7 @@ import { Checkbox } from '../components/form.tsx'
 import { SetupFiles } from '../components/setup-files.tsx'
 import { Tabs } from '../components/tabs.tsx'
 import { WarningList } from '../components/warning-list.tsx'
+import { TOOL_LABELS } from './tool-labels.ts'
 
 /**
  * Shows the settings to paste into a build's files. They include credentials where builds need
@@ -51,19 +51,12 @@ function loadProxies(signal: AbortSignal) {
   })
 }
 
-const TOOL_NAMES: Readonly<Record<BuildTool, string>> = {
-  maven: 'Maven',
-  gradle: 'Gradle',
-  'gradle-kotlin': 'Gradle (Kotlin)',
-  sbt: 'sbt',
-}
-
 /** Local storage key of the selected build tool, which users rarely change. */
 const SELECTED_TOOL_KEY = 'aether-tab:Build tool'
 
 function BuildFiles({ access }: { readonly access: BuildAccess }) {
   const [chosen, setChosen] = useState(() => localStorage.getItem(SELECTED_TOOL_KEY))
-  const tool = BUILD_TOOLS.find((each) => TOOL_NAMES[each] === chosen) ?? 'maven'
+  const tool = BUILD_TOOLS.find((each) => TOOL_LABELS[each] === chosen) ?? 'maven'
   const isUser = useSession().me.loginToken !== undefined
   const [wantsParallel, setWantsParallel] = useState(false)
   const isParallel = wantsParallel && tool === 'maven'
@@ -75,8 +68,8 @@ function BuildFiles({ access }: { readonly access: BuildAccess }) {
   return (
     <Tabs
       label="Build tool"
-      tabs={Object.values(TOOL_NAMES)}
-      selected={TOOL_NAMES[tool]}
+      tabs={Object.values(TOOL_LABELS)}
+      selected={TOOL_LABELS[tool]}
       onSelect={choose}
     >
       {!access.proxies.hasCentral && <WarningList warnings={[NO_CENTRAL]} />}

@@ -4,6 +4,7 @@
  */
 import type { PomDetails, VersionFile } from '../../../api-types/catalog.ts'
 import { shellWord } from '../../../base/shell-word.ts'
+import { TOOL_LABELS } from '../tool-labels.ts'
 
 type Coordinates = {
   readonly groupId: string
@@ -70,9 +71,9 @@ function pomSnippets(dependency: Dependency): Snippet[] {
 
 function jarSnippets(dependency: Coordinates): Snippet[] {
   return [
-    { label: 'Maven', text: mavenElement('dependency', dependency) },
+    { label: TOOL_LABELS.maven, text: mavenElement('dependency', dependency) },
     ...gradleSnippets(notationOf(dependency)),
-    { label: 'sbt', text: `libraryDependencies += ${sbtModule(dependency)}` },
+    { label: TOOL_LABELS.sbt, text: `libraryDependencies += ${sbtModule(dependency)}` },
   ]
 }
 
@@ -82,33 +83,33 @@ function fileSnippets(dependency: Coordinates, { extension, classifier }: File):
   // With `@extension`, Gradle omits transitive dependencies, which an Android library needs.
   const suffix = extension === 'aar' ? '' : `@${extension}`
   return [
-    { label: 'Maven', text: mavenElement('dependency', dependency, fields) },
+    { label: TOOL_LABELS.maven, text: mavenElement('dependency', dependency, fields) },
     ...gradleSnippets(notation + suffix),
   ]
 }
 
 function dependencyBundleSnippets(dependency: Coordinates): Snippet[] {
   return [
-    { label: 'Maven', text: mavenElement('dependency', dependency, { type: 'pom' }) },
+    { label: TOOL_LABELS.maven, text: mavenElement('dependency', dependency, { type: 'pom' }) },
     ...gradleSnippets(notationOf(dependency)),
-    { label: 'sbt', text: `libraryDependencies += (${sbtModule(dependency)}).pomOnly()` },
+    { label: TOOL_LABELS.sbt, text: `libraryDependencies += (${sbtModule(dependency)}).pomOnly()` },
   ]
 }
 
 function bomSnippets(dependency: Coordinates): Snippet[] {
   const imported = mavenElement('dependency', dependency, { type: 'pom', scope: 'import' })
   const text = wrapInTag('dependencyManagement', wrapInTag('dependencies', imported))
-  return [{ label: 'Maven', text }, ...platformSnippets(dependency)]
+  return [{ label: TOOL_LABELS.maven, text }, ...platformSnippets(dependency)]
 }
 
 function parentSnippets(dependency: Dependency): Snippet[] {
-  const maven = { label: 'Maven', text: mavenElement('parent', dependency) }
+  const maven = { label: TOOL_LABELS.maven, text: mavenElement('parent', dependency) }
   return dependency.pom?.managesVersions ? [maven, ...platformSnippets(dependency)] : [maven]
 }
 
 function mavenPluginSnippets(dependency: Coordinates): Snippet[] {
   const note = 'Add this to <build><plugins>.'
-  return [{ label: 'Maven', text: mavenElement('plugin', dependency), note }]
+  return [{ label: TOOL_LABELS.maven, text: mavenElement('plugin', dependency), note }]
 }
 
 function archetypeSnippets({ groupId, artifactId, version }: Coordinates): Snippet[] {
@@ -117,7 +118,7 @@ function archetypeSnippets({ groupId, artifactId, version }: Coordinates): Snipp
     `-DarchetypeArtifactId=${shellWord(artifactId)}`,
     `-DarchetypeVersion=${shellWord(version)}`,
   ]
-  return [{ label: 'Maven', text: ['mvn archetype:generate', ...flags].join(' \\\n  ') }]
+  return [{ label: TOOL_LABELS.maven, text: ['mvn archetype:generate', ...flags].join(' \\\n  ') }]
 }
 
 function gradlePluginSnippets({ groupId, version }: Coordinates): Snippet[] {
@@ -133,8 +134,8 @@ function gradlePluginSnippets({ groupId, version }: Coordinates): Snippet[] {
   ]
 }
 
-const KOTLIN = 'Gradle (Kotlin)'
-const GROOVY = 'Gradle (Groovy)'
+const KOTLIN = TOOL_LABELS['gradle-kotlin']
+const GROOVY = TOOL_LABELS.gradle
 
 function gradleSnippets(notation: string, wrap = (text: string) => text): Snippet[] {
   return [
