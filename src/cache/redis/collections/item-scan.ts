@@ -14,17 +14,19 @@ export type ScanSource = {
   /** Writes one item as `width` reply elements. */
   send(item: Uint8Array, index: number): undefined
   readonly width: number
+  /** Whether NOVALUES may be given to get only the names. */
+  readonly supportsNoValues?: boolean
 }
 
 /** Handles SSCAN, HSCAN or ZSCAN. A small collection is returned in a single page. */
 export function scanItems(
   client: Client,
   collection: Collection,
-  { start, end, nameOf, send, width }: ScanSource,
+  { start, end, nameOf, send, width, supportsNoValues = false }: ScanSource,
 ): undefined {
   const cursor = integerIn(client.arg(2))
   if (cursor === undefined) return client.reply.error('ERR invalid cursor')
-  const options = parseOptions(client)
+  const options = parseOptions(client, supportsNoValues)
   if (typeof options === 'string') return client.reply.error(options)
   const { cursors, random } = client.service
   const resumeAfter = cursors.lastKeyOf(textOf(client.arg(2)))
@@ -47,18 +49,30 @@ export function scanItems(
   client.reply.text(
     stop < end && lastVisited !== undefined ? cursors.save(lastVisited, random()) : '0',
   )
-  client.reply.array(found.length * width)
-  for (const { item, index } of found) send(item, index)
+  client.reply.array(found.length * (options.omitsValues ? 1 : width))
+  for (const { item, index } of found) {
+    if (options.omitsValues) client.reply.bulk(nameOf(item))
+    else send(item, index)
+  }
 }
 
-type Options = { readonly count: number; readonly matches: (name: Uint8Array) => boolean }
+type Options = {
+  readonly count: number
+  readonly matches: (name: Uint8Array) => boolean
+  readonly omitsValues: boolean
+}
 
-function parseOptions(client: Client): Options | string {
+function parseOptions(client: Client, supportsNoValues: boolean): Options | string {
   let count = DEFAULT_COUNT
   let matches = (_name: Uint8Array) => true
+  let omitsValues = false
   for (let at = 3; at < client.count; at++) {
     const option = textOf(client.arg(at)).toLowerCase()
-    if (option === 'novalues') continue
+    if (option === 'novalues') {
+      if (!supportsNoValues) return 'ERR NOVALUES option can only be used in HSCAN'
+      omitsValues = true
+      continue
+    }
     if (at + 1 === client.count) return SYNTAX
     const value = client.arg(++at)
     if (option === 'match') matches = globOf(value)
@@ -70,7 +84,7 @@ function parseOptions(client: Client): Options | string {
       count = Number(given)
     }
   }
-  return { count, matches }
+  return { count, matches, omitsValues }
 }
 
 const DEFAULT_COUNT = 10

@@ -161,18 +161,15 @@ function setField(client: Client, hash: Collection, value: string): void {
 
 function hscan(client: Client): undefined {
   withHash(client, (hash) => {
-    let hasValues = true
-    for (let at = 3; at < client.count; at++) {
-      if (textOf(client.arg(at)).toLowerCase() === 'novalues') hasValues = false
-    }
     scanItems(client, hash, {
       start: 0,
       end: hash.count,
-      width: hasValues ? 2 : 1,
+      width: 2,
+      supportsNoValues: true,
       nameOf: (item) => item,
       send: (item, index) => {
         client.reply.bulk(item)
-        if (hasValues) client.reply.bulkOrNull(hash.valueAt(index))
+        client.reply.bulkOrNull(hash.valueAt(index))
       },
     })
   })
