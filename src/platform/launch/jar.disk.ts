@@ -35,7 +35,7 @@ export async function inspectJar(
   return program
 }
 
-/** Jars whose inspection is remembered. More than a node runs at once; each takes about 500 bytes. */
+/** Cached jar inspections, of about 500 bytes each. A node runs fewer jars concurrently. */
 const PROGRAMS_MAX = 256
 
 const programs = boundedMap<string, Program>(PROGRAMS_MAX)
