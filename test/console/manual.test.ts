@@ -24,6 +24,19 @@ test('every link and image of the built manual has a target', () => {
 const search = indexSections(JSON.parse(FILES.get('sections.json')))
 
 test.each([
+  ['forgot admin password', /operate-(access|troubleshooting)/],
+  ['how do I delete old snapshots', /clean-up/],
+  ['why does my build get 401', /troubleshooting|clients/],
+  ['enable https', /operate-install|three-nodes/],
+  ['upload a third-party jar', /repository-(console|repositories)/],
+  ['kuberntes', /kubernetes/],
+  ['troublesh', /troubleshooting/],
+])('one of the first two results answers "%s"', (question, page) => {
+  const hrefs = search(question).map(({ href }) => href)
+  expect(hrefs.slice(0, 2)).toContainEqual(expect.stringMatching(page))
+})
+
+test.each([
   ['permissions', 'operate-access.html'],
   ['retention', 'repository-clean-up.html'],
   ['HTTP proxy', 'operate-proxies-and-cas.html'],

@@ -1,4 +1,5 @@
-import MiniSearch from 'minisearch'
+import MiniSearch, { type Query } from 'minisearch'
+import { splitWords, synonymsOf, termOf } from './search-terms.ts'
 
 /** A section of the manual: the text from one heading to the next. */
 export type Section = {
@@ -15,38 +16,51 @@ const RESULTS_MAX = 20
 const EXCERPT = { length: 170, lengthBeforeMatch: 50 }
 
 /** Pages that rank lower. They repeat the words of the guides, which should come first. */
-const SECONDARY_PAGE = /^(reference-|decisions|performance)/
+const SECONDARY_PAGE = /^(reference-|comparison|decisions|glossary|performance)/
+const SECONDARY_WEIGHT = 0.4
 
-/** Indexes the sections and returns a search function. Each result's `text` is an excerpt. */
+/** Weight of a synonym, compared with the reader's own word. */
+const SYNONYM_WEIGHT = 0.6
+
+/** Length from which a word that the manual does not contain may have one typing error. */
+const FUZZY_LENGTH_MIN = 5
+
+/**
+ * Indexes the sections and returns a search function. A section need not contain every word of a
+ * question, but ranks higher with each. Each result's `text` is an excerpt.
+ */
 export function indexSections(sections: readonly Section[]): (query: string) => Section[] {
   const index = new MiniSearch<Section>({
     idField: 'href',
     fields: ['page', 'heading', 'text'],
     storeFields: ['page', 'heading', 'text'],
-    tokenize: (text) => text.split(/[^\p{L}\p{N}]+/u),
-    processTerm: toSingular,
+    tokenize: splitWords,
+    processTerm: termOf,
     searchOptions: {
-      prefix: true,
-      combineWith: 'AND',
+      // `search` passes stems.
+      processTerm: (term) => term,
       boost: { page: 2, heading: 3 },
-      boostDocument: (href) => (SECONDARY_PAGE.test(href) ? 0.4 : 1),
+      boostDocument: (href) => (SECONDARY_PAGE.test(href) ? SECONDARY_WEIGHT : 1),
     },
   })
   index.addAll(sections)
-  return (query) =>
-    index
-      .search(query)
-      .slice(0, RESULTS_MAX)
-      .map(({ id, page, heading, text, terms }) => {
-        return { href: id, page, heading, text: excerpt(text, terms[0] ?? '') }
-      })
+  return (query) => {
+    const queries = splitWords(query).flatMap((word) => queriesFor(index, word))
+    const results = index.search({ combineWith: 'OR', queries }).slice(0, RESULTS_MAX)
+    return results.map(({ id, page, heading, text, terms }) => {
+      return { href: id, page, heading, text: excerpt(text, terms[0] ?? '') }
+    })
+  }
 }
 
-function toSingular(word: string): string {
-  return word
-    .toLowerCase()
-    .replace(/ies$/, 'y')
-    .replace(/(?<=.[^s])s$/, '')
+/** Searches for a word and its synonyms. An unknown word may be incomplete or misspelled. */
+function queriesFor(index: MiniSearch<Section>, word: string): Query[] {
+  const term = termOf(word)
+  if (!term) return []
+  const synonyms: Query = { queries: synonymsOf(term), boostTerm: () => SYNONYM_WEIGHT }
+  if (index.search(term).length > 0) return [term, synonyms]
+  const fuzzy = term.length >= FUZZY_LENGTH_MIN ? 1 : false
+  return [{ queries: [term], prefix: true, fuzzy }, synonyms]
 }
 
 function excerpt(text: string, term: string): string {
