@@ -20,6 +20,7 @@ export const FAULTS = [
   'losePower',
   'loseMachine',
   'cutOff',
+  'cutOffLongTask',
   'reboot',
   'stop',
   'restore',
@@ -53,6 +54,7 @@ export class TaskSequence {
   #starts = { least: 0, most: 0 }
   /** The first result that any node has seen, by task id. */
   #results = new Map()
+  #taskMs = TASK_MS
   #taken = []
   #violations = []
 
@@ -65,6 +67,7 @@ export class TaskSequence {
   async take(step) {
     const [method, ...args] = step
     this.#taken.push(JSON.stringify(step))
+    this.#taskMs = step.includes('cutOffLongTask') ? LONG_OUTAGE_MS + 5_000 : TASK_MS
     try {
       await this[method](...args)
       await this.#settle()
@@ -202,6 +205,7 @@ export class TaskSequence {
       losePower: () => outage(500, () => cluster.switchOff(node)),
       loseMachine: () => outage(LONG_OUTAGE_MS, () => cluster.switchOff(node)),
       cutOff: () => outage(LONG_OUTAGE_MS, () => cluster.setLinks(node, 'cut')),
+      cutOffLongTask: () => faults.cutOff(),
       reboot: () => platform.reboot(),
       stop: () => platform.stopTask(id),
       restore: () => this.#restore(),
@@ -227,7 +231,7 @@ export class TaskSequence {
   }
 
   #start(run, { args, env }) {
-    const [command, exitCode] = env.AETHER_TASK === undefined ? ['serve'] : args.slice(-2)
+    const [command, exitCode] = run.id.includes('.task-') ? args.slice(-2) : ['serve']
     Object.assign(run, { command, version: Number(env.VERSION) })
     const migrations = this.#taskRuns().filter((it) => it.command === 'migrate')
     if (command === 'serve') {
@@ -237,7 +241,7 @@ export class TaskSequence {
       }
       return false
     }
-    Object.assign(run, { lifetimeMs: TASK_MS, exitCode: Number(exitCode) })
+    Object.assign(run, { lifetimeMs: this.#taskMs, exitCode: Number(exitCode) })
     if (this.#taskRuns().some(({ id }) => id === run.id)) {
       this.#violations.push(`${run.id} starts twice`)
     }
@@ -250,6 +254,9 @@ export class TaskSequence {
   #noteResults({ tasks }) {
     for (const { record } of tasks.values()) {
       if (!isFinished(record)) continue
+      const isAlive = this.#taskRuns().some((it) => it.id === record.id && it.endedMs === undefined)
+      if (isAlive && record.state === 'unknown')
+        this.#violations.push(`${record.id} is abandoned alive`)
       const first = this.#results.get(record.id) ?? record
       this.#results.set(record.id, first)
       if (first.state !== record.state) this.#violations.push(`${record.id} changes its result`)
