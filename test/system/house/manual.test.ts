@@ -11,7 +11,7 @@ const withoutCode = (text: string) => text.replace(/^ *```.*?^ *```/gms, '')
 
 const patterns = ['*.md', 'docs/**/*.md', '{src,examples}/*/README.md', '{src,lib}/**/DECISIONS.md']
 const PAGES = globSync(patterns, { cwd: ROOT }).map((path) => ({ path, text: read(path) }))
-const WRITTEN = PAGES.filter(({ path }) => !path.startsWith('docs/reference/'))
+const WRITTEN = PAGES.filter(({ path }) => dirname(path) !== 'docs/reference')
 
 /** Whether the file exists, and has the heading that follows `#`, as GitHub names it. */
 function leadsSomewhere(target: string): boolean {
