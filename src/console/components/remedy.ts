@@ -1,10 +1,10 @@
 /**
  * Maps the CLI command at the end of a message to its equivalent in the console. It recognizes only
- * commands and flags, which never change, so the words around them are free to. Pure.
+ * commands and flags, which are public and never change. Pure.
  */
 import { EMPTY_EXCLUSIVE_HINT } from '../../api-types/exclusive-text.ts'
 import type { Grant } from '../../api-types/grants.ts'
-import { FOR_EACH } from '../../safeguards/doctor/data-checks.ts'
+import { FOR_EACH } from '../../safeguards/doctor/finding.ts'
 
 export type Remedy =
   | { readonly kind: 'page'; readonly label: string; readonly href: string }

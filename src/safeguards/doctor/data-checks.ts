@@ -7,6 +7,7 @@ import { clockProblemOf } from './clocks.ts'
 import type { Facts } from './facts.ts'
 import {
   type Finding,
+  FOR_EACH,
   given,
   good,
   notChecked,
@@ -19,9 +20,6 @@ import {
   warning,
 } from './finding.ts'
 import { failuresOf } from './storage.ts'
-
-/** Introduces a command that must be run for each listed item. A console button replaces both. */
-export const FOR_EACH = 'for each'
 
 const STATUS_COMMAND = 'aether cluster status'
 

@@ -17,6 +17,9 @@ export type Check = (facts: Facts) => Finding[]
 /** Suffix for advice that changes a setting. */
 export const THEN_RESTART = 'then: aether cluster rolling-restart'
 
+/** Introduces a command that must be run for each listed item. A console button replaces both. */
+export const FOR_EACH = 'for each'
+
 export function good(summary: string): Finding {
   return { status: 'ok', summary }
 }

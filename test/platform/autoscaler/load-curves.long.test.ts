@@ -51,7 +51,10 @@ test('it stops at the memory that exists, and says so once', async () => {
   const cluster = await VirtualCluster.running(web({}, { memoryBytes: 2 ** 33 }))
   await offer(cluster, 8, 70)
   expect(stepsOf(cluster)).toEqual(['2→3', '3→3'])
-  expect(cluster.blueprint().scaled.decisions[1].reason).toMatch(/the nodes lack memory for 5$/)
+  expect(cluster.blueprint().scaled.decisions[1]).toMatchObject({
+    kind: 'lack-of-memory',
+    reason: expect.stringMatching(/\b5$/),
+  })
 })
 
 test('nothing is decided while a node with an instance has stale figures', async () => {
@@ -78,17 +81,18 @@ test('a figure that nobody reports is named once, and the others still add insta
   const cluster = await VirtualCluster.running(web({ max: 3, load: { 'lag_messages:mails': 10 } }))
   cluster.reportLoad('n2', 'lag_messages:senders', 300)
   await offer(cluster, 0, 30)
-  expect(decisionsOf(cluster).map(({ reason }) => reason)).toEqual([
-    'no service reports lag_messages:mails, so the autoscaler will not scale down; reported metrics: lag_messages:senders',
+  expect(decisionsOf(cluster)).toMatchObject([
+    {
+      kind: 'unreported',
+      reason: expect.stringMatching(/lag_messages:mails.*lag_messages:senders/),
+    },
   ])
   await offer(cluster, 3, 30)
   await offer(cluster, 0, 120)
   expect(stepsOf(cluster)).toEqual(['2→2', '2→3', '3→3'])
   cluster.reportLoad('n2', 'lag_messages:mails', 0)
   await offer(cluster, 0, 120)
-  expect(decisionsOf(cluster)[3].reason).toBe(
-    'all metrics listed in the load setting are now reported',
-  )
+  expect(decisionsOf(cluster)[3].kind).toBe('reported')
   expect(stepsOf(cluster).at(-1)).toBe('3→2')
 })
 

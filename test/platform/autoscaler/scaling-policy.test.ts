@@ -111,13 +111,41 @@ test('the meter gives cores and requests, and no instances once the router is si
   expect(meter.read([]).instances).toBeUndefined()
 })
 
+/** Decides for four instances after 30 seconds with the same figures. */
+function decideOn(figures, more = {}) {
+  const sample = { cpuCores: 2.5, requests: 0, load: {}, isSettled: true, ...figures }
+  const samples = Array.from({ length: 16 }, (_, at) => ({ ...sample, atMs: at * 2_000 }))
+  const input = { autoscaling: RANGE, current: 4, samples, nowMs: 30_000, coolDownMs: 60_000 }
+  return decideScale({ ...input, ...more })
+}
+
+test('a step that memory prevents says how many instances are needed', () => {
+  expect(decideOn({ requests: 600 }, { roomFor: () => 0 })).toEqual({
+    to: 4,
+    kind: 'lack-of-memory',
+    reason: expect.stringMatching(/; the nodes lack memory for 8$/),
+  })
+})
+
+test('an unreported metric is noted once, whichever others are reported', () => {
+  const last = decideOn({ unreported: { names: ['jobs'], others: ['mails'] } })
+  expect(last).toEqual({
+    to: 4,
+    kind: 'unreported',
+    reason:
+      'no service reports jobs, so the autoscaler will not scale down; reported metrics: mails',
+  })
+  expect(decideOn({ unreported: { names: ['jobs'], others: [] } }, { last })).toBeUndefined()
+  expect(decideOn({ unreported: { names: ['job'], others: [] } }, { last }).kind).toBe('unreported')
+})
+
 test.each([
   ['its kind', { kind: 'unreported', reason: 'in any words' }],
   ['the wording of 0.6.0', { reason: 'no service reports jobs, so the autoscaler will not' }],
-])('a note about an unreported metric is recognized by %s', (_, note) => {
-  const sample = { cpuCores: 2.5, requests: 0, load: {}, isSettled: true }
-  const samples = Array.from({ length: 7 }, (_, at) => ({ ...sample, atMs: at * 2_000 }))
-  const input = { autoscaling: RANGE, current: 4, samples, nowMs: 12_000, coolDownMs: 60_000 }
-  const last = { from: 4, to: 4, ...note }
-  expect(decideScale({ ...input, last })).toMatchObject({ to: 4, kind: 'reported' })
+])('a note about an unreported metric is recognized by %s', (_, last) => {
+  expect(decideOn({}, { last })).toEqual({
+    to: 4,
+    kind: 'reported',
+    reason: 'all metrics listed in the load setting are now reported',
+  })
 })
