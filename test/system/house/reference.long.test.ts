@@ -10,7 +10,7 @@ import { temporaryDirectory } from '../../support/fixture/server.ts'
 const ROOT = join(import.meta.dirname, '../../..')
 
 function pagesIn(directory: string) {
-  const names = readdirSync(directory)
+  const names = readdirSync(directory).filter((name) => name.endsWith('.md'))
   return Object.fromEntries(
     names.map((name) => [name, readFileSync(join(directory, name), 'utf8')]),
   )
