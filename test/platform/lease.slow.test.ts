@@ -2,7 +2,12 @@ import { expect, test } from 'vitest'
 import type { NodeId } from '../../src/base/ids.ts'
 import type { ClusterStatus } from '../../src/cluster/membership/index.ts'
 import { NodeLease } from '../../src/platform/agent/node-lease.driver.ts'
-import { LEASE_MS, leaseMsOf, mayOverlap, type Task } from '../../src/platform/agent/tasks.ts'
+import {
+  LEASE_MS,
+  leaseMsOf,
+  mayOverlap,
+  type Workload,
+} from '../../src/platform/agent/workloads.ts'
 import type { InstanceSpec } from '../../src/platform/runner/index.ts'
 import { LeaseRenewal } from '../../src/platform/runner/lease-renewal.ts'
 import { type RunnerInput, Supervisor } from '../../src/platform/runner/supervisor.ts'
@@ -161,9 +166,14 @@ class Lease {
 const FOUND_DOWN_MS = 700
 
 function specOf(id: string, isSingleton: boolean): InstanceSpec {
-  const task: Task = { id, blueprint: 'shop', slice: slice({ isSingleton }), isLeaving: false }
+  const workload: Workload = {
+    id,
+    blueprint: 'shop',
+    slice: slice({ isSingleton }),
+    isLeaving: false,
+  }
   const process = { command: '/bin/true', args: [], env: {}, cwd: '/', memoryBytes: 1 }
-  const limits = { startTimeoutMs: 60_000, graceMs: 10_000, outlivesNodeMs: leaseMsOf(task) }
+  const limits = { startTimeoutMs: 60_000, graceMs: 10_000, outlivesNodeMs: leaseMsOf(workload) }
   return { id, revision: '1', ...process, ...limits }
 }
 

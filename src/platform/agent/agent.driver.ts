@@ -7,7 +7,7 @@ import { DEFAULT_STOP_TIMEOUT_MS } from '../blueprint/index.ts'
 import type { InstanceSpec, InstanceStatus } from '../runner/index.ts'
 import type { InstanceReport } from '../state/report.ts'
 import type { PlatformState } from '../state/state.driver.ts'
-import { type Plan, SERVICE_OWNER, type Task, tasksOf } from './tasks.ts'
+import { type Plan, SERVICE_OWNER, type Workload, workloadsOf } from './workloads.ts'
 
 /** The parameters for starting a slice's process on this node. */
 export type Launch = Pick<
@@ -19,13 +19,13 @@ export type AgentOptions = {
   readonly self: NodeId
   readonly state: PlatformState
   /** Fetches and prepares the jar. May be slow, and is retried after a failure. */
-  readonly prepare: (task: Task) => Promise<Result<Launch, { readonly detail: string }>>
+  readonly prepare: (workload: Workload) => Promise<Result<Launch, { readonly detail: string }>>
   /** Sends the runner the complete list of instances. */
   readonly run: (specs: readonly InstanceSpec[]) => void
   /** Reports whether the instance has requests in flight or may still receive new requests. */
   readonly isBusy: (id: string) => boolean
   /** Returns how long the instance keeps running when this node is unresponsive or partitioned. */
-  readonly outlivesNodeMs: (task: Task) => number | undefined
+  readonly outlivesNodeMs: (workload: Workload) => number | undefined
   /** Called when the state of an instance has changed. */
   readonly changed: () => void
   readonly clock?: MonotonicClock
@@ -69,16 +69,18 @@ export class Agent {
 
   /** Returns the state of all instances that this node runs or is about to run. */
   reports(): readonly InstanceReport[] {
-    const { tasks } = this.#plan()
+    const { workloads } = this.#plan()
     const running = new Map(this.#statuses.map((status) => [status.id, status]))
-    const tasksById = new Map(tasks.map((task) => [task.id, task]))
+    const workloadsById = new Map(workloads.map((workload) => [workload.id, workload]))
     const unassigned = this.#statuses
-      .filter(({ id }) => !tasksById.has(id))
+      .filter(({ id }) => !workloadsById.has(id))
       .map(reportOfUnknownInstance)
     return [
-      ...tasks.flatMap((task) => {
-        const status = running.get(task.id) ?? this.#pendingStatus(task)
-        return status === undefined ? [] : [reportOf(status, task.blueprint, task.slice.name)]
+      ...workloads.flatMap((workload) => {
+        const status = running.get(workload.id) ?? this.#pendingStatus(workload)
+        return status === undefined
+          ? []
+          : [reportOf(status, workload.blueprint, workload.slice.name)]
       }),
       ...unassigned,
     ]
@@ -91,9 +93,9 @@ export class Agent {
   update(): void {
     // A node that stops before it has read the records must not treat them as empty.
     if (this.#isClosed) return
-    const { tasks, remnants, seen } = this.#plan()
-    for (const task of tasks) this.#prepare(task)
-    const launches = new Set(tasks.map(launchKey))
+    const { workloads, remnants, seen } = this.#plan()
+    for (const workload of workloads) this.#prepare(workload)
+    const launches = new Set(workloads.map(launchKey))
     for (const key of this.#launches.keys()) if (!launches.has(key)) this.#launches.delete(key)
     // The runner stops surviving instances that are missing from the first list, so that list has
     // to wait until all preparations have finished.
@@ -103,7 +105,7 @@ export class Agent {
     this.#isFirstUpdate = false
     this.#seen = seen
     const specs = [
-      ...tasks.flatMap((task) => this.#specOf(task) ?? []),
+      ...workloads.flatMap((workload) => this.#specOf(workload) ?? []),
       ...remnants.flatMap((remnant) => this.#specOfRemnant(remnant) ?? []),
     ]
     for (const id of this.#drainStartMs.keys()) {
@@ -125,7 +127,7 @@ export class Agent {
   }
 
   #plan(): Plan {
-    return tasksOf(this.#options.self, this.#options.state.records)
+    return workloadsOf(this.#options.self, this.#options.state.records)
   }
 
   #updateLater(): void {
@@ -134,12 +136,12 @@ export class Agent {
   }
 
   /**
-   * Returns the runner's spec for a task, or undefined if the instance is not prepared yet or has
-   * finished draining.
+   * Returns the runner's spec for a workload, or undefined if the instance is not prepared yet or
+   * has finished draining.
    */
-  #specOf(task: Task): InstanceSpec | undefined {
-    const { id, slice, isLeaving } = task
-    const outlivesNodeMs = this.#options.outlivesNodeMs(task)
+  #specOf(workload: Workload): InstanceSpec | undefined {
+    const { id, slice, isLeaving } = workload
+    const outlivesNodeMs = this.#options.outlivesNodeMs(workload)
     const known = this.#specs.get(id)
     // The lease changes when a slice becomes a singleton, without a restart of its process.
     const isOutdated = known !== undefined && known.outlivesNodeMs !== outlivesNodeMs
@@ -148,7 +150,7 @@ export class Agent {
     const mustDrain = current !== undefined && (isLeaving || isReplaced)
     if (mustDrain && !this.#hasDrained(id)) return current
     if (isLeaving) return undefined
-    const launch = this.#launches.get(launchKey(task))?.outcome
+    const launch = this.#launches.get(launchKey(workload))?.outcome
     const hasNewLaunch = launch?.ok && launch.value.env !== current?.env
     if (current !== undefined && !isReplaced && !hasNewLaunch) return current
     this.#drainStartMs.delete(id)
@@ -156,14 +158,14 @@ export class Agent {
     return {
       ...launch.value,
       id,
-      revision: revisionOf(task, launch.value),
+      revision: revisionOf(workload, launch.value),
       health: slice.health,
       ports: slice.ports,
       healthPort: slice.healthPort,
       isWorker: slice.isWorker,
       mayBeWorker: slice.mayBeWorker,
       startTimeoutMs: slice.startTimeoutMs,
-      graceMs: graceMsOf(task),
+      graceMs: graceMsOf(workload),
       outlivesNodeMs,
     }
   }
@@ -184,15 +186,15 @@ export class Agent {
     return !this.#options.isBusy(id) || now - since >= DRAIN_MAX_MS
   }
 
-  #prepare(task: Task): void {
-    const key = launchKey(task)
+  #prepare(workload: Workload): void {
+    const key = launchKey(workload)
     if (this.#launches.has(key)) return
     const preparation: Preparation = { outcome: undefined }
     this.#launches.set(key, preparation)
     // An error in one slice must not crash the node.
     const toFailure = (cause: Error) => err({ detail: cause.message })
     void this.#options
-      .prepare(task)
+      .prepare(workload)
       .catch(toFailure)
       .then((outcome) => {
         preparation.outcome = outcome
@@ -208,10 +210,10 @@ export class Agent {
   }
 
   /** Returns a placeholder status for an instance that the runner has not reported yet. */
-  #pendingStatus(task: Task): InstanceStatus | undefined {
-    const { id, slice } = task
-    if (task.isLeaving) return undefined
-    const outcome = this.#launches.get(launchKey(task))?.outcome
+  #pendingStatus(workload: Workload): InstanceStatus | undefined {
+    const { id, slice } = workload
+    if (workload.isLeaving) return undefined
+    const outcome = this.#launches.get(launchKey(workload))?.outcome
     const hasFailed = outcome?.ok === false
     const pendingReason = outcome === undefined ? PREPARING : undefined
     return {
@@ -229,11 +231,11 @@ export class Agent {
 }
 
 /**
- * Returns the key of a task's preparation. Each instance is prepared separately, since it has its
+ * Returns the key of a workload's preparation. Each instance is prepared separately, since it has its
  * own working directory. A service is prepared again when a descriptor is added to its record,
  * and an application when its Java version is recorded.
  */
-function launchKey({ id, slice: { build, javaVersion }, service }: Task): string {
+function launchKey({ id, slice: { build, javaVersion }, service }: Workload): string {
   return `${id} ${build} ${javaVersion} ${service?.isDeclared ?? false}`
 }
 
@@ -257,7 +259,7 @@ function reportOf(status: InstanceStatus, blueprint: string, slice: string): Ins
  * Returns the spec revision, whose change makes the runner replace the instance. It covers the
  * build and the OS user, and for a service also its settings and its node's address.
  */
-function revisionOf({ blueprint, slice }: Task, { user, env }: Launch): string {
+function revisionOf({ blueprint, slice }: Workload, { user, env }: Launch): string {
   const settings = ['AETHER_SLICE', 'AETHER_URL', 'AETHER_SERVICE'].flatMap((it) => env[it] ?? [])
   const isService = blueprint === SERVICE_OWNER
   const variant = isService
@@ -274,7 +276,7 @@ function buildIn(revision: string): string {
  * Returns the time from SIGTERM to SIGKILL. An application is drained before SIGTERM, but a service
  * drains after it and needs extra time.
  */
-function graceMsOf({ blueprint, slice }: Task): number {
+function graceMsOf({ blueprint, slice }: Workload): number {
   const drainMs = blueprint === SERVICE_OWNER ? DRAIN_MAX_MS : 0
   return drainMs + (slice.stopTimeoutMs ?? DEFAULT_STOP_TIMEOUT_MS)
 }

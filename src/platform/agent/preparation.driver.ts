@@ -21,9 +21,9 @@ import type { Launch } from './agent.driver.ts'
 import { makeDataDirectory } from './data-directory.disk.ts'
 import { makeInstanceToken, serviceOwner } from './instance-token.ts'
 import type { JarFiles } from './jars.disk.ts'
-import type { Task } from './tasks.ts'
 import { makeTemporaryDirectory, removeTemporaryDirectories } from './temporary-directories.disk.ts'
 import { SliceUsers } from './users.disk.ts'
+import type { Workload } from './workloads.ts'
 
 export type PreparationOptions = {
   readonly self: NodeId
@@ -76,10 +76,10 @@ export class Preparation {
     }
   }
 
-  /** Prepares a task, and resolves with its launch parameters or the reason why it cannot start. */
-  async prepare(task: Task, isRunnerOutdated: boolean): Promise<Result<Launch, Refusal>> {
+  /** Prepares a workload, and resolves with its launch parameters or why it cannot start. */
+  async prepare(workload: Workload, isRunnerOutdated: boolean): Promise<Result<Launch, Refusal>> {
     const { directory, url } = this.#options
-    const { slice, blueprint, id, service } = task
+    const { slice, blueprint, id, service } = workload
     const { records } = this.#options.state
     const { key = '' } = records
     if (usesProgramSettings(slice) && isRunnerOutdated) return err(OUTDATED_RUNNER)
@@ -93,14 +93,14 @@ export class Preparation {
     if (!instanceSettings.ok) return instanceSettings
     const setup = service
       ? await this.#setUpService(slice.name, service)
-      : this.#setUpApplication(task)
+      : this.#setUpApplication(workload)
     if (!setup.ok) return setup
     const { env, config, listen, extraBytes = 0 } = setup.value
     const owner = service ? serviceOwner(slice.name) : blueprint
     const user = this.#options.hasUsers ? await this.#users.of(`${owner}.${slice.name}`) : undefined
     const data = slice.hasData ? dataPath(directory, id) : undefined
     if (data !== undefined) {
-      if (this.#hadDataDirectory(task) && !existsSync(data))
+      if (this.#hadDataDirectory(workload) && !existsSync(data))
         return err(this.#reportMissingDirectory(id, data))
       await makeDataDirectory(data, user)
     }
@@ -148,7 +148,7 @@ export class Preparation {
   /**
    * Builds an application's setup, with the variables of the services that its blueprint requires.
    */
-  #setUpApplication({ blueprint, slice }: Task): Result<Setup, Refusal> {
+  #setUpApplication({ blueprint, slice }: Workload): Result<Setup, Refusal> {
     const { host, state } = this.#options
     const { blueprints, services, clientKeys, key = '' } = state.records
     const record = blueprints.get(blueprint)?.record
@@ -168,7 +168,7 @@ export class Preparation {
 
   async #setUpService(
     name: string,
-    { descriptor, isDeclared }: NonNullable<Task['service']>,
+    { descriptor, isDeclared }: NonNullable<Workload['service']>,
   ): Promise<Result<Setup, Refusal>> {
     const { host, self } = this.#options
     const setup = await host.setUp(name, descriptor)
@@ -182,7 +182,7 @@ export class Preparation {
     return ok({ env, config: settings, listen, extraBytes })
   }
 
-  #hadDataDirectory({ id, blueprint }: Task): boolean {
+  #hadDataDirectory({ id, blueprint }: Workload): boolean {
     const { self, state } = this.#options
     return directoriesOf(blueprint, state.records).some(
       (it) => isSamePlace(it, { id, node: self }) && it.onDisk !== undefined,

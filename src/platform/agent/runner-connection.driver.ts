@@ -5,7 +5,7 @@ import type { InstanceSpec, InstanceStatus } from '../runner/index.ts'
 import { runnerDirectory } from '../runner/paths.disk.ts'
 import { Runners } from '../runner/runners.driver.ts'
 import type { NodeLease } from './node-lease.driver.ts'
-import { mayOverlap } from './tasks.ts'
+import { mayOverlap } from './workloads.ts'
 
 export type RunnerConnectionOptions = {
   /** The node's data directory. */

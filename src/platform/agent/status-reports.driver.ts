@@ -8,7 +8,7 @@ import type { Host } from '../blueprint/index.ts'
 import type { NodeStatuses } from '../scheduler/scheduler.ts'
 import type { PlatformPeers } from '../state/peers.driver.ts'
 import type { HostReport, InstanceReport, NodeReport } from '../state/report.ts'
-import { LEASE_MS } from './tasks.ts'
+import { LEASE_MS } from './workloads.ts'
 
 export type StatusReportsOptions = {
   readonly members: Pick<ClusterAdmin, 'status' | 'downMs'>

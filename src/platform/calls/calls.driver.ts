@@ -17,7 +17,7 @@ import {
   unsent,
 } from '../../slice/calls/link.driver.ts'
 import type { Principal } from '../../slice/index.ts'
-import { SERVICE_OWNER } from '../agent/tasks.ts'
+import { SERVICE_OWNER } from '../agent/workloads.ts'
 import {
   type Callee,
   CallNames,

@@ -1,6 +1,6 @@
 import type { NodeId } from '../../base/ids.ts'
 import { shellWord } from '../../base/shell-word.ts'
-import { requiredServices } from '../agent/tasks.ts'
+import { requiredServices } from '../agent/workloads.ts'
 import { listDirectories } from '../data/directory-list.ts'
 import { holdsRows } from '../services/placement.ts'
 import { type Records, sliceOf } from '../state/records.ts'

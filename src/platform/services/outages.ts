@@ -2,7 +2,7 @@
 import type { Outage } from '../../api-types/services.ts'
 import type { NodeId } from '../../base/ids.ts'
 import type { MemberStatus } from '../../cluster/membership/index.ts'
-import { SERVICE_OWNER } from '../agent/tasks.ts'
+import { SERVICE_OWNER } from '../agent/workloads.ts'
 import type { InstanceReport, NodeReport } from '../state/report.ts'
 
 type MemberHealth = Pick<MemberStatus, 'id' | 'state' | 'isConnected' | 'vitals'>

@@ -1,5 +1,5 @@
 /** The rules for when a task starts, is abandoned, and is forgotten. */
-import { LEASE_MS } from '../agent/tasks.ts'
+import { LEASE_MS } from '../agent/workloads.ts'
 import type { Host } from '../blueprint/index.ts'
 import type { InstanceStatus } from '../runner/index.ts'
 import { type Deployment, type Records, versionsIn } from '../state/records.ts'

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { err, ok } from '../../../src/base/result.ts'
 import { Agent } from '../../../src/platform/agent/agent.driver.ts'
-import { leaseMsOf } from '../../../src/platform/agent/tasks.ts'
+import { leaseMsOf } from '../../../src/platform/agent/workloads.ts'
 import {
   ASSIGNMENTS,
   BLUEPRINTS,

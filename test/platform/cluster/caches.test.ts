@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Redis } from 'ioredis'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { SliceCache } from '../../../src/cache/client/slice-cache.driver.ts'
-import { LEASE_MS } from '../../../src/platform/agent/tasks.ts'
+import { LEASE_MS } from '../../../src/platform/agent/workloads.ts'
 import { RawClient } from '../../cache/redis/place.ts'
 import { NODES, Site, until } from './site.ts'
 

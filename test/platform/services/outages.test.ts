@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { SERVICE_OWNER } from '../../../src/platform/agent/tasks.ts'
+import { SERVICE_OWNER } from '../../../src/platform/agent/workloads.ts'
 import { inProcessOutages, outagesOf } from '../../../src/platform/services/outages.ts'
 
 const UP = { id: 'n1', state: 'up', isConnected: true, vitals: { isReady: true } }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { describeWeakness } from '../../../src/api-types/cluster-strength.ts'
 import { ok } from '../../../src/base/result.ts'
-import { SERVICE_OWNER } from '../../../src/platform/agent/tasks.ts'
+import { SERVICE_OWNER } from '../../../src/platform/agent/workloads.ts'
 import { ServiceLinks } from '../../../src/platform/services/service-links.ts'
 import { checkLinkEncryption, checkLinks } from '../../../src/safeguards/doctor/link-checks.ts'
 import { describeLinks } from '../../../src/safeguards/doctor/links.ts'

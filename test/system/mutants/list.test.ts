@@ -9,6 +9,7 @@ import { PLACEMENT_MUTANTS } from './placement-list.ts'
 import { REPLICATION_MUTANTS } from './replication-list.ts'
 import { REPOSITORY_MUTANTS } from './repository-list.ts'
 import { REVISION_MUTANTS } from './revision-list.ts'
+import { TASK_MUTANTS } from './task-list.ts'
 
 const ALL = [
   ...MUTANTS,
@@ -22,6 +23,7 @@ const ALL = [
   ...PLACEMENT_MUTANTS,
   ...REPOSITORY_MUTANTS,
   ...REVISION_MUTANTS,
+  ...TASK_MUTANTS,
 ]
 
 test.each(ALL)('"$name" fits the sources', ({ edits }) => {

@@ -3,7 +3,7 @@ import { type Mutant, mutant } from './mutant.ts'
 const ROLLOUT = 'src/platform/scheduler/rollout.ts'
 const COORDINATION = 'src/platform/scheduler/scheduler.ts'
 const ROLLBACK = 'src/platform/scheduler/rollback.ts'
-const TASKS = 'src/platform/agent/tasks.ts'
+const WORKLOADS = 'src/platform/agent/workloads.ts'
 
 /** Bugs in where instances run, and in how one version replaces another. */
 export const PLACEMENT_MUTANTS: readonly Mutant[] = [
@@ -70,13 +70,13 @@ export const PLACEMENT_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     'let a singleton outlive its node for longer',
-    TASKS,
+    WORKLOADS,
     'SINGLETON_LEASE_MS = 5_000',
     'SINGLETON_LEASE_MS = 8_000',
   ),
   mutant(
     'let a singleton go on while answers are late',
-    TASKS,
+    WORKLOADS,
     'outlivesNodeMs === LEASE_MS',
     'outlivesNodeMs !== undefined',
   ),

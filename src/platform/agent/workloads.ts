@@ -16,7 +16,7 @@ import { revisionsInUse } from '../state/revisions.ts'
 import { unfinishedTasks } from '../state/task-record.ts'
 
 /** An instance that this node should run. */
-export type Task = {
+export type Workload = {
   readonly id: string
   readonly blueprint: string
   readonly slice: DeployedSlice
@@ -26,31 +26,31 @@ export type Task = {
 }
 
 export type Plan = {
-  readonly tasks: readonly Task[]
+  readonly workloads: readonly Workload[]
   /**
    * Instances whose version is missing from the records, because the blueprint was deleted or was
    * changed again in the middle of a rollout. They cannot be started, but running instances
    * continue until they are marked as leaving.
    */
-  readonly remnants: readonly Pick<Task, 'id' | 'isLeaving'>[]
+  readonly remnants: readonly Pick<Workload, 'id' | 'isLeaving'>[]
   readonly seen: Readonly<Record<string, Revision>>
 }
 
-/** Returns the tasks of `node`: its assigned instances, and the services that run on every node. */
-export function tasksOf(node: NodeId, records: Records): Plan {
-  const tasks: Task[] = []
+/** Returns the workloads of `node`: its assigned instances, and the required services. */
+export function workloadsOf(node: NodeId, records: Records): Plan {
+  const workloads: Workload[] = []
   const remnants: Instance[] = []
   for (const [blueprint, { record }] of records.assignments) {
     const blueprintRecord = records.blueprints.get(blueprint)?.record
     for (const instance of record.instances.filter((it) => it.node === node)) {
       const slice = sliceOf(blueprintRecord, instance.build)
       if (slice === undefined) remnants.push(instance)
-      else tasks.push({ id: instance.id, blueprint, slice, isLeaving: instance.isLeaving })
+      else workloads.push({ id: instance.id, blueprint, slice, isLeaving: instance.isLeaving })
     }
   }
   const seen = [...records.assignments].map(([name, { revision }]) => [name, revision] as const)
   return {
-    tasks: [...tasks, ...serviceTasks(node, records)],
+    workloads: [...workloads, ...serviceWorkloads(node, records)],
     remnants,
     seen: Object.fromEntries(seen),
   }
@@ -69,19 +69,21 @@ export function requiredServices(records: Records): ReadonlySet<string> {
   ])
 }
 
-/** Returns the tasks for the required services. A service that nothing requires does not run. */
-function serviceTasks(node: NodeId, records: Records): Task[] {
+/** Returns the workloads of the services. A service that nothing requires does not run. */
+function serviceWorkloads(node: NodeId, records: Records): Workload[] {
   const required = requiredServices(records)
   return [...records.services]
     .filter(([name, { record }]) => required.has(name) && !record.isInside)
     .flatMap(([name, { record }]) => {
-      const tasks = versionsOn(node, record).map((version) => serviceTask(node, name, version))
-      const overlaps = tasks.every(({ service }) => service?.descriptor.upgrade === 'overlap')
-      return overlaps ? tasks : tasks.slice(-1)
+      const workloads = versionsOn(node, record).map((version) =>
+        serviceWorkload(node, name, version),
+      )
+      const overlaps = workloads.every(({ service }) => service?.descriptor.upgrade === 'overlap')
+      return overlaps ? workloads : workloads.slice(-1)
     })
 }
 
-function serviceTask(node: NodeId, name: string, version: ServiceVersion): Task {
+function serviceWorkload(node: NodeId, name: string, version: ServiceVersion): Workload {
   const { jar } = version
   const descriptor = descriptorOf(name, version)
   // Versions that share an id run one after the other, so overlapping versions need distinct ids.
@@ -143,7 +145,7 @@ const SERVICE_START_MS = 30_000
  * Returns how long an instance keeps running after its node stops renewing the lease, which the
  * node does when another node might take over. Returns undefined for a service without a lease.
  */
-export function leaseMsOf({ service, slice }: Task): number | undefined {
+export function leaseMsOf({ service, slice }: Workload): number | undefined {
   if (service?.descriptor.lease === false) return undefined
   return slice.isSingleton ? SINGLETON_LEASE_MS : LEASE_MS
 }
