@@ -54,3 +54,10 @@ test('sends a stored password again only for another server or user', () => {
   expect(changed(proxy('https://b.example/m2', 'me'))).toEqual(['url', 'password'])
   expect(changed(proxy('https://a.example/m2', 'you'))).toEqual(['username', 'password'])
 })
+
+test.each(['"hunter2"', '["hunter2"]'])('the invalid password %s is not quoted', (password) => {
+  const text = `repositories.a = { type = "proxy", url = "https://a.example", password = ${password} }`
+  const { faults } = new ConfigurationFile(parse(text))
+  expect(faults[0].path).toEqual(['repositories', 'a', 'password'])
+  expect(JSON.stringify(faults)).not.toContain('hunter2')
+})
