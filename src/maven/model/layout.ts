@@ -59,7 +59,7 @@ export type SnapshotName =
       readonly buildNumber: number
     }
 
-type BasePath = {
+type PathFields = {
   readonly path: string
   /**
    * The directory in the partition key: the artifact's directory for an artifact's files, and
@@ -68,7 +68,7 @@ type BasePath = {
   readonly artifactDirectory: string
 }
 
-export type ArtifactPath = BasePath & {
+export type ArtifactPath = PathFields & {
   readonly kind: 'artifact'
   readonly coordinates: Coordinates
   /** Path of the version directory. */
@@ -87,7 +87,7 @@ export type ArtifactPath = BasePath & {
  * The `maven-metadata.xml` of a `-SNAPSHOT` directory, or of a directory that may be a group, an
  * artifact or both.
  */
-export type MetadataPath = BasePath & {
+export type MetadataPath = PathFields & {
   readonly kind: 'metadata'
   readonly directory: string
   readonly level:
@@ -106,7 +106,7 @@ export type MetadataPath = BasePath & {
       }
 }
 
-export type ChecksumPath = BasePath & {
+export type ChecksumPath = PathFields & {
   readonly kind: 'checksum'
   readonly algorithm: ChecksumAlgorithm
   readonly target: Exclude<LayoutPath, ChecksumPath>
@@ -115,7 +115,7 @@ export type ChecksumPath = BasePath & {
 /**
  * A file outside Maven's layout. It is stored and served by path, and nothing is derived from it.
  */
-export type OtherPath = BasePath & {
+export type OtherPath = PathFields & {
   readonly kind: 'other'
   /**
    * The version, if this is a file of an sbt plugin. Its name omits the Scala and sbt versions that

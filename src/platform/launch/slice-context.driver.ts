@@ -11,7 +11,7 @@ import type { ServiceClient } from '../../slice/context/client/service-client.dr
 import { contextError } from '../../slice/context-error.ts'
 import { MetricReports } from './metric-reports.http.ts'
 
-type BaseContext = Pick<SliceContext, 'identity' | 'configuration' | 'http' | 'log'>
+type CoreContext = Pick<SliceContext, 'identity' | 'configuration' | 'http' | 'log'>
 
 /** The node's URL, and this instance's token. */
 type Platform = { readonly url: string; readonly token: string }
@@ -27,7 +27,7 @@ const platform: Platform = {
  */
 export async function openServiceClient(
   service: string,
-  log: BaseContext['log'],
+  log: CoreContext['log'],
 ): Promise<ServiceClient | undefined> {
   const environment = process.env['AETHER_SERVICE']
   if (environment === undefined) return undefined
@@ -40,7 +40,7 @@ export async function openServiceClient(
  * since most instances are idle most of the time. `platform` exists for services of 0.2.0.
  */
 export function contextOf(
-  base: BaseContext,
+  base: CoreContext,
   client: ServiceClient | undefined,
 ): SliceContext & { readonly platform: Platform } {
   const node = once(async () => {
@@ -90,7 +90,7 @@ const SERVICE_MEMBERS = ['blobs', 'control', 'deletionClock', 'feed', 'environme
  * Returns `context.cache`. Caches are memoized, since each holds a connection and a slice may look
  * one up on every request.
  */
-function cachesOf(identity: BaseContext['identity']): SliceContext['cache'] {
+function cachesOf(identity: CoreContext['identity']): SliceContext['cache'] {
   const opened = new Map<string, Cache<unknown>>()
   return <Value>(name: string, options: CacheOptions = {}) => {
     const key = JSON.stringify([name, options])
