@@ -208,7 +208,8 @@ export class Detector {
   }
 
   #hasQuorumWithoutStalls(): boolean {
-    const reports = this.#voters.flatMap((id) => this.#vitalsOf(id) ?? [])
+    const present = this.#voters.filter((id) => id === this.#self || this.#isHeard(id))
+    const reports = present.flatMap((id) => this.#vitalsOf(id) ?? [])
     return reports.filter(({ stalls }) => !isStarved(stalls)).length >= quorum(this.#voters.length)
   }
 
