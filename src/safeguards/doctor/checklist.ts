@@ -1,5 +1,6 @@
 import { checkClaims, checkStoppedCopies } from './claim-checks.ts'
 import { checkFounding, checkSharedSettings } from './cluster-checks.ts'
+import { checkCpu } from './cpu-check.ts'
 import {
   checkBackup,
   checkBackupKey,
@@ -45,6 +46,7 @@ const CHECKLIST: Readonly<Record<string, Check>> = {
   'shared-settings': checkSharedSettings,
   links: checkLinks,
   clocks: checkClocks,
+  cpu: checkCpu,
   disks: checkDisks,
   'object-store': checkObjectStore,
   limits: checkLimits,

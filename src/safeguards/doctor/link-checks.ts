@@ -1,5 +1,7 @@
 /** Checks the links between processes on different nodes. */
 import type { Link } from '../../api-types/links.ts'
+import { STALL_ADVICE } from '../../api-types/stalls.ts'
+import { isStarved } from '../../base/stalls.ts'
 import { showCount } from '../../base/text.ts'
 import type { Facts } from './facts.ts'
 import { type Finding, given, notChecked, OLD_SERVER, orGood, problem, warning } from './finding.ts'
@@ -7,7 +9,11 @@ import { clearLinks, failingLinks } from './links.ts'
 
 export function checkLinks(facts: Facts): Finding[] {
   return withLinks(facts, (links) => {
-    const findings = failingLinks(links).map(({ summary, next }) => problem(summary, next))
+    const findings = links.flatMap((link) =>
+      failingLinks([link]).map(({ summary, next }) =>
+        problem(summary, hasStarvedEnd(link, facts) ? `first ${STALL_ADVICE}` : next),
+      ),
+    )
     const unchecked = links.filter(({ state }) => state === 'unchecked')
     const kinds = new Set(unchecked.map(({ service }) => service ?? 'the nodes'))
     if (kinds.size > 0) {
@@ -16,6 +22,11 @@ export function checkLinks(facts: Facts): Finding[] {
     }
     return orGood(findings, `heartbeats succeed on ${showCount(links.length, 'link')}`)
   })
+}
+
+function hasStarvedEnd({ from, to }: Link, { cluster }: Facts): boolean {
+  const members = cluster.ok ? cluster.value.members : []
+  return members.some(({ id, vitals }) => (id === from || id === to) && isStarved(vitals?.stalls))
 }
 
 export function checkLinkEncryption(facts: Facts): Finding[] {

@@ -5,6 +5,7 @@ import {
   describeConflicts,
   mayBeStopped,
 } from '../../../api-types/member-causes.ts'
+import { describeStalls, STALL_ADVICE } from '../../../api-types/stalls.ts'
 import { call } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 import { useLoad } from '../../api/use-load.ts'
@@ -45,6 +46,11 @@ export function ClusterPage() {
             {describeCauses(status).map((cause) => (
               <Notice key={cause} tone="bad">
                 {cause}
+              </Notice>
+            ))}
+            {describeStalls(status).map((stalls) => (
+              <Notice key={stalls} tone="warning">
+                {stalls}; {STALL_ADVICE}.
               </Notice>
             ))}
             <NodesCard status={status} onChange={cluster.reload} />

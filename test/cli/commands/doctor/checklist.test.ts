@@ -138,3 +138,14 @@ test('names a node that would found a second cluster, and a setting that differs
     'problem: offline differs: one value on n1, another on n2',
   ])
 })
+
+test('warns of a node that stalls', () => {
+  const stalls = { count: 3, totalMs: 4_000, longestMs: 2_000 }
+  const members = [
+    { id: 'n1', state: 'up', vitals: { stalls } },
+    { id: 'n2', state: 'up' },
+  ]
+  expect(findings('cpu', { cluster: ok({ members }) })).toEqual([
+    'warning: n1 has stalled 3 times in the last minute, for up to 2.0 s',
+  ])
+})
