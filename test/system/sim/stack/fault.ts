@@ -4,6 +4,7 @@ import type { Inspector } from './inspector.ts'
 import { chunkPath, type Machine } from './machine.ts'
 import { readWhole, sleep } from './runtime.ts'
 import type { Site } from './site.ts'
+import { SlowCpu } from './slow-cpu.ts'
 import { flipBit } from './sockets.ts'
 import type { Item } from './workload.ts'
 
@@ -44,6 +45,12 @@ export const FAULTS = {
     network.isolated.add(victim.address)
     await sleep(random.skewed(500, 10_000))
     network.isolated.delete(victim.address)
+  },
+
+  async 'slow-cpu'({ victim, random }) {
+    victim.cpu = new SlowCpu(random.split('cpu'))
+    await sleep(random.int(5_000, 20_000))
+    victim.cpu = undefined
   },
 
   async 'slow-disk'({ victim, random }) {

@@ -17,6 +17,7 @@ import type { Random } from '../random.ts'
 import { MILLISECOND, SECOND, type World } from '../world.ts'
 import { VirtualProcess } from './process.ts'
 import { sleep } from './runtime.ts'
+import type { SlowCpu } from './slow-cpu.ts'
 import type { VirtualNetwork } from './sockets.ts'
 
 export type MachineOptions = {
@@ -46,6 +47,10 @@ export class Machine {
   slowness = 1
   /** What each sync takes beyond that. */
   syncDelayMs = 0
+  /** Undefined for a CPU on which work takes no time. */
+  cpu: SlowCpu | undefined
+  /** The warnings that its nodes have logged, with their fields. */
+  readonly warnings: string[] = []
   secret: Uint8Array = SECRET
   disk: DiskTwin
   process: VirtualProcess | undefined
@@ -190,7 +195,11 @@ export class Machine {
       },
       meter: NO_METER,
       onSynced() {},
-      report: (_, message, fields) => this.#trace(`${message} ${JSON.stringify(fields)}`),
+      report: (level, message, fields) => {
+        const line = `${message} ${JSON.stringify(fields)}`
+        if (level === 'warn') this.warnings.push(line)
+        this.#trace(line)
+      },
     }
     const cluster = await openCluster(options, (timeSync) => this.#devices(timeSync))
     const vitals = new VitalSigns({

@@ -1,6 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { DiskTwin } from '../../../support/twin/disk.ts'
 import { MILLISECOND, type World } from '../world.ts'
+import type { SlowCpu } from './slow-cpu.ts'
 
 const running = new AsyncLocalStorage<VirtualProcess>()
 
@@ -14,6 +15,8 @@ export type Host = {
   readonly address: string
   readonly wallOffsetMs: number
   readonly disk: DiskTwin
+  /** Undefined for a CPU on which work takes no time. */
+  readonly cpu?: SlowCpu | undefined
   /** Takes as long as a sync of its disk. */
   sync(): Promise<void>
 }
@@ -28,6 +31,9 @@ export class VirtualProcess {
   readonly #immediates: (() => void)[] = []
   /** What came due while it was paused. */
   #held: (() => void)[] | undefined
+  /** What came due while it was waiting for the CPU. */
+  #runnable: (() => void)[] | undefined
+  #isInTurn = false
   hasEnded = false
 
   constructor(world: World, host: Host) {
@@ -83,9 +89,37 @@ export class VirtualProcess {
 
   #fire(callback: () => void): void {
     if (this.hasEnded) return
-    if (this.#held === undefined) this.run(callback)
-    else this.#held.push(callback)
+    const queue = this.#held ?? this.#runnable
+    if (queue !== undefined) {
+      queue.push(callback)
+      return
+    }
+    this.#useCpu()
+    this.run(callback)
+  }
+
+  /** Charges a callback to a slow CPU. The process pays for a whole turn when that turn is over. */
+  #useCpu(): void {
+    const { cpu } = this.host
+    if (cpu === undefined) return
+    cpu.chargeCallback()
+    if (this.#isInTurn) return
+    this.#isInTurn = true
+    this.world.schedule(SLOW_TURN_US, () => this.#waitForCpu(cpu.takeStallUs(this.world.now)))
+  }
+
+  #waitForCpu(stallUs: number): void {
+    const runnable: (() => void)[] = []
+    this.#runnable = runnable
+    this.world.schedule(stallUs, () => {
+      this.#runnable = undefined
+      this.#isInTurn = false
+      for (const [place, callback] of runnable.entries()) this.after(place, callback)
+    })
   }
 }
 
 const TURN_US = 50
+
+/** Long enough for the overdue callbacks and their immediates, and shorter than any tick. */
+const SLOW_TURN_US = 2 * MILLISECOND

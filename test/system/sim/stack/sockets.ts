@@ -14,6 +14,7 @@ export class VirtualNetwork {
   cut: readonly string[] = []
   /** Of 1: how many packets arrive with a flipped bit. */
   corruption = 0
+  deliveredBytes = 0
   readonly #random: Random
   readonly #servers = new Map<string, VirtualServer>()
   readonly #sockets = new Set<VirtualSocket>()
@@ -223,8 +224,12 @@ class VirtualSocket extends EventEmitter {
 
   #deliver(peer: VirtualSocket, count: number): void {
     const isReached = this.#network.reaches(this.process.host.address, this.remoteAddress)
-    for (const packet of this.#packets.splice(0, isReached ? count : 0)) {
+    // The kernel has gone on receiving while the process was waiting for a slow CPU.
+    const arrived = peer.process.host.cpu ? this.#packets.length : count
+    for (const packet of this.#packets.splice(0, isReached ? arrived : 0)) {
       if (peer.isDestroyed) break
+      this.#network.deliveredBytes += packet.length
+      for (const { host } of [this.process, peer.process]) host.cpu?.chargeBytes(packet.length)
       if (packet === 'end') peer.emit('end')
       else if (this.#network.damages(packet) && peer.hasTls) peer.emit('error', BAD_RECORD)
       else peer.emit('data', packet)

@@ -56,6 +56,30 @@ test('a paused node serves nothing that was replaced meanwhile', { tags: ['ci'] 
   }),
 )
 
+test('a paused node serves nothing old if it stalls again while it reconnects', () =>
+  onThreeNodes(async ({ network }, writer, paused) => {
+    paused.process.pause()
+    await sleep(5_000)
+    await writeAll(writer, 'new')
+    network.isolated.add(paused.address)
+    paused.process.resume()
+    await sleep(500)
+    paused.process.pause()
+    await sleep(4_000)
+    network.isolated.clear()
+    paused.process.resume()
+    await expectCatchUp(paused)
+  }))
+
+test('replicas that nobody reads become current too', () =>
+  onThreeNodes(async (_, paused) => {
+    paused.process.pause()
+    await sleep(1_500)
+    paused.process.resume()
+    await sleep(15_000)
+    expect(peekAll(paused)).toEqual(['old'])
+  }))
+
 test('an isolated node serves what it has, and only until it is ready again', () =>
   onThreeNodes(async ({ network }, writer, isolated) => {
     network.isolated.add(isolated.address)
