@@ -117,7 +117,8 @@ monitoring:
   # The labels by which your Prometheus selects monitors and rules.
   labels: {}
 
-# The request is for up to 200,000 files, and the limit for two million. Applications need more.
+# The CPU request is the minimum for a node. The memory request is for up to 200,000 files, and the
+# limit for two million. Applications need more.
 resources:
   requests: { cpu: 250m, memory: 512Mi }
   limits: { memory: 1Gi }
