@@ -124,14 +124,14 @@ export class LocalInstances {
     return new Agent({
       self,
       state,
-      prepare: (task) =>
+      prepare: (workload) =>
         this.preparation
-          .prepare(task, this.connection.runner?.isOutdated ?? false)
-          .finally(() => onPrepared(task.id)),
+          .prepare(workload, this.connection.runner?.isOutdated ?? false)
+          .finally(() => onPrepared(workload.id)),
       run: (specs) => void this.connection.run(specs),
       isBusy: (id) => routes.isBusy(id),
       // In a single-node setup no other node takes over, so instances need no lease.
-      outlivesNodeMs: (task) => (isAlone ? undefined : leaseMsOf(task)),
+      outlivesNodeMs: (workload) => (isAlone ? undefined : leaseMsOf(workload)),
       changed: () => statusReports.publish(),
     })
   }

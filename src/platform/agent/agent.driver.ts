@@ -231,8 +231,8 @@ export class Agent {
 }
 
 /**
- * Returns the key of a workload's preparation. Each instance is prepared separately, since it has its
- * own working directory. A service is prepared again when a descriptor is added to its record,
+ * Returns the key of a workload's preparation. Each instance is prepared separately, since it has
+ * its own working directory. A service is prepared again when a descriptor is added to its record,
  * and an application when its Java version is recorded.
  */
 function launchKey({ id, slice: { build, javaVersion }, service }: Workload): string {
