@@ -1,6 +1,6 @@
 /**
  * Endpoints called by instances, which identify themselves by port. See
- * docs/extend/slice-protocol.md.
+ * docs/reference/details/slice-protocol.md.
  */
 import * as z from 'zod/mini'
 import { endpoint } from './endpoint.ts'

@@ -1,4 +1,4 @@
-/** The table of contents of a backup, as specified in `docs/extend/backup-format.md`. */
+/** The table of contents of a backup, as specified in `docs/reference/details/backup-format.md`. */
 
 import * as z from 'zod'
 import { sha256Hex } from '../base/hash.ts'

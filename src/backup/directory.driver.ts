@@ -1,5 +1,5 @@
 /**
- * A directory of backups, as specified in `docs/extend/backup-format.md`.
+ * A directory of backups, as specified in `docs/reference/details/backup-format.md`.
  *
  *     backups/<id>.json          the table of contents of one backup, written last
  *     objects/<2 hex>/<sha256>   pages and chunks, shared by all backups

@@ -1,6 +1,6 @@
 /**
- * A backup page: a sequence of map entries, as specified in `docs/extend/backup-format.md`. Each
- * entry has this layout:
+ * A backup page: a sequence of map entries, as specified in
+ * `docs/reference/details/backup-format.md`. Each entry has this layout:
  *
  *     flags (1)  sized(space)  sized(partition key)  sized(sort key)  version (10)  sized(value)
  */

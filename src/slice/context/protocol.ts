@@ -1,6 +1,6 @@
 /**
  * Constants and limits of the protocol between a service process and its node. The messages are in
- * `requests.ts` and `replies.ts`. See docs/extend/slice-protocol.md.
+ * `requests.ts` and `replies.ts`. See docs/reference/details/slice-protocol.md.
  */
 import { assert } from '../../base/assert.ts'
 import { SCAN_BYTES_MAX, VALUE_BYTES_MAX } from '../../base/port.ts'

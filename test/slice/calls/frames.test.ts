@@ -11,7 +11,7 @@ import {
 import { CALL_BYTES_MAX } from '../../../src/slice/calls/index.ts'
 
 const PAGE = readFileSync(
-  join(import.meta.dirname, '../../../docs/extend/slice-protocol.md'),
+  join(import.meta.dirname, '../../../docs/reference/details/slice-protocol.md'),
   'utf8',
 )
 

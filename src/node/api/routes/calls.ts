@@ -65,6 +65,6 @@ const NO_UPGRADE: ApiRefusal = {
   problem: {
     status: 426,
     title: 'Upgrade required',
-    detail: 'See docs/extend/slice-protocol.md for details.',
+    detail: 'See docs/reference/details/slice-protocol.md for details.',
   },
 }

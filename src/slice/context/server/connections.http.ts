@@ -154,7 +154,7 @@ const SWITCHING = `HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUp
 const UPGRADE_REQUIRED: Problem = {
   status: 426,
   title: 'Upgrade required',
-  detail: `Send Upgrade: ${CONTEXT_PROTOCOL}; see docs/extend/slice-protocol.md.`,
+  detail: `Send Upgrade: ${CONTEXT_PROTOCOL}; see docs/reference/details/slice-protocol.md.`,
 }
 
 const STOPPING: Problem = { status: 503, title: 'Not ready', detail: 'This node is stopping.' }
