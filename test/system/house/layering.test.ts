@@ -199,6 +199,7 @@ const PACKAGES: Readonly<Record<string, { in: readonly string[]; doesIo?: true }
   level: { in: ['storage'], doesIo: true },
   'lru-cache': { in: ['base', 'storage', 'maven'] },
   minisearch: { in: ['console'] },
+  stemmer: { in: ['console'] },
   msgpackr: { in: ['storage', 'cluster', 'maven', 'cache'] },
   'openid-client': { in: ['node'], doesIo: true },
   'packageurl-js': { in: ['bundle-format', 'maven'] },
