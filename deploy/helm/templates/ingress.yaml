@@ -3,6 +3,7 @@
   "nginx.ingress.kubernetes.io/proxy-body-size" "0"
   "nginx.ingress.kubernetes.io/proxy-request-buffering" "off"
   "nginx.ingress.kubernetes.io/proxy-read-timeout" "180"
+  "nginx.ingress.kubernetes.io/proxy-next-upstream" "error timeout http_503"
   "nginx.ingress.kubernetes.io/backend-protocol" (include "aether.scheme" . | upper)
 }}
 apiVersion: networking.k8s.io/v1

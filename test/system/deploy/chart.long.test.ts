@@ -68,6 +68,7 @@ describe.skipIf(lacks('helm'))('the chart', { tags: ['ci'] }, () => {
   test('has the Ingress wait longer than a download can queue for an upstream', () => {
     const { stdout } = render({ ingress: { enabled: true, host: 'repo.example.com' } })
     expect(stdout).toContain('nginx.ingress.kubernetes.io/proxy-read-timeout: "180"')
+    expect(stdout).toContain('proxy-next-upstream: error timeout http_503')
   })
 
   test('renders an HTTPRoute, whose host names the nodes accept', () => {
