@@ -38,6 +38,26 @@ const ECHO = `export default {
   fetch: async (request) => new Response(await request.text()),
 }`
 
+/** The only addition to the manual's HAProxy configuration. It logs a `BalancedRequest` per line. */
+const REQUEST_LOG = `
+    log stdout format raw local0
+    http-request capture req.fhdr(user-agent) len 20
+    log-format '{"agent":"%hr","method":"%HM","path":"%HP","status":%ST,"retries":"%rc","ending":"%ts","ms":%Ta}'
+`
+
+export type BalancedRequest = {
+  /** The start of the `User-Agent` header, in braces. */
+  readonly agent: string
+  readonly method: string
+  readonly path: string
+  readonly status: number
+  /** Number of retries, with a leading `+` if the request went to another node. */
+  readonly retries: string
+  /** HAProxy's termination state, which is `--` for a normal response. */
+  readonly ending: string
+  readonly ms: number
+}
+
 /** Why the test bed cannot be made here; undefined when it can. */
 export function missingForBed(): string | undefined {
   return missingForMachines(['haproxy', 'openssl', 'curl', 'redis-cli'])
@@ -50,6 +70,8 @@ export class TestBed {
   readonly authority = join(this.directory, 'ca.pem')
   /** The administrator's. */
   token = ''
+  readonly #exits = new Map<string, Promise<unknown>>()
+  #requestLog = ''
 
   /** Where people and builds are. */
   get client(): Machine {
@@ -87,13 +109,13 @@ export class TestBed {
   async startRepository(): Promise<void> {
     const [first, ...others] = NODES as [string, ...string[]]
     await this.#aetherOn(first, ['cluster', 'init', ...this.#identityOf(first)])
-    this.token = JSON.parse(await this.#startNode(first)).token
+    this.token = JSON.parse(await this.startNode(first)).token
     for (const name of others) {
       const server = `https://${first}.${DOMAIN}:${PORTS.node}`
       const invited = await this.aether('cluster', 'invite', '--server', server)
       const [, ...command] = invited.trim().split(' ')
       await this.#aetherOn(name, [...command, ...this.#identityOf(name)])
-      await this.#startNode(name)
+      await this.startNode(name)
     }
     await this.untilFullStrength()
     await this.startBalancer()
@@ -197,9 +219,29 @@ export class TestBed {
     return stdout
   }
 
-  /** Resolves with what the node prints when it is ready. */
-  async #startNode(name: string): Promise<string> {
-    const node = this.network.machine(name).spawn(...this.#aetherCommand(['start', '--json']))
+  /** Sends a signal, such as `KILL`, to the process of a node. */
+  async signal(name: string, signal: string): Promise<void> {
+    await this.network.machine(name).administer(`kill -${signal} $(cat node.pid)`)
+  }
+
+  /** Resolves when the process of a node has exited. */
+  async untilExited(name: string): Promise<void> {
+    await this.#exits.get(name)
+  }
+
+  /** Returns the requests that HAProxy has logged since the last call. */
+  takeRequests(): BalancedRequest[] {
+    const lines = this.#requestLog.split('\n')
+    this.#requestLog = lines.pop()!
+    return lines.filter((line) => line.startsWith('{')).map((line) => JSON.parse(line))
+  }
+
+  /** Starts a node, and resolves with what it prints when it is ready. */
+  async startNode(name: string): Promise<string> {
+    const [command, options] = this.#aetherCommand(['start', '--json'])
+    const withPidFile = ['sh', '-c', 'echo $$ >node.pid; exec "$@"', 'sh', ...command]
+    const node = this.network.machine(name).spawn(withPidFile, options)
+    this.#exits.set(name, once(node, 'close'))
     this.#keepLog(name, node.stderr)
     const signal = AbortSignal.timeout(PATIENCE_MS)
     const [said] = await Promise.race([once(node.stdout, 'data', { signal }), once(node, 'close')])
@@ -214,11 +256,17 @@ export class TestBed {
   /** Starts HAProxy, and resolves when it reaches a ready node. */
   async startBalancer(): Promise<void> {
     const manual = readFileSync(join(ROOT, 'docs/operate/install.md'), 'utf8')
-    writeFileSync(this.#path('haproxy/haproxy.cfg'), /```haproxy\n([^`]*)```/.exec(manual)![1]!)
+    const settings = /```haproxy\n([^`]*)```/.exec(manual)![1]!
+    const withLog = settings.replace('listen repository\n', `$&${REQUEST_LOG}`)
+    writeFileSync(this.#path('haproxy/haproxy.cfg'), withLog)
     copyFileSync(this.authority, this.#path('haproxy/ca.pem'))
     copyFileSync(this.#path(BALANCER, 'tls.pem'), this.#path(`haproxy/${BALANCER}.${DOMAIN}.pem`))
     const command = ['haproxy', '-db', '-n', '200', '-f', '/etc/haproxy/haproxy.cfg']
-    this.#keepLog(BALANCER, this.network.machine(BALANCER).spawn(command, { asRoot: true }).stderr)
+    const haproxy = this.network.machine(BALANCER).spawn(command, { asRoot: true })
+    this.#keepLog(BALANCER, haproxy.stderr)
+    haproxy.stdout.on('data', (text) => {
+      this.#requestLog += text
+    })
     await until(async () => (await this.curl([`${PUBLIC_URL}/health/ready`])).stderr || undefined)
   }
 
