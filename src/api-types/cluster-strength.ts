@@ -11,6 +11,9 @@ type Member = ClusterStatus['members'][number]
  */
 const BEHIND_SLOTS_MAX = 100
 
+/** The cluster promotes learners until it has this many voters. */
+const VOTERS_MAX = 5
+
 /** The degradations that a caller accepts when it checks readiness. */
 export type Tolerance = {
   /** Reports whether the member may still be checking, fetching or missing chunks. */
@@ -46,8 +49,8 @@ export function describeCountAge({ copies }: ClusterStatus): string {
 }
 
 /**
- * Returns why the cluster is not at full strength, or undefined if all data is fully replicated and
- * all services are available.
+ * Returns why the cluster is not at full strength, or undefined if all data is fully replicated,
+ * all services are available, and no member is waiting to become a voter.
  */
 export function describeWeakness(status: ClusterStatus): string | undefined {
   const reason = describeUnreadiness(status, NO_TOLERANCE)
@@ -55,11 +58,23 @@ export function describeWeakness(status: ClusterStatus): string | undefined {
   const { copies, members, partitions } = status
   if (copies?.damagedRecords)
     return `${showCount(copies.damagedRecords, 'record is', 'records are')} damaged`
+  const learner = awaitedVoter(members)
+  if (learner !== undefined) return `${learner.id} is not a voter yet`
   // Without chunk references, only a node that holds every partition can detect missing chunks.
   const holdsSomePartitions = ({ replicas }: Member) =>
     replicas > 0 && replicas < (partitions?.total ?? 0)
   if (copies?.isCounted || !members.some(holdsSomePartitions)) return undefined
   return 'chunk copies have not been counted yet; counting starts once all members are upgraded'
+}
+
+/**
+ * Returns a learner that is yet to be promoted. Until then, the quorum tolerates fewer failures
+ * than the member count suggests.
+ */
+function awaitedVoter(members: readonly Member[]): Member | undefined {
+  const voters = members.filter(({ role }) => role === 'voter')
+  if (voters.length >= VOTERS_MAX) return undefined
+  return members.find(({ role, isDraining }) => role === 'learner' && !isDraining)
 }
 
 /**

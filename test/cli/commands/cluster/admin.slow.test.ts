@@ -129,6 +129,19 @@ test('status says whether any node may be taken away', async () => {
   expect((await run(['status'])).stdout).toContain('\nstrength: full, ')
 })
 
+test.each([
+  [2, 'strength: NOT FULL, new is not a voter yet', 1],
+  [5, 'strength: full', 0],
+])('with %i voters and a learner that has all its data, status says "%s"', async (...row) => {
+  const [count, strength, exitCode] = row
+  const [healthy] = STATUS.members
+  const voters = Array.from({ length: count }, (_, index) => ({ ...healthy, id: `n${index + 1}` }))
+  const members = [...voters, { ...healthy, id: 'new', role: 'learner' }]
+  const { run } = await answering(200, { ...STATUS, members })
+  const stdout = expect.stringContaining(strength)
+  expect(await run(['status', '--check'])).toMatchObject({ exitCode, stdout })
+})
+
 test('status says what to do about nodes that wait and voters that are missing', async () => {
   const [n1, n2] = STATUS.members
   const { run } = await answering(200, {
