@@ -344,7 +344,7 @@ const DAMAGED =
   'a stored record is damaged, and stays unreadable unless another node has a copy; check the disk of this node'
 const DAMAGED_ON_SINGLE_NODE =
   'a stored record is damaged; check the disk. Then run aether verify. ' +
-  'If the record cannot be repaired, restore a backup or run aether salvage'
+  'If the record cannot be repaired, restore a backup, or stop the node and run aether salvage <new directory>'
 const REPAIRED =
   'damaged or missing records were repaired from other nodes; check the disk of this node'
 

@@ -129,6 +129,6 @@ function clusterMemberError({ id }: Peering): AetherError {
   return new AetherError(
     'data-directory-foreign',
     `${id} is a member of a cluster, and a salvaged copy cannot safely rejoin it`,
-    `${replacement(id)}\nIf no other member has the data, restore a backup: aether backup restore`,
+    `${replacement(id)}\nIf no other member has the data, restore a backup into a new cluster: aether backup restore <directory>`,
   )
 }

@@ -161,6 +161,6 @@ function noDataError(directory: string): AetherError {
   return new AetherError(
     'data-directory-foreign',
     `${directory} contains no cluster data`,
-    "Specify the surviving node's config file with --config, or restore a backup: aether backup restore",
+    "Specify the surviving node's config file with --config, or restore a backup into a new cluster: aether backup restore <directory>",
   )
 }

@@ -8,8 +8,12 @@ export function withDamageAdvice(error: unknown, { data, cluster }: Config): unk
   if (!isDamage(error)) return error
   const salvage = [
     `  aether salvage <new directory> --data ${shellWord(data)}${cluster ? ' --config <file>' : ''}`,
-    'aether salvage copies the readable data to <new directory>, and lists what is lost. Alternatively, restore a backup: aether backup restore',
+    'aether salvage copies the readable data to <new directory>, and lists what is lost.',
   ]
+  const restore =
+    cluster === undefined
+      ? 'Alternatively, start a node with a new data directory, and restore a backup:'
+      : 'If no node has an intact data directory, create a cluster with new directories, and restore a backup:'
   const steps =
     cluster === undefined
       ? salvage
@@ -18,6 +22,8 @@ export function withDamageAdvice(error: unknown, { data, cluster }: Config): unk
     'Restarting will not help. Check the disk, and stop any instances that are still running:',
     `  aether stop --data ${shellWord(data)}`,
     ...steps,
+    restore,
+    '  aether backup restore <directory>',
   ].join('\n')
   const message = `the data directory ${data} is damaged: ${error.message}`
   return new AetherError('data-damaged', message, next, error)

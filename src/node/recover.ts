@@ -46,7 +46,7 @@ export async function recoverNode(options: RecoverOptions): Promise<boolean> {
 async function confirm(plan: RecoveryPlan, options: RecoverOptions): Promise<boolean> {
   if (plan.others.length === 0) {
     const message = `${plan.self} is the only member of its cluster, and needs no recovery`
-    throw new AetherError('data-directory-foreign', message, 'Start it: aether start')
+    throw new AetherError('data-directory-foreign', message, 'Start it as usual.')
   }
   options.onPlan(plan)
   if (!options.areOthersOff) return false

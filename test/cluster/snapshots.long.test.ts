@@ -10,6 +10,7 @@ import { aether } from '../cli/fixture.ts'
 import { ClusterFixture } from '../support/fixture/cluster.ts'
 import { moduleJarOf } from '../support/fixture/jar.ts'
 import { temporaryDirectory } from '../support/fixture/server.ts'
+import { commandIn } from './printed-command.ts'
 
 const PATIENCE = { timeout: 200_000, interval: 500 }
 
@@ -19,13 +20,6 @@ const BLUEPRINT = `[blueprint]
   [slices."com.example:hello:1.0"]
   data = true
   instances = 2`
-
-/** Returns the words after `aether` of the printed command that begins with `start`. */
-function commandIn(text: string, start: string): string[] {
-  const [, command] = new RegExp(`aether (${start}[^\`\\n]*)`).exec(text) ?? []
-  expect(command, text).toBeDefined()
-  return command.split(' ')
-}
 
 test('the advice of the stopped node restores the cluster and its applications', async () => {
   const directory = temporaryDirectory()
@@ -72,12 +66,12 @@ test('the advice of the stopped node restores the cluster and its applications',
   expect(await status()).not.toMatch(/cluster (remove|drain|add)/)
 
   await kept.stop()
-  const recover = [...commandIn(n1.logTail(), 'cluster recover'), '--config', kept.config]
+  const recover = commandIn(n1.logTail(), 'cluster recover', { '<file>': kept.config })
   const [confirmation] = /--[\w-]+/.exec((await aether(recover)).stderr)
   expect(await aether([...recover, confirmation])).toMatchObject({ exitCode: 0 })
   await start(kept)
   const advice = n1.logTail()
-  const stop = commandIn(advice.replaceAll('<directory>', n1.data), 'stop')
+  const stop = commandIn(advice, 'stop', { '<directory>': n1.data })
   expect(await aether(stop)).toMatchObject({ exitCode: 0 })
   renameSync(n1.data, `${n1.data}.old`)
   const invited = await outputOf(...commandIn(advice, 'cluster invite'))

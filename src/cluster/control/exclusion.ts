@@ -8,13 +8,23 @@ import type { NodeId } from '../../base/ids.ts'
 import { shellWord } from '../../base/shell-word.ts'
 
 const SALVAGE_ADVICE =
-  'Writes made since the restore may exist only on this disk. To read them, run `aether salvage <new directory>`.'
+  'Writes made since the restore may exist only on this disk. To read them, run `aether salvage <new directory> --config <file>`.'
 
-/** Advice that is printed before `replacement`, since `cluster remove` fails without a quorum. */
+/** Advice that is printed before `removal`, since `cluster remove` fails without a quorum. */
 const SNAPSHOT_RESTORE_ADVICE = [
   'If no node has a quorum, follow "Restore all machines from snapshots" in the manual\'s High availability page:',
-  'stop the node that is still running, run `aether cluster recover` on its machine, and start it again.',
+  'stop the node that is still running, run `aether cluster recover --config <file>` on its machine, and start it again.',
   'Then skip the next line, which needs a quorum.',
+].join('\n')
+
+/**
+ * Advice for the same case without a rollback. A node that is only down may have writes that a
+ * recovery would lose, so starting it comes first.
+ */
+const NO_QUORUM_ADVICE = [
+  'Replacing this node needs a quorum of the other nodes. If `aether cluster status` shows none, start those that are down.',
+  'If too few of them still have their data, as in a two-node cluster, stop all nodes. On the intact node that ran last,',
+  'run `aether cluster recover --config <file>`, start that node, and skip the next line.',
 ].join('\n')
 
 /** Returns the error for a rolled-back disk, which is missing votes that other nodes have seen. */
@@ -22,7 +32,7 @@ export function rolledBack(self: NodeId): AetherError {
   return new AetherError(
     'membership-lost',
     "this node's disk is missing state that other nodes have seen: the data directory was restored from an older copy",
-    `${SALVAGE_ADVICE}\n${SNAPSHOT_RESTORE_ADVICE}\n${replacement(self)}`,
+    `${SALVAGE_ADVICE}\n${SNAPSHOT_RESTORE_ADVICE}\n${removal(self)}`,
   )
 }
 
@@ -44,7 +54,8 @@ export function excluded(
     )
   }
   const problem = `${source} expects ${self} to use a different data directory: the one that ${self} joined with`
-  return new AetherError('membership-lost', problem, replacement(self))
+  const next = `If that directory still exists, mount its disk or correct the setting \`data\`, and start this node. Otherwise, replace this node.\n${replacement(self)}`
+  return new AetherError('membership-lost', problem, next)
 }
 
 /** Returns the error for a node that has applied its own removal. */
@@ -64,6 +75,11 @@ export function drained(self: NodeId, cluster: string): AetherError {
 
 /** Returns the instructions for replacing a member whose disk is unusable. */
 export function replacement(self: NodeId): string {
+  return `${NO_QUORUM_ADVICE}\n${removal(self)}`
+}
+
+/** Returns the instructions for removing a member and adding it again, given a quorum. */
+function removal(self: NodeId): string {
   return `On another node run \`aether cluster remove ${shellWord(self)}\`.\n${rejoinInstructions(self)}`
 }
 
@@ -73,8 +89,8 @@ function rejoinInstructions(self: NodeId): string {
     'On this machine, stop any remaining processes with `aether stop --data <directory>` and move the data directory aside.',
     'Do not delete it: its folder `instances` has the only copy of the data of applications with `data = true`.',
     'Then run `aether cluster invite` on another node. It prints a command. Run that command on this machine, and start this node.',
-    'To join without an invitation, set `join = true` in [cluster] and start this node. Then, on another node, run',
-    `\`aether cluster add ${shellWord(self)}\`. The other nodes copy the data to the added node.`,
-    'If `auto_join` is set, you only need to move the data directory aside and start this node.',
+    'To join without an invitation, set `join = true` in [cluster], list a member in [cluster.peers], and start this node.',
+    `Then run \`aether cluster add ${shellWord(self)}\` on that member. The other nodes copy the data to the added node.`,
+    'If `auto_join` is set, this node needs neither step: it joins when you start it.',
   ].join('\n')
 }

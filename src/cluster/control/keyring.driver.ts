@@ -82,7 +82,7 @@ function keyMissingError(keyId: string, availableIds: readonly string[]): Aether
   return new AetherError(
     'settings-refused',
     `the secrets of this cluster are encrypted with the key ${keyId}, but this node has ${available}`,
-    `${remedy} Nothing was changed. If the key is lost, restore a backup into empty data directories: aether backup restore`,
+    `${remedy} Nothing was changed. If the key is lost, start the nodes with new data directories, and restore a backup: aether backup restore <directory>`,
   )
 }
 

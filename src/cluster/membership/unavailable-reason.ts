@@ -81,12 +81,12 @@ function explainOutdatedMembers(
   absent: readonly NodeId[],
 ): string {
   const problem = `this node has missed membership changes. Its member list is at version ${committed.epoch} and does not include ${node}. The list on ${node} is at version ${epoch}`
-  const remedy = `run \`aether cluster remove ${shellWord(self)}\` on ${node}. Then move this node's data directory aside and join with an invitation. To join without an invitation, set \`join = true\` in [cluster] and start this node. Then run \`aether cluster add ${shellWord(self)}\` on ${node}`
+  const remedy = `run \`aether cluster remove ${shellWord(self)}\` on ${node}. Then move this node's data directory aside and join with an invitation. To join without an invitation, set \`join = true\` in [cluster], list ${node} in [cluster.peers], and start this node. Then run \`aether cluster add ${shellWord(self)}\` on ${node}`
   return `${problem}. If ${formatList(absent, 'or')} does not come back with its original disk, ${remedy}`
 }
 
 function explainDuplicate(self: NodeId): string {
-  return `two processes claim to be ${self}. This process cannot join as long as the other process responds. Stop whichever process runs on the copied data directory (the clone). To add the clone as a new node, give it an empty data directory, a different id and \`join = true\``
+  return `two processes claim to be ${self}. This process cannot join as long as the other process responds. Stop whichever process runs on the copied data directory (the clone). To add the clone as a new node, give it a new data directory, a different id and \`join = true\``
 }
 
 function explainCauses(nodes: readonly NodeId[], view: MemberView): string[] {
@@ -105,10 +105,10 @@ function explainJoining(view: MemberView): string {
   const { self, contacts, refusals, isAutoJoin } = view
   const reasons = [...refusals.values()]
   if (reasons.includes('other-incarnation') && isAutoJoin) {
-    return `this node (${self}) is already a cluster member, but joined with a different disk: mount the original disk. If the disk is permanently lost, run \`aether cluster remove ${shellWord(self)}\` on another member. This node then rejoins automatically with its current disk`
+    return `this node (${self}) is already a cluster member, but joined with a different disk: mount the original disk. If the disk is permanently lost, run \`aether cluster remove ${shellWord(self)}\` on another member. This node then rejoins automatically with its current disk. ${REMOVAL_NEEDS_QUORUM}`
   }
   if (reasons.includes('other-incarnation')) {
-    return `the id ${self} belongs to a member that joined with a different disk: choose another id for this node. If the original disk is permanently lost, you can keep the id and replace the member: on another member, run \`aether cluster remove ${shellWord(self)}\`, then \`aether cluster add ${shellWord(self)}\``
+    return `the id ${self} belongs to a member that joined with a different disk: choose another id for this node. If the original disk is permanently lost, you can keep the id and replace the member: on another member, run \`aether cluster remove ${shellWord(self)}\`, then \`aether cluster add ${shellWord(self)}\`. ${REMOVAL_NEEDS_QUORUM}`
   }
   if (reasons.includes('not-a-member')) {
     if (isAutoJoin) {
@@ -124,6 +124,9 @@ function explainJoining(view: MemberView): string {
   const waitingText = `is waiting for a response from ${formatList(contacts, 'or')}`
   return [waitingText, ...explainCauses(contacts, view)].join('; ')
 }
+
+const REMOVAL_NEEDS_QUORUM =
+  'The removal needs a quorum of the other members; if they have none, follow `aether cluster status` on one of them instead'
 
 const REFUSALS: Readonly<Record<RefusalReason, string>> = {
   'not-a-member': 'does not recognize this node as a member',

@@ -11,6 +11,22 @@ import type {
 import { type ApiRefusal, clusterFailure, conflict, notFound } from './api-refusal.ts'
 import type { OtherRestart, WouldNotStart } from './restart-requests.ts'
 
+const ADD_A_NODE = 'Add another node first: aether cluster invite'
+
+const RESTORE_QUORUM =
+  'Adding or removing a member needs a quorum, and this node has none. Start the voters that are down, and try again. ' +
+  'Only if too many voters are permanently lost, stop all nodes, and run this on the node that ran last: ' +
+  'aether cluster recover --config <file>'
+
+/**
+ * Replaces the advice of a failed membership change if there is no quorum, because `remove --force`,
+ * `drain` and `add` would all fail too.
+ */
+export function withQuorumAdvice(refusal: ApiRefusal, hasQuorum: boolean): ApiRefusal {
+  if (hasQuorum || refusal.problem.kind === 'not-a-member') return refusal
+  return { ...refusal, problem: { ...refusal.problem, next: RESTORE_QUORUM } }
+}
+
 /** Returns the error response for a failed attempt to add the node `id`. */
 export function addRefusal(id: NodeId, refusal: AddRefusal): ApiRefusal {
   switch (refusal.kind) {
@@ -38,12 +54,8 @@ export function removeRefusal(id: NodeId, refusal: RemoveRefusal): ApiRefusal {
     case 'not-a-member':
       return notAMember(id, refusal.members)
     case 'last-voter': {
-      const next = 'Add another node first: aether cluster add <node>.'
-      return conflict(
-        refusal.kind,
-        `${id} is the last voter; the cluster cannot operate without it.`,
-        next,
-      )
+      const detail = `${id} is the last voter; the cluster cannot operate without it.`
+      return conflict(refusal.kind, detail, ADD_A_NODE)
     }
     case 'would-lose-quorum': {
       const reachable = refusal.reachable.join(', ') || 'none'
@@ -77,10 +89,8 @@ export function drainRefusal(id: NodeId, refusal: DrainRefusal): ApiRefusal {
   switch (refusal.kind) {
     case 'not-a-member':
       return notAMember(id, refusal.members)
-    case 'last-member': {
-      const next = 'Add another node first: aether cluster add <node>.'
-      return conflict(refusal.kind, `No other member could take the data of ${id}.`, next)
-    }
+    case 'last-member':
+      return conflict(refusal.kind, `No other member could take the data of ${id}.`, ADD_A_NODE)
     default:
       return moveRefusal(refusal)
   }
@@ -92,7 +102,7 @@ export function moveRefusal(refusal: MoveRefusal): ApiRefusal {
   const detail =
     'Partitions cannot move until the upgrade is complete, which requires all members to be up and running this release.'
   const next =
-    'Start the members that are down, then upgrade all members: aether cluster rolling-restart.'
+    'Start the members that are down, and install this release on all members. Then run: aether cluster rolling-restart.'
   return conflict(refusal.kind, detail, next)
 }
 
@@ -111,7 +121,7 @@ export function restartRefusal(
     case 'not-a-member':
       return notAMember(id, refusal.members)
     case 'down':
-      return conflict(refusal.kind, `${id} is down.`, `Start it: aether start --config …`)
+      return conflict(refusal.kind, `${id} is down.`, 'Start it on its machine as usual.')
     case 'would-not-start': {
       const { kind, reason } = refusal
       const detail = `${id} was not restarted because it would fail to start: ${reason}`

@@ -88,7 +88,7 @@ test('the last voter is not removed, nor is who was never a member', async () =>
   expect(problemOf(await remove('node-1'))).toMatchObject({
     status: 409,
     kind: 'last-voter',
-    next: expect.stringContaining('aether cluster add'),
+    next: expect.stringContaining('aether cluster invite'),
   })
   expect(problemOf(await remove('n7'))).toMatchObject({
     status: 404,

@@ -30,7 +30,7 @@ test.each<[AddRefusal, number, RegExp, RegExp]>([
 
 test.each<[RemoveRefusal, number, RegExp, RegExp | undefined]>([
   [{ kind: 'not-a-member', members: [n1, n2] }, 404, /n4 is not .* n1, n2\./, undefined],
-  [{ kind: 'last-voter' }, 409, /n4 is the last voter/, /aether cluster add/],
+  [{ kind: 'last-voter' }, 409, /n4 is the last voter/, /aether cluster invite/],
   [
     { kind: 'would-lose-quorum', reachable: [n2] },
     409,
@@ -57,7 +57,7 @@ test.each<[RemoveRefusal, number, RegExp, RegExp | undefined]>([
 
 test.each<[Parameters<typeof restartRefusal>[1], number, RegExp, RegExp | undefined]>([
   [{ kind: 'not-a-member', members: [n1, n2] }, 404, /n4 is not .* n1, n2\./, undefined],
-  [{ kind: 'down' }, 409, /n4 is down/, /aether start/],
+  [{ kind: 'down' }, 409, /n4 is down/, /Start it/],
   [
     { kind: 'other-restart', node: n2 },
     409,

@@ -38,8 +38,10 @@ function describeRemaining({ id, replicas, remaining = [] }: Member): string {
   return `draining ${id}: ${state}`
 }
 
-function describeTransfer({ members, partitions }: ClusterStatus, moves: Moves): string {
+function describeTransfer(status: ClusterStatus, moves: Moves): string {
+  const { members, partitions, hasQuorum } = status
   const { bytesLeft, bytesPerSecond, secondsLeft } = moves
+  if (!hasQuorum) return `${showBytes(bytesLeft)} to copy, waiting for a quorum`
   if (partitions?.lost !== undefined && bytesPerSecond === 0) {
     return `${showBytes(bytesLeft)} to copy, waiting until you accept the loss: aether cluster accept-loss`
   }

@@ -102,10 +102,10 @@ function adviseOnConflicts({ members, hasQuorum }: ClusterStatus): string[] {
   if (member === undefined) return []
   return [
     '',
-    "Conflicting data is not merged: each node keeps its own copy. To extract a node's data, run this on its machine: aether salvage <new directory>",
+    "Conflicting data is not merged: each node keeps its own copy. To extract a node's data, stop the node, and run this on its machine: aether salvage <new directory> --config <file>",
     hasQuorum
       ? `Then remove ${member.id}, and move its data directory aside so that it can rejoin: aether cluster remove ${shellWord(member.id)}`
-      : 'If none of the nodes reports a quorum, stop all nodes, and run this on the node that you want to keep: aether cluster recover',
+      : 'If none of the nodes reports a quorum, stop all nodes, and run this on the node that you want to keep: aether cluster recover --config <file>',
     ...(hasQuorum ? [] : [SNAPSHOT_ADVICE]),
   ]
 }
@@ -158,7 +158,7 @@ function uptimeOf({ state, isConnected, vitals }: Member): string {
 }
 
 const RECOVER_ADVICE =
-  'As a last resort, if too many nodes are permanently lost: aether cluster recover'
+  'As a last resort, if too many nodes are permanently lost, stop all nodes, and run this on the node that ran last: aether cluster recover --config <file>'
 
 function describeQuorum({ self, members, hasQuorum }: ClusterStatus): string {
   if (members.length === 0) return `${self} does not have the member list yet`

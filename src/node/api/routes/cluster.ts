@@ -14,13 +14,14 @@ import { err, ok } from '../../../base/result.ts'
 import type { Cluster } from '../../../cluster/cluster.driver.ts'
 import type { ClusterAdmin, ClusterStatus } from '../../../cluster/membership/index.ts'
 import type { Services } from '../../../platform/services/services.driver.ts'
-import { clusterFailure } from '../api-refusal.ts'
+import { type ApiRefusal, clusterFailure } from '../api-refusal.ts'
 import {
   addRefusal,
   drainRefusal,
   moveRefusal,
   removeRefusal,
   restartRefusal,
+  withQuorumAdvice,
 } from '../cluster-refusal.ts'
 import type { RestartRequests } from '../restart-requests.ts'
 import { type Route, route } from '../route.ts'
@@ -40,6 +41,7 @@ export function clusterRoutes(
     const links = [...admin.links(), ...serving.flatMap((it) => it.links)]
     return ok({ ...status, clocks: clockStatus(), keys: keyStatus(), serviceOutages, links })
   }
+  const reject = (refusal: ApiRefusal) => err(withQuorumAdvice(refusal, admin.status().hasQuorum))
   const setDraining = async (id: NodeId, isDraining: boolean) => {
     const refusal = await admin.data.setDraining(id, isDraining)
     return refusal ? err(drainRefusal(id, refusal)) : statusResponse(admin.status())
@@ -50,13 +52,13 @@ export function clusterRoutes(
     route(addMember, async ({ body }) => {
       const id = body.id as NodeId
       const added = await admin.add(id)
-      return added.ok ? statusResponse(added.value) : err(addRefusal(id, added.error))
+      return added.ok ? statusResponse(added.value) : reject(addRefusal(id, added.error))
     }),
 
     route(removeMember, async ({ params, query }) => {
       const id = params.id as NodeId
       const removed = await admin.remove(id, query.force)
-      return removed.ok ? statusResponse(removed.value) : err(removeRefusal(id, removed.error))
+      return removed.ok ? statusResponse(removed.value) : reject(removeRefusal(id, removed.error))
     }),
 
     route(drainMember, ({ params }) => setDraining(params.id as NodeId, true)),
