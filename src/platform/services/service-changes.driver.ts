@@ -65,7 +65,7 @@ export class ServiceChanges {
     const read = path.ok ? await readServiceJar(path.value) : undefined
     const descriptor = read?.ok ? read.value.descriptor : undefined
     // The jar has no descriptor. It stays in `#searched`, so that it is not read again.
-    if (path.ok && descriptor === undefined) return
+    if (read?.ok && descriptor === undefined) return
     if (descriptor) await store.change(name, (it) => it && withDescriptor(it, digest, descriptor))
     this.#searched.delete(digest)
   }
