@@ -1,6 +1,8 @@
 /** Browser upload forms and their policies. See "POST Policy" in the S3 API reference. */
+
 import { text } from '../../base/bytes.ts'
 import { ok } from '../../base/result.ts'
+import { parseTimestamp } from '../../base/timestamp.ts'
 import { refuse, type S3Result } from '../refusal.ts'
 
 /** Form fields by lower-case name. */
@@ -66,7 +68,7 @@ function parsePolicy(encoded: string): S3Result<Policy> {
   }
   const { expiration, conditions: listed } = document ?? {}
   const isTime = typeof expiration === 'string' && /^\d{4}-\d\d-\d\dT[\d:.]+Z$/.test(expiration)
-  const expiresMs = isTime ? Date.parse(expiration) : Number.NaN
+  const expiresMs = isTime ? parseTimestamp(expiration) : Number.NaN
   if (Number.isNaN(expiresMs)) return invalid('it needs an expiration such as 2030-01-01T12:00:00Z')
   if (!Array.isArray(listed)) return invalid('"conditions" must be a list')
 

@@ -1,5 +1,7 @@
 /** Bucket lifecycle rules, which expire objects and incomplete uploads by key prefix. */
+
 import { ok } from '../../base/result.ts'
+import { parseTimestamp } from '../../base/timestamp.ts'
 import { notImplemented, refuse, type S3Result } from '../refusal.ts'
 import { isKeyTooLong, KEY_TOO_LONG } from './request.ts'
 import { childrenOf, childText, malformedXml, type XmlElement, type XmlFields } from './xml.ts'
@@ -106,7 +108,7 @@ function parseRule(rule: XmlElement, defaultId: string): S3Result<LifecycleRule>
     return invalid('Days must be a whole number, 1 or more.')
   }
   const date = nestedText('Expiration', 'Date')?.trim()
-  const dateMs = date === undefined ? undefined : Date.parse(date)
+  const dateMs = date === undefined ? undefined : parseTimestamp(date)
   if (dateMs !== undefined && (dateMs % DAY_MS !== 0 || days !== undefined)) {
     return invalid('<Expiration> needs either <Days>, or a <Date> at midnight in UTC.')
   }

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks'
 import type { AuditEntry, listAudit } from '../../../api-types/audit.ts'
 import type { Sent } from '../../../api-types/endpoint.ts'
+import { parseTimestamp } from '../../../base/timestamp.ts'
 import { type ApiResponse, call } from '../../api/client.ts'
 import { useAction } from '../../api/use-action.ts'
 import { useLoad } from '../../api/use-load.ts'
@@ -30,8 +31,8 @@ export function AuditLog() {
     by: useQueryParameter('by')[0] || undefined,
     action: useQueryParameter('action')[0] || undefined,
     // Without a zone, these times are parsed in the browser's time zone.
-    sinceMs: Date.parse(`${useQueryParameter('since')[0]}T00:00:00`) || undefined,
-    untilMs: Date.parse(`${useQueryParameter('until')[0]}T23:59:59.999`) || undefined,
+    sinceMs: parseTimestamp(`${useQueryParameter('since')[0]}T00:00:00`) || undefined,
+    untilMs: parseTimestamp(`${useQueryParameter('until')[0]}T23:59:59.999`) || undefined,
   }
   const first = useLoad((signal) => loadPage(query, signal), [query])
   return (
