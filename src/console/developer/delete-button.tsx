@@ -18,6 +18,7 @@ import { WarningList } from '../components/warning-list.tsx'
 import { showNumber } from '../format.ts'
 import { useQueryParameter } from '../location.ts'
 import { DeletionDependents } from './deletion-dependents.tsx'
+import { describeDeletion } from './deletion-outcome.ts'
 import { coordinatesHref } from './links.ts'
 import { useRepositories } from './repositories.tsx'
 
@@ -72,9 +73,8 @@ function DeleteDialog(props: DeleteProps & { readonly onClose: () => void }) {
     [input],
   )
   const remove = async () => {
-    const { purgedFiles } = await callRepository<typeof deleteArtifacts>('delete', input)
-    const outcome = purgedFiles === 0 ? 'in the trash' : 'deleted permanently'
-    toast(`${scope.target} of ${repository} is ${outcome}.`)
+    const deleted = await callRepository<typeof deleteArtifacts>('delete', input)
+    toast(describeDeletion(`${scope.target} of ${repository}`, deleted))
     onClose()
     onDeleted(scope, repository)
   }
