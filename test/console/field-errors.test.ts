@@ -10,12 +10,12 @@ const FIELDS = [
 test.each([
   [
     'keepAge: must be a duration, not "long".',
-    { keepAge: '“Keep for” must be a duration, not "long".' },
+    { keepAge: '“Keep for”: must be a duration, not "long".' },
     '',
   ],
   [
     'settings.keep_age: Invalid input; groupIds.1: must be a groupId; other: must be set.',
-    { keepAge: '“Keep for”: Invalid input.', groupIds: '“Maven groups” must be a groupId.' },
+    { keepAge: '“Keep for”: Invalid input.', groupIds: '“Maven groups”: must be a groupId.' },
     'other: must be set.',
   ],
   [
@@ -40,7 +40,13 @@ test('places errors by the names of their inputs, whatever their wording', () =>
   const { byField, rest } = placeErrors({ detail: 'Three inputs are invalid.', inputs }, FIELDS)
   expect(Object.fromEntries(byField)).toEqual({
     keepAge: 'write a duration; example: 30d.',
-    groupIds: '“Maven groups” must be a groupId.',
+    groupIds: '“Maven groups”: must be a groupId.',
   })
   expect(rest).toBe('other: must be set.')
+})
+
+test('does not place a named input at another field that has the quoted value', () => {
+  const inputs = [{ name: 'other', text: '"long" is not a valid choice.' }]
+  const detail = 'One input is invalid.'
+  expect(placeErrors({ detail, inputs }, FIELDS)).toEqual({ byField: new Map(), rest: detail })
 })

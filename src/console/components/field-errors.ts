@@ -33,7 +33,8 @@ export function placeErrors(
   const byField = new Map<string, string>()
   const rest: string[] = []
   for (const input of problem.inputs ?? releasedInvalidInputs(whole)) {
-    const placed = placeByName(input, fields) ?? placeByValue(input.text, fields)
+    let placed = placeByName(input, fields)
+    if (problem.inputs === undefined) placed ??= placeByValue(input.text, fields)
     if (placed === undefined) rest.push(input.text)
     else if (!byField.has(placed.name)) byField.set(placed.name, withLabels(placed.text, fields))
   }
@@ -49,8 +50,7 @@ function placeByName({ name: path, text }: InvalidInput, fields: readonly FormFi
   const prefix = `${path}: `
   if (!text.startsWith(prefix)) return { name: field.name, text: asSentence(text) }
   const message = text.slice(prefix.length)
-  const separator = /^(?:must|is|has) /.test(message) ? '' : ':'
-  return { name: field.name, text: asSentence(`“${field.label}”${separator} ${message}`) }
+  return { name: field.name, text: asSentence(`“${field.label}”: ${message}`) }
 }
 
 function asSentence(text: string): string {

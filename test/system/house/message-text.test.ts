@@ -32,16 +32,13 @@ const PUBLIC_NAMES = {
   'src/console/developer/upload/upload.tsx': 1,
 }
 
-/** Puts a colon between a field's label and its error, unless the error begins with a verb. */
-const PUNCTUATION = { 'src/console/components/field-errors.ts': 1 }
-
 function linesWithMatches(file: SourceFile): number[] {
   const matches = factsOf(file).textMatches.filter(({ subject }) => MESSAGE.test(subject))
   return matches.map(({ line }) => line)
 }
 
 test('no decision depends on the wording of a message', () => {
-  const allowed: Record<string, number> = { ...FOREIGN_TEXT, ...PUBLIC_NAMES, ...PUNCTUATION }
+  const allowed: Record<string, number> = { ...FOREIGN_TEXT, ...PUBLIC_NAMES }
   const violations = readSources('src')
     .filter(({ path }) => path !== RELEASED_WORDING)
     .map((file) => ({ path: file.path, lines: linesWithMatches(file) }))
