@@ -1,5 +1,5 @@
 import type { CacheBudget } from '../cluster/cluster.driver.ts'
-import { machineMemoryBytes } from '../platform/agent/host.process.ts'
+import { machineMemoryBytes } from '../platform/agent/memory-budget.process.ts'
 
 const MiB = 1_024 ** 2
 

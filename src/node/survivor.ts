@@ -53,7 +53,7 @@ export class Survivor {
 }
 
 /**
- * Time to wait for a quorum. Running nodes find each other sooner, and quorum alerts should miss at
- * most one metrics scrape.
+ * Time to wait for a quorum. Running nodes find each other sooner. The wait is short because tokens
+ * are not loaded until it ends, so a monitor that needs one cannot yet see that the quorum is lost.
  */
 const QUORUM_WAIT_MS = 10_000

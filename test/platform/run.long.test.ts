@@ -1,7 +1,7 @@
 import { chmodSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
-import { reasonForNoUsers } from '../../src/platform/agent/host.process.ts'
+import { reasonForNoUsers } from '../../src/platform/agent/os-users.process.ts'
 import { readRecord } from '../../src/platform/runner/record.disk.ts'
 import { aether, type Ran, writeJar } from '../cli/fixture.ts'
 import { freePort } from '../support/fixture/port.ts'

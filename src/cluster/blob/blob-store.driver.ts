@@ -322,9 +322,15 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
       // From this point the manifest may become durable, even if this call fails.
       outcome = 'unknown'
       const { blob, pages } = received.value
-      const hasObjectStore = this.#offloaded !== undefined
-      const parts = { manifests: this.#manifests, index: this.#index, hasObjectStore }
-      const committed = await commitBlob({ ...parts, upload, blob, pages, reference })
+      const committed = await commitBlob({
+        manifests: this.#manifests,
+        index: this.#index,
+        hasObjectStore: this.#offloaded !== undefined,
+        upload,
+        blob,
+        pages,
+        reference,
+      })
       if (committed.ok) outcome = 'kept'
       else if (committed.error.kind !== 'outcome-unknown') outcome = 'dropped'
       return committed.ok ? ok({ ...blob, reference }) : committed

@@ -12,17 +12,17 @@ export type ReplicaHostOptions = {
   readonly highWater: HighWater
   readonly self: NodeId
   /** Absent on a single node, which is the primary of every partition. */
-  readonly cluster?: HostCluster
+  readonly cluster?: HostCluster | undefined
   /** If absent, background work is not reported, and replicas are compared only on request. */
-  readonly jobs?: Jobs
+  readonly jobs?: Jobs | undefined
   /** Called each time that damaged data of a partition is requested. */
-  readonly damaged?: (partition: PartitionId, reason: string) => void
+  readonly damaged?: ((partition: PartitionId, reason: string) => void) | undefined
   /** Called when records of a partition have been repaired from other replicas. */
-  readonly repaired?: (partition: PartitionId, count: number) => void
+  readonly repaired?: ((partition: PartitionId, count: number) => void) | undefined
   /** Tick interval. Defaults to 100 ms, which the replica bounds assume. */
-  readonly tickMs?: number
+  readonly tickMs?: number | undefined
   /** Maximum size of the writes queued for the disk. Defaults to 64 MiB. */
-  readonly waitingBytesMax?: number
+  readonly waitingBytesMax?: number | undefined
 }
 
 export type HostCluster = {

@@ -25,21 +25,28 @@ import { TombstonePurger } from './tombstone-purger.driver.ts'
  */
 export async function openReplicatedMap(options: ReplicatedMapOptions): Promise<ReplicatedMap> {
   const { engine, self, cluster, cacheBytes = CACHE_BYTES, waitMs = FAILOVER_WAIT_MS } = options
+  const { highWater, jobs, damaged, repaired, tickMs, waitingBytesMax } = options
   await upgradeRecords(engine)
   const host = new ReplicaHost({
-    ...options,
+    engine,
+    highWater,
+    self,
+    cluster,
+    jobs,
+    tickMs,
+    waitingBytesMax,
     damaged: (partition, reason) => {
-      options.damaged?.(partition, reason)
+      damaged?.(partition, reason)
       repair.suspect(partition)
     },
   })
   const purger = new TombstonePurger({
     host,
     engine,
-    jobs: options.jobs ?? systemJobs(() => {}),
+    jobs: jobs ?? systemJobs(() => {}),
     isAllowed: () => cluster?.isKnownByAll('purge') ?? true,
   })
-  const repair = new RecordRepair({ ...options, host, purger })
+  const repair = new RecordRepair({ self, cluster, engine, host, purger, jobs, damaged, repaired })
   const cache = new EntryCache(cacheBytes)
   host.onApplied((_, entries) => {
     for (const { space, partitionKey, sortKey } of entries) {

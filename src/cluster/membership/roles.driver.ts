@@ -43,7 +43,12 @@ export class Roles {
     })
     this.moves = moves
     this.partitions = new PartitionDirectory({
-      ...options,
+      self,
+      zone: options.zone,
+      isAlone: options.isAlone,
+      read: options.read,
+      control: options.control,
+      report,
       relieved,
       nextMove: (table, candidates, conditions) => moves.next(table, candidates, conditions),
     })

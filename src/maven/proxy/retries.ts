@@ -53,7 +53,7 @@ export class Retries {
     switch (availability.kind) {
       case 'open':
         return 0
-      case 'rests':
+      case 'rate-limited':
         return this.#spend(availability.waitMs, WAIT_MS_MAX)
       case 'blocked':
         if (!availability.mayEndSoon || this.#options.hasCopy) return undefined

@@ -131,7 +131,9 @@ export class UpstreamClient {
    */
   #enqueue(send: () => Promise<Exchange>): Promise<Exchange> {
     const { promise, resolve, reject } = Promise.withResolvers<Exchange>()
+    let hasSlot = false
     const occupySlot = async () => {
+      hasSlot = true
       const exchange = await send()
       if (exchange.kind !== 'found') return resolve(exchange)
       await new Promise<void>((release) => {
@@ -142,7 +144,10 @@ export class UpstreamClient {
     const timeout = this.#pending > REQUESTS_MAX ? this.#parts.sleep(QUEUE_MS_MAX) : undefined
     void this.#queue
       .run(occupySlot, timeout)
-      .then(() => resolve(BUSY), reject)
+      .then(() => {
+        // The queue was full, or the wait for a slot timed out.
+        if (!hasSlot) resolve(BUSY)
+      }, reject)
       .finally(() => {
         this.#pending -= 1
       })
@@ -219,7 +224,7 @@ export class UpstreamClient {
 
   #rateLimitOf(proxy: ProxyRepository): Paused | undefined {
     const health = this.#parts.healthOf(proxy)
-    if (health.state(this.#parts.clock.nowMs()).kind !== 'rests') return undefined
+    if (health.state(this.#parts.clock.nowMs()).kind !== 'rate-limited') return undefined
     return { kind: 'paused', reason: 'it is rate limiting requests', by: health }
   }
 }

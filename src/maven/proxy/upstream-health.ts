@@ -29,12 +29,12 @@ const REPEATED_RATE_LIMIT_BACKOFF = { firstMs: 1_000, maxMs: RATE_LIMIT_BACKOFF.
 const RATE_LIMIT_MS_MAX = 60 * 60_000
 
 /**
- * The state of an upstream. `open`: it accepts requests. `rests`: it is rate limiting. `blocked`:
- * the circuit breaker has tripped.
+ * The state of an upstream. `open`: it accepts requests. `rate-limited`: it has asked for a pause.
+ * `blocked`: the circuit breaker has tripped.
  */
 export type Availability =
   | { readonly kind: 'open' }
-  | { readonly kind: 'rests'; readonly waitMs: number }
+  | { readonly kind: 'rate-limited'; readonly waitMs: number }
   /** `mayEndSoon` is true during the first pause, and just after a trial request was sent. */
   | { readonly kind: 'blocked'; readonly waitMs: number; readonly mayEndSoon: boolean }
 
@@ -84,7 +84,7 @@ export class UpstreamHealth {
   /** Returns the upstream's availability. It stays `blocked` until a trial succeeds. */
   state(nowMs: number): Availability {
     const rateLimitMs = remainingMsOf(this.#rateLimit, nowMs)
-    if (rateLimitMs > 0) return { kind: 'rests', waitMs: rateLimitMs }
+    if (rateLimitMs > 0) return { kind: 'rate-limited', waitMs: rateLimitMs }
     if (this.#blocked === undefined) return { kind: 'open' }
     const mayEndSoon = this.#incidents === INCIDENTS_MAX || remainingMsOf(this.#trial, nowMs) > 0
     return { kind: 'blocked', waitMs: remainingMsOf(this.#blocked, nowMs), mayEndSoon }

@@ -59,4 +59,4 @@ export class UpstreamReport {
   }
 }
 
-const STATES = { open: 'ok', blocked: 'blocked', rests: 'resting' } as const
+const STATES = { open: 'ok', blocked: 'blocked', 'rate-limited': 'resting' } as const

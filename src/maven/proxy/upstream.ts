@@ -179,7 +179,7 @@ export class Upstream {
         : retries.afterFailure(attempt.isOutage, this.#nowMs() - startMs)
       if (delayMs === undefined) {
         if (!hasFailed && !isPaused) this.#failedAtMs.set(request.path, this.#nowMs())
-        const pauseMs = state.kind === 'rests' ? state.waitMs : 0
+        const pauseMs = state.kind === 'rate-limited' ? state.waitMs : 0
         return err(unavailable(this.#proxy, failureToReport ?? attempt.failure, pauseMs))
       }
       if (delayMs > 0) await this.#parts.sleep(delayMs)

@@ -152,8 +152,9 @@ export class AuditLog {
         const page = await this.#space.scan(month, '', { after })
         if (!page.ok) return yield page
         const { entries, next }: typeof page.value = page.value
-        const legacyInPage = remainingLegacy.filter(({ key }) => next === undefined || key <= next)
-        remainingLegacy = remainingLegacy.filter(({ key }) => next !== undefined && key > next)
+        const isInPage = ({ key }: KeyedEntry) => next === undefined || key <= next
+        const legacyInPage = remainingLegacy.filter(isInPage)
+        remainingLegacy = remainingLegacy.filter((entry) => !isInPage(entry))
         const keyed = entries.flatMap(({ sortKey, value }) => decodeKeyed(sortKey, value))
         yield ok([...keyed, ...legacyInPage].sort((a, b) => (a.key < b.key ? -1 : 1)))
         after = next

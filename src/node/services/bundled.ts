@@ -51,6 +51,6 @@ export function outdatedService(
 
 /** Compares versions, ignoring build metadata. Accepts short forms such as `1.2`. */
 export function compareVersions(a: string, b: string): number {
-  const [first, second] = [a, b].map((text) => parse(text) ?? coerce(text) ?? '0.0.0')
-  return compare(first ?? '', second ?? '')
+  const versionOf = (text: string) => parse(text) ?? coerce(text) ?? '0.0.0'
+  return compare(versionOf(a), versionOf(b))
 }

@@ -24,7 +24,8 @@ export class TaskParts {
   readonly #agent: TaskAgent
 
   constructor(options: TaskPartsOptions) {
-    const { directory, lease, report } = options
+    const { directory, lease, report, control, state, statusReports, isActive, newRequestId } =
+      options
     this.#options = options
     this.connection = new RunnerConnection({
       directory: taskDirectory(directory),
@@ -32,9 +33,28 @@ export class TaskParts {
       report,
       onState: (statuses) => this.#agent.noteStatuses(statuses),
     })
-    this.#agent = new TaskAgent({ ...options, run: (specs) => void this.connection.run(specs) })
+    this.#agent = new TaskAgent({
+      self: options.self,
+      isAlone: options.isAlone,
+      members: options.members,
+      jobs: options.jobs,
+      prepare: options.prepare,
+      control,
+      state,
+      statusReports,
+      isActive,
+      newRequestId,
+      run: (specs) => void this.connection.run(specs),
+    })
     this.tasks = new Tasks({
-      ...options,
+      control,
+      state,
+      statusReports,
+      isActive,
+      newRequestId,
+      audit: options.audit,
+      isKnownByAll: options.isKnownByAll,
+      unknown: options.unknown,
       readLog: (node, id, from) => this.#readLog(node, id, from),
     })
   }

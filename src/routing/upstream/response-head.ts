@@ -134,5 +134,10 @@ function withoutHopByHop(headers: string[], connection: string): string[] {
   if (connection === '' || connection === ',keep-alive' || connection === ',close') return headers
   const named = new Set(connection.split(',').map((name) => name.trim()))
   named.delete('content-length')
-  return headers.filter((_, at) => !named.has((headers[at - (at % 2)] as string).toLowerCase()))
+  const kept: string[] = []
+  for (let at = 0; at < headers.length; at += 2) {
+    const [name = '', value = ''] = headers.slice(at, at + 2)
+    if (!named.has(name.toLowerCase())) kept.push(name, value)
+  }
+  return kept
 }

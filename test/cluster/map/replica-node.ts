@@ -110,7 +110,7 @@ export class ReplicaNode {
       isComplete,
       count: bounds.retained,
     })
-    const turnFirst = ++this.lives * 2 ** 32
+    const requestNumberStart = ++this.lives * 2 ** 32
     const isFirstDisk = this.#isFirstDisk
     const options = {
       partition,
@@ -119,7 +119,7 @@ export class ReplicaNode {
       bounds,
       consistency,
       isFirstDisk,
-      turnFirst,
+      requestNumberStart,
       canCompare,
     }
     this.replica = new Replica(options, history)

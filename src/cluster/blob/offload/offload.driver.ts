@@ -90,8 +90,15 @@ export class Offload {
     this.#objects = objects
     this.reads = new OffloadedReads({ objects, cache, index, report })
     this.#offloader = new Offloader({
-      ...options,
       objects,
+      cache,
+      chunks: options.chunks,
+      catalog,
+      placement: options.placement,
+      index,
+      fetcher: options.fetcher,
+      isMovingBack: options.isMovingBack,
+      suspect: options.suspect,
       markLost: (name) => this.reads.markLost(name),
       retryMs: tickMs,
     })

@@ -60,7 +60,7 @@ export class ReplicaHost {
   )
   readonly #scans: Scans
   readonly #appliedListeners: AppliedListener[] = []
-  readonly #storedListeners: AppliedListener[] = []
+  readonly #ownWriteListeners: AppliedListener[] = []
   readonly #counts = new HealthCounts()
   #refusal: Unavailable | undefined
 
@@ -145,7 +145,7 @@ export class ReplicaHost {
   /** Like `onApplied`, but also reports the writes that this node has ordered itself. */
   onStored(listener: AppliedListener): void {
     this.#appliedListeners.push(listener)
-    this.#storedListeners.push(listener)
+    this.#ownWriteListeners.push(listener)
   }
 
   /** Submits a write. Its position in the write order is fixed before this method returns. */
@@ -210,10 +210,20 @@ export class ReplicaHost {
     const view = (key: Uint8Array) => engine.get(key)
     const consistency = consistencyOf(partition)
     // Start request numbers at a random value, so they do not collide with an earlier opening's.
-    const turnFirst = randomInt(2 ** 47) * 8
+    // `randomInt` is limited to 48 bits. The factor widens the range to 50 bits, which still leaves
+    // room to count up within the safe integers.
+    const requestNumberStart = randomInt(2 ** 47) * 8
     const isFirstDisk = cluster?.isFirstDisk ?? true
     const canCompare = () => cluster?.isKnownByAll('range-hashes') ?? false
-    const options = { partition, self, view, consistency, isFirstDisk, turnFirst, canCompare }
+    const options = {
+      partition,
+      self,
+      view,
+      consistency,
+      isFirstDisk,
+      requestNumberStart,
+      canCompare,
+    }
     const replica = new Replica(options, history)
     const hosted: Hosted = { partition, replica, role: 'replica', isCurrent: false }
     this.#hosted[partition] = hosted
@@ -383,7 +393,7 @@ export class ReplicaHost {
     if (version !== undefined) this.#marks.advance(partition, version)
     // If the replica has since lost the primary role, treat its write like another node's write.
     const listeners =
-      isOwn && hosted.role === 'primary' ? this.#storedListeners : this.#appliedListeners
+      isOwn && hosted.role === 'primary' ? this.#ownWriteListeners : this.#appliedListeners
     const entries = listeners.length > 0 ? appliedEntries(operations) : []
     if (entries.length > 0) {
       for (const listener of listeners) listener(partition, entries)

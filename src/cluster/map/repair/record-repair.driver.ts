@@ -36,7 +36,7 @@ export type RecordRepairOptions = Pick<
   readonly host: ReplicaHost
   readonly engine: Engine
   readonly purger: TombstonePurger
-  readonly jobs?: Jobs
+  readonly jobs?: Jobs | undefined
 }
 
 export type VerifyOptions = {

@@ -25,7 +25,7 @@ export type ReplicaOptions = {
    * Start of the request numbers. Must differ from all numbers used before a restart, so that no
    * old response matches a new request.
    */
-  readonly turnFirst?: number
+  readonly requestNumberStart?: number
   /** Reports whether all nodes support `compare` requests. Assumed true if absent. */
   readonly canCompare?: (() => boolean) | undefined
   readonly bounds?: ReplicaBounds

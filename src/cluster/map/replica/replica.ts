@@ -44,10 +44,17 @@ export class Replica {
 
   /** Creates a replica from the `history` that `recoverHistory` has returned. */
   constructor(options: ReplicaOptions, history: readonly Retained[]) {
-    const { partition, self, view, bounds = BOUNDS, isFirstDisk = false, turnFirst = 0 } = options
+    const {
+      partition,
+      self,
+      view,
+      bounds = BOUNDS,
+      isFirstDisk = false,
+      requestNumberStart = 0,
+    } = options
     this.#options = options
     this.#bounds = bounds
-    this.#lastTurn = turnFirst
+    this.#lastTurn = requestNumberStart
     const placement = () => this.#placement
     const nextTurn = () => ++this.#lastTurn
     const { canCompare = () => true } = options

@@ -146,8 +146,15 @@ export class ReplicaSet {
     const isComplete = had === undefined
     const count = bounds.retained
     const history = recoverHistory(partition, records, undefined, { isComplete, promised, count })
-    const turnFirst = machine.life * 2 ** 32 + this.#openings++ * 2 ** 20
-    const options = { partition, self: this.#self, view, bounds, isFirstDisk: true, turnFirst }
+    const requestNumberStart = machine.life * 2 ** 32 + this.#openings++ * 2 ** 20
+    const options = {
+      partition,
+      self: this.#self,
+      view,
+      bounds,
+      isFirstDisk: true,
+      requestNumberStart,
+    }
     return { partition, replica: new Replica(options, history), role: 'replica' }
   }
 
