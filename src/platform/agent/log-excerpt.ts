@@ -12,7 +12,8 @@ const EXCEPTION_SHARE = 0.5
 
 /**
  * Selects at most `count` lines that explain a failure: the exceptions of the latest process with
- * their causes, and the last lines. Keeps only the first frame of each stack trace.
+ * their causes, and the last lines. Keeps only the first frame of each stack trace. Earlier
+ * processes are left out if the latest has an exception, since they usually repeat it.
  */
 export function explainingLines(lines: readonly LogLine[], count: number): readonly LogLine[] {
   const isFrame = (line: LogLine | undefined) => FRAME.test(line?.text ?? '')
@@ -24,7 +25,8 @@ export function explainingLines(lines: readonly LogLine[], count: number): reado
     (line) => line === exceptions.findLast(({ text }) => text === line.text),
   )
   const chosen = new Set(distinct.toReversed().slice(0, Math.floor(count * EXCEPTION_SHARE)))
-  for (const line of shortened.toReversed()) {
+  const candidates = exceptions.length > 0 ? shortened.slice(Math.max(start, 0)) : shortened
+  for (const line of candidates.toReversed()) {
     if (chosen.size >= count) break
     chosen.add(line)
   }

@@ -41,3 +41,8 @@ test('a repeated exception displaces no other, and that of an earlier process is
     'closing',
   ])
 })
+
+test('a program that fails in the same way at each start shows its exception once', () => {
+  const run = ['# started', 'connecting', 'a.PoolException', 'Caused by: a.IoException', '# exited']
+  expect(excerpt(20, run, run, run)).toEqual(run)
+})
