@@ -9,6 +9,7 @@ test.each([
   [['versions', 'g:a', 'g:b'], /too many arguments/],
   [['route', 'test', '/shop'], /See aether route test --help\./],
   [['versions', 'g:a', '--frobnicate'], /unknown option '--frobnicate'/],
+  [['task', 'run', 'shop', '--reindex'], /'--reindex'; write the program's arguments after --/],
   [['start', '--port', '70000'], /'70000' is invalid/],
   [['start', '--port', '80a'], /'80a' is invalid/],
   [['versions', 'g:a', '--server', 'localhost:8080'], /not an http URL/],

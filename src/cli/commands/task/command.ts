@@ -11,15 +11,18 @@ export function defineTask(program: Command, run: Run): void {
     .command('run <blueprint> [slice] [arguments...]')
     .usage('[options] <blueprint> [slice] [-- arguments...]')
     .description("run a slice's jar once, print its output, and exit with its exit code")
+    .allowUnknownOption()
     .action(
       (_blueprint: string, _slice: unknown, _args: unknown, _flags: unknown, command: Command) => {
         // Commander drops the `--`, without which the first argument would be taken for the slice.
         const typed: readonly string[] = Reflect.get(program, 'rawArgs')
         const args = typed.includes('--') ? typed.slice(typed.indexOf('--') + 1) : []
-        const [blueprint, slice, ...surplus] = command.args.slice(
-          0,
-          command.args.length - args.length,
-        )
+        const names = command.args.slice(0, command.args.length - args.length)
+        const option = names.find((name) => name.startsWith('-'))
+        if (option !== undefined) {
+          return command.error(`unknown option '${option}'; write the program's arguments after --`)
+        }
+        const [blueprint, slice, ...surplus] = names
         if (blueprint === undefined || surplus.length > 0) {
           return command.error(
             'write the blueprint and slice before --, and the arguments after it',
