@@ -1,7 +1,14 @@
 /** Real builds download and deploy through the manual's HAProxy while one of three nodes fails. */
 import { createHash } from 'node:crypto'
 import { afterAll, beforeAll, describe, expect, onTestFailed, test } from 'vitest'
-import { type BalancedRequest, missingForBed, NODES, PUBLIC_URL, TestBed } from '../hosts/bed.ts'
+import {
+  type BalancedRequest,
+  missingForBed,
+  NODES,
+  PUBLIC_URL,
+  TestBed,
+  until,
+} from '../hosts/bed.ts'
 import { Builds, type HeldBuild } from '../hosts/builds.ts'
 import { NODE_FAILURES, type NodeFailure } from '../hosts/node-failures.ts'
 import { isInstalled, MAVEN_VERSIONS, missingMaven } from './maven.ts'
@@ -95,9 +102,10 @@ describe.skipIf(missing !== undefined && !isRequired)('builds continue', () => {
 
   /** Gives HAProxy idle connections to every node, as on a busy day. Requests get stuck in them. */
   async function openIdleConnections() {
-    const url = `${PUBLIC_URL}/health/live?[1-150]`
-    const { stderr } = await bed.curl(['--parallel', '--parallel-immediate', '--http1.1', url])
-    expect(stderr).not.toContain('curl:')
+    const url = `${PUBLIC_URL}/health/live?[1-90]`
+    const parallel = ['--parallel', '--parallel-immediate', '--parallel-max', '30', '--http1.1']
+    // On a busy machine, some of the concurrent TLS handshakes time out.
+    await until(async () => /curl:.*/.exec((await bed.curl([...parallel, url])).stderr)?.[0])
   }
 
   /**

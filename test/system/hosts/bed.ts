@@ -239,7 +239,8 @@ export class TestBed {
   /** Starts a node, and resolves with what it prints when it is ready. */
   async startNode(name: string): Promise<string> {
     const [command, options] = this.#aetherCommand(['start', '--json'])
-    const withPidFile = ['sh', '-c', 'echo $$ >node.pid; exec "$@"', 'sh', ...command]
+    // The shell stays as the parent. nsenter would stop with a paused child, and never reap it.
+    const withPidFile = ['sh', '-c', '"$@" & echo $! >node.pid; wait $!', 'sh', ...command]
     const node = this.network.machine(name).spawn(withPidFile, options)
     this.#exits.set(name, once(node, 'close'))
     this.#keepLog(name, node.stderr)
