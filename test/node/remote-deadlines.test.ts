@@ -62,7 +62,7 @@ test('closes the connection to an HTTP proxy that refuses the tunnel', async () 
 
 test.each([
   [403, 'denied'],
-  [503, undefined],
+  [503, 'unreachable'],
 ])("the cause of an HTTP proxy's %i for the tunnel is %s", async (status, cause) => {
   const { host, url } = await serverThatSays(`HTTP/1.1 ${status} No\r\n\r\n`)
   const answered = await new HttpRemotes('1').get({ url: `https://${host}`, httpProxy: url }, 'a')

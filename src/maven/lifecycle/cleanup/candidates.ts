@@ -250,7 +250,7 @@ export class Candidates {
       const { needs, fault } = found.value
       const isHosted = !proxies.includes(dependent.repository)
       if (fault && isHosted) {
-        this.#fault ??= `For ${versionName(dependent.artifactDirectory, dependent.version)}, ${fault}`
+        this.#fault ??= `For ${versionName(dependent.artifactDirectory, dependent.version)}, ${fault.detail}`
       }
       const relevantNeeds = isHosted ? needs : needs.filter(({ isTransitive }) => isTransitive)
       for (const need of relevantNeeds) {
