@@ -19,7 +19,8 @@ test.each([
     root,
     'v1',
     `import { rmSync, symlinkSync } from 'node:fs'
-    export async function runCli(args) {
+    export async function runCli(args, { startNode }) {
+      await startNode({})
       rmSync('${root}/current')
       symlinkSync('v2', '${root}/current')
       return 75
@@ -38,6 +39,14 @@ test.each([
   const args = [join(root, called), 'start', '--new-admin-token', '--json']
   const ran = spawnSync(process.execPath, args, { encoding: 'utf8' })
   expect(ran).toMatchObject({ status: 0, stdout: 'v2 start,--json' })
+})
+
+test('a command that is no node passes on the exit code 75, and is not repeated', () => {
+  const root = temporaryDirectory()
+  plantVersion(root, 'v1', `export const runCli = async () => (process.stdout.write('ran'), 75)`)
+  const args = [join(root, 'v1/bin/aether.mjs'), 'task', 'run']
+  const ran = spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 30_000 })
+  expect(ran).toMatchObject({ status: 75, stdout: 'ran' })
 })
 
 test('a Node that came with the old version gives way to that of the new one', () => {
@@ -75,6 +84,7 @@ function plantVersion(root: string, version: string, program: string): void {
   for (const file of files) cpSync(join(CHECKOUT, file), join(directory, file))
   plant(join(directory, 'package.json'), '{ "type": "module" }')
   plant(join(directory, 'src/cli/program.ts'), program)
+  plant(join(directory, 'src/node/index.ts'), 'export function startNode() {}')
 }
 
 function plant(path: string, text: string): void {

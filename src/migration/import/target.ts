@@ -114,10 +114,10 @@ export class Targets {
     if (found !== undefined) return copyIn(found)
     if (this.#named?.type === 'proxy') return copyIn(this.#named)
     const address = url ?? (plain === 'central' ? undefined : '<its address>')
-    const urlFlag = address === undefined ? '' : ` --url ${shellWord(address)}`
+    const quotedUrlFlag = address === undefined ? '' : ` --url ${shellWord(address)}`
     return {
       missing: `they were cached from ${remote}, which is not configured on this server`,
-      next: `aether repo add ${shellWord(plain)}${urlFlag}, or specify the correct repository with --repository.`,
+      next: `aether repo add ${shellWord(plain)}${quotedUrlFlag}, or specify the correct repository with --repository.`,
     }
   }
 }

@@ -14,7 +14,7 @@ export {
   sortByLine,
 } from './parse.ts'
 export { type RegisteredRoute, registeredRoutes } from './registered-route.ts'
-export { type Route, type RoutedCall, routingKeyOf } from './route.ts'
+export { BUNDLED_ROUTER, type Route, type RoutedCall, routingKeyOf } from './route.ts'
 export { type RoutePattern, routeKey, routeText } from './route-pattern.ts'
 export { secretOf, secretsBelow } from './secret.ts'
 export { DEFAULT_STOP_TIMEOUT_MS, keyOf, type SliceSpec } from './slice-spec.ts'

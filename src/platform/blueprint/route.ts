@@ -24,6 +24,9 @@ export type Route = RoutePattern & {
  */
 export type RoutedCall = { readonly method: string; readonly parameters: readonly string[] }
 
+/** The service that blueprints normally require for their routes. */
+export const BUNDLED_ROUTER = 'http-routing'
+
 /** The value of a line of `[routing]`. `"shop"` is short for `{ slice = "shop" }`. */
 export const RouteSettings = z.preprocess(
   (given) => (typeof given === 'string' ? { slice: given } : given),

@@ -11,6 +11,7 @@ import {
 } from '../../slice/service/index.ts'
 import {
   type Blueprint,
+  BUNDLED_ROUTER,
   DEFAULT_ENVIRONMENT,
   type Fault,
   type Route,
@@ -56,7 +57,7 @@ export function missingRouter(
 ): Fault[] {
   const route = routes.find(isInternal)
   if (route === undefined || [...required.values()].some(isRouter)) return []
-  const detail = 'an internal route needs the router: add "http-routing" to requires'
+  const detail = `an internal route needs the router: add "${BUNDLED_ROUTER}" to requires`
   return [{ path: ['routing', routingKeyOf(route)], detail }]
 }
 
