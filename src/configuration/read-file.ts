@@ -180,7 +180,7 @@ export class ConfigurationFile implements Configuration {
     if (read.issues === undefined) return read.value
     for (const issue of read.issues) {
       // Redact the invalid value that the message quotes, because it may be a secret.
-      const isPassword = String(issue.path?.[0]).toLowerCase() === 'password'
+      const isPassword = /^password/i.test(String(issue.path?.[0]))
       const text = isPassword ? (issue.withoutValue ?? issue.message) : issue.message
       const message = text.replace(/(:\/\/)[^/\s]*@/, '$1…@').replace(/^: /, '')
       const subPath = (issue.path ?? []) as Path

@@ -61,3 +61,10 @@ test.each(['"hunter2"', '["hunter2"]'])('the invalid password %s is not quoted',
   expect(faults[0].path).toEqual(['repositories', 'a', 'password'])
   expect(JSON.stringify(faults)).not.toContain('hunter2')
 })
+
+test.each(['password-file', 'password_variable'])('an invalid %s is not quoted', (key) => {
+  const text = `repositories.a = { type = "proxy", url = "https://a.example", ${key} = 271828 }`
+  const { faults } = new ConfigurationFile(parse(text))
+  expect(faults).not.toEqual([])
+  expect(JSON.stringify(faults)).not.toContain('271828')
+})
