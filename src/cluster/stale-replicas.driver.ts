@@ -16,10 +16,12 @@
 import { concurrently } from '../base/concurrently.ts'
 import type { NodeId, PartitionId } from '../base/ids.ts'
 import type { Version } from '../base/port.ts'
+import { isStarved } from '../base/stalls.ts'
 import { compareWriteVersions } from '../base/write-version.ts'
 import type { ReplicatedMap } from './map/map.driver.ts'
 import type { ClusterMember } from './membership/member.driver.ts'
 import { followsPartition, lacksMajority, type PartitionRow } from './partition/index.ts'
+import { SLOW_PEER_FACTOR } from './wire/index.ts'
 
 /**
  * Minimum gap that causes suspicion. Shorter gaps are ordinary replication lag, and a node counts
@@ -89,7 +91,7 @@ export class StaleReplicas {
     const nowMs = performance.now()
     const isResuming = this.#hadQuorum && this.#wasPaused
     const isInterrupted = this.#wasPaused && this.#lastTickMs < this.#reconnectsUntilMs
-    if (isResuming) this.#reconnectsUntilMs = nowMs + RECONNECT_MS
+    if (isResuming) this.#reconnectsUntilMs = nowMs + this.#reconnectMs()
     else if (isInterrupted) this.#reconnectsUntilMs += nowMs - this.#lastTickMs
     const hasLostQuorum = this.#hadQuorum && !hasQuorum
     if (isResuming || hasLostQuorum) this.#suspect(() => true)
@@ -109,6 +111,14 @@ export class StaleReplicas {
   /** Whether the next tick is overdue. After a pause, requests may be handled before that tick. */
   get #wasPaused(): boolean {
     return performance.now() - this.#lastTickMs > GAP_MS
+  }
+
+  /** Returns the time to allow for reconnecting. A starved peer's handshake takes longer. */
+  #reconnectMs(): number {
+    const { liveness } = this.#member.roles
+    const peers = liveness.health().filter(({ id }) => id !== this.#self)
+    const hasStarvedPeer = peers.some(({ id }) => isStarved(liveness.stallsOf(id)))
+    return hasStarvedPeer ? SLOW_PEER_FACTOR * RECONNECT_MS : RECONNECT_MS
   }
 
   #reviewMembers(nowMs: number): void {

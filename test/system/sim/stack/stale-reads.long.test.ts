@@ -71,6 +71,28 @@ test('a paused node serves nothing old if it stalls again while it reconnects', 
     await expectCatchUp(paused)
   }))
 
+test('a paused node serves nothing old while slow peers reconnect', { tags: ['ci'] }, () =>
+  onThreeNodes(async ({ network }, writer, paused) => {
+    for (let stalls = 0; stalls < 3; stalls++) {
+      writer.process.pause()
+      await sleep(1_200)
+      writer.process.resume()
+      await sleep(800)
+    }
+    paused.process.pause()
+    await sleep(15_000)
+    await writeAll(writer, 'new')
+    network.isolated.add(paused.address)
+    paused.process.resume()
+    for (let waitedMs = 0; waitedMs < 8_000; waitedMs += 100) {
+      expect(peekAll(paused)).not.toContain('old')
+      await sleep(100)
+    }
+    network.isolated.clear()
+    await expectCatchUp(paused)
+  }),
+)
+
 test('replicas that nobody reads become current too', () =>
   onThreeNodes(async (_, paused) => {
     paused.process.pause()
