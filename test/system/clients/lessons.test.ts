@@ -108,7 +108,7 @@ describe.skipIf(isMissing && !isRequired)('a newcomer', () => {
     await withLock('maven-plugins', () => run('mvn', fetchJarPlugin, { cwd: project }))
 
     const env = { MAVEN_OPTS: `${GRADLE_OPTS} -Duser.home=${home}`, npm_config_offline: 'true' }
-    const output = await follow('../../../README.md', env)
+    const output = await follow('../../README.md', env)
     expect(output).toMatch(/Uploaded to aether: .*hello-1\.0-.*\.jar/)
     expect(output).toContain('Hello from Aether')
   })
