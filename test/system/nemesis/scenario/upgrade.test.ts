@@ -19,8 +19,11 @@ const NODES = ['n1', 'n2', 'n3']
 const THIS_VERSION = join(import.meta.dirname, '../../../..')
 const ALL_UPGRADED = 'all members are upgraded'
 
-const said = ({ cluster }: Arena) =>
-  NODES.map((id) => cluster.node(id).logTail(Number.POSITIVE_INFINITY)).join('')
+/** Counts the log lines that announce new features. A new cluster of 0.6.0 writes one too. */
+function countUpgrades({ cluster }: Arena): number {
+  const logs = NODES.map((id) => cluster.node(id).logTail(Number.POSITIVE_INFINITY))
+  return logs.join('').split(ALL_UPGRADED).length - 1
+}
 
 /** One without slices, at a node of this version. */
 const applyBlueprint = ({ cluster }: Arena) =>
@@ -70,6 +73,7 @@ async function upgradeFrom(unpack: (directory: string) => string, blueprintWhile
     await commits(50)
     install('n1', THIS_VERSION)
     await restart('n1', 'stop')
+    const upgradesBefore = countUpgrades(arena)
     install('n2', THIS_VERSION)
     await restart('n2', 'kill')
     await restart('n1', 'kill')
@@ -78,7 +82,7 @@ async function upgradeFrom(unpack: (directory: string) => string, blueprintWhile
     install('n3', THIS_VERSION)
     await restart('n3', 'stop')
     // All have run this version by now, but not all do.
-    expect(said(arena)).not.toContain(ALL_UPGRADED)
+    expect(countUpgrades(arena)).toBe(upgradesBefore)
     // What a node does not know it drops as that.
     expect(await arena.metric('aether_cluster_frames_dropped_total{reason="malformed"}')).toBe(0)
     expect(await applyBlueprint(arena)).toMatchObject(blueprintWhileMixed)
@@ -86,7 +90,7 @@ async function upgradeFrom(unpack: (directory: string) => string, blueprintWhile
     const { Authorization = '' } = arena.cluster.credentials
     const access = ['--server', arena.node('n1').origin, '--token', Authorization.slice(7)]
     expect(await aether(['cluster', 'rolling-restart', ...access])).toMatchObject({ exitCode: 0 })
-    await expect.poll(() => said(arena)).toContain(ALL_UPGRADED)
+    await expect.poll(() => countUpgrades(arena)).toBeGreaterThan(upgradesBefore)
     await expect.poll(() => applyBlueprint(arena)).toMatchObject({ status: 422 })
     await commits(50)
     await load.stop()
