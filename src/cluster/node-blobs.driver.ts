@@ -47,9 +47,9 @@ export class NodeBlobs {
   constructor(options: NodeBlobsOptions) {
     const { self, member, map, chunks, cache, report, isAlone } = options
     const { control, network, roles } = member
-    const placement = placementOf(options)
+    const placement = createPlacement(options)
     const replication = isAlone ? undefined : new BlobReplication({ network, chunks, placement })
-    const firstUp = () => roles.liveness.health().find(({ state }) => state === 'up')?.id
+    const firstUpMember = () => roles.liveness.health().find(({ state }) => state === 'up')?.id
     const maintenance = new ChunkMaintenance({
       chunks,
       map,
@@ -58,7 +58,7 @@ export class NodeBlobs {
       replication,
       outside: options.outside,
       isEnabled: () => control.isKnownByAll('chunk-references'),
-      isCoordinator: () => isAlone || firstUp() === self,
+      isCoordinator: () => isAlone || firstUpMember() === self,
       members: () => (isAlone ? new Map([[self, this.#ownChunks()]]) : chunkStatesOf(member)),
       busyMembers: () => busyMembersOf(member),
       jobs: options.jobs,
@@ -150,7 +150,7 @@ export class NodeBlobs {
 }
 
 /** Creates the chunk placement. A single node has no partition table, and holds every chunk. */
-function placementOf({ self, isAlone, member: { roles } }: NodeBlobsOptions): ChunkPlacement {
+function createPlacement({ self, isAlone, member: { roles } }: NodeBlobsOptions): ChunkPlacement {
   const singleNodeRow = { replicas: [self], primary: self, epoch: 0 }
   return new ChunkPlacement({
     self,
@@ -167,9 +167,9 @@ function chunkStatesOf({ roles }: ClusterMember): ReadonlyMap<NodeId, MemberChun
   const members = new Map<NodeId, MemberChunks>()
   for (const { id, state, vitals, progress } of roles.liveness.health()) {
     const isComplete = vitals?.hasAllChunks === true && progress?.behind === ''
-    const chunks = isComplete ? 'complete' : 'incomplete'
+    const chunkState = isComplete ? 'complete' : 'incomplete'
     members.set(id, {
-      state: state === 'down' ? state : chunks,
+      state: state === 'down' ? 'down' : chunkState,
       missing: vitals?.missingChunks ?? 0,
     })
   }
@@ -177,6 +177,6 @@ function chunkStatesOf({ roles }: ClusterMember): ReadonlyMap<NodeId, MemberChun
 }
 
 function busyMembersOf({ roles }: ClusterMember): ReadonlyMap<NodeId, boolean> {
-  const up = roles.liveness.health().filter(({ state }) => state !== 'down')
-  return new Map(up.map(({ id, vitals }) => [id, vitals?.storage?.isBusy === true]))
+  const running = roles.liveness.health().filter(({ state }) => state !== 'down')
+  return new Map(running.map(({ id, vitals }) => [id, vitals?.storage?.isBusy === true]))
 }

@@ -16,7 +16,10 @@ export type NodeChecksOptions = {
   readonly report: Report
 }
 
-/** Poll interval of the scrub. A node with little data makes up a missed week in 20 minutes. */
+/**
+ * Poll interval of the scrub. At this rate a node with little data catches up on a missed week of
+ * scrubbing in 20 minutes.
+ */
 const SCRUB_POLL_MS = 1_000
 
 /** Delay after a failed scrub. The causes, such as a damaged record, rarely clear up sooner. */

@@ -39,7 +39,7 @@ export class Space implements MapSpace {
     const { cache, local, router } = this.#parts
     if (router !== undefined) return this.#get(partitionKey, sortKey)
     const name = entryName(this.#name, partitionKey, sortKey)
-    if (local.isMissing(name)) return MISSING
+    if (local.isMissing(name)) return MISSING_RESULT
     return cache.get(name)?.answer ?? this.#get(partitionKey, sortKey)
   }
 
@@ -59,10 +59,10 @@ export class Space implements MapSpace {
   async scan(
     partitionKey: string,
     prefix: string,
-    { after, limit: wanted = SCAN_LIMIT_MAX }: ScanOptions = {},
+    { after, limit: requestedLimit = SCAN_LIMIT_MAX }: ScanOptions = {},
   ): Promise<Result<Page, Unavailable>> {
     assert(
-      Number.isInteger(wanted) && wanted > 0,
+      Number.isInteger(requestedLimit) && requestedLimit > 0,
       'the page size must be a whole number of at least 1',
     )
     assertKey(partitionKey)
@@ -70,7 +70,7 @@ export class Space implements MapSpace {
     if (after !== undefined) assertKey(after)
     const { local } = this.#parts
     const location = this.#locationOf(partitionKey)
-    const range = { prefix, after, limit: Math.min(wanted, SCAN_LIMIT_MAX) }
+    const range = { prefix, after, limit: Math.min(requestedLimit, SCAN_LIMIT_MAX) }
     const call = { kind: 'scan', ...targetOf(location), ...range } as const
     return readResult(await this.#route(location, call, () => local.scan(location, range)))
   }
@@ -149,7 +149,7 @@ export type SpaceParts = {
   readonly router: MapRouter | undefined
 }
 
-const MISSING: GetResult = Promise.resolve(ok(undefined))
+const MISSING_RESULT: GetResult = Promise.resolve(ok(undefined))
 
 /** Maximum number of cached locations, a few hundred bytes each. */
 const LOCATIONS_MAX = 4_096

@@ -64,11 +64,17 @@ export async function partitionsWith(engine: Engine, space: string): Promise<Par
     const [first] = await engine.scan({ gte, lt, limit: 1, keysOnly: true })
     if (first === undefined) break
     const { key } = first
-    const partition = new DataView(key.buffer, key.byteOffset).getUint16(1) as PartitionId
+    const partition = decodePartition(key)
     const isOfSpace = parseEntryKey(key).space === space
     if (isOfSpace) partitions.push(partition)
     // In a later partition the scan may have stopped at a space that sorts before this one.
-    next = isOfSpace || partition === next ? partition + 1 : partition
+    const mustRescan = !isOfSpace && partition !== next
+    next = mustRescan ? partition : partition + 1
   }
   return partitions
+}
+
+/** Reads the partition of an engine key: the two bytes after its kind. See `key.ts`. */
+function decodePartition(key: Uint8Array): PartitionId {
+  return new DataView(key.buffer, key.byteOffset).getUint16(1) as PartitionId
 }

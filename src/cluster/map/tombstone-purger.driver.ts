@@ -1,7 +1,7 @@
 /**
  * Purges, in batches, the tombstones of the partitions that this node leads. Deletes, listings and
- * the background comparison report them. The queue is not persisted: tombstones forgotten in a
- * restart or failover are found again by a listing or comparison.
+ * the background comparison report the tombstones. The queue is not persisted: tombstones forgotten
+ * in a restart or failover are found again by a listing or comparison.
  */
 import { bytesOfHex, hex } from '../../base/bytes.ts'
 import type { PartitionId } from '../../base/ids.ts'
@@ -92,7 +92,8 @@ export class TombstonePurger {
   async #purgeAll(): Promise<JobResult> {
     let failure: JobResult
     for (const partition of [...this.#waiting.keys()]) {
-      failure = (await this.#purge(partition, 1)) ?? failure
+      const result = await this.#purge(partition, 1)
+      if (result !== undefined) failure = result
     }
     await this.#compact()
     this.#schedule()
@@ -112,8 +113,10 @@ export class TombstonePurger {
   }
 
   #partitionToCompact(): PartitionId | undefined {
-    const [partition] = [...this.#purgedCounts].find(([, count]) => count >= COMPACTION_KEYS) ?? []
-    return partition
+    for (const [partition, count] of this.#purgedCounts) {
+      if (count >= COMPACTION_KEYS) return partition
+    }
+    return undefined
   }
 
   /** Purges batches as long as at least `keysMin` keys are queued. */
@@ -131,8 +134,10 @@ export class TombstonePurger {
         })
         break
       }
-      if (outcome.ok)
-        this.#purgedCounts.set(partition, (this.#purgedCounts.get(partition) ?? 0) + keys.length)
+      if (outcome.ok) {
+        const purgedBefore = this.#purgedCounts.get(partition) ?? 0
+        this.#purgedCounts.set(partition, purgedBefore + keys.length)
+      }
       for (const key of keys) {
         waiting.delete(hex(key))
         this.#waitingBytes -= key.length
@@ -149,8 +154,9 @@ function firstBatch(waiting: ReadonlySet<string>): Uint8Array[] {
   let sizeBytes = 0
   for (const name of waiting) {
     if (keys.length >= BATCH_KEYS || sizeBytes >= BATCH_BYTES) break
-    keys.push(bytesOfHex(name))
-    sizeBytes += name.length / 2
+    const key = bytesOfHex(name)
+    keys.push(key)
+    sizeBytes += key.length
   }
   return keys
 }

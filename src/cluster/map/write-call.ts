@@ -2,8 +2,8 @@
  * Codec for a write call to a primary and its successful response. Most calls are writes, so they
  * are encoded by hand instead of with msgpack. Numbers in parentheses are sizes in bytes:
  *
- * write    01 partition (2) since sized(request id) sized(space) sized(partition key) count (2) {
- * operation }
+ *     write    01 partition (2) since sized(request id) sized(space) sized(partition key)
+ *              count (2) { operation }
  *     written  01 version previous
  *
  * An operation consists of its kind (1), its condition kind (1), the sized sort key, the

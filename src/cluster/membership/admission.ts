@@ -24,24 +24,24 @@ export function admission(hello: Hello, own: OwnView): Verdict {
   if (member?.incarnation !== undefined) {
     return member.incarnation === hello.incarnation
       ? { admit: true }
-      : refused('other-incarnation', hello.isJoining)
+      : refused('other-incarnation', { waits: hello.isJoining })
   }
   if (areBothFounders && hello.roster !== own.roster) return refused('foreign-roster')
   if (member === undefined) {
-    if (hello.epoch === 0) return refused('not-a-member', hello.isJoining)
+    if (hello.epoch === 0) return refused('not-a-member', { waits: hello.isJoining })
     return refused(hello.epoch <= own.committed.epoch ? 'removed' : 'not-a-member')
   }
   // The peer started as a joining node, so it is not in the genesis and can never be bound.
-  if (hello.roster === undefined) return refused('other-incarnation', hello.isJoining)
+  if (hello.roster === undefined) return refused('other-incarnation', { waits: hello.isJoining })
   const pinned = own.pins.get(hello.node)
   if (pinned === undefined) return { admit: true, pin: hello.incarnation }
   return pinned === hello.incarnation ? { admit: true } : refused('other-incarnation')
 }
 
 /**
- * Reports whether a rejection by a peer at `peerEpoch` means that this node, at `epoch`, can never
- * take part again with this disk. A peer at an earlier epoch may have outdated information. A node
- * that does not know that it is a member is at epoch 0 (`ownEpoch`), and loses nothing by waiting.
+ * Reports whether a peer's rejection means that this node can never take part again with this disk.
+ * `epoch` is this node's membership epoch. A peer at an earlier epoch may have outdated
+ * information. At epoch 0 this node does not know that it is a member, and can safely keep waiting.
  */
 export function isPermanentRefusal(
   reason: RefusalReason,
@@ -73,6 +73,6 @@ export type Verdict =
   | { readonly admit: true; readonly pin?: string }
   | (Extract<Admission, { readonly admit: false }> & { readonly waits: boolean })
 
-function refused(reason: RefusalReason, waits = false): Verdict {
+function refused(reason: RefusalReason, { waits = false } = {}): Verdict {
   return { admit: false, reason, waits }
 }

@@ -13,6 +13,8 @@ export type TransportCallbacks = Pick<
   | 'onRefused'
 > &
   Required<
-    Pick<TransportOptions, 'onUnreachable' | 'onUntrustedCertificate' | 'onDuplicate' | 'onDrain'>
-  > &
-  Required<Pick<TransportOptions, 'onUnencryptedPeer'>> & { readonly requiresTls: () => boolean }
+    Pick<
+      TransportOptions,
+      'onUnreachable' | 'onUntrustedCertificate' | 'onUnencryptedPeer' | 'onDuplicate' | 'onDrain'
+    >
+  > & { readonly requiresTls: () => boolean }

@@ -85,24 +85,27 @@ type DecidedOptions = ConsensusDirectoryOptions & {
  * unusable.
  */
 export async function openConsensusDirectory(
-  given: ConsensusDirectoryOptions,
+  options: ConsensusDirectoryOptions,
 ): Promise<ConsensusDirectory> {
-  const { disk, storage, self, cluster } = given
-  const directory = `${given.directory}/consensus`
-  if (await isRefounding(given)) throw interruptedRecoveryError()
-  await makeDirectories(disk, given.directory, directory)
+  const { disk, storage, self, cluster } = options
+  const directory = `${options.directory}/consensus`
+  if (await isRefounding(options)) throw interruptedRecoveryError()
+  await makeDirectories(disk, options.directory, directory)
   const admit = (sizeBytes: number) => storage.space.admit(sizeBytes, 'records')
-  const shared = { disk, failStop: storage.failStop, admit }
-  const identity = await IdentityFile.open({ ...shared, path: `${directory}/identity` })
-  checkIdentity(given, identity)
-  if (identity.isRolledBack && !given.acceptsRollback) throw rolledBack(self)
-  const founding = await decideFounding(given, identity)
-  const options = { ...given, founding }
-  const { file, content } = await SnapshotFile.open({ ...shared, path: `${directory}/snapshot` })
-  const snapshot = content ?? (await writeGenesis(options, identity, file))
+  const fileOptions = { disk, failStop: storage.failStop, admit }
+  const identity = await IdentityFile.open({ ...fileOptions, path: `${directory}/identity` })
+  checkIdentity(options, identity)
+  if (identity.isRolledBack && !options.acceptsRollback) throw rolledBack(self)
+  const founding = await decideFounding(options, identity)
+  const decided = { ...options, founding }
+  const { file, content } = await SnapshotFile.open({
+    ...fileOptions,
+    path: `${directory}/snapshot`,
+  })
+  const snapshot = content ?? (await writeGenesis(decided, identity, file))
   if (snapshot !== undefined) await removeEngineState(storage.engine)
-  const stored = identity.identity
-  const isFounder = stored ? stored.roster !== undefined : founding.kind === 'form'
+  const storedIdentity = identity.identity
+  const isFounder = storedIdentity ? storedIdentity.roster !== undefined : founding.kind === 'form'
   const { limits, segmentBytes } = logSizes((await disk.freeSpace(directory)).totalBytes)
   const consensus = await Consensus.open({
     disk,
@@ -117,15 +120,18 @@ export async function openConsensusDirectory(
     limits,
     segmentBytes,
     admit,
-    meter: options.meter,
-    keyring: options.keyring,
+    meter: decided.meter,
+    keyring: decided.keyring,
     markRolledBack: () => identity.markRolledBack(),
   })
   try {
-    await ensureIdentity(options, identity, consensus)
+    await ensureIdentity(decided, identity, consensus)
     const path = `${directory}/disk-clocks`
-    const clocks = await DiskClocksFile.open({ ...shared, path }, diskName(consensus.incarnation))
-    const contacts = contactsOf(founding) ?? contactsOf(given.founding) ?? new Map()
+    const clocks = await DiskClocksFile.open(
+      { ...fileOptions, path },
+      diskName(consensus.incarnation),
+    )
+    const contacts = contactsOf(founding) ?? contactsOf(options.founding) ?? new Map()
     return { identity, consensus, clocks, contacts }
   } catch (cause) {
     await consensus.close()
@@ -154,15 +160,18 @@ async function decideFounding(
   { identity }: IdentityFile,
 ): Promise<DecidedOptions['founding']> {
   if (founding.kind === 'form' || founding.kind === 'join') return founding
-  const alone = { kind: 'form', founders: new Map([[self, founding.address]]) } as const
-  if (identity?.roster !== undefined) return alone
+  const soleFounder = { kind: 'form', founders: new Map([[self, founding.address]]) } as const
+  // Only a founder's identity has a roster.
+  if (identity?.roster !== undefined) return soleFounder
   if (founding.kind === 'auto') {
     const isFounder = identity === undefined && (await founding.shouldFound())
-    return isFounder ? alone : { kind: 'join', contacts: founding.contacts }
+    return isFounder ? soleFounder : { kind: 'join', contacts: founding.contacts }
   }
   const enrollment = await readEnrollment(disk, directory)
-  if (identity === undefined && enrollment === undefined) throw notEnrolled(directory)
-  if (identity === undefined && enrollment?.kind === 'found') return alone
+  if (identity === undefined) {
+    if (enrollment === undefined) throw notEnrolled(directory)
+    if (enrollment.kind === 'found') return soleFounder
+  }
   const invitedBy = enrollment?.kind === 'join' ? enrollment.contacts : []
   return { kind: 'join', contacts: new Map([...invitedBy, ...founding.contacts]) }
 }
@@ -229,11 +238,12 @@ async function ensureIdentity(
     const roster = founding.kind === 'form' ? membersHash : undefined
     await file.make({ cluster, node: self, incarnation, roster })
   }
+  // A node without a `[cluster]` section is its own founder, and has no address.
   const isStandalone = founding.kind === 'form' && founding.founders.get(self) === ''
   if (isStandalone && members.length === 1 && hadOthers(consensus, self)) throw formerMemberError()
   const foundedHash = file.identity?.roster
-  const own = machine.membership.find(self)
-  if (foundedHash === undefined || own === undefined) return
+  const ownMember = machine.membership.find(self)
+  if (foundedHash === undefined || ownMember === undefined) return
   const configuredHash = founding.kind === 'form' ? seedPeersHash(founding.founders) : undefined
   const expectsPeers = founding.kind === 'join' || founding.founders.size > 1
   const isAlone = members.length === 1 && !hadOthers(consensus, self)
@@ -241,7 +251,7 @@ async function ensureIdentity(
   // A single node cannot split the cluster, so its address may change even if it stopped before it
   // was bound.
   if (isAlone && !expectsPeers) return
-  if (own.incarnation !== undefined || configuredHash === membersHash) return
+  if (ownMember.incarnation !== undefined || configuredHash === membersHash) return
   const peers = members.map(({ id, address }) => `${id} = "${address}"`)
   throw new AetherError(
     'data-directory-foreign',
@@ -263,13 +273,15 @@ function formerMemberError(): AetherError {
 }
 
 /**
- * Reports whether another node ever held data: it is still in the table, or an epoch is above 1.
+ * Reports whether another node ever held data. That is the case after a recovery, or if a row of
+ * the partition table lists another node or has an epoch above 1.
  */
 function hadOthers({ machine }: Consensus, self: NodeId): boolean {
   if (machine.state.get(RECOVERED_KEY) !== undefined) return true
   const table = decodeTable(machine.state.get(TABLE_KEY)?.value ?? '')
   if (!table.ok) return false
-  return table.value.rows.some(({ replicas, epoch }) => epoch > 1 || replicas.join() !== self)
+  const isOnlySelf = (replicas: readonly NodeId[]) => replicas.length === 1 && replicas[0] === self
+  return table.value.rows.some(({ replicas, epoch }) => epoch > 1 || !isOnlySelf(replicas))
 }
 
 async function makeDirectories(disk: Disk, data: string, consensus: string): Promise<void> {
@@ -280,21 +292,21 @@ async function makeDirectories(disk: Disk, data: string, consensus: string): Pro
 }
 
 /**
- * Returns the log limits for a disk size. A small disk gets a short log, to leave room for
- * artifacts.
+ * Returns the log limits for a disk size. Each limit is a fraction of the disk, within fixed
+ * bounds, so a small disk gets a short log and has room for artifacts.
  */
 function logSizes(totalBytes: number): {
   readonly limits: Partial<RabiaLimits>
   readonly segmentBytes: number
 } {
-  const clampedShare = (min: number, max: number, divisor: number) =>
+  const diskShare = ({ divisor, min, max }: Record<'divisor' | 'min' | 'max', number>) =>
     Math.max(min, Math.min(max, Math.floor(totalBytes / divisor)))
   return {
     limits: {
-      decisions: clampedShare(256, 4_096, 256 * KiB),
-      decisionUnits: clampedShare(MiB, 64 * MiB, 64),
+      decisions: diskShare({ divisor: 256 * KiB, min: 256, max: 4_096 }),
+      decisionUnits: diskShare({ divisor: 64, min: MiB, max: 64 * MiB }),
     },
-    segmentBytes: clampedShare(256 * KiB, 16 * MiB, 128),
+    segmentBytes: diskShare({ divisor: 128, min: 256 * KiB, max: 16 * MiB }),
   }
 }
 

@@ -34,20 +34,23 @@ export function copyStatus(
   health: readonly MemberHealth[],
 ): CopyStatus {
   const reports = storageReports(health)
-  const known = reports.filter((report) => report !== undefined)
+  const receivedReports = reports.filter((report) => report !== undefined)
   const chunks: number[] = []
-  for (const { chunksByCopies } of known) {
+  for (const { chunksByCopies } of receivedReports) {
     for (const [copies, count] of chunksByCopies.entries()) addCount(chunks, copies, count)
   }
-  const up = health.filter(({ state }) => state !== 'down')
-  const ages = up.flatMap(({ vitals }) => vitals?.censusAgeMs ?? [])
+  const running = health.filter(({ state }) => state !== 'down')
+  const ages = running.flatMap(({ vitals }) => vitals?.censusAgeMs ?? [])
   return {
-    isCounted: known.length > 0 && reports.every((report) => report?.isIndexed === true),
+    isCounted: receivedReports.length > 0 && reports.every((report) => report?.isIndexed === true),
     partitions: toCopyCounts(table === undefined ? [] : partitionsByCopies(table, health)),
     chunks: toCopyCounts(chunks),
     ...(ages.length > 0 && { chunksAgeMs: Math.max(...ages) }),
-    damagedRecords: known.reduce((sum, { damagedRecords }) => sum + damagedRecords, 0),
-    unreferencedBytes: Math.max(0, ...known.map(({ unreferencedBytes }) => unreferencedBytes)),
+    damagedRecords: receivedReports.reduce((sum, { damagedRecords }) => sum + damagedRecords, 0),
+    unreferencedBytes: Math.max(
+      0,
+      ...receivedReports.map(({ unreferencedBytes }) => unreferencedBytes),
+    ),
   }
 }
 
@@ -60,18 +63,20 @@ export function lastChunkCopies(health: readonly MemberHealth[], id: NodeId): nu
     .reduce((sum, { node, chunks }) => sum + (node === id ? chunks : 0), 0)
 }
 
+/** Returns each running member's storage report, which is undefined if it has sent none. */
 function storageReports(health: readonly MemberHealth[]): (StorageVitals | undefined)[] {
   return health.filter(({ state }) => state !== 'down').map(({ vitals }) => vitals?.storage)
 }
 
+/** Counts the partitions with too few copies. The array index is the number of copies. */
 function partitionsByCopies(table: PartitionTable, health: readonly MemberHealth[]): number[] {
-  const up = new Set(health.filter(({ state }) => state !== 'down').map(({ id }) => id))
+  const running = new Set(health.filter(({ state }) => state !== 'down').map(({ id }) => id))
   const isBehind = behindIn(table, progressOf(health))
   const staying = health.filter(({ id }) => !isDraining(table, id))
   const targetCopies = Math.min(table.factor, staying.length)
   const counts: number[] = []
   table.rows.forEach(({ replicas }, partition) => {
-    const copies = replicas.filter((id) => up.has(id) && !isBehind(partition, id)).length
+    const copies = replicas.filter((id) => running.has(id) && !isBehind(partition, id)).length
     if (copies < targetCopies) addCount(counts, copies, 1)
   })
   return counts

@@ -9,8 +9,8 @@ import { votersUnawareOfRemoval } from './departure.ts'
 export class Departure {
   readonly #options: DepartureOptions
   /** The epoch at which each peer last rejected this node. */
-  readonly #epochs = new Map<NodeId, number>()
-  #unaware: readonly NodeId[] | undefined
+  readonly #peerEpochs = new Map<NodeId, number>()
+  #unawareVoters: readonly NodeId[] | undefined
   #timer: NodeJS.Timeout | undefined
 
   constructor(options: DepartureOptions) {
@@ -19,18 +19,18 @@ export class Departure {
 
   /** The nodes that do not know about the removal yet; undefined if this node was not removed. */
   get unaware(): readonly NodeId[] | undefined {
-    return this.#unaware
+    return this.#unawareVoters
   }
 
   /** Starts the departure after this node was removed. Repeated calls have no effect. */
   begin(): void {
-    this.#unaware ??= []
+    this.#unawareVoters ??= []
     this.#check()
   }
 
   /** Stops waiting for peers. Call it when a member has confirmed the removal. */
   confirm(): void {
-    this.#unaware = []
+    this.#unawareVoters = []
     this.#timer ??= setTimeout(this.#options.leave, LINGER_MS)
   }
 
@@ -40,22 +40,22 @@ export class Departure {
   cancel(): void {
     clearTimeout(this.#timer)
     this.#timer = undefined
-    this.#unaware = undefined
+    this.#unawareVoters = undefined
   }
 
   /** Records that `peer`, which is at `epoch`, has rejected this node. */
   refused(peer: NodeId, epoch: number): void {
-    this.#epochs.set(peer, epoch)
+    this.#peerEpochs.set(peer, epoch)
     this.#check()
   }
 
   #check(): void {
-    if (this.#unaware === undefined || this.#timer !== undefined) return
-    const { members, stays, leave } = this.#options
-    const remaining = votersUnawareOfRemoval(members, this.#epochs)
+    if (this.#unawareVoters === undefined || this.#timer !== undefined) return
+    const { members, onWaiting, leave } = this.#options
+    const remaining = votersUnawareOfRemoval(members, this.#peerEpochs)
     if (remaining.length === 0) this.#timer = setTimeout(leave, LINGER_MS)
-    else if (remaining.join() !== this.#unaware.join()) stays(remaining)
-    this.#unaware = remaining
+    else if (remaining.join() !== this.#unawareVoters.join()) onWaiting(remaining)
+    this.#unawareVoters = remaining
   }
 }
 
@@ -63,7 +63,7 @@ export type DepartureOptions = {
   /** A live view of the membership that this node has applied. */
   readonly members: Membership
   /** Called when the set of nodes that this node is waiting for changes. */
-  stays(unaware: readonly NodeId[]): void
+  onWaiting(unaware: readonly NodeId[]): void
   /** Called once, when this node may stop. */
   leave(): void
 }

@@ -10,11 +10,12 @@ import type { MemberState } from './member-health.ts'
  * - `heard`: any frame has arrived from a member.
  * - `heartbeat`: a heartbeat has arrived from a member.
  * - `refused`: a connection to `peer` was refused, so no process listens on its port.
- * - `relieved`: other nodes found the member down, leaving or full, and reassigned its roles. This
- *   node adopts that finding.
+ * - `relieved`: other nodes found the member down, leaving, slow or full, and reassigned its
+ *   partitions. This node counts that as a failure of the member.
  * - `connected`: a connection to `peer` is established.
  * - `leave`: this node is about to stop, and announces that in its heartbeats.
  * - `progress`: the catch-up progress of this node's replicas.
+ * - `vitals`: this node's current vitals, which its heartbeats carry.
  * - `tick`: `elapsedMs` have passed since the previous tick.
  */
 export type DetectorInput =

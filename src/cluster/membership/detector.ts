@@ -8,7 +8,7 @@
  *    does not hear are ignored. A broken link between two otherwise reachable nodes therefore marks
  *    neither as down, and an isolated node marks only itself as down.
  * 3. A late tick means that this node stalled, not that the others were silent. At most
- *    `STRIDE_MAX_MS` is counted between two ticks.
+ *    `TICK_TIME_MAX_MS` is counted between two ticks.
  * 4. A member is *steady* when this node and a majority of the voters have each seen it up for
  *    some time. That time doubles with each failure. A majority is required because a node that was
  *    cut off or has just started may have missed the failure.
@@ -43,7 +43,7 @@ export class Detector {
   #vitals: Vitals | undefined
   #nowMs = 0
   #stalledAtMs = Number.NEGATIVE_INFINITY
-  #lastSent = ''
+  #lastHeartbeatJson = ''
   /** Time since this node sent its last heartbeat, including stalls. */
   #sinceHeartbeatMs = Number.POSITIVE_INFINITY
 
@@ -83,7 +83,7 @@ export class Detector {
         this.#setVitals(input.vitals)
         return []
       case 'tick':
-        this.#nowMs += Math.min(input.elapsedMs, STRIDE_MAX_MS)
+        this.#nowMs += Math.min(input.elapsedMs, TICK_TIME_MAX_MS)
         this.#sinceHeartbeatMs += input.elapsedMs
         if (input.elapsedMs >= HARMFUL_STALL_MS) this.#stalledAtMs = this.#nowMs
         for (const { hearing } of this.#members.values()) hearing.tick(input.elapsedMs)
@@ -133,6 +133,7 @@ export class Detector {
   isFitToVote(learner: NodeId): boolean {
     if (!this.#isHeardBy(learner) || !this.#isSteady(learner)) return false
     const contacts = this.#voters.filter((voter) => this.#hasContact(voter, learner) === true)
+    // Both counts include the learner.
     return contacts.length + 1 >= quorum(this.#voters.length + 1)
   }
 
@@ -166,8 +167,8 @@ export class Detector {
         disk: new SlowDisk(),
         state: 'up',
         stateSinceMs: this.#nowMs,
-        sinceMs: this.#nowMs,
-        steadyMs: STEADY_MS,
+        upSinceMs: this.#nowMs,
+        steadyAfterMs: STEADY_MS,
       })
     }
   }
@@ -181,7 +182,7 @@ export class Detector {
     this.#withdrawal.tick(elapsedMs, this.#diskWaits(this.#self))
     if (this.#vitals.isWithdrawn !== this.isWithdrawn) this.#setVitals(this.#vitals)
     for (const [id, member] of this.#members) {
-      member.disk.tick(Math.min(elapsedMs, STRIDE_MAX_MS), this.#diskWaits(id))
+      member.disk.tick(Math.min(elapsedMs, TICK_TIME_MAX_MS), this.#diskWaits(id))
       if (member.disk.isSlow) this.#recordFailure(id, member)
     }
   }
@@ -197,20 +198,22 @@ export class Detector {
    */
   #diskWaitMs(id: NodeId): number | undefined {
     const vitals = this.#vitalsOf(id)
-    return vitals && (vitals.diskWaitMs ?? 0)
+    if (vitals === undefined) return undefined
+    return vitals.diskWaitMs ?? 0
   }
 
   /** Returns a member's vitals; undefined for a peer that is down or has not reported yet. */
   #vitalsOf(id: NodeId): Vitals | undefined {
-    const { state, lastHeartbeat } = this.#members.get(id) ?? {}
-    const reported = state === 'down' ? undefined : lastHeartbeat?.vitals
-    return id === this.#self ? this.#vitals : reported
+    if (id === this.#self) return this.#vitals
+    const member = this.#members.get(id)
+    return member?.state === 'down' ? undefined : member?.lastHeartbeat?.vitals
   }
 
   #hasQuorumWithoutStalls(): boolean {
     const present = this.#voters.filter((id) => id === this.#self || this.#isHeard(id))
     const reports = present.flatMap((id) => this.#vitalsOf(id) ?? [])
-    return reports.filter(({ stalls }) => !isStarved(stalls)).length >= quorum(this.#voters.length)
+    const unstarved = reports.filter(({ stalls }) => !isStarved(stalls))
+    return unstarved.length >= quorum(this.#voters.length)
   }
 
   #receiveHeartbeat(from: NodeId, { hears, steady, ...rest }: Heartbeat): void {
@@ -223,7 +226,8 @@ export class Detector {
       steady: new Set(steady),
       ...rest,
     }
-    member.hearing.setGrace(isStarved(rest.vitals?.stalls) && !this.#hasQuorumWithoutStalls())
+    const needsGrace = isStarved(rest.vitals?.stalls) && !this.#hasQuorumWithoutStalls()
+    member.hearing.setGrace(needsGrace)
   }
 
   /**
@@ -233,12 +237,12 @@ export class Detector {
   #sendHeartbeat(): readonly DetectorEffect[] {
     const peers = [...this.#members.keys()].filter((id) => id !== this.#self)
     const heartbeat = this.#heartbeat()
-    const text = JSON.stringify(heartbeat)
+    const json = JSON.stringify(heartbeat)
     const isDue = this.#sinceHeartbeatMs >= HEARTBEAT_MS
-    const hasChanged = text !== this.#lastSent
+    const hasChanged = json !== this.#lastHeartbeatJson
     if (peers.length === 0) return []
     if (!isDue && !hasChanged) return []
-    this.#lastSent = text
+    this.#lastHeartbeatJson = json
     this.#sinceHeartbeatMs = 0
     return [{ kind: 'send', to: peers, heartbeat }]
   }
@@ -277,8 +281,8 @@ export class Detector {
     }
     for (const member of this.#members.values()) {
       const isUnsteady = member.state === 'down' || member.state === 'leaving'
-      if (isUnsteady) member.sinceMs = this.#nowMs
-      else if (this.#nowMs - member.sinceMs >= BACKOFF_RESET_MS) member.steadyMs = STEADY_MS
+      if (isUnsteady) member.upSinceMs = this.#nowMs
+      else if (this.#nowMs - member.upSinceMs >= BACKOFF_RESET_MS) member.steadyAfterMs = STEADY_MS
     }
     return effects
   }
@@ -288,10 +292,10 @@ export class Detector {
    * failure (`SAME_FAILURE_MS`) or a planned stop.
    */
   #recordFailure(id: NodeId, member: WatchedMember): void {
-    const isNew = this.#nowMs - member.sinceMs >= SAME_FAILURE_MS
+    const isNew = this.#nowMs - member.upSinceMs >= SAME_FAILURE_MS
     if (isNew && !this.#announcesStop(id))
-      member.steadyMs = Math.min(2 * member.steadyMs, STEADY_MAX_MS)
-    member.sinceMs = this.#nowMs
+      member.steadyAfterMs = Math.min(2 * member.steadyAfterMs, STEADY_MAX_MS)
+    member.upSinceMs = this.#nowMs
   }
 
   #stateOf(id: NodeId, withoutContact: number): MemberState {
@@ -301,7 +305,10 @@ export class Detector {
     return this.#announcesStop(id) ? 'leaving' : 'up'
   }
 
-  /** Implements rule 8. A member that has withdrawn drops its contacts deliberately. */
+  /**
+   * Reports whether this node has stalled so recently that the member's report may be outdated
+   * (rule 8). That does not apply to a withdrawn member, which drops its contacts deliberately.
+   */
   #awaitsNewReport(id: NodeId): boolean {
     if (id === this.#self || this.#nowMs - this.#stalledAtMs > CONTACT_PROOF_MS) return false
     const vitals = this.#vitalsOf(id)
@@ -332,8 +339,8 @@ export class Detector {
     if (voter === id) return true
     const voterHearsMember = this.hears(voter, id)
     const memberHearsVoter = this.hears(id, voter)
-    const isKnown = voterHearsMember !== undefined || id === this.#self
-    if (!isKnown) return undefined
+    const hasReport = voterHearsMember !== undefined || id === this.#self
+    if (!hasReport) return undefined
     return voterHearsMember !== false && memberHearsVoter !== false
   }
 
@@ -348,8 +355,8 @@ export class Detector {
 
   /** Reports whether the member is steady according to this node's own observations. */
   #isSteadyLocally(id: NodeId): boolean {
-    const { sinceMs = 0, steadyMs = 0 } = this.#members.get(id) ?? {}
-    return this.#nowMs - sinceMs >= steadyMs
+    const { upSinceMs = 0, steadyAfterMs = 0 } = this.#members.get(id) ?? {}
+    return this.#nowMs - upSinceMs >= steadyAfterMs
   }
 }
 
@@ -370,8 +377,9 @@ type WatchedMember = {
   state: MemberState
   stateSinceMs: number
   /** Start of the current period in which the member was neither down nor leaving. */
-  sinceMs: number
-  steadyMs: number
+  upSinceMs: number
+  /** Time for which the member must be up to count as steady. */
+  steadyAfterMs: number
 }
 
 const NOBODY: readonly NodeId[] = []
@@ -389,7 +397,7 @@ const CONTACT_PROOF_MS = 1_000
  * Maximum time counted per tick, which spans several regular ticks. A lower limit would slow
  * detection on a busy machine, and a higher limit would count this node's stalls as silence.
  */
-const STRIDE_MAX_MS = 200
+const TICK_TIME_MAX_MS = 200
 
 /** Initial wait until a member is steady, about the duration of a start. Doubles on failure. */
 const STEADY_MS = 3_000

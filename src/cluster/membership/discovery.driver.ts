@@ -43,7 +43,7 @@ export async function shouldFound(options: DiscoveryOptions): Promise<boolean> {
 async function findMember(options: DiscoveryOptions): Promise<NodeId | undefined> {
   const { cluster, self, address, contacts, connect, report } = options
   const found = Promise.withResolvers<NodeId | undefined>()
-  const awaited = new Set(contacts.keys())
+  const awaitedPeers = new Set(contacts.keys())
   const reachability = new Reachability(report)
   // `isJoining` is false so that no member adds this node before it has a real incarnation.
   const hello: Hello = {
@@ -57,8 +57,8 @@ async function findMember(options: DiscoveryOptions): Promise<NodeId | undefined
   }
   const onPeerHello = (peer: Hello): Admission => {
     if (!peer.isJoining) found.resolve(peer.node)
-    awaited.delete(peer.node)
-    if (awaited.size === 0) found.resolve(undefined)
+    awaitedPeers.delete(peer.node)
+    if (awaitedPeers.size === 0) found.resolve(undefined)
     return { admit: false, reason: 'not-a-member' }
   }
   const ignore = () => {}
@@ -72,7 +72,7 @@ async function findMember(options: DiscoveryOptions): Promise<NodeId | undefined
       else reachability.refused(peer, reason, epoch)
     },
     onUnreachable: (peer, reason) => {
-      if (awaited.has(peer)) reachability.failed(peer, reason)
+      if (awaitedPeers.has(peer)) reachability.failed(peer, reason)
     },
     onMessage: ignore,
     onConnected: ignore,
@@ -86,7 +86,7 @@ async function findMember(options: DiscoveryOptions): Promise<NodeId | undefined
     [...contacts].map(([id, address]) => ({ id, address, incarnation: undefined })),
   )
   const member = await found.promise
-  awaited.clear()
+  awaitedPeers.clear()
   await transport.close()
   return member
 }

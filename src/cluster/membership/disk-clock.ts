@@ -52,6 +52,7 @@ export function covers(later = ZERO, earlier = ZERO): boolean {
   return [...earlier].every(([disk, count]) => (later.get(disk) ?? 0) >= count)
 }
 
+/** Returns a copy of the clock in which the counter of each of `disks` is incremented. */
 export function advanced(clock: DiskClock | undefined, disks: readonly string[]): DiskClock {
   const next = new Map(clock)
   for (const disk of disks) next.set(disk, (next.get(disk) ?? 0) + 1)
@@ -67,6 +68,7 @@ export function diskName(incarnation: string): string {
 
 const disk = word(1, DISK_NAME_LENGTH)
 
+/** Returns the codec for a map whose keys are disk names. */
 export function byDisk<T>(value: Field<T>): Field<ReadonlyMap<string, T>> {
   const entries = list(record<{ disk: string; value: T }>({ disk, value }))
   return {
@@ -79,8 +81,8 @@ export const CLOCKS = byDisk(byDisk(whole(1)))
 
 const MESSAGE = record<KnownClocks>({ disk, clocks: CLOCKS })
 
-export function encodeClocks(known: KnownClocks): Uint8Array {
-  return utf8(JSON.stringify(MESSAGE.pack(known)))
+export function encodeClocks(clocks: KnownClocks): Uint8Array {
+  return utf8(JSON.stringify(MESSAGE.pack(clocks)))
 }
 
 /** Returns undefined for a malformed message. */

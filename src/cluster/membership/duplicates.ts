@@ -7,7 +7,7 @@ import type { MemberHealth } from './member-health.ts'
 export class Duplicates {
   readonly #self: NodeId
   readonly #report: Report
-  readonly #refused = new Map<NodeId, { readonly host: string; readonly atMs: number }>()
+  readonly #lastRejections = new Map<NodeId, { readonly host: string; readonly atMs: number }>()
   #isDuplicated = false
 
   constructor(self: NodeId, report: Report) {
@@ -16,13 +16,13 @@ export class Duplicates {
   }
 
   refused({ node, host }: Duplicate, nowMs: number): void {
-    const isKnown = this.list(nowMs).some((known) => known.node === node)
-    if (!isKnown) this.#report('warn', CLONE_REJECTED_MESSAGE, { member: node, host })
-    this.#refused.set(node, { host, atMs: nowMs })
+    const isLogged = this.list(nowMs).some((duplicate) => duplicate.node === node)
+    if (!isLogged) this.#report('warn', CLONE_REJECTED_MESSAGE, { member: node, host })
+    this.#lastRejections.set(node, { host, atMs: nowMs })
   }
 
   list(nowMs: number): readonly Duplicate[] {
-    return [...this.#refused]
+    return [...this.#lastRejections]
       .filter(([, { atMs }]) => nowMs - atMs < REMEMBERED_MS)
       .map(([node, { host }]) => ({ node, host }))
   }

@@ -14,7 +14,7 @@ import type { Gate } from './gate.driver.ts'
 export type EvictionOptions = {
   readonly cluster: string
   readonly self: NodeId
-  readonly home: ConsensusDirectory
+  readonly directory: ConsensusDirectory
   readonly gate: Gate
   /** Reports whether the current table marks this node as draining. */
   readonly isDraining: () => boolean
@@ -28,6 +28,9 @@ export type EvictionOptions = {
  */
 const ROLLBACK_NOTICE_MS = 1_000
 
+const DEPARTURE_MESSAGE =
+  'this node was removed from the cluster; waiting for peers to learn of the removal before stopping'
+
 export class Eviction {
   readonly #options: EvictionOptions
   readonly #departure: Departure
@@ -35,18 +38,11 @@ export class Eviction {
   #isCheckingEpoch = false
 
   constructor(options: EvictionOptions) {
-    const { home, report } = options
+    const { directory, report } = options
     this.#options = options
     this.#departure = new Departure({
-      members: home.consensus.machine.membership,
-      stays: (peers) =>
-        report(
-          'warn',
-          'this node was removed from the cluster; waiting for peers to learn of the removal before stopping',
-          {
-            peers,
-          },
-        ),
+      members: directory.consensus.machine.membership,
+      onWaiting: (peers) => report('warn', DEPARTURE_MESSAGE, { peers }),
       leave: () => this.#leave(),
     })
   }
@@ -57,24 +53,24 @@ export class Eviction {
   }
 
   membersChanged(): void {
-    const { gate, home, isDraining, stop } = this.#options
+    const { gate, directory, isDraining, stop } = this.#options
     if (gate.ownEpoch > 0) {
       // A killed node may have lost the slot in which it was added, and so may have wrongly started
       // to depart.
       this.#departure.cancel()
-      home.identity.join().catch(stop)
-    } else if (home.consensus.machine.membership.epoch > 0 && home.identity.hasJoined) {
+      directory.identity.join().catch(stop)
+    } else if (directory.consensus.machine.membership.epoch > 0 && directory.identity.hasJoined) {
       this.#wasDraining ||= isDraining()
       this.#departure.begin()
     }
   }
 
-  /** Handles a connection from a peer that expects this node to have the incarnation `sought`. */
-  dialedBy(hello: Hello, sought: string, admission: Admission): void {
-    const { cluster, self, gate, home, stop } = this.#options
+  /** Handles a connection from a peer that expects this node to have `expectedIncarnation`. */
+  dialedBy(hello: Hello, expectedIncarnation: string, admission: Admission): void {
+    const { cluster, self, gate, directory, stop } = this.#options
     if (hello.cluster !== cluster) return
     const reason = 'other-incarnation'
-    if (sought === home.consensus.incarnation) {
+    if (expectedIncarnation === directory.consensus.incarnation) {
       if (!admission.admit) void this.#checkEpoch(hello.epoch)
     } else if (isPermanentRefusal(reason, hello.epoch, gate.ownEpoch)) {
       stop(excluded(self, reason, hello.node))
@@ -97,9 +93,9 @@ export class Eviction {
    * it may be absent at the next start.
    */
   stopRolledBack(delayMs = ROLLBACK_NOTICE_MS): void {
-    const { self, home, stop } = this.#options
+    const { self, directory, stop } = this.#options
     const stopSoon = () => setTimeout(() => stop(rolledBack(self)), delayMs)
-    home.identity.markRolledBack().then(stopSoon, stopSoon)
+    directory.identity.markRolledBack().then(stopSoon, stopSoon)
   }
 
   close(): void {
@@ -112,19 +108,19 @@ export class Eviction {
    * Otherwise its quorum has lost a membership change, which means a rollback.
    */
   async #checkEpoch(epoch: number): Promise<void> {
-    const { gate, home } = this.#options
+    const { gate, directory } = this.#options
     const isBehind = () => gate.ownEpoch > 0 && gate.ownEpoch < epoch
     if (this.#isCheckingEpoch || !isBehind()) return
     this.#isCheckingEpoch = true
-    const read = await home.consensus.control.get(TABLE_KEY)
+    const read = await directory.consensus.control.get(TABLE_KEY)
     if (read.ok && isBehind()) this.stopRolledBack(0)
     else this.#isCheckingEpoch = false
   }
 
   #leave(): void {
-    const { cluster, self, home, stop } = this.#options
-    const incarnation = home.consensus.machine.membership.find(self)?.incarnation
-    const isReplaced = incarnation !== undefined && incarnation !== home.consensus.incarnation
+    const { cluster, self, directory, stop } = this.#options
+    const incarnation = directory.consensus.machine.membership.find(self)?.incarnation
+    const isReplaced = incarnation !== undefined && incarnation !== directory.consensus.incarnation
     if (isReplaced) stop(excluded(self, 'other-incarnation'))
     else stop(this.#wasDraining ? drained(self, cluster) : removed(self, cluster))
   }

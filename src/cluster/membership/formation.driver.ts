@@ -16,20 +16,20 @@ import { explainFormation } from './unavailable-reason.ts'
 
 export class Formation {
   readonly #options: FormationOptions
-  readonly #awaited: Set<NodeId>
+  readonly #awaitedFounders: Set<NodeId>
   /** The founders that an operator has chosen to continue without. */
-  readonly #skipped = new Set<NodeId>()
+  readonly #skippedFounders = new Set<NodeId>()
   readonly #closing = new AbortController()
   #watching: Promise<void> | undefined
 
   constructor(options: FormationOptions) {
     this.#options = options
-    this.#awaited = new Set(options.founders)
+    this.#awaitedFounders = new Set(options.founders)
   }
 
   /** The founders that have not responded yet; empty once this node may take part. */
   get awaited(): readonly NodeId[] {
-    return [...this.#awaited]
+    return [...this.#awaitedFounders]
   }
 
   /** Starts polling for the operator's command, for as long as founders are missing. */
@@ -39,7 +39,7 @@ export class Formation {
 
   /** Records that the peer and this node have admitted each other. */
   connected(peer: NodeId): void {
-    this.#awaited.delete(peer)
+    this.#awaitedFounders.delete(peer)
     this.#sendSkipped([peer])
   }
 
@@ -47,13 +47,13 @@ export class Formation {
    * Stops waiting. Call it when a peer has data, which means that the cluster is already formed.
    */
   end(): void {
-    this.#awaited.clear()
+    this.#awaitedFounders.clear()
   }
 
   /** Handles a formation frame, which lists the founders that an operator has chosen to skip. */
   receive(payload: Uint8Array): void {
     const ids = new TextDecoder().decode(payload).split(' ')
-    for (const id of ids) this.#awaited.delete(id as NodeId)
+    for (const id of ids) this.#awaitedFounders.delete(id as NodeId)
   }
 
   async close(): Promise<void> {
@@ -63,11 +63,13 @@ export class Formation {
 
   async #watch(): Promise<void> {
     const { signal } = this.#closing
-    let logged = ''
-    for (let waitedMs = 0; this.#awaited.size > 0 && !signal.aborted; waitedMs += POLL_MS) {
-      const reason = explainFormation(this.awaited, this.#options.founders.length + 1)
-      if (waitedMs >= WARN_AFTER_MS && reason !== logged) {
-        logged = reason
+    // `founders` does not include this node.
+    const founderCount = this.#options.founders.length + 1
+    let loggedReason = ''
+    for (let waitedMs = 0; this.#awaitedFounders.size > 0 && !signal.aborted; waitedMs += POLL_MS) {
+      const reason = explainFormation(this.awaited, founderCount)
+      if (waitedMs >= WARN_AFTER_MS && reason !== loggedReason) {
+        loggedReason = reason
         this.#options.report('warn', 'this node is waiting to form a cluster', { reason })
       }
       // After a disk error the skip file remains, and the operator's command reports that.
@@ -87,15 +89,16 @@ export class Formation {
         'forming the cluster without one of its founding nodes, as requested by an operator',
         { founder: id },
       )
-      this.#awaited.delete(id)
-      this.#skipped.add(id)
+      this.#awaitedFounders.delete(id)
+      this.#skippedFounders.add(id)
       this.#sendSkipped(founders)
       onSkipped()
     }
   }
 
   #sendSkipped(peers: readonly NodeId[]): void {
-    if (this.#skipped.size > 0) this.#options.send(peers, utf8([...this.#skipped].join(' ')))
+    if (this.#skippedFounders.size > 0)
+      this.#options.send(peers, utf8([...this.#skippedFounders].join(' ')))
   }
 }
 

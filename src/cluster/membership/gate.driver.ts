@@ -13,7 +13,8 @@ import { type Applicant, WaitingList } from './waiting-list.ts'
 export class Gate {
   readonly #options: GateOptions
   readonly #waiting = new WaitingList()
-  #latest: PeerEpoch | undefined
+  /** The rejected unknown peer that has reported the highest membership epoch. */
+  #latestUnknownPeer: PeerEpoch | undefined
 
   constructor(options: GateOptions) {
     this.#options = options
@@ -36,8 +37,8 @@ export class Gate {
    */
   get latest(): PeerEpoch | undefined {
     const { ownEpoch } = this
-    const isBehind = ownEpoch > 0 && (this.#latest?.epoch ?? 0) > ownEpoch
-    return isBehind ? this.#latest : undefined
+    const isBehind = ownEpoch > 0 && (this.#latestUnknownPeer?.epoch ?? 0) > ownEpoch
+    return isBehind ? this.#latestUnknownPeer : undefined
   }
 
   hello(): Hello {
@@ -58,11 +59,13 @@ export class Gate {
     const verdict = admission(hello, this.#view())
     if (verdict.admit) {
       this.#waiting.forget(hello.node, hello.incarnation)
-      return verdict.pin === undefined ? verdict : { admit: false, reason: 'not-a-member' }
+      const isPinUnsaved = verdict.pin !== undefined
+      return isPinUnsaved ? { admit: false, reason: 'not-a-member' } : verdict
     }
     const { node: id, incarnation, address, epoch } = hello
     const isUnknown = verdict.reason === 'not-a-member' || verdict.reason === 'other-incarnation'
-    if (isUnknown && epoch >= (this.#latest?.epoch ?? 0)) this.#latest = { node: id, epoch }
+    const latestEpoch = this.#latestUnknownPeer?.epoch ?? 0
+    if (isUnknown && epoch >= latestEpoch) this.#latestUnknownPeer = { node: id, epoch }
     if (verdict.waits) this.#waiting.note({ id, incarnation, address }, tick)
     return { admit: false, reason: verdict.reason }
   }

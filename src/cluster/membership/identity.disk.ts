@@ -22,13 +22,13 @@ export type Identity = {
  */
 export class IdentityFile {
   readonly #file: SnapshotFile
-  readonly #pins = new Map<NodeId, string>()
+  readonly #durablePins = new Map<NodeId, string>()
   /** All pins, including pins that are not durable yet. */
-  readonly #claims = new Map<NodeId, string>()
+  readonly #requestedPins = new Map<NodeId, string>()
   #hasJoined = false
   #isRolledBack = false
   #identity: Identity | undefined
-  readonly #saves = new Mutex()
+  readonly #saveMutex = new Mutex()
 
   /** Opens the file. Rejects with `data-damaged` or `data-format-newer`. */
   static async open(options: SnapshotFileOptions): Promise<IdentityFile> {
@@ -45,8 +45,8 @@ export class IdentityFile {
     this.#isRolledBack = isRolledBack
     this.#identity = identity
     for (const [node, incarnation] of Object.entries(pins)) {
-      this.#pins.set(node as NodeId, incarnation)
-      this.#claims.set(node as NodeId, incarnation)
+      this.#durablePins.set(node as NodeId, incarnation)
+      this.#requestedPins.set(node as NodeId, incarnation)
     }
   }
 
@@ -61,7 +61,8 @@ export class IdentityFile {
   }
 
   /**
-   * Whether this disk was found to be rolled back. It has lost promises, so it must never rejoin.
+   * Whether this disk was found to be rolled back. It may have lost consensus votes and promises,
+   * so it must never rejoin.
    */
   get isRolledBack(): boolean {
     return this.#isRolledBack
@@ -69,7 +70,7 @@ export class IdentityFile {
 
   /** The first incarnation seen of each founder. Contains only durable pins. */
   get pins(): ReadonlyMap<NodeId, string> {
-    return this.#pins
+    return this.#durablePins
   }
 
   /** Gives a new data directory its identity. Rejects with `no-space` or `disk-failed`. */
@@ -88,11 +89,11 @@ export class IdentityFile {
    * durable, and false if the node is pinned to another incarnation or the disk is full.
    */
   async pin(node: NodeId, incarnation: string): Promise<boolean> {
-    const claimed = this.#claims.get(node) ?? incarnation
-    this.#claims.set(node, claimed)
+    const firstIncarnation = this.#requestedPins.get(node) ?? incarnation
+    this.#requestedPins.set(node, firstIncarnation)
     if (!(await this.#save())) return false
-    this.#pins.set(node, claimed)
-    return claimed === incarnation
+    this.#durablePins.set(node, firstIncarnation)
+    return firstIncarnation === incarnation
   }
 
   /** Records that this node has become a member. Rejects with `disk-failed`. */
@@ -112,12 +113,12 @@ export class IdentityFile {
   }
 
   #save(): Promise<boolean> {
-    return this.#saves.run(async () => {
+    return this.#saveMutex.run(async () => {
       const content = {
         ...this.#identity,
         hasJoined: this.#hasJoined,
         isRolledBack: this.#isRolledBack,
-        pins: Object.fromEntries(this.#claims),
+        pins: Object.fromEntries(this.#requestedPins),
       }
       const saved = await this.#file.save(utf8(JSON.stringify(content)))
       return saved.ok

@@ -24,7 +24,7 @@ export class Liveness {
   readonly #detector: Detector
   readonly #options: LivenessOptions
   /** Members that have stopped gracefully and have not returned. */
-  readonly #leavers = new Set<NodeId>()
+  readonly #leavingMembers = new Set<NodeId>()
   readonly #duplicates: Duplicates
   readonly #stallMeter = new StallMeter()
   #vitals: Vitals | undefined
@@ -76,7 +76,7 @@ export class Liveness {
 
   /** Reports whether the member has stopped gracefully and has not returned. */
   isLeaving(member: NodeId): boolean {
-    return this.#leavers.has(member)
+    return this.#leavingMembers.has(member)
   }
 
   /** See `Detector.hasContactWith`. */
@@ -102,8 +102,9 @@ export class Liveness {
   /** Returns the recent stalls of a member, which may be this node; undefined if none is known. */
   stallsOf(member: NodeId): Stalls | undefined {
     if (member === this.#options.self) return this.#stallMeter.recent
-    const { vitals, silentMs = 0 } = this.health().find(({ id }) => id === member) ?? {}
-    return silentMs < STALL_WINDOW_MS ? vitals?.stalls : undefined
+    const health = this.health().find(({ id }) => id === member)
+    if (health === undefined || health.silentMs >= STALL_WINDOW_MS) return undefined
+    return health.vitals?.stalls
   }
 
   /** Whether this node or a member that it has recently heard is starved of CPU. */
@@ -137,7 +138,7 @@ export class Liveness {
     this.#step({ kind: 'tick', elapsedMs })
     if (this.isWithdrawn === this.#wasWithdrawn) return
     this.#wasWithdrawn = this.isWithdrawn
-    if (this.isWithdrawn) this.#options.report('warn', WITHDRAWN, {})
+    if (this.isWithdrawn) this.#options.report('warn', WITHDRAWN_MESSAGE, {})
     else this.#options.report('info', 'this node has rejoined the cluster', {})
   }
 
@@ -150,7 +151,7 @@ export class Liveness {
     if (this.#vitals !== undefined) this.setVitals(this.#vitals)
     if (!isStarved(stalls) || nowMs - this.#stallLoggedMs < STALL_WINDOW_MS) return
     this.#stallLoggedMs = nowMs
-    this.#options.report('warn', STALLED, { stalls })
+    this.#options.report('warn', STALLED_MESSAGE, { stalls })
   }
 
   #step(input: DetectorInput): void {
@@ -167,29 +168,30 @@ export class Liveness {
 
   #log({ id, state, was, without, silentMs }: Extract<DetectorEffect, { kind: 'changed' }>): void {
     const { self, report } = this.#options
-    // A withdrawn node has dropped contact deliberately, so the state changes are not worth
-    // logging.
+    // While this node is withdrawn it drops contact deliberately, so no state change is logged.
     if (this.isWithdrawn || this.#wasWithdrawn) return
     if (id === self) {
-      if (state === 'down') report('warn', CUT_OFF, { withoutContact: without })
+      if (state === 'down') report('warn', CUT_OFF_MESSAGE, { withoutContact: without })
       else if (was === 'down') report('info', 'this node has reconnected to the other nodes', {})
       return
     }
     const stalls = this.stallsOf(id)
-    const member = { member: id, silentMs: Math.round(silentMs), ...(stalls && { stalls }) }
-    if (state === 'leaving') this.#leavers.add(id)
-    if (state === 'up') this.#leavers.delete(id)
-    if (this.#leavers.has(id)) {
-      this.#logLeaver(id, state)
+    const fields = {
+      member: id,
+      silentMs: Math.round(silentMs),
+      ...(stalls && { stalls }),
+      withoutContact: without,
+    }
+    if (state === 'leaving') this.#leavingMembers.add(id)
+    if (state === 'up') this.#leavingMembers.delete(id)
+    if (this.#leavingMembers.has(id)) {
+      this.#logLeaving(id, state)
     } else if (state !== 'up' && this.#hasWithdrawn(id)) {
       this.#logWithdrawn(id, state)
     } else if (state === 'down') {
-      report('warn', isStarved(stalls) ? DOWN_AFTER_STALLS : DOWN, {
-        ...member,
-        withoutContact: without,
-      })
+      report('warn', isStarved(stalls) ? DOWN_AFTER_STALLS_MESSAGE : DOWN_MESSAGE, fields)
     } else if (state === 'suspected') {
-      report('warn', SUSPECTED, { ...member, withoutContact: without })
+      report('warn', SUSPECTED_MESSAGE, fields)
     } else {
       report('info', 'a member is reachable again', { member: id })
     }
@@ -200,10 +202,10 @@ export class Liveness {
   }
 
   #logWithdrawn(member: NodeId, state: MemberState): void {
-    if (state === 'down') this.#options.report('warn', DISK_STALLED, { member })
+    if (state === 'down') this.#options.report('warn', DISK_STALLED_MESSAGE, { member })
   }
 
-  #logLeaver(member: NodeId, state: MemberState): void {
+  #logLeaving(member: NodeId, state: MemberState): void {
     const { report } = this.#options
     if (state === 'leaving') report('info', 'a member is about to stop', { member })
     else if (state === 'down') report('info', 'a member has stopped gracefully', { member })
@@ -217,19 +219,22 @@ export type LivenessOptions = {
   readonly report: Report
 }
 
-/** Several times the tick interval, and as long as the heartbeat interval. */
+/**
+ * Time since the last tick after which the next tick is late. It equals the heartbeat interval,
+ * which is several tick intervals.
+ */
 const LATE_TICK_MS = 200
 
-const STALLED =
+const STALLED_MESSAGE =
   'this node has stalled, so its responses and heartbeats were late; give it more CPU, unless its machine was paused or is swapping'
-const DOWN_AFTER_STALLS =
+const DOWN_AFTER_STALLS_MESSAGE =
   'a member is down: it has stalled recently and is not responding, so other nodes are taking over its partitions'
-const CUT_OFF =
+const CUT_OFF_MESSAGE =
   'this node has lost contact with a majority of the voters, and the other members consider this node down'
-const DOWN =
+const DOWN_MESSAGE =
   'a member is down: a majority of the voters cannot reach it, so other nodes are taking over its partitions'
-const DISK_STALLED =
+const DISK_STALLED_MESSAGE =
   'a member is down: its disk has stalled, so other nodes are taking over its partitions'
-const WITHDRAWN = 'this node is withdrawing from the cluster until its disk recovers'
-const SUSPECTED =
+const WITHDRAWN_MESSAGE = 'this node is withdrawing from the cluster until its disk recovers'
+const SUSPECTED_MESSAGE =
   'this node has no contact with a member; that member will be marked down only if a majority of the voters cannot reach it'

@@ -71,7 +71,9 @@ export class MemberChanges {
   /** Periodically makes the changes that the rules require. `tick` is an increasing counter. */
   tick(tick: number): void {
     this.#tick = tick
-    if (tick % MAINTENANCE_TICKS === 1 && !this.#isChanging) this.#maintain()
+    // Ticks start at 1, so the first run is on the first tick.
+    const isDue = tick % MAINTENANCE_TICKS === 1
+    if (isDue && !this.#isChanging) this.#maintain()
   }
 
   get #members() {
@@ -82,32 +84,39 @@ export class MemberChanges {
     const isWithoutQuorum = missingQuorum(this.#members, this.#options.observe()) !== undefined
     this.#watchStranding(isWithoutQuorum && this.#options.gate.latest !== undefined)
     if (isWithoutQuorum) return
-    const { self: id, address } = this.#options
-    const own = this.#options.gate.ownEpoch === 0 ? undefined : this.#members.find(id)
-    const { incarnation } = this.#options.consensus
-    const change =
-      ownChange(own, { incarnation, address }) ??
-      this.#announcement(own) ??
+    const change = this.#nextChange()
+    if (change === undefined) return
+    this.#isChanging = true
+    void this.#change(change).then((refusal) => this.#finishChange(change, refusal))
+  }
+
+  /** Returns the automatic change that is due first, if any. */
+  #nextChange(): ProposedCommand | undefined {
+    const { self, address, gate, consensus } = this.#options
+    const ownMember = gate.ownEpoch === 0 ? undefined : this.#members.find(self)
+    return (
+      ownChange(ownMember, { incarnation: consensus.incarnation, address }) ??
+      this.#announcement(ownMember) ??
       this.#promotion() ??
       this.#drainedRemoval() ??
       this.#upgrade() ??
-      this.#autoJoin(own)
-    if (change === undefined) return
-    this.#isChanging = true
-    void this.#change(change).then((refusal) => {
-      this.#isChanging = false
-      if (change.kind === 'enable' && refusal === undefined) this.#logLevel(change.upTo)
-      if (change.kind === 'add' && refusal === undefined) {
-        this.#options.report('info', ADDED_MESSAGE, { member: change.node })
-      }
-      // Continue immediately: a node that has just started soon gets requests that depend on the
-      // next change.
-      if (refusal === undefined) this.#maintain()
-      if (change.kind !== 'bind' || refusal?.kind !== 'refused') return
-      if (refusal.why === 'other-incarnation') {
-        this.#options.excluded(refusal.why)
-      }
-    })
+      this.#autoJoin(ownMember)
+    )
+  }
+
+  /** Handles the outcome of an automatic change. */
+  #finishChange(change: ProposedCommand, refusal: ChangeOutcome): void {
+    this.#isChanging = false
+    if (refusal !== undefined) {
+      const isOtherDisk = refusal.kind === 'refused' && refusal.why === 'other-incarnation'
+      if (change.kind === 'bind' && isOtherDisk) this.#options.excluded('other-incarnation')
+      return
+    }
+    if (change.kind === 'enable') this.#logLevel(change.upTo)
+    if (change.kind === 'add') this.#options.report('info', ADDED_MESSAGE, { member: change.node })
+    // Continue immediately: a node that has just started soon gets requests that depend on the next
+    // change.
+    this.#maintain()
   }
 
   #addition({ id: node, incarnation, address }: Applicant) {
@@ -121,14 +130,17 @@ export class MemberChanges {
    * Returns the command that adds a waiting node under `auto_join`. A node with a member's id is
    * never added, because only an operator can confirm that the member's disk is lost.
    */
-  #autoJoin(own: Member | undefined): ProposedCommand | undefined {
+  #autoJoin(ownMember: Member | undefined): ProposedCommand | undefined {
     const { isAutoJoin, gate, table } = this.#options
-    if (!isAutoJoin || own === undefined || table() === undefined) return undefined
+    if (!isAutoJoin || ownMember === undefined || table() === undefined) return undefined
     const applicant = gate.applicants(this.#tick).find(({ id }) => !this.#members.find(id))
     return applicant && this.#addition(applicant)
   }
 
-  /** Warns once that this node is stranded, after a delay that rules out a normal catch-up. */
+  /**
+   * Warns once that this node is stranded: it has no quorum, and has missed membership changes. The
+   * warning is delayed to rule out a normal catch-up.
+   */
   #watchStranding(isStranded: boolean): void {
     this.#strandedTicks = isStranded ? this.#strandedTicks + MAINTENANCE_TICKS : 0
     if (this.#strandedTicks !== STRANDED_TICKS) return
@@ -140,10 +152,10 @@ export class MemberChanges {
   /**
    * Returns the command that announces this node's feature level, unless the log already has it.
    */
-  #announcement(own: Member | undefined): ProposedCommand | undefined {
+  #announcement(ownMember: Member | undefined): ProposedCommand | undefined {
     const { machine } = this.#options.consensus
-    if (own === undefined || machine.levelOf(own.id) === LEVEL) return undefined
-    return { kind: 'announce', node: own.id, knows: LEVEL }
+    if (ownMember === undefined || machine.levelOf(ownMember.id) === LEVEL) return undefined
+    return { kind: 'announce', node: ownMember.id, knows: LEVEL }
   }
 
   /**

@@ -70,6 +70,7 @@ export class ClusterMember implements ClusterAdmin {
   readonly #eviction: Eviction
   readonly #changes: MemberChanges
   readonly #fail: (error: unknown) => void
+  /** The membership epoch that was last handled; -1 before the start. */
   #epoch = -1
   #tick = 0
 
@@ -102,7 +103,7 @@ export class ClusterMember implements ClusterAdmin {
     this.#eviction = new Eviction({
       cluster,
       self,
-      home: consensusDirectory,
+      directory: consensusDirectory,
       gate: this.#gate,
       isDraining: isSelfDraining,
       stop: this.#fail,
@@ -195,10 +196,11 @@ export class ClusterMember implements ClusterAdmin {
   status(): ClusterStatus {
     const { cluster, self } = this.#options
     const { epoch, members } = this.#members
-    const hasLeft = this.#eviction.unaware !== undefined
+    const isRemoved = this.#eviction.unaware !== undefined
+    const listedMembers = isRemoved ? members.filter(({ id }) => id !== self) : members
     return clusterStatus({
       cluster,
-      committed: { epoch, members: members.filter(({ id }) => !hasLeft || id !== self) },
+      committed: { epoch, members: listedMembers },
       observed: this.#observe(),
       applicants: this.#gate.applicants(this.#tick),
       health: this.roles.liveness.health(),
@@ -294,7 +296,7 @@ export class ClusterMember implements ClusterAdmin {
       connect,
       report,
       hello: () => this.#gate.hello(),
-      admit: (hello, sought) => this.#admit(hello, sought),
+      admit: (hello, expectedIncarnation) => this.#admit(hello, expectedIncarnation),
       requiresTls: () => this.control.isKnownByAll('node-tls'),
       onRefused: (peer, reason, epoch) => this.#eviction.refusedBy(peer, reason, epoch),
     })
@@ -324,9 +326,10 @@ export class ClusterMember implements ClusterAdmin {
     }
   }
 
-  async #admit(hello: Hello, sought: string | undefined): Promise<Admission> {
+  async #admit(hello: Hello, expectedIncarnation: string | undefined): Promise<Admission> {
     const admission = await this.#gate.admit(hello, this.#tick)
-    if (sought !== undefined) this.#eviction.dialedBy(hello, sought, admission)
+    if (expectedIncarnation !== undefined)
+      this.#eviction.dialedBy(hello, expectedIncarnation, admission)
     return admission
   }
 
@@ -364,8 +367,8 @@ export class ClusterMember implements ClusterAdmin {
     this.roles.setMembers(ids, voters)
     this.#links.setPeers(peersOf(this.#members, configured, contacts))
     const names = members.map(({ id, role }) => (role === 'voter' ? id : `${id} (${role})`))
-    const hasOthers = !this.#isAlone && epoch > 0
-    if (hasOthers) report('info', 'current cluster members', { epoch, members: names })
+    const isInCluster = !this.#isAlone && epoch > 0
+    if (isInCluster) report('info', 'current cluster members', { epoch, members: names })
     this.#eviction.membersChanged()
   }
 
@@ -378,7 +381,8 @@ export class ClusterMember implements ClusterAdmin {
   }
 
   #tickRoles(): void {
-    const isBound = this.#gate.ownEpoch > 0 && this.#members.find(this.#options.self)?.incarnation
+    if (this.#gate.ownEpoch === 0) return
+    const isBound = Boolean(this.#members.find(this.#options.self)?.incarnation)
     if (!isBound) return
     this.roles.tick(votersOf(this.#members))
     if (!this.#isAlone) this.#links.review()

@@ -18,29 +18,43 @@ export type LinkObservations = {
  * Returns the links between members. A member that is off, leaving or withdrawn is omitted, because
  * its state already explains why it is unreachable.
  */
-export function nodeLinks({ self, members, health, hears, linkTo }: LinkObservations): NodeLink[] {
-  const endpoints = members.flatMap(({ id, address }) => {
+export function nodeLinks(observations: LinkObservations): NodeLink[] {
+  const { self, members, health, hears, linkTo } = observations
+  const endpoints = members.flatMap(({ id, address }): Endpoint | [] => {
     const { state, vitals } = health.find((member) => member.id === id) ?? {}
     const isOff = id !== self && state === 'down' && !hears(self, id)
     if (isOff || state === 'leaving' || vitals?.isWithdrawn) return []
-    return { id, address, own: id === self ? undefined : linkTo(id, address) }
+    return { id, address, linkFromSelf: id === self ? undefined : linkTo(id, address) }
   })
   return endpoints.flatMap((from) =>
-    endpoints.flatMap(({ id: to, address, own }): NodeLink | [] => {
-      if (to === from.id) return []
-      if (from.id === self) return own ?? []
-      // Links are unencrypted only if one end cannot encrypt, which then affects all its links.
-      const isEncrypted = from.own?.isEncrypted !== false && own?.isEncrypted !== false
-      const link = { from: from.id, to, address, isEncrypted }
-      const isHeard = hears(to, from.id)
-      if (isHeard !== false) return { ...link, state: isHeard ? 'up' : 'unchecked' }
-      const stalled = health.find(
-        ({ id, vitals }) => (id === from.id || id === to) && isStarved(vitals?.stalls),
-      )
-      const failure = stalled ? lateAfterStalls(stalled.id) : 'messages are not arriving'
-      return { ...link, state: 'failing', failure }
+    endpoints.flatMap((to): NodeLink | [] => {
+      if (to.id === from.id) return []
+      if (from.id === self) return to.linkFromSelf ?? []
+      return inferLink(from, to, observations)
     }),
   )
+}
+
+type Endpoint = {
+  readonly id: NodeId
+  readonly address: string
+  /** This node's link to the member; undefined if the member is this node. */
+  readonly linkFromSelf: NodeLink | undefined
+}
+
+/** Derives the state of a link that starts at another node from the heartbeats. */
+function inferLink(from: Endpoint, to: Endpoint, { health, hears }: LinkObservations): NodeLink {
+  // Links are unencrypted only if one end cannot encrypt, which then affects all its links.
+  const canEncrypt = ({ linkFromSelf }: Endpoint) => linkFromSelf?.isEncrypted ?? true
+  const isEncrypted = canEncrypt(from) && canEncrypt(to)
+  const link = { from: from.id, to: to.id, address: to.address, isEncrypted }
+  const isHeard = hears(to.id, from.id)
+  if (isHeard === undefined) return { ...link, state: 'unchecked' }
+  if (isHeard) return { ...link, state: 'up' }
+  const ends = health.filter(({ id }) => id === from.id || id === to.id)
+  const stalled = ends.find(({ vitals }) => isStarved(vitals?.stalls))
+  const failure = stalled ? lateAfterStalls(stalled.id) : 'messages are not arriving'
+  return { ...link, state: 'failing', failure }
 }
 
 /** Explains a missing contact by the stalls of one end of the link. */

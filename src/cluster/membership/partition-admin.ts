@@ -39,17 +39,16 @@ export class PartitionAdmin implements DataAdmin {
     if (!members.includes(id)) return { kind: 'not-a-member', members }
     let isLastMember = false
     const change = (table: PartitionTable) => {
-      isLastMember =
-        shouldDrain && members.every((other) => other === id || table.excluded?.has(other))
+      const areOthersExcluded = members.every((other) => other === id || table.excluded?.has(other))
+      isLastMember = shouldDrain && areOthersExcluded
       if (isLastMember || isDraining(table, id) === shouldDrain) return undefined
       const excluded = new Map(table.excluded)
       if (shouldDrain) excluded.set(id, 'draining')
       else excluded.delete(id)
       return { ...table, excluded }
     }
-    const refusal = await (members.length === 1
-      ? this.#change(change)
-      : this.#changeWithMoves(change))
+    const isSingleNode = members.length === 1
+    const refusal = isSingleNode ? await this.#change(change) : await this.#changeWithMoves(change)
     return isLastMember ? { kind: 'last-member' } : refusal
   }
 

@@ -114,7 +114,8 @@ export class PeerLinks {
   review(): void {
     const { liveness, guard } = this.#options
     const health = liveness.health()
-    if (health.some(({ progress }) => progress?.tableVersion)) this.#formation.end()
+    const hasPartitionTable = health.some(({ progress }) => (progress?.tableVersion ?? 0) > 0)
+    if (hasPartitionTable) this.#formation.end()
     const isIsolated =
       this.#formation.awaited.length > 0 || liveness.isWithdrawn || guard.isRolledBack
     const paused = health.filter(

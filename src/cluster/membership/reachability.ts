@@ -4,7 +4,7 @@ import type { Report } from '../report.ts'
 import type { FailedAttempt, RefusalReason } from '../wire/index.ts'
 
 /** Limit on the remembered certificate rejections: several times the size of a cluster. */
-const MISTRUSTED_MAX = 64
+const LOGGED_REJECTIONS_MAX = 64
 
 /** Addresses remembered per peer: the committed, configured, announced and observed address. */
 const ADDRESSES_MAX = 4
@@ -22,14 +22,14 @@ export class Reachability {
   readonly #report: Report
   readonly #refusals = new Map<NodeId, RefusalReason>()
   /** The logged failure reasons of each peer. A peer with several addresses may have several. */
-  readonly #failures = new Map<NodeId, Set<string>>()
+  readonly #loggedFailures = new Map<NodeId, Set<string>>()
   /** The last failed attempt at each address of an unreachable peer. */
   readonly #attempts = new Map<NodeId, BoundedMap<string, Failure>>()
 
   /**
    * Rejections that were already logged: hosts with untrusted certificates, and nodes without TLS.
    */
-  readonly #mistrusted = new Set<string>()
+  readonly #loggedRejections = new Set<string>()
 
   constructor(report: Report) {
     this.#report = report
@@ -58,8 +58,8 @@ export class Reachability {
   reached(peer: NodeId): void {
     this.#attempts.delete(peer)
     this.#refusals.delete(peer)
-    this.#failures.delete(peer)
-    this.#mistrusted.clear()
+    this.#loggedFailures.delete(peer)
+    this.#loggedRejections.clear()
     this.#report('info', 'a node is reachable', { peer })
   }
 
@@ -68,9 +68,9 @@ export class Reachability {
    * (see `refused`) or has stopped gracefully.
    */
   failed(peer: NodeId, reason: string, isLeaving = false): void {
-    const logged = this.#failures.get(peer) ?? new Set()
+    const logged = this.#loggedFailures.get(peer) ?? new Set()
     if (isLeaving || this.#refusals.has(peer) || logged.has(reason)) return
-    this.#failures.set(peer, logged.add(reason))
+    this.#loggedFailures.set(peer, logged.add(reason))
     this.#report('warn', 'a node is unreachable', { peer, reason })
   }
 
@@ -79,8 +79,9 @@ export class Reachability {
    */
   mistrusted(host: string, reason: string): void {
     const entry = `${host} ${reason}`
-    if (this.#mistrusted.has(entry) || this.#mistrusted.size >= MISTRUSTED_MAX) return
-    this.#mistrusted.add(entry)
+    if (this.#loggedRejections.has(entry) || this.#loggedRejections.size >= LOGGED_REJECTIONS_MAX)
+      return
+    this.#loggedRejections.add(entry)
     this.#report('warn', 'this node rejected the certificate of a connecting peer', {
       host,
       reason,
@@ -89,8 +90,8 @@ export class Reachability {
 
   /** Logs a rejected unencrypted peer. No limit is needed, because this requires the secret. */
   rejectedUnencrypted(peer: NodeId): void {
-    if (this.#mistrusted.has(peer)) return
-    this.#mistrusted.add(peer)
+    if (this.#loggedRejections.has(peer)) return
+    this.#loggedRejections.add(peer)
     this.#report('warn', UNENCRYPTED_MESSAGE, { peer })
   }
 

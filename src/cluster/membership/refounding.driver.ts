@@ -43,9 +43,9 @@ export async function beginRefounding(
   table: PartitionTable,
   removedKeys: readonly string[],
 ): Promise<void> {
-  const { disk, directory: data, storage, cluster, self, address } = options
-  const directory = `${data}/consensus.new`
-  for (const leftover of [directory, `${data}/consensus.old`]) await removeTree(leftover)
+  const { disk, directory: dataDirectory, storage, cluster, self, address } = options
+  const directory = `${dataDirectory}/consensus.new`
+  for (const leftover of [directory, `${dataDirectory}/consensus.old`]) await removeTree(leftover)
   await disk.makeDirectory(directory)
   await disk.makeDirectory(`${directory}/log`)
   const identity = randomBytes(IDENTITY_BYTES)
@@ -66,19 +66,19 @@ export async function beginRefounding(
   const written = machine.state.execute({ operations, preconditions: [], requestId })
 
   const admit = (sizeBytes: number) => storage.space.admit(sizeBytes, 'records')
-  const shared = { disk, failStop: storage.failStop, admit }
-  const { file } = await SnapshotFile.open({ ...shared, path: `${directory}/snapshot` })
+  const fileOptions = { disk, failStop: storage.failStop, admit }
+  const { file } = await SnapshotFile.open({ ...fileOptions, path: `${directory}/snapshot` })
   if (written.kind !== 'written') throw recoveryNoSpaceError()
   const saved = await file.save(genesis(machine).bytes)
   if (!saved.ok) throw recoveryNoSpaceError()
   // Keep the old hash, so that the old founders learn that they were removed and stop.
   const roster = old.identity.identity?.roster ?? seedPeersHash(new Map([[self, address]]))
-  const identityFile = await IdentityFile.open({ ...shared, path: `${directory}/identity` })
+  const identityFile = await IdentityFile.open({ ...fileOptions, path: `${directory}/identity` })
   await identityFile.make({ cluster, node: self, incarnation, roster })
   await disk.syncDirectory(directory)
-  await disk.syncDirectory(data)
-  await disk.rename(`${data}/consensus`, `${data}/consensus.old`)
-  await disk.syncDirectory(data)
+  await disk.syncDirectory(dataDirectory)
+  await disk.rename(`${dataDirectory}/consensus`, `${dataDirectory}/consensus.old`)
+  await disk.syncDirectory(dataDirectory)
 }
 
 export async function finishRefounding({ disk, directory }: DataDirectory): Promise<void> {

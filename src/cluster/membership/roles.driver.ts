@@ -64,10 +64,15 @@ export class Roles {
    * only for replicas that are reported as behind.
    */
   setBehind(partition: PartitionId, isBehind: boolean): void {
-    this.#hasUnreportedProgress ||= this.#behind.has(partition) !== isBehind
-    if (isBehind && !this.#behind.has(partition)) this.#lapses++
-    if (isBehind) this.#behind.add(partition)
-    else if (this.#behind.delete(partition) && this.#behind.size === 0) this.onCaughtUp()
+    if (this.#behind.has(partition) === isBehind) return
+    this.#hasUnreportedProgress = true
+    if (isBehind) {
+      this.#lapses++
+      this.#behind.add(partition)
+    } else {
+      this.#behind.delete(partition)
+      if (this.#behind.size === 0) this.onCaughtUp()
+    }
   }
 
   /** Whether all local replicas are complete, as far as this node knows. */
@@ -150,8 +155,10 @@ export class Roles {
 
   #canHandOver({ conditions }: MemberSituation): boolean {
     const others = [...conditions].filter(([id]) => id !== this.#options.self)
-    const canLead = others.some(([_, condition]) => condition !== 'leaving' && condition !== 'down')
-    return canLead && this.#options.hasQuorum()
+    const hasSuccessor = others.some(
+      ([, condition]) => condition !== 'leaving' && condition !== 'down',
+    )
+    return hasSuccessor && this.#options.hasQuorum()
   }
 
   #publishProgress(): void {

@@ -40,9 +40,9 @@ type VerifiedPeer = {
 
 export class RollbackGuard {
   readonly #options: RollbackGuardOptions
-  readonly #verified = new Map<NodeId, VerifiedPeer>()
+  readonly #verifiedPeers = new Map<NodeId, VerifiedPeer>()
   /** Peers that connected before the feature was enabled, and have not been sent the clocks. */
-  readonly #ungreeted = new Set<NodeId>()
+  readonly #ungreetedPeers = new Set<NodeId>()
   #writes = 0
   #saving: Promise<void> | undefined
   #isRolledBack = false
@@ -64,10 +64,10 @@ export class RollbackGuard {
   /** Reports whether a peer's frame on a channel other than the clock channel may be processed. */
   accepts(from: NodeId, channel: Channel): boolean {
     if (this.#isRolledBack) return false
-    if (this.#verified.has(from)) return true
+    if (this.#verifiedPeers.has(from)) return true
     if (this.conflictWith(from) !== undefined) return false
-    // A peer that has sent a clock before always sends it first, unless its disk was rolled back to
-    // before an upgrade.
+    // A peer whose clock is stored here normally sends its clocks first. If it has not, its disk
+    // may have been rolled back to a release without clocks, so only its heartbeats are accepted.
     return channel === HEARTBEAT_CHANNEL || !this.#options.file.clocks.has(this.#diskOf(from))
   }
 
@@ -79,12 +79,13 @@ export class RollbackGuard {
   /** Sends the clocks. Call it before anything else is sent on a new connection. */
   greet(peer: NodeId): void {
     const { file, isEnabled, send } = this.#options
-    // After a crash the log may be behind the clocks, which exist only if the feature was enabled.
+    // Stored clocks prove that the feature was enabled, even if the log has lost that slot in a
+    // crash.
     if (isEnabled() || file.clocks.size > 0) {
-      this.#ungreeted.delete(peer)
+      this.#ungreetedPeers.delete(peer)
       send(peer, encodeClocks(file))
     } else {
-      this.#ungreeted.add(peer)
+      this.#ungreetedPeers.add(peer)
     }
   }
 
@@ -102,7 +103,9 @@ export class RollbackGuard {
     }
     this.#setVerdict(from, peer.disk, conflict)
     const clock = peer.clocks.get(peer.disk)
-    if (conflict === undefined && clock && !covers(file.clocks.get(peer.disk), clock)) {
+    if (conflict !== undefined || clock === undefined) return true
+    const hasAdvanced = !covers(file.clocks.get(peer.disk), clock)
+    if (hasAdvanced) {
       file.remember(peer.disk, clock)
       this.greet(from)
     }
@@ -111,7 +114,7 @@ export class RollbackGuard {
 
   /** Advances the clock if there were writes, and saves any changes. */
   tick(): void {
-    for (const peer of [...this.#ungreeted]) this.greet(peer)
+    for (const peer of [...this.#ungreetedPeers]) this.greet(peer)
     if (this.#isRolledBack || this.#isClosed) return
     this.#saving ??= this.#advance()
       .catch(this.#options.onDiskFailed)
@@ -130,7 +133,9 @@ export class RollbackGuard {
   async #advance(): Promise<void> {
     const { file } = this.#options
     const writes = this.#writes
-    const due = [...this.#verified].filter(([, peer]) => peer.hasResponded && peer.writes < writes)
+    const due = [...this.#verifiedPeers].filter(
+      ([, peer]) => peer.hasResponded && peer.writes < writes,
+    )
     if (due.length === 0 && file.isSaved) return
     const isSaved = await file.save(due.map(([, { disk }]) => disk))
     if (!isSaved) return
@@ -143,10 +148,10 @@ export class RollbackGuard {
 
   #setVerdict(member: NodeId, disk: string, conflict: HistoryConflict | undefined): void {
     const { file, report } = this.#options
-    const known = this.#verified.get(member)
-    if (conflict !== undefined) this.#verified.delete(member)
-    else if (known?.disk === disk) known.hasResponded = true
-    else this.#verified.set(member, { disk, hasResponded: true, writes: 0 })
+    const verifiedPeer = this.#verifiedPeers.get(member)
+    if (conflict !== undefined) this.#verifiedPeers.delete(member)
+    else if (verifiedPeer?.disk === disk) verifiedPeer.hasResponded = true
+    else this.#verifiedPeers.set(member, { disk, hasResponded: true, writes: 0 })
     if (file.conflicts.get(disk) === conflict) return
     file.setConflict(disk, conflict)
     if (conflict !== undefined) report('warn', CONFLICT_MESSAGE, { member, conflict })

@@ -18,7 +18,8 @@ export function settingDifferences(
   const reports = health
     .filter(({ state }) => state !== 'down')
     .flatMap(({ id, vitals }) => (vitals?.settings ?? []).map((report) => ({ id, ...report })))
-  const differences = [...Map.groupBy(reports, ({ name }) => name)].flatMap(([setting, values]) => {
+  const bySetting = Map.groupBy(reports, ({ name }) => name)
+  const differences = [...bySetting].flatMap(([setting, values]) => {
     const byDigest = [...Map.groupBy(values, ({ digest }) => digest).values()]
     const groups = byDigest.map((group) => group.map(({ id }) => id))
     return groups.length > 1 ? { setting, groups } : []

@@ -53,18 +53,27 @@ export class SilenceLimit {
 
   #timeoutMs(): number {
     if (this.#refusals >= REFUSALS_MIN) return REFUSED_TIMEOUT_MS
-    const wantedMs = this.#longestGapMs + MARGIN_MS
-    return Math.min(TIMEOUT_MAX_MS, Math.max(TIMEOUT_MIN_MS, wantedMs))
+    const adaptiveMs = this.#longestGapMs + MARGIN_MS
+    return Math.min(TIMEOUT_MAX_MS, Math.max(TIMEOUT_MIN_MS, adaptiveMs))
   }
 }
 
-/** Covers a two-second stall, the heartbeat interval before it, and the reconnect after it. */
+/**
+ * Minimum timeout. It covers a two-second stall, the heartbeat interval before the stall, and the
+ * reconnect after it.
+ */
 const TIMEOUT_MIN_MS = 2_350
 
-/** Leaves 0.4 s of the three-second failover for peer reports and the partition table write. */
+/**
+ * Maximum timeout. It leaves 0.4 s of the three-second failover for peer reports and the partition
+ * table write.
+ */
 const TIMEOUT_MAX_MS = 2_600
 
-/** Covers two stalls of several seconds, and leaves half of a request's wait for the failover. */
+/**
+ * Grace period of a starved peer. It covers two stalls of several seconds, and leaves half of
+ * `FAILOVER_WAIT_MS` for the failover.
+ */
 const GRACE_MS = 10_000
 
 /** Margin that is added to the longest recent gap. */

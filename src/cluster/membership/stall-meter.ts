@@ -15,13 +15,15 @@ export class StallMeter {
   tick(nowMs: number): void {
     const durationMs = Math.round(nowMs - (this.#lastTickMs ?? nowMs))
     this.#lastTickMs = nowMs
-    const kept = this.#stalls.filter(({ endMs }) => nowMs - endMs < STALL_WINDOW_MS)
-    if (durationMs >= STALL_MS) kept.push({ endMs: nowMs, durationMs })
-    else if (kept.length === this.#stalls.length) return
-    this.#stalls = kept
-    const durations = kept.map((stall) => stall.durationMs)
+    const stalls = this.#stalls.filter(({ endMs }) => nowMs - endMs < STALL_WINDOW_MS)
+    const isStall = durationMs >= STALL_MS
+    const hasExpired = stalls.length < this.#stalls.length
+    if (!isStall && !hasExpired) return
+    if (isStall) stalls.push({ endMs: nowMs, durationMs })
+    this.#stalls = stalls
+    const durations = stalls.map((stall) => stall.durationMs)
     const totalMs = durations.reduce((sum, each) => sum + each, 0)
     const longestMs = Math.max(...durations)
-    this.#recent = kept.length === 0 ? undefined : { count: kept.length, totalMs, longestMs }
+    this.#recent = stalls.length === 0 ? undefined : { count: stalls.length, totalMs, longestMs }
   }
 }

@@ -72,14 +72,15 @@ function memberStatuses(sources: StatusSources): readonly MemberStatus[] {
   const { committed, observed, health, table, moves, remainsOn } = sources
   const { self, connected } = observed
   const applied = appliedSlots(sources)
-  const latest = Math.max(0, ...applied.values())
+  const latestSlot = Math.max(0, ...applied.values())
   const isBehind = table === undefined ? () => false : reportedBehind(table, health)
   const stalled = health.filter(({ vitals }) => isDiskStalled(vitals)).map(({ id }) => id)
   return committed.members.map(({ id, address, role }) => {
     const slot = applied.get(id)
     const member = health.find((each) => each.id === id)
     const state = member?.state ?? 'up'
-    const held = partitionsOf(id, table)
+    const partitions = partitionsOf(id, table)
+    const reportedBehindCount = partitions.filter((partition) => isBehind(partition, id)).length
     const heldBytes = moves.heldBytes(id)
     const duplicateAt = duplicateHost(id, health)
     // A node with a stalled disk drops its links deliberately, so no network cause is reported.
@@ -95,12 +96,9 @@ function memberStatuses(sources: StatusSources): readonly MemberStatus[] {
       isConnected: id === self || connected.has(id),
       ...(cause !== undefined && { cause }),
       ...(conflict !== undefined && { conflict }),
-      behindSlots: slot === undefined ? undefined : latest - slot,
-      replicas: held.length,
-      replicasBehind: Math.max(
-        held.filter((partition) => isBehind(partition, id)).length,
-        countLaggingReplicas(id, health),
-      ),
+      behindSlots: slot === undefined ? undefined : latestSlot - slot,
+      replicas: partitions.length,
+      replicasBehind: Math.max(reportedBehindCount, countLaggingReplicas(id, health)),
       ...(heldBytes !== undefined && { heldBytes }),
       ...(isDraining(table, id) && { isDraining: true as const, remaining: remainsOn(id) }),
       ...(table?.excluded?.get(id) === 'absent' && { isAbsent: true as const }),
@@ -128,7 +126,10 @@ function isDiskStalled(vitals: Vitals | undefined): boolean {
   return vitals?.isWithdrawn === true || (vitals?.diskWaitMs ?? 0) >= STALLED_MS
 }
 
-/** Table versions that a report may lag during moves, when tables change with each heartbeat. */
+/**
+ * Number of table versions by which a report may lag during moves, when the table changes about as
+ * often as heartbeats are sent.
+ */
 const MOVE_VERSIONS_LAG = 3
 
 /**
@@ -145,11 +146,14 @@ function reportedBehind(table: PartitionTable, health: readonly MemberHealth[]):
 function partitionsOf(id: NodeId, table: PartitionTable | undefined): readonly number[] {
   if (table === undefined) return []
   const byNode = PARTITIONS_BY_TABLE.get(table) ?? new Map<NodeId, readonly number[]>()
-  const held =
-    byNode.get(id) ??
-    table.rows.flatMap(({ replicas }, partition) => (replicas.includes(id) ? [partition] : []))
-  PARTITIONS_BY_TABLE.set(table, byNode.set(id, held))
-  return held
+  const cached = byNode.get(id)
+  if (cached !== undefined) return cached
+  const partitions = table.rows.flatMap(({ replicas }, partition) =>
+    replicas.includes(id) ? [partition] : [],
+  )
+  byNode.set(id, partitions)
+  PARTITIONS_BY_TABLE.set(table, byNode)
+  return partitions
 }
 
 /** Cache for `partitionsOf`. Tables are immutable, and are rarely replaced. */
@@ -168,15 +172,13 @@ function countLaggingReplicas(id: NodeId, health: readonly MemberHealth[]): numb
 }
 
 /** Removes the vitals that are only used between nodes. */
-function publicVitals({
-  isWithdrawn: _withdrawn,
-  duplicates: _duplicates,
-  keys: _keys,
-  slot: _slot,
-  settings: _settings,
-  ...vitals
-}: Vitals): MemberVitals {
+function publicVitals(vitals: Vitals): MemberVitals {
   const {
+    isWithdrawn: _withdrawn,
+    duplicates: _duplicates,
+    keys: _keys,
+    slot: _slot,
+    settings: _settings,
     lagging: _lagging,
     uploadsBegun: _begun,
     oldestUpload: _oldest,
@@ -205,11 +207,11 @@ function partitionStatus(table: PartitionTable, sources: StatusSources): Partiti
   const isBehind = reportedBehind(table, health)
   const members = committed.members.map(({ id }) => id)
   const holders = new Set(table.rows.flatMap(({ replicas }) => replicas))
-  const staying = members.filter((id) => !isDraining(table, id)).length
+  const stayingCount = members.filter((id) => !isDraining(table, id)).length
   const lost = lostPartitions(table, members)
   const stranded = partitionsInMinority(table, members)
-  const up = members.filter((id) => conditions.get(id) !== 'down')
-  const withoutMajority = table.rows.filter((row) => lacksMajority(row, up)).length
+  const running = members.filter((id) => conditions.get(id) !== 'down')
+  const withoutMajority = table.rows.filter((row) => lacksMajority(row, running)).length
   const moves = sources.moves.status()
   const led = [...partitionsLed(table)]
     .filter(([node]) => node !== LOST)
@@ -218,7 +220,12 @@ function partitionStatus(table: PartitionTable, sources: StatusSources): Partiti
     tableVersion: table.version,
     total: table.rows.length,
     replicas: table.factor,
-    underReplicated: underReplicated(table, Math.min(table.factor, staying), conditions, isBehind),
+    underReplicated: underReplicated(
+      table,
+      Math.min(table.factor, stayingCount),
+      conditions,
+      isBehind,
+    ),
     led,
     removed: [...holders].filter((id) => !members.includes(id) && id !== LOST).sort(),
     ...(lost > 0 && { lost }),

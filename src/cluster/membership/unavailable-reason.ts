@@ -21,7 +21,7 @@ export function unavailableReason(view: MemberView): string | undefined {
   if (view.isRolledBack) {
     return 'the node is stopping: its disk was rolled back to an earlier state, for example by restoring a snapshot'
   }
-  if (view.isWithdrawn) return WITHDRAWN
+  if (view.isWithdrawn) return WITHDRAWN_REASON
   if (committed.epoch === 0) return explainJoining(view)
   const { awaitedFounders: awaited = [] } = view
   if (awaited.length > 0) {
@@ -45,7 +45,8 @@ export function unavailableReason(view: MemberView): string | undefined {
  */
 export function explainFormation(awaited: readonly NodeId[], founders: number): string {
   const waitingText = `is waiting for ${formatList(awaited)}: this node has an empty data directory, and forms a new cluster only after all founding nodes confirm that no cluster exists yet`
-  if (founders - awaited.length < quorum(founders)) return waitingText
+  const presentFounders = founders - awaited.length
+  if (presentFounders < quorum(founders)) return waitingText
   const quotedFlags = awaited.map((id) => `--without ${shellWord(id)}`).join(' ')
   return `${waitingText}. If this node had data before, stop the node and mount the disk with that data. Only if this cluster has never run, you can form it without waiting: run \`aether cluster form ${quotedFlags} --config <this node's settings>\` on this machine`
 }
@@ -68,6 +69,7 @@ export type MemberView = Pick<Observations, 'self' | 'connected'> & {
   readonly stalled: string | undefined
   /** Voters that have not yet learned of this node's removal. Undefined unless it was removed. */
   readonly unaware: readonly NodeId[] | undefined
+  /** An unknown peer with a later membership epoch than this node, if any. See `Gate.latest`. */
   readonly latest: PeerEpoch | undefined
 }
 
@@ -142,7 +144,7 @@ const CONFLICTS: Readonly<Record<HistoryConflict, string>> = {
   diverged: 'and this node have diverged: their data histories conflict',
 }
 
-const WITHDRAWN =
+const WITHDRAWN_REASON =
   'the disk of this node has stalled; the node is excluded from the cluster until the disk recovers'
 
 function formatList(nodes: readonly NodeId[], conjunction: 'and' | 'or' = 'and'): string {

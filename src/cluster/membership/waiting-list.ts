@@ -42,7 +42,10 @@ export class WaitingList {
   }
 }
 
-/** Only nodes with the cluster secret can apply, so more than this indicates a faulty script. */
+/**
+ * Maximum number of applicants. Only nodes with the cluster secret can apply, so a higher number
+ * indicates a faulty script.
+ */
 const WAITING_MAX = 64
 
 /**

@@ -24,7 +24,8 @@ export class Withdrawal {
 
   tick(elapsedMs: number, { ownMs, othersMs, voters }: DiskWaits): void {
     this.#fastMs = ownMs < FAST_MS ? this.#fastMs + elapsedMs : 0
-    const faster = othersMs.filter((waitMs) => waitMs * FASTER_BY < Math.max(ownMs, FAST_MS))
+    const baselineMs = Math.max(ownMs, FAST_MS)
+    const faster = othersMs.filter((waitMs) => waitMs * FASTER_BY < baselineMs)
     if (faster.length < quorum(voters)) {
       this.#isWithdrawn = false
     } else if (this.#isWithdrawn) {
@@ -38,10 +39,15 @@ export class Withdrawal {
 
   #withdraw(): void {
     this.#isWithdrawn = true
-    const lastMs = this.#probationMs
-    this.#probationMs =
-      lastMs === undefined ? 0 : Math.min(PROBATION_MAX_MS, Math.max(PROBATION_MS, 2 * lastMs))
+    this.#probationMs = nextProbationMs(this.#probationMs)
   }
+}
+
+/** Returns the probation after another stall. The first stall has none. */
+function nextProbationMs(previousMs: number | undefined): number {
+  if (previousMs === undefined) return 0
+  const doubledMs = Math.max(PROBATION_MS, 2 * previousMs)
+  return Math.min(PROBATION_MAX_MS, doubledMs)
 }
 
 /** The disk wait times of the voters, as measured by `DiskProgress.waitMs`. */

@@ -107,8 +107,8 @@ export class PartitionDirectory {
 
   /** Reason why this node cannot read the partition table, if any. */
   get fault(): string | undefined {
-    const { kind, reason } = this.#fault ?? {}
-    if (kind === undefined) return undefined
+    if (this.#fault === undefined) return undefined
+    const { kind, reason } = this.#fault
     return kind === 'newer'
       ? `the partition table was written by a newer Aether (${reason}); update this node`
       : `the partition table is damaged: ${reason}`
@@ -127,7 +127,7 @@ export class PartitionDirectory {
     this.#moveDueTicks = 0
     if (this.fault !== undefined) this.#options.report('warn', this.fault, {})
     if (this.#table !== undefined) for (const listener of this.#listeners) listener(this.#table)
-    this.#logLed()
+    this.#updateLedCount()
     for (const id of relievedMembers(before, this.#table)) this.#options.relieved(id)
   }
 
@@ -139,19 +139,17 @@ export class PartitionDirectory {
     this.#tableAgeTicks++
     if (this.#pauseTicks > 0) this.#pauseTicks--
     const { conditions, voters } = situation
-    const full = [...conditions.keys()].filter((id) => conditions.get(id) === 'full').join()
-    this.#fullTicks = full === this.#fullMembers ? this.#fullTicks + 1 : 0
-    this.#fullMembers = full
-    const isIdle = this.#singleNodeTable !== undefined || this.#isWriting || this.#pauseTicks > 0
-    if (isIdle || !canWrite()) return
+    this.#trackFullMembers(conditions)
+    const isSingleNode = this.#singleNodeTable !== undefined
+    if (isSingleNode || this.#isWriteBlocked || !canWrite()) return
     const live = voters.filter((id) => conditions.get(id) !== 'down')
     const rank = live.indexOf(this.#options.self)
     if (this.#fault === undefined && rank >= 0) {
-      this.#review(situation, rank)
+      this.#reviewRoles(situation, rank)
       if (!this.#isWriting && this.#dueTicks === 0) this.#reviewMoves(conditions, rank)
     }
     const isZonePublished = this.#zoneOf(this.#options.self) === (this.#options.zone ?? '')
-    if (!isZonePublished && !this.#isWriting && this.#pauseTicks === 0) void this.#writeZone()
+    if (!isZonePublished && !this.#isWriteBlocked) void this.#writeZone()
   }
 
   /**
@@ -166,18 +164,30 @@ export class PartitionDirectory {
       const next = change(table)
       if (next === undefined) return true
       const text = encodeTable({ ...next, version: table.version + 1 })
-      const isDone = await this.#put(TABLE_KEY, text, revision)
+      const isWritten = await this.#put(TABLE_KEY, text, revision)
       this.refresh()
-      if (isDone) return true
+      if (isWritten) return true
       return this.#revision === revision ? false : 'conflict'
     })
   }
 
-  #review(situation: MemberSituation, rank: number): void {
+  /** Whether a write is in progress, or a failed write is waiting for its retry. */
+  get #isWriteBlocked(): boolean {
+    return this.#isWriting || this.#pauseTicks > 0
+  }
+
+  #trackFullMembers(conditions: MemberConditions): void {
+    const fullMembers = [...conditions.keys()].filter((id) => conditions.get(id) === 'full').join()
+    this.#fullTicks = fullMembers === this.#fullMembers ? this.#fullTicks + 1 : 0
+    this.#fullMembers = fullMembers
+  }
+
+  /** Writes the next role change once it is due. `rank` is this node's index in the live voters. */
+  #reviewRoles(situation: MemberSituation, rank: number): void {
     const { conditions, progress, voters } = situation
     const zones = voters.map((id) => [id, this.#zoneOf(id)])
-    const facts = [this.#revision, this.#mayRelieve, [...conditions], [...progress], zones]
-    const fingerprint = JSON.stringify(facts)
+    const inputs = [this.#revision, this.#mayRelieve, [...conditions], [...progress], zones]
+    const fingerprint = JSON.stringify(inputs)
     if (fingerprint === this.#lastIdleInputs) return
     const next = this.#nextTransition(situation)
     if (next === undefined) {
@@ -213,20 +223,22 @@ export class PartitionDirectory {
     const next = transition(table, conditions, isBehind, this.#mayRelieve)
     if (next === undefined) return undefined
     const isUrgent = next.changes.some(({ kind }) => kind !== 'return')
-    return isUrgent || this.#tableAgeTicks >= TABLE_AGE_TICKS_MIN ? () => next : 'later'
+    if (!isUrgent && this.#tableAgeTicks < TABLE_AGE_TICKS_MIN) return 'later'
+    return () => next
   }
 
   #reviewMoves(conditions: MemberConditions, rank: number): void {
     const table = this.#table
     if (table === undefined || this.#tableAgeTicks % MOVE_TICKS !== 0) return
-    const known = [...conditions.keys()].filter((id) => this.#zoneOf(id) !== undefined)
-    const candidates = known.map((id) => this.#candidate(id))
+    const membersWithZone = [...conditions.keys()].filter((id) => this.#zoneOf(id) !== undefined)
+    const candidates = membersWithZone.map((id) => this.#candidate(id))
     const next = this.#options.nextMove?.(table, candidates, conditions)
     if (next === undefined) this.#moveDueTicks = 0
     else if (this.#moveDueTicks < rank * RANK_TICKS) this.#moveDueTicks += MOVE_TICKS
     else void this.#write({ table: next, changes: [] })
   }
 
+  /** Whether members with full disks may lose their partitions. See `FULL_TICKS`. */
   get #mayRelieve(): boolean {
     return this.#fullTicks >= FULL_TICKS
   }
@@ -246,8 +258,8 @@ export class PartitionDirectory {
   }
 
   async #write({ table, changes }: Transition): Promise<void> {
-    const isDone = await this.#put(TABLE_KEY, encodeTable(table), this.#revision)
-    if (isDone) this.#log(table, changes)
+    const isWritten = await this.#put(TABLE_KEY, encodeTable(table), this.#revision)
+    if (isWritten) this.#log(table, changes)
   }
 
   /** Writes a control key. Resolves with false if the write failed or its outcome is unknown. */
@@ -278,9 +290,8 @@ export class PartitionDirectory {
       const led = Object.fromEntries(partitionsLed(table))
       report('info', 'the partitions were assigned to the members', { led })
     }
-    const sources = new Set(changes.map(({ kind, from }) => `${kind} ${from}`))
-    for (const source of sources) {
-      const sourceChanges = changes.filter(({ kind, from }) => `${kind} ${from}` === source)
+    const bySource = Map.groupBy(changes, ({ kind, from }) => `${kind} ${from}`)
+    for (const sourceChanges of bySource.values()) {
       const [first] = sourceChanges
       if (first === undefined) continue
       const to = Object.fromEntries(sourceChanges.map(({ to, partitions }) => [to, partitions]))
@@ -290,7 +301,7 @@ export class PartitionDirectory {
     }
   }
 
-  #logLed(): void {
+  #updateLedCount(): void {
     const { self, report } = this.#options
     const before = this.#led
     this.#led = this.#table?.rows.filter(({ primary }) => primary === self).length ?? 0
@@ -355,7 +366,10 @@ const TABLE_AGE_TICKS_MIN = Math.ceil(1_000 / ROLES_TICK_MS)
  */
 const FULL_TICKS = Math.ceil(5_000 / ROLES_TICK_MS)
 
-/** Time that the first members have to publish their zones. Later members count as having none. */
+/**
+ * Time that the first members have to publish their zones. A member that takes longer is placed as
+ * if it had no zone.
+ */
 const FORMING_TICKS_MAX = Math.ceil(3_000 / ROLES_TICK_MS)
 
 const LOG_MESSAGES: Readonly<Record<RoleChange['kind'], string>> = {
@@ -372,11 +386,13 @@ const LOG_MESSAGES: Readonly<Record<RoleChange['kind'], string>> = {
  */
 function relievedMembers(before?: PartitionTable, after?: PartitionTable): ReadonlySet<NodeId> {
   const rows = before?.rows ?? []
-  const lost = rows.filter(({ replicas, primary }, partition) => {
+  const handedOver = rows.filter(({ replicas, primary }, partition) => {
     const newRow = after?.rows[partition]
-    return primary === replicas[0] && primary === newRow?.replicas[0] && primary !== newRow.primary
+    if (newRow === undefined) return false
+    const isPreferredInBoth = primary === replicas[0] && primary === newRow.replicas[0]
+    return isPreferredInBoth && primary !== newRow.primary
   })
-  return new Set(lost.map(({ primary }) => primary))
+  return new Set(handedOver.map(({ primary }) => primary))
 }
 
 function firstTable(members: readonly Candidate[]): PartitionTable {

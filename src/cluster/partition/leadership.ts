@@ -64,21 +64,23 @@ export function transition(
   const rows = table.rows.map((row, partition) => {
     const kind = causes[partition]
     if (kind === undefined) return row
-    const ready = row.replicas.filter((id) => !isBehind(partition, id))
-    const eligible = kind === 'failover' ? row.replicas : ready
+    const caughtUp = row.replicas.filter((id) => !isBehind(partition, id))
+    const eligible = kind === 'failover' ? row.replicas : caughtUp
     const find = (candidates: readonly NodeId[], ranks: readonly MemberCondition[]) =>
       chooseSuccessor({ preferred: row.replicas[0], candidates, ranks, conditions, led })
+    // Having disk space takes priority over having caught up.
     const to =
-      find(ready, WITH_ROOM) ??
+      find(caughtUp, WITH_ROOM) ??
       find(eligible, WITH_ROOM) ??
-      find(ready, FULL) ??
+      find(caughtUp, FULL) ??
       find(eligible, FULL)
     if (to === undefined) return row
     const from = row.primary
     led.set(from, (led.get(from) ?? 0) - 1)
     led.set(to, (led.get(to) ?? 0) + 1)
     const key = `${kind} ${from} ${to}`
-    changes.set(key, { kind, from, to, partitions: (changes.get(key)?.partitions ?? 0) + 1 })
+    const partitions = (changes.get(key)?.partitions ?? 0) + 1
+    changes.set(key, { kind, from, to, partitions })
     return { ...row, primary: to, epoch: row.epoch + 1 }
   })
   if (changes.size === 0) return undefined
@@ -103,6 +105,7 @@ export function underReplicated(
   ).length
 }
 
+/** Returns the reason why the row needs a new primary, if any. */
 function causeOf(
   row: PartitionRow,
   conditions: MemberConditions,
@@ -134,9 +137,11 @@ function causeOf(
 function chooseSuccessor({ preferred, candidates, ranks, conditions, led }: SuccessorOptions) {
   for (const rank of ranks) {
     const best = candidates.filter((id) => conditionOf(id, conditions) === rank)
+    if (best.length === 0) continue
     if (rank === 'steady' && preferred !== undefined && best.includes(preferred)) return preferred
-    const least = Math.min(...best.map((id) => led.get(id) ?? 0))
-    if (best.length > 0) return best.find((id) => (led.get(id) ?? 0) === least)
+    const ledCount = (id: NodeId) => led.get(id) ?? 0
+    const fewest = Math.min(...best.map(ledCount))
+    return best.find((id) => ledCount(id) === fewest)
   }
   return undefined
 }

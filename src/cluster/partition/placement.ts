@@ -42,10 +42,10 @@ export function plan(options: PlanOptions): Placement {
 
 /** Reorders as few replica sets as possible so that no node is the primary too often. */
 export function withBalancedPrimaries(sets: Placement, ids: readonly NodeId[]): Placement {
-  const leaders = sets.map(([first]) => first as NodeId)
-  balance(leaders, sets, ids)
+  const primaries = sets.map(([first]) => first as NodeId)
+  balancePrimaries(primaries, sets, ids)
   return sets.map((set, partition) => {
-    const first = leaders[partition] as NodeId
+    const first = primaries[partition] as NodeId
     return [first, ...set.filter((id) => id !== first)]
   })
 }
@@ -63,26 +63,27 @@ class Draft {
   readonly #capacity: number
   /** All nodes for each partition, in order of preference. */
   readonly #preferences: Placement
-  readonly #sets: NodeId[][]
+  readonly #replicaSets: NodeId[][]
   readonly #loads: Map<NodeId, number>
 
   constructor({ members, factor, current = [] }: PlanOptions) {
     const sorted = [...members].sort((a, b) => (a.id < b.id ? -1 : 1))
     this.#ids = sorted.map(({ id }) => id)
+    // A node without a zone gets a zone of its own.
     this.#zones = new Map(sorted.map(({ id, zone }) => [id, zone ?? `/${id}`]))
     this.#replicaCount = Math.min(factor, members.length)
     this.#capacity = capacityOf((PARTITION_COUNT * this.#replicaCount) / members.length)
     this.#preferences = preferencesOf(this.#ids)
-    this.#sets = this.#preferences.map((_, partition) =>
+    this.#replicaSets = this.#preferences.map((_, partition) =>
       (current[partition] ?? []).filter((id) => this.#zones.has(id)).slice(0, this.#replicaCount),
     )
     this.#loads = new Map(this.#ids.map((id) => [id, 0]))
-    for (const id of this.#sets.flat()) this.#addLoad(id, 1)
+    for (const id of this.#replicaSets.flat()) this.#addLoad(id, 1)
   }
 
   /** Adds nodes until every partition has its number of replicas. */
   fill(): void {
-    for (const [partition, set] of this.#sets.entries()) {
+    for (const [partition, set] of this.#replicaSets.entries()) {
       while (set.length < this.#replicaCount) {
         const candidates = this.#preference(partition).filter((id) => !set.includes(id))
         const withRoom = candidates.filter((id) => this.#hasRoom(id))
@@ -105,7 +106,7 @@ class Draft {
         if (this.#loadOf(from) <= this.#capacity) break
         if (moved.has(partition) || !this.#hasRoom(to)) continue
         moved.add(partition)
-        this.#sets[partition] = replaced(this.#set(partition), from, to)
+        this.#replicaSets[partition] = replaced(this.#replicaSet(partition), from, to)
         this.#addLoad(from, -1)
         this.#addLoad(to, 1)
       }
@@ -117,22 +118,22 @@ class Draft {
    * otherwise the most preferred replica is chosen.
    */
   assignPrimaries(current: Placement = []): Placement {
-    const leaders = this.#sets.map((set, partition) => {
+    const primaries = this.#replicaSets.map((set, partition) => {
       const primary = current[partition]?.[0]
       const ordered = this.#ordered(partition, set)
       const canStay = primary !== undefined && set.includes(primary)
       return canStay ? primary : (ordered[0] as NodeId)
     })
-    balance(leaders, this.#sets, this.#ids)
-    return this.#sets.map((set, partition) => {
-      const first = leaders[partition] as NodeId
+    balancePrimaries(primaries, this.#replicaSets, this.#ids)
+    return this.#replicaSets.map((set, partition) => {
+      const first = primaries[partition] as NodeId
       return [first, ...this.#ordered(partition, set).filter((id) => id !== first)]
     })
   }
 
   /** Returns all allowed moves away from a node, sorted by how well they match the preferences. */
   #movesFrom(from: NodeId): readonly { readonly partition: number; readonly to: NodeId }[] {
-    const moves = this.#sets.flatMap((set, partition) => {
+    const moves = this.#replicaSets.flatMap((set, partition) => {
       if (!set.includes(from)) return []
       const preference = this.#preference(partition)
       const isAllowed = (to: NodeId) =>
@@ -152,8 +153,8 @@ class Draft {
     return this.#preferences[partition] as readonly NodeId[]
   }
 
-  #set(partition: number): readonly NodeId[] {
-    return this.#sets[partition] as readonly NodeId[]
+  #replicaSet(partition: number): readonly NodeId[] {
+    return this.#replicaSets[partition] as readonly NodeId[]
   }
 
   #zoneCount(set: readonly NodeId[]): number {
@@ -182,19 +183,22 @@ function preferencesOf(ids: readonly NodeId[]): Placement {
   )
 }
 
-/** Updates `leaders` in place, with as few changes as possible, until no node is overloaded. */
-function balance(leaders: NodeId[], sets: Placement, ids: readonly NodeId[]): void {
+/** Updates `primaries` in place, with as few changes as possible, until no node is overloaded. */
+function balancePrimaries(primaries: NodeId[], sets: Placement, ids: readonly NodeId[]): void {
   const capacity = capacityOf(PARTITION_COUNT / ids.length)
-  const counts = new Map(ids.map((id) => [id, 0]))
-  const count = (id: NodeId, change: 1 | -1) => counts.set(id, (counts.get(id) ?? 0) + change)
-  for (const leader of leaders) count(leader, 1)
+  const loads = new Map(ids.map((id) => [id, 0]))
+  const loadOf = (id: NodeId) => loads.get(id) ?? 0
+  const addLoad = (id: NodeId, change: 1 | -1) => loads.set(id, loadOf(id) + change)
+  for (const primary of primaries) addLoad(primary, 1)
   for (const from of ids) {
-    while ((counts.get(from) ?? 0) > capacity) {
-      const chain = chainFrom(from, leaders, sets, (id) => (counts.get(id) ?? 0) < capacity)
+    while (loadOf(from) > capacity) {
+      const chain = findChain(from, primaries, sets, (id) => loadOf(id) < capacity)
       if (chain === undefined) break
-      for (const { partition, to } of chain) leaders[partition] = to
-      count(from, -1)
-      count(chain.at(-1)?.to as NodeId, 1)
+      for (const { partition, to } of chain) primaries[partition] = to
+      // The nodes inside the chain each lose one partition and gain one.
+      const { to: recipient } = chain.at(-1) as Change
+      addLoad(from, -1)
+      addLoad(recipient, 1)
     }
   }
 }
@@ -203,16 +207,17 @@ function balance(leaders: NodeId[], sets: Placement, ids: readonly NodeId[]): vo
  * Finds the shortest chain of primary changes that takes one partition from `from` and gives one to
  * a node with room.
  */
-function chainFrom(
+function findChain(
   from: NodeId,
-  leaders: readonly NodeId[],
+  primaries: readonly NodeId[],
   sets: Placement,
   hasRoom: (id: NodeId) => boolean,
 ): readonly Change[] | undefined {
   const chains = new Map<NodeId, readonly Change[]>([[from, []]])
+  // This is a breadth-first search: the loop also visits the entries that it adds.
   for (const [id, chain] of chains) {
     for (const [partition, set] of sets.entries()) {
-      if (leaders[partition] !== id) continue
+      if (primaries[partition] !== id) continue
       for (const to of set) {
         if (chains.has(to)) continue
         const longer = [...chain, { partition, to }]

@@ -17,21 +17,34 @@ export type PartitionSet = string
 
 export type IsBehind = (partition: number, node: NodeId) => boolean
 
+const BITS_PER_DIGIT = 4
+
 /** Number of digits in a non-empty `PartitionSet`. */
-export const PARTITION_SET_LENGTH = PARTITION_COUNT / 4
+export const PARTITION_SET_LENGTH = PARTITION_COUNT / BITS_PER_DIGIT
 
 export function partitionSet(partitions: ReadonlySet<PartitionId>): PartitionSet {
   if (partitions.size === 0) return ''
   const digits = new Uint8Array(PARTITION_SET_LENGTH)
   for (const partition of partitions) {
-    digits[partition >> 2] = (digits[partition >> 2] ?? 0) | (1 << (partition & 3))
+    const index = digitIndex(partition)
+    digits[index] = (digits[index] ?? 0) | bitMask(partition)
   }
   return Array.from(digits, (digit) => digit.toString(16)).join('')
 }
 
 export function contains(set: PartitionSet, partition: number): boolean {
-  const digit = Number.parseInt(set[partition >> 2] ?? '0', 16)
-  return ((digit >> (partition & 3)) & 1) === 1
+  const digit = Number.parseInt(set[digitIndex(partition)] ?? '0', 16)
+  return (digit & bitMask(partition)) !== 0
+}
+
+/** Returns the index of the digit that contains the partition's bit. */
+function digitIndex(partition: number): number {
+  return Math.floor(partition / BITS_PER_DIGIT)
+}
+
+/** Returns the partition's bit within its digit. */
+function bitMask(partition: number): number {
+  return 1 << (partition % BITS_PER_DIGIT)
 }
 
 /**

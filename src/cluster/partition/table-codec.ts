@@ -29,17 +29,17 @@ const ROW_SIZE_MAX = Math.max(...REPLICATION_FACTORS) + 1
 
 export function encodeTable(table: PartitionTable): string {
   const { factor, version, rows, excluded = new Map<NodeId, Exclusion>() } = table
-  const named = new Set(excluded.keys())
+  const namedNodes = new Set(excluded.keys())
   for (const row of rows) {
-    for (const id of row.replicas) named.add(id)
-    for (const list of optionalListsOf(row)) for (const id of list) named.add(id)
+    for (const id of row.replicas) namedNodes.add(id)
+    for (const list of optionalListsOf(row)) for (const id of list) namedNodes.add(id)
   }
-  const nodes = [...named].sort()
+  const nodes = [...namedNodes].sort()
   const indexes = new Map(nodes.map((id, index) => [id, index]))
   const encodeList = (ids: readonly NodeId[]) => ids.map((id) => indexes.get(id)).join('.')
   const lines = rows.map((row) => {
-    const line = `${encodeList(row.replicas)}:${indexes.get(row.primary)}:${row.epoch}`
-    return optionalListsOf(row).reduce((text, list) => `${text}:${encodeList(list)}`, line)
+    const requiredFields = `${encodeList(row.replicas)}:${indexes.get(row.primary)}:${row.epoch}`
+    return [requiredFields, ...optionalListsOf(row).map(encodeList)].join(':')
   })
   const exclusions = nodes
     .filter((id) => excluded.has(id))

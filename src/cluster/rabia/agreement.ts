@@ -26,7 +26,7 @@ export class Agreement {
   #waitsForAll: boolean
   readonly #carriesBody: boolean
   /** Id of the decided batch while its body is missing. A peer will resend the body. */
-  #missingBody: BatchId | undefined
+  #missingBodyId: BatchId | undefined
 
   constructor(options: AgreementOptions) {
     this.number = options.number
@@ -60,7 +60,9 @@ export class Agreement {
 
   /** The last phase in which this node has voted. */
   get votedPhase(): Phase {
-    return Math.floor(Math.max(0, this.ballots.length - 1) / 2)
+    // After the proposal, each phase has two ballots: a state and then a vote.
+    const ballotsAfterProposal = Math.max(0, this.ballots.length - 1)
+    return Math.floor(ballotsAfterProposal / 2)
   }
 
   /** The batch bodies that are known to belong to this slot. */
@@ -75,7 +77,8 @@ export class Agreement {
   }
 
   body(id: BatchId | undefined): Batch | undefined {
-    return id === undefined ? undefined : (this.#bodies.get(id) ?? this.#findBody(id))
+    if (id === undefined) return undefined
+    return this.#bodies.get(id) ?? this.#findBody(id)
   }
 
   /**
@@ -122,7 +125,7 @@ export class Agreement {
 
   /** Returns the `decided` effect if the missing body of the decided batch has arrived. */
   complete(): readonly AgreementEffect[] {
-    return this.#missingBody === undefined ? [] : this.#decided(this.#missingBody)
+    return this.#missingBodyId === undefined ? [] : this.#decided(this.#missingBodyId)
   }
 
   /** Reports whether a decision learned from a peer matches this node's decision, if any. */
@@ -133,21 +136,21 @@ export class Agreement {
 
   /** Returns this node's ballots as one message for retransmission, if there are any (R4). */
   repetition(): Ballots | undefined {
-    return this.ballots.length > 0 ? this.#message(this.ballots, true) : undefined
+    return this.ballots.length > 0 ? this.#message(this.ballots, 'repeat') : undefined
   }
 
   #step(input: SlotInput): AgreementEffect[] {
     assert(this.#slot || input.kind === 'ballot', 'a non-voter tried to take part in consensus')
     const effects: AgreementEffect[] = []
-    const steps = this.#slot?.step(input) ?? []
+    const slotEffects = this.#slot?.step(input) ?? []
     if (!this.#waitsForAll && input.kind !== 'hurry') {
-      steps.push(...(this.#slot?.step({ kind: 'hurry' }) ?? []))
+      slotEffects.push(...(this.#slot?.step({ kind: 'hurry' }) ?? []))
     }
-    for (const effect of steps) {
+    for (const effect of slotEffects) {
       if (effect.kind === 'persist') {
         effects.push({ kind: 'persist', record: this.#record(effect.ballot) })
       } else if (effect.kind === 'send') {
-        effects.push({ kind: 'send', message: this.#message([effect.ballot], false) })
+        effects.push({ kind: 'send', message: this.#message([effect.ballot], 'first') })
       } else if (effect.kind === 'decided') {
         effects.push(...this.#decided(effect.batch))
       } else {
@@ -159,8 +162,9 @@ export class Agreement {
 
   #decided(batch: BatchId | undefined): AgreementEffect[] {
     const body = this.body(batch)
-    this.#missingBody = body ? undefined : batch
-    return this.#missingBody === undefined ? [{ kind: 'decided', body }] : []
+    const isBodyMissing = batch !== undefined && body === undefined
+    this.#missingBodyId = isBodyMissing ? batch : undefined
+    return isBodyMissing ? [] : [{ kind: 'decided', body }]
   }
 
   #record(ballot: Ballot): LogRecord {
@@ -172,7 +176,8 @@ export class Agreement {
    * Builds a ballots message. The origin has already sent the batch to all members, so the body is
    * included only if that message may have been lost (R2).
    */
-  #message(ballots: readonly Ballot[], repeats: boolean): Ballots {
+  #message(ballots: readonly Ballot[], transmission: 'first' | 'repeat'): Ballots {
+    const repeats = transmission === 'repeat'
     const [first] = ballots
     const needsBody = (repeats || this.#carriesBody) && first?.stage === 'proposal'
     const batch = needsBody ? this.body(first.batch) : undefined

@@ -89,14 +89,18 @@ export class SnapshotArchive {
   /** Returns the requested chunk, or an offer if the request is for a different snapshot. */
   respond({ slot, sha256, offset }: SnapshotFetch): SnapshotChunk | SnapshotOffer | undefined {
     const offer = this.offer()
-    if (!this.#durable || sha256 !== offer?.sha256 || slot !== offer.slot) return offer
+    if (this.#durable === undefined || offer === undefined) return undefined
+    if (sha256 !== offer.sha256 || slot !== offer.slot) return offer
     this.#fetchTicks = FETCH_TIMEOUT_TICKS
     const bytes = this.#durable.bytes.subarray(offset, offset + CHUNK_BYTES_MAX)
     return { kind: 'snapshot-chunk', slot, sha256, offset, bytes }
   }
 }
 
-/** Retry delay of one second. A snapshot is megabytes large, and freeing space takes longer. */
+/**
+ * Delay of one second before a failed save is retried. A snapshot can be megabytes large, and disk
+ * space is rarely freed sooner.
+ */
 const RETRY_TICKS = 50
 
 /**

@@ -10,11 +10,11 @@ import { type Batch, type BatchId, bundle, bundledIn, PARTS_MAX, type Request } 
  * concatenation of its parts.
  */
 export function encodeBatch(batch: Batch): Uint8Array {
-  const cached = encoded.get(batch)
+  const cached = encodings.get(batch)
   if (cached !== undefined) return cached
   const parts = bundledIn(batch)
   const bytes = parts.length > 1 ? concat(parts.map(encodeBatch)) : encodePart(batch)
-  encoded.set(batch, bytes)
+  encodings.set(batch, bytes)
   return bytes
 }
 
@@ -23,26 +23,28 @@ export function decodeBatch(bytes: Uint8Array): Batch | undefined {
   const parts: (Batch | undefined)[] = []
   try {
     packr.unpackMultiple(bytes, (packed, start, end) => {
-      const part = partOf(packed)
-      if (part !== undefined) encoded.set(part, bytes.subarray(start, end))
+      const part = parsePart(packed)
+      if (part !== undefined) encodings.set(part, bytes.subarray(start, end))
       parts.push(part)
       return parts.length <= PARTS_MAX
     })
   } catch {
     return undefined
   }
-  const [first, ...rest] = parts.filter((part) => part !== undefined)
-  if (first === undefined || rest.length < parts.length - 1) return undefined
   if (parts.length > PARTS_MAX) return undefined
+  if (!parts.every((part) => part !== undefined)) return undefined
+  const [first, ...rest] = parts
+  if (first === undefined) return undefined
   const batch = bundle([first, ...rest])
-  encoded.set(batch, bytes)
+  encodings.set(batch, bytes)
   return batch
 }
 
-/** Batches use only msgpack lists, numbers and strings. */
+/** The msgpack codec. Batches use only lists, numbers and strings. */
 const packr = new Packr({ useRecords: false })
 
-const encoded = new WeakMap<Batch, Uint8Array>()
+/** Cache of each batch's encoding. */
+const encodings = new WeakMap<Batch, Uint8Array>()
 
 /** Maximum id length in UTF-16 units. Node ids and batch ids (`origin/boot/seq`) are shorter. */
 const NAME_UNITS_MAX = 512
@@ -60,25 +62,25 @@ function encodePart({ id, origin, seq, stamp, requests }: Batch): Uint8Array {
  * Converts an unpacked value to a batch, or returns undefined if it is invalid. The value comes
  * from another node, so every type, range and length is checked.
  */
-function partOf(packed: unknown): Batch | undefined {
-  if (!Array.isArray(packed) || packed.length !== 5) return undefined
+function parsePart(packed: unknown): Batch | undefined {
+  if (!Array.isArray(packed) || packed.length !== FIELDS_PER_PART) return undefined
   const [id, origin, seq, stamp, flat] = packed
   if (!isText(id, NAME_UNITS_MAX) || !isText(origin, NAME_UNITS_MAX)) return undefined
   if (!isCount(seq) || !isCount(stamp) || !Array.isArray(flat)) return undefined
   // A bundle that was read from an earlier release's log record is packed as a single batch. It
   // also passes this check.
   if (!id.startsWith(`${origin}/`) || !id.endsWith(`/${seq}`)) return undefined
-  const requests = requestsOf(flat)
+  const requests = parseRequests(flat)
   return requests && { id: id as BatchId, origin: origin as NodeId, seq, stamp, requests }
 }
 
-function requestsOf(flat: readonly unknown[]): Request[] | undefined {
+function parseRequests(flat: readonly unknown[]): Request[] | undefined {
   if (flat.length % FIELDS_PER_REQUEST !== 0) return undefined
   const requests: Request[] = []
-  for (let at = 0; at < flat.length; at += FIELDS_PER_REQUEST) {
-    const client = flat[at]
-    const seq = flat[at + 1]
-    const command = flat[at + 2]
+  for (let index = 0; index < flat.length; index += FIELDS_PER_REQUEST) {
+    const client = flat[index]
+    const seq = flat[index + 1]
+    const command = flat[index + 2]
     if (!isText(client, KEY_BYTES_MAX) || typeof command !== 'string') return undefined
     if (!isCount(seq) || seq === 0) return undefined
     requests.push({ client, seq, command })
@@ -88,6 +90,9 @@ function requestsOf(flat: readonly unknown[]): Request[] | undefined {
 
 /** List elements per request: `client`, `seq` and `command`. */
 const FIELDS_PER_REQUEST = 3
+
+/** List elements per batch: `id`, `origin`, `seq`, `stamp` and the requests. */
+const FIELDS_PER_PART = 5
 
 function isText(value: unknown, unitsMax: number): value is string {
   return typeof value === 'string' && value.length > 0 && value.length <= unitsMax

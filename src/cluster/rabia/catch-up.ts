@@ -38,7 +38,7 @@ export class CatchUp {
       return { kind: 'stray' }
     }
     const filled = transfer.filled + chunk.bytes.length
-    if (filled === transfer.filled || filled > transfer.bytes.length) return { kind: 'stray' }
+    if (chunk.bytes.length === 0 || filled > transfer.bytes.length) return { kind: 'stray' }
     transfer.bytes.set(chunk.bytes, transfer.filled)
     transfer.filled = filled
     transfer.idleTicks = 0
@@ -57,8 +57,12 @@ export class CatchUp {
    */
   tick(slot: SlotNumber): { readonly from: NodeId; readonly request: SnapshotFetch } | undefined {
     const transfer = this.#transfer
-    if (transfer && transfer.offer.slot < slot) this.#transfer = undefined
     if (!transfer) return undefined
+    const isObsolete = transfer.offer.slot < slot
+    if (isObsolete) {
+      this.#transfer = undefined
+      return undefined
+    }
     transfer.idleTicks++
     if (!this.isInProgress || transfer.idleTicks % RETRY_TICKS !== 0) return undefined
     return { from: transfer.from, request: requestOf(transfer) }
@@ -75,6 +79,7 @@ type Transfer = {
   readonly from: NodeId
   readonly offer: SnapshotOffer
   readonly bytes: Uint8Array
+  /** Number of bytes received so far. */
   filled: number
   idleTicks: number
 }

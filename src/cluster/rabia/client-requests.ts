@@ -82,8 +82,8 @@ export class ClientRequests {
    */
   settleKnown(sessions: Sessions): void {
     for (const request of [...this.#waiting.values()]) {
-      const known = sessions.known(request)
-      if (known) this.settle(request, known)
+      const recordedOutcome = sessions.known(request)
+      if (recordedOutcome) this.settle(request, recordedOutcome)
     }
     for (const { id, requests } of this.open) {
       if (!requests.some((request) => this.#isWaiting(request))) this.close(id)

@@ -15,6 +15,7 @@ export type Coin = (epoch: number, slot: SlotNumber, phase: Phase) => 0 | 1
 export function commonCoin(cluster: string): Coin {
   return (epoch, slot, phase) => {
     const digest = sha256(utf8(`${epoch}/${slot}/${phase}/${cluster}`))
-    return ((digest[0] as number) & 1) as 0 | 1
+    const firstByte = digest[0] as number
+    return firstByte % 2 === 0 ? 0 : 1
   }
 }

@@ -7,7 +7,7 @@ export class EffectList {
   /** Recipients of a broadcast. */
   peers: readonly NodeId[] = []
   #effects: Effect[] = []
-  #held: Message[] = []
+  #deferred: Message[] = []
 
   push(...effects: readonly Effect[]): void {
     for (const effect of effects) this.#effects.push(effect)
@@ -26,14 +26,14 @@ export class EffectList {
    * Defers a broadcast until the next one. Two messages sent together cost little more than one.
    */
   hold(message: Message): void {
-    this.#held.push(message)
+    this.#deferred.push(message)
   }
 
   /** Broadcasts the deferred messages. */
   release(): void {
-    const held = this.#held
-    this.#held = []
-    for (const message of held) this.send(this.peers, message)
+    const deferred = this.#deferred
+    this.#deferred = []
+    for (const message of deferred) this.send(this.peers, message)
   }
 
   /** Returns and clears the effects collected since the last call. */

@@ -16,30 +16,31 @@ export class History {
   readonly #decisions: (Decision | undefined)[] = []
   readonly #ids = new Set<BatchId>()
   readonly #limits: HistoryLimits
-  #start = 0
+  /** Index of the oldest retained decision in `#decisions`. */
+  #oldestIndex = 0
   #units = 0
-  #first: SlotNumber
+  #firstSlot: SlotNumber
   /** The slot of the durable snapshot. */
   #snapshotSlot: SlotNumber = 0
 
   /** Creates an empty history that starts at slot `first`. */
   constructor(first: SlotNumber, limits: HistoryLimits) {
-    this.#first = first
+    this.#firstSlot = first
     this.#limits = limits
   }
 
   get size(): number {
-    return this.#decisions.length - this.#start
+    return this.#decisions.length - this.#oldestIndex
   }
 
   /** The slot of the oldest retained decision. */
   get first(): SlotNumber {
-    return this.#first
+    return this.#firstSlot
   }
 
   /** The slot after the last decision. */
   get end(): SlotNumber {
-    return this.#first + this.size
+    return this.#firstSlot + this.size
   }
 
   /** Reports whether a retained decision is this batch, or a bundle that contains it. */
@@ -74,21 +75,23 @@ export class History {
   }
 
   #range(first: SlotNumber): (Batch | null)[] {
-    const found: (Batch | null)[] = []
+    const batches: (Batch | null)[] = []
     let units = 0
-    for (let at = this.#start + first - this.#first; at < this.#decisions.length; at++) {
-      const decision = this.#decisions[at]
+    const firstIndex = this.#oldestIndex + (first - this.#firstSlot)
+    for (let index = firstIndex; index < this.#decisions.length; index++) {
+      const decision = this.#decisions[index]
       units += decision?.units ?? 0
-      if (found.length > 0 && units > RANGE_UNITS_MAX) break
-      found.push(decision ? batchOf(decision) : null)
-      if (found.length === RANGE_SLOTS_MAX) break
+      if (batches.length > 0 && units > RANGE_UNITS_MAX) break
+      batches.push(decision ? decodeDecision(decision) : null)
+      if (batches.length === RANGE_SLOTS_MAX) break
     }
-    return found
+    return batches
   }
 
   #shrink(): void {
     while (this.size > 1) {
-      const limitFactor = this.#first <= this.#snapshotSlot ? 1 : 2
+      const isOldestInSnapshot = this.#firstSlot <= this.#snapshotSlot
+      const limitFactor = isOldestInSnapshot ? 1 : 2
       if (!this.#exceedsLimits(limitFactor)) return
       this.#dropOldest()
     }
@@ -100,23 +103,23 @@ export class History {
   }
 
   #dropOldest(): void {
-    const decision = this.#decisions[this.#start]
-    this.#decisions[this.#start] = undefined
-    this.#start++
-    this.#first++
+    const decision = this.#decisions[this.#oldestIndex]
+    this.#decisions[this.#oldestIndex] = undefined
+    this.#oldestIndex++
+    this.#firstSlot++
     if (decision) {
       this.#units -= decision.units
       for (const id of partsOf(decision.id)) this.#ids.delete(id)
     }
     // Compact in bulk, because each removal from the front of an array moves all other elements.
-    if (this.#start * 2 > this.#decisions.length) {
-      this.#decisions.splice(0, this.#start)
-      this.#start = 0
+    if (this.#oldestIndex * 2 > this.#decisions.length) {
+      this.#decisions.splice(0, this.#oldestIndex)
+      this.#oldestIndex = 0
     }
   }
 }
 
-function batchOf({ bytes }: Decision): Batch {
+function decodeDecision({ bytes }: Decision): Batch {
   const batch = decodeBatch(bytes)
   assert(batch !== undefined, 'a retained consensus decision cannot be decoded')
   return batch
@@ -126,7 +129,10 @@ type Decision = { readonly id: BatchId; readonly units: number; readonly bytes: 
 
 type HistoryLimits = { readonly decisions: number; readonly decisionUnits: number }
 
-/** Limits for one catch-up response: too small to delay ballots, large enough to catch up fast. */
+/**
+ * Limits for one catch-up response. They keep it from delaying ballots, and still allow a fast
+ * catch-up.
+ */
 const RANGE_SLOTS_MAX = 64
 const RANGE_UNITS_MAX = 256 * 1_024
 

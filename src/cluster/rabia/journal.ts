@@ -9,11 +9,12 @@ export class Journal {
   #unwritten: LogRecord[] = []
   #unconfirmed: Persist[] = []
   #token = 0
-  #full: 'no' | 'refused' | 'retried' = 'no'
+  /** `refused` after the full disk has rejected a write, and `retried` once it is sent again. */
+  #diskFullState: 'no' | 'refused' | 'retried' = 'no'
 
   /** Whether the disk is full. No new work starts until the rejected records are durable. */
   get isFull(): boolean {
-    return this.#full !== 'no'
+    return this.#diskFullState !== 'no'
   }
 
   /** Number of records that are not yet known to be durable. */
@@ -41,8 +42,8 @@ export class Journal {
    * buffered records.
    */
   flush(): readonly Persist[] {
-    if (this.#full === 'refused') {
-      this.#full = 'retried'
+    if (this.#diskFullState === 'refused') {
+      this.#diskFullState = 'retried'
       return [...this.#unconfirmed]
     }
     return this.#unwritten.length > 0 ? [this.write()] : []
@@ -51,12 +52,12 @@ export class Journal {
   /** Marks all writes up to `token` as durable. */
   confirm(token: number): void {
     this.#unconfirmed = this.#unconfirmed.filter((persist) => persist.token > token)
-    if (this.#full === 'retried') this.#full = 'no'
+    if (this.#diskFullState === 'retried') this.#diskFullState = 'no'
   }
 
   /** Records that the disk had no space for `token`. The log also rejects all later writes. */
   writeFailed(token: number): void {
-    if (this.#unconfirmed.some((persist) => persist.token >= token)) this.#full = 'refused'
+    if (this.#unconfirmed.some((persist) => persist.token >= token)) this.#diskFullState = 'refused'
   }
 }
 

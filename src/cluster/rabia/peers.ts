@@ -64,8 +64,6 @@ const PEERS_MAX = 1_024
 function setBounded<T>(table: Map<NodeId, T>, node: NodeId, value: T): void {
   table.set(node, value)
   if (table.size <= PEERS_MAX) return
-  for (const oldest of table.keys()) {
-    table.delete(oldest)
-    return
-  }
+  const [oldest] = table.keys()
+  if (oldest !== undefined) table.delete(oldest)
 }

@@ -21,9 +21,9 @@ export class BatchQueue {
   /** Returns the batch with this id. A bundle is returned only if all its parts are queued. */
   find(id: BatchId): Batch | undefined {
     const parts = partsOf(id).map((part) => this.#sorted.find((batch) => batch.id === part))
-    const [first, ...rest] = parts.filter((part) => part !== undefined)
-    const hasAllParts = first !== undefined && rest.length === parts.length - 1
-    return hasAllParts ? bundle([first, ...rest]) : undefined
+    if (!parts.every((part) => part !== undefined)) return undefined
+    const [first, ...rest] = parts
+    return first && bundle([first, ...rest])
   }
 
   /**

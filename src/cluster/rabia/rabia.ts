@@ -157,7 +157,8 @@ export class Rabia {
     const action = this.#retransmission.tick(this.#ledger.slot, this.#isBusy())
     if (action === 'repeat') {
       this.#sequencer.hurry()
-      // The waiting requests have waited long enough, so seal them even if batches are ahead.
+      // Seal the waiting requests even if other batches are ahead, so that they are not delayed
+      // further.
       this.#seal()
       this.#repeatTo(peers)
     } else {
@@ -194,15 +195,18 @@ export class Rabia {
   }
 
   #request(request: Request): void {
-    const known = this.#ledger.sessions.known(request)
-    if (known) {
-      this.#clientRequests.reply(request, known)
+    const recordedOutcome = this.#ledger.sessions.known(request)
+    if (recordedOutcome) {
+      this.#clientRequests.reply(request, recordedOutcome)
       return
     }
     const reason = this.#tryAccept(request)
-    if (reason !== undefined) this.#clientRequests.reply(request, { kind: 'busy', reason })
+    if (reason !== undefined) {
+      this.#clientRequests.reply(request, { kind: 'busy', reason })
+      return
+    }
     // While another batch is ahead, sealing early would only make this node's batch smaller.
-    else if (this.#batchesAhead === 0) this.#seal()
+    if (this.#batchesAhead === 0) this.#seal()
   }
 
   /** Accepts the request, or returns the reason for rejecting it. */
@@ -394,5 +398,8 @@ export class Rabia {
   }
 }
 
-/** Enough for one slot's ballots from five members. Senders repeat any dropped ballots. */
+/**
+ * Maximum buffered early ballots, which is enough for one slot's ballots from five members. Senders
+ * repeat any dropped ballots.
+ */
 const EARLY_BALLOTS_MAX = 64

@@ -95,5 +95,6 @@ type Round = {
   readonly voterSet: VoterSet
   readonly reads: readonly number[]
   readonly marks: Map<NodeId, SlotNumber>
+  /** The highest mark, which must be applied before the reads; undefined until a quorum responds. */
   target: SlotNumber | undefined
 }

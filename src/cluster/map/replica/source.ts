@@ -31,8 +31,8 @@ export class Source {
   /** The last write that is visible in the engine, which may be ahead of the log. */
   get storedVersion(): Version {
     const { log, view, partition, bounds } = this.#options
-    const intact = (key: Uint8Array) => readOrEmpty(view, key)
-    const isStored = (version: Version) => findRecord(intact, partition, version, bounds.retained)
+    const read = (key: Uint8Array) => readOrEmpty(view, key)
+    const isStored = (version: Version) => findRecord(read, partition, version, bounds.retained)
     return log.pending.findLast(isStored) ?? log.durable
   }
 
@@ -40,18 +40,14 @@ export class Source {
   respond(from: NodeId, request: FetchRequest): void {
     // Ignore a resent request whose scan is still running.
     if (this.#scans.get(from)?.request.turn === request.turn) return
-    const { log, bounds, scan, send } = this.#options
-    if (request.kind === 'pull' && request.since !== undefined && request.after === undefined) {
-      const page = log.reachesBackTo(request.since) && this.#recordPage(request, request.since)
-      if (page === 'trimmed') return
-      if (page && page !== 'too-large') {
-        send(from, page)
-        return
-      }
+    const { log, bounds, scan } = this.#options
+    if (request.kind === 'pull') {
+      const isHandled = this.#respondWithRecords(from, request)
+      if (isHandled) return
     }
     const range =
       request.kind === 'pull'
-        ? this.#pageScan(request)
+        ? this.#pageRange(request)
         : windowScan(coveredBy(request.hashes), bounds)
     this.#scans.set(from, { token: scan(range), request, range, at: log.durable })
   }
@@ -62,10 +58,11 @@ export class Source {
     if (pending === undefined) return false
     const [from, scan] = pending
     this.#scans.delete(from)
-    this.#options.send(from, this.#pageOf(scan, found))
+    this.#options.send(from, this.#scanResponse(scan, found))
     return true
   }
 
+  /** Drops the request whose scan has failed, without a response. */
   unreadable(token: number): void {
     for (const [from, scan] of this.#scans) {
       if (scan.token === token) this.#scans.delete(from)
@@ -75,6 +72,18 @@ export class Source {
   /** Drops all pending requests. Call it when a new epoch begins. */
   forget(): void {
     this.#scans.clear()
+  }
+
+  /** Handles a pull from the retained records. Returns false if the pull needs a scan instead. */
+  #respondWithRecords(from: NodeId, request: Pull): boolean {
+    const { log, send } = this.#options
+    const { since, after } = request
+    if (since === undefined || after !== undefined) return false
+    if (!log.reachesBackTo(since)) return false
+    const page = this.#recordPage(request, since)
+    if (page === 'too-large') return false
+    if (page !== 'trimmed') send(from, page)
+    return true
   }
 
   /**
@@ -116,7 +125,8 @@ export class Source {
       if (newer.length + older.length > 0 && bytes > bounds.pageBytes) break
       older.unshift(record)
     }
-    const purged = this.#lastPurge([...log.after(since).slice(newer.length), ...log.pending])
+    const unsent = log.after(since).slice(newer.length)
+    const purged = this.#lastPurge([...unsent, ...log.pending])
     return { kind: 'records', epoch, turn, older, newer, entries: [...entries.values()], purged }
   }
 
@@ -146,14 +156,14 @@ export class Source {
     return findRecord(view, partition, version, bounds.retained)
   }
 
-  #pageScan({ after }: Pull): EngineRange {
+  #pageRange({ after }: Pull): EngineRange {
     const { partition, bounds } = this.#options
     const prefix = partitionPrefix(partition)
     const gte = after === undefined ? prefix : keyAfter(after)
     return { gte, lt: prefixEnd(prefix), limit: bounds.scanEntries, bytesMax: bounds.pageBytes }
   }
 
-  #pageOf({ request, range, at }: Scan, found: readonly EngineEntry[]): Page {
+  #scanResponse({ request, range, at }: Scan, found: readonly EngineEntry[]): Page {
     const { epoch, turn } = request
     if (request.kind === 'compare') {
       const differences = compareRanges(request.hashes, windowOf(range, found))
@@ -183,6 +193,7 @@ type Scan = {
   readonly token: number
   readonly request: FetchRequest
   readonly range: EngineRange
+  /** The last durable write when the scan started. */
   readonly at: Version
 }
 

@@ -8,13 +8,13 @@ import type { Sealed } from './message.ts'
  * Collects the replicas' promises to a new primary, and chooses the history to adopt.
  *
  * A replica that has promised rejects earlier epochs. An acknowledged write is on a `write` quorum,
- * so at least one replica of any `seal` quorum had it. The most recent history has it too, provided
- * that none of these replicas ever had more than that history.
+ * so at least one replica of any `seal` quorum has stored it. The most recent history contains that
+ * write too, provided that no replica in the quorum ever acknowledged a write beyond that history.
  *
  * An incomplete replica counts towards the quorum, but its history is never chosen. A replica whose
- * disk may have been replaced counts only if all replicas have responded and none ever had more
- * than the best history. Otherwise acknowledged writes may be missing, and the partition has no
- * primary until they are found.
+ * disk may have been replaced counts only if all replicas have responded and none ever acknowledged
+ * a write beyond the best history. Otherwise acknowledged writes may be missing, and the partition
+ * has no primary until they are found.
  */
 export class Takeover {
   readonly epoch: number
@@ -57,14 +57,22 @@ export class Takeover {
     if (mayMissNewer && this.age < patienceTicks) return undefined
     const best = this.#best(self)
     if (best === undefined) return undefined
+    return this.#countCovered(best.history) >= this.#quorums.seal ? best : undefined
+  }
+
+  /** Counts the replicas whose acknowledged writes can be assumed to be in `history`. */
+  #countCovered(history: readonly Run[]): number {
     const responses = [...this.#responses.values()]
-    const end = endOf(best.history)
-    const hadMore = ({ had }: Sealed) => had !== undefined && compareWriteVersions(had, end) > 0
-    const areAllCovered = responses.length === this.#replicas.length && !responses.some(hadMore)
-    const countsUnknown = areAllCovered || this.#quorums.write === 1
-    const isCovered = (response: Sealed) =>
-      response.had === undefined ? countsUnknown : !hadMore(response)
-    return responses.filter(isCovered).length < this.#quorums.seal ? undefined : best
+    const end = endOf(history)
+    const isAhead = ({ had }: Sealed) => had !== undefined && compareWriteVersions(had, end) > 0
+    const haveAllResponded = responses.length === this.#replicas.length
+    const isNoneAhead = haveAllResponded && !responses.some(isAhead)
+    const countsReplacedDisks = isNoneAhead || this.#quorums.write === 1
+    const isCovered = (response: Sealed) => {
+      const mayHaveReplacedDisk = response.had === undefined
+      return mayHaveReplacedDisk ? countsReplacedDisks : !isAhead(response)
+    }
+    return responses.filter(isCovered).length
   }
 
   #best(self: NodeId): Adoption | undefined {
