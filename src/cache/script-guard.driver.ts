@@ -12,9 +12,11 @@ export type ScriptLimits = {
 }
 
 export const SCRIPT_LIMITS: ScriptLimits = {
-  // A script blocks all other requests. BullMQ drains several hundred thousand jobs in this time.
+  // A script blocks all other requests, so its time is limited. This limit is enough for BullMQ to
+  // drain several hundred thousand jobs.
   cpuMs: 10_000,
-  // The process has 512 MB besides its entries, and a growing table briefly exists twice.
+  // The process may use 512 MB besides its entries, and a Lua table briefly takes twice its size
+  // while it grows.
   memoryBytes: 150 * 1_024 ** 2,
 }
 
@@ -54,7 +56,8 @@ class ScriptGuard implements Guard {
     if (cpuMs() - this.#startCpuMs > limits.cpuMs) {
       return `the script exceeded its execution limit: the CPU time limit is ${limits.cpuMs / 1_000} s`
     }
-    if (memoryBytes() <= this.#bytesMax + limits.memoryBytes * GARBAGE_SHARE) return undefined
+    const toleranceBytes = limits.memoryBytes * GARBAGE_SHARE
+    if (memoryBytes() <= this.#bytesMax + toleranceBytes) return undefined
     collectGarbage()
     if (memoryBytes() <= this.#bytesMax) return undefined
     return `the script exceeded the memory limit of ${limits.memoryBytes / 1_024 ** 2} MB`
@@ -80,6 +83,7 @@ export function collectGarbage(): void {
 
 const CHECK_INTERVAL_MS = 10
 /**
- * Tolerance above the memory limit, so that a script near it does not cause a GC at every check.
+ * Tolerance above the memory limit, as a fraction of the limit. It keeps a script near the limit
+ * from causing a GC at every check.
  */
 const GARBAGE_SHARE = 1 / 16

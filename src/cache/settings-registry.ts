@@ -3,6 +3,7 @@ import {
   areSameSettings,
   type CacheSettings,
   type CacheUse,
+  DEFAULT_REPLICAS,
   DEFAULT_SETTINGS,
   describeSettings,
   isDatabase,
@@ -20,7 +21,10 @@ type CacheRevision = { readonly caches: DeclaredCaches; readonly digests: readon
  */
 export type CacheRevisions = { readonly stable: CacheRevision; readonly trial?: CacheRevision }
 
-/** Slices send their jar's SHA-256. Other clients send any version string, and have no revision. */
+/**
+ * The format of a jar's SHA-256, which slices send as `digest`. Other clients send any version
+ * string, and belong to no revision.
+ */
 const JAR_DIGEST = /^[0-9a-f]{64}$/
 
 /**
@@ -56,7 +60,8 @@ export class SettingsRegistry {
   #declared: ReadonlyMap<string, DeclaredCaches> | undefined
   #revisions: ReadonlyMap<string, CacheRevisions | undefined> = new Map()
   /**
-   * Caches that got entries under a stable revision. Service calls write without opening a cache.
+   * Caches that received entries under a stable revision. They are tracked separately from
+   * `opened`, because service calls write to a cache without opening it.
    */
   readonly #filled = new Set<string>()
 
@@ -68,9 +73,9 @@ export class SettingsRegistry {
 
   /** Deletes the usage records of a blueprint's caches. */
   forget(blueprint: string): void {
-    for (const known of [this.opened, this.#filled]) {
-      for (const cache of known.keys()) {
-        if (spaceOf(cache) === blueprint) known.delete(cache)
+    for (const records of [this.opened, this.#filled]) {
+      for (const cache of records.keys()) {
+        if (spaceOf(cache) === blueprint) records.delete(cache)
       }
     }
   }
@@ -82,7 +87,11 @@ export class SettingsRegistry {
   ): readonly string[] {
     this.#declared = new Map(Object.entries(blueprints))
     this.#revisions = new Map(Object.entries(revisions))
-    return [...this.opened.keys()].filter((cache) => this.#followStable(cache))
+    const changed: string[] = []
+    for (const cache of this.opened.keys()) {
+      if (this.#applyStableSettings(cache)) changed.push(cache)
+    }
+    return changed
   }
 
   /**
@@ -91,17 +100,18 @@ export class SettingsRegistry {
    */
   withUse(cache: string, use: CacheUse, nowMs: number): Opened | string | undefined {
     const { settings = DEFAULT_SETTINGS, uses = [], version = 0 } = this.opened.get(cache) ?? {}
-    const before = uses.find(({ digest }) => digest === use.digest)
-    if (before !== undefined && areSameSettings(before.settings, use.settings)) return undefined
+    const useBySameJar = uses.find(({ digest }) => digest === use.digest)
+    if (useBySameJar !== undefined && areSameSettings(useBySameJar.settings, use.settings)) {
+      return undefined
+    }
     const isStable = this.#isStable(cache, use)
     const [declared] = this.declaredForJar(cache, use.digest)
-    const other = before ?? uses.findLast((it) => this.#isSiblingUse(cache, use, it))
-    const otherSettings = other?.settings ?? DEFAULT_SETTINGS
-    const expected = this.#merged(isStable ? settings : otherSettings, declared)
-    if (other !== undefined && !areSameSettings(expected, this.#merged(use.settings, declared))) {
-      const [wanted, used] = [use, other].map((it) => describeSettings(it.settings))
-      const next = 'use [caches] in the blueprint to configure the cache for all slices'
-      return `${use.slice} opens the cache '${cache}' with ${wanted}, but ${other.slice} uses it with ${used}; ${next}`
+    const otherUse =
+      useBySameJar ?? uses.findLast((earlier) => this.#isSiblingUse(cache, use, earlier))
+    if (otherUse !== undefined) {
+      const expected = this.#effectiveSettings(isStable ? settings : otherUse.settings, declared)
+      const requested = this.#effectiveSettings(use.settings, declared)
+      if (!areSameSettings(expected, requested)) return describeConflict(cache, use, otherUse)
     }
     const trialSettings = this.#isNew(cache) ? { ...use.settings, ...declared } : settings
     return {
@@ -113,16 +123,14 @@ export class SettingsRegistry {
   }
 
   /**
-   * Stores a cache's state if it is newer than the known state, and reports whether it was stored.
+   * Stores a cache's record if it is newer than the current record, and reports whether it was
+   * stored.
    */
   learn(cache: string, opened: Opened): boolean {
-    const known = this.opened.get(cache)
-    if (known !== undefined) {
-      const order = opened.version - known.version || opened.uses.length - known.uses.length
-      if (order <= 0) return false
-    }
+    const current = this.opened.get(cache)
+    if (current !== undefined && !isNewer(opened, current)) return false
     this.opened.set(cache, opened)
-    this.#followStable(cache)
+    this.#applyStableSettings(cache)
     return true
   }
 
@@ -165,10 +173,16 @@ export class SettingsRegistry {
    * Returns the settings that the cache was opened with, overridden by the blueprint's settings.
    */
   settingsOf(cache: string): CacheSettings {
-    return this.#merged(this.openedOf(cache)?.settings ?? DEFAULT_SETTINGS, this.declaredFor(cache))
+    return this.#effectiveSettings(
+      this.openedOf(cache)?.settings ?? DEFAULT_SETTINGS,
+      this.declaredFor(cache),
+    )
   }
 
-  /** Reports whether the stable revision cannot have used the cache. */
+  /**
+   * Reports whether the cache is new in a trial revision: the stable revision has neither opened,
+   * filled nor declared it. A database is never new.
+   */
   #isNew(cache: string): boolean {
     if (isDatabase(cache) || this.openedOf(cache) !== undefined) return false
     if (this.#filled.has(wholeCacheOf(cache))) return false
@@ -176,6 +190,7 @@ export class SettingsRegistry {
     return Object.keys(declaredSettings(cache, caches)).length === 0
   }
 
+  /** Reports whether a use comes from the stable revision, or from a client without a revision. */
   #isStable(cache: string, { digest }: CacheUse): boolean {
     const stable = this.#revisions.get(spaceOf(cache))?.stable
     return stable === undefined || stable.digests.includes(digest) || !JAR_DIGEST.test(digest)
@@ -193,7 +208,7 @@ export class SettingsRegistry {
    * Applies the stable revision's settings, and reports whether they changed. Every process does
    * this independently.
    */
-  #followStable(cache: string): boolean {
+  #applyStableSettings(cache: string): boolean {
     const opened = this.opened.get(cache)
     if (opened === undefined || this.#revisions.get(spaceOf(cache)) === undefined) return false
     const settings = opened.uses.findLast((use) => this.#isStable(cache, use))?.settings
@@ -202,16 +217,34 @@ export class SettingsRegistry {
     return true
   }
 
-  #merged(opened: CacheSettings, declared: Partial<CacheSettings> | undefined): CacheSettings {
+  /** Applies the declared settings, and drops or caps settings that cannot take effect. */
+  #effectiveSettings(
+    opened: CacheSettings,
+    declared: Partial<CacheSettings> | undefined,
+  ): CacheSettings {
     const { partitioned, ...others } = { ...opened, ...declared }
     const settings = partitioned && this.canPartition() ? { ...others, partitioned } : others
-    const { replicas = 2, writeQuorum = 1 } = settings
+    const { replicas = DEFAULT_REPLICAS, writeQuorum = 1 } = settings
     return writeQuorum > replicas ? { ...settings, writeQuorum: replicas } : settings
   }
 }
 
+/** Compares two records by version, and then by their number of uses. */
+function isNewer(record: Opened, current: Opened): boolean {
+  const order = record.version - current.version || record.uses.length - current.uses.length
+  return order > 0
+}
+
+function describeConflict(cache: string, use: CacheUse, other: CacheUse): string {
+  const wanted = describeSettings(use.settings)
+  const used = describeSettings(other.settings)
+  const next = 'use [caches] in the blueprint to configure the cache for all slices'
+  return `${use.slice} opens the cache '${cache}' with ${wanted}, but ${other.slice} uses it with ${used}; ${next}`
+}
+
 function declaredSettings(cache: string, declared: DeclaredCaches): Partial<CacheSettings> {
   const name = wholeCacheOf(cache.slice(cache.indexOf('/') + 1))
-  const own = Object.hasOwn(declared, name) ? declared[name] : undefined
-  return { ...(isDatabase(cache) ? declared['*'] : undefined), ...own }
+  const databaseDefaults = isDatabase(cache) ? declared['*'] : undefined
+  const cacheSettings = Object.hasOwn(declared, name) ? declared[name] : undefined
+  return { ...databaseDefaults, ...cacheSettings }
 }

@@ -30,6 +30,9 @@ export type CacheUse = {
 /** Default settings for caches that are used without being opened, as Redis clients do. */
 export const DEFAULT_SETTINGS: CacheSettings = { eviction: 'lru' }
 
+/** Default replica count. With two copies, a cache survives the loss of one node. */
+export const DEFAULT_REPLICAS = 2
+
 /** The cache metadata that a replica needs besides the entries. */
 export type CacheDescription = {
   readonly settings: CacheSettings
@@ -72,8 +75,10 @@ const TIMES: Units = [
 
 /** Formats an amount in the largest unit that divides it. Returns the number if no unit does. */
 function formatExactly(amount: number, units: Units): string | number {
-  const [unit, size] = units.find(([, size]) => amount % size === 0) ?? []
-  return unit === undefined || size === undefined ? amount : `${amount / size}${unit}`
+  for (const [unit, size] of units) {
+    if (amount % size === 0) return `${amount / size}${unit}`
+  }
+  return amount
 }
 
 export function areSameSettings(a: CacheSettings, b: CacheSettings): boolean {

@@ -17,7 +17,7 @@ export class SnapshotCursor {
   #isAtEnd = false
   #isInProgress = false
   /** New keys of renamed entries, which the scan may already have passed. */
-  readonly #renamed: Span[] = []
+  readonly #renamedKeys: Span[] = []
   /** Entries with items left to visit, each with its last visited item. */
   readonly #collections: { readonly key: Span; last: Span | undefined }[] = []
 
@@ -30,26 +30,33 @@ export class SnapshotCursor {
    * old key.
    */
   renamed({ bytes, start, end }: Span): void {
-    if (this.#isInProgress) this.#renamed.push(spanOf(new Uint8Array(bytes.subarray(start, end))))
+    if (!this.#isInProgress) return
+    const keyCopy = new Uint8Array(bytes.subarray(start, end))
+    this.#renamedKeys.push(spanOf(keyCopy))
   }
 
   /** Visits the next few entries or items. Returns false when the snapshot is complete. */
   next(visitor: Visitor): boolean {
     this.#isInProgress = true
     const collection = this.#collections.at(-1)
-    const renamed = collection === undefined ? this.#renamed.pop() : undefined
     if (collection !== undefined) {
-      if (!this.#visitItems(collection, visitor)) this.#collections.pop()
-    } else if (renamed !== undefined) {
-      const entry = this.#engine.peek(renamed)
-      if (entry !== 0) this.#visitEntry(entry, visitor)
-    } else if (this.#isAtEnd) {
-      this.#isInProgress = false
-    } else {
-      this.#cursor = this.#engine.scan(this.#cursor, (entry) => this.#visitEntry(entry, visitor))
-      this.#isAtEnd = this.#cursor === 0
+      const hasMoreItems = this.#visitItems(collection, visitor)
+      if (!hasMoreItems) this.#collections.pop()
+      return true
     }
-    return this.#isInProgress
+    const renamedKey = this.#renamedKeys.pop()
+    if (renamedKey !== undefined) {
+      const entry = this.#engine.peek(renamedKey)
+      if (entry !== 0) this.#visitEntry(entry, visitor)
+      return true
+    }
+    if (this.#isAtEnd) {
+      this.#isInProgress = false
+      return false
+    }
+    this.#cursor = this.#engine.scan(this.#cursor, (entry) => this.#visitEntry(entry, visitor))
+    this.#isAtEnd = this.#cursor === 0
+    return true
   }
 
   #visitEntry(entry: Entry, visitor: Visitor): void {

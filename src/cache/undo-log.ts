@@ -7,7 +7,7 @@ type Undoable = {
   putItem(key: Span, entry: Entry, item: Span, value: Span): boolean
   deleteItem(key: Span, entry: Entry, item: Span): boolean
   expire(key: Span, entry: Entry, expiryMs: number): void
-  rename(key: Span, entry: Entry, next: Span): boolean
+  rename(key: Span, entry: Entry, newKey: Span): boolean
   remove(key: Span, entry: Entry): void
 }
 
@@ -29,8 +29,8 @@ export class UndoLog {
   evictionCount = 0
   readonly #caches: Undoable[] = []
   /** The first chunk is reused, so that a short script allocates nothing. */
-  readonly #first = new Chunk(CHUNK_BYTES)
-  readonly #chunks = [this.#first]
+  readonly #firstChunk = new Chunk(CHUNK_BYTES)
+  readonly #chunks = [this.#firstChunk]
   #sizeBytes = 0
 
   begin(): void {
@@ -42,7 +42,7 @@ export class UndoLog {
     this.isRecording = false
     this.#caches.length = 0
     this.#chunks.length = 1
-    this.#first.size = 0
+    this.#firstChunk.size = 0
     this.#sizeBytes = 0
   }
 
@@ -60,7 +60,7 @@ export class UndoLog {
     const entry = cache.engine.peek(key)
     this.#checkCapacity(entry === 0 ? 0 : cache.engine.sizeOf(entry))
     if (entry === 0) this.saveAbsence(cache, key)
-    else this.#copy(cache, key, entry)
+    else this.#saveWithItems(cache, key, entry)
   }
 
   /** Saves an item before it is written or deleted. Throws a `LimitError` if the log is full. */
@@ -69,13 +69,13 @@ export class UndoLog {
     this.#checkCapacity(0)
     const found = engine.findItem(entry, item)
     if (found === 0) this.saveAbsence(cache, key, item)
-    else this.#add(ITEM, cache, key, item, spanOf(engine.itemValueOf(found)))
+    else this.#appendRecord(ITEM, cache, key, item, spanOf(engine.itemValueOf(found)))
   }
 
   /** Saves an entry's expiry before it changes. Throws a `LimitError` if the log is full. */
   saveExpiry(cache: Undoable, key: Span, entry: Entry): void {
     this.#checkCapacity(0)
-    this.#add(EXPIRY, cache, key, EMPTY, EMPTY, 0, cache.engine.expiryOf(entry))
+    this.#appendRecord(EXPIRY, cache, key, EMPTY, EMPTY, 0, cache.engine.expiryOf(entry))
   }
 
   /** Saves all entries before a cache is cleared. Throws a `LimitError` if the log is full. */
@@ -84,7 +84,9 @@ export class UndoLog {
     this.#checkCapacity(engine.sizeBytes)
     let cursor = 0
     do {
-      cursor = engine.scan(cursor, (entry) => this.#copy(cache, spanOf(engine.keyOf(entry)), entry))
+      cursor = engine.scan(cursor, (entry) =>
+        this.#saveWithItems(cache, spanOf(engine.keyOf(entry)), entry),
+      )
     } while (cursor !== 0)
   }
 
@@ -93,17 +95,18 @@ export class UndoLog {
    */
   saveEvicted(cache: Undoable, key: Span, entry: Entry): void {
     this.evictionCount++
-    if (this.#sizeBytes + cache.engine.sizeOf(entry) <= BYTES_MAX) this.#copy(cache, key, entry)
+    const hasRoom = this.#sizeBytes + cache.engine.sizeOf(entry) <= BYTES_MAX
+    if (hasRoom) this.#saveWithItems(cache, key, entry)
   }
 
   /** Records that an entry or item did not exist, so that a rollback deletes it. */
   saveAbsence(cache: Undoable, key: Span, item?: Span): void {
-    this.#add(item === undefined ? NO_ENTRY : NO_ITEM, cache, key, item ?? EMPTY, EMPTY)
+    this.#appendRecord(item === undefined ? NO_ENTRY : NO_ITEM, cache, key, item ?? EMPTY, EMPTY)
   }
 
-  /** Records that an entry was renamed from `key` to `next`. */
-  saveRename(cache: Undoable, key: Span, next: Span): void {
-    this.#add(RENAMED, cache, next, key, EMPTY)
+  /** Records that an entry was renamed from `key` to `newKey`. */
+  saveRename(cache: Undoable, key: Span, newKey: Span): void {
+    this.#appendRecord(RENAMED, cache, newKey, key, EMPTY)
   }
 
   #checkCapacity(sizeBytes: number): void {
@@ -114,20 +117,27 @@ export class UndoLog {
     )
   }
 
-  #copy(cache: Undoable, key: Span, entry: Entry): void {
+  /** Saves an entry with its items. The entry comes last, so that a rollback restores it first. */
+  #saveWithItems(cache: Undoable, key: Span, entry: Entry): void {
     const { engine } = cache
     for (let index = engine.itemCountOf(entry) - 1; index >= 0; index--) {
       const item = engine.itemAt(entry, index)
-      this.#add(ITEM, cache, key, spanOf(engine.itemKeyOf(item)), spanOf(engine.itemValueOf(item)))
+      this.#appendRecord(
+        ITEM,
+        cache,
+        key,
+        spanOf(engine.itemKeyOf(item)),
+        spanOf(engine.itemValueOf(item)),
+      )
     }
     const value = new Uint8Array(engine.valueSizeOf(entry))
     engine.copyValue(entry, value, 0)
     const kind = engine.kindOf(entry)
     const expiryMs = engine.expiryOf(entry)
-    this.#add(ENTRY, cache, key, EMPTY, spanOf(value), kind, expiryMs)
+    this.#appendRecord(ENTRY, cache, key, EMPTY, spanOf(value), kind, expiryMs)
   }
 
-  #add(
+  #appendRecord(
     type: number,
     cache: Undoable,
     key: Span,
@@ -168,13 +178,17 @@ export class UndoLog {
     const cache = this.#caches[view.getUint16(at + CACHE)] as Undoable
     const type = view.getUint8(at + TYPE)
     const expiryMs = view.getFloat64(at + EXPIRY_MS)
-    if (type === ENTRY && cache.put(key, value, view.getUint8(at + KIND), expiryMs)) return
+    if (type === ENTRY) {
+      const isRestored = cache.put(key, value, view.getUint8(at + KIND), expiryMs)
+      if (isRestored) return
+    }
     const entry = cache.engine.peek(key)
     if (entry === 0) return
     if (type === ITEM) cache.putItem(key, entry, item, value)
     else if (type === NO_ITEM) cache.deleteItem(key, entry, item)
     else if (type === EXPIRY) cache.expire(key, entry, expiryMs)
     else if (type === RENAMED) cache.rename(key, entry, item)
+    // The record is a `NO_ENTRY`, or an `ENTRY` whose old value could not be put back.
     else cache.remove(key, entry)
   }
 }

@@ -11,8 +11,8 @@ export class Users {
   #blueprints: readonly string[] = []
 
   /**
-   * With `isOpen`, clients on this machine may use the default databases without a token.
-   * `ownPassword` lets this process log in to itself on behalf of any blueprint.
+   * Creates the authenticator. With `isOpen`, clients on this machine may use the default databases
+   * without a token. `ownPassword` lets this process log in to itself on behalf of any blueprint.
    */
   constructor(isOpen: boolean, tokens: TokenCheck, ownPassword?: string) {
     this.#ownPasswordSha256 = ownPassword && sha256Hex(ownPassword)
@@ -26,7 +26,7 @@ export class Users {
   }
 
   anonymous(address: string): User | undefined {
-    const isLoopback = /^(::ffff:)?127\.|^::1$/.test(address)
+    const isLoopback = LOOPBACK_ADDRESS.test(address)
     return this.#isOpen && isLoopback ? { name: 'anonymous', space: DEFAULT_SPACE } : undefined
   }
 
@@ -42,7 +42,8 @@ export class Users {
     if (!checked.ok) {
       const refusal = checked.error
       if (refusal.kind === 'unknown') return TOKEN_REQUIRED
-      return refusal.kind === 'expired' ? refusal.detail : refusal
+      if (refusal.kind === 'expired') return refusal.detail
+      return refusal
     }
     const holder = checked.value
     const space = holder.kind === 'administrator' ? name : holder.blueprint
@@ -52,8 +53,8 @@ export class Users {
     // Skip the blueprint check, so that instances of a deleted blueprint can finish their requests.
     if (holder.kind === 'application') return { name: `instance of ${space}`, space }
     if (space !== DEFAULT_SPACE && !this.#blueprints.includes(space)) {
-      const all = this.#blueprints.join(', ')
-      const hint = holder.kind === 'administrator' ? `; available: ${all}` : ''
+      const blueprintNames = this.#blueprints.join(', ')
+      const hint = holder.kind === 'administrator' ? `; available: ${blueprintNames}` : ''
       return `Invalid username '${space}': expected the name of a blueprint that sets requires = ["caching"]${hint}.`
     }
     return { name: holder.name, space, isRevoked: holder.isRevoked }
@@ -62,6 +63,9 @@ export class Users {
 
 /** Namespace of the databases that belong to no blueprint. No blueprint can have this name. */
 export const DEFAULT_SPACE = 'default'
+
+/** An address in 127.0.0.0/8, which may be mapped to IPv6, or `::1`. */
+const LOOPBACK_ADDRESS = /^(::ffff:)?127\.|^::1$/
 
 const TOKEN_REQUIRED =
   'The password must be an administrator token or a token with the release role (aether token create). ' +

@@ -15,6 +15,7 @@ export type CopyParts = {
   readonly led: () => readonly NamedCache[]
   /** Returns false while this process is cut off from the majority and may have lost leadership. */
   readonly mayAnswer: () => boolean
+  /** Records another process's heartbeat and placement epoch. Returns the local epoch. */
   readonly heardFrom: (node: string, epoch: number) => number
   /**
    * Sends the local copy of a cache to another node. Returns false if there is no local copy or the
@@ -26,15 +27,17 @@ export type CopyParts = {
 type Change = (client: Client, cache: NamedCache) => unknown
 
 /**
- * Returns the commands of the replication stream from a cache's leader to its replicas.
- * `aether.begin` is followed by all entries and `aether.end`, unless the replica is already up to
- * date. Each change carries its epoch and sequence number.
+ * Returns the commands that caching processes send each other.
+ *
+ * In the replication stream from a cache's leader to a replica, `aether.begin` is followed by all
+ * entries and `aether.end`, unless the replica is already up to date. The first three arguments of
+ * each change are the cache, the epoch and the sequence number.
  */
 export function copyCommands(parts: CopyParts): Commands {
   const change = (apply: Change) => changeHandler(parts.caches, apply)
   return {
-    ...memberCommands(parts),
-    'aether.begin': peerOnly(6, (client) => begin(client, parts)),
+    ...coordinationCommands(parts),
+    'aether.begin': peerOnly(6, (client) => beginCopy(client, parts)),
     'aether.end': peerOnly(
       4,
       change((_, cache) => {
@@ -121,30 +124,43 @@ function applyDescription(
   caches.configure(cache, settings)
 }
 
-function begin(client: Client, { caches, table }: CopyParts): undefined {
+/**
+ * Accepts the client as the cache's leader. Replies 1 if the local copy is up to date. Otherwise
+ * clears the copy and replies 0.
+ */
+function beginCopy(client: Client, { caches, table }: CopyParts): undefined {
   const name = textIn(client.arg(1))
   if (numberAt(client, 2) < (table()?.epoch ?? 0)) return client.reply.error(OUTDATED)
   const description: CacheDescription = JSON.parse(textIn(client.arg(5)))
   const cache = caches.open(name, description.settings)
   applyDescription(caches, cache, description)
   const [epoch, number] = [numberAt(client, 3), numberAt(client, 4)]
-  const isSame = cache.epoch === epoch && cache.number === number && !cache.isPartial
+  const isUpToDate = cache.epoch === epoch && cache.number === number && !cache.isPartial
   cache.leader = client
-  if (!isSame) {
-    cache.engine.clear()
-    cache.isPartial = true
-    cache.epoch = epoch
-    cache.number = number
+  if (isUpToDate) {
+    cache.onCopied?.()
+    return client.reply.integer(1)
   }
-  if (isSame) cache.onCopied?.()
-  return client.reply.integer(isSame ? 1 : 0)
+  cache.engine.clear()
+  cache.isPartial = true
+  cache.epoch = epoch
+  cache.number = number
+  return client.reply.integer(0)
 }
 
 /** Returns the commands that processes send each other for coordination and administration. */
-function memberCommands({ caches, table, led, mayAnswer, heardFrom, copyTo }: CopyParts): Commands {
+function coordinationCommands({
+  caches,
+  table,
+  led,
+  mayAnswer,
+  heardFrom,
+  copyTo,
+}: CopyParts): Commands {
   return {
     /**
-     * Returns the last write to the next leader, and rejects the old leader's writes from then on.
+     * Returns this copy's replication position to the next leader, and rejects the old leader's
+     * writes from then on.
      */
     'aether.history': peerOnly(3, (client) => {
       if (numberAt(client, 2) < (table()?.epoch ?? 0)) return client.reply.error(OUTDATED)

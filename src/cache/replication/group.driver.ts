@@ -12,7 +12,7 @@ import {
   type PeerAnswers,
   ReplyError,
 } from '../redis/index.ts'
-import { DATABASES, isDatabase, spaceOf } from '../settings.ts'
+import { DATABASES, DEFAULT_REPLICAS, isDatabase, spaceOf } from '../settings.ts'
 import { Copies, Copy } from './copies.driver.ts'
 import { Leadership } from './leadership.ts'
 import { Peer } from './peer.driver.ts'
@@ -37,13 +37,16 @@ export class Group implements Locations {
   readonly #options: GroupOptions
   readonly #peers = new Map<string, Peer>()
   /** Replication state of each cache that this process leads. */
-  readonly #led = new Map<string, Copies>()
+  readonly #ledCaches = new Map<string, Copies>()
   /** Placement units (`unitOf`) that this process has taken over in the current epoch. */
   readonly #takenOver = new Set<string>()
   /** Placement units with a takeover in progress. */
   readonly #takingOver = new Set<string>()
   /** For each cache, the nodes that were told to drop their copy in the given epoch. */
-  readonly #released = new Map<string, { readonly epoch: number; readonly nodes: Set<string> }>()
+  readonly #dropRequests = new Map<
+    string,
+    { readonly epoch: number; readonly nodes: Set<string> }
+  >()
   /** Memoized unit and leader of each cache in the current table. */
   readonly #placements = new Map<string, { readonly unit: string; readonly leader: string }>()
   /** Databases that were announced to their leaders in the current epoch. */
@@ -88,7 +91,7 @@ export class Group implements Locations {
   use(view: ClusterView): void {
     this.#view = view
     if (view.table !== undefined) this.adopt(view.table)
-    this.#connect()
+    this.#updateConnections()
   }
 
   /** Adopts a placement table from the node or from another process, if it is newer. */
@@ -98,13 +101,14 @@ export class Group implements Locations {
     this.#announced.clear()
     // Take over again, since a new member may hold databases that this process does not know.
     this.#takenOver.clear()
-    for (const [name, copies] of this.#led) {
+    for (const [name, copies] of this.#ledCaches) {
       if (this.#leaderOf(name) === this.#view.self) continue
       copies.close()
-      this.#led.delete(name)
+      this.#ledCaches.delete(name)
     }
-    this.#connect()
-    // The heartbeat follows all earlier changes on the connection, so it marks their end.
+    this.#updateConnections()
+    // A heartbeat arrives after all earlier changes on its connection, so it tells the peer that no
+    // more changes of the old epoch follow.
     for (const peer of this.#peers.values()) peer.sendHeartbeat()
     this.#poll()
   }
@@ -112,9 +116,9 @@ export class Group implements Locations {
   /** Records another process's heartbeat and placement epoch. Returns the local epoch. */
   heardFrom(node: string, epoch: number): number {
     this.#leadership.recordConfirmation(node, epoch, performance.now())
-    const own = this.table?.epoch ?? 0
-    if (epoch > own) void this.#peers.get(node)?.fetchTable()
-    return own
+    const localEpoch = this.table?.epoch ?? 0
+    if (epoch > localEpoch) void this.#peers.get(node)?.fetchTable()
+    return localEpoch
   }
 
   placeOf(name: string): Location {
@@ -125,10 +129,10 @@ export class Group implements Locations {
     const nowMs = performance.now()
     if (!this.#takenOver.has(unit)) {
       if (this.#leadership.mayTakeOver(nowMs)) void this.#takeOver(unit)
-      if (!this.#led.has(name)) return 'nowhere'
+      if (!this.#ledCaches.has(name)) return 'nowhere'
     }
     if (!this.#leadership.mayAnswer(nowMs)) return 'nowhere'
-    if (!this.#led.has(name)) this.#lead(this.#options.caches.open(name))
+    if (!this.#ledCaches.has(name)) this.#lead(this.#options.caches.open(name))
     return 'here'
   }
 
@@ -139,7 +143,7 @@ export class Group implements Locations {
   }
 
   publish(cache: string, command: string, channel: string, message: Uint8Array): void {
-    const { link } = this.#peers.get(this.#leaderOf(cache) ?? '') ?? {}
+    const link = this.#linkToLeader(cache)
     const [space = ''] = cache.split('/')
     link?.request(['aether.publish', space, command, channel, message], () => {})
   }
@@ -149,7 +153,7 @@ export class Group implements Locations {
   }
 
   confirm(cache: NamedCache): Promise<boolean> | undefined {
-    const copies = this.#led.get(cache.name)
+    const copies = this.#ledCaches.get(cache.name)
     const { waitsForAllReplicas, settings } = cache
     cache.waitsForAllReplicas = false
     if (waitsForAllReplicas) return copies?.waitForAll()
@@ -161,8 +165,12 @@ export class Group implements Locations {
     const reached = [...this.#peers].flatMap(([node, peer]) => (peer.isReached ? node : []))
     const epoch = this.table?.epoch ?? 0
     const { self } = this.#view
-    const own = this.#options.caches.list().filter(({ name }) => this.#leaderOf(name) === self)
-    const areComplete = own.every(({ name }) => this.#led.get(name)?.areCompleteIn(epoch))
+    const assignedCaches = this.#options.caches
+      .list()
+      .filter(({ name }) => this.#leaderOf(name) === self)
+    const areComplete = assignedCaches.every(({ name }) =>
+      this.#ledCaches.get(name)?.areCompleteIn(epoch),
+    )
     const isSettled = areComplete && this.#takingOver.size === 0
     const mayLead = this.#leadership.mayTakeOver(performance.now())
     const settled = isSettled && mayLead ? epoch : 0
@@ -176,12 +184,14 @@ export class Group implements Locations {
     const replies = await Promise.all(
       others.map((node) => Promise.race([this.#peers.get(node)?.link?.ask(...request), timeout])),
     )
-    return {
-      texts: replies.flatMap((it) => (it instanceof Uint8Array ? `${Buffer.from(it)}` : [])),
-      silent: others.filter(
-        (_, at) => replies[at] === undefined || replies[at] instanceof ReplyError,
-      ),
+    const texts: string[] = []
+    const silent: string[] = []
+    for (const [index, node] of others.entries()) {
+      const reply = replies[index]
+      if (reply instanceof Uint8Array) texts.push(Buffer.from(reply).toString())
+      else if (reply === undefined || reply instanceof ReplyError) silent.push(node)
     }
+    return { texts, silent }
   }
 
   /** Sends the local copy of a cache to the node that is about to lead it. */
@@ -214,6 +224,11 @@ export class Group implements Locations {
     return this.#placementOf(name)?.leader
   }
 
+  #linkToLeader(name: string): Peer['link'] {
+    const leader = this.#leaderOf(name)
+    return leader === undefined ? undefined : this.#peers.get(leader)?.link
+  }
+
   #placementOf(name: string) {
     const { table } = this
     if (table !== undefined && !this.#placements.has(name)) {
@@ -229,10 +244,10 @@ export class Group implements Locations {
     const { caches } = this.#options
     const { epoch = 0, members = [], colocatesDatabases } = this.table ?? {}
     const isDatabaseGroup = colocatesDatabases && isDatabase(unit)
-    const inUnit = isDatabaseGroup
+    const cachesInUnit = isDatabaseGroup
       ? DATABASES.map((number) => `${spaceOf(unit)}/${number}`)
       : [unit]
-    const names = inUnit.filter((name) => !this.#led.has(name))
+    const names = cachesInUnit.filter((name) => !this.#ledCaches.has(name))
     const peers = members.flatMap(({ node }) => this.#peers.get(node) ?? [])
     const context = { caches, self: this.#view.self, epoch, peers }
     await Promise.all(names.map((name) => adoptLatest(name, context)))
@@ -253,7 +268,7 @@ export class Group implements Locations {
     this.#options.caches.applySettings(cache)
     // An older-version replica drops its entries when the settings change, so force a full sync.
     if (cache.settings !== settings) cache.number++
-    this.#led.set(cache.name, new Copies(cache, this.#options.caches))
+    this.#ledCaches.set(cache.name, new Copies(cache, this.#options.caches))
     this.#replicate(cache)
   }
 
@@ -261,10 +276,11 @@ export class Group implements Locations {
    * Tells the leader of each locally held database that the database exists. After databases are
    * regrouped, a leader may hold none of a blueprint's databases and not know about them.
    */
-  #announce(): void {
+  #announceDatabases(): void {
     for (const { name, epoch } of this.#options.caches.list()) {
-      const link = this.#peers.get(this.#leaderOf(name) ?? '')?.link
-      if (epoch === 0 || !isDatabase(name) || this.#announced.has(name) || !link) continue
+      const link = this.#linkToLeader(name)
+      const isWrittenDatabase = epoch !== 0 && isDatabase(name)
+      if (link === undefined || !isWrittenDatabase || this.#announced.has(name)) continue
       this.#announced.add(name)
       link.request(['aether.held', name], () => {})
     }
@@ -275,20 +291,21 @@ export class Group implements Locations {
     const { table } = this
     if (table === undefined) return
     const { replicas = DEFAULT_REPLICAS } = cache.settings
-    const others = nodesOfCache(table, cache.name, replicas).filter((it) => it !== this.#view.self)
+    const others = nodesOfCache(table, cache.name, replicas).filter((node) => node !== this.self)
     const links = others.map((node) => [node, this.#peers.get(node)?.link] as const)
-    const copies = this.#led.get(cache.name)
+    const copies = this.#ledCaches.get(cache.name)
     copies?.setReplicas(table.epoch, new Map(links))
     const areComplete = copies?.areCompleteIn(table.epoch)
-    if (table.target === undefined && areComplete) this.#release(cache.name, others)
+    const isRebalancing = table.target !== undefined
+    if (areComplete && !isRebalancing) this.#dropSurplusCopies(cache.name, others)
   }
 
   /** Tells all nodes except `holders` to drop their copy, so that stale entries cannot reappear. */
-  #release(cache: string, holders: readonly string[]): void {
+  #dropSurplusCopies(cache: string, holders: readonly string[]): void {
     const { epoch = 0 } = this.table ?? {}
-    const last = this.#released.get(cache)
+    const last = this.#dropRequests.get(cache)
     const nodes = last?.epoch === epoch ? last.nodes : new Set<string>()
-    this.#released.set(cache, { epoch, nodes })
+    this.#dropRequests.set(cache, { epoch, nodes })
     for (const [node, { link }] of this.#peers) {
       if (link === undefined || holders.includes(node) || nodes.has(node)) continue
       nodes.add(node)
@@ -305,7 +322,7 @@ export class Group implements Locations {
       this.#options.caches.applySettings(cache)
       this.#replicate(cache)
     }
-    this.#announce()
+    this.#announceDatabases()
     for (const member of this.#leadership.departed) {
       if (this.#peers.get(member.node)?.hasExited(member.boot)) this.#leadership.recordExit(member)
     }
@@ -319,17 +336,16 @@ export class Group implements Locations {
    * Maintains one connection to every other member, and to former members that may still be
    * serving.
    */
-  #connect(): void {
+  #updateConnections(): void {
     const { self } = this.#view
-    const known = new Set(
-      [...(this.table?.members ?? []), ...this.#leadership.departed].map(({ node }) => node),
-    )
+    const members = this.table?.members ?? []
+    const neededNodes = new Set([...members, ...this.#leadership.departed].map(({ node }) => node))
     for (const [node, peer] of this.#peers) {
-      if (known.has(node) && isSameAddress(this.#addressOf(node), peer.address)) continue
+      if (neededNodes.has(node) && isSameAddress(this.#addressOf(node), peer.address)) continue
       peer.close()
       this.#peers.delete(node)
     }
-    for (const node of known) {
+    for (const node of neededNodes) {
       const address = this.#addressOf(node)
       if (node === self || address === undefined || this.#peers.has(node)) continue
       const peer = new Peer({
@@ -340,22 +356,22 @@ export class Group implements Locations {
         epoch: () => this.table?.epoch ?? 0,
         onHeartbeat: (epoch, sentMs) => this.#leadership.recordHeartbeat(node, epoch, sentMs),
         onTable: (table) => this.adopt(table),
-        onConnected: (link) => {
-          for (const script of this.#options.loadedScripts.values()) {
-            link.request(['aether.script', script], () => {})
-          }
-          for (const [cache, opened] of this.#options.caches.registry.opened) {
-            link.request(['aether.opened', cache, JSON.stringify(opened)], () => {})
-          }
-        },
+        onConnected: (link) => this.#sendSharedState(link),
       })
       this.#peers.set(node, peer)
     }
   }
-}
 
-/** Default replica count. With two copies, a cache survives the loss of one node. */
-const DEFAULT_REPLICAS = 2
+  /** Sends the loaded scripts and the cache settings to a process that has just connected. */
+  #sendSharedState(link: NonNullable<Peer['link']>): void {
+    for (const script of this.#options.loadedScripts.values()) {
+      link.request(['aether.script', script], () => {})
+    }
+    for (const [cache, opened] of this.#options.caches.registry.opened) {
+      link.request(['aether.opened', cache, JSON.stringify(opened)], () => {})
+    }
+  }
+}
 
 const POLL_INTERVAL_MS = 50
 /**

@@ -14,9 +14,11 @@ export type History = {
  */
 export function isLater(other: History, own: History): boolean {
   if (other.isPartial) return false
-  return own.isPartial ? other.epoch >= own.epoch : latestFirst(other, own) < 0
+  if (own.isPartial) return other.epoch >= own.epoch
+  return latestFirst(other, own) < 0
 }
 
+/** Compares two histories for sorting, so that the most recent history comes first. */
 export function latestFirst(a: History, b: History): number {
   return b.epoch - a.epoch || b.number - a.number
 }

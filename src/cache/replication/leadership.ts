@@ -34,12 +34,12 @@ export class Leadership {
 
   /** Adopts a newer table. Returns false if the table is not newer. */
   adopt(table: CachePlacement, nowMs: number): boolean {
-    const before = this.#table
-    if (table.epoch <= (before?.epoch ?? 0)) return false
+    const previousTable = this.#table
+    if (table.epoch <= (previousTable?.epoch ?? 0)) return false
     const isStillMember = (member: PlacedProcess) =>
-      table.members.some((it) => isSameProcess(it, member))
-    const gone = before?.members.filter((member) => !isStillMember(member)) ?? []
-    this.#departed.push(...gone.filter(({ node }) => node !== this.#self))
+      table.members.some((current) => isSameProcess(current, member))
+    const removedMembers = previousTable?.members.filter((member) => !isStillMember(member)) ?? []
+    this.#departed.push(...removedMembers.filter(({ node }) => node !== this.#self))
     this.#table = table
     this.#agreedMs = Number.POSITIVE_INFINITY
     this.#checkAgreement(nowMs)
@@ -62,13 +62,14 @@ export class Leadership {
 
   /** Records that a former member's process has definitely exited. */
   recordExit(member: PlacedProcess): void {
-    this.#departed = this.#departed.filter((it) => !isSameProcess(it, member))
+    this.#departed = this.#departed.filter((former) => !isSameProcess(former, member))
   }
 
   get departed(): readonly PlacedProcess[] {
     return this.#departed
   }
 
+  /** Reports whether this process may serve its caches (rule 1). */
   mayAnswer(nowMs: number): boolean {
     const members = this.#table?.members ?? []
     const reachable = members.filter(({ node }) => {
@@ -80,9 +81,15 @@ export class Leadership {
     return isMember && 2 * reachable.length > members.length
   }
 
+  /**
+   * Reports whether this process may take over caches (rule 2). Also forgets the former members
+   * once their leases have expired.
+   */
   mayTakeOver(nowMs: number): boolean {
-    if (nowMs - this.#agreedMs >= LEASE_MS) this.#departed = []
-    return this.#agreedMs <= nowMs && this.#departed.length === 0 && this.mayAnswer(nowMs)
+    const haveLeasesExpired = nowMs - this.#agreedMs >= LEASE_MS
+    if (haveLeasesExpired) this.#departed = []
+    const isAgreed = this.#agreedMs <= nowMs
+    return isAgreed && this.#departed.length === 0 && this.mayAnswer(nowMs)
   }
 
   #checkAgreement(nowMs: number): void {

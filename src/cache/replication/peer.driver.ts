@@ -28,6 +28,7 @@ export class Peer {
   readonly #timer: NodeJS.Timeout
   #connection: RedisConnection | undefined
   #isAuthenticated = false
+  /** Boot id of the process that was last connected. Empty before the first connection. */
   #boot = ''
   #lastHeartbeatMs = Number.NEGATIVE_INFINITY
   #isRefused = false
@@ -56,7 +57,8 @@ export class Peer {
    * connections, or a different process listens there.
    */
   hasExited(boot: string): boolean {
-    return this.#isRefused || (this.#boot !== '' && this.#boot !== boot)
+    const isReplaced = this.#boot !== '' && this.#boot !== boot
+    return this.#isRefused || isReplaced
   }
 
   /** Sends a heartbeat with this process's epoch. It arrives after all earlier requests. */
@@ -73,7 +75,8 @@ export class Peer {
 
   async fetchTable(): Promise<void> {
     const reply = await this.link?.ask('aether.table')
-    if (reply instanceof Uint8Array) this.#options.onTable(JSON.parse(`${Buffer.from(reply)}`))
+    if (!(reply instanceof Uint8Array)) return
+    this.#options.onTable(JSON.parse(Buffer.from(reply).toString()))
   }
 
   close(): void {
@@ -94,6 +97,7 @@ export class Peer {
       closed: (reason) => {
         this.#connection = undefined
         this.#isAuthenticated = false
+        // Node.js includes the system error code in the message of a socket error.
         this.#isRefused = reason.includes('ECONNREFUSED')
       },
     })

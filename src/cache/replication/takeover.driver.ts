@@ -26,17 +26,18 @@ type PeerHistory = { readonly peer: Peer; readonly history: History }
  */
 export async function adoptLatest(name: string, context: TakeoverContext): Promise<void> {
   const { caches, self, epoch, peers } = context
-  const own = caches.find(name)
+  const localCopy = caches.find(name)
   // Reject further changes from the previous leader.
-  if (own !== undefined) own.leader = undefined
-  const histories = await Promise.all(peers.map((peer) => historyOf(name, epoch, peer)))
+  if (localCopy !== undefined) localCopy.leader = undefined
+  const responses = await Promise.all(peers.map((peer) => requestHistory(name, epoch, peer)))
+  const histories = responses.filter((response) => response !== undefined)
   // A database that was never written to is opened on first use.
-  if (own === undefined && histories.every((it) => (it?.history.epoch ?? 0) === 0)) return
+  if (localCopy === undefined && histories.every(({ history }) => history.epoch === 0)) return
   const cache = caches.open(name)
-  const later = histories.flatMap((it) =>
-    it !== undefined && isLater(it.history, cache) ? it : [],
-  )
-  for (const { peer } of later.sort((a, b) => latestFirst(a.history, b.history))) {
+  const candidates = histories
+    .filter(({ history }) => isLater(history, cache))
+    .sort((a, b) => latestFirst(a.history, b.history))
+  for (const { peer } of candidates) {
     if (await fetchFrom(peer, cache, self)) return
   }
 }
@@ -44,7 +45,7 @@ export async function adoptLatest(name: string, context: TakeoverContext): Promi
 /**
  * Requests a peer's history of a cache. Returns undefined if the peer does not provide it in time.
  */
-async function historyOf(
+async function requestHistory(
   name: string,
   epoch: number,
   peer: Peer,
@@ -53,7 +54,9 @@ async function historyOf(
   for (let failures = 1; performance.now() < deadlineMs; failures++) {
     const request = peer.link?.ask('aether.history', name, epoch)
     const reply = await Promise.race([request, sleep(deadlineMs - performance.now())])
-    if (reply instanceof Uint8Array) return { peer, history: JSON.parse(`${Buffer.from(reply)}`) }
+    if (reply instanceof Uint8Array) {
+      return { peer, history: JSON.parse(Buffer.from(reply).toString()) }
+    }
     // Older versions do not support this request.
     if (reply instanceof ReplyError && isReleasedUnknownCommand(reply.message)) return undefined
     await sleep(backOffMs(BACK_OFF, failures))
@@ -73,11 +76,12 @@ async function fetchFrom(peer: Peer, cache: NamedCache, self: string): Promise<b
   if (reply === undefined || reply instanceof ReplyError) return false
   const copied = new ChangeSignal(systemClock)
   cache.onCopied = () => copied.notify()
-  let count = cache.copiedCount
+  let lastCopiedCount = cache.copiedCount
   let lastProgressMs = performance.now()
+  // The peer becomes `cache.leader` when the transfer begins, and its end clears `isPartial`.
   while (cache.leader === undefined || cache.isPartial) {
-    if (cache.copiedCount > count) lastProgressMs = performance.now()
-    count = cache.copiedCount
+    if (cache.copiedCount > lastCopiedCount) lastProgressMs = performance.now()
+    lastCopiedCount = cache.copiedCount
     if (!peer.isReached || performance.now() - lastProgressMs > STALL_TIMEOUT_MS) return false
     await copied.next(PROGRESS_CHECK_MS)
   }
