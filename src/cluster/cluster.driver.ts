@@ -157,7 +157,7 @@ const HAND_OVER_FAILED =
  */
 export async function openCluster(
   options: ClusterOptions,
-  devicesOf = localDevices,
+  createDevices = localDevices,
 ): Promise<Cluster> {
   const directory = resolve(options.directory)
   const watch = new DiskWatch({
@@ -167,7 +167,7 @@ export async function openCluster(
     onSynced: options.onSynced,
     report: options.report,
   })
-  const { disk, openStore } = devicesOf(watch.time)
+  const { disk, openStore } = createDevices(watch.time)
   const storage = await openStorage({ disk, directory, openStore, clock: systemClock })
   try {
     return await openOnStorage(storage, disk, watch, { ...options, directory })
@@ -186,7 +186,7 @@ async function openOnStorage(
   const { chunks } = storage
   const { directory, peering, report } = options
   const { self } = namesOf(peering)
-  const outside = await openExternalStore(storage, options)
+  const externalStore = await openExternalStore(storage, options)
   const keyring = new Keyring(options.encryptionKeys)
   const member = await openMember(storage, disk, keyring, options)
   try {
@@ -196,7 +196,7 @@ async function openOnStorage(
     const map = await openMap(member, storage, jobs, options)
     if (!isAlone) watchReplicas(self, member, map)
     const isCurrent = () =>
-      (member.unavailableReason() ?? member.roles.catchUpReason()) === undefined
+      member.unavailableReason() === undefined && member.roles.catchUpReason() === undefined
     const lastQuorum = await LastQuorum.open({ directory, storage, map, isCurrent, jobs })
     const takeovers = new TakeoverLog({ self, health: () => map.replicas.health(), report })
     member.roles.partitions.follow((table) => takeovers.follow(table))
@@ -208,7 +208,7 @@ async function openOnStorage(
       map,
       chunks,
       cache,
-      outside,
+      outside: externalStore,
       clock: clock.deletionClock,
       jobs,
       report,
@@ -219,8 +219,12 @@ async function openOnStorage(
     member.roles.onCaughtUp = () => {
       blobs.caughtUp()
       member.progress.notify()
-      const { storage: last } = vitals.last ?? {}
-      vitals.change({ hasAllChunks: false, storage: last && { ...last, isCatchingUp: true } })
+      // The records have caught up, but their chunks may still be missing.
+      const lastStorage = vitals.last?.storage
+      vitals.change({
+        hasAllChunks: false,
+        storage: lastStorage && { ...lastStorage, isCatchingUp: true },
+      })
     }
     member.roles.moves.start(localDataOf({ self, member, map, blobs, vitals }))
     return {

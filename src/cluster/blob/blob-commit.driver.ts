@@ -63,21 +63,24 @@ async function storeIndexed(
   const { manifests, upload, pages, reference } = commit
   const { digest } = commit.blob
   const generation = newGeneration()
-  const set = { blob: digest, generation, chunks }
-  const [published, added] = await Promise.all([upload.publish(), index.add(set)])
-  let confirmed: Result<unknown, ManifestRefusal> = published
-  if (published.ok) confirmed = added.ok ? await upload.confirm(added.value) : added
-  const created = confirmed.ok
-    ? await manifests.create(digest, { pages, generation }, reference)
-    : confirmed
-  if (!created.ok) {
+  const referenceSet = { blob: digest, generation, chunks }
+  const [published, added] = await Promise.all([upload.publish(), index.add(referenceSet)])
+  const abort = (error: ManifestRefusal) => {
     // Not awaited: without a quorum, waiting would double the time until the error is returned.
-    if (created.error.kind !== 'outcome-unknown') index.remove(set).catch(() => {})
-    return created
+    if (error.kind !== 'outcome-unknown') index.remove(referenceSet).catch(() => {})
+    return err(error)
   }
+  if (!published.ok) return abort(published.error)
+  if (!added.ok) return abort(added.error)
+  const confirmed = await upload.confirm(added.value)
+  if (!confirmed.ok) return abort(confirmed.error)
+  const created = await manifests.create(digest, { pages, generation }, reference)
+  if (!created.ok) return abort(created.error)
   if (created.value) return created
+
+  // The manifest already exists, or the generation was fenced. Share the existing blob, if any.
   const renewed = await renewObjects(commit)
-  const attached = await index.attach(set)
+  const attached = await index.attach(referenceSet)
   if (!renewed.ok) return renewed
   return attached.ok ? manifests.retain(digest, [reference]) : attached
 }
@@ -128,7 +131,14 @@ async function storeDuringUpgrade(commit: BlobCommit, index: ChunkIndex): Attemp
   if (!stored.ok || !stored.value) return stored
   const isEnabled = await index.isEnabledNow()
   if (isEnabled === false) return stored
-  const ensured = isEnabled ? await index.ensure(commit.blob.digest) : undefined
-  if (ensured?.ok && (await commit.upload.confirm(ensured.value)).ok) return stored
-  return err({ kind: 'outcome-unknown', reason: 'could not store chunk references' })
+  if (isEnabled === undefined) return REFERENCES_NOT_STORED
+  const ensured = await index.ensure(commit.blob.digest)
+  if (!ensured.ok) return REFERENCES_NOT_STORED
+  const confirmed = await commit.upload.confirm(ensured.value)
+  return confirmed.ok ? stored : REFERENCES_NOT_STORED
 }
+
+const REFERENCES_NOT_STORED = err({
+  kind: 'outcome-unknown',
+  reason: 'could not store chunk references',
+} as const)

@@ -18,9 +18,9 @@ type NotOnAnyNode = {
   readonly error: Corrupt | Unavailable
 }
 
-type Filled = Result<Uint8Array, Missing | Corrupt | Unavailable | NotOnAnyNode>
+type FillResult = Result<Uint8Array, Missing | Corrupt | Unavailable | NotOnAnyNode>
 
-type Piece = Result<Uint8Array | undefined, Missing | Corrupt | Unavailable>
+type PieceResult = Result<Uint8Array | undefined, Missing | Corrupt | Unavailable>
 
 const NO_STORE = 'the content is in an object store, but s3 is not set in [storage] on this node'
 
@@ -77,7 +77,7 @@ export type ChunkReaderOptions = {
  */
 export class ChunkReader implements BlobReader {
   readonly #options: ChunkReaderOptions
-  #memory: Uint8Array | undefined
+  #dedicatedBuffer: Uint8Array | undefined
   /** Copy of the last piece. Used when the download could not get a dedicated buffer. */
   #copiedPiece: Uint8Array | undefined
   #position: number
@@ -88,7 +88,7 @@ export class ChunkReader implements BlobReader {
    * cache stores nothing when the disk is full.
    */
   #objectChunk: Uint8Array | undefined
-  #lastRead: Promise<Piece> | undefined
+  #lastRead: Promise<PieceResult> | undefined
   #isClosed = false
 
   constructor(options: ChunkReaderOptions) {
@@ -96,7 +96,7 @@ export class ChunkReader implements BlobReader {
     this.#position = options.range.start
   }
 
-  next(): Promise<Piece> {
+  next(): Promise<PieceResult> {
     assert(!this.#isClosed, 'cannot read from a closed blob reader')
     this.#lastRead = this.#read()
     return this.#lastRead
@@ -107,7 +107,7 @@ export class ChunkReader implements BlobReader {
     this.#isClosed = true
     this.#options.closed?.()
     const release = () => {
-      if (this.#memory !== undefined) this.#options.memory.give(this.#memory)
+      if (this.#dedicatedBuffer !== undefined) this.#options.memory.give(this.#dedicatedBuffer)
       this.#releaseObject()
     }
     // A read in progress still writes to the buffer, so wait for it.
@@ -115,20 +115,25 @@ export class ChunkReader implements BlobReader {
     else this.#lastRead.then(release, release)
   }
 
-  async #read(): Promise<Piece> {
+  async #read(): Promise<PieceResult> {
     if (this.#copiedPiece !== undefined) freeBuffer(this.#copiedPiece)
     this.#copiedPiece = undefined
     if (this.#position >= this.#options.range.end) return ok(undefined)
-    if (this.#objectChunk !== undefined) return ok(this.#nextPieceOf(this.#objectChunk))
+    if (this.#objectChunk !== undefined) return ok(this.#takePiece(this.#objectChunk))
     const { memory } = this.#options
-    this.#memory ??= memory.take()
-    const filled = await (this.#memory === undefined ? this.#readCopy() : this.#fill(this.#memory))
+    this.#dedicatedBuffer ??= memory.take()
+    const filling =
+      this.#dedicatedBuffer === undefined
+        ? this.#readThroughSharedSegment()
+        : this.#fill(this.#dedicatedBuffer)
+    const filled = await filling
     if (!filled.ok) return this.#readObject(filled.error)
     this.#position += filled.value.length
     return filled
   }
 
-  async #readCopy(): Promise<Filled> {
+  /** Reads the next bytes into a shared segment, and returns a copy of at most `COPY_BYTES`. */
+  async #readThroughSharedSegment(): Promise<FillResult> {
     const { memory } = this.#options
     const segment = await memory.borrow()
     try {
@@ -142,9 +147,9 @@ export class ChunkReader implements BlobReader {
   }
 
   /** Fills `memory` with the next bytes and returns the requested part. */
-  async #fill(memory: Uint8Array): Promise<Filled> {
+  async #fill(memory: Uint8Array): Promise<FillResult> {
     const chunkIndex = Math.floor(this.#position / CHUNK_BYTES)
-    const found = await this.#entryOf(chunkIndex)
+    const found = await this.#loadEntry(chunkIndex)
     if (!found.ok) return found
     const entry = found.value
     const offset = this.#position - chunkIndex * CHUNK_BYTES
@@ -153,20 +158,22 @@ export class ChunkReader implements BlobReader {
     const requestedBytes = offset - start + this.#remainingBytes()
     const wholeBytes = Math.ceil(requestedBytes / SEGMENT_BYTES) * SEGMENT_BYTES
     const segments = memory.subarray(0, Math.min(wholeBytes, entry.sizeBytes - start))
+    const requestedPart = (validBytes: number) =>
+      segments.subarray(offset - start, Math.min(validBytes, requestedBytes))
+
     const { chunks, offloaded } = this.#options
     const isCached = offloaded && (await offloaded.cache.read(entry.digest, segments, start))
     const cachedBytes = isCached ? intactBytes(segments, entry, start) : 0
-    const filled =
-      cachedBytes > 0 ? ok(undefined) : await chunks.read(entry.digest, segments, start)
-    let validBytes = cachedBytes || (filled.ok ? intactBytes(segments, entry, start) : 0)
-    if (validBytes === 0) {
-      const segment = segments.subarray(0, SEGMENT_BYTES)
-      const damage = filled.ok ? damageAt(entry, start) : asCorrupt(filled.error, entry)
-      const remote = await this.#readFromReplica(entry, segment, start / SEGMENT_BYTES, damage)
-      if (!remote.ok) return remote
-      validBytes = segment.length
-    }
-    return ok(segments.subarray(offset - start, Math.min(validBytes, requestedBytes)))
+    if (cachedBytes > 0) return ok(requestedPart(cachedBytes))
+
+    const local = await chunks.read(entry.digest, segments, start)
+    const localBytes = local.ok ? intactBytes(segments, entry, start) : 0
+    if (localBytes > 0) return ok(requestedPart(localBytes))
+
+    const segment = segments.subarray(0, SEGMENT_BYTES)
+    const damage = local.ok ? damageAt(entry, start) : asCorrupt(local.error, entry)
+    const remote = await this.#readFromReplica(entry, segment, start / SEGMENT_BYTES, damage)
+    return remote.ok ? ok(requestedPart(segment.length)) : remote
   }
 
   async #readFromReplica(
@@ -198,17 +205,19 @@ export class ChunkReader implements BlobReader {
     if (!object.ok) return object
     if (object.value === undefined) {
       suspect?.(entry)
-      return err(offloaded === undefined ? await this.#reclassifyIfOffloaded(entry, error) : error)
+      if (offloaded !== undefined) return err(error)
+      return err(await this.#reclassifyIfOffloaded(entry, error))
     }
-    if (offloaded?.hold()) this.#objectChunk = object.value
-    return ok(this.#nextPieceOf(object.value))
+    const isMemoryReserved = offloaded?.hold()
+    if (isMemoryReserved) this.#objectChunk = object.value
+    return ok(this.#takePiece(object.value))
   }
 
   /**
    * Returns the next piece of `chunk` as a copy, so that the piece does not keep the whole chunk in
    * memory.
    */
-  #nextPieceOf(chunk: Uint8Array): Uint8Array {
+  #takePiece(chunk: Uint8Array): Uint8Array {
     const offset = this.#position % CHUNK_BYTES
     const end = offset + Math.min(SEGMENT_BYTES, this.#remainingBytes())
     const piece = new Uint8Array(chunk.subarray(offset, end))
@@ -233,11 +242,14 @@ export class ChunkReader implements BlobReader {
     const { index, blob } = this.#options
     if (error.kind === 'unavailable') return error
     const references = await index?.referencesOf(entry.digest, blob.digest)
-    const isOffloaded = references?.ok && references.value.some((it) => it.isOffloaded)
+    const isOffloaded =
+      references?.ok && references.value.some((reference) => reference.isOffloaded)
     return isOffloaded ? { kind: 'unavailable', reason: NO_STORE } : error
   }
 
-  async #entryOf(chunkIndex: number): Promise<Result<ChunkEntry, Missing | Corrupt | Unavailable>> {
+  async #loadEntry(
+    chunkIndex: number,
+  ): Promise<Result<ChunkEntry, Missing | Corrupt | Unavailable>> {
     if (this.#chunk?.index === chunkIndex) return ok(this.#chunk.entry)
     const pageIndex = Math.floor(chunkIndex / CHUNKS_PER_PAGE)
     if (this.#page?.index !== pageIndex) {

@@ -153,7 +153,10 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
     this.#chunks = chunks
     this.#cache = cache
     this.#replication = replication
-    this.#releases = new Releases((digest, references) => this.#release(digest, references), jobs)
+    this.#releases = new Releases(
+      (digest, references) => this.#releaseOrDefer(digest, references),
+      jobs,
+    )
   }
 
   /** Stops retrying failed releases. */
@@ -186,7 +189,12 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
     })
     onBegin?.(upload.stored)
     try {
-      return await this.#put(upload, bytes, { ...expected, maxBytes: limitBytes }, reference)
+      return await this.#receiveAndCommit(
+        upload,
+        bytes,
+        { ...expected, maxBytes: limitBytes },
+        reference,
+      )
     } finally {
       this.#openUploads--
     }
@@ -295,7 +303,7 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
     return ok(undefined)
   }
 
-  async #release(
+  async #releaseOrDefer(
     digest: Digest,
     references: readonly BlobReference[],
   ): Promise<Result<void, ManifestRefusal>> {
@@ -306,10 +314,13 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
 
   #cachedReader(digest: Digest, range: ByteRange | undefined): BlobReader | undefined {
     const bytes = this.#cache.get(digest)
-    return bytes && memoryReader(bytes, resolveRange(bytes.length, range), this.#cache.pin(digest))
+    if (bytes === undefined) return undefined
+    const resolvedRange = resolveRange(bytes.length, range)
+    const unpin = this.#cache.pin(digest)
+    return memoryReader(bytes, resolvedRange, unpin)
   }
 
-  async #put(
+  async #receiveAndCommit(
     upload: BlobUpload,
     bytes: AsyncIterable<Uint8Array>,
     expected: BlobExpectation & { readonly maxBytes: number },
@@ -331,17 +342,20 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
         pages,
         reference,
       })
-      if (committed.ok) outcome = 'kept'
-      else if (committed.error.kind !== 'outcome-unknown') outcome = 'dropped'
-      return committed.ok ? ok({ ...blob, reference }) : committed
+      if (!committed.ok) {
+        if (committed.error.kind !== 'outcome-unknown') outcome = 'dropped'
+        return committed
+      }
+      outcome = 'kept'
+      return ok({ ...blob, reference })
     } finally {
       await upload.end(outcome)
     }
   }
 
   /**
-   * Opens a reader. It holds the chunks of the first manifest page (10 GiB), so they stay readable
-   * even if the blob is deleted meanwhile.
+   * Opens a reader. It protects the chunks of the first manifest page (the first 10 GiB) from
+   * sweeps, so they stay readable even if the blob is deleted meanwhile.
    */
   #openReader(blob: Blob, firstPage: Uint8Array, range: ByteRange): ChunkReader {
     return new ChunkReader({

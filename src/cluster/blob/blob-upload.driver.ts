@@ -55,13 +55,13 @@ export class BlobUpload {
   /** In-memory copy of the written part of the current chunk, for sending to replicas. */
   #keptChunk: KeptChunk | undefined
   #published: Promise<Result<void, NoSpace | Unavailable>> | undefined
-  #memory: Uint8Array
+  #buffer: Uint8Array
   #bufferedBytes = 0
   #sizeBytes = 0
 
   constructor(parts: UploadParts) {
     this.#parts = parts
-    this.#memory = parts.memory.acquire()
+    this.#buffer = parts.memory.acquire()
   }
 
   /** Number of bytes received so far. */
@@ -72,13 +72,14 @@ export class BlobUpload {
   /** Appends a copy of `piece` to the upload. */
   async take(piece: Uint8Array): Promise<Result<void, NoSpace | Unavailable>> {
     for (let offset = 0; offset < piece.length; ) {
-      const part = piece.subarray(offset, offset + this.#memory.length - this.#bufferedBytes)
-      this.#memory.set(part, this.#bufferedBytes)
+      const freeBytes = this.#buffer.length - this.#bufferedBytes
+      const part = piece.subarray(offset, offset + freeBytes)
+      this.#buffer.set(part, this.#bufferedBytes)
       this.#bufferedBytes += part.length
       this.#sizeBytes += part.length
       offset += part.length
-      if (this.#bufferedBytes < this.#memory.length) continue
-      const written = await this.#write()
+      if (this.#bufferedBytes < this.#buffer.length) continue
+      const written = await this.#flushBuffer()
       if (!written.ok) return written
     }
     return ok(undefined)
@@ -92,18 +93,20 @@ export class BlobUpload {
     Result<{ blob: Blob; pages: readonly Uint8Array[] }, NoSpace | Unavailable>
   > {
     if (this.#sizeBytes <= INLINE_BLOB_BYTES_MAX) {
-      const bytes = this.#memory.subarray(0, this.#bufferedBytes)
+      const bytes = this.#buffer.subarray(0, this.#bufferedBytes)
       this.#hash(bytes)
       const blob = this.#finalizeHashes()
       return ok({ blob, pages: [encodeInline(blob, bytes)] })
     }
-    const writing = this.#bufferedBytes > 0 ? this.#write() : undefined
+    const writing = this.#bufferedBytes > 0 ? this.#flushBuffer() : undefined
     // All bytes are already hashed, although the last write may still be in progress.
     this.stored.finish(this.#finalizeHashes(this.#blobHash.copy(), this.#sha1.copy()))
     const written = (await writing) ?? ok(undefined)
     if (!written.ok) return written
-    const sealed = this.#chunkBytes > 0 ? await this.#sealChunk() : ok(undefined)
-    if (!sealed.ok) return sealed
+    if (this.#chunkBytes > 0) {
+      const sealed = await this.#sealChunk()
+      if (!sealed.ok) return sealed
+    }
     const blob = this.#finalizeHashes()
     return ok({ blob, pages: this.#chunkList.encode(blob) })
   }
@@ -127,7 +130,7 @@ export class BlobUpload {
    * other call is in progress.
    */
   async end(outcome: StageOutcome): Promise<void> {
-    this.#parts.memory.release(this.#memory)
+    this.#parts.memory.release(this.#buffer)
     this.#keptChunk?.release()
     await this.stored.close()
     try {
@@ -137,8 +140,8 @@ export class BlobUpload {
     }
   }
 
-  async #write(): Promise<Result<void, NoSpace | Unavailable>> {
-    const bytes = this.#memory.subarray(0, this.#bufferedBytes)
+  async #flushBuffer(): Promise<Result<void, NoSpace | Unavailable>> {
+    const bytes = this.#buffer.subarray(0, this.#bufferedBytes)
     this.#stage ??= this.#beginStage()
     const writing = this.#stage.append(bytes)
     this.#hash(bytes)
@@ -151,8 +154,8 @@ export class BlobUpload {
     this.#chunkBytes += bytes.length
     this.#bufferedBytes = 0
     if (this.#keptChunk !== undefined) {
-      this.#keptChunk.add(this.#memory)
-      this.#memory = this.#parts.memory.acquire()
+      this.#keptChunk.add(this.#buffer)
+      this.#buffer = this.#parts.memory.acquire()
     }
     return this.#chunkBytes === CHUNK_BYTES ? this.#sealChunk() : written
   }
@@ -160,16 +163,18 @@ export class BlobUpload {
   async #sealChunk(): Promise<Result<void, NoSpace | Unavailable>> {
     const stage = this.#stage
     assert(stage !== undefined, 'cannot finish the chunk: the upload has no chunk in progress')
-    const digest = (this.#chunkHash ?? this.#blobHash.copy()).digest('hex') as Digest
+    const chunkHash = this.#chunkHash ?? this.#blobHash.copy()
+    const digest = chunkHash.digest('hex') as Digest
     const sizeBytes = this.#chunkBytes
     this.#chunkList.add({ digest, sizeBytes, checksums: this.#checksums })
     this.#chunkHash = undefined
     this.#chunkBytes = 0
     this.#checksums = []
     const sealed = await stage.seal(digest)
-    if (sealed.ok) this.stored.add({ digest, sizeBytes, stage })
+    if (!sealed.ok) return sealed
+    this.stored.add({ digest, sizeBytes, stage })
     const { replicas } = this.#parts
-    if (!sealed.ok || replicas === undefined) return sealed
+    if (replicas === undefined) return sealed
     // Each chunk gets its own stage, since replicated chunks are published independently.
     const kept = this.#keptChunk
     this.#stage = undefined
@@ -186,7 +191,8 @@ export class BlobUpload {
   }
 
   #hash(bytes: Uint8Array): void {
-    if (this.#sizeBytes > CHUNK_BYTES) this.#chunkHash ??= createHash('sha256')
+    const isPastFirstChunk = this.#sizeBytes > CHUNK_BYTES
+    if (isPastFirstChunk) this.#chunkHash ??= createHash('sha256')
     this.#blobHash.update(bytes)
     this.#sha1.update(bytes)
     this.#chunkHash?.update(bytes)

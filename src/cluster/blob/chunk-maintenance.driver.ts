@@ -102,8 +102,10 @@ export class ChunkMaintenance {
   readonly objectScrubber: ObjectScrubber
   readonly #options: ChunkMaintenanceOptions
   readonly #jobs: readonly Job[]
-  #followed = new Set<PartitionId>()
-  #kept = new Set<PartitionId>()
+  /** The partitions for which `placement.follows` was true at the last table change. */
+  #followedPartitions = new Set<PartitionId>()
+  /** The partitions for which `placement.keeps` was true at the last table change. */
+  #keptPartitions = new Set<PartitionId>()
   #connectedPeerCount = 0
   /**
    * True if lost partitions may have held references, which must be restored from the manifests.
@@ -202,12 +204,14 @@ export class ChunkMaintenance {
     const arrivalMs = this.#options.timing?.arrivalMs ?? ARRIVAL_MS
     for (const { space, partitionKey, sortKey, value } of entries) {
       const isReference = space === REFERENCE_SPACE
-      const isFreed = value === undefined || (isReference && isOffloadedValue(value))
+      const isDeleted = value === undefined
+      // After a delete or an offload, the entry no longer needs its chunks on disk.
+      const isFreed = isDeleted || (isReference && isOffloadedValue(value))
       if (isReference) {
         const chunk = partitionKey as Digest
         if (isFreed) this.sweeper.schedule(chunk)
         this.missingStore?.referenceChanged(partition, value)
-        this.offload?.referenceChanged(partition, chunk, sortKey, value === undefined)
+        this.offload?.referenceChanged(partition, chunk, sortKey, isDeleted)
       }
       if (space !== this.catalog.space) continue
       const inventory = this.repair.inventoryOf(partition)
@@ -234,16 +238,16 @@ export class ChunkMaintenance {
     const { placement } = this.#options
     const followed = new Set(PARTITIONS.filter((partition) => placement.follows(partition)))
     const kept = new Set(PARTITIONS.filter((partition) => placement.keeps(partition)))
-    const gained = difference(followed, this.#followed)
+    const gained = difference(followed, this.#followedPartitions)
     for (const partition of gained) this.repair.inventoryOf(partition).invalidate()
-    for (const partition of difference(this.#followed, followed)) {
+    for (const partition of difference(this.#followedPartitions, followed)) {
       this.repair.inventoryOf(partition).outdate()
     }
     // A manifest in any partition may list chunks of the gained partitions.
     if (gained.length > 0 && !this.isIndexed) this.#invalidateAll()
-    if (difference(this.#kept, kept).length > 0) this.sweeper.schedule()
-    this.#followed = followed
-    this.#kept = kept
+    if (difference(this.#keptPartitions, kept).length > 0) this.sweeper.schedule()
+    this.#followedPartitions = followed
+    this.#keptPartitions = kept
     this.#hasLostReferences ||= this.#hasLostPartitions()
     this.replicaCounter.tableChanged()
     this.offload?.tableChanged()
@@ -328,7 +332,9 @@ export class ChunkMaintenance {
     if (this.#hasLostPartitions()) return
     for (const partition of await map.partitionsWith(MANIFEST_SPACE)) {
       if (!placement.leads(partition)) continue
-      if ((await this.backfill.indexPartition(partition, signal)) === undefined) return
+      const unreferencedBytes = await this.backfill.indexPartition(partition, signal)
+      const needsRetry = unreferencedBytes === undefined
+      if (needsRetry) return
     }
     this.#hasLostReferences = this.#hasLostPartitions()
   }

@@ -57,19 +57,7 @@ export class DeletionPause {
 
   constructor(options: DeletionPauseOptions) {
     this.#options = options
-    const run = async (signal: AbortSignal) => {
-      let isDone = false
-      try {
-        const released = await this.#releaseDeferred(signal)
-        if (!released.ok) {
-          return err({ reason: `the metadata store rejected the write: ${released.error.kind}` })
-        }
-        isDone = released.value
-        return undefined
-      } finally {
-        if (!isDone) this.checkLater()
-      }
-    }
+    const run = (signal: AbortSignal) => this.#poll(signal)
     const failure = 'could not yet reclaim space from files deleted during a backup'
     this.#job = options.jobs.start({ name: 'deferred-deletion', run, backOff: 'none', failure })
   }
@@ -78,7 +66,7 @@ export class DeletionPause {
   async acquire(): AsyncResult<string> {
     const id = randomUUID()
     this.checkLater()
-    const changed = await this.#updateLeases((leases) => void leases.set(id, this.#expiryMs()))
+    const changed = await this.#updateLeases((leases) => leases.set(id, this.#expiryMs()))
     return changed.ok ? ok(id) : changed
   }
 
@@ -95,7 +83,7 @@ export class DeletionPause {
 
   /** Removes a lease. Idempotent. */
   async end(id: string): AsyncResult<void> {
-    const changed = await this.#updateLeases((leases) => void leases.delete(id))
+    const changed = await this.#updateLeases((leases) => leases.delete(id))
     this.#job.wake()
     return changed.ok ? ok(undefined) : changed
   }
@@ -135,6 +123,21 @@ export class DeletionPause {
     return this.#job.close()
   }
 
+  /** Runs the job once, and schedules another run unless no lease or release is left. */
+  async #poll(signal: AbortSignal) {
+    let isDone = false
+    try {
+      const released = await this.#releaseDeferred(signal)
+      if (!released.ok) {
+        return err({ reason: `the metadata store rejected the write: ${released.error.kind}` })
+      }
+      isDone = released.value
+      return undefined
+    } finally {
+      if (!isDone) this.checkLater()
+    }
+  }
+
   /**
    * Removes expired leases and, if no lease remains, executes the deferred releases. Returns true
    * if no lease or release is left.
@@ -148,9 +151,9 @@ export class DeletionPause {
     })) {
       if (!page.ok) return page
       signal.throwIfAborted()
-      const leases = await this.#updateLeases((all) => {
-        for (const [id, expiryMs] of all) {
-          if (expiryMs < clock.reachedMs()) all.delete(id)
+      const leases = await this.#updateLeases((expiries) => {
+        for (const [id, expiryMs] of expiries) {
+          if (expiryMs < clock.reachedMs()) expiries.delete(id)
         }
       })
       if (!leases.ok) return leases
@@ -162,9 +165,10 @@ export class DeletionPause {
         const released = await release(digest as Digest, reference as BlobReference)
         if (!released.ok) return released
       }
+      if (keys.length === 0) continue
       const deletions = keys.map((sortKey) => ({ kind: 'delete', sortKey }) as const)
-      const written = keys.length > 0 ? await this.#write(deletions) : undefined
-      if (written?.ok === false) return written
+      const written = await this.#write(deletions)
+      if (!written.ok) return written
     }
     return ok(true)
   }

@@ -1,7 +1,9 @@
 import { assert } from '../../base/assert.ts'
 import { SegmentPool } from '../../storage/index.ts'
 
-/** Segments per disk read. Twice as many are no faster, and half as many cost 20% more CPU time. */
+/**
+ * Segments per disk read. Doubling the number is no faster, and halving it costs 20% more CPU time.
+ */
 const READ_SEGMENTS = 4
 
 /**
@@ -58,6 +60,7 @@ export class DownloadMemory {
     return this.#shared.acquire()
   }
 
+  /** Passes a shared segment to the next waiting caller, or returns it to the pool. */
   giveBack(segment: Uint8Array): void {
     assert(this.#sharedCount > 0, 'a download buffer was released twice')
     const next = this.#waiting.shift()

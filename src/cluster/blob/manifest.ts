@@ -31,9 +31,20 @@ export const MANIFEST_SPACE = 'blobs'
 export const INLINE_BLOB_BYTES_MAX = 64 * 1_024
 
 const SEGMENTS_PER_CHUNK = CHUNK_BYTES / SEGMENT_BYTES
-const ENTRY_BYTES = 36 + 4 * SEGMENTS_PER_CHUNK
+
+/** The layout of a chunk entry, which begins with the digest. */
+const DIGEST_BYTES = 32
+const CHUNK_SIZE_OFFSET = DIGEST_BYTES
+const CHECKSUMS_OFFSET = 36
+const CHECKSUM_BYTES = 4
+const ENTRY_BYTES = CHECKSUMS_OFFSET + CHECKSUM_BYTES * SEGMENTS_PER_CHUNK
+
+/** The layout of the headers, which begin with the format and the kind. */
+const FORMAT_AND_KIND_BYTES = 2
+const BLOB_SIZE_OFFSET = FORMAT_AND_KIND_BYTES
+const SHA1_OFFSET = 10
 const FIRST_HEADER_BYTES = 30
-const LATER_HEADER_BYTES = 2
+const LATER_HEADER_BYTES = FORMAT_AND_KIND_BYTES
 
 /**
  * Chunk entries per page, which covers 10 GiB. A full page stays below the map's value size limit.
@@ -63,6 +74,7 @@ export const FORMAT_NEWEST: ManifestFormat = 2
  * references ignore that entry.
  */
 const REFERENCES_FORMAT = 3
+const INLINE_FORMAT: ManifestFormat = 1
 const KIND_INLINE = 0
 const KIND_FIRST = 1
 const KIND_LATER = 2
@@ -113,9 +125,12 @@ export function encodeReferences(references: readonly BlobReference[]): Uint8Arr
 }
 
 export function decodeReferences(bytes: Uint8Array): readonly BlobReference[] {
-  assert(kindOf(bytes) === KIND_REFERENCES, 'wrong record type: expected a list of blob references')
+  assert(
+    readKind(bytes) === KIND_REFERENCES,
+    'wrong record type: expected a list of blob references',
+  )
   const references: BlobReference[] = []
-  for (let at = 2; at < bytes.length; at += REFERENCE_BYTES) {
+  for (let at = FORMAT_AND_KIND_BYTES; at < bytes.length; at += REFERENCE_BYTES) {
     references.push(hex(bytes.subarray(at, at + REFERENCE_BYTES)) as BlobReference)
   }
   return references
@@ -151,8 +166,8 @@ export function encodeGeneration(generation: Generation): Uint8Array {
 }
 
 export function decodeGeneration(bytes: Uint8Array): Generation {
-  assert(kindOf(bytes) === KIND_GENERATION, 'wrong record type: expected a blob generation ID')
-  return hex(bytes.subarray(2))
+  assert(readKind(bytes) === KIND_GENERATION, 'wrong record type: expected a blob generation ID')
+  return hex(bytes.subarray(FORMAT_AND_KIND_BYTES))
 }
 
 /** Encodes the single manifest page of an inline blob. */
@@ -162,7 +177,7 @@ export function encodeInline(blob: Blob, bytes: Uint8Array): Uint8Array {
     'the inline blob is too large, or does not match its declared size',
   )
   const page = new Uint8Array(FIRST_HEADER_BYTES + bytes.length)
-  writeFirstHeader(page, [1, KIND_INLINE], blob)
+  writeFirstHeader(page, [INLINE_FORMAT, KIND_INLINE], blob)
   page.set(bytes, FIRST_HEADER_BYTES)
   return page
 }
@@ -189,8 +204,8 @@ export class ChunkList {
     )
     const bytes =
       page.used + ENTRY_BYTES > page.bytes.length ? growToDoubleSize(page.bytes) : page.bytes
-    const used = page.used + writeEntry(bytes, page.used, entry)
-    this.#pages[this.#pages.length - 1] = { bytes, used }
+    const entryBytes = writeEntry(bytes, page.used, entry)
+    this.#pages[this.#pages.length - 1] = { bytes, used: page.used + entryBytes }
     this.#count++
   }
 
@@ -210,23 +225,23 @@ export function decodeFirstPage(
   digest: Digest,
   page: Uint8Array,
 ): { readonly blob: Blob; readonly inline: Uint8Array | undefined } {
-  const kind = kindOf(page)
+  const kind = readKind(page)
   assert(kind === KIND_INLINE || kind === KIND_FIRST, 'expected the first page of a blob manifest')
-  const sizeBytes = Number(viewOf(page).getBigUint64(2))
-  const blob = { digest, sha1: hex(page.subarray(10, FIRST_HEADER_BYTES)), sizeBytes }
+  const sizeBytes = Number(viewOf(page).getBigUint64(BLOB_SIZE_OFFSET))
+  const blob = { digest, sha1: hex(page.subarray(SHA1_OFFSET, FIRST_HEADER_BYTES)), sizeBytes }
   return { blob, inline: kind === KIND_INLINE ? page.subarray(FIRST_HEADER_BYTES) : undefined }
 }
 
 /** Decodes the chunk entry at `index`, which starts at 0 in each page. */
 export function decodeEntry(page: Uint8Array, index: number): ChunkEntry {
-  const header = kindOf(page) === KIND_FIRST ? FIRST_HEADER_BYTES : LATER_HEADER_BYTES
+  const header = readKind(page) === KIND_FIRST ? FIRST_HEADER_BYTES : LATER_HEADER_BYTES
   const start = header + index * ENTRY_BYTES
   const view = viewOf(page)
-  const sizeBytes = view.getUint32(start + 32)
+  const sizeBytes = view.getUint32(start + CHUNK_SIZE_OFFSET)
   const checksums = Array.from({ length: Math.ceil(sizeBytes / SEGMENT_BYTES) }, (_, i) =>
-    view.getUint32(start + 36 + 4 * i),
+    view.getUint32(start + CHECKSUMS_OFFSET + CHECKSUM_BYTES * i),
   )
-  const digest = hex(page.subarray(start, start + 32)) as Digest
+  const digest = hex(page.subarray(start, start + DIGEST_BYTES)) as Digest
   return { digest, sizeBytes, format: page[0] as ManifestFormat, checksums }
 }
 
@@ -240,7 +255,7 @@ export function isReadable(page: Uint8Array): boolean {
 
 /** Yields the chunk entries of a page. */
 export function* entriesOf(page: Uint8Array): Generator<ChunkEntry> {
-  const kind = kindOf(page)
+  const kind = readKind(page)
   if (kind !== KIND_FIRST && kind !== KIND_LATER) return
   const header = kind === KIND_FIRST ? FIRST_HEADER_BYTES : LATER_HEADER_BYTES
   const count = Math.ceil((page.length - header) / ENTRY_BYTES)
@@ -260,11 +275,11 @@ export function* referencedChunks(page: Uint8Array): Generator<Digest> {
 
 /** Returns the SHA-256 and size of each chunk in a page. An inline blob counts as one piece. */
 export function piecesOf(digest: Digest, page: Uint8Array): readonly (readonly [Digest, number])[] {
-  if (kindOf(page) === KIND_INLINE) return [[digest, page.length - FIRST_HEADER_BYTES]]
+  if (readKind(page) === KIND_INLINE) return [[digest, page.length - FIRST_HEADER_BYTES]]
   return Array.from(entriesOf(page), (entry) => [entry.digest, entry.sizeBytes])
 }
 
-function kindOf(page: Uint8Array): number {
+function readKind(page: Uint8Array): number {
   const [format, kind] = page
   assert(format !== undefined && kind !== undefined, 'the blob manifest page has no header')
   if (!isReadable(page)) {
@@ -283,18 +298,19 @@ function writeFirstHeader(
   blob: Blob,
 ): void {
   page.set(formatAndKind)
-  viewOf(page).setBigUint64(2, BigInt(blob.sizeBytes))
-  page.set(bytesOfHex(blob.sha1), 10)
+  viewOf(page).setBigUint64(BLOB_SIZE_OFFSET, BigInt(blob.sizeBytes))
+  page.set(bytesOfHex(blob.sha1), SHA1_OFFSET)
 }
 
+/** Writes a chunk entry at `start`, and returns its length in bytes. */
 function writeEntry(page: Uint8Array, start: number, entry: Omit<ChunkEntry, 'format'>): number {
   const view = viewOf(page)
   page.set(bytesOfHex(entry.digest), start)
-  view.setUint32(start + 32, entry.sizeBytes)
+  view.setUint32(start + CHUNK_SIZE_OFFSET, entry.sizeBytes)
   entry.checksums.forEach((checksum, i) => {
-    view.setUint32(start + 36 + 4 * i, checksum)
+    view.setUint32(start + CHECKSUMS_OFFSET + CHECKSUM_BYTES * i, checksum)
   })
-  return 36 + 4 * entry.checksums.length
+  return CHECKSUMS_OFFSET + CHECKSUM_BYTES * entry.checksums.length
 }
 
 function growToDoubleSize(bytes: Uint8Array): Uint8Array {

@@ -65,23 +65,24 @@ export class Manifests {
 
   /** Reads the whole manifest from the primary. Returns undefined if the blob does not exist. */
   async read(digest: Digest): Promise<Result<ReadManifest | undefined, Unavailable>> {
-    const [first, stamp] = await Promise.all([
+    const [firstPage, generationEntry] = await Promise.all([
       this.#space.get(digest, pageKey(0)),
       this.#space.get(digest, GENERATION_KEY),
     ])
-    if (!first.ok) return first
-    if (!stamp.ok) return stamp
-    if (first.value === undefined) return ok(undefined)
-    const pages = [first.value.value]
-    const { sizeBytes } = decodeFirstPage(digest, first.value.value).blob
+    if (!firstPage.ok) return firstPage
+    if (!generationEntry.ok) return generationEntry
+    if (firstPage.value === undefined) return ok(undefined)
+    const pages = [firstPage.value.value]
+    const { sizeBytes } = decodeFirstPage(digest, firstPage.value.value).blob
     for (const sortKey of pageKeys(sizeBytes).slice(1)) {
       const page = await this.#space.get(digest, sortKey)
       if (!page.ok) return page
       if (page.value === undefined) return ok(undefined)
       pages.push(page.value.value)
     }
-    const generation = stamp.value && decodeGeneration(stamp.value.value)
-    return ok({ pages, generation, generationCondition: stamp.value?.version ?? 'absent' })
+    const entry = generationEntry.value
+    const generation = entry && decodeGeneration(entry.value)
+    return ok({ pages, generation, generationCondition: entry?.version ?? 'absent' })
   }
 
   /**
@@ -105,14 +106,13 @@ export class Manifests {
     { pages, generation }: StoredManifest,
     reference: BlobReference,
   ): Promise<Result<boolean, ManifestRefusal>> {
-    const manifest = pages.map((value, index): MapOperation => {
+    const pagePuts = pages.map((value, index): MapOperation => {
       const put = { kind: 'put', sortKey: pageKey(index), value } as const
       return index === 0 ? { ...put, condition: 'absent' } : put
     })
-    const stamp = generation === undefined ? [] : putGeneration(generation)
-    return wasWritten(
-      await this.#write(digest, [...manifest, putReferences([reference]), ...stamp]),
-    )
+    const operations = [...pagePuts, putReferences([reference])]
+    if (generation !== undefined) operations.push(...putGeneration(generation))
+    return wasWritten(await this.#write(digest, operations))
   }
 
   /**
@@ -120,11 +120,11 @@ export class Manifests {
    * generation, or if `generation` was fenced.
    */
   async stamp(digest: Digest, generation: Generation): Promise<Result<boolean, ManifestRefusal>> {
-    const first = await this.#space.get(digest, pageKey(0))
-    if (!first.ok) return first
-    if (first.value === undefined) return ok(false)
+    const firstPage = await this.#space.get(digest, pageKey(0))
+    if (!firstPage.ok) return firstPage
+    if (firstPage.value === undefined) return ok(false)
     const written = await this.#write(digest, [
-      { kind: 'check', sortKey: pageKey(0), condition: first.value.version },
+      { kind: 'check', sortKey: pageKey(0), condition: firstPage.value.version },
       { kind: 'check', sortKey: GENERATION_KEY, condition: 'absent' },
       ...putGeneration(generation),
     ])
@@ -132,8 +132,8 @@ export class Manifests {
   }
 
   /**
-   * Fences a generation. Returns true if it is not the manifest's generation and can never become
-   * it.
+   * Fences a generation, so that the manifest can never adopt it. Returns false if it already is
+   * the manifest's generation, or if the generation changed concurrently.
    */
   async fence(digest: Digest, generation: Generation): Promise<Result<boolean, ManifestRefusal>> {
     const found = await this.#space.get(digest, GENERATION_KEY)
@@ -152,9 +152,9 @@ export class Manifests {
     references: readonly BlobReference[],
   ): Promise<Result<boolean, ManifestRefusal>> {
     return retryOnSharing(async () => {
-      const first = await this.#space.get(digest, pageKey(0))
-      if (!first.ok) return first
-      if (first.value === undefined) return ok(false)
+      const firstPage = await this.#space.get(digest, pageKey(0))
+      if (!firstPage.ok) return firstPage
+      if (firstPage.value === undefined) return ok(false)
       const retained = await this.#addReferences(digest, references)
       if (retained === 'conflict' || !retained.ok) return retained
       return ok(true)
@@ -174,10 +174,8 @@ export class Manifests {
       const references = decodeReferences(value)
       const remaining = references.filter((each) => !released.includes(each))
       if (remaining.length === references.length) return ok(undefined)
-      const isLast = remaining.length === 0
-      return isLast
-        ? await this.#remove(digest, condition)
-        : await this.#write(digest, [{ ...putReferences(remaining), condition }])
+      if (remaining.length === 0) return await this.#remove(digest, condition)
+      return await this.#write(digest, [{ ...putReferences(remaining), condition }])
     })
   }
 
@@ -187,6 +185,7 @@ export class Manifests {
     if (!found.ok) return found
     if (found.value === undefined) return 'conflict'
     const { pages, generation, generationCondition } = found.value
+    // If the manifest has no generation, only check that it still has none.
     const kind = generation === undefined ? 'check' : 'delete'
     const written = await this.#write(digest, [
       { kind: 'delete', sortKey: REFERENCES_KEY, condition },
@@ -216,11 +215,11 @@ export class Manifests {
    * permanently.
    */
   async #checkPermanent(digest: Digest): Promise<WriteOutcome> {
-    const first = await this.#space.get(digest, pageKey(0))
-    if (!first.ok) return first
-    if (first.value === undefined) return 'conflict'
+    const firstPage = await this.#space.get(digest, pageKey(0))
+    if (!firstPage.ok) return firstPage
+    if (firstPage.value === undefined) return 'conflict'
     return this.#write(digest, [
-      { kind: 'check', sortKey: pageKey(0), condition: first.value.version },
+      { kind: 'check', sortKey: pageKey(0), condition: firstPage.value.version },
       { kind: 'check', sortKey: REFERENCES_KEY, condition: 'absent' },
     ])
   }

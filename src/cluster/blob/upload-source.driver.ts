@@ -23,8 +23,8 @@ export async function receive(
   bytes: AsyncIterable<Uint8Array>,
   expected: BlobExpectation & { readonly maxBytes: number },
 ): Promise<Result<Received, Exclude<PutRefusal, OutcomeUnknown>>> {
-  const taken = await consumeSource(upload, bytes, expected)
-  if (!taken.ok) return taken
+  const appended = await consumeSource(upload, bytes, expected)
+  if (!appended.ok) return appended
   if (expected.sizeBytes !== undefined && upload.sizeBytes !== expected.sizeBytes) {
     return err({ kind: 'size-mismatch', actual: upload.sizeBytes })
   }
@@ -52,8 +52,8 @@ async function consumeSource(
       if (piece.value === undefined) return ok(undefined)
       const sizeError = checkSize(upload.sizeBytes + piece.value.length, expected)
       if (sizeError !== undefined) return err(sizeError)
-      const taken = await upload.take(piece.value)
-      if (!taken.ok) return taken
+      const appended = await upload.take(piece.value)
+      if (!appended.ok) return appended
     }
   } finally {
     // Ignore errors from closing the source, since the result is already determined.

@@ -74,7 +74,7 @@ export class Consensus {
     // A random id instead of a counter, which would repeat after a disk is restored from a copy.
     const boot = hex(randomBytes(BOOT_BYTES))
     const { machine } = this
-    const input = (it: Input): void => this.#process(it)
+    const input = (request: Input): void => this.#process(request)
     this.control = new ReplicatedControlStore({ node: self, boot, machine, cipher: keyring, input })
     this.#rabia = new Rabia({
       self,
@@ -123,11 +123,13 @@ export class Consensus {
    * have been applied. Call it repeatedly until it returns true.
    */
   purge(slot: SlotNumber): boolean {
-    const { snapshot = -1, slot: next } = this.status()
+    const { snapshot: snapshotSlot = -1, slot: nextSlot } = this.status()
     const lastToDrop = this.#log?.release(slot)
-    const needed = Math.max(slot, lastToDrop ?? slot)
-    if (snapshot < needed && needed < next) this.#process({ kind: 'compact' })
-    return lastToDrop === undefined && snapshot >= slot
+    // The log drops only slots that a snapshot covers, and a snapshot covers only applied slots.
+    const slotToCover = Math.max(slot, lastToDrop ?? slot)
+    const isApplied = slotToCover < nextSlot
+    if (isApplied && snapshotSlot < slotToCover) this.#process({ kind: 'compact' })
+    return lastToDrop === undefined && snapshotSlot >= slot
   }
 
   /** Fails the pending requests and closes the files. No method may be called afterwards. */
@@ -139,7 +141,7 @@ export class Consensus {
   }
 
   async #recover(): Promise<void> {
-    const { disk, directory, snapshot, incarnation, meter: _, ...rest } = this.#options
+    const { disk, directory, snapshot, incarnation, segmentBytes, admit } = this.#options
     if (snapshot !== undefined) {
       this.#rabia.step({ kind: 'restore', snapshot: parseSnapshot(snapshot) })
     }
@@ -154,17 +156,17 @@ export class Consensus {
       }
     }
     const identity = randomBytes(IDENTITY_BYTES)
-    const { segmentBytes, admit } = rest
     const onRead = () => this.#requireKeys()
     const options = { directory, identity, segmentBytes, admit, onRead }
     const log = await RecordLog.open(disk, options, replay)
     this.#log = log
-    const found = hex(log.identity)
-    const expected = incarnation ?? (records > 0 ? 'unknown' : found)
-    if (found === expected) return
+    const logIncarnation = hex(log.identity)
+    const isNewDirectory = incarnation === undefined && records === 0
+    if (isNewDirectory || logIncarnation === incarnation) return
     await log.close()
+    const expected = incarnation ?? 'unknown'
     throw logMissing(
-      `the consensus log was written for data directory ID ${found}, but this data directory has the ID ${expected}`,
+      `the consensus log was written for data directory ID ${logIncarnation}, but this data directory has the ID ${expected}`,
     )
   }
 
@@ -280,8 +282,8 @@ export class Consensus {
   }
 
   /**
-   * Records the rollback on disk, and then stops. At the next start, no peer that remembers the
-   * lost votes may be reachable.
+   * Records the rollback on disk, and then stops. The record is needed because the peers that
+   * remember the lost votes may be unreachable at the next start.
    */
   #stopAfterRollback(): void {
     this.#isStopped = true

@@ -48,6 +48,8 @@ export async function removeEngineState(engine: Engine): Promise<void> {
 const CONTROL_PREFIX = 0x10
 const ENTRY_RANGE = rangeOf(0x01)
 const TRANSITION_RANGE = rangeOf(0x02)
+/** Length of the control prefix and the record kind, with which each key begins. */
+const KEY_PREFIX_BYTES = 2
 const FORMAT = 1
 
 /** Entries per page. A page stays small even with values of the maximum size. */
@@ -60,31 +62,32 @@ async function readAll(engine: Engine, { gte, lt }: Range): Promise<EngineEntry[
     all.push(...page)
     const last = page.at(-1)
     if (last === undefined) return all
+    // Appending a zero byte gives the smallest key after `last.key`.
     from = concat([last.key, Uint8Array.of(0)])
   }
 }
 
 /** Checks that each entry has the revision of the last transition that changed its key. */
 function checkEntries({ entries, history }: ControlStateSnapshot): void {
-  const found = new Map(entries)
+  const entriesByKey = new Map(entries)
   const changes = history.flatMap((transition) => transition.changes)
   const lastChanges = new Map(changes.map((change) => [change.key, change]))
   for (const { key, value, revision } of lastChanges.values()) {
     const expected = value === undefined ? undefined : revision
-    if (found.get(key)?.revision === expected) continue
+    if (entriesByKey.get(key)?.revision === expected) continue
     throw writesLost(`the change made in revision ${revision} is missing from the stored data`)
   }
 }
 
 function decodeEntry({ key, value }: EngineEntry): StoredEntry {
-  const reader = readerOf(value)
+  const reader = openRecord(value)
   const revision = reader.uint48()
-  return [text(key.subarray(2)), { revision, value: text(reader.rest()) }]
+  return [text(key.subarray(KEY_PREFIX_BYTES)), { revision, value: text(reader.rest()) }]
 }
 
 function decodeTransition({ key, value }: EngineEntry): Transition {
-  const revision = new BinaryReader(key.subarray(2)).uint48()
-  const reader = readerOf(value)
+  const revision = new BinaryReader(key.subarray(KEY_PREFIX_BYTES)).uint48()
+  const reader = openRecord(value)
   const requestId = reader.sizedText() as RequestId
   const changes = Array.from({ length: reader.uint16() }, () => {
     const isPut = reader.uint8() === 1
@@ -99,7 +102,8 @@ function rangeOf(kind: number): Range {
   return { gte: Uint8Array.of(CONTROL_PREFIX, kind), lt: Uint8Array.of(CONTROL_PREFIX, kind + 1) }
 }
 
-function readerOf(value: Uint8Array): BinaryReader {
+/** Checks a record's format byte, and returns a reader for the bytes after it. */
+function openRecord(value: Uint8Array): BinaryReader {
   const reader = new BinaryReader(value)
   const format = reader.uint8()
   if (format === FORMAT) return reader

@@ -10,7 +10,10 @@ import { shellWord } from '../../base/shell-word.ts'
 const SALVAGE_ADVICE =
   'Writes made since the restore may exist only on this disk. To read them, run `aether salvage <new directory> --config <file>`.'
 
-/** Advice that is printed before `removal`, since `cluster remove` fails without a quorum. */
+/**
+ * Advice for a rolled-back node in a cluster without a quorum. It is printed before
+ * `removalInstructions`, since `cluster remove` needs a quorum.
+ */
 const SNAPSHOT_RESTORE_ADVICE = [
   'If no node has a quorum, follow "Restore all machines from snapshots" in the manual\'s High availability page:',
   'stop the node that is still running, run `aether cluster recover --config <file>` on its machine, and start it again.',
@@ -18,8 +21,8 @@ const SNAPSHOT_RESTORE_ADVICE = [
 ].join('\n')
 
 /**
- * Advice for the same case without a rollback. A node that is only down may have writes that a
- * recovery would lose, so starting it comes first.
+ * Advice for replacing a node in a cluster without a quorum. It recommends starting the nodes that
+ * are down first, since they may have writes that a recovery would lose.
  */
 const NO_QUORUM_ADVICE = [
   'Replacing this node needs a quorum of the other nodes. If `aether cluster status` shows none, start those that are down.',
@@ -32,7 +35,7 @@ export function rolledBack(self: NodeId): AetherError {
   return new AetherError(
     'membership-lost',
     "this node's disk is missing state that other nodes have seen: the data directory was restored from an older copy",
-    `${SALVAGE_ADVICE}\n${SNAPSHOT_RESTORE_ADVICE}\n${removal(self)}`,
+    `${SALVAGE_ADVICE}\n${SNAPSHOT_RESTORE_ADVICE}\n${removalInstructions(self)}`,
   )
 }
 
@@ -75,11 +78,11 @@ export function drained(self: NodeId, cluster: string): AetherError {
 
 /** Returns the instructions for replacing a member whose disk is unusable. */
 export function replacement(self: NodeId): string {
-  return `${NO_QUORUM_ADVICE}\n${removal(self)}`
+  return `${NO_QUORUM_ADVICE}\n${removalInstructions(self)}`
 }
 
 /** Returns the instructions for removing a member and adding it again, given a quorum. */
-function removal(self: NodeId): string {
+function removalInstructions(self: NodeId): string {
   return `On another node run \`aether cluster remove ${shellWord(self)}\`.\n${rejoinInstructions(self)}`
 }
 

@@ -67,10 +67,10 @@ export class ChunkObjects {
    * digest.
    */
   async put(name: ReferenceName, bytes: Uint8Array): Promise<boolean> {
-    if ((await sha256Of(bytes)) !== name.chunk) return false
+    if ((await computeSha256(bytes)) !== name.chunk) return false
     if (!this.#isWritable) await this.checkStore()
     try {
-      await this.#store.put(await this.#keyOf(name), bytes, name.chunk)
+      await this.#store.put(await this.#objectKey(name), bytes, name.chunk)
     } catch (cause) {
       this.#isWritable = false
       throw cause
@@ -114,31 +114,34 @@ export class ChunkObjects {
 
   /** Returns the chunk's bytes, or undefined if the object is missing or damaged. */
   async get(name: ReferenceName): Promise<Uint8Array | undefined> {
-    const bytes = await this.#store.get(await this.#keyOf(name), CHUNK_BYTES)
+    const bytes = await this.#store.get(await this.#objectKey(name), CHUNK_BYTES)
     if (bytes === undefined) return undefined
-    return (await sha256Of(bytes)) === name.chunk ? bytes : undefined
+    return (await computeSha256(bytes)) === name.chunk ? bytes : undefined
   }
 
   /** Reports whether the object is readable and has this size. Does not check its content. */
   async has(name: ReferenceName, sizeBytes: number): Promise<boolean> {
-    return (await this.#store.probe(await this.#keyOf(name))) === sizeBytes
+    return (await this.#store.probe(await this.#objectKey(name))) === sizeBytes
   }
 
   async remove(name: ReferenceName): Promise<void> {
-    await this.#store.remove(await this.#keyOf(name))
+    await this.#store.remove(await this.#objectKey(name))
   }
 
   /**
    * Yields the objects of this installation, or of one blob. Skips keys that are not chunk objects.
    */
   async *list(blob?: Digest): AsyncGenerator<ReferenceName> {
-    for await (const { key } of this.#store.list(`${await this.installation()}/${blob ?? ''}`)) {
-      const [, blob, generation, chunk] = OBJECT_KEY.exec(key) ?? []
-      if (generation !== undefined) yield { blob, generation, chunk } as ReferenceName
+    const prefix = `${await this.installation()}/${blob ?? ''}`
+    for await (const { key } of this.#store.list(prefix)) {
+      const match = OBJECT_KEY.exec(key)
+      if (match === null) continue
+      const [, blobDigest, generation, chunk] = match
+      yield { blob: blobDigest, generation, chunk } as ReferenceName
     }
   }
 
-  async #keyOf({ blob, generation, chunk }: ReferenceName): Promise<string> {
+  async #objectKey({ blob, generation, chunk }: ReferenceName): Promise<string> {
     return [await this.installation(), blob, generation, chunk].join('/')
   }
 
@@ -191,6 +194,6 @@ function unavailableError(reason: string): AetherError {
 }
 
 /** Computes the SHA-256 on another thread, since hashing 4 MiB would block requests. */
-async function sha256Of(bytes: Uint8Array): Promise<string> {
+async function computeSha256(bytes: Uint8Array): Promise<string> {
   return hex(new Uint8Array(await subtle.digest('SHA-256', bytes as Uint8Array<ArrayBuffer>)))
 }

@@ -55,14 +55,14 @@ type Leases = {
 const LEASES_KEY = 'cluster/object-store-leases'
 
 /**
- * Checks between renewals, which makes renewals hourly. A copy that was made before the original's
- * latest renewal sees that lease as a rival's.
+ * Number of checks between renewals, so that the lease is renewed hourly. A copy of the data
+ * directory that was made before the latest renewal treats the renewed lease as a rival's.
  */
 const CHECKS_PER_RENEWAL = 60
 
 /**
- * Consecutive checks without a rival before deletion starts. A running rival rewrites its lease on
- * its next check, so this gives it ten chances.
+ * Number of consecutive checks without a rival before deletion starts. A running rival rewrites its
+ * lease on its next check, so it has ten opportunities to be noticed.
  */
 const CHECKS_BEFORE_DELETING = 10
 
@@ -71,6 +71,7 @@ const CHECKS_BEFORE_DELETING = 10
  * stopped temporarily, and waiting only costs space.
  */
 const EXPIRY_DAYS = 30
+const EXPIRY_MS = EXPIRY_DAYS * 24 * 3_600_000
 
 /**
  * Number of recent names that are kept although the store does not list them, since a timed-out
@@ -102,7 +103,8 @@ export class DeletionLease {
   /** Reports whether objects may be deleted now. */
   async isHeld(): Promise<boolean> {
     await this.advance()
-    const exclusiveMs = this.#checkedMs - (this.#exclusiveSinceMs ?? Number.POSITIVE_INFINITY)
+    if (this.#exclusiveSinceMs === undefined) return false
+    const exclusiveMs = this.#checkedMs - this.#exclusiveSinceMs
     return exclusiveMs >= CHECKS_BEFORE_DELETING * this.#options.checkMs
   }
 
@@ -121,8 +123,8 @@ export class DeletionLease {
       }
       this.#failure = reason
       this.#checkedMs = startMs
-      this.#exclusiveSinceMs =
-        reason === undefined ? (this.#exclusiveSinceMs ?? startMs) : undefined
+      if (reason === undefined) this.#exclusiveSinceMs ??= startMs
+      else this.#exclusiveSinceMs = undefined
     })
   }
 
@@ -136,15 +138,13 @@ export class DeletionLease {
       leases = await this.#read()
       if (isRenewed) break
     }
-    const own = leases.own.at(-1)
-    if (own === undefined) {
+    const ownLease = leases.own.at(-1)
+    if (ownLease === undefined) {
       return `cannot confirm that only this cluster uses ${store.url}: this cluster wrote a marker object (its lease), but the store does not list that object`
     }
     for (const { key } of leases.own.slice(0, -1)) await store.remove(key)
     // Both timestamps come from the store, so a wrong node clock cannot expire a lease.
-    const rival = leases.others.find(
-      (it) => own.modifiedMs - it.modifiedMs < EXPIRY_DAYS * 86_400_000,
-    )
+    const rival = leases.others.find((lease) => ownLease.modifiedMs - lease.modifiedMs < EXPIRY_MS)
     if (rival === undefined) return undefined
     const url = `${store.url}/${rival.key}`
     const time = new Date(rival.modifiedMs).toISOString()
@@ -162,17 +162,22 @@ export class DeletionLease {
     const recorded: OwnLeases = found === undefined ? { names: [] } : JSON.parse(found.value)
     const isCopy = directoryId !== undefined && recorded.directoryId !== directoryId
     const names = isCopy ? [] : recorded.names
+    const firstRecentIndex = names.length - RECENT_NAMES
+    // An empty name is a placeholder object for the folder itself.
+    const isOtherLease = (name: string) => name !== '' && !names.includes(name)
     return {
       folder,
       revision: found?.revision ?? 'absent',
-      names: names.filter((name, at) => listed.has(name) || at >= names.length - RECENT_NAMES),
+      names: names.filter((name, at) => listed.has(name) || at >= firstRecentIndex),
       own: names.flatMap((name) => listed.get(name) ?? []),
-      others: [...listed].flatMap(([name, lease]) =>
-        names.includes(name) || name === '' ? [] : lease,
-      ),
+      others: [...listed].filter(([name]) => isOtherLease(name)).map(([, lease]) => lease),
     }
   }
 
+  /**
+   * Reports whether a new lease must be written. If another member has renewed the lease, restarts
+   * the renewal interval.
+   */
   #isRenewalDue({ own }: Leases): boolean {
     const key = own.at(-1)?.key
     if (key === undefined || this.#newest === undefined) return true
@@ -190,7 +195,8 @@ export class DeletionLease {
     for (const { key } of own.slice(0, -1)) await store.remove(key)
     const name = randomUUID()
     const value = JSON.stringify({ names: [...names, name], directoryId } satisfies OwnLeases)
-    if (!(await writeIf(control, { kind: 'put', key: LEASES_KEY, value }, revision))) return false
+    const isRecorded = await writeIf(control, { kind: 'put', key: LEASES_KEY, value }, revision)
+    if (!isRecorded) return false
     await store.put(folder + name, Buffer.from(name), hash('sha256', name))
     this.#newest = { key: folder + name, sinceMs: performance.now() }
     return true

@@ -23,9 +23,9 @@ const UNREADABLE = 'requests for large files fail with 503 on this node'
 export class MissingStore {
   readonly #options: MissingStoreOptions
   /** The partitions that have offloaded chunks. */
-  readonly #offloaded = new Set<PartitionId>()
+  readonly #offloadedPartitions = new Set<PartitionId>()
   /** The partitions to rescan. */
-  readonly #due = new Set<PartitionId>()
+  readonly #duePartitions = new Set<PartitionId>()
   #isCounted = false
   #failure: string | undefined
 
@@ -43,11 +43,11 @@ export class MissingStore {
    */
   referenceChanged(partition: PartitionId, value: Uint8Array | undefined): void {
     const isOffloaded = value !== undefined && isOffloadedValue(value)
-    if (isOffloaded !== this.#offloaded.has(partition)) this.#due.add(partition)
+    if (isOffloaded !== this.#offloadedPartitions.has(partition)) this.#duePartitions.add(partition)
   }
 
   tableChanged(): void {
-    for (const partition of this.#offloaded) this.#due.add(partition)
+    for (const partition of this.#offloadedPartitions) this.#duePartitions.add(partition)
   }
 
   /**
@@ -63,15 +63,15 @@ export class MissingStore {
       const hasUsedStore = installation.value !== undefined
       if (hasUsedStore && !catalog.isIndexed) return
       const partitions = hasUsedStore ? await catalog.partitions() : []
-      for (const partition of partitions) this.#due.add(partition)
+      for (const partition of partitions) this.#duePartitions.add(partition)
     }
-    for (const partition of [...this.#due]) {
+    for (const partition of [...this.#duePartitions]) {
       signal.throwIfAborted()
-      this.#due.delete(partition)
-      if (await this.#hasOffloaded(partition)) this.#offloaded.add(partition)
-      else this.#offloaded.delete(partition)
+      this.#duePartitions.delete(partition)
+      if (await this.#hasOffloaded(partition)) this.#offloadedPartitions.add(partition)
+      else this.#offloadedPartitions.delete(partition)
     }
-    if (this.#offloaded.size === 0) this.#failure = undefined
+    if (this.#offloadedPartitions.size === 0) this.#failure = undefined
     else if (this.#failure === undefined) {
       this.#failure = await describeMissingStore(control)
       report('warn', UNREADABLE, { reason: this.#failure })

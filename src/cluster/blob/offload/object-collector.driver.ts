@@ -24,7 +24,7 @@ const DELAYS_PER_LISTING = 24
 /**
  * Maximum queue length, about 15 MB of memory. The next listing finds the objects that did not fit.
  */
-const WAITING_MAX = 50_000
+const CANDIDATES_MAX = 50_000
 
 /**
  * Deletes the objects of removed references. The primary is notified of most removals, and a daily
@@ -35,7 +35,7 @@ export class ObjectCollector {
   readonly #options: ObjectCollectorOptions
   readonly #delayMs: number
   /** Candidates for deletion, ordered by due time. */
-  readonly #waiting = new Set<{ readonly name: ReferenceName; readonly dueMs: number }>()
+  readonly #candidates = new Set<{ readonly name: ReferenceName; readonly dueMs: number }>()
   #nextListingMs: number
 
   constructor(options: ObjectCollectorOptions) {
@@ -46,8 +46,8 @@ export class ObjectCollector {
 
   /** Queues the object of a removed reference for deletion. The object may not exist. */
   suggest(name: ReferenceName): void {
-    if (this.#waiting.size >= WAITING_MAX) return
-    this.#waiting.add({ name, dueMs: performance.now() + this.#delayMs })
+    if (this.#candidates.size >= CANDIDATES_MAX) return
+    this.#candidates.add({ name, dueMs: performance.now() + this.#delayMs })
   }
 
   /**
@@ -56,12 +56,13 @@ export class ObjectCollector {
    */
   async advance(signal: AbortSignal): Promise<void> {
     const { objects, index, isCoordinator, mayDelete } = this.#options
-    for (const waiting of this.#waiting) {
+    for (const candidate of this.#candidates) {
       signal.throwIfAborted()
-      if (waiting.dueMs > performance.now()) break
+      if (candidate.dueMs > performance.now()) break
       if (!(await mayDelete())) return
-      if (valueOrThrow(await index.isGarbage(waiting.name))) await objects.remove(waiting.name)
-      this.#waiting.delete(waiting)
+      const isGarbage = valueOrThrow(await index.isGarbage(candidate.name))
+      if (isGarbage) await objects.remove(candidate.name)
+      this.#candidates.delete(candidate)
     }
     if (performance.now() < this.#nextListingMs || !isCoordinator()) return
     if (!(await mayDelete())) return
@@ -69,9 +70,11 @@ export class ObjectCollector {
     this.#nextListingMs = performance.now() + this.#delayMs
     for await (const name of objects.list()) {
       signal.throwIfAborted()
-      if (valueOrThrow(await index.isGarbage(name))) this.suggest(name)
+      const isGarbage = valueOrThrow(await index.isGarbage(name))
+      if (isGarbage) this.suggest(name)
     }
-    if (this.#waiting.size < WAITING_MAX) {
+    // If the queue is full, the listing was incomplete, so keep the short interval.
+    if (this.#candidates.size < CANDIDATES_MAX) {
       this.#nextListingMs += (DELAYS_PER_LISTING - 1) * this.#delayMs
     }
   }

@@ -37,7 +37,7 @@ export class ObjectScrubber {
     const { catalog, control, reads } = this.#options
     const { signal, readsContent, afterChunk } = options
     for await (const { entry, references } of catalog.referencesIn(partition)) {
-      for (const { blob, generation } of references.filter((it) => it.isOffloaded)) {
+      for (const { blob, generation } of references.filter(({ isOffloaded }) => isOffloaded)) {
         signal.throwIfAborted()
         if (reads === undefined) throw new Error(await describeMissingStore(control))
         await reads.check({ blob, generation, chunk: entry.digest }, entry.sizeBytes, readsContent)

@@ -62,6 +62,9 @@ const FAILURE_PAUSE_MS = 10_000
  */
 const CHECK_MS = 60_000
 
+/** Interval that replaces `CHECK_MS` in tests, in multiples of `tickMs`. */
+const TEST_TICKS_PER_CHECK = 5
+
 /**
  * Timeout of an on-demand check. It is below the two seconds that other nodes wait for a status.
  */
@@ -85,7 +88,7 @@ export class Offload {
     const { store, cache, control, catalog, index, isCoordinator, report, tickMs } = options
     const requireOutside = () => options.requireOutside(control)
     const objects = new ChunkObjects({ store, control, requireOutside })
-    const checkMs = tickMs === undefined ? CHECK_MS : 5 * tickMs
+    const checkMs = tickMs === undefined ? CHECK_MS : TEST_TICKS_PER_CHECK * tickMs
     this.#options = options
     this.#objects = objects
     this.reads = new OffloadedReads({ objects, cache, index, report })
@@ -202,8 +205,10 @@ export class Offload {
   async #move(signal: AbortSignal): Promise<void> {
     try {
       const { isMovingBack } = this.#options
-      if (isMovingBack && !this.#isUrlReleased) await this.#objects.releaseUrl()
-      this.#isUrlReleased = isMovingBack
+      if (isMovingBack && !this.#isUrlReleased) {
+        await this.#objects.releaseUrl()
+        this.#isUrlReleased = true
+      }
       const movedBefore = this.#offloader.moved
       await this.#offloader.advance(signal)
       const { moved, totals } = this.#offloader

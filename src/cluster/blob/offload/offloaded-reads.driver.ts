@@ -29,7 +29,7 @@ const CONCURRENT_DOWNLOADS_MAX = 16
 const DOWNLOADS_WAITING_MAX = 1_024
 
 /** Maximum number of chunks that readers keep in memory while sending them: 256 MiB in total. */
-const HELD_CHUNKS_MAX = 64
+const RESERVED_CHUNKS_MAX = 64
 
 /** A failed read from the store. */
 export type FailedRead = { readonly blob: Digest; readonly chunk: Digest; readonly reason: string }
@@ -50,7 +50,7 @@ export class OffloadedReads {
   readonly #options: OffloadedReadsOptions
   readonly #semaphore = new Semaphore(CONCURRENT_DOWNLOADS_MAX, DOWNLOADS_WAITING_MAX)
   readonly #downloads = new Map<string, Promise<Download>>()
-  #heldCount = 0
+  #reservedChunkCount = 0
   #failedRead: FailedRead | undefined
 
   constructor(options: OffloadedReadsOptions) {
@@ -69,13 +69,13 @@ export class OffloadedReads {
    * Reserves memory for a whole chunk. If it returns true, the caller must call `release` later.
    */
   hold(): boolean {
-    if (this.#heldCount >= HELD_CHUNKS_MAX) return false
-    this.#heldCount++
+    if (this.#reservedChunkCount >= RESERVED_CHUNKS_MAX) return false
+    this.#reservedChunkCount++
     return true
   }
 
   release(): void {
-    this.#heldCount--
+    this.#reservedChunkCount--
   }
 
   /** Downloads, verifies and caches a chunk of the blob. Concurrent callers share one download. */
@@ -85,6 +85,7 @@ export class OffloadedReads {
     if (inFlight !== undefined) return inFlight
     const download = this.#semaphore
       .run(() => this.#trackFailure(blob, digest, this.#download(blob, digest)))
+      // The semaphore returns undefined if its queue is full.
       .then((outcome) => outcome ?? BUSY, unavailable)
       .finally(() => this.#downloads.delete(key))
     this.#downloads.set(key, download)
@@ -99,7 +100,8 @@ export class OffloadedReads {
     const { index, objects } = this.#options
     try {
       const references = valueOrThrow(await index.referencesOf(chunk))
-      const isOffloaded = references.length > 0 && references.every((it) => it.isOffloaded)
+      const isOffloaded =
+        references.length > 0 && references.every((reference) => reference.isOffloaded)
       if (isOffloaded) return ok('unneeded')
       for (const { blob, generation } of references) {
         const bytes = await objects.get({ blob, generation, chunk })
@@ -117,12 +119,18 @@ export class OffloadedReads {
    */
   async check(name: ReferenceName, sizeBytes: number, readsContent: boolean): Promise<void> {
     const { objects, index } = this.#options
-    const isIntact = readsContent ? await objects.get(name) : await objects.has(name, sizeBytes)
+    const isIntact = readsContent
+      ? (await objects.get(name)) !== undefined
+      : await objects.has(name, sizeBytes)
     if (isIntact) return
     // The blob may have been deleted since the caller read the reference.
     const references = valueOrThrow(await index.referencesOf(name.chunk, name.blob))
-    if (!references.some((it) => it.generation === name.generation && it.isOffloaded)) return
-    if (await this.markLost(name)) return
+    const isStillOffloaded = references.some(
+      ({ generation, isOffloaded }) => isOffloaded && generation === name.generation,
+    )
+    if (!isStillOffloaded) return
+    const isMarked = await this.markLost(name)
+    if (isMarked) return
     throw new Error(`chunk ${name.chunk} is missing or damaged in ${objects.url}`)
   }
 
@@ -134,7 +142,8 @@ export class OffloadedReads {
   async markLost(name: ReferenceName): Promise<boolean> {
     const { index, objects, report } = this.#options
     await objects.checkUrl()
-    // Require at least one object, so that a misconfigured store does not mark all objects as lost.
+    // The loop returns at the first object. Requiring an object prevents a misconfigured store from
+    // marking all objects as lost.
     for await (const _ of objects.list()) {
       report('warn', LOST, { store: objects.url, sha256: name.blob, chunk: name.chunk })
       return index.setOffloaded(name, false)
@@ -164,12 +173,13 @@ export class OffloadedReads {
     const name = reference
       ? { blob, generation: reference.generation, chunk }
       : await this.#findLeftoverObject(blob, chunk)
-    const bytes = name && (await objects.get(name))
+    if (name === undefined) return ok(undefined)
+    const bytes = await objects.get(name)
     if (bytes !== undefined) {
       await cache.add(chunk, bytes)
       return ok(bytes)
     }
-    if (name === undefined || !reference?.isOffloaded) return ok(undefined)
+    if (!reference?.isOffloaded) return ok(undefined)
     await this.markLost(name)
     return err({
       kind: 'corrupt',

@@ -63,7 +63,7 @@ export class Offloader {
   readonly #tallies = new Map<PartitionId, OffloadTally>()
   readonly #samples = new Map<PartitionId, Sample>()
   #ledPartitions = new Set<PartitionId>()
-  #moved = 0
+  #movedCount = 0
 
   constructor(options: OffloaderOptions) {
     this.#options = options
@@ -96,7 +96,7 @@ export class Offloader {
 
   /** Number of references moved since startup. */
   get moved(): number {
-    return this.#moved
+    return this.#movedCount
   }
 
   /** Schedules a recount of newly led partitions, which the previous primary may have changed. */
@@ -132,6 +132,7 @@ export class Offloader {
   /** Moves and counts the partition's chunks. Returns true if no chunk is left to move. */
   async #processPartition(partition: PartitionId, signal: AbortSignal): Promise<boolean> {
     const { catalog, isMovingBack } = this.#options
+    const shouldBeOffloaded = !isMovingBack
     const tally = { offloadedBytes: 0, localBytes: 0 }
     let failure: unknown
     let sample: Sample | undefined
@@ -140,17 +141,24 @@ export class Offloader {
         signal.throwIfAborted()
         let { isOffloaded } = reference
         try {
-          const shouldMove = isOffloaded === isMovingBack && failure === undefined
-          if (shouldMove && (await this.#move(entry, reference))) isOffloaded = !isOffloaded
+          if (isOffloaded !== shouldBeOffloaded && failure === undefined) {
+            const isMoved = await this.#move(entry, reference)
+            if (isMoved) {
+              isOffloaded = shouldBeOffloaded
+              this.#movedCount++
+            }
+          }
         } catch (cause) {
           // Keep counting the remaining chunks, so that the status shows the backlog.
           failure = cause
         }
-        if (isOffloaded !== reference.isOffloaded) this.#moved++
-        tally[isOffloaded ? 'offloadedBytes' : 'localBytes'] += entry.sizeBytes
-        if (!isOffloaded || sample !== undefined) continue
+        if (!isOffloaded) {
+          tally.localBytes += entry.sizeBytes
+          continue
+        }
+        tally.offloadedBytes += entry.sizeBytes
         const { blob, generation } = reference
-        sample = { name: { blob, generation, chunk: entry.digest }, sizeBytes: entry.sizeBytes }
+        sample ??= { name: { blob, generation, chunk: entry.digest }, sizeBytes: entry.sizeBytes }
       }
     }
     this.#tallies.set(partition, tally)
@@ -171,8 +179,10 @@ export class Offloader {
     const { chunks, objects, cache, index } = this.#options
     const name = { blob, generation, chunk: entry.digest }
     const bytes = Buffer.allocUnsafeSlow(entry.sizeBytes)
-    if (!(await chunks.read(entry.digest, bytes, 0)).ok) return false
-    if (!(await objects.put(name, bytes))) {
+    const read = await chunks.read(entry.digest, bytes, 0)
+    if (!read.ok) return false
+    const isIntact = await objects.put(name, bytes)
+    if (!isIntact) {
       this.#options.suspect(entry)
       return false
     }
@@ -189,7 +199,8 @@ export class Offloader {
     const name = { blob, generation, chunk: entry.digest }
     const bytes = await objects.get(name)
     if (bytes === undefined) return this.#options.markLost(name)
-    if (!(await fetcher.store(entry, bytes))) throw new Error(NO_SPACE)
+    const isStored = await fetcher.store(entry, bytes)
+    if (!isStored) throw new Error(NO_SPACE)
     return index.setOffloaded(name, false)
   }
 }

@@ -58,13 +58,23 @@ export class ReadProbe {
   check(): Promise<void> {
     return this.#checks.run('', async () => {
       const { report } = this.#options
-      const reason = await this.#read().then(() => undefined, describeFailure)
+      const reason = await this.#tryRead()
       const wasFailing = this.#failure !== undefined
       if (reason !== undefined && !wasFailing) report('warn', UNREADABLE, { reason })
       if (reason === undefined && wasFailing) report('info', READABLE, {})
       this.#failure = reason
       this.#checkedMs = performance.now()
     })
+  }
+
+  /** Reads from the store. Returns the reason for a failure, or undefined on success. */
+  async #tryRead(): Promise<string | undefined> {
+    try {
+      await this.#read()
+      return undefined
+    } catch (cause) {
+      return describeFailure(cause)
+    }
   }
 
   async #read(): Promise<void> {

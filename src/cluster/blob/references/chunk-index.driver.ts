@@ -50,8 +50,8 @@ type AsyncResult<T> = Promise<Result<T, ManifestRefusal>>
 const WRITE_CONCURRENCY = 32
 
 /**
- * Age at which a reference without a manifest is removed. An upload needs only seconds; the rest
- * allows for clock skew. A slower upload just retries its commit.
+ * Age at which a reference without a manifest is removed. An upload needs only seconds, and the
+ * remaining time allows for clock skew. A slower upload retries its commit.
  */
 const GRACE_MS = 600_000
 
@@ -106,7 +106,7 @@ export class ChunkIndex {
       this.#failedRemovals.delete(set)
     } else if (!this.#isClosed) {
       this.#failedRemovals.add(set)
-      this.#timer ??= setTimeout(() => void this.#retry(), RETRY_MS).unref()
+      this.#timer ??= setTimeout(() => void this.#retryRemovals(), RETRY_MS).unref()
     }
   }
 
@@ -193,7 +193,9 @@ export class ChunkIndex {
       }
       for (const { generation, isOffloaded } of references.value) {
         const name = { blob, generation, chunk: digest }
-        if (isOffloaded && !(await this.setOffloaded(name, false))) isDone = false
+        if (!isOffloaded) continue
+        const isCleared = await this.setOffloaded(name, false)
+        if (!isCleared) isDone = false
       }
     })
     return isDone ? ok(undefined) : err(NOT_STORED)
@@ -216,9 +218,9 @@ export class ChunkIndex {
   }
 
   /**
-   * Returns the blobs that need the chunk, including blobs whose manifest cannot be read. The other
-   * references belong to unfinished or crashed uploads, and are removed once they are older than
-   * the grace period.
+   * Returns the blobs that need the chunk, including blobs whose manifest cannot be read. Also
+   * removes the other references once they are older than the grace period, since they belong to
+   * crashed uploads.
    */
   async blobsNeeding({ entry, references }: ReferencedChunk): Promise<readonly Digest[]> {
     const { manifests, graceMs = GRACE_MS } = this.#options
@@ -269,12 +271,13 @@ export class ChunkIndex {
     return refusal === undefined ? ok(epochs) : err(refusal)
   }
 
-  async #retry(): Promise<void> {
+  async #retryRemovals(): Promise<void> {
     this.#timer = undefined
     for (const set of [...this.#failedRemovals]) {
       // A rejection means that the node has failed and is about to stop, so it can be ignored.
       await this.remove(set).catch(() => {})
-      if (this.#isClosed || this.#failedRemovals.has(set)) return
+      const hasFailedAgain = this.#failedRemovals.has(set)
+      if (this.#isClosed || hasFailedAgain) return
     }
   }
 }

@@ -31,7 +31,7 @@ const PAUSE_MS = 3_000
  * Maximum pause before a sweep. The pause doubles while sweeps remove nothing but have to skip
  * chunks.
  */
-const PAUSE_MAX_MS = 60_000
+const PAUSE_MS_MAX = 60_000
 
 /** Minimum pause after a sweep, as a multiple of the time that it took to read the references. */
 const COOLDOWN_FACTOR = 20
@@ -59,8 +59,11 @@ const RELEASED_MAX = 50_000
  */
 export class ChunkSweeper {
   readonly #options: SweeperOptions
+  /** End of the wait for further deletions. Undefined until `advance` starts that wait. */
   #dueMs: number | undefined
-  #notBeforeMs = 0
+  /** End of the cooldown after a full sweep. */
+  #fullNotBeforeMs = 0
+  /** Number of consecutive full sweeps that removed nothing and left work for another sweep. */
   #emptySweeps = 0
   /** The chunks that have lost a reference since the last sweep began. */
   #released = new Set<Digest>()
@@ -71,8 +74,8 @@ export class ChunkSweeper {
   }
 
   /**
-   * Schedules a sweep, because this node has lost a partition or a reference to the chunk
-   * `released`.
+   * Schedules a sweep after this node has lost a partition or a reference. `released` is the chunk
+   * of that reference.
    */
   schedule(released?: Digest): void {
     if (released !== undefined && this.#released.size < RELEASED_MAX) this.#released.add(released)
@@ -89,13 +92,13 @@ export class ChunkSweeper {
     if (!chunks.needsSweep || !placement.hasTable) return
     const nowMs = performance.now()
     this.#dueMs ??=
-      nowMs + backOffMs({ firstMs: pauseMs, maxMs: PAUSE_MAX_MS }, this.#emptySweeps + 1)
+      nowMs + backOffMs({ firstMs: pauseMs, maxMs: PAUSE_MS_MAX }, this.#emptySweeps + 1)
     if (nowMs < this.#dueMs) return
-    if (nowMs < this.#notBeforeMs) return this.#sweepReleased(signal)
+    if (nowMs < this.#fullNotBeforeMs) return this.#sweepReleased(signal)
     this.#dueMs = undefined
     this.#emptySweeps++
     this.#released.clear()
-    const { removed } = await this.#sweep(this.#allReferenced(signal), signal)
+    const { removed } = await this.#sweep(this.#scanAllReferences(signal), signal)
     if (removed > 0 || !chunks.needsSweep) this.#emptySweeps = 0
   }
 
@@ -105,7 +108,7 @@ export class ChunkSweeper {
     if (released.size === 0 || startMs < this.#partialNotBeforeMs) return
     this.#released = new Set()
     const partitions = new Set(Array.from(released, partitionOfChunk))
-    const referenced = this.#referencedIn(partitions, signal)
+    const referenced = this.#scanReferences(partitions, signal)
     const { isUnavailable } = await this.#sweep(referenced, signal, released)
     if (isUnavailable) {
       for (const digest of released) this.schedule(digest)
@@ -131,14 +134,14 @@ export class ChunkSweeper {
     return { removed, isUnavailable }
   }
 
-  async *#allReferenced(signal: AbortSignal): AsyncGenerator<Digest> {
+  async *#scanAllReferences(signal: AbortSignal): AsyncGenerator<Digest> {
     const startMs = performance.now()
-    yield* this.#referencedIn(await this.#options.map.partitionsWith(REFERENCE_SPACE), signal)
+    yield* this.#scanReferences(await this.#options.map.partitionsWith(REFERENCE_SPACE), signal)
     const endMs = performance.now()
-    this.#notBeforeMs = endMs + COOLDOWN_FACTOR * (endMs - startMs)
+    this.#fullNotBeforeMs = endMs + COOLDOWN_FACTOR * (endMs - startMs)
   }
 
-  async *#referencedIn(
+  async *#scanReferences(
     partitions: Iterable<PartitionId>,
     signal: AbortSignal,
   ): AsyncGenerator<Digest> {
@@ -165,7 +168,8 @@ export class ChunkSweeper {
     const { index, isOffloading } = this.#options
     if (!isOffloading) return index.isReferenced(digest)
     const references = await index.referencesOf(digest)
-    return references.ok ? ok(references.value.some((it) => !it.isOffloaded)) : references
+    if (!references.ok) return references
+    return ok(references.value.some(({ isOffloaded }) => !isOffloaded))
   }
 
   /** Reports whether the chunk belongs only on other nodes, and all of them have it. */
@@ -175,6 +179,8 @@ export class ChunkSweeper {
     const row = placement.row(partition)
     if (row === undefined || peers === undefined || placement.keeps(partition)) return false
     const responses = await Promise.all(row.replicas.map((id) => peers.holds(id, [digest])))
-    return responses.every((held) => held?.[0] === true) && !placement.keeps(partition)
+    const isOnAllReplicas = responses.every((response) => response?.[0] === true)
+    // Check the placement again, since the table may have changed during the requests.
+    return isOnAllReplicas && !placement.keeps(partition)
   }
 }

@@ -40,7 +40,7 @@ const PARTITION_CONCURRENCY = 8
 export class IndexBackfill {
   readonly #options: IndexBackfillOptions
   /** The partitions that this node has finished, with their unreferenced bytes. */
-  readonly #done = new Map<PartitionId, number>()
+  readonly #finishedPartitions = new Map<PartitionId, number>()
   #state: 'unknown' | 'pending' | 'complete' = 'unknown'
   #unreferencedBytes = 0
 
@@ -76,19 +76,23 @@ export class IndexBackfill {
     this.#state = state
     if (hasChanged) changed()
     if (state === 'complete' || !index.isEnabled || !isCoordinator()) return
-    if (await this.#backfill(signal)) await this.advance(signal)
+    const isFinished = await this.#backfill(signal)
+    // Read the state again, which is now `complete`.
+    if (isFinished) await this.advance(signal)
   }
 
   /**
    * Adds the missing chunk references for all manifests in a partition. Returns the size of the
-   * partition's unreferenced blobs, or undefined if the call must be retried.
+   * partition's blobs that have no blob references, or undefined if the call must be retried.
    */
   async indexPartition(partition: PartitionId, signal: AbortSignal): Promise<number | undefined> {
-    const blobs = await this.#chunkedBlobsIn(partition)
+    const blobs = await this.#listChunkedBlobs(partition)
     if (blobs === undefined) return undefined
     let unreferencedBytes = 0
     for (const [digest, { sizeBytes, isReferenced }] of blobs) {
-      if (signal.aborted || !(await this.#options.index.ensure(digest)).ok) return undefined
+      if (signal.aborted) return undefined
+      const ensured = await this.#options.index.ensure(digest)
+      if (!ensured.ok) return undefined
       if (!isReferenced) unreferencedBytes += sizeBytes
     }
     return unreferencedBytes
@@ -96,22 +100,27 @@ export class IndexBackfill {
 
   async #backfill(signal: AbortSignal): Promise<boolean> {
     const { control, partitions, report } = this.#options
-    const remaining = (await partitions()).filter((partition) => !this.#done.has(partition))
+    const remaining = (await partitions()).filter(
+      (partition) => !this.#finishedPartitions.has(partition),
+    )
     let hasFailed = false
     await concurrently(remaining, PARTITION_CONCURRENCY, async (partition) => {
       if (hasFailed || signal.aborted) return
       const bytes = await this.indexPartition(partition, signal)
       if (bytes === undefined) hasFailed = true
-      else this.#done.set(partition, bytes)
+      else this.#finishedPartitions.set(partition, bytes)
     })
     if (hasFailed || signal.aborted) return false
-    const unreferencedBytes = [...this.#done.values()].reduce((sum, bytes) => sum + bytes, 0)
+    const unreferencedBytes = [...this.#finishedPartitions.values()].reduce(
+      (sum, bytes) => sum + bytes,
+      0,
+    )
     const value = JSON.stringify({ unreferencedBytes })
     const requestId = `index-${randomUUID()}` as RequestId
     const writing = control.write([{ kind: 'put', key: INDEXED_KEY, value }], { requestId })
     const written = await untilAborted(writing, signal)
     if (!written?.ok) return false
-    if (this.#done.size > 0) {
+    if (this.#finishedPartitions.size > 0) {
       report('info', 'finished recording chunk references', { unreferencedBytes })
     }
     return true
@@ -121,7 +130,7 @@ export class IndexBackfill {
    * Lists the partition's chunked blobs. Reads from the primary, so that no committed manifest is
    * missed.
    */
-  async #chunkedBlobsIn(partition: PartitionId) {
+  async #listChunkedBlobs(partition: PartitionId) {
     const blobs = new Map<Digest, { readonly sizeBytes: number; isReferenced: boolean }>()
     const query = { spaces: [MANIFEST_SPACE], isInverted: false, since: undefined }
     let after: string | undefined
@@ -131,8 +140,8 @@ export class IndexBackfill {
       for (const { partitionKey, sortKey, value } of page.value.entries) {
         const digest = partitionKey as Digest
         // A blob's first page sorts before its references, so a chunked blob is already in `blobs`.
-        const known = blobs.get(digest)
-        if (sortKey === REFERENCES_KEY && known !== undefined) known.isReferenced = true
+        const chunkedBlob = blobs.get(digest)
+        if (sortKey === REFERENCES_KEY && chunkedBlob !== undefined) chunkedBlob.isReferenced = true
         if (sortKey !== pageKey(0)) continue
         const { blob, inline } = decodeFirstPage(digest, value)
         if (!inline) blobs.set(digest, { sizeBytes: blob.sizeBytes, isReferenced: false })

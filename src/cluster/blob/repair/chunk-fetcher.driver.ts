@@ -55,7 +55,7 @@ export class ChunkFetcher {
   readonly #rate = new RateLimit(FETCH_BYTES_PER_SECOND)
   readonly #segments = new SegmentPool()
   readonly #fetching = new Map<Digest, Promise<FetchOutcome>>()
-  #fetched = 0
+  #fetchedCount = 0
   #isClosed = false
 
   /**
@@ -70,7 +70,7 @@ export class ChunkFetcher {
 
   /** Number of chunks fetched since startup. */
   get fetched(): number {
-    return this.#fetched
+    return this.#fetchedCount
   }
 
   /** Fetches a chunk. Concurrent calls for the same chunk share one fetch. */
@@ -79,6 +79,7 @@ export class ChunkFetcher {
     if (inFlight !== undefined) return inFlight
     const fetching = this.#semaphore
       .run(() => this.#fetch(entry))
+      // The semaphore returns undefined if its queue is full.
       .then((outcome) => outcome ?? 'failed')
       // A disk failure stops the node separately, so the error is not rethrown.
       .catch(() => 'failed' as const)
@@ -90,7 +91,8 @@ export class ChunkFetcher {
   /** Writes the chunk to this node's disk from `bytes`, and reports whether that succeeded. */
   async store(entry: ChunkEntry, bytes: Uint8Array): Promise<boolean> {
     const outcome = await this.#write(entry, async (into, index) => {
-      into.set(bytes.subarray(index * SEGMENT_BYTES, index * SEGMENT_BYTES + into.length))
+      const start = index * SEGMENT_BYTES
+      into.set(bytes.subarray(start, start + into.length))
       return 'fetched'
     })
     return outcome === 'fetched'
@@ -105,7 +107,7 @@ export class ChunkFetcher {
   async #fetch(entry: ChunkEntry): Promise<FetchOutcome> {
     const copied = await this.#write(entry, (into, index) => this.#readSegment(entry, into, index))
     const outcome = copied === 'nowhere' ? await this.#fetchObject(entry) : copied
-    if (outcome === 'fetched') this.#fetched++
+    if (outcome === 'fetched') this.#fetchedCount++
     return outcome
   }
 
@@ -146,12 +148,15 @@ export class ChunkFetcher {
       const outcome = await read(segment, position / SEGMENT_BYTES)
       if (outcome !== 'fetched') return outcome
       hash.update(segment)
-      if (!(await stage.append(segment)).ok) return 'failed'
+      const appended = await stage.append(segment)
+      if (!appended.ok) return 'failed'
       await this.#rate.spend(segment.length)
     }
     if (hash.digest('hex') !== digest) return 'nowhere'
-    if (!(await stage.seal(digest)).ok) return 'failed'
-    return (await stage.publish()).ok ? 'fetched' : 'failed'
+    const sealed = await stage.seal(digest)
+    if (!sealed.ok) return 'failed'
+    const published = await stage.publish()
+    return published.ok ? 'fetched' : 'failed'
   }
 
   async #readSegment(entry: ChunkEntry, into: Uint8Array, index: number): Promise<FetchOutcome> {

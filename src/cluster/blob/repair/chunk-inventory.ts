@@ -32,6 +32,7 @@ export class ChunkInventory {
   isBusy = false
   /** New chunks that have not been seen on disk yet, each with its arrival deadline. */
   readonly expected = new Map<Digest, number>()
+  /** Number of invalidations. It starts at 1, so that a new inventory is unchecked. */
   #invalidations = 1
   /** The value of `#invalidations` when the last completed count began. */
   #countedInvalidations = 0
@@ -100,15 +101,19 @@ export class ChunkInventory {
   /** Records the result of a fetch. `isDone` is true if no chunk needs a retry. */
   fetched(tally: Tally, isDone: boolean, nowMs: number): void {
     this.tally = tally
-    this.#failedFetches = isDone ? 0 : this.#failedFetches + 1
-    this.#nextFetchMs = isDone
-      ? Number.POSITIVE_INFINITY
-      : nowMs + backOffMs(BACK_OFF, this.#failedFetches)
+    if (isDone) {
+      this.#failedFetches = 0
+      this.#nextFetchMs = Number.POSITIVE_INFINITY
+    } else {
+      this.#failedFetches++
+      this.#nextFetchMs = nowMs + backOffMs(BACK_OFF, this.#failedFetches)
+    }
   }
 
   /** Cancels the back-off. Called when another node has reconnected. */
   retryNow(): void {
     if (this.#failedFetches === 0) return
+    // Reset to 1, because 0 would make `isCatchingUp` true again.
     this.#failedFetches = 1
     this.#nextFetchMs = 0
   }

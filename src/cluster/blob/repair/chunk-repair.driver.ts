@@ -37,7 +37,8 @@ export type PartitionChunks = {
 }
 
 /**
- * If more partitions than this need a count, it is faster to filter out the empty partitions first.
+ * Threshold for filtering out empty partitions before a count. With more due partitions than this,
+ * filtering first is faster.
  */
 const FILTER_EMPTY_THRESHOLD = 16
 
@@ -54,7 +55,7 @@ const STILL_MISSING =
 export class ChunkRepair {
   readonly #options: ChunkRepairOptions
   readonly #inventories = PARTITIONS.map(() => new ChunkInventory())
-  readonly #suspects = new Map<Digest, Promise<void>>()
+  readonly #suspectRepairs = new Map<Digest, Promise<void>>()
   #reportedMissing = 0
   #isClosed = false
 
@@ -99,7 +100,7 @@ export class ChunkRepair {
     const { digest } = entry
     const partition = partitionOfChunk(digest)
     const { chunks, placement } = this.#options
-    if (this.#isClosed || this.#suspects.has(digest) || !placement.follows(partition)) return
+    if (this.#isClosed || this.#suspectRepairs.has(digest) || !placement.follows(partition)) return
     // A repair of this chunk has already failed, and is being retried with a back-off.
     if (chunks.isDamaged(digest) && this.inventoryOf(partition).tally.missing > 0) return
     const repairing = this.verify(entry)
@@ -110,16 +111,16 @@ export class ChunkRepair {
       })
       // The read that found the damage reports the error.
       .catch(() => {})
-      .finally(() => this.#suspects.delete(digest))
-    this.#suspects.set(digest, repairing)
+      .finally(() => this.#suspectRepairs.delete(digest))
+    this.#suspectRepairs.set(digest, repairing)
   }
 
   /** Reads the whole chunk, and logs new damage. */
   async verify({ digest }: ChunkEntry): Promise<ChunkCondition> {
     const { chunks, report } = this.#options
-    const wasKnown = chunks.isDamaged(digest)
+    const wasDamaged = chunks.isDamaged(digest)
     const condition = await chunks.verify(digest)
-    if (condition === 'damaged' && !wasKnown) report('warn', DAMAGED, { chunk: digest })
+    if (condition === 'damaged' && !wasDamaged) report('warn', DAMAGED, { chunk: digest })
     return condition
   }
 
@@ -129,12 +130,12 @@ export class ChunkRepair {
       if (inventory.expected.size > 0) await this.#checkExpected(inventory)
     }
     let due = PARTITIONS.filter((partition) => this.inventoryOf(partition).needsCount)
-    if (due.length > FILTER_EMPTY_THRESHOLD) due = await this.#withoutEmpty(due)
+    if (due.length > FILTER_EMPTY_THRESHOLD) due = await this.#skipEmptyPartitions(due)
     // One damaged record must not prevent the other partitions from being checked.
     const failures: unknown[] = []
     for (const partition of due) {
       signal.throwIfAborted()
-      await this.#countIn(partition).catch((cause) => failures.push(cause))
+      await this.#countPartition(partition).catch((cause) => failures.push(cause))
     }
     if (failures.length > 0) throw failures[0]
   }
@@ -146,7 +147,9 @@ export class ChunkRepair {
     const due = PARTITIONS.filter((partition) => this.inventoryOf(partition).needsFetch(nowMs))
     if (due.length === 0) return
     const fetchedBefore = fetcher.fetched
-    await concurrently(due, FETCH_CONCURRENCY, (partition) => this.#fetchIn(partition, signal))
+    await concurrently(due, FETCH_CONCURRENCY, (partition) =>
+      this.#fetchPartition(partition, signal),
+    )
     const fetched = fetcher.fetched - fetchedBefore
     if (fetched > 0) report('info', 'fetched chunks that were missing on this node', { fetched })
     const { missing, lost, isCatchingUp } = this.totals
@@ -158,7 +161,7 @@ export class ChunkRepair {
   /** Waits for the repairs that `suspect` has started. No method may be called afterwards. */
   async close(): Promise<void> {
     this.#isClosed = true
-    await Promise.all(this.#suspects.values())
+    await Promise.all(this.#suspectRepairs.values())
   }
 
   async #checkExpected(inventory: ChunkInventory): Promise<void> {
@@ -170,17 +173,19 @@ export class ChunkRepair {
     }
   }
 
-  async #withoutEmpty(due: readonly PartitionId[]): Promise<PartitionId[]> {
+  /** Records an empty count for the partitions without chunks, and returns the other partitions. */
+  async #skipEmptyPartitions(due: readonly PartitionId[]): Promise<PartitionId[]> {
     const finishCounts = due.map((partition) => this.inventoryOf(partition).beginCount())
     const used = new Set(await this.#options.catalog.partitions())
     due.forEach((partition, at) => {
+      // `beginCount` has cleared the outdated mark, which a partition with chunks still needs.
       if (used.has(partition)) this.inventoryOf(partition).outdate()
       else finishCounts[at]?.(emptyTally())
     })
     return due.filter((partition) => used.has(partition))
   }
 
-  async #countIn(partition: PartitionId): Promise<void> {
+  async #countPartition(partition: PartitionId): Promise<void> {
     const { catalog, chunks } = this.#options
     const inventory = this.inventoryOf(partition)
     if (!inventory.needsCount) return
@@ -200,7 +205,7 @@ export class ChunkRepair {
     }
   }
 
-  async #fetchIn(partition: PartitionId, signal: AbortSignal): Promise<void> {
+  async #fetchPartition(partition: PartitionId, signal: AbortSignal): Promise<void> {
     const { catalog, chunks } = this.#options
     const inventory = this.inventoryOf(partition)
     if (!inventory.needsFetch(performance.now())) return
@@ -239,6 +244,7 @@ export class ChunkRepair {
     const { fetcher, index } = this.#options
     const outcome = await fetcher.fetch(chunk.entry)
     if (outcome === 'fetched' || chunk.references.length === 0) return outcome
-    return (await index.blobsNeeding(chunk)).length === 0 ? 'unneeded' : outcome
+    const blobs = await index.blobsNeeding(chunk)
+    return blobs.length === 0 ? 'unneeded' : outcome
   }
 }

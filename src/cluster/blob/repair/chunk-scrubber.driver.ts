@@ -44,7 +44,8 @@ export class ChunkScrubber {
         // Called for its side effect: it removes orphaned references.
         if (isPrimary) await index.blobsNeeding(chunk)
         if (!isOnDisks(chunk)) continue
-        if ((await repair.verify(chunk.entry)) !== 'intact') hasBadChunks = true
+        const condition = await repair.verify(chunk.entry)
+        if (condition !== 'intact') hasBadChunks = true
         await afterChunk(chunk.entry.sizeBytes)
       }
     } finally {

@@ -34,7 +34,8 @@ export class MoveThrottle {
     const { replicas = [], learners = [] } = placement.row(partition) ?? {}
     if (!learners.includes(placement.self)) return
     const members = busyMembers()
-    const hasAllCopies = replicas.every((id) => members.has(id))
-    if (hasAllCopies && replicas.some((id) => members.get(id))) await this.#rate.spend(sizeBytes)
+    const areAllReplicasUp = replicas.every((id) => members.has(id))
+    const isAnyReplicaBusy = replicas.some((id) => members.get(id) === true)
+    if (areAllReplicasUp && isAnyReplicaBusy) await this.#rate.spend(sizeBytes)
   }
 }

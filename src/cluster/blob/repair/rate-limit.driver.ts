@@ -6,7 +6,7 @@ const BURST_MS = 50
 /** Limits the combined bytes per second of all callers. */
 export class RateLimit {
   readonly #bytesPerMs: number
-  /** Time at which the bytes spent so far are within the rate. */
+  /** Time by which the bytes spent so far would have been transferred at the allowed rate. */
   #availableAtMs = 0
 
   constructor(bytesPerSecond: number) {

@@ -21,7 +21,10 @@ export type MemberChunks = {
 export type ReplicaCounts = {
   /** Number of under-replicated chunks, indexed by how many copies exist on members that are up. */
   readonly byCopies: readonly number[]
-  /** Number of chunks per node for which the node has the only copy, or is down and may have it. */
+  /**
+   * For each node, the number of chunks of which it has the only copy. A chunk without a reachable
+   * copy counts for every replica that is down or does not respond.
+   */
   readonly lastCopies: ReadonlyMap<NodeId, number>
   /** The first `UNREADABLE_MAX` blobs with a chunk that has no copy. */
   readonly unreadable: ReadonlySet<Digest>
@@ -52,6 +55,9 @@ const COOLDOWN_AFTER_CHANGE_MS = 5_000
 
 /** Recount interval while no member changes. Only deploys and deletes affect the counts then. */
 const REFRESH_MS = 60_000
+
+/** Maximum number of unreadable blobs in one log entry. */
+const LOGGED_BLOBS_MAX = 10
 
 const UNREADABLE = 'some files have no readable copy; aether cluster status lists them'
 
@@ -93,7 +99,8 @@ export class ReplicaCounter {
   get ageMs(): number | undefined {
     this.#forgetSettled()
     if (this.#underReplicated.size === 0) return undefined
-    const oldestMs = Math.min(...[...this.#underReplicated.values()].map(({ atMs }) => atMs))
+    const startTimesMs = Array.from(this.#underReplicated.values(), ({ atMs }) => atMs)
+    const oldestMs = Math.min(...startTimesMs)
     return Math.round(performance.now() - oldestMs)
   }
 
@@ -141,9 +148,11 @@ export class ReplicaCounter {
     }
   }
 
+  /** Reports whether this node leads the partition, and one of its replicas is not complete. */
   #isSuspect(partition: PartitionId, members: CountContext['members']): boolean {
     const { placement } = this.#options
-    const replicas = placement.leads(partition) ? (placement.row(partition)?.replicas ?? []) : []
+    if (!placement.leads(partition)) return false
+    const replicas = placement.row(partition)?.replicas ?? []
     return replicas.some((id) => members.get(id)?.state !== 'complete')
   }
 
@@ -153,14 +162,14 @@ export class ReplicaCounter {
 
   async #count(members: CountContext['members'], signal: AbortSignal): Promise<ReplicaCounts> {
     const { catalog, placement, report } = this.#options
-    const knownUnreadable = this.#sum().unreadable
+    const previouslyUnreadable = this.#sum().unreadable
     const isSuspect = (partition: PartitionId) => this.#isSuspect(partition, members)
     const used = PARTITIONS.some(isSuspect) ? await catalog.partitions() : []
     const suspects = new Set(used.filter(isSuspect))
     for (const partition of this.#underReplicated.keys()) {
       if (!suspects.has(partition)) this.#underReplicated.delete(partition)
     }
-    const silent = new Set<NodeId>()
+    const unresponsive = new Set<NodeId>()
     const counts: ReplicaCounts[] = []
     for (const partition of suspects) {
       const atMs = performance.now()
@@ -168,27 +177,32 @@ export class ReplicaCounter {
       const counted = emptyReplicaCounts()
       for await (const batch of inBatches(catalog.chunksIn(partition), HOLDS_MAX)) {
         signal.throwIfAborted()
-        await this.#countBatch(batch, { replicas, members, silent, counted })
+        await this.#countBatch(batch, { replicas, members, unresponsive, counted })
       }
       counts.push(counted)
       if (counted.byCopies.length > 0) this.#underReplicated.set(partition, { counted, atMs })
       else this.#underReplicated.delete(partition)
     }
     const sum = sumOf(counts)
-    const newlyUnreadable = [...sum.unreadable].filter((blob) => !knownUnreadable.has(blob))
+    const newlyUnreadable = [...sum.unreadable].filter((blob) => !previouslyUnreadable.has(blob))
     if (newlyUnreadable.length > 0) {
-      report('warn', UNREADABLE, { sha256: newlyUnreadable.slice(0, 10) })
+      report('warn', UNREADABLE, { sha256: newlyUnreadable.slice(0, LOGGED_BLOBS_MAX) })
     }
     return sum
   }
 
-  async #countBatch(batch: readonly ReferencedChunk[], count: CountContext): Promise<void> {
-    const { replicas, members, counted } = count
+  async #countBatch(batch: readonly ReferencedChunk[], context: CountContext): Promise<void> {
+    const { replicas, members, counted } = context
     const digests = batch.map(({ entry }) => entry.digest)
-    const held = await Promise.all(replicas.map((id) => this.#heldBy(id, count, digests)))
-    const unreachable = replicas.filter((id, at) => held[at] === undefined && members.has(id))
+    const responses = await Promise.all(
+      replicas.map((id) => this.#queryPresence(id, context, digests)),
+    )
+    const presenceByNode = new Map(replicas.map((id, at) => [id, responses[at]]))
+    const unreachable = replicas.filter(
+      (id) => members.has(id) && presenceByNode.get(id) === undefined,
+    )
     for (const [position, chunk] of batch.entries()) {
-      const holders = replicas.filter((_, at) => held[at]?.[position])
+      const holders = replicas.filter((id) => presenceByNode.get(id)?.[position])
       if (holders.length === replicas.length) continue
       if (holders.length === 0) {
         const blobs = await this.#options.index.blobsNeeding(chunk)
@@ -211,9 +225,9 @@ export class ReplicaCounter {
    * Returns whether the node has each chunk, or undefined if the node is down, was removed or does
    * not respond.
    */
-  async #heldBy(
+  async #queryPresence(
     id: NodeId,
-    { members, silent }: CountContext,
+    { members, unresponsive }: CountContext,
     digests: readonly Digest[],
   ): Promise<readonly boolean[] | undefined> {
     const { chunks, placement, peers } = this.#options
@@ -221,9 +235,9 @@ export class ReplicaCounter {
     if (state === 'down') return undefined
     if (state === 'complete') return digests.map(() => true)
     if (id === placement.self) return Promise.all(digests.map((digest) => chunks.has(digest)))
-    const held = silent.has(id) ? undefined : await peers?.holds(id, digests)
-    if (held === undefined) silent.add(id)
-    return held
+    const presence = unresponsive.has(id) ? undefined : await peers?.holds(id, digests)
+    if (presence === undefined) unresponsive.add(id)
+    return presence
   }
 }
 
@@ -231,7 +245,7 @@ type CountContext = {
   readonly replicas: readonly NodeId[]
   readonly members: ReadonlyMap<NodeId, MemberChunks>
   /** Members that did not respond. Querying them again would cost a timeout per partition. */
-  readonly silent: Set<NodeId>
+  readonly unresponsive: Set<NodeId>
   readonly counted: ReturnType<typeof emptyReplicaCounts>
 }
 

@@ -92,6 +92,7 @@ export class BlobReplication {
     await this.peers.close()
   }
 
+  /** Ranks a node for reads: responsive nodes are tried first, and disconnected nodes last. */
   #readOrder(id: NodeId): number {
     if (!this.peers.isConnected(id)) return 2
     return id === this.#lastUnresponsive ? 1 : 0

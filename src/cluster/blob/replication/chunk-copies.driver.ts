@@ -59,7 +59,8 @@ export class ChunkCopies {
     let outcome: Result<void, NoSpace | Unavailable> = ok(undefined)
     const concurrency = Math.min(this.#copies.length, CONFIRM_CONCURRENCY)
     await concurrently(this.#copies, concurrency, async (copy) => {
-      const confirmed = outcome.ok ? await copy.confirm(epochs) : outcome
+      if (!outcome.ok) return
+      const confirmed = await copy.confirm(epochs)
       if (!confirmed.ok) outcome = confirmed
     })
     return outcome
@@ -78,13 +79,14 @@ export class ChunkCopies {
     const ending = Promise.all(this.#copies.map((copy) => copy.end(outcome)))
     if (outcome === 'dropped') {
       await ending
-      const { promise, resolve } = Promise.withResolvers<void>()
-      this.#linger(Promise.race([this.#withdraw(), promise]), resolve)
+      const stopped = Promise.withResolvers<void>()
+      this.#linger(Promise.race([this.#withdraw(), stopped.promise]), stopped.resolve)
     } else if (this.#copies.length > 0) {
       this.#linger(ending, () => this.#stop())
     }
   }
 
+  /** Tracks `work` in the background until it settles. At shutdown, `stop` cuts it short. */
   #linger(work: Promise<unknown>, stop: () => void): void {
     const { lingering } = this.#options
     // A disk failure stops the node separately, so the error is ignored here.
@@ -104,7 +106,8 @@ export class ChunkCopies {
     )
     const withdrawals = [...stored].map(async ([to, copies]) => {
       for (const { transfer } of copies) {
-        if (!(await this.#options.peers.abandon(to, transfer))) return
+        const hasResponded = await this.#options.peers.abandon(to, transfer)
+        if (!hasResponded) return
       }
     })
     await Promise.all(withdrawals)
@@ -137,7 +140,7 @@ export type Lingering = { stop(): void; readonly ended: Promise<void> }
 
 /**
  * Maximum number of one upload's chunks that are copied concurrently. Each chunk queues at most one
- * segment per peer: two segments, or three if this node is not a replica.
+ * segment for each peer, so two segments in total, or three if this node is not a replica.
  */
 const CHUNKS_IN_FLIGHT_MAX = 4
 
@@ -145,8 +148,8 @@ const CHUNKS_IN_FLIGHT_MAX = 4
 const CONFIRM_CONCURRENCY = 16
 
 /**
- * Maximum number of uploads that keep copying in the background. More indicate a slow replica,
- * which fetches the missing chunks later.
+ * Maximum number of uploads that keep copying in the background. Reaching it means that a replica
+ * is slow, and that replica fetches the missing chunks later.
  */
 const LINGERING_MAX = 64
 
@@ -202,7 +205,8 @@ class ChunkCopy {
     if (row === undefined) return NO_ROW
     for (const to of new Set([...this.#attempts.keys(), ...row.replicas])) {
       if (to === this.#options.placement.self) continue
-      const attempt = this.#keepOn(to, row.replicas.includes(to) ? round : undefined)
+      const isReplica = row.replicas.includes(to)
+      const attempt = this.#confirmOrResend(to, isReplica ? round : undefined)
       attempt.catch(() => {})
       this.#attempts.set(to, attempt)
     }
@@ -243,21 +247,21 @@ class ChunkCopy {
     if (isReplica) this.#published ??= this.#chunk.stage.publish()
     this.#published?.catch(() => {})
     const majority = Math.floor(replicas.length / 2) + 1
-    let missing = isReplica ? majority - 1 : majority
-    const { promise, resolve } = Promise.withResolvers<void>()
-    if (missing <= 0) resolve()
-    const counted = replicas.map(async (id) => {
+    let missingCopies = isReplica ? majority - 1 : majority
+    const majorityReached = Promise.withResolvers<void>()
+    if (missingCopies <= 0) majorityReached.resolve()
+    const attempts = replicas.map(async (id) => {
       const transfer = await this.#attempts.get(id)
       if (transfer === undefined) return
-      missing--
-      if (missing === 0) resolve()
+      missingCopies--
+      if (missingCopies === 0) majorityReached.resolve()
     })
-    await Promise.race([promise, Promise.all(counted)])
+    await Promise.race([majorityReached.promise, Promise.all(attempts)])
     const published = await this.#published
     if (published?.ok === false) return published
-    round.hasMajority = missing <= 0
+    round.hasMajority = missingCopies <= 0
     if (round.hasMajority) return ok(undefined)
-    // Retry with the new row if it has dropped a joining node that failed.
+    // A row of two replicas shrinks to one if a joining node fails. Retry with the new row then.
     const row = this.#options.placement.rowOf(this.#chunk.digest)
     const hasShrunk = replicas.length === 2 && row?.replicas.length === 1
     if (hasShrunk && replicas.includes(row.primary)) return this.#awaitMajority(row, round)
@@ -269,17 +273,20 @@ class ChunkCopy {
    * Confirms the chunk on a peer, and sends it again if needed. `round` is undefined for a former
    * replica, which only has to unpin the chunk.
    */
-  async #keepOn(to: NodeId, round: Round | undefined): Promise<number | undefined> {
-    const kept = await this.#keep(to, await this.#attempts.get(to))
-    if (kept !== undefined || round === undefined || round.hasMajority) return kept
+  async #confirmOrResend(to: NodeId, round: Round | undefined): Promise<number | undefined> {
+    const kept = await this.#requestKeep(to, await this.#attempts.get(to))
+    if (kept !== undefined) return kept
+    if (round === undefined || round.hasMajority) return undefined
     const transfer = await this.#copyTo(to, this.#newTransfer(1), round)
-    return this.#keep(to, transfer)
+    return this.#requestKeep(to, transfer)
   }
 
-  async #keep(to: NodeId, transfer: number | undefined): Promise<number | undefined> {
+  /** Sends a `keep` request. Returns the transfer id if the peer confirms that it has the chunk. */
+  async #requestKeep(to: NodeId, transfer: number | undefined): Promise<number | undefined> {
     if (transfer === undefined) return undefined
     const keeping = this.#options.peers.keep(to, transfer, this.#chunk.digest)
-    return (await Promise.race([keeping, this.#stop.promise])) ? transfer : undefined
+    const isConfirmed = await Promise.race([keeping, this.#stop.promise])
+    return isConfirmed ? transfer : undefined
   }
 
   /**
@@ -307,7 +314,7 @@ class ChunkCopy {
    * Creates a transfer for the given number of peers. Peers that progress at a similar pace share
    * the segments that are read.
    */
-  #newTransfer(peers: number): OutgoingChunk {
+  #newTransfer(peerCount: number): OutgoingChunk {
     const { digest, sizeBytes, stage, kept } = this.#chunk
     const transfer = this.#options.peers.nextTransfer()
     const read = async (position: number): Promise<SegmentRequest> => {
@@ -315,10 +322,10 @@ class ChunkCopy {
       const segment = writeStore(request.bytes, { transfer, digest, sizeBytes, position })
       if (kept === undefined) await stage.read(digest, segment, position)
       else kept.copy(segment, position)
-      let waiting = peers
+      let pendingResponses = peerCount
       const answered = () => {
-        waiting--
-        if (waiting === 0) freeBuffer(request.frame)
+        pendingResponses--
+        if (pendingResponses === 0) freeBuffer(request.frame)
       }
       return { ...request, answered }
     }

@@ -34,6 +34,7 @@ export class ChunkPeers {
   readonly #calls: Calls
   readonly #stores = new PerPeerLimiter(TRANSFERS_MAX, TRANSFERS_WAITING_MAX)
   readonly #reads = new PerPeerLimiter(READS_MAX, READS_WAITING_MAX)
+  /** The last transfer id. It starts below 2^40, which leaves room in the 48 bits on the wire. */
   #lastTransfer = randomInt(2 ** 40)
   #isClosed = false
 
@@ -77,7 +78,7 @@ export class ChunkPeers {
    */
   async store(to: NodeId, transfer: OutgoingChunk, queueTimeoutMs: number): Promise<StoreOutcome> {
     const work = () => this.#store(to, transfer)
-    return (await this.#stores.take(to, work, queueTimeoutMs)) ?? 'not-stored'
+    return (await this.#stores.run(to, work, queueTimeoutMs)) ?? 'not-stored'
   }
 
   /**
@@ -122,7 +123,7 @@ export class ChunkPeers {
         timeoutMs: READ_TIMEOUT_MS,
         decode: (bytes) => decodeReadResponse(bytes, length),
       })
-    const response = await this.#reads.take(from, sendRead, READ_TIMEOUT_MS)
+    const response = await this.#reads.run(from, sendRead, READ_TIMEOUT_MS)
     if (!response?.ok) return 'unreached'
     if (response.value === 'nothing') return 'nothing'
     into.set(response.value)
@@ -172,13 +173,13 @@ export class ChunkPeers {
   ): Promise<Result<StoreResponse, CallFailure>> {
     const deadlineMs = performance.now() + STORE_TIMEOUT_MS
     for (;;) {
-      const timeoutMs = STORE_TIMEOUT_MS
       const response = await this.#calls.call(to, request, {
-        timeoutMs,
+        timeoutMs: STORE_TIMEOUT_MS,
         decode: decodeStoreResponse,
       })
+      if (response.ok || response.error.kind !== 'not-sent') return response
       const mayRetry = this.#network.isConnected(to) && performance.now() < deadlineMs
-      if (response.ok || response.error.kind !== 'not-sent' || !mayRetry) return response
+      if (!mayRetry) return response
       await pause(QUEUE_FULL_RETRY_MS, undefined, { ref: false })
       // A segment sent after the transfer was abandoned would restart the transfer.
       if (isStopped()) return response
@@ -194,6 +195,7 @@ export class ChunkPeers {
       }
       case 'abandon':
         this.#receiver.abandon(from, request.transfer)
+        // The sender only waits for a response, and ignores its value.
         return encodeStoreResponse('unexpected')
       case 'keep': {
         const isPresent = await this.#receiver.keep(from, request.transfer, request.digest)
@@ -201,8 +203,11 @@ export class ChunkPeers {
       }
       case 'holds': {
         // A copy that this node is about to remove must not count.
-        const held = request.digests.map((it) => this.#isOwn(it) && this.#chunks.has(it))
-        return Uint8Array.from(await Promise.all(held), Number)
+        const checks = request.digests.map(
+          (digest) => this.#isOwn(digest) && this.#chunks.has(digest),
+        )
+        const presence = await Promise.all(checks)
+        return Uint8Array.from(presence, (isPresent) => (isPresent ? 1 : 0))
       }
       case 'read': {
         const { response, bytes } = allocateReadResponse(request.length)
@@ -252,7 +257,7 @@ class PerPeerLimiter {
    * Runs `work` when a slot is free. Returns undefined without running it if the queue is full, or
    * if no slot is free within `queueTimeoutMs`.
    */
-  async take<T>(
+  async run<T>(
     peer: NodeId,
     work: () => Promise<T>,
     queueTimeoutMs: number,
@@ -260,13 +265,13 @@ class PerPeerLimiter {
     const semaphore =
       this.#semaphores.get(peer) ?? new Semaphore(this.#concurrencyMax, this.#waitingMax)
     this.#semaphores.set(peer, semaphore)
-    const { promise, resolve } = Promise.withResolvers<void>()
-    const timer = setTimeout(resolve, queueTimeoutMs)
+    const queueTimeout = Promise.withResolvers<void>()
+    const timer = setTimeout(queueTimeout.resolve, queueTimeoutMs)
     const run = () => {
       clearTimeout(timer)
       return work()
     }
-    return semaphore.run(run, promise).finally(() => clearTimeout(timer))
+    return semaphore.run(run, queueTimeout.promise).finally(() => clearTimeout(timer))
   }
 }
 

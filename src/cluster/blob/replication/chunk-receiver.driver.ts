@@ -25,7 +25,7 @@ export class ChunkReceiver {
   readonly #storedMax: number
   readonly #incoming = new Map<string, IncomingChunk>()
   /** The stored chunks that can still be abandoned, oldest first. */
-  readonly #stored = new Map<string, StoredChunk>()
+  readonly #pinned = new Map<string, StoredChunk>()
   readonly #cleanups = new Set<Promise<void>>()
   #timer: NodeJS.Timeout | undefined
   #isClosed = false
@@ -41,13 +41,13 @@ export class ChunkReceiver {
    * Stores one segment. Its bytes are copied before the call returns. Rejects if the disk fails.
    */
   async store(from: NodeId, segment: StoreRequest): Promise<StoreResponse> {
-    const name = `${segment.transfer} ${from}`
-    const incoming = this.#incoming.get(name) ?? this.#begin(from, name, segment)
+    const key = transferKey(from, segment.transfer)
+    const incoming = this.#incoming.get(key) ?? this.#begin(from, key, segment)
     if (incoming === 'busy' || incoming === 'unexpected') return incoming
     const isNextSegment =
       segment.position === incoming.receivedBytes && isSameChunk(incoming, segment)
     if (incoming.isBusy || !isNextSegment) {
-      this.#drop(name, incoming)
+      this.#drop(key, incoming)
       return 'unexpected'
     }
     incoming.isBusy = true
@@ -61,12 +61,12 @@ export class ChunkReceiver {
       const response = await writing
       incoming.isBusy = false
       // The sender disconnected during the write, which dropped the transfer and its data.
-      if (this.#incoming.get(name) !== incoming) return 'unexpected'
-      if (response === 'stored') this.#pin(name, incoming)
-      else if (response !== 'taken') this.#drop(name, incoming)
+      if (this.#incoming.get(key) !== incoming) return 'unexpected'
+      if (response === 'stored') this.#pin(key, incoming)
+      else if (response !== 'taken') this.#drop(key, incoming)
       return response
     } catch (error) {
-      this.#drop(name, incoming)
+      this.#drop(key, incoming)
       throw error
     }
   }
@@ -76,16 +76,16 @@ export class ChunkReceiver {
    * reader has seen it.
    */
   abandon(from: NodeId, transfer: number): void {
-    const name = `${transfer} ${from}`
-    const incoming = this.#incoming.get(name)
-    if (incoming !== undefined) this.#drop(name, incoming)
-    this.#unpin(name, 'dropped')
+    const key = transferKey(from, transfer)
+    const incoming = this.#incoming.get(key)
+    if (incoming !== undefined) this.#drop(key, incoming)
+    this.#unpin(key, 'dropped')
   }
 
   /** Unpins a chunk whose reference is written, and reports whether the chunk is on this node. */
   async keep(from: NodeId, transfer: number, digest: Digest): Promise<boolean> {
     const isPresent = !this.#isClosed && (await this.#chunks.has(digest))
-    this.#unpin(`${transfer} ${from}`, 'kept')
+    this.#unpin(transferKey(from, transfer), 'kept')
     return isPresent
   }
 
@@ -94,11 +94,11 @@ export class ChunkReceiver {
    * that restarts between two checks, and would keep its chunks pinned for `PIN_TIMEOUT_MS`.
    */
   disconnected(peer: NodeId): void {
-    for (const [name, incoming] of [...this.#incoming]) {
-      if (incoming.from === peer) this.#drop(name, incoming)
+    for (const [key, incoming] of [...this.#incoming]) {
+      if (incoming.from === peer) this.#drop(key, incoming)
     }
-    for (const [name, { from }] of [...this.#stored]) {
-      if (from === peer) this.#unpin(name, 'unknown')
+    for (const [key, { from }] of [...this.#pinned]) {
+      if (from === peer) this.#unpin(key, 'unknown')
     }
   }
 
@@ -106,15 +106,15 @@ export class ChunkReceiver {
   async close(): Promise<void> {
     this.#isClosed = true
     clearInterval(this.#timer)
-    for (const [name, incoming] of [...this.#incoming]) this.#drop(name, incoming)
-    for (const name of [...this.#stored.keys()]) this.#unpin(name, 'unknown')
+    for (const [key, incoming] of [...this.#incoming]) this.#drop(key, incoming)
+    for (const key of [...this.#pinned.keys()]) this.#unpin(key, 'unknown')
     await Promise.all(this.#cleanups)
   }
 
-  #begin(from: NodeId, name: string, segment: StoreRequest): IncomingChunk | 'busy' | 'unexpected' {
-    if (segment.position !== 0 || this.#stored.has(name)) return 'unexpected'
-    const open = [...this.#incoming.values()].filter((incoming) => incoming.from === from)
-    if (this.#isClosed || open.length >= INCOMING_PER_PEER_MAX) return 'busy'
+  #begin(from: NodeId, key: string, segment: StoreRequest): IncomingChunk | 'busy' | 'unexpected' {
+    if (segment.position !== 0 || this.#pinned.has(key)) return 'unexpected'
+    const openTransfers = [...this.#incoming.values()].filter((incoming) => incoming.from === from)
+    if (this.#isClosed || openTransfers.length >= INCOMING_PER_PEER_MAX) return 'busy'
     const { digest, sizeBytes } = segment
     const incoming: IncomingChunk = {
       from,
@@ -127,7 +127,7 @@ export class ChunkReceiver {
       isBusy: false,
       lastSegmentMs: performance.now(),
     }
-    this.#incoming.set(name, incoming)
+    this.#incoming.set(key, incoming)
     this.#timer ??= setInterval(() => this.#expireStale(), CHECK_MS).unref()
     return incoming
   }
@@ -140,7 +140,8 @@ export class ChunkReceiver {
     if (incoming.receivedBytes < incoming.sizeBytes) return 'taken'
     if (incoming.hash.digest('hex') !== incoming.digest) return 'unexpected'
     const sealed = await incoming.stage.seal(incoming.digest)
-    const published = sealed.ok ? await incoming.stage.publish() : sealed
+    if (!sealed.ok) return sealed.error.kind
+    const published = await incoming.stage.publish()
     return published.ok ? 'stored' : published.error.kind
   }
 
@@ -161,25 +162,25 @@ export class ChunkReceiver {
     }
   }
 
-  #drop(name: string, incoming: IncomingChunk): void {
-    if (this.#incoming.get(name) !== incoming) return
-    this.#incoming.delete(name)
+  #drop(key: string, incoming: IncomingChunk): void {
+    if (this.#incoming.get(key) !== incoming) return
+    this.#incoming.delete(key)
     this.#trackCleanup(incoming.work.then(() => incoming.stage.end('dropped')))
   }
 
-  #pin(name: string, { from, stage, lastSegmentMs }: IncomingChunk): void {
-    this.#incoming.delete(name)
-    this.#stored.set(name, { from, stage, lastSegmentMs })
-    const [oldest] = this.#stored.keys()
-    if (oldest !== undefined && this.#stored.size > this.#storedMax) {
+  #pin(key: string, { from, stage, lastSegmentMs }: IncomingChunk): void {
+    this.#incoming.delete(key)
+    this.#pinned.set(key, { from, stage, lastSegmentMs })
+    const [oldest] = this.#pinned.keys()
+    if (oldest !== undefined && this.#pinned.size > this.#storedMax) {
       this.#unpin(oldest, 'unknown')
     }
   }
 
-  #unpin(name: string, outcome: StageOutcome): void {
-    const stored = this.#stored.get(name)
+  #unpin(key: string, outcome: StageOutcome): void {
+    const stored = this.#pinned.get(key)
     if (stored === undefined) return
-    this.#stored.delete(name)
+    this.#pinned.delete(key)
     this.#trackCleanup(stored.stage.end(outcome))
   }
 
@@ -193,15 +194,15 @@ export class ChunkReceiver {
   /** Drops or unpins the chunks whose sender has timed out or disconnected. */
   #expireStale(): void {
     const nowMs = performance.now()
-    for (const [name, incoming] of [...this.#incoming]) {
+    for (const [key, incoming] of [...this.#incoming]) {
       const isIdle = !incoming.isBusy && incoming.lastSegmentMs < nowMs - IDLE_TIMEOUT_MS
-      if (isIdle || !this.#isConnected(incoming.from)) this.#drop(name, incoming)
+      if (isIdle || !this.#isConnected(incoming.from)) this.#drop(key, incoming)
     }
-    for (const [name, { from, lastSegmentMs }] of [...this.#stored]) {
+    for (const [key, { from, lastSegmentMs }] of [...this.#pinned]) {
       const isOld = lastSegmentMs < nowMs - PIN_TIMEOUT_MS
-      if (isOld || !this.#isConnected(from)) this.#unpin(name, 'unknown')
+      if (isOld || !this.#isConnected(from)) this.#unpin(key, 'unknown')
     }
-    if (this.#incoming.size + this.#stored.size > 0) return
+    if (this.#incoming.size + this.#pinned.size > 0) return
     clearInterval(this.#timer)
     this.#timer = undefined
   }
@@ -218,8 +219,8 @@ const IDLE_TIMEOUT_MS = 15_000
 const CHECK_MS = 1_000
 
 /**
- * Maximum number of pinned chunks, at about a kilobyte of memory each. They cover 32 GiB of uploads
- * that may still fail, more than the largest artifacts.
+ * Maximum number of pinned chunks, at about a kilobyte of memory each. The limit covers 32 GiB of
+ * unfinished uploads, which exceeds the largest artifacts.
  */
 const STORED_MAX = 8_192
 
@@ -239,6 +240,10 @@ type IncomingChunk = {
   receivedBytes: number
   isBusy: boolean
   lastSegmentMs: number
+}
+
+function transferKey(from: NodeId, transfer: number): string {
+  return `${transfer} ${from}`
 }
 
 function isSameChunk(incoming: IncomingChunk, { digest, sizeBytes }: StoreRequest): boolean {

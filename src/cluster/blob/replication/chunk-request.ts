@@ -134,23 +134,27 @@ export function decodeRequest(request: Uint8Array): ChunkRequest | undefined {
       return decodeStore(request, view)
     case ABANDON: {
       if (request.length !== ABANDON_BYTES) return undefined
-      return { kind: 'abandon', transfer: uint48(view, 1) }
+      return { kind: 'abandon', transfer: uint48(view, TRANSFER_OFFSET) }
     }
     case READ: {
       if (request.length !== READ_BYTES) return undefined
-      const [length, position] = [view.getUint32(1), view.getUint32(5)]
+      const length = view.getUint32(READ_OFFSETS.length)
+      const position = view.getUint32(READ_OFFSETS.position)
       const isInRange = length > 0 && length <= SEGMENT_BYTES && position + length <= CHUNK_BYTES
       if (!isInRange) return undefined
-      return { kind: 'read', digest: hex(request.subarray(9)) as Digest, position, length }
+      return { kind: 'read', digest: digestAt(request, READ_OFFSETS.digest), position, length }
     }
     case KEEP: {
       if (request.length !== KEEP_BYTES) return undefined
-      return { kind: 'keep', transfer: uint48(view, 1), digest: digestAt(request, 7) }
+      const transfer = uint48(view, TRANSFER_OFFSET)
+      return { kind: 'keep', transfer, digest: digestAt(request, KEEP_DIGEST_OFFSET) }
     }
     case HOLDS: {
-      const length = (request.length - 1) / DIGEST_BYTES
-      if (!Number.isInteger(length) || length === 0 || length > HOLDS_MAX) return undefined
-      const digests = Array.from({ length }, (_, at) => digestAt(request, 1 + at * DIGEST_BYTES))
+      const count = (request.length - HOLDS_DIGESTS_OFFSET) / DIGEST_BYTES
+      if (!Number.isInteger(count) || count === 0 || count > HOLDS_MAX) return undefined
+      const digests = Array.from({ length: count }, (_, index) =>
+        digestAt(request, HOLDS_DIGESTS_OFFSET + index * DIGEST_BYTES),
+      )
       return { kind: 'holds', digests }
     }
     default:
@@ -174,7 +178,7 @@ export function allocateReadResponse(length: number): { response: Uint8Array; by
 
 /** Encodes the read response of a node that does not have the requested bytes. */
 export function encodeNothing(): Uint8Array {
-  return Uint8Array.of(NOTHING)
+  return Uint8Array.of(READ_MISSING)
 }
 
 /**
@@ -185,8 +189,9 @@ export function decodeReadResponse(
   response: Uint8Array,
   length: number,
 ): Uint8Array | 'nothing' | undefined {
-  if (response[0] === NOTHING && response.length === 1) return 'nothing'
-  return response[0] === BYTES && response.length === 1 + length ? response.subarray(1) : undefined
+  if (response[0] === READ_MISSING && response.length === 1) return 'nothing'
+  if (response[0] === READ_FOUND && response.length === 1 + length) return response.subarray(1)
+  return undefined
 }
 
 /** Returns the length of the chunk's segment at `position`. */
@@ -199,8 +204,9 @@ const ABANDON = 2
 const READ = 3
 const KEEP = 4
 const HOLDS = 5
-const BYTES = 0
-const NOTHING = 1
+/** The first byte of a read response. */
+const READ_FOUND = 0
+const READ_MISSING = 1
 
 const STORE_HEAD_BYTES = 47
 const ABANDON_BYTES = 7
@@ -208,21 +214,30 @@ const READ_BYTES = 41
 const KEEP_BYTES = 39
 const DIGEST_BYTES = 32
 
+/** Byte offsets of the request fields. */
+const TRANSFER_OFFSET = 1
+const STORE_OFFSETS = { size: 7, position: 11, digest: 15 }
+const READ_OFFSETS = { length: 1, position: 5, digest: 9 }
+const KEEP_DIGEST_OFFSET = 7
+const HOLDS_DIGESTS_OFFSET = 1
+
 function digestAt(request: Uint8Array, start: number): Digest {
   return hex(request.subarray(start, start + DIGEST_BYTES)) as Digest
 }
 
 function decodeStore(request: Uint8Array, view: DataView): StoreRequest | undefined {
   if (request.length <= STORE_HEAD_BYTES) return undefined
-  const [sizeBytes, position] = [view.getUint32(7), view.getUint32(11)]
+  const sizeBytes = view.getUint32(STORE_OFFSETS.size)
+  const position = view.getUint32(STORE_OFFSETS.position)
   const bytes = request.subarray(STORE_HEAD_BYTES)
   const isValid =
     sizeBytes <= CHUNK_BYTES &&
     position % SEGMENT_BYTES === 0 &&
     bytes.length === segmentLength(sizeBytes, position)
   if (!isValid) return undefined
-  const digest = hex(request.subarray(15, STORE_HEAD_BYTES)) as Digest
-  return { kind: 'store', transfer: uint48(view, 1), digest, sizeBytes, position, bytes }
+  const transfer = uint48(view, TRANSFER_OFFSET)
+  const digest = digestAt(request, STORE_OFFSETS.digest)
+  return { kind: 'store', transfer, digest, sizeBytes, position, bytes }
 }
 
 function uint48(view: DataView, offset: number): number {

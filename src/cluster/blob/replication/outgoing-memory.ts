@@ -62,7 +62,7 @@ export class KeptChunk {
 }
 
 /**
- * Memory limit for all uploads together, enough for the jars of a busy period. Larger files do not
- * fit, which slows them only slightly.
+ * Memory limit for all uploads together, enough for the jars of a busy period. Chunks that do not
+ * fit are read back from disk, which slows an upload only slightly.
  */
 const KEPT_BYTES_MAX = 64 * 1_024 * 1_024
