@@ -12,12 +12,11 @@ import { randomBytes, randomUUID, subtle } from 'node:crypto'
 import { hex } from '../../../base/bytes.ts'
 import { AetherError } from '../../../base/fault.ts'
 import type { Digest, RequestId } from '../../../base/ids.ts'
-import type { ControlOperation, ControlStore, Revision, Unavailable } from '../../../base/port.ts'
-import type { Result } from '../../../base/result.ts'
-import { errorMessage } from '../../../base/text.ts'
+import type { ControlOperation, ControlStore, Revision } from '../../../base/port.ts'
 import { CHUNK_BYTES } from '../../../storage/index.ts'
 import type { ObjectStore } from '../../../storage/s3-client/index.ts'
 import type { ReferenceName } from '../references/chunk-index.driver.ts'
+import { unavailableError, valueOrThrow } from './store-errors.ts'
 
 /** Control key of the installation name. Absent if the cluster has never had an object store. */
 export const INSTALLATION_KEY = 'cluster/object-store'
@@ -175,22 +174,6 @@ export async function writeIf(
   })
   if (!written.ok && written.error.kind !== 'conflict') throw unavailableError(written.error.reason)
   return written.ok
-}
-
-/** Formats an error and its advice as one status line. */
-export function describeFailure(cause: unknown): string {
-  const next = cause instanceof AetherError ? `. ${cause.next}` : ''
-  return `${errorMessage(cause)}${next}`
-}
-
-/** Returns the value of a result, or throws an AetherError if the cluster was unavailable. */
-export function valueOrThrow<T>(result: Result<T, Unavailable>): T {
-  if (result.ok) return result.value
-  throw unavailableError(result.error.reason)
-}
-
-function unavailableError(reason: string): AetherError {
-  return new AetherError('object-store-failed', reason, 'aether cluster status')
 }
 
 /** Computes the SHA-256 on another thread, since hashing 4 MiB would block requests. */

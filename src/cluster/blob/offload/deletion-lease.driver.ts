@@ -16,13 +16,8 @@ import { shellWord } from '../../../base/shell-word.ts'
 import { SingleFlight } from '../../../base/single-flight.ts'
 import type { ObjectStore, StoredObject } from '../../../storage/s3-client/index.ts'
 import type { Report } from '../../report.ts'
-import {
-  type ChunkObjects,
-  type Control,
-  describeFailure,
-  valueOrThrow,
-  writeIf,
-} from './chunk-objects.driver.ts'
+import { type ChunkObjects, type Control, writeIf } from './chunk-objects.driver.ts'
+import { describeFailure, valueOrThrow } from './store-errors.ts'
 
 export type DeletionLeaseOptions = {
   readonly store: ObjectStore

@@ -1,5 +1,6 @@
 import type { ChunkIndex, ReferenceName } from '../references/chunk-index.driver.ts'
-import { type ChunkObjects, valueOrThrow } from './chunk-objects.driver.ts'
+import type { ChunkObjects } from './chunk-objects.driver.ts'
+import { valueOrThrow } from './store-errors.ts'
 
 export type ObjectCollectorOptions = {
   readonly objects: ChunkObjects

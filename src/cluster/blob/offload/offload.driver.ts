@@ -6,12 +6,13 @@ import type { ChunkCache } from '../../../storage/chunk-cache.disk.ts'
 import type { ObjectStore } from '../../../storage/s3-client/index.ts'
 import type { Report } from '../../report.ts'
 import { parseReferenceKey } from '../chunk-reference.ts'
-import { ChunkObjects, type Control, describeFailure } from './chunk-objects.driver.ts'
+import { ChunkObjects, type Control } from './chunk-objects.driver.ts'
 import { DeletionLease } from './deletion-lease.driver.ts'
 import { ObjectCollector } from './object-collector.driver.ts'
 import { OffloadedReads } from './offloaded-reads.driver.ts'
 import { Offloader, type OffloaderOptions } from './offloader.driver.ts'
 import { ReadProbe } from './read-probe.driver.ts'
+import { describeFailure } from './store-errors.ts'
 
 /** A node's external object store, with its cache and settings. */
 export type ExternalStore = {

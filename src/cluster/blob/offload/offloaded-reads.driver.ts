@@ -7,7 +7,8 @@ import type { ChunkCache } from '../../../storage/chunk-cache.disk.ts'
 import type { Report } from '../../report.ts'
 import type { ChunkIndex, ReferenceName } from '../references/chunk-index.driver.ts'
 import type { Salvaged } from '../repair/chunk-fetcher.driver.ts'
-import { type ChunkObjects, describeFailure, valueOrThrow } from './chunk-objects.driver.ts'
+import type { ChunkObjects } from './chunk-objects.driver.ts'
+import { describeFailure, valueOrThrow } from './store-errors.ts'
 
 export type OffloadedReadsOptions = {
   readonly objects: ChunkObjects

@@ -1,9 +1,10 @@
 import { SingleFlight } from '../../../base/single-flight.ts'
 import type { ObjectStore } from '../../../storage/s3-client/index.ts'
 import type { Report } from '../../report.ts'
-import { type ChunkObjects, describeFailure } from './chunk-objects.driver.ts'
+import type { ChunkObjects } from './chunk-objects.driver.ts'
 import type { OffloadedReads } from './offloaded-reads.driver.ts'
 import type { Sample } from './offloader.driver.ts'
+import { describeFailure } from './store-errors.ts'
 
 export type ReadProbeOptions = {
   readonly store: ObjectStore
