@@ -65,18 +65,31 @@ export class MissingStore {
       const partitions = hasUsedStore ? await catalog.partitions() : []
       for (const partition of partitions) this.#duePartitions.add(partition)
     }
+    // One damaged record must not keep the other partitions out of the status.
+    const scanErrors: unknown[] = []
     for (const partition of [...this.#duePartitions]) {
       signal.throwIfAborted()
-      this.#duePartitions.delete(partition)
-      if (await this.#hasOffloaded(partition)) this.#offloadedPartitions.add(partition)
-      else this.#offloadedPartitions.delete(partition)
+      await this.#rescan(partition).catch((cause) => scanErrors.push(cause))
     }
     if (this.#offloadedPartitions.size === 0) this.#failure = undefined
     else if (this.#failure === undefined) {
       this.#failure = await describeMissingStore(control)
       report('warn', UNREADABLE, { reason: this.#failure })
     }
+    if (scanErrors.length > 0) throw scanErrors[0]
     this.#isCounted = true
+  }
+
+  /** Records whether the partition has offloaded chunks. After an error, it stays due. */
+  async #rescan(partition: PartitionId): Promise<void> {
+    this.#duePartitions.delete(partition)
+    try {
+      if (await this.#hasOffloaded(partition)) this.#offloadedPartitions.add(partition)
+      else this.#offloadedPartitions.delete(partition)
+    } catch (cause) {
+      this.#duePartitions.add(partition)
+      throw cause
+    }
   }
 
   async #hasOffloaded(partition: PartitionId): Promise<boolean> {
