@@ -88,17 +88,18 @@ export class Resolver {
   /**
    * Reads the stored files of a version, in the order in which builds find them. Blocked versions
    * are included, because builds that declare them get no substitute and may have them cached.
+   * `readMember` lets a caller read fewer files from each repository.
    */
   async files(
     artifactDirectory: string,
     version: string,
+    readMember = ({ name: repository }: Member) =>
+      readNamedFiles(this.#parts, { repository, artifactDirectory }, version),
   ): Promise<Result<readonly VersionFile[], Refusal>> {
     const isServed = ({ layout, stored }: VersionFile) =>
       this.#parts.policy.restrictionOnCopy(layout, stored.record) === undefined
     for (const members of this.#order) {
-      const reads = members.map(({ name: repository }) =>
-        readNamedFiles(this.#parts, { repository, artifactDirectory }, version),
-      )
+      const reads = members.map((member) => readMember(member))
       const files: VersionFile[] = []
       for (const read of await Promise.all(reads)) {
         if (!read.ok) return read

@@ -28,6 +28,12 @@ export type PomInputs = ReadonlyMap<string, string | undefined>
  */
 type Variants = { readonly poms: readonly EffectivePom[]; readonly inputs: PomInputs | undefined }
 
+/** Reads files of a version that include its newest POM. */
+type ReadFiles = (
+  key: ArtifactKey,
+  version: string,
+) => Promise<Result<readonly VersionFile[], Refusal>>
+
 /** Estimated memory of a cache entry in addition to the POM's text. Missing POMs are cached too. */
 const OVERHEAD_BYTES = 1_024
 
@@ -36,6 +42,7 @@ export class StoredPoms {
   #rememberedBytes = 0
   readonly #store: ArtifactStore
   readonly #repositoriesOf: (artifactDirectory: string) => readonly string[]
+  readonly #readFiles: ReadFiles
   /** The location of each POM that was read, by coordinates. */
   readonly #places = new Map<string, PomPlace>()
   readonly #parsedDigests = new Map<string, string>()
@@ -64,7 +71,9 @@ export class StoredPoms {
   constructor(
     store: ArtifactStore,
     repositoriesOf: (artifactDirectory: string) => readonly string[],
+    readFiles: ReadFiles = (key, version) => readVersion(store, key, version),
   ) {
+    this.#readFiles = readFiles
     this.#store = store
     this.#repositoriesOf = repositoriesOf
   }
@@ -154,7 +163,7 @@ export class StoredPoms {
     this.#rememberedBytes += OVERHEAD_BYTES
     for (const repository of this.#repositoriesOf(artifactDirectory)) {
       const key = { repository, artifactDirectory }
-      const files = orThrow(await readVersion(this.#store, key, baseVersionOf(version)))
+      const files = orThrow(await this.#readFiles(key, baseVersionOf(version)))
       const pom = fileOfKind(files, 'pom')
       if (pom !== undefined) return pom.stored.record.sums.sha256
     }
@@ -162,7 +171,7 @@ export class StoredPoms {
   }
 
   async #read(key: ArtifactKey, version: string): Promise<Result<Uint8Array | undefined, Refusal>> {
-    const files = await readVersion(this.#store, key, version)
+    const files = await this.#readFiles(key, version)
     return files.ok ? this.#pomIn(files.value) : files
   }
 

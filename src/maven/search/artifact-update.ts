@@ -7,13 +7,27 @@ import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import type { JarReader } from '../read/jar/stored-jar.ts'
 import { filesOf, latestOf, readVersion, type VersionFile } from '../read/stored-versions.ts'
 import type { ArtifactKey } from '../store/partition-key.ts'
+import { orRefusal } from '../store/read-failure.ts'
 import { isQuarantined } from '../store/record.ts'
 import type { Entry } from '../store/store.ts'
 import { pagesIn, versionsIn } from '../store/walk.ts'
 import type { CatalogEntry } from './catalog.ts'
 import { ClassUpdate } from './class-update.ts'
+import {
+  type FileChanges,
+  FileEntries,
+  NO_FILE_CHANGES,
+  versionsWithFileEntries,
+} from './file-entries.ts'
 import { ARCHETYPE_TERM, bucketOf, cleanupNeedsKey, type Term, versionKey } from './index-store.ts'
 import { IndexWriter, type WriterParts } from './index-writer.ts'
+import { readRecords } from './newest-files.ts'
+import {
+  decodeSummary,
+  type VersionEntry,
+  type VersionSummary,
+  type VersionTotals,
+} from './version-entry.ts'
 import {
   checksumTerms,
   dependencyTerms,
@@ -21,11 +35,14 @@ import {
   isArchetype,
   latestDependencyTerms,
   postingChanges,
+  totalsOf,
 } from './version-terms.ts'
 
 export type UpdateRequest = ArtifactKey & {
   /** The versions that may have changed. Undefined means all versions. */
   readonly versions?: readonly string[] | undefined
+  /** All files of SNAPSHOTs among `versions` that may have changed. Undefined if unknown. */
+  readonly paths?: readonly string[] | undefined
   /** Whether to rebuild the artifact's entries instead of trusting the existing index. */
   readonly isRebuilt?: boolean
   /** Set for `onIndexed`: whether files without Maven coordinates have changed in the directory. */
@@ -41,16 +58,17 @@ export type UpdateParts = WriterParts & {
   readonly onIndexed?: ((changed: UpdateRequest) => Promise<void>) | undefined
 }
 
-type Summary = {
-  readonly fingerprint: string
-  readonly files: number
-  readonly bytes: number
-  readonly updatedMs: number
-  /** Set if a parent or BOM was missing. It may have arrived since. */
-  readonly isPartial?: true
+/** The current state of a version that has files. */
+type FoundVersion = {
+  readonly totals: VersionTotals
+  /** Includes at least the newest file of each classifier and extension. */
+  readonly files: readonly VersionFile[]
+  /** The checksum terms that the version's entry lists. */
+  readonly checksums: readonly Term[]
+  readonly changes: FileChanges
+  /** Whether the files are the same as when the version was indexed. */
+  readonly isSame: boolean
 }
-
-type VersionEntry = Summary & { readonly terms: readonly Term[] }
 
 type ReadVersion = {
   readonly version: string
@@ -80,7 +98,13 @@ class ArtifactUpdate {
   readonly #writer: IndexWriter
   readonly #isRebuilt: boolean
   readonly #changedVersions: readonly string[] | undefined
-  readonly #summaries = new Map<string, Summary>()
+  readonly #changedPaths: readonly string[] | undefined
+  readonly #summaries = new Map<string, VersionSummary>()
+  /**
+   * The versions that have file entries, if all versions are compared. An interrupted update or a
+   * 0.6.0 node leaves such entries behind for versions that are not indexed as long.
+   */
+  #withFileEntries: ReadonlySet<string> = new Set()
   /** The most recently read version. It is usually the latest version, which `#finish` needs. */
   #lastRead: ReadVersion | undefined
   #classes: ClassUpdate | undefined
@@ -93,6 +117,7 @@ class ArtifactUpdate {
     this.#writer = writer
     this.#isRebuilt = request.isRebuilt === true || writer.wasInterrupted
     this.#changedVersions = this.#isRebuilt || writer.isNew ? undefined : request.versions
+    this.#changedPaths = request.paths
     this.#hasChanged = writer.wasInterrupted
   }
 
@@ -119,25 +144,51 @@ class ArtifactUpdate {
     for await (const page of pagesIn(this.#parts.space, bucket, prefix)) {
       if (!page.ok) return page
       for (const { sortKey, value } of page.value) {
-        const { terms: _, ...summary } = decodeJson<VersionEntry>(value)
-        this.#summaries.set(sortKey.slice(prefix.length), summary)
+        this.#summaries.set(sortKey.slice(prefix.length), decodeSummary(value))
       }
     }
     return ok(undefined)
   }
 
   async #compareVersions(): Promise<Result<void, Refusal>> {
+    if (this.#changedVersions === undefined) {
+      const listed = await orRefusal(versionsWithFileEntries(this.#parts.space, this.#key))
+      if (!listed.ok) return listed
+      this.#withFileEntries = listed.value
+      return this.#compareRecords(undefined)
+    }
+    for (const version of this.#changedVersions) {
+      const compared = await this.#compareChangedFiles(version)
+      if (!compared.ok) return compared
+    }
+    return ok(undefined)
+  }
+
+  /** Compares only the changed files of a long SNAPSHOT if possible, and otherwise all files. */
+  async #compareChangedFiles(version: string): Promise<Result<void, Refusal>> {
+    const known = this.#summaries.get(version)
+    const paths = this.#changedPaths
+    if (known?.newest === undefined || paths === undefined) return this.#compareRecords(version)
+    const fileEntries = new FileEntries(this.#parts, this.#key, version)
+    const updated = await orRefusal(fileEntries.update(known, paths))
+    if (!updated.ok) return updated
+    if (updated.value === undefined) return this.#compareRecords(version)
+    const isSame = updated.value.totals.fingerprint === known.fingerprint
+    return this.#index(version, { ...updated.value, checksums: [], isSame })
+  }
+
+  /** Compares all files of the version `only`, or of all versions. */
+  async #compareRecords(only: string | undefined): Promise<Result<void, Refusal>> {
     const { repository, artifactDirectory } = this.#key
-    const deletedVersions = new Set(this.#changedVersions ?? this.#summaries.keys())
-    for (const only of this.#changedVersions ?? [undefined]) {
-      const storedVersions = versionsIn(this.#parts.store, repository, artifactDirectory, only)
-      for await (const found of storedVersions) {
-        if (!found.ok) return found
-        const { version = LOOSE, files } = found.value
-        deletedVersions.delete(version)
-        const compared = await this.#compare(version, files)
-        if (!compared.ok) return compared
-      }
+    const deletedVersions = new Set(
+      only === undefined ? [...this.#summaries.keys(), ...this.#withFileEntries] : [only],
+    )
+    for await (const found of versionsIn(this.#parts.store, repository, artifactDirectory, only)) {
+      if (!found.ok) return found
+      const { version = LOOSE, files } = found.value
+      deletedVersions.delete(version)
+      const compared = await this.#compare(version, files)
+      if (!compared.ok) return compared
     }
     for (const version of deletedVersions) {
       const compared = await this.#compare(version, [])
@@ -146,43 +197,55 @@ class ArtifactUpdate {
     return ok(undefined)
   }
 
-  async #compare(version: string, entries: readonly Entry[]): Promise<Result<void, Refusal>> {
+  async #compare(version: string, all: readonly Entry[]): Promise<Result<void, Refusal>> {
     const { store } = this.#parts
-    const records = entries
-      .map((entry) => store.decode(entry).record)
-      .filter((it) => !isQuarantined(it))
+    const entries = all.filter((entry) => !isQuarantined(store.decode(entry).record))
+    const records = entries.map((entry) => store.decode(entry).record)
     const known = this.#summaries.get(version)
-    if (records.length === 0) {
-      return known === undefined ? ok(undefined) : this.#replace(version, undefined, [])
-    }
-    const fingerprint = fingerprintOf(records)
-    const isSame = !this.#isRebuilt && known?.fingerprint === fingerprint
+    const wasLong = known?.newest !== undefined
+    const hasLeftovers = !wasLong && this.#withFileEntries.has(version)
+    if (records.length === 0 && known === undefined && !hasLeftovers) return ok(undefined)
+    const fileEntries = new FileEntries(this.#parts, this.#key, version)
+    const fingerprint = wasLong ? fileEntries.fingerprintOf(entries) : fingerprintOf(records)
+    const isSame = !this.#isRebuilt && !hasLeftovers && known?.fingerprint === fingerprint
     if (isSame && !known.isPartial) return ok(undefined)
-    const files = filesOf(store, this.#key, entries)
+    const long = fileEntries.describe(entries)
+    const changes =
+      long !== undefined || wasLong || hasLeftovers
+        ? await orRefusal(fileEntries.replaceAll(long === undefined ? [] : entries))
+        : ok(NO_FILE_CHANGES)
+    if (!changes.ok) return changes
+    if (records.length === 0) return this.#replace(version, undefined, [], changes.value)
+    return this.#index(version, {
+      totals: long?.totals ?? totalsOf(records),
+      files: long?.files ?? filesOf(store, this.#key, entries),
+      checksums: long === undefined ? checksumTerms(records) : [],
+      changes: changes.value,
+      isSame,
+    })
+  }
+
+  async #index(version: string, found: FoundVersion): Promise<Result<void, Refusal>> {
+    const { totals, files, checksums, changes, isSame } = found
+    if (isSame && !this.#summaries.get(version)?.isPartial) return ok(undefined)
     const pom = await this.#pomOf(version, files)
     if (!pom.ok) return pom
     this.#lastRead = { version, files, pom: pom.value }
     const isPartial = (pom.value?.faults.length ?? 0) > 0
     if (isSame && isPartial) return ok(undefined)
-    const isHostedArchetype = this.#parts.isHosted && isArchetype(records)
+    const isHostedArchetype =
+      this.#parts.isHosted && isArchetype(files.map(({ stored }) => stored.record))
     const archetype = isHostedArchetype ? await this.#archetypeTerms(files) : ok([])
     if (!archetype.ok) return archetype
     const entry: VersionEntry = {
-      fingerprint,
-      files: records.length,
-      bytes: records.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
-      updatedMs: records.reduce((latest, { timeMs }) => Math.max(latest, timeMs), 0),
+      ...totals,
       ...(isPartial && { isPartial }),
       terms:
         version === LOOSE
           ? []
-          : [
-              ...checksumTerms(records),
-              ...dependencyTerms(this.#key, pom.value),
-              ...archetype.value,
-            ],
+          : [...checksums, ...dependencyTerms(this.#key, pom.value), ...archetype.value],
     }
-    return this.#replace(version, entry, files)
+    return this.#replace(version, entry, files, changes)
   }
 
   async #archetypeTerms(files: readonly VersionFile[]): Promise<Result<Term[], Refusal>> {
@@ -204,22 +267,28 @@ class ArtifactUpdate {
 
   /**
    * Replaces a version's entry and postings, or deletes them if `entry` is undefined. The entry is
-   * written last, so that it never refers to a missing posting.
+   * written last, so that it never refers to a missing posting. File entries are written between
+   * the deleted and the new postings, so that a rebuild finds every posting that they account for.
    */
   async #replace(
     version: string,
     entry: VersionEntry | undefined,
     files: readonly VersionFile[],
+    changes: FileChanges,
   ): Promise<Result<void, Refusal>> {
     const sortKey = versionKey(this.#key, version)
-    const stored = this.#summaries.has(version)
+    const known = this.#summaries.get(version)
+    const stored = known
       ? await this.#parts.space.get(bucketOf(this.#key.artifactDirectory), sortKey)
       : ok(undefined)
     if (!stored.ok) return err(storeRefusal(stored.error))
     const classes = await this.#changeClasses(version, files)
     if (!classes.ok) return classes
-    const before = stored.value ? decodeJson<VersionEntry>(stored.value.value).terms : []
-    const after = entry?.terms ?? []
+    const storedTerms = stored.value ? decodeJson<VersionEntry>(stored.value.value).terms : []
+    const before = [...changes.before, ...storedTerms]
+    const after = [...changes.after, ...(entry?.terms ?? [])]
+    // Leftover file entries do not show which postings exist.
+    const isRebuilt = this.#isRebuilt || (known?.newest === undefined && changes.before.length > 0)
     this.#hasChanged = true
     this.#hasOtherFiles ||= version === LOOSE
     if (entry === undefined) {
@@ -228,14 +297,19 @@ class ArtifactUpdate {
       const { terms: _, ...summary } = entry
       this.#summaries.set(version, summary)
     }
-    const postings = postingChanges(this.#key, version, { before, after }, this.#isRebuilt)
-    if (entry !== undefined) {
-      return this.#writer.add([...postings, { kind: 'put', sortKey, value: encodeJson(entry) }])
-    }
+    const postings = postingChanges(this.#key, version, { before, after }, isRebuilt)
+    const last: MapOperation[] =
+      entry === undefined
+        ? [
+            { kind: 'delete', sortKey: cleanupNeedsKey(this.#key, version) },
+            { kind: 'delete', sortKey },
+          ]
+        : [{ kind: 'put', sortKey, value: encodeJson(entry) }]
     return this.#writer.add([
-      ...postings,
-      { kind: 'delete', sortKey: cleanupNeedsKey(this.#key, version) },
-      { kind: 'delete', sortKey },
+      ...postings.filter(({ kind }) => kind === 'delete'),
+      ...changes.operations,
+      ...postings.filter(({ kind }) => kind === 'put'),
+      ...last,
     ])
   }
 
@@ -279,11 +353,18 @@ class ArtifactUpdate {
   }
 
   async #read(version: string): Promise<Result<ReadVersion, Refusal>> {
-    const files =
-      version === LOOSE ? ok([]) : await readVersion(this.#parts.store, this.#key, version)
+    const files = version === LOOSE ? ok([]) : await this.#readFiles(version)
     if (!files.ok) return files
     const pom = await this.#pomOf(version, files.value)
     return pom.ok ? ok({ version, files: files.value, pom: pom.value }) : pom
+  }
+
+  async #readFiles(version: string): Promise<Result<VersionFile[], Refusal>> {
+    const { store } = this.#parts
+    const newest = this.#summaries.get(version)?.newest
+    if (newest === undefined) return readVersion(store, this.#key, version)
+    const entries = await readRecords(store, this.#key, version, newest)
+    return entries.ok ? ok(filesOf(store, this.#key, entries.value)) : entries
   }
 
   #lineOf(versions: readonly string[]): CatalogEntry {

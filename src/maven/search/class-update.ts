@@ -4,7 +4,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { sortVersions } from '../model/version.ts'
 import type { JarReader } from '../read/jar/stored-jar.ts'
-import { newestBuild, readVersion, type VersionFile } from '../read/stored-versions.ts'
+import { newestBuild, type VersionFile } from '../read/stored-versions.ts'
 import type { ArtifactKey } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import {
@@ -16,6 +16,7 @@ import {
   unpackClasses,
 } from './class-list.ts'
 import { bucketOf, classTerm, entryKey, postingKey } from './index-store.ts'
+import { readNewestFiles } from './newest-files.ts'
 
 /**
  * Maximum number of jars read per version. Further jars, such as one per platform, mostly repeat
@@ -83,7 +84,7 @@ export class ClassUpdate {
     const older = sortVersions(versions.filter((version) => !this.#readVersions.has(version)))
     for (const version of older.slice(-OLDER_VERSIONS_MAX).reverse()) {
       if (invalidated.every((name) => this.#found.has(name))) break
-      const files = await readVersion(this.#parts.store, this.#key, version)
+      const files = await readNewestFiles(this.#parts, this.#key, version)
       const changed = files.ok ? await this.change(version, files.value) : files
       if (!changed.ok) return changed
     }

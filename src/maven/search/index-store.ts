@@ -5,6 +5,7 @@
  *
  *     head:<artifact>:<repository>               the current writer; the latest version's terms
  *     version:<artifact>:<repository>:<version>  the indexed state of a version
+ *     file:<artifact>:<repository>:<file>        a long SNAPSHOT's file; see `file-entries.ts`
  *     classes:<artifact>:<repository>            the classes, each with its highest version
  *     cleanup:<artifact>:<repository>:<version>  a version's dependencies; see `needs-cache.ts`
  *     catalog:<shard>                            one line for each artifact of the shard
@@ -67,6 +68,10 @@ export function versionKey(
   version: string,
 ): string {
   return `version:${artifactDirectory}:${repository}:${version}`
+}
+
+export function fileEntryKey(key: ArtifactKey, version: string, name: string): string {
+  return postingKey('file', key, `${version}/${name}`)
 }
 
 export function cleanupNeedsKey(key: ArtifactKey, version: string): string {

@@ -1,5 +1,6 @@
 /** Tracks the artifacts that this node has changed but not yet indexed. */
 import type { MapOperation } from '../../base/port.ts'
+import { isSnapshot } from '../model/version.ts'
 import { UNINDEXED } from '../policy/access/scope.ts'
 import { isStageName } from '../repositories/stage-store.ts'
 import { type PartitionKey, parsePartitionKey, partitionKeyOf } from '../store/partition-key.ts'
@@ -12,9 +13,19 @@ const ARTIFACTS_MAX = 20_000
 /** Maximum number of tracked versions per artifact. Beyond it, scanning the artifact is cheaper. */
 const VERSIONS_MAX = 20
 
+/**
+ * Maximum number of tracked paths in all artifacts, about 200 bytes each. Further changes are found
+ * by scanning their versions.
+ */
+const PATHS_MAX = 20_000
+
+/** The changed versions of an artifact, and the changed files of SNAPSHOTs. Undefined means all. */
+type Changes = { versions: Set<string> | undefined; paths: Set<string> | undefined }
+
 export class PendingChanges {
-  /** Changed versions by partition key, most recent change last. Undefined means all versions. */
-  readonly #changed = new Map<PartitionKey, Set<string> | undefined>()
+  /** Changes by partition key, most recent change last. */
+  readonly #changed = new Map<PartitionKey, Changes>()
+  #pathCount = 0
   /** Whether changes were dropped because the limit was reached. */
   hasOverflowed = false
 
@@ -30,7 +41,8 @@ export class PendingChanges {
     for (const { sortKey } of fileWrites) {
       const start = artifactDirectory.length + 1
       const end = sortKey.indexOf('/', start)
-      this.#add(partitionKey, end < 0 ? undefined : [sortKey.slice(start, end)])
+      const versions = end < 0 ? undefined : [sortKey.slice(start, end)]
+      this.#add(partitionKey, { versions, paths: versions?.some(isSnapshot) ? [sortKey] : [] })
     }
     return fileWrites.length > 0
   }
@@ -39,8 +51,8 @@ export class PendingChanges {
     return this.#changed.has(partitionKey)
   }
 
-  add({ repository, artifactDirectory, versions }: UpdateRequest): void {
-    this.#add(partitionKeyOf(repository, artifactDirectory), versions)
+  add(request: UpdateRequest): void {
+    this.#add(partitionKeyOf(request.repository, request.artifactDirectory), request)
   }
 
   /** Removes and returns the `count` least or most recently changed artifacts. */
@@ -48,24 +60,44 @@ export class PendingChanges {
     const all = [...this.#changed.keys()]
     const keys = end === 'oldest' ? all.slice(0, count) : all.slice(-count)
     return keys.map((key) => {
-      const versions = this.#changed.get(key)
+      const { versions, paths } = this.#changed.get(key) ?? {}
+      this.#pathCount -= paths?.size ?? 0
       this.#changed.delete(key)
       const { repository, artifactDirectory } = parsePartitionKey(key)
-      return { repository, artifactDirectory, versions: versions && [...versions] }
+      return {
+        repository,
+        artifactDirectory,
+        versions: versions && [...versions],
+        paths: paths && [...paths],
+      }
     })
   }
 
-  #add(key: PartitionKey, added: readonly string[] | undefined): void {
-    const versions = this.#changed.has(key) ? this.#changed.get(key) : new Set<string>()
+  #add(key: PartitionKey, added: Pick<UpdateRequest, 'versions' | 'paths'>): void {
+    const { versions, paths } = this.#changed.get(key) ?? { versions: new Set(), paths: new Set() }
     // Deleting and setting the key moves it to the end of the map.
     const wasPending = this.#changed.delete(key)
     if (!wasPending && this.size >= ARTIFACTS_MAX) {
       this.hasOverflowed = true
       return
     }
-    for (const version of added ?? []) versions?.add(version)
-    const tracksVersions =
-      added !== undefined && versions !== undefined && versions.size <= VERSIONS_MAX
-    this.#changed.set(key, tracksVersions ? versions : undefined)
+    this.#pathCount -= paths?.size ?? 0
+    const changes = {
+      versions: extended(versions, added.versions, VERSIONS_MAX),
+      paths: extended(paths, added.paths, PATHS_MAX - this.#pathCount),
+    }
+    this.#pathCount += changes.paths?.size ?? 0
+    this.#changed.set(key, changes)
   }
+}
+
+/** Adds to a set. Returns undefined, which means all, if either is undefined or the set is full. */
+function extended(
+  set: Set<string> | undefined,
+  added: readonly string[] | undefined,
+  sizeMax: number,
+): Set<string> | undefined {
+  if (set === undefined || added === undefined) return undefined
+  for (const each of added) set.add(each)
+  return set.size <= sizeMax ? set : undefined
 }

@@ -7,6 +7,7 @@ import type { Repositories } from '../repositories/repository.ts'
 import { type UpdateParts, type UpdateRequest, updateArtifact } from './artifact-update.ts'
 import type { WriterParts } from './index-writer.ts'
 import type { Updater } from './indexer.ts'
+import { readNewestFiles } from './newest-files.ts'
 
 export type SearchUpdaterParts = WriterParts &
   Pick<UpdateParts, 'onIndexed'> & {
@@ -49,7 +50,11 @@ export class SearchUpdater implements Updater {
     const cached = this.#poms.get(repository)
     if (cached !== undefined) return cached
     const all = [...repositories.hosted(), ...repositories.proxies()].map(({ name }) => name)
-    const poms = new StoredPoms(store, () => [...new Set([repository, ...all])])
+    const poms = new StoredPoms(
+      store,
+      () => [...new Set([repository, ...all])],
+      (key, version) => readNewestFiles(this.#parts, key, version),
+    )
     this.#poms.set(repository, poms)
     return poms
   }

@@ -16,10 +16,11 @@ import {
   postingKey,
   type Term,
 } from './index-store.ts'
+import type { VersionTotals } from './version-entry.ts'
 
 /**
- * Limits that let all terms of a version fit into one map value. If a SNAPSHOT has more files, the
- * newest are indexed.
+ * Limits that let all terms of a version fit into one map value. If a version has more files, the
+ * newest are indexed. The checksums of a long SNAPSHOT are stored separately, and have no limit.
  */
 const FILES_MAX = 2_000
 const DEPENDENCIES_MAX = 500
@@ -45,6 +46,15 @@ export function fingerprintOf(records: readonly FileRecord[]): string {
   // Release 0.6.0 did not index the archetype term, so its archetypes must count as changed.
   if (isArchetype(records)) parts.push(ARCHETYPE_TERM)
   return hash('sha1', parts.join(), 'hex').slice(0, 16)
+}
+
+export function totalsOf(records: readonly FileRecord[]): VersionTotals {
+  return {
+    fingerprint: fingerprintOf(records),
+    files: records.length,
+    bytes: records.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
+    updatedMs: records.reduce((latest, { timeMs }) => Math.max(latest, timeMs), 0),
+  }
 }
 
 export function isArchetype(records: readonly FileRecord[]): boolean {

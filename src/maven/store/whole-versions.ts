@@ -75,6 +75,17 @@ export async function readWholeVersion(
   return found.ok ? ok(found.value?.files ?? []) : found
 }
 
+/** Reads the files of a version that have no Maven names. */
+export async function readOtherFiles(
+  parts: VersionParts,
+  key: ArtifactKey,
+  version: string,
+): Promise<Result<readonly Entry[], Refusal>> {
+  const listed = await subdirectoriesOf(parts.tree, key, version)
+  if (!listed.ok) return listed
+  return listed.value.length > 0 ? otherFilesOf(parts, key, version) : ok([])
+}
+
 /** Splits a version by partition key, because one write cannot span two partition keys. */
 export function partsOfVersion(
   artifactDirectory: string,

@@ -83,6 +83,7 @@ test('another node completes the index of a writer that has died halfway', async
   let writes = 0
   const space = {
     get: (...key) => dying.space.get(...key),
+    scan: (...range) => dying.space.scan(...range),
     write: async (...write) =>
       ++writes > 1
         ? { ok: false, error: { kind: 'unavailable', reason: 'dead' } }

@@ -1,8 +1,8 @@
 /**
- * `npm run bench -- history`: the CPU time of a SNAPSHOT's metadata and deploy on a node with
- * 500,000 files in 30 modules, beside a new node. Half of the modules have their history in the
- * requested version, the others in an older version. Exit code 1 above twice the new node's time.
- * Takes about ten minutes. `--files` sets the size.
+ * `npm run bench -- history`: the CPU time of a SNAPSHOT's metadata, deploy and indexing on a node
+ * with 500,000 files in 30 modules, beside a new node. Half of the modules have their history in
+ * the requested version, the others in an older version. Exit code 1 above twice the new node's
+ * time. Takes about ten minutes. `--files` sets the size.
  */
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
@@ -27,11 +27,10 @@ const oldBuilds = Math.ceil(files / MODULES / FILES_PER_VERSION)
 
 const base = (module: number) => `/repository/snapshots/com/acme/m${module}`
 
-/** Indexing runs in the background, and reads all builds of the deployed version. It has no bar. */
 const ROWS = [
-  { key: 'metadata', title: 'metadata of a SNAPSHOT', bar: RATIO_MAX },
-  { key: 'deploy', title: 'requests of a deploy', bar: RATIO_MAX },
-  { key: 'indexing', title: 'indexing after a deploy', bar: undefined },
+  { key: 'metadata', title: 'metadata of a SNAPSHOT' },
+  { key: 'deploy', title: 'requests of a deploy' },
+  { key: 'indexing', title: 'indexing after a deploy' },
 ]
 
 process.exitCode = await runBench({ flags, packages: {}, machine: describeMachine, measure })
@@ -47,17 +46,18 @@ async function measure(scratch: string, running: Running): Promise<Outcome> {
   const onOld = () => measureBuild(old, ++build)
   const onYoung = () => measureBuild(young, ++build)
   const [first, ...pairs] = await alternate(1 + PAIRS, onOld, onYoung)
-  const rows = ROWS.map(({ key, title, bar }) => {
+  const rows = ROWS.map(({ key, title }) => {
     const medianMs = (side: string) => spreadOf(pairs.map((pair) => pair[side][key])).median
     const ratio = spreadOf(pairs.map(({ ours, theirs }) => ours[key] / theirs[key]))
-    const passed = bar === undefined || ratio.median <= bar
-    return { title, oldMs: medianMs('ours'), newMs: medianMs('theirs'), ratio, bar, passed }
+    const passed = ratio.median <= RATIO_MAX
+    return { title, oldMs: medianMs('ours'), newMs: medianMs('theirs'), ratio, passed }
   })
-  const cells = rows.map(({ title, oldMs, newMs, ratio, bar, passed }) => [
+  const cells = rows.map(({ title, oldMs, newMs, ratio, passed }) => [
     title,
     ...[oldMs, newMs].map((ms) => `${ms.toFixed(2)} ms`),
     ratioText(ratio),
-    ...(bar === undefined ? ['', ''] : [`≤ ${times(bar)}`, verdict(passed)]),
+    `≤ ${times(RATIO_MAX)}`,
+    verdict(passed),
   ])
   const heads = ['CPU time', `${files.toLocaleString('en')} files`, 'new node', 'ratio', 'bar', '']
   const [oldMs, newMs] = [first.ours, first.theirs].map((costs) => costs.deploy.toFixed(0))

@@ -6,16 +6,23 @@ import { formatGav, type Gav } from '../../model/coordinates.ts'
 import { parseLayout } from '../../model/layout.ts'
 import { newestTimeMs } from '../../model/metadata/metadata.ts'
 import { idsOf } from '../../policy/access/scope.ts'
-import { contentOf, latestOf, type VersionContent } from '../../read/stored-versions.ts'
+import {
+  contentOf,
+  latestOf,
+  newestBuild,
+  type VersionContent,
+} from '../../read/stored-versions.ts'
 import type { UpdateRequest } from '../../search/artifact-update.ts'
 import { IndexWriter, type WriterParts } from '../../search/index-writer.ts'
+import { readLongSnapshot } from '../../search/newest-files.ts'
+import { SHORT_FILES_MAX } from '../../search/version-entry.ts'
 import { fingerprintOf } from '../../search/version-terms.ts'
 import type { ArtifactKey } from '../../store/partition-key.ts'
 import { orThrow } from '../../store/read-failure.ts'
 import type { FileRecord } from '../../store/record.ts'
 import type { Entry } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
-import { wholeVersionsIn } from '../../store/whole-versions.ts'
+import { readOtherFiles, wholeVersionsIn } from '../../store/whole-versions.ts'
 import { CONTENTS_FORMAT } from '../archive/inventory.ts'
 import { analyse } from './analyser.ts'
 import { type Analysis, worstGapOf } from './analysis.ts'
@@ -60,6 +67,8 @@ export async function updateContents(
   const entries = writer.isNew ? new Map() : await parts.index.versions(request)
   return new ContentsUpdate(parts, request, writer, entries).run()
 }
+
+type Totals = Pick<VersionEntry, 'files' | 'updatedMs'>
 
 /** The update yields to builds after this time, because an artifact may have many versions. */
 const TIME_SLICE_MS = 40
@@ -107,6 +116,10 @@ class ContentsUpdate {
     const removed = new Set(selected ?? this.#entries.keys())
     // An undefined filter reads all versions.
     for (const versionFilter of selected ?? [undefined]) {
+      if (versionFilter !== undefined && (await this.#updateLongSnapshot(versionFilter))) {
+        removed.delete(versionFilter)
+        continue
+      }
       for await (const found of wholeVersionsIn(this.#parts, this.#key, versionFilter)) {
         const { version, files } = orThrow(found)
         if (await this.#updateVersion(version, files)) removed.delete(version)
@@ -127,15 +140,36 @@ class ContentsUpdate {
     return summary !== undefined && summary.format !== CONTENTS_FORMAT
   }
 
-  /** Reanalyses the version if necessary. Returns false if it has no files. */
-  async #updateVersion(version: string, entries: readonly Entry[]): Promise<boolean> {
+  /**
+   * Updates a long SNAPSHOT from its newest files and the search index's totals. Returns false for
+   * any other version.
+   */
+  async #updateLongSnapshot(version: string): Promise<boolean> {
+    const long = orThrow(await readLongSnapshot(this.#parts, this.#key, version))
+    if (long === undefined) return false
+    const others = orThrow(await readOtherFiles(this.#parts, this.#key, version))
+    return this.#updateVersion(version, [...long.entries, ...others], long.summary)
+  }
+
+  /**
+   * Reanalyses the version if necessary. Returns false if it has no files. `allTotals` is required
+   * if `entries` omits old builds.
+   */
+  async #updateVersion(
+    version: string,
+    entries: readonly Entry[],
+    allTotals?: Totals,
+  ): Promise<boolean> {
     const content = contentOf(this.#parts.store, this.#key.repository, entries)
     if (content.files.length + content.others.length === 0) return false
     await this.#pauseIfDue()
+    const totals = allTotals ?? totalsOf(content)
     const indexed = this.#entries.get(version)
     const isUnchanged =
       !this.#request.isRebuilt &&
       indexed !== undefined &&
+      indexed.files === totals.files &&
+      indexed.updatedMs === totals.updatedMs &&
       isEntryFor(indexed, content) &&
       (await this.#hasCurrentInputs(indexed))
     if (isUnchanged && !indexed.isOpen) return true
@@ -145,7 +179,7 @@ class ContentsUpdate {
     if (isUnchanged && indexed.lists.join() === [...lists.keys()].join()) {
       this.#unchanged.add(indexed.lists[0])
     } else {
-      const entry = entryOf(content, analysis, lists, packedInventories)
+      const entry = entryOf(content, totals, analysis, lists, packedInventories)
       await this.#put(version, entry, lists, packedInventories)
     }
     return true
@@ -252,13 +286,14 @@ class ContentsUpdate {
   }
 }
 
-/** Reports whether the entry is in the current format and was built from exactly these files. */
+/** Reports whether the entry is in the current format and was built from these files. */
 export function isEntryFor(entry: VersionEntry, content: VersionContent): boolean {
   const { format, hasInputs, fingerprint } = entry
   return (
     format === CONTENTS_FORMAT &&
     hasInputs === true &&
-    fingerprint === fingerprintOf(recordsOf(content))
+    (fingerprint === fingerprintOf(recordsOf(content)) ||
+      fingerprint === fingerprintOf(recordsOf(withoutOldBuilds(content))))
   )
 }
 
@@ -266,24 +301,36 @@ function recordsOf({ files, others }: VersionContent): readonly FileRecord[] {
   return [...files, ...others].map(({ stored }) => stored.record)
 }
 
+/** Returns the files that an analysis reads. */
+function withoutOldBuilds({ files, others }: VersionContent): VersionContent {
+  const newest = new Set(newestBuild(files))
+  return { files: files.filter((file) => newest.has(file)), others }
+}
+
+function totalsOf(content: VersionContent): Totals {
+  const catalogued = content.files
+    .filter(({ place }) => parseLayout(place.path).kind === 'artifact')
+    .map(({ stored }) => stored.record)
+  const updatedMs = newestTimeMs(catalogued) || newestTimeMs(recordsOf(content))
+  return { files: catalogued.length, updatedMs }
+}
+
 function entryOf(
   content: VersionContent,
+  { files, updatedMs }: Totals,
   analysis: Analysis,
   lists: ReadonlyMap<string, Analysis>,
   packedInventories: Uint8Array | undefined,
 ): VersionEntry {
-  const records = recordsOf(content)
-  const catalogued = content.files
-    .filter(({ place }) => parseLayout(place.path).kind === 'artifact')
-    .map(({ stored }) => stored.record)
+  const records = recordsOf(files > SHORT_FILES_MAX ? withoutOldBuilds(content) : content)
   const worstGap = worstGapOf(analysis)
   const isIncomplete = worstGap !== undefined
   const isOpen = isIncomplete || analysis.awaited.length > 0
   return {
     format: CONTENTS_FORMAT,
     fingerprint: fingerprintOf(records),
-    files: catalogued.length,
-    updatedMs: newestTimeMs(catalogued) || newestTimeMs(records),
+    files,
+    updatedMs,
     hasInputs: true,
     lists: [...lists.keys()],
     ...(isIncomplete && { isIncomplete, worstGap }),

@@ -1,6 +1,7 @@
 /** Looks up stored libraries as a build would resolve them from one repository or stage. */
 import { LRUCache } from 'lru-cache'
 import type { MapSpace } from '../../../base/port.ts'
+import { ok } from '../../../base/result.ts'
 import type { Principal } from '../../../slice/index.ts'
 import { Descriptors } from '../../dependencies/descriptors.ts'
 import { type EffectivePom, EffectivePoms } from '../../dependencies/effective-poms.ts'
@@ -13,14 +14,18 @@ import { baseVersionOf } from '../../model/version.ts'
 import { artifactDirectoryOf, idsOf, UNINDEXED } from '../../policy/access/scope.ts'
 import {
   fileOfKind,
+  filesOf,
   newestBuild,
+  readNamedFiles,
   readVersion,
   readVersions,
   type VersionFile,
 } from '../../read/stored-versions.ts'
 import type { Member } from '../../repositories/repository.ts'
 import { checksumTerm, postingsOf } from '../../search/index-store.ts'
+import { readLongSnapshot } from '../../search/newest-files.ts'
 import { hasChecksum } from '../../search/search.ts'
+import type { ArtifactKey } from '../../store/partition-key.ts'
 import { orThrow } from '../../store/read-failure.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import { type AnalysisInput, joinPlaces, mayRead } from './analysis.ts'
@@ -174,8 +179,20 @@ export class StoredLibraries implements PomSource {
   }
 
   async #read(gav: Gav): Promise<readonly VersionFile[]> {
-    const files = await this.#resolver.files(artifactDirectoryOf(gav), baseVersionOf(gav.version))
+    const artifactDirectory = artifactDirectoryOf(gav)
+    const version = baseVersionOf(gav.version)
+    const files = await this.#resolver.files(artifactDirectory, version, async ({ name, type }) => {
+      const key = { repository: name, artifactDirectory }
+      // A proxy's rules may withhold its newest files, so its older files are needed too.
+      const newest = type === 'hosted' ? await this.#newestIfLong(key, version) : undefined
+      return newest ? ok(newest) : readNamedFiles(this.#parts, key, version)
+    })
     return newestBuild(orThrow(files))
+  }
+
+  async #newestIfLong(key: ArtifactKey, version: string): Promise<VersionFile[] | undefined> {
+    const long = orThrow(await readLongSnapshot(this.#parts, key, version))
+    return long && filesOf(this.store, key, long.entries)
   }
 
   /**
@@ -203,8 +220,10 @@ export class StoredLibraries implements PomSource {
       )
       if (sameArtifact.length >= COPIES_PER_ARTIFACT_MAX) continue
       if (copies.length >= HOSTED_COPIES_MAX && !isFromUpstream) continue
-      const files = orThrow(await readVersion(store, posting, version))
-      const file = files.find((it) => hasChecksum(it, hex))
+      const isCopy = (file: VersionFile) => hasChecksum(file, hex)
+      const file =
+        (await this.#newestIfLong(posting, version))?.find(isCopy) ??
+        orThrow(await readVersion(store, posting, version)).find(isCopy)
       if (file === undefined) continue
       copies.push({ ...ids, version, repository, places: this.placeOf(file), isFromUpstream })
     }

@@ -1,0 +1,33 @@
+/** The index entry that records the indexed state of one version. */
+import { decodeJson } from '../../base/json.ts'
+import type { Term } from './index-store.ts'
+
+/**
+ * Number of files above which a SNAPSHOT is *long*, and is indexed file by file. Up to this number,
+ * one scan of all its files costs about as much as reading the changed files.
+ */
+export const SHORT_FILES_MAX = 64
+
+export type VersionTotals = {
+  readonly fingerprint: string
+  readonly files: number
+  readonly bytes: number
+  readonly updatedMs: number
+  /** Set for a long SNAPSHOT: the name of the newest file of each classifier and extension. */
+  readonly newest?: readonly string[]
+}
+
+export type VersionSummary = VersionTotals & {
+  /** Set if a parent or BOM was missing. It may have arrived since. */
+  readonly isPartial?: true
+}
+
+/** `terms` must be the last field. It omits the checksums of a long SNAPSHOT. */
+export type VersionEntry = VersionSummary & { readonly terms: readonly Term[] }
+
+/** Decodes an entry without parsing its terms, which are most of its bytes. */
+export function decodeSummary(value: Uint8Array): VersionSummary {
+  const bytes = Buffer.from(value.buffer, value.byteOffset, value.length)
+  const end = bytes.indexOf(',"terms":')
+  return end < 0 ? decodeJson(value) : JSON.parse(`${bytes.toString('utf8', 0, end)}}`)
+}
