@@ -78,6 +78,7 @@ export class LastQuorum {
   async close(): Promise<void> {
     if (this.#job === undefined) return
     await this.#job.close()
+    // Save even the smallest change of the quorum time.
     await this.#saveIfChanged(1)
   }
 
@@ -91,19 +92,19 @@ export class LastQuorum {
 
   /** Saves if there are new writes, or if the saved quorum time is off by `outdatedMs` or more. */
   async #saveIfChanged(outdatedMs: number): Promise<JobResult> {
-    this.#observe()
+    this.#recordCurrentState()
     const isTimeOutdated = Math.abs(this.#quorumMs - this.#savedQuorumMs) >= outdatedMs
     return this.#hasUnsavedWrites || isTimeOutdated ? this.#save() : undefined
   }
 
-  #observe(): void {
+  #recordCurrentState(): void {
     const { map, isCurrent } = this.#options
     if (isCurrent()) this.#quorumMs = Date.now()
     for (let index = 0; index < PARTITIONS_MAX; index++) {
       const partition = index as PartitionId
       const committed = map.replicas.opened(partition)?.committed ?? VERSION_NONE
-      const known = this.#committed.get(partition) ?? VERSION_NONE
-      if (compareWriteVersions(committed, known) <= 0) continue
+      const previous = this.#committed.get(partition) ?? VERSION_NONE
+      if (compareWriteVersions(committed, previous) <= 0) continue
       this.#committed.set(partition, committed)
       this.#hasUnsavedWrites = true
     }
@@ -120,10 +121,12 @@ export class LastQuorum {
     }
     this.#savedQuorumMs = saved.quorumMs
     this.#hasUnsavedWrites = false
-    // The error can be ignored: `FailStop` stops the node when the disk fails.
+    // A rejection can be ignored: `FailStop` stops the node when the disk fails.
     const outcome = await this.#file.save(utf8(JSON.stringify(saved))).catch(() => undefined)
-    if (outcome?.ok === false) this.#hasUnsavedWrites = true
-    return outcome?.ok ? undefined : err({ reason: 'the disk is full or has failed' })
+    if (outcome?.ok) return undefined
+    const isDiskFull = outcome !== undefined
+    if (isDiskFull) this.#hasUnsavedWrites = true
+    return err({ reason: 'the disk is full or has failed' })
   }
 }
 

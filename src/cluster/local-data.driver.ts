@@ -35,7 +35,10 @@ export function localDataOf({ self, member, map, blobs, vitals }: LocalDataParts
       if (row?.primary !== self || !replicas.isUsed(eventual)) return false
       const isConnectedTarget = (id: NodeId) =>
         row.target?.includes(id) === true && network.isConnected(id)
-      return replicaIfOpen(eventual)?.unacknowledged()?.some(isConnectedTarget) ?? true
+      const unacknowledged = replicaIfOpen(eventual)?.unacknowledged()
+      // The replica is still opening, or has not become the primary yet.
+      if (unacknowledged === undefined) return true
+      return unacknowledged.some(isConnectedTarget)
     },
     disk() {
       const { last } = vitals

@@ -13,6 +13,7 @@ export type EncryptionKeys = {
 
 const NONCE_BYTES = 12
 const TAG_BYTES = 16
+const FINGERPRINT_HEX_DIGITS = 12
 
 /**
  * This node's encryption keys, if any. Values are encrypted with AES-256-GCM and a random nonce,
@@ -70,7 +71,7 @@ export class Keyring implements ValueCipher {
  * key.
  */
 export function fingerprintOf(key: Uint8Array): string {
-  return hex(hmacSha256(key, utf8('aether key id'))).slice(0, 12)
+  return hex(hmacSha256(key, utf8('aether key id'))).slice(0, FINGERPRINT_HEX_DIGITS)
 }
 
 function keyMissingError(keyId: string, availableIds: readonly string[]): AetherError {

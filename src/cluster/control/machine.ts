@@ -35,7 +35,7 @@ export class ControlMachine implements StateMachine {
   readonly state = new ControlState()
   readonly membership: Membership
   readonly #supportedFormat: number
-  #announced = new Map<NodeId, number>()
+  #announcedLevels = new Map<NodeId, number>()
   #gate = FIRST_LEVEL
   #encryption: Encryption | undefined
 
@@ -68,24 +68,24 @@ export class ControlMachine implements StateMachine {
 
   /** Clears the slot numbers, so that the state can be the initial state of another log. */
   forgetSlots(): void {
-    this.#encryption &&= { keyId: this.#encryption.keyId }
+    if (this.#encryption !== undefined) this.#encryption = { keyId: this.#encryption.keyId }
   }
 
   /** Returns the level that `node` last announced, which may be outdated. */
   levelOf(node: NodeId): number {
-    return this.#announced.get(node) ?? FIRST_LEVEL
+    return this.#announcedLevels.get(node) ?? FIRST_LEVEL
   }
 
   apply(text: string, slot: SlotNumber): Applied {
     const command = decodeOrdered(text)
     if (command.format > this.#gate) {
-      return applied({ kind: 'refused', why: 'format-not-enabled' })
+      return toApplied({ kind: 'refused', why: 'format-not-enabled' })
     }
     if (command.format > this.#supportedFormat) {
       const reason = `a consensus log entry has data format ${command.format}, but this version of Aether supports format ${this.#supportedFormat}`
       return { kind: 'stalled', reason }
     }
-    return applied(this.#execute(command, slot))
+    return toApplied(this.#execute(command, slot))
   }
 
   voterSet(): VoterSet {
@@ -95,7 +95,7 @@ export class ControlMachine implements StateMachine {
   snapshot(): string {
     const content: SnapshotJson = {
       gate: this.#gate,
-      announced: [...this.#announced],
+      announced: [...this.#announcedLevels],
       membership: this.membership.snapshot(),
       state: this.state.snapshot(),
       encryption: this.#encryption,
@@ -107,7 +107,7 @@ export class ControlMachine implements StateMachine {
     const { gate, announced, membership, state, encryption } = JSON.parse(snapshot) as SnapshotJson
     this.#gate = gate
     this.#encryption = encryption
-    this.#announced = new Map(announced)
+    this.#announcedLevels = new Map(announced)
     this.membership.restore(membership)
     this.state.restore(state)
   }
@@ -126,10 +126,10 @@ export class ControlMachine implements StateMachine {
       case 'move':
         return this.#changeMembership(command)
       case 'announce':
-        this.#announced.set(command.node, command.knows)
+        this.#announcedLevels.set(command.node, command.knows)
         return { kind: 'done' }
       case 'enable':
-        if (!this.#isKnownBy(this.voterSet().members, command.upTo)) {
+        if (!this.#isSupportedBy(this.voterSet().members, command.upTo)) {
           return { kind: 'refused', why: 'format-not-known-by-all' }
         }
         this.#gate = Math.max(this.#gate, command.upTo)
@@ -152,22 +152,24 @@ export class ControlMachine implements StateMachine {
   #noteOutdatedValues({ operations }: ControlCommand): void {
     if (this.#encryption === undefined) return
     const { keyId } = this.#encryption
-    const hasOutdated = operations.some((it) => it.kind === 'put' && isOutdated(it, keyId))
+    const hasOutdated = operations.some(
+      (operation) => operation.kind === 'put' && isOutdated(operation, keyId),
+    )
     if (hasOutdated) this.#encryption = { keyId }
   }
 
   #changeMembership(change: MembershipChange & FormattedCommand): OrderedResult {
-    if (change.kind === 'promote' && !this.#isKnownBy([change.node], this.#gate)) {
+    if (change.kind === 'promote' && !this.#isSupportedBy([change.node], this.#gate)) {
       return { kind: 'refused', why: 'format-not-known-by-all' }
     }
     const why = this.membership.apply(change)
     if (why !== undefined) return { kind: 'refused', why }
     const isFreshMember = change.kind === 'add' && change.format >= FEATURES['fresh-member']
-    if (isFreshMember) this.#announced.delete(change.node)
+    if (isFreshMember) this.#announcedLevels.delete(change.node)
     return { kind: 'done' }
   }
 
-  #isKnownBy(nodes: readonly NodeId[], format: number): boolean {
+  #isSupportedBy(nodes: readonly NodeId[], format: number): boolean {
     return nodes.every((node) => this.levelOf(node) >= format)
   }
 }
@@ -180,6 +182,6 @@ type SnapshotJson = {
   readonly encryption?: Encryption | undefined
 }
 
-function applied(result: OrderedResult): Applied {
+function toApplied(result: OrderedResult): Applied {
   return { kind: 'applied', result: encodeResult(result) }
 }

@@ -83,7 +83,7 @@ export class Membership {
    */
   constructor(founders: readonly Member[] = []) {
     this.#epoch = founders.length > 0 ? 1 : 0
-    this.#members = [...founders].sort((a, b) => (a.id < b.id ? -1 : 1))
+    this.#members = sortById(founders)
     this.#voterSet = this.#computeVoterSet()
   }
 
@@ -145,11 +145,9 @@ export class Membership {
     this.#voterSet = this.#computeVoterSet()
   }
 
+  /** Replaces the members. Returns undefined, the result of `apply` for an accepted change. */
   #startNextEpoch(members: readonly Member[]): undefined {
-    this.restore({
-      epoch: this.#epoch + 1,
-      members: [...members].sort((a, b) => (a.id < b.id ? -1 : 1)),
-    })
+    this.restore({ epoch: this.#epoch + 1, members: sortById(members) })
   }
 
   #computeVoterSet(): VoterSet {
@@ -159,4 +157,8 @@ export class Membership {
       voters.map(({ id }) => id),
     )
   }
+}
+
+function sortById(members: readonly Member[]): readonly Member[] {
+  return members.toSorted((a, b) => (a.id < b.id ? -1 : 1))
 }

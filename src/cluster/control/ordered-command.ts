@@ -88,9 +88,9 @@ export function decodeResult(text: string): OrderedResult {
 }
 
 /**
- * A write encoded as an array. Every node parses each write, and an array takes a third of the time
- * of the nested objects that earlier versions wrote. `changes` alternates between a key and its new
- * value, which is null for a delete.
+ * A write encoded as an array. Every node parses each write, and an array parses in a third of the
+ * time of the nested objects that earlier versions wrote. `changes` alternates between a key and
+ * its new value, which is null for a delete.
  */
 type WriteList = readonly [
   format: number,
@@ -114,9 +114,9 @@ function fromWriteList([
   ...changes
 ]: WriteList): FormattedCommand {
   const operations: ControlOperation[] = []
-  for (let at = 0; at < changes.length; at += 2) {
-    const key = changes[at] as string
-    const value = changes[at + 1] as string | null
+  for (let index = 0; index < changes.length; index += 2) {
+    const key = changes[index] as string
+    const value = changes[index + 1] as string | null
     operations.push(value === null ? { kind: 'delete', key } : { kind: 'put', key, value })
   }
   return { format, kind: 'write', operations, preconditions, requestId }

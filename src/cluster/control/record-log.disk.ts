@@ -16,8 +16,9 @@ import { decodeRecord, encodeRecord, type LogRecord, type SlotNumber } from '../
  */
 export class RecordLog {
   readonly #log: ConsensusLog
-  readonly #unwritten = new Map<number, Part[]>()
-  readonly #running = new Map<number, Promise<Result<void, NoSpace>>>()
+  /** By token, the parts that failed because the disk was full. A retry writes only these parts. */
+  readonly #unwrittenParts = new Map<number, Part[]>()
+  readonly #appendsInProgress = new Map<number, Promise<Result<void, NoSpace>>>()
   #lastPartToken = 0
 
   /**
@@ -49,10 +50,12 @@ export class RecordLog {
    * Repeating an append that is still in progress has no effect. Rejects with `disk-failed`.
    */
   append(token: number, records: readonly LogRecord[]): Promise<Result<void, NoSpace>> {
-    const running = this.#running.get(token)
-    if (running !== undefined) return running
-    const appending = this.#append(token, records).finally(() => this.#running.delete(token))
-    this.#running.set(token, appending)
+    const inProgress = this.#appendsInProgress.get(token)
+    if (inProgress !== undefined) return inProgress
+    const appending = this.#append(token, records).finally(() =>
+      this.#appendsInProgress.delete(token),
+    )
+    this.#appendsInProgress.set(token, appending)
     return appending
   }
 
@@ -72,16 +75,16 @@ export class RecordLog {
   }
 
   async #append(token: number, records: readonly LogRecord[]): Promise<Result<void, NoSpace>> {
-    const parts = this.#unwritten.get(token) ?? this.#splitIntoParts(records)
+    const parts = this.#unwrittenParts.get(token) ?? this.#splitIntoParts(records)
     const outcomes = await Promise.all(
       parts.map((part) => this.#log.append(part.token, part.entries)),
     )
     const failedParts = parts.filter((_, i) => outcomes[i]?.ok === false)
     if (failedParts.length > 0) {
-      this.#unwritten.set(token, failedParts)
+      this.#unwrittenParts.set(token, failedParts)
       return err({ kind: 'no-space' })
     }
-    this.#unwritten.delete(token)
+    this.#unwrittenParts.delete(token)
     return ok(undefined)
   }
 

@@ -54,20 +54,24 @@ export class ReplicatedControlStore implements ControlStore {
   readonly #idleSessions: Session[] = []
   #sessionCount = 0
   #lastReadId = 0
-  #tick = 0
+  #currentTick = 0
 
   constructor(options: ReplicatedControlOptions) {
     this.#options = options
   }
 
   async get(key: string): Promise<Result<ControlEntry | undefined, Unavailable>> {
-    return (await this.#catchUp()) ? ok(this.applied.get(key)) : err(NO_QUORUM)
+    const isCaughtUp = await this.#catchUp()
+    if (!isCaughtUp) return err(NO_QUORUM)
+    return ok(this.applied.get(key))
   }
 
   async list(
     prefix: string,
   ): Promise<Result<readonly (ControlEntry & { readonly key: string })[], Unavailable>> {
-    return (await this.#catchUp()) ? ok(this.applied.list(prefix)) : err(NO_QUORUM)
+    const isCaughtUp = await this.#catchUp()
+    if (!isCaughtUp) return err(NO_QUORUM)
+    return ok(this.applied.list(prefix))
   }
 
   async write(
@@ -103,7 +107,7 @@ export class ReplicatedControlStore implements ControlStore {
     const session = this.#idleSessions.pop() ?? this.#newSession()
     const { client, seq } = session
     const { promise, resolve } = Promise.withResolvers<OrderedOutcome>()
-    this.#writes.set(client, { seq, resolve, deadline: this.#tick + TIMEOUT_TICKS })
+    this.#writes.set(client, { seq, resolve, deadline: this.#currentTick + TIMEOUT_TICKS })
     this.#options.input({ kind: 'request', request: { client, seq, command: text } })
     return promise
   }
@@ -150,22 +154,23 @@ export class ReplicatedControlStore implements ControlStore {
 
   /** Advances the time by one tick, and fails the requests whose deadline has passed. */
   tick(): void {
-    this.#tick++
+    this.#currentTick++
     for (const [client, write] of this.#writes) {
-      if (write.deadline > this.#tick) break
+      if (write.deadline > this.#currentTick) break
       this.#writes.delete(client)
       const reason = 'the cluster did not respond in time'
       write.resolve(err({ kind: 'outcome-unknown', reason }))
     }
     for (const [id, read] of this.#reads) {
-      if (read.deadline > this.#tick) break
+      if (read.deadline > this.#currentTick) break
       this.#completeRead(id, false)
     }
   }
 
   /** Stops the watches and fails the pending requests. No method may be called afterwards. */
   close(): void {
-    this.#tick += TIMEOUT_TICKS
+    // Move the time past every deadline.
+    this.#currentTick += TIMEOUT_TICKS
     this.tick()
     for (const watch of this.#watches) watch.end()
   }
@@ -190,11 +195,15 @@ export class ReplicatedControlStore implements ControlStore {
     return { ...stored, value: cipher.decrypt(key, value) }
   }
 
+  /**
+   * Waits until this node has applied all acknowledged writes. Resolves with false after a timeout,
+   * or if too many reads are pending.
+   */
   #catchUp(): Promise<boolean> {
     if (this.#reads.size >= READS_MAX) return Promise.resolve(false)
     const id = ++this.#lastReadId
     const { promise, resolve } = Promise.withResolvers<boolean>()
-    this.#reads.set(id, { resolve, deadline: this.#tick + TIMEOUT_TICKS })
+    this.#reads.set(id, { resolve, deadline: this.#currentTick + TIMEOUT_TICKS })
     this.#options.input({ kind: 'read', id })
     return promise
   }
@@ -205,30 +214,31 @@ export class ReplicatedControlStore implements ControlStore {
   }
 
   #completeWrite({ client, seq }: Session, outcome: RequestOutcome): void {
-    const waiting = this.#writes.get(client)
+    const pendingWrite = this.#writes.get(client)
     // The request has timed out, and its session is not reused.
-    if (waiting?.seq !== seq) return
+    if (pendingWrite?.seq !== seq) return
     this.#writes.delete(client)
     switch (outcome.kind) {
       case 'applied':
         this.#idleSessions.push({ client, seq: seq + 1 })
-        waiting.resolve(ok(decodeResult(outcome.result)))
+        pendingWrite.resolve(ok(decodeResult(outcome.result)))
         break
       case 'busy':
         this.#idleSessions.push({ client, seq })
-        waiting.resolve(err({ kind: 'unavailable', reason: outcome.reason }))
+        pendingWrite.resolve(err({ kind: 'unavailable', reason: outcome.reason }))
         break
       case 'expired':
       case 'superseded':
         // This attempt changed nothing, but an earlier attempt of the same request may have.
-        waiting.resolve(err({ kind: 'outcome-unknown', reason: 'the session has ended' }))
+        pendingWrite.resolve(err({ kind: 'outcome-unknown', reason: 'the session has ended' }))
         break
     }
   }
 
   #newSession(): Session {
     const { node, boot } = this.#options
-    return { client: `${node}/${boot}/${++this.#sessionCount}`, seq: 1 }
+    this.#sessionCount++
+    return { client: `${node}/${boot}/${this.#sessionCount}`, seq: 1 }
   }
 }
 

@@ -30,6 +30,9 @@ import { type Transition, Transitions } from './transitions.ts'
  */
 export const CONTROL_STATE_UNITS_MAX = 64 * 1_024 * 1_024
 
+/** Allowance for the size of an entry in a snapshot, beyond its key and value. */
+const ENTRY_OVERHEAD_UNITS = 100
+
 /** The control state's entries and recent history. It starts empty, at revision 0. */
 export class ControlState {
   readonly #cells = new Map<string, Cell>()
@@ -62,8 +65,8 @@ export class ControlState {
     if (original !== undefined) return { kind: 'written', revision: original.revision }
     for (const { key, revision } of preconditions) {
       const current = this.get(key)?.revision
-      if (current === (revision === 'absent' ? undefined : revision)) continue
-      return { kind: 'conflict', key, current }
+      const expected = revision === 'absent' ? undefined : revision
+      if (current !== expected) return { kind: 'conflict', key, current }
     }
     // Look up each key only once: a `Map` lookup of a new string costs more than the rest of a
     // write.
@@ -73,8 +76,8 @@ export class ControlState {
     this.#entryUnits += growth
     const revision = this.revision + 1
     const changes: ControlChange[] = []
-    for (const [at, operation] of operations.entries()) {
-      const change = this.#applyOperation(operation, cells[at], revision)
+    for (const [index, operation] of operations.entries()) {
+      const change = this.#applyOperation(operation, cells[index], revision)
       if (change !== undefined) changes.push(change)
     }
     this.#transitions.add({ revision, requestId, changes })
@@ -101,16 +104,16 @@ export class ControlState {
     const newValues = new Map(
       values.map(({ key, revision, value }) => [`${revision} ${key}`, value]),
     )
-    const replaced = <T extends { readonly revision: Revision }>(key: string, stored: T): T => {
+    const withNewValue = <T extends { readonly revision: Revision }>(key: string, stored: T): T => {
       const value = newValues.get(`${stored.revision} ${key}`)
       return value === undefined ? stored : { ...stored, value }
     }
     const { entries, history } = this.snapshot()
     this.restore({
-      entries: entries.map(([key, entry]) => [key, replaced(key, entry)]),
+      entries: entries.map(([key, entry]) => [key, withNewValue(key, entry)]),
       history: history.map((transition) => ({
         ...transition,
-        changes: transition.changes.map((change) => replaced(change.key, change)),
+        changes: transition.changes.map((change) => withNewValue(change.key, change)),
       })),
     })
   }
@@ -202,9 +205,9 @@ function growthOf(
   cells: readonly (Cell | undefined)[],
 ): number {
   let growth = 0
-  for (const [at, operation] of operations.entries()) {
+  for (const [index, operation] of operations.entries()) {
     const value = operation.kind === 'put' ? operation.value : undefined
-    growth += unitsOf(operation.key, value) - unitsOf(operation.key, cells[at]?.entry.value)
+    growth += unitsOf(operation.key, value) - unitsOf(operation.key, cells[index]?.entry.value)
   }
   return growth
 }
@@ -214,7 +217,7 @@ function growthOf(
  * there is no value.
  */
 function unitsOf(key: string, value: string | undefined): number {
-  return value === undefined ? 0 : 100 + key.length + value.length
+  return value === undefined ? 0 : ENTRY_OVERHEAD_UNITS + key.length + value.length
 }
 
 /** Returns the error for a stored control state that is missing acknowledged writes. */

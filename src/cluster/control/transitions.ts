@@ -19,6 +19,9 @@ const RETAINED_MAX = 1_024
 /** Memory limit of the retained values: ten times the usual size of a cluster's configuration. */
 const RETAINED_BYTES_MAX = 4 * 1_024 * 1_024
 
+/** Estimated memory of a transition or a change, without its strings. */
+const OBJECT_OVERHEAD_BYTES = 100
+
 /**
  * The latest transitions of the control state, without gaps, indexed by revision and by request id.
  *
@@ -59,7 +62,7 @@ export class Transitions {
     )
     if (isFirst) this.#oldest = revision
     const sizeBytes = sizeOf(transition)
-    while (this.#oldest < revision && this.#isFull(sizeBytes)) this.#dropOldest()
+    while (this.#oldest < revision && this.#hasNoRoomFor(sizeBytes)) this.#dropOldest()
     const index = revision % RETAINED_MAX
     const digest = digestText(requestId)
     const bucket = digest % RETAINED_MAX
@@ -106,7 +109,7 @@ export class Transitions {
     this.#sizeBytes = 0
   }
 
-  #isFull(sizeBytes: number): boolean {
+  #hasNoRoomFor(sizeBytes: number): boolean {
     const count = this.#revision - this.#oldest + 1
     return count >= RETAINED_MAX || this.#sizeBytes + sizeBytes > RETAINED_BYTES_MAX
   }
@@ -121,7 +124,9 @@ export class Transitions {
 
 /** Estimates the memory that a transition takes, in bytes. */
 function sizeOf({ changes }: Transition): number {
-  let size = 100
-  for (const { key, value } of changes) size += 100 + key.length + (value?.length ?? 0)
+  let size = OBJECT_OVERHEAD_BYTES
+  for (const { key, value } of changes) {
+    size += OBJECT_OVERHEAD_BYTES + key.length + (value?.length ?? 0)
+  }
   return size
 }

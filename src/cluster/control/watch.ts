@@ -72,6 +72,7 @@ export class Watch implements AsyncIterableIterator<ControlChange, undefined> {
     }
   }
 
+  /** Advances to the next revision that changes a watched key, and returns that change. */
   #advance(): ControlChange | undefined {
     const transitions = this.#state.after(this.#revision)
     if (transitions === undefined) throw new WatchTooLateError(this.#revision)

@@ -41,22 +41,24 @@ function encryptionStatus(members: readonly Member[], keyId: string | undefined)
     .filter(({ state }) => state !== 'down')
     .map(({ vitals }) => vitals?.keys?.encryptionKey)
     .find((memberKeyId) => memberKeyId !== undefined && memberKeyId !== keyId)
-  const withPreviousKey = idsWith(members, (keys) => keys.hasPreviousEncryptionKey)
+  const withPreviousKey = memberIdsWhere(members, (keys) => keys.hasPreviousEncryptionKey)
   const missingKeyReason = ({ encryptionKey }: Keys) => {
     if (encryptionKey === nextKeyId) return undefined
     return encryptionKey === undefined ? 'has no key' : `has the key ${encryptionKey}`
   }
   const olderValuesReason = ({ keyOnDisk }: Keys) =>
     keyOnDisk === keyId ? undefined : 'is still re-encrypting its consensus log'
-  const isOff = keyId === undefined && nextKeyId === undefined
+  const isEncryptionOff = keyId === undefined && nextKeyId === undefined
   const reasonOf = nextKeyId ? missingKeyReason : olderValuesReason
-  const waitingFor = isOff ? [] : pendingMembers(members, reasonOf)
+  const waitingFor = isEncryptionOff ? [] : pendingMembers(members, reasonOf)
   return { keyId, nextKeyId, waitingFor, withPreviousKey }
 }
 
 function secretStatus(members: readonly Member[]): SecretStatus {
-  const withPreviousSecret = idsWith(members, (keys) => keys.hasPreviousSecret)
-  const nextSecret = members.find(({ id }) => id === withPreviousSecret[0])?.vitals?.keys?.secret
+  const withPreviousSecret = memberIdsWhere(members, (keys) => keys.hasPreviousSecret)
+  // During a rotation, the current secret of a member with a previous secret is the new secret.
+  const rotatedMember = members.find(({ vitals }) => vitals?.keys?.hasPreviousSecret)
+  const nextSecret = rotatedMember?.vitals?.keys?.secret
   const otherSecretReason = ({ secret }: Keys) =>
     secret === nextSecret ? undefined : 'has a different secret'
   const waitingFor = nextSecret === undefined ? [] : pendingMembers(members, otherSecretReason)
@@ -79,6 +81,7 @@ function pendingMembers(
   })
 }
 
-function idsWith(members: readonly Member[], has: (keys: Keys) => boolean): NodeId[] {
-  return members.filter(({ vitals }) => vitals?.keys && has(vitals.keys)).map(({ id }) => id)
+/** Returns the ids of the members whose reported keys match. */
+function memberIdsWhere(members: readonly Member[], matches: (keys: Keys) => boolean): NodeId[] {
+  return members.filter(({ vitals }) => vitals?.keys && matches(vitals.keys)).map(({ id }) => id)
 }

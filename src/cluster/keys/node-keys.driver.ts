@@ -38,7 +38,7 @@ export type NodeKeysOptions = {
 }
 
 /** Interval of the encryption job. It can be short: an idle run only compares a few strings. */
-const INTERVAL_MS = 500
+const ENCRYPTION_INTERVAL_MS = 500
 
 /** Same reload interval as for the client-facing certificates, which are often the same files. */
 const RELOAD_INTERVAL_MS = 5_000
@@ -52,19 +52,19 @@ const VALUE_OVERHEAD_UNITS = 100
 /** This node's keys and certificates, and the jobs that re-encrypt and reload them. */
 export class NodeKeys {
   readonly #options: NodeKeysOptions
-  readonly #job: Job
+  readonly #encryptionJob: Job
   readonly #reloadJob: Job
   readonly #secretId: string | undefined
   /** Encryption state for which this node's disk was last verified to hold no older values. */
-  #purged: Encryption | undefined
+  #purgedEncryption: Encryption | undefined
 
   constructor(options: NodeKeysOptions) {
     this.#options = options
     this.#secretId = options.secrets && fingerprintOf(options.secrets.secret)
-    this.#job = options.jobs.add({
+    this.#encryptionJob = options.jobs.add({
       name: 'encryption',
-      intervalMs: INTERVAL_MS,
-      run: () => this.#run(),
+      intervalMs: ENCRYPTION_INTERVAL_MS,
+      run: () => this.#runEncryption(),
       failure: 'the stored secrets could not be encrypted; will retry',
     })
     this.#reloadJob = options.jobs.add({
@@ -78,12 +78,12 @@ export class NodeKeys {
   }
 
   start(): void {
-    if (this.#options.keyring.currentId !== undefined) this.#job.start(0)
+    if (this.#options.keyring.currentId !== undefined) this.#encryptionJob.start(0)
     if (this.#options.secrets?.tls !== undefined) this.#reloadJob.start()
   }
 
   async close(): Promise<void> {
-    await Promise.all([this.#job.close(), this.#reloadJob.close()])
+    await Promise.all([this.#encryptionJob.close(), this.#reloadJob.close()])
   }
 
   vitals(): Vitals['keys'] {
@@ -92,7 +92,7 @@ export class NodeKeys {
     return {
       encryptionKey: keyring.currentId,
       hasPreviousEncryptionKey: keyring.hasPrevious,
-      keyOnDisk: encryption === this.#purged ? encryption?.keyId : undefined,
+      keyOnDisk: encryption === this.#purgedEncryption ? encryption?.keyId : undefined,
       secret: this.#secretId,
       hasPreviousSecret: secrets?.previousSecret !== undefined,
     }
@@ -103,10 +103,23 @@ export class NodeKeys {
     return keyStatus(roles.liveness.health(), consensus.machine.encryption?.keyId)
   }
 
-  async #run(): Promise<Result<unknown, Unavailable | OutcomeUnknown> | undefined> {
+  async #runEncryption(): Promise<Result<unknown, Unavailable | OutcomeUnknown> | undefined> {
     this.#purgeLog()
     const keyId = this.#keyToEncryptWith()
     if (keyId === undefined) return undefined
+    const values = this.#encryptNextBatch(keyId)
+    // Run again immediately, because more values may remain.
+    this.#encryptionJob.wake()
+    return this.#options.member.consensus.control.execute({
+      kind: 'encrypt',
+      format: FEATURES.encryption,
+      keyId,
+      values,
+    })
+  }
+
+  /** Encrypts as many outdated values with the key `keyId` as fit in one command. */
+  #encryptNextBatch(keyId: string) {
     const { member, keyring } = this.#options
     const { consensus } = member
     const values = []
@@ -120,13 +133,7 @@ export class NodeKeys {
       units += key.length + value.length + VALUE_OVERHEAD_UNITS
       if (units >= COMMAND_UNITS_MAX) break
     }
-    this.#job.wake()
-    return consensus.control.execute({
-      kind: 'encrypt',
-      format: FEATURES.encryption,
-      keyId,
-      values,
-    })
+    return values
   }
 
   #reloadCertificates(): JobResult {
@@ -150,19 +157,21 @@ export class NodeKeys {
     const agreedKeyId = waitingFor.length === 0 ? nextKeyId : undefined
     const keyId = unfinishedKeyId ?? agreedKeyId
     if (keyId === undefined || !consensus.control.isKnownByAll('encryption')) return undefined
-    const isResponsible = roles.liveness.health().find(({ state }) => state === 'up')?.id === self
-    return isResponsible && member.unavailableReason() === undefined ? keyId : undefined
+    const responsibleMember = roles.liveness.health().find(({ state }) => state === 'up')
+    if (responsibleMember?.id !== self) return undefined
+    return member.unavailableReason() === undefined ? keyId : undefined
   }
 
+  /** Drops the consensus log up to the slot in which encryption was completed. */
   #purgeLog(): void {
     const { member, report } = this.#options
     const { consensus } = member
     const { encryption } = consensus.machine
     if (encryption?.completeSlot === undefined) return
-    const wasPurged = this.#purged === encryption
+    const wasPurged = this.#purgedEncryption === encryption
     // Checked on every run, because a decision may be written to the log after it was applied.
     const isPurged = consensus.purge(encryption.completeSlot)
-    this.#purged = isPurged ? encryption : undefined
+    this.#purgedEncryption = isPurged ? encryption : undefined
     if (isPurged && !wasPurged) {
       report('info', 'the secrets on the disk of this node are encrypted', {
         key: encryption.keyId,

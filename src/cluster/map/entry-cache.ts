@@ -2,7 +2,7 @@ import { type BoundedMap, boundedMap } from '../../base/bounded-map.ts'
 import type { Versioned } from '../../base/port.ts'
 import type { Result } from '../../base/result.ts'
 
-/** A cached entry. `answer` is the result of `MapSpace.get`, allocated once and reused. */
+/** A cached entry. `result` is what `MapSpace.get` returns, allocated once and reused. */
 export type CachedEntry = {
   readonly entry: Versioned
   readonly answer: Promise<Result<Versioned, never>>
@@ -19,6 +19,8 @@ const LARGE_VALUE_SHARE = 1 / 8
 
 /** Measured overhead per entry: about 250 bytes for its heap objects and 250 for its buffer. */
 const ENTRY_OVERHEAD_BYTES = 512
+
+const UTF16_UNIT_BYTES = 2
 
 /**
  * Limit of remembered misses. A few suffice for one request's repeated lookups of the same keys.
@@ -68,5 +70,5 @@ export class EntryCache {
 }
 
 function sizeOf({ entry }: CachedEntry, name: string): number {
-  return entry.value.length + 2 * name.length + ENTRY_OVERHEAD_BYTES
+  return entry.value.length + UTF16_UNIT_BYTES * name.length + ENTRY_OVERHEAD_BYTES
 }

@@ -34,12 +34,20 @@ export function isTombstone(bytes: Uint8Array): boolean {
   return bytes.length === HEADER_BYTES && decodeEntry(bytes).value === undefined
 }
 
+/**
+ * Reports whether a stored value is damaged. `readOrEmpty` and scans with `includesDamaged` return
+ * an empty array for such a value, since no valid entry or record is empty.
+ */
+export function isDamagedValue(bytes: Uint8Array | undefined): boolean {
+  return bytes?.length === 0
+}
+
 /** Throws `data-format-newer` unless the data has the format that this version supports. */
-export function assertFormat(found: number, known: number): void {
-  if (found === known) return
+export function assertFormat(found: number, supported: number): void {
+  if (found === supported) return
   throw new AetherError(
     'data-format-newer',
-    `the data has format ${found}, but this version of Aether supports format ${known}`,
+    `the data has format ${found}, but this version of Aether supports format ${supported}`,
     'start the version of Aether that wrote this data directory, or a later one',
   )
 }

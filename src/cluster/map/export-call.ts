@@ -74,13 +74,20 @@ const QUERY = {
   after: next,
 }
 
+const PLAIN_QUERY_FIELD_COUNT = Object.keys(QUERY).length
 const plainQuery = record<Omit<ExportQuery, 'listsDeleted'>>(QUERY)
 const queryWithDeleted = record<ExportQuery>({ ...QUERY, listsDeleted: maybe(flag, undefined) })
 
 /** Query codec. Older nodes reject a fifth field, so it is sent only with `listsDeleted`. */
 export const EXPORT_QUERY: Field<ExportQuery> = {
-  pack: (query) => (query.listsDeleted ? queryWithDeleted : plainQuery).pack(query),
-  unpack: (packed) => (fieldCount(packed) > 4 ? queryWithDeleted : plainQuery).unpack(packed),
+  pack(query) {
+    if (query.listsDeleted) return queryWithDeleted.pack(query)
+    return plainQuery.pack(query)
+  },
+  unpack(packed) {
+    if (fieldCount(packed) > PLAIN_QUERY_FIELD_COUNT) return queryWithDeleted.unpack(packed)
+    return plainQuery.unpack(packed)
+  },
 }
 
 const entry = record<MapEntry>({
@@ -96,6 +103,7 @@ const PAGE = { cursor: CURSOR, isUpdate: flag, entries: list(entry), next }
 
 const keys = maybe(list(record<EntryKey>({ space, partitionKey: key, sortKey: key })), undefined)
 
+const PLAIN_PAGE_FIELD_COUNT = Object.keys(PAGE).length
 const plainPage = record<Omit<ExportPage, 'damaged' | 'deleted'>>(PAGE)
 const pageWithDamaged = record<Omit<ExportPage, 'deleted'>>({ ...PAGE, damaged: keys })
 const pageWithDeleted = record<ExportPage>({ ...PAGE, damaged: keys, deleted: keys })
@@ -107,11 +115,14 @@ const pageWithDeleted = record<ExportPage>({ ...PAGE, damaged: keys, deleted: ke
 export const EXPORT_PAGE: Field<ExportPage> = {
   pack(page) {
     if (page.deleted !== undefined) return pageWithDeleted.pack(page)
-    return (page.damaged === undefined ? plainPage : pageWithDamaged).pack(page)
+    if (page.damaged !== undefined) return pageWithDamaged.pack(page)
+    return plainPage.pack(page)
   },
   unpack(packed) {
-    if (fieldCount(packed) > 5) return pageWithDeleted.unpack(packed)
-    return (fieldCount(packed) > 4 ? pageWithDamaged : plainPage).unpack(packed)
+    const extraFieldCount = fieldCount(packed) - PLAIN_PAGE_FIELD_COUNT
+    if (extraFieldCount > 1) return pageWithDeleted.unpack(packed)
+    if (extraFieldCount === 1) return pageWithDamaged.unpack(packed)
+    return plainPage.unpack(packed)
   },
 }
 

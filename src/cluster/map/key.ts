@@ -55,9 +55,9 @@ export function partitionRange(partition: PartitionId): KeyRange {
 
 /** Reports whether the key belongs to an entry or a record of the partition. */
 export function isKeyOf(partition: PartitionId, key: Uint8Array): boolean {
-  const [kind, high, low] = key
+  const [kind, partitionHighByte, partitionLowByte] = key
   if (kind !== ENTRY && kind !== RECORD) return false
-  return high === partition >> 8 && low === (partition & 255)
+  return partitionHighByte === partition >> 8 && partitionLowByte === (partition & 0xff)
 }
 
 /** Returns an entry's engine key, in `transientBytes`. `prefix` is its `entryPrefix`. */

@@ -43,8 +43,11 @@ export function writeViolation(write: Omit<MapWrite, 'space'>): string | undefin
   if (operations.length === 0) return 'the write has no operations'
   if (operations.length > OPERATIONS_MAX)
     return `the write has more than ${OPERATIONS_MAX} operations`
-  const changed = operations.filter(({ kind }) => kind !== 'check').map(({ sortKey }) => sortKey)
-  if (new Set(changed).size < changed.length) return 'the write changes the same entry twice'
+  const changedKeys = operations
+    .filter(({ kind }) => kind !== 'check')
+    .map(({ sortKey }) => sortKey)
+  if (new Set(changedKeys).size < changedKeys.length)
+    return 'the write changes the same entry twice'
   return keyViolation(partitionKey) ?? operationViolation(operations)
 }
 
@@ -71,6 +74,10 @@ function keyViolation(key: string): string | undefined {
   return fitsInBytes(key, KEY_BYTES_MAX) ? undefined : `the key exceeds ${KEY_BYTES_MAX} bytes`
 }
 
+/** Maximum number of UTF-8 bytes per UTF-16 code unit. */
+const UTF8_BYTES_MAX = 3
+
+/** Reports whether the text fits in `bytesMax` as UTF-8. Short texts need not be encoded. */
 function fitsInBytes(text: string, bytesMax: number): boolean {
-  return text.length * 3 <= bytesMax || utf8(text).length <= bytesMax
+  return text.length * UTF8_BYTES_MAX <= bytesMax || utf8(text).length <= bytesMax
 }

@@ -59,62 +59,64 @@ export class LocalMap {
   }
 
   /** Reads a page of entries. Damaged entries are handled as in `get`. */
-  async scan(location: KeyLocation, wanted: ScanRange): LocalResponse<'scan'> {
+  async scan(location: KeyLocation, query: ScanRange): LocalResponse<'scan'> {
     try {
-      return await this.#scan(location, wanted)
+      return await this.#scan(location, query)
     } catch (error) {
-      const range = scanRange(location.keys, wanted.prefix, wanted.after)
+      const range = scanRange(location.keys, query.prefix, query.after)
       if (!isDamage(error) || range === undefined) throw error
       await this.#parts.repair.repairRange(location.partition, { start: range.gte, end: range.lt })
-      return this.#scan(location, wanted)
+      return this.#scan(location, query)
     }
   }
 
   async #get(location: KeyLocation, sortKey: string): LocalResponse<'get'> {
     const opened = this.#parts.host.replica(location.partition)
     const replica = opened instanceof Promise ? await opened : opened
-    const confirmed = this.#confirm(location, replica, sortKey)
+    const confirmation = this.#confirm(location, replica, sortKey)
     const entry = this.#lookUp(location, sortKey, replica)
-    const outcome = confirmed instanceof Promise ? await confirmed : confirmed
+    const outcome = confirmation instanceof Promise ? await confirmation : confirmation
     return outcome.ok ? ok(entry) : outcome
   }
 
   async #scan(
     location: KeyLocation,
-    { prefix, after, limit: wanted }: ScanRange,
+    { prefix, after, limit: pageLimit }: ScanRange,
   ): LocalResponse<'scan'> {
     const replica = await this.#parts.host.replica(location.partition)
     const range = scanRange(location.keys, prefix, after)
     // Read one extra entry to find out whether another page follows. Tombstones and keys count
     // against the limits too. If they cut the scan short, it is repeated from the start with higher
     // limits instead of continued, because a page must show a single state.
-    let limit = wanted + 1
+    let limit = pageLimit + 1
     let bytesMax = 2 * SCAN_BYTES_MAX
     for (;;) {
-      const confirmed = this.#confirm(location, replica)
+      const confirmation = this.#confirm(location, replica)
       const version = replica.versionOf(location.space, location.partitionKey)
-      const bounded = range && { ...range, limit, bytesMax }
-      const found = bounded === undefined ? [] : await this.#parts.engine.scan(bounded)
-      const outcome = await confirmed
+      const engineScan = range && { ...range, limit, bytesMax }
+      const found = engineScan === undefined ? [] : await this.#parts.engine.scan(engineScan)
+      const outcome = await confirmation
       if (!outcome.ok) return outcome
-      const entries = found.flatMap((entry) => liveEntryOf(location.keys, entry))
+      const entries = found.flatMap((entry) => decodeLiveEntry(location.keys, entry))
       const valueBytes = entries.reduce((sum, { value }) => sum + value.length, 0)
-      const isFull = entries.length > wanted || valueBytes > SCAN_BYTES_MAX
-      if (isFull || bounded === undefined || !isTruncated(bounded, found)) {
+      const isFull = entries.length > pageLimit || valueBytes > SCAN_BYTES_MAX
+      if (isFull || engineScan === undefined || !isTruncated(engineScan, found)) {
         const tombstones = found.filter(({ value }) => isTombstone(value)).map(({ key }) => key)
         this.#parts.purger.add(location.partition, tombstones)
-        return ok(pageOf(entries, wanted, version))
+        return ok(buildPage(entries, pageLimit, version))
       }
-      limit = wanted + 1 + 4 * (found.length - entries.length)
-      bytesMax = Math.max(bytesMax, SCAN_BYTES_MAX + 4 * (entriesBytes(found) - valueBytes))
+      const tombstoneCount = found.length - entries.length
+      const overheadBytes = entriesBytes(found) - valueBytes
+      limit = pageLimit + 1 + RESCAN_GROWTH_FACTOR * tombstoneCount
+      bytesMax = Math.max(bytesMax, SCAN_BYTES_MAX + RESCAN_GROWTH_FACTOR * overheadBytes)
     }
   }
 
   async version(location: KeyLocation): LocalResponse<'version'> {
     const replica = await this.#parts.host.replica(location.partition)
-    const confirmed = this.#confirm(location, replica)
+    const confirmation = this.#confirm(location, replica)
     const version = replica.versionOf(location.space, location.partitionKey)
-    const outcome = await confirmed
+    const outcome = await confirmation
     return outcome.ok ? ok(version) : outcome
   }
 
@@ -174,22 +176,25 @@ export class LocalMap {
    */
   peek(location: KeyLocation, sortKey: string): Versioned | undefined {
     const replica = this.#replicaIfOpen(location)
-    const entry = replica && this.#lookUpIntact(location, sortKey, replica)
-    if (entry === undefined || replica?.isCommitted(entry.version)) return entry
-    const earlier = this.committedEarlier?.(location.partition) ?? VERSION_NONE
-    return compareWriteVersions(entry.version, earlier) <= 0 ? entry : undefined
+    if (replica === undefined) return undefined
+    const entry = this.#lookUpIntact(location, sortKey, replica)
+    if (entry === undefined) return undefined
+    if (replica.isCommitted(entry.version)) return entry
+    const committedBeforeStart = this.committedEarlier?.(location.partition) ?? VERSION_NONE
+    return compareWriteVersions(entry.version, committedBeforeStart) <= 0 ? entry : undefined
   }
 
   /**
-   * Takes an entry that the primary has returned. If the local replica has the same version, caches
-   * the local entry as committed and returns it. Otherwise returns `entry`.
+   * Handles an entry that the primary has returned, and that is therefore committed. If the local
+   * replica has the same version, caches and returns the local entry. Otherwise returns `entry`.
    */
   learn(location: KeyLocation, sortKey: string, entry: Versioned): Versioned {
     const replica = this.#replicaIfOpen(location)
-    const localEntry = replica && this.#lookUpIntact(location, sortKey, replica)
+    if (replica === undefined) return entry
+    const localEntry = this.#lookUpIntact(location, sortKey, replica)
     if (localEntry === undefined || !isSameVersion(localEntry.version, entry.version)) return entry
     const name = locatedEntryName(location, sortKey)
-    if (!replica?.isPending(name)) this.#cacheEntry(name, localEntry)
+    if (!replica.isPending(name)) this.#cacheEntry(name, localEntry)
     return localEntry
   }
 
@@ -210,7 +215,7 @@ export class LocalMap {
     location: KeyLocation,
     replica: Replica,
     sortKey?: string,
-  ): Confirmed | Promise<Confirmed> {
+  ): Confirmation | Promise<Confirmation> {
     const { host, isAlone } = this.#parts
     const { space, partitionKey, partition } = location
     const refusal = host.refusal()
@@ -266,8 +271,7 @@ export class LocalMap {
   }
 
   #cacheEntry(name: string, entry: Versioned): void {
-    const answer = Promise.resolve(ok(entry))
-    this.#parts.cache.set(name, { entry, answer })
+    this.#parts.cache.set(name, { entry, answer: Promise.resolve(ok(entry)) })
   }
 }
 
@@ -286,9 +290,12 @@ export type LocalMapParts = {
 
 export type LocalResponse<K extends MapCall['kind']> = Promise<Result<MapResponses[K], MapRefusal>>
 
-type Confirmed = Result<unknown, Unavailable | NotServing>
+type Confirmation = Result<unknown, Unavailable | NotServing>
 
-const CONFIRMED: Confirmed = ok(undefined)
+const CONFIRMED: Confirmation = ok(undefined)
+
+/** Factor by which each repetition of a scan raises its allowance for tombstones and keys. */
+const RESCAN_GROWTH_FACTOR = 4
 
 function locatedEntryName({ space, partitionKey }: KeyLocation, sortKey: string): string {
   return entryName(space, partitionKey, sortKey)
@@ -309,19 +316,21 @@ function scanRange(
 
 type PageEntry = Page['entries'][number]
 
-function liveEntryOf(keys: Uint8Array, { key, value: bytes }: EngineEntry): [] | [PageEntry] {
+function decodeLiveEntry(keys: Uint8Array, { key, value: bytes }: EngineEntry): [] | [PageEntry] {
   const { version, value } = decodeEntry(bytes)
   return value === undefined ? [] : [{ sortKey: sortKeyOf(keys, key), value, version }]
 }
 
 /** Builds a page from as many entries as fit. The first entry is always included. */
-function pageOf(entries: readonly PageEntry[], wanted: number, version: Version): Page {
+function buildPage(entries: readonly PageEntry[], pageLimit: number, version: Version): Page {
   let sizeBytes = 0
-  const exceedsPage = ({ value }: PageEntry, index: number) => {
+  let count = 0
+  for (const { value } of entries) {
     sizeBytes += value.length
-    return index >= wanted || (index > 0 && sizeBytes > SCAN_BYTES_MAX)
+    const isTooLarge = count > 0 && sizeBytes > SCAN_BYTES_MAX
+    if (count >= pageLimit || isTooLarge) break
+    count++
   }
-  const end = entries.findIndex(exceedsPage)
-  if (end < 0) return { entries, next: undefined, version }
-  return { entries: entries.slice(0, end), next: entries[end - 1]?.sortKey, version }
+  if (count === entries.length) return { entries, next: undefined, version }
+  return { entries: entries.slice(0, count), next: entries[count - 1]?.sortKey, version }
 }

@@ -96,9 +96,9 @@ export function encodeCall(call: MapCall): Uint8Array {
  */
 export function decodeCall(bytes: Uint8Array): MapCall | undefined {
   return tryDecode(() => {
-    if (isWriteBytes(bytes)) return checkedWrite(decodeWriteCall(bytes))
+    if (isWriteBytes(bytes)) return validateWrite(decodeWriteCall(bytes))
     const [kind, parts] = unpackPair(bytes)
-    if (!isKind(kind)) throw new MalformedError('unknown call type')
+    if (!isCallKind(kind)) throw new MalformedError('unknown call type')
     return { kind, ...CALLS[kind].unpack(parts) } as MapCall
   })
 }
@@ -122,7 +122,7 @@ export function decodeMapResponse<K extends MapCall['kind']>(
     const success = RESPONSES[kind].decode(bytes)
     if (success !== undefined) return success
     const [outcome, parts] = unpackPair(bytes)
-    if (!isRefusal(outcome)) throw new MalformedError('unknown response type')
+    if (!isRefusalKind(outcome)) throw new MalformedError('unknown response type')
     return err({ kind: outcome, ...REFUSALS[outcome].unpack(parts) } as MapRefusal)
   })
 }
@@ -132,19 +132,19 @@ const packr = new Packr({ useRecords: false })
 /** Length limit of an error reason. Reasons are short sentences that Aether writes itself. */
 const REASON_UNITS_MAX = 1_024
 
-const key = checked(word<string>(0, KEY_BYTES_MAX), isKey)
-const view = blob(VALUE_BYTES_MAX)
+const key = withValidation(word<string>(0, KEY_BYTES_MAX), isKey)
+const valueView = blob(VALUE_BYTES_MAX)
 /** Copies the value, because a long-lived cache entry must not keep its whole frame in memory. */
 const value: Field<Uint8Array> = {
-  pack: view.pack,
-  unpack: (packed) => new Uint8Array(view.unpack(packed)),
+  pack: valueView.pack,
+  unpack: (packed) => new Uint8Array(valueView.unpack(packed)),
 }
 const version = record<Version>({ epoch: whole(0), seq: whole(0) })
 const versioned = record<Versioned>({ value, version })
 
 const target = {
   partition: whole(0) as Field<PartitionId>,
-  space: checked(word<string>(1, 64), isSpaceName),
+  space: withValidation(word<string>(1, 64), isSpaceName),
   partitionKey: key,
 }
 
@@ -216,7 +216,7 @@ function matchesPartition({ partition, space, partitionKey }: Target): boolean {
   return partition === partitionOf(space, partitionKey, consistencyOf(partition))
 }
 
-function checked<T>(field: Field<T>, isValid: (value: T) => boolean): Field<T> {
+function withValidation<T>(field: Field<T>, isValid: (value: T) => boolean): Field<T> {
   return {
     pack: field.pack,
     unpack(packed) {
@@ -229,7 +229,7 @@ function checked<T>(field: Field<T>, isValid: (value: T) => boolean): Field<T> {
 }
 
 /** Returns the write if it is valid, and throws otherwise. */
-function checkedWrite(write: WriteCall): WriteCall {
+function validateWrite(write: WriteCall): WriteCall {
   const isValid =
     isSpaceName(write.space) && matchesPartition(write) && writeViolation(write) === undefined
   if (!isValid) throw new MalformedError('the map write request is invalid or too large')
@@ -242,10 +242,10 @@ function unpackPair(bytes: Uint8Array): readonly unknown[] {
   return Array.isArray(packed) && packed.length === 2 ? packed : []
 }
 
-function isKind(kind: unknown): kind is ListKind {
+function isCallKind(kind: unknown): kind is ListKind {
   return typeof kind === 'string' && Object.hasOwn(CALLS, kind)
 }
 
-function isRefusal(kind: unknown): kind is MapRefusal['kind'] {
+function isRefusalKind(kind: unknown): kind is MapRefusal['kind'] {
   return typeof kind === 'string' && Object.hasOwn(REFUSALS, kind)
 }

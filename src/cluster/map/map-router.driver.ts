@@ -60,7 +60,7 @@ export class MapRouter {
     const { network, relaysTo, directory } = options.cluster
     const serve = (request: Uint8Array) => this.#serve(request)
     this.#calls = new PrimaryCalls({ network, relaysTo, serve })
-    directory.follow(() => this.#tableChanged())
+    directory.follow(() => this.#handleTableChange())
   }
 
   /**
@@ -135,6 +135,7 @@ export class MapRouter {
     )
   }
 
+  /** Attempts the call until it succeeds, gets a final error, or reaches its deadline. */
   async #route<K extends MapCall['kind']>(
     location: Destination,
     call: Extract<MapCall, { kind: K }>,
@@ -145,7 +146,7 @@ export class MapRouter {
     let request: Uint8Array | undefined
     let previousRow: PartitionRow | undefined
     let misses = 0
-    let late: LateSuccess<K> | undefined
+    let firstSuccess: FirstSuccess<K> | undefined
     for (;;) {
       const remainingMs = deadline.remainingMs(performance.now())
       if (remainingMs <= 0 || this.#isClosed) return err(refusal)
@@ -161,18 +162,25 @@ export class MapRouter {
         outcome = await callLocally()
       } else {
         request ??= encodeCall(call)
-        late ??= Promise.withResolvers()
-        const attempt = { location, row, to, remainingMs, late }
-        outcome = await Promise.race([late.promise, this.#callRemote(attempt, call.kind, request)])
+        firstSuccess ??= Promise.withResolvers()
+        const attempt = { location, row, to, remainingMs, firstSuccess }
+        outcome = await Promise.race([
+          firstSuccess.promise,
+          this.#callRemote(attempt, call.kind, request),
+        ])
       }
       if (outcome.ok) return outcome
       const { error } = outcome
-      if (error.kind === 'not-primary' || to !== row?.primary) misses++
-      const isUnknown = refusal.kind === 'outcome-unknown'
-      // The error applies only to this attempt. An earlier attempt may have succeeded.
-      if (isFinal(error)) return err(isUnknown ? refusal : error)
-      if (call.kind === 'write' && error.kind === 'outcome-unknown') refusal = error
-      else if (!isUnknown) refusal = { kind: 'unavailable', reason: reasonOf(error) }
+      const isMiss = error.kind === 'not-primary' || to !== row?.primary
+      if (isMiss) misses++
+      const mayHaveSucceeded = refusal.kind === 'outcome-unknown'
+      // A final error applies only to this attempt, so it must not hide an earlier unknown outcome.
+      if (isFinal(error)) return err(mayHaveSucceeded ? refusal : error)
+      if (call.kind === 'write' && error.kind === 'outcome-unknown') {
+        refusal = error
+      } else if (!mayHaveSucceeded) {
+        refusal = { kind: 'unavailable', reason: reasonOf(error) }
+      }
       if (this.#waitingCount >= WAITING_MAX) return err(refusal)
       deadline.observe(performance.now(), this.#options.cluster.expectsQuorum())
       await this.#pause()
@@ -184,7 +192,7 @@ export class MapRouter {
   }
 
   #callRemote<K extends MapCall['kind']>(
-    { location, row, to, remainingMs, late }: Attempt<K>,
+    { location, row, to, remainingMs, firstSuccess }: Attempt<K>,
     kind: K,
     request: Uint8Array,
   ): Promise<Result<MapResponses[K], MapRefusal>> {
@@ -194,14 +202,14 @@ export class MapRouter {
     this.#openCalls.add(openCall)
     const decode = (bytes: Uint8Array) => decodeMapResponse(kind, bytes)
     const timer = setTimeout(() => giveUp(`${to} is not responding`), ATTEMPT_MS)
-    void this.#calls.call(to, request, { timeoutMs: remainingMs, decode }).then((called) => {
-      if (called.ok) {
-        if (called.value.ok) late.resolve(called.value)
-        resolve(called.value)
-      } else if (called.error.kind === 'no-answer') {
-        giveUp(called.error.reason)
+    void this.#calls.call(to, request, { timeoutMs: remainingMs, decode }).then((result) => {
+      if (result.ok) {
+        if (result.value.ok) firstSuccess.resolve(result.value)
+        resolve(result.value)
+      } else if (result.error.kind === 'no-answer') {
+        giveUp(result.error.reason)
       } else {
-        resolve(err({ kind: 'unavailable', reason: called.error.reason }))
+        resolve(err({ kind: 'unavailable', reason: result.error.reason }))
       }
     })
     return promise.finally(() => {
@@ -214,7 +222,7 @@ export class MapRouter {
     return this.#options.cluster.directory.row(rowNumberOf(partition))
   }
 
-  #tableChanged(): void {
+  #handleTableChange(): void {
     for (const { location, row, giveUp } of this.#openCalls) {
       if (this.#row(location)?.primary !== row.primary)
         giveUp('another node has become the primary')
@@ -279,13 +287,13 @@ type OpenCall = {
   giveUp(reason: string): void
 }
 
-type LateSuccess<K extends MapCall['kind']> = PromiseWithResolvers<Result<MapResponses[K], never>>
+type FirstSuccess<K extends MapCall['kind']> = PromiseWithResolvers<Result<MapResponses[K], never>>
 
 type Attempt<K extends MapCall['kind']> = Pick<OpenCall, 'location' | 'row'> & {
   readonly to: NodeId
   readonly remainingMs: number
   /** Resolved by the first successful response to any attempt of the call. */
-  readonly late: LateSuccess<K>
+  readonly firstSuccess: FirstSuccess<K>
 }
 
 type SharedPause = {
@@ -307,11 +315,11 @@ const DATA_LOST = err({
     'the requested data was lost: the cluster was recovered without a complete replica of its partition; see aether cluster status',
 } as const)
 
-/** Returns the node to try: the primary, or after `misses` failed attempts each replica in turn. */
+/** Returns the node to try: the primary first, and then the next replica after each miss. */
 function nodeToTry({ primary, replicas }: PartitionRow, misses: number): NodeId | undefined {
   if (misses === 0) return primary
-  const all = [primary, ...replicas.filter((id) => id !== primary)]
-  return all[misses % all.length]
+  const candidates = [primary, ...replicas.filter((id) => id !== primary)]
+  return candidates[misses % candidates.length]
 }
 
 /** Converts the result of a call that will not be retried. Routing errors become `unavailable`. */

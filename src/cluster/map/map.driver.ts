@@ -88,20 +88,21 @@ export class ReplicatedMap implements DistributedMap {
 
   space(name: string, { consistency = 'strong' }: SpaceOptions = {}): MapSpace {
     assert(isSpaceName(name), `invalid space name: ${name}`)
-    const opened = this.#spaces.get(name) ?? new Space(name, consistency, this.#parts)
+    const mapSpace = this.#spaces.get(name) ?? new Space(name, consistency, this.#parts)
     assert(
-      opened.consistency === consistency,
+      mapSpace.consistency === consistency,
       `cannot open the map namespace ${name} with ${consistency} consistency: the namespace is already open with a different consistency`,
     )
-    this.#spaces.set(name, opened)
-    return opened
+    this.#spaces.set(name, mapSpace)
+    return mapSpace
   }
 
   /**
-   * Makes `peek` also return entries up to the version that `committedIn` gives for a partition.
+   * Makes `peek` also return entries up to the version that `committedVersionOf` returns for their
+   * partition.
    */
-  assumeCommitted(committedIn: (partition: PartitionId) => Version | undefined): void {
-    this.#parts.local.committedEarlier = committedIn
+  assumeCommitted(committedVersionOf: (partition: PartitionId) => Version | undefined): void {
+    this.#parts.local.committedEarlier = committedVersionOf
   }
 
   /** Makes `peek` ignore stale replicas. */

@@ -23,7 +23,7 @@ import {
   type EngineSnapshot,
   isTruncated,
 } from '../../storage/index.ts'
-import { decodeEntry } from './entry.ts'
+import { decodeEntry, isDamagedValue } from './entry.ts'
 import {
   CURSOR_EMPTY,
   type EntryKey,
@@ -37,6 +37,7 @@ import {
   entryKey,
   entryPrefix,
   keyAfter,
+  keySuffix,
   parseEntryKey,
   partitionPrefix,
   partitionRange,
@@ -67,6 +68,12 @@ const SNAPSHOTS_MAX = 64
 
 /** Idle time after which a snapshot is released. An open snapshot keeps deleted values on disk. */
 const SNAPSHOT_IDLE_MS = 60_000
+
+/** Number of bytes of a record's SHA-256 that form its cursor. */
+const CURSOR_BYTES = 16
+
+/** Length limit of the hex text that stands in for an unreadable key. */
+const DAMAGED_KEY_HEX_DIGITS_MAX = 200
 
 type ExportResult<T> = Promise<Result<T, MapRefusal>>
 
@@ -112,8 +119,10 @@ export class PartitionExport {
     try {
       const page = await this.#page(partition, query)
       if (!page.ok || page.value?.damaged === undefined) return page
-      if (!(await tryRepair())) return page
-      this.#release(page.value.next?.split('.')[0] ?? '')
+      const isRepaired = await tryRepair()
+      if (!isRepaired) return page
+      const { next } = page.value
+      if (next !== undefined) this.#release(parsePosition(next).id)
       return ok(undefined)
     } catch (error) {
       if (isDamage(error) && (await tryRepair())) return ok(undefined)
@@ -123,25 +132,29 @@ export class PartitionExport {
 
   async #page(partition: PartitionId, query: ExportQuery): ExportResult<ExportPage | undefined> {
     if (query.after !== undefined) {
-      const [id = '', suffix = ''] = query.after.split('.')
-      const last = concat([partitionPrefix(partition), Buffer.from(suffix, 'hex')])
+      const { id, suffix } = parsePosition(query.after)
+      const last = concat([partitionPrefix(partition), suffix])
       return ok(await this.#scan(id, partition, query, keyAfter(last)))
     }
     if (this.#openExports.size >= SNAPSHOTS_MAX) {
       return err({ kind: 'unavailable', reason: 'too many backups are reading from this node' })
     }
     const id = randomUUID()
+    // Try an incremental export first. If that is impossible, open a snapshot for a full export.
     const update = await this.#readCommitted(partition, ({ seq }) => {
       const cursor = this.#cursorAt(partition, seq)
-      const changes = this.#changes(partition, seq, query)
+      const changes = this.#readChanges(partition, seq, query)
       if (changes !== undefined) return { cursor, isUpdate: true, ...changes, next: undefined }
       const timer = setTimeout(() => this.#release(id), SNAPSHOT_IDLE_MS).unref()
       const snapshot = this.#parts.engine.snapshot(boundsOf(partition, query))
       this.#openExports.set(id, { partition, cursor, snapshot, timer })
       return undefined
     })
-    if (!update.ok) this.#release(id)
-    if (!update.ok || update.value !== undefined) return update
+    if (!update.ok) {
+      this.#release(id)
+      return update
+    }
+    if (update.value !== undefined) return update
     return ok(await this.#scan(id, partition, query))
   }
 
@@ -176,27 +189,28 @@ export class PartitionExport {
   }
 
   /** Yields the retained records from `seq` backwards, up to the first gap. */
-  *#records(partition: PartitionId, seq: number) {
+  *#readRecords(partition: PartitionId, seq: number) {
     const { isAlone, repair } = this.#parts
     const salt = utf8(isAlone ? '' : `${this.#bootId} ${repair.repairsOf(partition)}`)
-    for (let wanted = seq; wanted > 0; wanted--) {
-      const bytes = this.#get(partition, recordKey(partition, wanted, RECORDS_RETAINED))
+    for (let recordSeq = seq; recordSeq > 0; recordSeq--) {
+      const bytes = this.#get(partition, recordKey(partition, recordSeq, RECORDS_RETAINED))
       if (bytes === undefined || bytes === 'damaged') return
       const record = decodeRecord(bytes)
-      if (record.version.seq !== wanted) return
+      if (record.version.seq !== recordSeq) return
       const digest = sha256(concat([bytes, salt]))
-      yield { record, cursor: hex(digest.subarray(0, 16)) }
+      yield { record, cursor: hex(digest.subarray(0, CURSOR_BYTES)) }
     }
   }
 
+  /** Returns the cursor of the last write up to `seq` that changed an entry. */
   #cursorAt(partition: PartitionId, seq: number): string {
-    let unseen = seq
-    for (const { record, cursor } of this.#records(partition, seq)) {
+    let unreadCount = seq
+    for (const { record, cursor } of this.#readRecords(partition, seq)) {
       if (record.sortKeys.length > 0) return cursor
-      unseen--
+      unreadCount--
     }
     // If the last change is older than the retained records, return a cursor that never matches.
-    return unseen === 0 ? CURSOR_EMPTY : randomUUID()
+    return unreadCount === 0 ? CURSOR_EMPTY : randomUUID()
   }
 
   /**
@@ -204,26 +218,26 @@ export class PartitionExport {
    * is needed: the records do not reach back that far, the changes exceed a page or include a
    * damaged value, or an entry was deleted and the query does not set `listsDeleted`.
    */
-  #changes(partition: PartitionId, seq: number, query: ExportQuery): Changes | undefined {
+  #readChanges(partition: PartitionId, seq: number, query: ExportQuery): Changes | undefined {
     if (query.since === undefined) return undefined
-    const seen = new Set<string>()
+    const seenKeys = new Set<string>()
     const entries: MapEntry[] = []
     const deleted: EntryKey[] = []
     let sizeBytes = 0
-    for (const { record, cursor } of this.#records(partition, seq)) {
+    for (const { record, cursor } of this.#readRecords(partition, seq)) {
       if (cursor === query.since) return deleted.length === 0 ? { entries } : { entries, deleted }
       const { space, partitionKey, sortKeys } = record
       if (!isWanted(space, query)) continue
       const prefix = entryPrefix(partition, space, partitionKey)
       for (const sortKey of sortKeys) {
         const key = entryKey(prefix, sortKey)
-        if (seen.has(hex(key))) continue
-        seen.add(hex(key))
+        if (seenKeys.has(hex(key))) continue
+        seenKeys.add(hex(key))
         const value = this.#get(partition, key)
         if (value === 'damaged') return undefined
         sizeBytes += key.length + (value?.length ?? 0)
         if (sizeBytes > PAGE_BYTES) return undefined
-        const entry = value && liveEntry(partition, { key, value })
+        const entry = value && decodeLiveEntry(partition, { key, value })
         if (entry !== undefined) entries.push(entry)
         else if (query.listsDeleted) deleted.push({ space, partitionKey, sortKey })
         else return undefined
@@ -238,16 +252,17 @@ export class PartitionExport {
     query: ExportQuery,
     from?: Uint8Array,
   ): Promise<ExportPage | undefined> {
-    const open = this.#openExports.get(id)
-    if (open?.partition !== partition) return undefined
-    open.timer.refresh()
-    const keyHead = partitionPrefix(partition)
+    const openExport = this.#openExports.get(id)
+    if (openExport?.partition !== partition) return undefined
+    openExport.timer.refresh()
     const { gte, lt } = boundsOf(partition, query)
     const range = { gte: from ?? gte, lt, limit: PAGE_ENTRIES, bytesMax: PAGE_BYTES }
-    const found = await open.snapshot.scan({ ...range, includesDamaged: true }).catch((error) => {
-      this.#release(id)
-      throw error
-    })
+    const found = await openExport.snapshot
+      .scan({ ...range, includesDamaged: true })
+      .catch((error) => {
+        this.#release(id)
+        throw error
+      })
     if (found === undefined) {
       this.#release(id)
       return undefined
@@ -255,28 +270,39 @@ export class PartitionExport {
     const last = isTruncated(range, found) ? found.at(-1)?.key : undefined
     if (last === undefined) this.#release(id)
     const damaged = found
-      .flatMap(({ key, value }) => (value.length === 0 ? keyOfDamaged(key) : []))
+      .flatMap(({ key, value }) => (isDamagedValue(value) ? parseDamagedKey(key) : []))
       .filter(({ space }) => isWanted(space, query))
     const entries = found
-      .filter(({ value }) => value.length > 0)
-      .flatMap((entry) => liveEntry(partition, entry) ?? [])
+      .filter(({ value }) => !isDamagedValue(value))
+      .flatMap((entry) => decodeLiveEntry(partition, entry) ?? [])
       .filter(({ space }) => isWanted(space, query))
-    const lastSuffix = last && endOfPage(partition, last, query).subarray(keyHead.length)
-    const next = lastSuffix && `${id}.${hex(lastSuffix)}`
-    const page = { cursor: open.cursor, isUpdate: false, entries, next }
+    const next = last && formatPosition(id, keySuffix(endOfPage(partition, last, query)))
+    const page = { cursor: openExport.cursor, isUpdate: false, entries, next }
     return damaged.length === 0 ? page : { ...page, damaged }
   }
 
   #release(id: string): void {
-    const open = this.#openExports.get(id)
+    const openExport = this.#openExports.get(id)
     this.#openExports.delete(id)
-    clearTimeout(open?.timer)
-    open?.snapshot.release()
+    clearTimeout(openExport?.timer)
+    openExport?.snapshot.release()
   }
 }
 
+/** Formats a page's `next` from the export's id and the `keySuffix` at which the page ends. */
+function formatPosition(id: string, suffix: Uint8Array): string {
+  return `${id}.${hex(suffix)}`
+}
+
+function parsePosition(position: string): { readonly id: string; readonly suffix: Uint8Array } {
+  const [id = '', suffixHex = ''] = position.split('.')
+  return { id, suffix: Buffer.from(suffixHex, 'hex') }
+}
+
+/** Returns the key range to scan: one space if the query has only one, or the whole partition. */
 function boundsOf(partition: PartitionId, { spaces, isInverted }: ExportQuery) {
-  const onlySpace = isInverted || spaces.length > 1 ? undefined : spaces[0]
+  const isSingleSpace = spaces.length === 1 && !isInverted
+  const onlySpace = isSingleSpace ? spaces[0] : undefined
   const prefix =
     onlySpace === undefined ? partitionPrefix(partition) : spacePrefix(partition, onlySpace)
   return { gte: prefix, lt: prefixEnd(prefix) }
@@ -297,17 +323,17 @@ function endOfPage(partition: PartitionId, last: Uint8Array, query: ExportQuery)
 }
 
 /** Parses the key of a damaged entry, with placeholders if the key itself is damaged. */
-function keyOfDamaged(key: Uint8Array): EntryKey {
+function parseDamagedKey(key: Uint8Array): EntryKey {
   const {
     space = 'unknown',
     partitionKey = '',
-    sortKey = hex(key).slice(0, 200),
+    sortKey = hex(key).slice(0, DAMAGED_KEY_HEX_DIGITS_MAX),
   } = tryParseEntryKey(key) ?? {}
   return { space, partitionKey, sortKey }
 }
 
 /** Decodes an engine entry, or returns undefined for a tombstone. */
-function liveEntry(partition: PartitionId, found: EngineEntry): MapEntry | undefined {
+function decodeLiveEntry(partition: PartitionId, found: EngineEntry): MapEntry | undefined {
   const { version, value } = decodeEntry(found.value)
   const isEventual = consistencyOf(partition) === 'eventual'
   return value && { ...parseEntryKey(found.key), isEventual, version, value }

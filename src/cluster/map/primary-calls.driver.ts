@@ -18,20 +18,20 @@ import { MAP_CHANNEL, type PeerNetwork, RELAY_CHANNEL } from '../wire/index.ts'
 
 export class PrimaryCalls {
   readonly #options: PrimaryCallsOptions
-  readonly #direct: Calls
-  readonly #relayed: Calls
+  readonly #directCalls: Calls
+  readonly #relayedCalls: Calls
   #relayedCount = 0
 
   /** Starts serving requests for local primaries and relaying requests for remote primaries. */
   constructor(options: PrimaryCallsOptions) {
     const { network, serve } = options
     this.#options = options
-    this.#direct = new Calls({
+    this.#directCalls = new Calls({
       network,
       channel: MAP_CHANNEL,
       serve: (_from, request) => serve(request),
     })
-    this.#relayed = new Calls({
+    this.#relayedCalls = new Calls({
       network,
       channel: RELAY_CHANNEL,
       serve: (_from, request) => this.#relay(request),
@@ -49,16 +49,17 @@ export class PrimaryCalls {
     options: CallOptions<T>,
   ): Promise<Result<T, CallFailure>> {
     const relays = this.#options.relaysTo(primary)
-    if (relays.length === 0) return this.#direct.call(primary, request, options)
+    if (relays.length === 0) return this.#directCalls.call(primary, request, options)
     // Rotate through the relays, because a relay's last report about the primary may be outdated.
-    const relay = relays[this.#relayedCount++ % relays.length] as NodeId
+    const relay = relays[this.#relayedCount % relays.length] as NodeId
+    this.#relayedCount++
     return this.#callThrough(relay, primary, request, options)
   }
 
   /** Fails all calls in flight, and stops serving. */
   close(): void {
-    this.#direct.close()
-    this.#relayed.close()
+    this.#directCalls.close()
+    this.#relayedCalls.close()
   }
 
   async #callThrough<T>(
@@ -71,7 +72,7 @@ export class PrimaryCalls {
       kind: 'not-sent',
       reason: `${relay} could not forward the request to ${primary}`,
     } as const)
-    const called = await this.#relayed.call(relay, encodeRelayed(primary, request), {
+    const outcome = await this.#relayedCalls.call(relay, encodeRelayed(primary, request), {
       timeoutMs,
       decode: (bytes) => {
         if (bytes.length === 0) return notForwarded
@@ -79,7 +80,7 @@ export class PrimaryCalls {
         return response === undefined ? undefined : ok(response)
       },
     })
-    return called.ok ? called.value : called
+    return outcome.ok ? outcome.value : outcome
   }
 
   #relay(relayed: Uint8Array): Promise<Uint8Array> | undefined {
@@ -88,14 +89,14 @@ export class PrimaryCalls {
   }
 
   /** Forwards a request. Rejects if the primary may have executed it without responding. */
-  async #forward({ primary, request }: Relayed): Promise<Uint8Array> {
-    const called = await this.#direct.call(primary, request, {
-      timeoutMs: RELAYED_MS,
+  async #forward({ primary, request }: RelayedRequest): Promise<Uint8Array> {
+    const outcome = await this.#directCalls.call(primary, request, {
+      timeoutMs: FORWARD_TIMEOUT_MS,
       decode: (response) => response,
     })
-    if (called.ok) return called.value
-    if (called.error.kind === 'not-sent') return NOT_FORWARDED
-    throw new Error(called.error.reason)
+    if (outcome.ok) return outcome.value
+    if (outcome.error.kind === 'not-sent') return NOT_FORWARDED
+    throw new Error(outcome.error.reason)
   }
 }
 
@@ -119,18 +120,18 @@ export type RelaysTo = (peer: NodeId) => readonly NodeId[]
 const RELAYED_MAX = 128
 
 /** Timeout of a forwarded request. After this time the original caller retries anyway. */
-const RELAYED_MS = 2_000
+const FORWARD_TIMEOUT_MS = 2_000
 
 const NOT_FORWARDED = new Uint8Array()
 
-type Relayed = { readonly primary: NodeId; readonly request: Uint8Array }
+type RelayedRequest = { readonly primary: NodeId; readonly request: Uint8Array }
 
 function encodeRelayed(primary: NodeId, request: Uint8Array): Uint8Array {
   return encodeTransient((writer) => writer.sizedText(primary).bytes(request))
 }
 
 /** Decodes a relayed request, or returns undefined if it is malformed. */
-function decodeRelayed(bytes: Uint8Array): Relayed | undefined {
+function decodeRelayed(bytes: Uint8Array): RelayedRequest | undefined {
   try {
     const reader = new BinaryReader(bytes)
     return { primary: reader.sizedText() as NodeId, request: reader.rest() }

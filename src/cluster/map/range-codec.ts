@@ -49,5 +49,10 @@ export function areDifferencesOf(partition: PartitionId, differences: RangeDiffe
 
 function isAscendingIn(partition: PartitionId, keys: readonly Uint8Array[]): boolean {
   const { start, end } = partitionRange(partition)
-  return [...keys, end].every((key, index) => compareBytes(keys[index - 1] ?? start, key) <= 0)
+  let previous = start
+  for (const key of [...keys, end]) {
+    if (compareBytes(previous, key) > 0) return false
+    previous = key
+  }
+  return true
 }

@@ -23,7 +23,7 @@ test('commits as one what is pushed until the turn ends and while a commit is un
   const committed: string[] = []
   const turn = Promise.withResolvers<void>()
   const queue = new PersistQueue<ReturnType<typeof itemOf>>(counted, {
-    turn: () => turn.promise,
+    drainInput: () => turn.promise,
     committed: ({ name }) => committed.push(name),
     refused: () => expect.unreachable(),
     failed: (fault) => expect.unreachable(String(fault)),

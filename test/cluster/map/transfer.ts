@@ -27,7 +27,7 @@ export class Transfer {
   readonly scansThere: Scan[] = []
   readonly scansHere: Scan[] = []
   /** As a replica keeps it: see `LogChange`. */
-  had: Version | undefined
+  completeUpTo: Version | undefined
   isOver = false
   canCompare = true
   readonly #bounds: ReplicaBounds
@@ -64,11 +64,11 @@ export class Transfer {
       bounds: this.#bounds,
       log: this.here.log,
       view: (key) => this.here.engine.get(key),
-      isComplete: () => this.had === undefined,
-      had: undefined,
+      isComplete: () => this.completeUpTo === undefined,
+      completeUpTo: undefined,
       promised: () => 2,
       canCompare: () => this.canCompare,
-      nextTurn: () => ++this.#turnLast,
+      nextRequestNumber: () => ++this.#turnLast,
       send: (_, pull) => this.pulls.push(pull),
       scan: (range) => this.#scan(this.scansHere, range),
       persist: (operations, _, change) => this.persists.push({ operations, change }),
@@ -100,9 +100,9 @@ export class Transfer {
     this.here.engine.commit(operations)
     if (change !== undefined) {
       this.here.log.replace(change.common, change.older, change.newer)
-      this.had = change.had
+      this.completeUpTo = change.completeUpTo
     }
-    this.isOver = change !== undefined && change.had === undefined
+    this.isOver = change !== undefined && change.completeUpTo === undefined
     if (!this.isOver) this.fetch.persisted()
   }
 

@@ -8,16 +8,16 @@ import type { HighWater } from '../../../storage/index.ts'
  */
 export class MarkTable {
   readonly #highWater: HighWater
-  readonly #fail: (error: unknown) => void
+  readonly #onDiskFailure: (error: unknown) => void
   readonly #marks: Map<PartitionId, Version>
   #timer: NodeJS.Timeout | undefined
   #saving: Promise<void> = Promise.resolve()
   #isSaved = true
 
-  /** `fail` is called when the disk has failed. */
-  constructor(highWater: HighWater, fail: (error: unknown) => void) {
+  /** Creates the table from the stored marks. `onDiskFailure` is called if a save rejects. */
+  constructor(highWater: HighWater, onDiskFailure: (error: unknown) => void) {
     this.#highWater = highWater
-    this.#fail = fail
+    this.#onDiskFailure = onDiskFailure
     this.#marks = new Map(highWater.marks)
   }
 
@@ -57,7 +57,7 @@ export class MarkTable {
         const saved = await this.#highWater.save(new Map(this.#marks))
         if (!saved.ok) this.#isSaved = false
       } catch (error) {
-        this.#fail(error)
+        this.#onDiskFailure(error)
       }
     })
   }

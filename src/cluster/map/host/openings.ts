@@ -16,9 +16,9 @@ export class Openings {
   }
 
   /** Opens the replica, and buffers the message until it is open. */
-  hold(partition: PartitionId, held: Held): Promise<Replica> {
+  bufferMessage(partition: PartitionId, message: BufferedMessage): Promise<Replica> {
     const opening = this.#getOrStart(partition)
-    if (opening.held.length < HELD_MAX) opening.held.push(held)
+    if (opening.messages.length < BUFFERED_MAX) opening.messages.push(message)
     return opening.replica
   }
 
@@ -34,20 +34,23 @@ export class Openings {
   #getOrStart(partition: PartitionId): Opening {
     const existing = this.#opening.get(partition)
     if (existing !== undefined) return existing
-    const held: Held[] = []
-    const replica = this.#open(partition, held).finally(() => this.#opening.delete(partition))
-    const opening = { replica, held }
+    const messages: BufferedMessage[] = []
+    const replica = this.#open(partition, messages).finally(() => this.#opening.delete(partition))
+    const opening = { replica, messages }
     this.#opening.set(partition, opening)
     return opening
   }
 }
 
-/** Opens a replica, and then delivers the buffered messages in `held`. */
-export type Opener = (partition: PartitionId, held: readonly Held[]) => Promise<Replica>
+/** Opens a replica, and then delivers the buffered `messages`. */
+export type Opener = (
+  partition: PartitionId,
+  messages: readonly BufferedMessage[],
+) => Promise<Replica>
 
-export type Held = { readonly from: NodeId; readonly message: ReplicaMessage }
+export type BufferedMessage = { readonly from: NodeId; readonly message: ReplicaMessage }
 
-type Opening = { readonly replica: Promise<Replica>; readonly held: Held[] }
+type Opening = { readonly replica: Promise<Replica>; readonly messages: BufferedMessage[] }
 
 /** Maximum number of buffered messages per partition. Senders resend dropped messages. */
-const HELD_MAX = 16
+const BUFFERED_MAX = 16

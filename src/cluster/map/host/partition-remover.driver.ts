@@ -29,10 +29,10 @@ const RETRY_MS = 1_000
 /** Deletes this node's copies of the partitions that have moved away, one at a time. */
 export class PartitionRemover {
   readonly #options: PartitionRemoverOptions
-  /** Partitions that are not assigned to this node, each with the epoch of the row that says so. */
-  readonly #unassigned = new Map<PartitionId, number>()
+  /** Partitions that are not assigned to this node, each with the epoch of its latest row. */
+  readonly #unassignedEpochs = new Map<PartitionId, number>()
   readonly #queue = new Set<PartitionId>()
-  #current: { readonly partition: PartitionId; readonly done: Promise<unknown> } | undefined
+  #currentRemoval: { readonly partition: PartitionId; readonly done: Promise<unknown> } | undefined
   readonly #job: Job
   #isClosed = false
 
@@ -50,12 +50,14 @@ export class PartitionRemover {
    */
   check(partition: PartitionId): void {
     const row = this.#rowIfUnassigned(partition)
-    if (row === undefined) this.#unassigned.delete(partition)
-    else if (this.#unassigned.get(partition) !== row.epoch) {
-      this.#unassigned.set(partition, row.epoch)
-      this.#queue.add(partition)
-      this.#job.wake()
+    if (row === undefined) {
+      this.#unassignedEpochs.delete(partition)
+      return
     }
+    if (this.#unassignedEpochs.get(partition) === row.epoch) return
+    this.#unassignedEpochs.set(partition, row.epoch)
+    this.#queue.add(partition)
+    this.#job.wake()
   }
 
   /**
@@ -63,7 +65,7 @@ export class PartitionRemover {
    * be opened.
    */
   removal(partition: PartitionId): Promise<unknown> | undefined {
-    return this.#current?.partition === partition ? this.#current.done : undefined
+    return this.#currentRemoval?.partition === partition ? this.#currentRemoval.done : undefined
   }
 
   /** Stops the remover. An interrupted removal continues after the next start. */
@@ -88,7 +90,8 @@ export class PartitionRemover {
       if (this.#isClosed) return
       this.#queue.delete(partition)
       try {
-        if (!(await this.#remove(partition))) postponed.push(partition)
+        const isDone = await this.#removeIfObsolete(partition)
+        if (!isDone) postponed.push(partition)
       } catch (error) {
         // Keep a copy whose epoch is unreadable, because it may be newer than the table.
         if (!isDamage(error)) throw error
@@ -98,7 +101,7 @@ export class PartitionRemover {
   }
 
   /** Removes the local copy if it is obsolete. Returns false if the removal must be retried. */
-  async #remove(partition: PartitionId): Promise<boolean> {
+  async #removeIfObsolete(partition: PartitionId): Promise<boolean> {
     const { engine, detach } = this.#options
     const prefix = recordPrefix(partition)
     const records = await engine.scan({
@@ -111,29 +114,32 @@ export class PartitionRemover {
     if (!mayRemove(partition, row.epoch, records, (key) => engine.get(key))) return true
     if (!detach(partition)) return false
     const done = this.#delete(partition, row.epoch)
-    this.#current = { partition, done }
+    this.#currentRemoval = { partition, done }
     try {
       return await done
     } finally {
-      this.#current = undefined
+      this.#currentRemoval = undefined
     }
   }
 
+  /** Deletes the records and entries. Returns false if the disk is full or after `close`. */
   async #delete(partition: PartitionId, epoch: number): Promise<boolean> {
     const { engine, deleted } = this.#options
-    if (!(await engine.commit(beginRemoval(partition, epoch, RECORDS_RETAINED))).ok) return false
+    const firstCommit = await engine.commit(beginRemoval(partition, epoch, RECORDS_RETAINED))
+    if (!firstCommit.ok) return false
     let gte = partitionPrefix(partition)
     const lt = prefixEnd(gte)
     while (!this.#isClosed) {
       const entries = await engine.scan({ gte, lt, limit: BATCH_ENTRIES, keysOnly: true })
       const last = entries.at(-1)
       if (last === undefined) {
-        const committed = await engine.commit(endRemoval(partition))
-        return committed.ok
+        const lastCommit = await engine.commit(endRemoval(partition))
+        return lastCommit.ok
       }
       gte = last.key.slice()
       const operations = entries.map(({ key }) => ({ kind: 'delete' as const, key }))
-      if (!(await engine.commit(operations)).ok) return false
+      const batchCommit = await engine.commit(operations)
+      if (!batchCommit.ok) return false
       deleted(partition, operations)
     }
     return false

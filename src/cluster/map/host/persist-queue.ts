@@ -42,7 +42,7 @@ export class PersistQueue<T extends Persist> {
   async #commitAll(): Promise<void> {
     try {
       while (this.#items.length > 0) {
-        await this.#listener.turn()
+        await this.#listener.drainInput()
         const group = takeGroup(this.#items)
         const result = await this.#engine.commit(group.flatMap((item) => item.operations))
         if (!result.ok) group.push(...this.#items.splice(0))
@@ -72,7 +72,7 @@ export type PersistListener<T> = {
    * Resolves when all received input has been processed. Items pushed until then join the same
    * commit, because each commit costs one or two syncs.
    */
-  turn(): Promise<void>
+  drainInput(): Promise<void>
   committed(item: T): void
   /** Called with all queued items, oldest first, when none of them could be committed. */
   refused(items: readonly T[]): void

@@ -7,7 +7,8 @@ import type { FetchRequest } from '../replica/index.ts'
  *
  * A fetch keeps its slot until it finishes, or until it retries a request for the second time while
  * other fetches are waiting. It then moves to the end of the queue, so that an unreachable node
- * delays no other fetch. One retry is allowed because it may directly follow the first request.
+ * delays no other fetch. The first retry is allowed because it may be sent right after the original
+ * request.
  */
 export class Pulls<Fetcher> {
   readonly #inFlightMax: number
@@ -15,7 +16,7 @@ export class Pulls<Fetcher> {
   /**
    * For each fetch that holds a slot, its current request number and that request's retry count.
    */
-  readonly #inFlight = new Map<Fetcher, { readonly turn: number; readonly repetitions: number }>()
+  readonly #inFlight = new Map<Fetcher, { readonly turn: number; readonly retries: number }>()
   /** Requests that are waiting for a slot, oldest first. */
   readonly #waiting = new Map<Fetcher, QueuedRequest>()
 
@@ -30,13 +31,13 @@ export class Pulls<Fetcher> {
   submit(fetcher: Fetcher, request: QueuedRequest): void {
     const current = this.#inFlight.get(fetcher)
     const { turn } = request.pull
-    const repetitions = current?.turn === turn ? current.repetitions + 1 : 0
-    if (repetitions > REPETITIONS_MAX && this.#waiting.size > 0) {
+    const retries = current?.turn === turn ? current.retries + 1 : 0
+    if (retries > RETRIES_MAX && this.#waiting.size > 0) {
       this.#inFlight.delete(fetcher)
       this.#sendNext()
       this.#waiting.set(fetcher, request)
     } else if (current !== undefined || this.#inFlight.size < this.#inFlightMax) {
-      this.#inFlight.set(fetcher, { turn, repetitions })
+      this.#inFlight.set(fetcher, { turn, retries })
       this.#send(fetcher, request)
     } else {
       this.#waiting.set(fetcher, request)
@@ -60,13 +61,13 @@ export class Pulls<Fetcher> {
     if (next === undefined) return
     const [fetcher, request] = next
     this.#waiting.delete(fetcher)
-    this.#inFlight.set(fetcher, { turn: request.pull.turn, repetitions: 0 })
+    this.#inFlight.set(fetcher, { turn: request.pull.turn, retries: 0 })
     this.#send(fetcher, request)
   }
 }
 
 /** Retries that a fetch may make without losing its slot while other fetches are waiting. */
-const REPETITIONS_MAX = 1
+const RETRIES_MAX = 1
 
 /**
  * Maximum number of fetches per node with a request in flight. Most pages are 512 KiB, but the

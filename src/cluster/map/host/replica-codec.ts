@@ -64,13 +64,13 @@ function decodeWriteParcel(bytes: Uint8Array): Parcel {
 function decodeListParcel(packed: unknown): Parcel {
   if (!Array.isArray(packed) || packed.length !== 3)
     throw new MalformedError('expected a list of 3')
-  const [number, kind, parts]: unknown[] = packed
+  const [partition, kind, parts]: unknown[] = packed
   if (!isKind(kind)) throw new MalformedError('unknown message type')
   const message = { kind, ...FIELDS[kind].unpack(parts) } as ReplicaMessage
-  return { partition: partitionNumber.unpack(number), message }
+  return { partition: partitionNumber.unpack(partition), message }
 }
 
-/** Only msgpack's lists, numbers, strings, null and byte arrays are used. */
+/** The msgpack codec. Messages use only lists, numbers, strings, null and byte arrays. */
 const packr = new Packr({ useRecords: false })
 
 const partitionNumber = integerBelow<PartitionId>(PARTITIONS_MAX)
@@ -90,6 +90,7 @@ const entryKey = plain<Uint8Array>('key of an entry', isEntryKey)
 const entryValue = plain<Uint8Array>('entry', isEntryValue)
 
 const entry = record<EngineEntry>({ key: entryKey, value: entryValue })
+/** Size limit of an encoded entry: the largest value, with room for the entry's header. */
 const ENTRY_BYTES_MAX = VALUE_BYTES_MAX + 64
 
 const recordBytes = plain<Uint8Array>('record', (packed) => {
@@ -174,18 +175,20 @@ function isKind(kind: unknown): kind is ListKind {
  * for one partition could write into another partition.
  */
 function hasOnlyPartitionKeys({ partition, message }: Parcel): boolean {
-  const isOwn = (key: Uint8Array) => isKeyOf(partition, key)
-  const areOwn = (entries: readonly { readonly key: Uint8Array }[] = []) =>
-    entries.every(({ key }) => isOwn(key))
+  const isInPartition = (key: Uint8Array) => isKeyOf(partition, key)
+  const areInPartition = (entries: readonly { readonly key: Uint8Array }[] = []) =>
+    entries.every(({ key }) => isInPartition(key))
   switch (message.kind) {
     case 'append':
-      return areOwn(message.write?.entries)
+      return areInPartition(message.write?.entries)
     case 'pull':
-      return message.keys.every(isOwn) && (message.after === undefined || isOwn(message.after))
+      return (
+        message.keys.every(isInPartition) &&
+        (message.after === undefined || isInPartition(message.after))
+      )
     case 'records':
-      return areOwn(message.entries)
     case 'entries':
-      return areOwn(message.entries)
+      return areInPartition(message.entries)
     case 'compare':
       return areHashesOf(partition, message.hashes)
     case 'differences':
@@ -206,21 +209,21 @@ function isEntry({ key, value }: EngineEntry): boolean {
 }
 
 function isEntryKey(packed: unknown): boolean {
-  const key = packed as Uint8Array
-  return isBytes(packed, ENGINE_KEY_BYTES_MAX) && key[0] === ENTRY && key.length >= KEY_BYTES_MIN
+  if (!isBytes(packed, ENGINE_KEY_BYTES_MAX)) return false
+  return packed[0] === ENTRY && packed.length >= KEY_BYTES_MIN
 }
 
 function isEntryValue(packed: unknown): boolean {
   return isBytes(packed, ENTRY_BYTES_MAX) && isDecodable(decodeEntry, packed)
 }
 
-function isBytes(packed: unknown, bytesMax: number): boolean {
+function isBytes(packed: unknown, bytesMax: number): packed is Uint8Array {
   return packed instanceof Uint8Array && packed.length <= bytesMax
 }
 
-function isDecodable(decode: (bytes: Uint8Array) => unknown, bytes: unknown): boolean {
+function isDecodable(decode: (bytes: Uint8Array) => unknown, bytes: Uint8Array): boolean {
   try {
-    decode(bytes as Uint8Array)
+    decode(bytes)
     return true
   } catch {
     return false

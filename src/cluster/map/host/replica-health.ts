@@ -4,8 +4,9 @@ import type { Replica, ReplicaMessage, Role } from '../replica/index.ts'
 
 /** The state of a node's replicas, and counters since the node started. */
 export type ReplicaHealth = {
-  /** Partitions that this node serves, or is taking over. */
+  /** Number of partitions that this node serves as the primary. */
   readonly led: number
+  /** Number of partitions that this node is taking over. */
   readonly takingOver: number
   /** Local replicas that are known to be behind. */
   readonly behind: number
@@ -27,37 +28,44 @@ export class HealthCounts {
   #fenced = 0
   #quorumRefusals = 0
 
-  sent({ kind }: ReplicaMessage): void {
+  countMessage({ kind }: ReplicaMessage): void {
     if (kind === 'fenced') this.#fenced++
   }
 
-  replied(result: Result<unknown, { readonly kind: string }>): void {
+  countReply(result: Result<unknown, { readonly kind: string }>): void {
     if (result.ok) return
     const { kind } = result.error
     if (kind === 'unavailable' || kind === 'outcome-unknown') this.#quorumRefusals++
   }
 
-  changed(before: Role, after: Role): void {
+  countRoleChange(before: Role, after: Role): void {
     if (before === 'taking-over' && after === 'primary') this.#takeovers++
   }
 
-  health(replicas: Iterable<Observed | undefined>): ReplicaHealth {
+  health(replicas: Iterable<ReplicaWithRole | undefined>): ReplicaHealth {
     const lagging = new Map<NodeId, number>()
     let led = 0
     let takingOver = 0
     let behind = 0
-    for (const observed of replicas) {
-      if (observed === undefined) continue
-      const { replica, role } = observed
+    for (const hosted of replicas) {
+      if (hosted === undefined) continue
+      const { replica, role } = hosted
       const { isComplete, isFetching } = replica.status()
       if (role === 'primary') led++
       if (role === 'taking-over') takingOver++
       if (!isComplete || isFetching) behind++
       for (const node of replica.lagging()) lagging.set(node, (lagging.get(node) ?? 0) + 1)
     }
-    const counts = { takeovers: this.#takeovers, fenced: this.#fenced }
-    return { led, takingOver, behind, lagging, ...counts, quorumRefusals: this.#quorumRefusals }
+    return {
+      led,
+      takingOver,
+      behind,
+      lagging,
+      takeovers: this.#takeovers,
+      fenced: this.#fenced,
+      quorumRefusals: this.#quorumRefusals,
+    }
   }
 }
 
-type Observed = { readonly replica: Replica; readonly role: Role }
+type ReplicaWithRole = { readonly replica: Replica; readonly role: Role }

@@ -20,7 +20,7 @@ import { type AppliedListener, appliedEntries } from './applied.ts'
 import { type ClientResult, Clients, type ReadOutcome, type WriteOutcome } from './clients.ts'
 import type { Hosted, Persisting } from './hosted.ts'
 import { MarkTable } from './mark-table.driver.ts'
-import { type Held, Openings } from './openings.ts'
+import { type BufferedMessage, Openings } from './openings.ts'
 import { PartitionRemover } from './partition-remover.driver.ts'
 import { operationBytes, PersistQueue } from './persist-queue.ts'
 import { hasFollowers, Placements } from './placements.ts'
@@ -48,11 +48,13 @@ export class ReplicaHost {
   readonly #marks: MarkTable
   readonly #histories: StoredHistories
   readonly #remover: PartitionRemover
-  readonly #fail: (error: unknown) => void
+  readonly #resolveFailed: (error: unknown) => void
   readonly #queue: PersistQueue<Persisting>
   readonly #hosted: (Hosted | undefined)[] = new Array(PARTITIONS_MAX)
   readonly #ticker: Ticker
-  readonly #openings = new Openings((partition, held) => this.#recover(partition, held))
+  readonly #openings = new Openings((partition, bufferedMessages) =>
+    this.#open(partition, bufferedMessages),
+  )
   readonly #clients = new Clients()
   readonly #sender: ReplicaSender
   readonly #pulls = new Pulls<Hosted>(PULLS_MAX, ({ partition }, { to, pull }) =>
@@ -72,11 +74,11 @@ export class ReplicaHost {
     this.#histories = new StoredHistories(options)
     this.#sender = new ReplicaSender(cluster?.network)
     this.failed = promise
-    this.#fail = resolve
+    this.#resolveFailed = resolve
     this.#marks = new MarkTable(highWater, (error) => this.#stop(error))
     this.#queue = new PersistQueue(engine, {
-      turn: () => new Promise((done) => setImmediate(done)),
-      committed: (item) => this.#committed(item),
+      drainInput: () => new Promise((done) => setImmediate(done)),
+      committed: (item) => this.#handleCommitted(item),
       refused: (items) => this.#rejectCommits(items),
       failed: (error) => this.#stop(error),
     })
@@ -100,7 +102,7 @@ export class ReplicaHost {
     })
     cluster?.network.listen(REPLICA_CHANNEL, {
       receive: (from, payload) => this.#receive(from, payload),
-      connected: (peer) => this.#peerConnected(peer),
+      connected: (peer) => this.#handlePeerConnected(peer),
     })
     cluster?.directory.follow(() => this.#configureAll())
   }
@@ -114,8 +116,9 @@ export class ReplicaHost {
     for (let index = 0; index < PARTITIONS_MAX; index++) {
       const partition = index as PartitionId
       const mark = this.#marks.get(partition)
-      const isMarkMissing = mark && !hasRecord(this.#options.engine, partition, mark)
-      if (isMarkMissing) await this.replica(partition)
+      if (mark === undefined || hasRecord(this.#options.engine, partition, mark)) continue
+      // Opening the replica checks its whole history.
+      await this.replica(partition)
     }
   }
 
@@ -179,8 +182,9 @@ export class ReplicaHost {
 
   /** Runs a purge or a repair on an open replica. */
   maintain(partition: PartitionId, work: Maintenance): ClientResult | Promise<ClientResult> {
+    if (this.#refusal !== undefined) return err(this.#refusal)
     const replica = this.opened(partition)
-    if (this.#refusal || !replica) return err(this.#refusal ?? { kind: 'not-primary' })
+    if (replica === undefined) return err({ kind: 'not-primary' })
     return this.#request(partition, replica, (client) => ({ ...work, client }))
   }
 
@@ -203,16 +207,16 @@ export class ReplicaHost {
     this.#refusal ??= { kind: 'unavailable', reason: 'this node has stopped' }
   }
 
-  async #recover(partition: PartitionId, held: readonly Held[]): Promise<Replica> {
+  async #open(
+    partition: PartitionId,
+    bufferedMessages: readonly BufferedMessage[],
+  ): Promise<Replica> {
     const { engine, self, cluster } = this.#options
     await this.#remover.removal(partition)
     const history = await this.#histories.open(partition, this.#marks.get(partition))
     const view = (key: Uint8Array) => engine.get(key)
     const consistency = consistencyOf(partition)
-    // Start request numbers at a random value, so they do not collide with an earlier opening's.
-    // `randomInt` is limited to 48 bits. The factor widens the range to 50 bits, which still leaves
-    // room to count up within the safe integers.
-    const requestNumberStart = randomInt(2 ** 47) * 8
+    const requestNumberStart = randomRequestNumber()
     const isFirstDisk = cluster?.isFirstDisk ?? true
     const canCompare = () => cluster?.isKnownByAll('range-hashes') ?? false
     const options = {
@@ -228,7 +232,8 @@ export class ReplicaHost {
     const hosted: Hosted = { partition, replica, role: 'replica', isCurrent: false }
     this.#hosted[partition] = hosted
     this.#configure(hosted)
-    for (const { from, message } of held) this.#step(hosted, { kind: 'message', from, message })
+    for (const { from, message } of bufferedMessages)
+      this.#step(hosted, { kind: 'message', from, message })
     return replica
   }
 
@@ -265,6 +270,7 @@ export class ReplicaHost {
     this.#step(hosted, { kind: 'configure', placement })
   }
 
+  /** Closes the partition's replica. Returns false while it is opening or has pending commits. */
   #detach(partition: PartitionId): boolean {
     const hosted = this.#hosted[partition]
     if (this.#openings.has(partition) || hosted?.replica.isDurable === false) return false
@@ -280,13 +286,14 @@ export class ReplicaHost {
     this.#placements.reportProgress(hosted.partition, isCurrent)
   }
 
-  #peerConnected(peer: NodeId): void {
+  #handlePeerConnected(peer: NodeId): void {
     for (const hosted of this.#hosted) {
       if (hosted?.placement === undefined || !followsPartition(hosted.placement, peer)) continue
       this.#step(hosted, { kind: 'reached', peer })
     }
   }
 
+  /** Handles a message from another node. Returns false if it is malformed. */
   #receive(from: NodeId, payload: Uint8Array): boolean {
     const parcel = decodeParcel(payload)
     if (parcel === undefined) return false
@@ -294,7 +301,7 @@ export class ReplicaHost {
     if (this.#refusal !== undefined || this.#placements.isElsewhere(partition)) return true
     const hosted = this.#hosted[partition]
     if (hosted === undefined) {
-      this.#openings.hold(partition, { from, message }).catch((error) => this.#stop(error))
+      this.#openings.bufferMessage(partition, { from, message }).catch((error) => this.#stop(error))
     } else {
       this.#deliver(hosted, from, message)
     }
@@ -311,12 +318,12 @@ export class ReplicaHost {
   #request(
     partition: PartitionId,
     replica: Replica,
-    inputOf: (client: number) => ReplicaInput,
+    createInput: (client: number) => ReplicaInput,
   ): ClientResult | Promise<ClientResult> {
     const hosted = this.#hosted[partition]
     // The partition has moved away since the caller got the replica.
     if (hosted?.replica !== replica) return err({ kind: 'not-primary' })
-    return this.#clients.request((client) => this.#step(hosted, inputOf(client)))
+    return this.#clients.request((client) => this.#step(hosted, createInput(client)))
   }
 
   /** Steps a replica. A replica cannot be trusted after a failed step, so the host then stops. */
@@ -356,7 +363,7 @@ export class ReplicaHost {
           break
         }
         case 'reply':
-          this.#counts.replied(effect.result)
+          this.#counts.countReply(effect.result)
           this.#clients.reply(effect)
           break
         case 'send':
@@ -366,7 +373,7 @@ export class ReplicaHost {
           void this.#scans.run(hosted, effect)
           break
         case 'role':
-          this.#counts.changed(hosted.role, effect.role)
+          this.#counts.countRoleChange(hosted.role, effect.role)
           hosted.role = effect.role
           if (effect.role === 'primary') this.#setCurrent(hosted, true)
           break
@@ -378,7 +385,7 @@ export class ReplicaHost {
   }
 
   #send(hosted: Hosted, to: NodeId, message: ReplicaMessage): void {
-    this.#counts.sent(message)
+    this.#counts.countMessage(message)
     if (message.kind === 'pull' || message.kind === 'compare') {
       this.#setCurrent(hosted, false)
       this.#pulls.submit(hosted, { to, pull: message, isUrgent: hosted.role === 'taking-over' })
@@ -388,7 +395,7 @@ export class ReplicaHost {
     this.#sender.send(to, hosted.partition, message)
   }
 
-  #committed({ hosted, operations, token, version, isOwn }: Persisting): void {
+  #handleCommitted({ hosted, operations, token, version, isOwn }: Persisting): void {
     const { partition } = hosted
     if (version !== undefined) this.#marks.advance(partition, version)
     // If the replica has since lost the primary role, treat its write like another node's write.
@@ -401,6 +408,7 @@ export class ReplicaHost {
     this.#step(hosted, { kind: 'persisted', token })
   }
 
+  /** Reports to each replica its first failed commit. The replica drops its later commits. */
   #rejectCommits(items: readonly Persisting[]): void {
     const refused = new Set<Hosted>()
     for (const { hosted, token } of items) {
@@ -415,9 +423,18 @@ export class ReplicaHost {
     this.#queue.clear()
     this.#ticker.stop()
     this.#clients.replyToAll(err({ kind: 'outcome-unknown', reason: this.#refusal.reason }))
-    this.#fail(error)
+    this.#resolveFailed(error)
   }
 }
 
 /** Memory limit for queued writes. Far more than a disk can write within a client's timeout. */
 const WAITING_BYTES_MAX = 64 * 1_024 * 1_024
+
+/**
+ * Returns a random start for a replica's request numbers, so that they do not collide with those of
+ * an earlier opening. It has 50 bits, which leaves room to count up within the safe integers.
+ */
+function randomRequestNumber(): number {
+  // `randomInt` needs a range below 2 ** 48, so its result is scaled up.
+  return randomInt(2 ** 47) * 2 ** 3
+}

@@ -16,7 +16,10 @@ import {
 /** Reads partition histories. On a new node it needs one scan instead of one per partition. */
 export class StoredHistories {
   readonly #options: ReplicaHostOptions
-  /** 1 for each partition that is known to have no records. Only an open replica writes records. */
+  /**
+   * A flag per partition: 1 if it is known to have no records. It holds until the partition is
+   * opened, because only an open replica writes records.
+   */
   readonly #isEmpty = new Uint8Array(PARTITIONS_MAX)
   #emptyCheck: Promise<void> | undefined
 

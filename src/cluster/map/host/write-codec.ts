@@ -2,8 +2,8 @@
  * Codec for the two messages that every write needs. A node handles thousands of them per second,
  * so they are encoded by hand instead of with msgpack:
  *
- * append     01 partition epoch committed count { run } flag [ previous sized(record) count { entry
- * } ]
+ *     append     01 partition epoch committed count { run } flag [ write ]
+ *     write      previous sized(record) count { entry }
  *     appended   02 partition epoch version
  *
  * Sizes in bytes: partition 2, epoch 4, version 10 (epoch and seq), run 16 (epoch, first seq and

@@ -10,7 +10,7 @@ import type { NodeId, PartitionId } from '../../../base/ids.ts'
 import type { Job, Jobs } from '../../../base/jobs.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { type Engine, type EngineEntry, entriesBytes } from '../../../storage/index.ts'
-import { isTombstone } from '../entry.ts'
+import { isDamagedValue, isTombstone } from '../entry.ts'
 import type { ReplicaHost } from '../host/replica-host.driver.ts'
 import { isUnused } from '../host/stored-history.driver.ts'
 import type { ReplicaHostOptions } from '../host-options.ts'
@@ -79,12 +79,17 @@ const COMPARISON_RETRY_MS = 3_600_000
 /** Pause after each page of the background comparison, which limits it to about 10 MB/s. */
 const PAGE_PAUSE_MS = 100
 
-/** Delay before a partition with unrepaired damage may be searched again. */
+/** Share of `PAGE_PAUSE_MS` that follows even the smallest page. */
+const PAGE_PAUSE_SHARE_MIN = 0.1
+
+/** Delay before a partition with unrepaired damage may be checked again. */
 const BACKOFF_MS = 10_000
 
 /** Number of damaged keys that a check lists, enough to act on. Its counts are not capped. */
-const DAMAGED_KEYS_MAX = 100
-const DAMAGED_KNOWN_MAX = 1_000
+const DAMAGED_KEYS_LISTED_MAX = 100
+
+/** Maximum number of damaged keys that are remembered for `health`. */
+const DAMAGED_KEYS_REMEMBERED_MAX = 1_000
 
 export class RecordRepair {
   readonly #options: RecordRepairOptions
@@ -95,11 +100,11 @@ export class RecordRepair {
    * Read repairs in progress, by key range, so that all readers of a damaged key share a repair.
    */
   readonly #readRepairs = new Map<string, Promise<boolean>>()
-  /** Partitions that are being searched for reported damage, or are in their back-off. */
+  /** Partitions that are being checked after reported damage, or are in their back-off. */
   readonly #suspected = new Set<PartitionId>()
-  readonly #damaged = new Map<string, Uint8Array>()
+  readonly #damagedKeys = new Map<string, Uint8Array>()
   readonly #repairCounts = new Map<PartitionId, number>()
-  #repaired = 0
+  #repairedRecordCount = 0
   #comparedAtMs: number | undefined
   readonly #job: Job | undefined
 
@@ -108,8 +113,8 @@ export class RecordRepair {
     const { cluster, host, engine } = options
     this.#options = options
     if (cluster === undefined) return
-    const isHeld = (partition: PartitionId) => this.#peersOf(partition) !== undefined
-    this.#calls = new RepairCalls({ network: cluster.network, host, engine, isHeld })
+    const hasLocalReplica = (partition: PartitionId) => this.#peersOf(partition) !== undefined
+    this.#calls = new RepairCalls({ network: cluster.network, host, engine, hasLocalReplica })
     this.#job = options.jobs?.add({
       name: 'anti-entropy',
       intervalMs: COMPARISON_INTERVAL_MS,
@@ -127,16 +132,11 @@ export class RecordRepair {
   /** Repairs a range in which a read hit damage. Resolves with true if no damage remains. */
   repairRange(partition: PartitionId, range: KeyRange): Promise<boolean> {
     const name = `${hex(range.start)} ${hex(range.end)}`
-    const check = emptyCheck()
-    const repairing =
-      this.#readRepairs.get(name) ??
-      this.#track(this.#check(partition, [range], check, {}))
-        // Repair errors are ignored, because the reader already has an error to report.
-        .then(
-          () => check.damaged === 0,
-          () => false,
-        )
-        .finally(() => this.#readRepairs.delete(name))
+    const inProgress = this.#readRepairs.get(name)
+    if (inProgress !== undefined) return inProgress
+    const repairing = this.#repairRange(partition, range).finally(() =>
+      this.#readRepairs.delete(name),
+    )
     this.#readRepairs.set(name, repairing)
     return repairing
   }
@@ -145,13 +145,7 @@ export class RecordRepair {
   suspect(partition: PartitionId): void {
     if (this.#suspected.has(partition)) return
     this.#suspected.add(partition)
-    const check = emptyCheck()
-    const release = () => this.#suspected.delete(partition)
-    const backOff = () => setTimeout(release, BACKOFF_MS).unref()
-    this.#track(this.#check(partition, rangesOf(partition), check, {})).then(
-      () => (check.damaged + check.uncompared === 0 ? release() : backOff()),
-      backOff,
-    )
+    void this.#checkSuspected(partition)
   }
 
   /** Returns how often the partition has been repaired since this node started. */
@@ -161,13 +155,13 @@ export class RecordRepair {
 
   health(): RecordHealth {
     // A write or a catch-up may have replaced the damaged values in the meantime.
-    for (const [name, key] of this.#damaged) {
+    for (const [name, key] of this.#damagedKeys) {
       if (this.#closing.signal.aborted) break
       const value = readOrEmpty((key) => this.#options.engine.get(key), key)
-      if (value?.length !== 0) this.#damaged.delete(name)
+      if (!isDamagedValue(value)) this.#damagedKeys.delete(name)
     }
-    const damaged = this.#damaged.size
-    return { repaired: this.#repaired, damaged, comparedAtMs: this.#comparedAtMs }
+    const damaged = this.#damagedKeys.size
+    return { repaired: this.#repairedRecordCount, damaged, comparedAtMs: this.#comparedAtMs }
   }
 
   /** Aborts the checks in progress. Call it before closing the host. */
@@ -177,9 +171,35 @@ export class RecordRepair {
     await Promise.allSettled([this.#job?.close(), ...this.#running])
   }
 
+  async #repairRange(partition: PartitionId, range: KeyRange): Promise<boolean> {
+    const check = emptyCheck()
+    try {
+      await this.#track(this.#check(partition, [range], check, {}))
+    } catch {
+      // Repair errors are ignored, because the reader already has an error to report.
+      return false
+    }
+    return check.damaged === 0
+  }
+
+  /** Checks a suspected partition. Unless it is intact, its next check waits for a back-off. */
+  async #checkSuspected(partition: PartitionId): Promise<void> {
+    const check = emptyCheck()
+    let isIntact: boolean
+    try {
+      await this.#track(this.#check(partition, rangesOf(partition), check, {}))
+      isIntact = check.damaged === 0 && check.uncompared === 0
+    } catch {
+      isIntact = false
+    }
+    const release = () => this.#suspected.delete(partition)
+    if (isIntact) release()
+    else setTimeout(release, BACKOFF_MS).unref()
+  }
+
   async #compare(signal: AbortSignal): Promise<Result<void, { readonly reason: string }>> {
     const afterPage = (sizeBytes: number) =>
-      sleep(PAGE_PAUSE_MS * Math.max(0.1, sizeBytes / BOUNDS.windowBytes))
+      sleep(PAGE_PAUSE_MS * Math.max(PAGE_PAUSE_SHARE_MIN, sizeBytes / BOUNDS.windowBytes))
     const { uncompared } = await this.verify({ afterPage, signal })
     return uncompared === 0 ? ok(undefined) : err({ reason: 'some replicas did not respond' })
   }
@@ -212,6 +232,7 @@ export class RecordRepair {
     try {
       if (this.#isAborted(options)) return
       const replica = await host.replica(partition)
+      // Even a read of no keys returns undefined while the replica is catching up.
       const isComplete = replica.repairs.readForRepair([]) !== undefined
       if (calls && isComplete && this.#options.cluster?.isKnownByAll('record-repair')) {
         repair = new WindowRepair({ partition, host, engine, calls, peers })
@@ -226,7 +247,7 @@ export class RecordRepair {
     if (peers.length > 0 && !repair?.isCompared) check.uncompared++
     if (repair === undefined || repair.repaired === 0) return
     check.repaired += repair.repaired
-    this.#repaired += repair.repaired
+    this.#repairedRecordCount += repair.repaired
     this.#repairCounts.set(partition, this.repairsOf(partition) + 1)
     this.#options.repaired?.(partition, repair.repaired)
   }
@@ -239,17 +260,18 @@ export class RecordRepair {
     options: VerifyOptions,
   ): Promise<void> {
     const { engine, purger } = this.#options
+    const isEntryRange = first[0] === ENTRY
     let start = first
     while (compareBytes(start, end) < 0 && !this.#isAborted(options)) {
       const scan = windowScan({ start, end }, BOUNDS)
       const found = await engine.scan(scan)
-      if (first[0] === ENTRY) {
+      if (isEntryRange) {
         check.checked += found.length
         const tombstones = found.filter(({ value }) => isTombstone(value)).map(({ key }) => key)
         purger.add(partition, tombstones)
         await repair?.compare(windowOf(scan, found))
       }
-      for (const entry of found.filter(({ value }) => value.length === 0)) {
+      for (const entry of found.filter(({ value }) => isDamagedValue(value))) {
         const isReplaced = await repair?.replace(entry.key)
         if (!isReplaced) this.#noteDamage(partition, entry, check)
       }
@@ -262,8 +284,8 @@ export class RecordRepair {
   #noteDamage(partition: PartitionId, { key }: EngineEntry, check: RecordCheck): void {
     check.damaged++
     const parts = tryParseEntryKey(key)
-    if (parts && check.damagedKeys.length < DAMAGED_KEYS_MAX) check.damagedKeys.push(parts)
-    if (this.#damaged.size < DAMAGED_KNOWN_MAX) this.#damaged.set(hex(key), key)
+    if (parts && check.damagedKeys.length < DAMAGED_KEYS_LISTED_MAX) check.damagedKeys.push(parts)
+    if (this.#damagedKeys.size < DAMAGED_KEYS_REMEMBERED_MAX) this.#damagedKeys.set(hex(key), key)
     this.#options.damaged?.(partition, 'a stored value does not match its checksum')
   }
 

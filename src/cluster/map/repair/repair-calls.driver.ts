@@ -20,7 +20,7 @@ import {
   record,
   whole,
 } from '../../wire/index.ts'
-import { decodeEntry } from '../entry.ts'
+import { decodeEntry, isDamagedValue } from '../entry.ts'
 import { PARTITION } from '../export-call.ts'
 import type { ReplicaHost } from '../host/replica-host.driver.ts'
 import { isKeyOf, RECORD } from '../key.ts'
@@ -48,7 +48,7 @@ export type RepairCallsOptions = {
   readonly host: ReplicaHost
   readonly engine: Engine
   /** Reports whether this node is a replica of the partition. */
-  readonly isHeld: (partition: PartitionId) => boolean
+  readonly hasLocalReplica: (partition: PartitionId) => boolean
 }
 
 /** Call timeout. A response needs one window scan, on a disk that may be busy. */
@@ -104,14 +104,15 @@ export class RepairCalls {
       timeoutMs: TIMEOUT_MS,
       decode: (bytes: Uint8Array) => decode(responseField, bytes),
     }
-    const called = await this.#calls.call(peer, packr.pack(CALL.pack(call)), options)
-    return called.ok ? called.value : undefined
+    const outcome = await this.#calls.call(peer, packr.pack(CALL.pack(call)), options)
+    return outcome.ok ? outcome.value : undefined
   }
 
   async #respond({ partition, hashes, keys }: RepairCall): Promise<Uint8Array> {
-    const { host, engine, isHeld } = this.#options
-    const replica = isHeld(partition) ? await host.replica(partition) : undefined
-    const data = host.refusal() === undefined ? replica?.repairs.readForRepair(keys) : undefined
+    const { host, engine, hasLocalReplica } = this.#options
+    const replica = hasLocalReplica(partition) ? await host.replica(partition) : undefined
+    const isServing = replica !== undefined && host.refusal() === undefined
+    const data = isServing ? replica.repairs.readForRepair(keys) : undefined
     if (data === undefined) throw new Error(`no complete replica of partition ${partition}`)
     if (hashes === undefined) return packr.pack(REPAIR_DATA.pack(data))
     const scan = windowScan(coveredBy(hashes), BOUNDS)
@@ -155,7 +156,7 @@ const REPAIR_DATA = record<RepairData>({
  * requires. Throws if it cannot be decoded.
  */
 function isWellFormed({ key, value }: StoredValue): boolean {
-  if (value === undefined || value.length === 0) return true
+  if (value === undefined || isDamagedValue(value)) return true
   const { version } = key[0] === RECORD ? decodeRecord(value) : decodeEntry(value)
   return version.seq > 0
 }

@@ -3,6 +3,7 @@ import { compareBytes } from '../../../base/bytes.ts'
 import type { NodeId, PartitionId } from '../../../base/ids.ts'
 import { compareWriteVersions, VERSION_NONE } from '../../../base/write-version.ts'
 import type { Engine } from '../../../storage/index.ts'
+import { isDamagedValue } from '../entry.ts'
 import type { ReplicaHost } from '../host/replica-host.driver.ts'
 import {
   BOUNDS,
@@ -43,9 +44,10 @@ export class WindowRepair {
   }
 
   /** Copies the entries in the window that are newer on another replica or missing locally. */
-  async compare(own: KeyWindow): Promise<void> {
+  async compare(localWindow: KeyWindow): Promise<void> {
     for (const peer of this.#options.peers) {
-      if (!(await this.#compareWith(peer, own))) this.isCompared = false
+      const isCompared = await this.#compareWith(peer, localWindow)
+      if (!isCompared) this.isCompared = false
     }
   }
 
@@ -54,25 +56,29 @@ export class WindowRepair {
     const { partition, calls, peers } = this.#options
     if (!this.#isDamaged(key)) return true
     const responses = await Promise.all(peers.map((peer) => calls.read(peer, partition, [key])))
-    const found = responses.filter((data) => data !== undefined)
-    for (const data of found) await this.#apply({ ...data, isAbsentEverywhere: false })
+    const peerData = responses.filter((data) => data !== undefined)
+    for (const data of peerData) await this.#apply({ ...data, isAbsentEverywhere: false })
     // The key itself may be damaged, in which case no other replica has it.
-    const [first] = found
-    const isAbsent =
-      found.length === peers.length && found.every((data) => this.#confirmsAbsence(data))
-    if (first !== undefined && isAbsent) await this.#apply({ ...first, isAbsentEverywhere: true })
+    const [first] = peerData
+    const isAbsentOnAllPeers =
+      peerData.length === peers.length && peerData.every((data) => this.#confirmsAbsence(data))
+    if (first !== undefined && isAbsentOnAllPeers)
+      await this.#apply({ ...first, isAbsentEverywhere: true })
     return !this.#isDamaged(key)
   }
 
-  async #compareWith(peer: NodeId, own: KeyWindow): Promise<boolean> {
+  async #compareWith(peer: NodeId, localWindow: KeyWindow): Promise<boolean> {
     const { partition, calls } = this.#options
     // The peer covers only part of the range if it has more entries than fit in its window.
-    let start = own.start
-    while (compareBytes(start, own.end) < 0) {
-      const rest = { start, end: own.end, entries: entriesIn(own, { start, end: own.end }) }
-      const response = await calls.compare(peer, partition, hashRanges(rest, BOUNDS.rangeEntries))
+    let start = localWindow.start
+    while (compareBytes(start, localWindow.end) < 0) {
+      const remainingRange = { start, end: localWindow.end }
+      const entries = entriesIn(localWindow, remainingRange)
+      const hashes = hashRanges({ ...remainingRange, entries }, BOUNDS.rangeEntries)
+      const response = await calls.compare(peer, partition, hashes)
       if (response === undefined || compareBytes(response.end, start) <= 0) return false
-      const newer = response.windows.flatMap((theirs) => differencesOf(own, theirs)).filter(isNewer)
+      const differences = response.windows.flatMap((theirs) => differencesOf(localWindow, theirs))
+      const newer = differences.filter(isNewerOnPeer)
       while (newer.length > 0) {
         const keys = takeBatch(newer, BOUNDS.pageBytes).map(({ key }) => key)
         const data = await calls.read(peer, partition, keys)
@@ -118,10 +124,10 @@ export class WindowRepair {
   }
 
   #isDamaged(key: Uint8Array): boolean {
-    return readOrEmpty((key) => this.#options.engine.get(key), key)?.length === 0
+    return isDamagedValue(readOrEmpty((key) => this.#options.engine.get(key), key))
   }
 }
 
-function isNewer({ ours, theirs }: Difference): boolean {
+function isNewerOnPeer({ ours, theirs }: Difference): boolean {
   return compareWriteVersions(theirs?.version ?? VERSION_NONE, ours?.version ?? VERSION_NONE) > 0
 }

@@ -22,21 +22,21 @@ export function failedCondition(
   for (const { condition, sortKey } of operations) {
     if (condition === undefined) continue
     const pending = inFlight.get(entryName(space, partitionKey, sortKey))
-    const current = pending ? pending.live : storedVersion(entryKey(prefix, sortKey), view)
-    if (holds(condition, current)) continue
+    const current = pending ? pending.live : readLiveVersion(entryKey(prefix, sortKey), view)
+    if (isSatisfied(condition, current)) continue
     return { basis: pending?.version, conflict: { kind: 'conflict', key: sortKey, current } }
   }
   return undefined
 }
 
-function storedVersion(key: Uint8Array, view: View): Version | undefined {
+function readLiveVersion(key: Uint8Array, view: View): Version | undefined {
   const bytes = view(key)
   if (bytes === undefined) return undefined
   const { version, value } = decodeEntry(bytes)
   return value === undefined ? undefined : version
 }
 
-function holds(condition: Condition, current: Version | undefined): boolean {
+function isSatisfied(condition: Condition, current: Version | undefined): boolean {
   if (condition === 'absent') return current === undefined
   return current?.epoch === condition.epoch && current.seq === condition.seq
 }

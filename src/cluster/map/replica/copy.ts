@@ -33,7 +33,7 @@ import { readOrEmpty, type View } from './view.ts'
 export class Copy {
   readonly log: Log
   readonly #options: CopyOptions
-  readonly #out: EffectList<PendingCommit>
+  readonly #effects: EffectList<PendingCommit>
   readonly #source: Source
   /**
    * The highest promised epoch, and the highest whose promise is durable. Messages from earlier
@@ -42,8 +42,8 @@ export class Copy {
   #promised: number
   #promisedDurably: number
   /**
-   * While the replica is incomplete, the version up to which it had every write, or `HAD_UNKNOWN`.
-   * Undefined while it is complete.
+   * While the replica is incomplete, the version up to which it had every write, or
+   * `VERSION_UNKNOWN`. Undefined while it is complete.
    */
   #completeUpTo: Version | undefined
   readonly #lostLogEpoch: number | undefined
@@ -58,10 +58,10 @@ export class Copy {
   #sourceCommitted: Version = VERSION_NONE
 
   constructor(options: CopyOptions, history: readonly Retained[]) {
-    const { partition, view, bounds, out } = options
+    const { partition, view, bounds, effects } = options
     const promise = readPromise(partition, view)
     this.#options = options
-    this.#out = out
+    this.#effects = effects
     this.log = new Log(history, bounds.retained, (version) => {
       const record = findRecord(view, partition, version, bounds.retained)
       return record && decodeRecord(record).requestId
@@ -76,8 +76,8 @@ export class Copy {
       bounds,
       log: this.log,
       view,
-      scan: (range) => out.scan(range),
-      send: (to, page) => out.send(to, page),
+      scan: (range) => effects.scan(range),
+      send: (to, page) => effects.send(to, page),
     })
   }
 
@@ -98,8 +98,9 @@ export class Copy {
   get isComplete(): boolean {
     const { self, placement } = this.#options
     const row = placement()
+    const originatesElsewhere = row?.origin !== undefined && row.origin !== self
     // Without a table, an empty replica may be a new replica that has not received its data yet.
-    const mayBeNew = row === undefined || (row.origin !== undefined && row.origin !== self)
+    const mayBeNew = row === undefined || originatesElsewhere
     const awaitsData = mayBeNew && this.log.durable.seq === 0
     return this.#completeUpTo === undefined && !awaitsData
   }
@@ -128,26 +129,26 @@ export class Copy {
     const key = recordKey(partition, version.seq, bounds.retained)
     const operations = [...entries, { kind: 'put', key, value: record } as const]
     this.log.push(write)
-    this.#out.persist(operations, version, { kind: 'write', version, operations, ...followUp })
+    this.#effects.persist(operations, version, { kind: 'write', version, operations, ...followUp })
   }
 
   /** Handles the completion of the commit with this token, and returns the commit's purpose. */
   persisted(token: number): PendingCommit {
-    const item = this.#out.persisted(token)
-    assert(item !== undefined, 'a disk commit completed out of order, or was never requested')
-    if (item.kind === 'write') this.log.settle(item.version)
-    if (item.kind === 'fetch' && item.change !== undefined) this.#applyLogChange(item.change)
-    const epoch = item.kind === 'seal' ? item.epoch : this.log.durable.epoch
+    const commit = this.#effects.persisted(token)
+    assert(commit !== undefined, 'a disk commit completed out of order, or was never requested')
+    if (commit.kind === 'write') this.log.settle(commit.version)
+    if (commit.kind === 'fetch' && commit.change !== undefined) this.#applyLogChange(commit.change)
+    const epoch = commit.kind === 'seal' ? commit.epoch : this.log.durable.epoch
     this.#promisedDurably = Math.max(this.#promisedDurably, epoch)
-    if (item.kind === 'write' && item.ackTo !== undefined) {
-      const { epoch, node, committed } = item.ackTo
-      this.learn(committed)
-      this.#out.send(node, { kind: 'appended', epoch, version: item.version })
+    if (commit.kind === 'write' && commit.ackTo !== undefined) {
+      const { epoch, node, committed } = commit.ackTo
+      this.learnCommitted(committed)
+      this.#effects.send(node, { kind: 'appended', epoch, version: commit.version })
     }
-    if (item.kind === 'fetch' && item.fetch === this.#fetch) this.#continueFetch(item.fetch)
-    if (item.kind === 'repair')
-      this.#out.reply({ client: item.client, result: ok(this.log.durable) })
-    return item
+    if (commit.kind === 'fetch' && commit.fetch === this.#fetch) this.#continueFetch(commit.fetch)
+    if (commit.kind === 'repair')
+      this.#effects.reply({ client: commit.client, result: ok(this.log.durable) })
+    return commit
   }
 
   /**
@@ -155,15 +156,17 @@ export class Copy {
    * the first failed write, if any.
    */
   refused(token: number): Version | undefined {
-    const items = this.#out.refused(token)
+    const commits = this.#effects.refused(token)
     // A cancelled fetch starts over with the primary's next `append`.
-    const isFetch = items.some((item) => item.kind === 'fetch' && item.fetch === this.#fetch)
-    if (isFetch) this.#fetch = undefined
-    for (const item of items) {
-      if (item.kind !== 'repair') continue
-      this.#out.reply({ client: item.client, result: err({ kind: 'no-space' }) })
+    const isFetchCancelled = commits.some(
+      (commit) => commit.kind === 'fetch' && commit.fetch === this.#fetch,
+    )
+    if (isFetchCancelled) this.#fetch = undefined
+    for (const commit of commits) {
+      if (commit.kind !== 'repair') continue
+      this.#effects.reply({ client: commit.client, result: err({ kind: 'no-space' }) })
     }
-    const first = items.find((item) => item.kind === 'write')?.version
+    const first = commits.find((commit) => commit.kind === 'write')?.version
     if (first !== undefined) this.log.cancel(first)
     return first
   }
@@ -184,19 +187,20 @@ export class Copy {
     }
     // A page from an earlier epoch's fetch may still be waiting for the disk, and will change the
     // local state.
-    if (this.#out.awaits(({ kind }) => kind === 'fetch')) return
+    if (this.#hasPendingFetchCommit) return
     const end = endOf(history)
-    const isFull = this.log.last.seq - this.log.durable.seq >= this.#options.bounds.inFlight
+    const isDiskBehind = this.log.last.seq - this.log.durable.seq >= this.#options.bounds.inFlight
     // If the disk is too slow, skip the write and fetch it later, so that writes do not pile up.
-    const mayAppend = this.isComplete && write !== undefined && !isFull
+    const mayAppend = this.isComplete && write !== undefined && !isDiskBehind
     if (mayAppend && isSameVersion(write.previous, this.log.last)) {
       this.#accept(write, { epoch, node: from, committed })
     } else if (this.isComplete && compareWriteVersions(end, this.log.durable) <= 0) {
-      // A log that ends in its primary's epoch is a prefix of the primary's log. A delayed request
-      // finds this replica further ahead, and its `end` may already have left the retained records.
-      this.learn(committed)
-      this.#out.send(from, { kind: 'appended', epoch, version: end })
-    } else if (this.#out.isDurable) {
+      // Nothing is missing, because a log that ends in its primary's epoch is a prefix of the
+      // primary's log. If the request was delayed, this replica may be further ahead, so `end` need
+      // not be among the retained records.
+      this.learnCommitted(committed)
+      this.#effects.send(from, { kind: 'appended', epoch, version: end })
+    } else if (this.#effects.isDurable) {
       // Fetch only when all is durable, because the missing writes may still be waiting for the
       // disk.
       this.fetch(from, epoch, history, committed)
@@ -204,17 +208,18 @@ export class Copy {
   }
 
   /** Processes the deferred `append`, if any. Call it once the partition's row is known. */
-  placed(): void {
-    const { from, request } = this.#deferredAppend ?? {}
+  processDeferredAppend(): void {
+    if (this.#deferredAppend === undefined) return
+    const { from, request } = this.#deferredAppend
     this.#deferredAppend = undefined
-    if (from !== undefined && request?.epoch === this.#promised) this.follow(from, request)
+    if (request.epoch === this.#promised) this.follow(from, request)
   }
 
   /**
    * Records that everything up to `committed` is committed. Ignored until this replica has those
    * writes on disk.
    */
-  learn(committed: Version): void {
+  learnCommitted(committed: Version): void {
     if (compareWriteVersions(committed, this.log.durable) > 0) return
     this.#committed = laterOf(this.#committed, committed)
   }
@@ -223,17 +228,17 @@ export class Copy {
   seal(epoch: number, to: NodeId): boolean {
     if (this.#promisedDurably >= epoch) return true
     const operations = [sealOperation(this.#options.partition, epoch)]
-    this.#out.persist(operations, undefined, { kind: 'seal', epoch, to })
+    this.#effects.persist(operations, undefined, { kind: 'seal', epoch, to })
     return false
   }
 
   /** Returns the response to `seal`. Call it only when the promise is durable. */
-  sealed(epoch: number): Sealed {
+  sealResponse(epoch: number): Sealed {
     const history = this.isComplete ? this.log.runs() : undefined
     const isMarkedUnknown = isSameVersion(this.#completeUpTo ?? VERSION_NONE, HAD_UNKNOWN)
     const isUnknown = isMarkedUnknown || (epoch > 1 && this.#mayBeReplacedDisk)
-    const had = isUnknown ? undefined : (this.#completeUpTo ?? this.log.durable)
-    return { kind: 'sealed', epoch, history, had }
+    if (isUnknown) return { kind: 'sealed', epoch, history, had: undefined }
+    return { kind: 'sealed', epoch, history, had: this.#completeUpTo ?? this.log.durable }
   }
 
   /**
@@ -246,7 +251,7 @@ export class Copy {
     history: readonly Run[],
     committed: Version = VERSION_NONE,
   ): void {
-    const { partition, bounds, view, canCompare, nextTurn } = this.#options
+    const { partition, bounds, view, canCompare, nextRequestNumber } = this.#options
     const fetch: Fetch = new Fetch({
       partition,
       from,
@@ -256,14 +261,14 @@ export class Copy {
       log: this.log,
       view,
       isComplete: () => this.isComplete,
-      had: this.#mayBeReplacedDisk ? HAD_UNKNOWN : this.#completeUpTo,
+      completeUpTo: this.#mayBeReplacedDisk ? HAD_UNKNOWN : this.#completeUpTo,
       promised: () => this.#promised,
       canCompare,
-      nextTurn,
-      send: (to, request) => this.#out.send(to, request),
-      scan: (range) => this.#out.scan(range),
+      nextRequestNumber,
+      send: (to, request) => this.#effects.send(to, request),
+      scan: (range) => this.#effects.scan(range),
       persist: (operations, version, change) =>
-        this.#out.persist(operations, version, { kind: 'fetch', fetch, change }),
+        this.#effects.persist(operations, version, { kind: 'fetch', fetch, change }),
     })
     this.#fetch = fetch
     this.#sourceCommitted = committed
@@ -290,8 +295,8 @@ export class Copy {
   planRepair(request: RepairRequest): readonly EngineOperation[] | undefined {
     if (!this.#isConsistent) return undefined
     const { partition, view, bounds } = this.#options
-    const pending = this.#out.items.flatMap((item) =>
-      item.kind === 'write' ? item.operations : [],
+    const pending = this.#effects.pendingCommits.flatMap((commit) =>
+      commit.kind === 'write' ? commit.operations : [],
     )
     return planRepair(request, {
       partition,
@@ -304,11 +309,12 @@ export class Copy {
 
   /** Commits what `planRepair` has just returned, and replies when that is durable. */
   repair(operations: readonly EngineOperation[], client: number): void {
-    this.#out.persist(operations, undefined, { kind: 'repair', client })
+    this.#effects.persist(operations, undefined, { kind: 'repair', client })
   }
 
   scanned(token: number, entries: readonly EngineEntry[]): void {
-    if (!this.#fetch?.scanned(token, entries)) this.#source.scanned(token, entries)
+    const isHandled = this.#fetch?.scanned(token, entries) ?? false
+    if (!isHandled) this.#source.scanned(token, entries)
   }
 
   /**
@@ -326,7 +332,7 @@ export class Copy {
   }
 
   /** Stops the current fetch, and keeps the changes that it has made. */
-  abandon(): void {
+  abandonFetch(): void {
     this.#fetch = undefined
   }
 
@@ -342,8 +348,12 @@ export class Copy {
 
   /** Whether the stored entries all reflect the same version of the log. */
   get #isConsistent(): boolean {
-    const isFetching = this.isFetching || this.#out.awaits(({ kind }) => kind === 'fetch')
+    const isFetching = this.isFetching || this.#hasPendingFetchCommit
     return this.isComplete && !isFetching
+  }
+
+  get #hasPendingFetchCommit(): boolean {
+    return this.#effects.hasPendingCommit(({ kind }) => kind === 'fetch')
   }
 
   #accept(write: AppendedWrite, ackTo: AckTo): void {
@@ -356,9 +366,9 @@ export class Copy {
     this.order(retained, record, entries, { append: undefined, ackTo })
   }
 
-  #applyLogChange({ common, older, newer, had }: LogChange): void {
+  #applyLogChange({ common, older, newer, completeUpTo }: LogChange): void {
     this.log.replace(common, older, newer)
-    this.#completeUpTo = had
+    this.#completeUpTo = completeUpTo
   }
 
   #continueFetch(fetch: Fetch): void {
@@ -367,9 +377,9 @@ export class Copy {
       return
     }
     this.#fetch = undefined
-    this.learn(this.#sourceCommitted)
+    this.learnCommitted(this.#sourceCommitted)
     const { from, epoch } = fetch
-    this.#out.send(from, { kind: 'appended', epoch, version: this.log.durable })
+    this.#effects.send(from, { kind: 'appended', epoch, version: this.log.durable })
   }
 }
 
@@ -380,10 +390,10 @@ export type CopyOptions = {
   readonly bounds: ReplicaBounds
   /** See `ReplicaOptions.isFirstDisk`. */
   readonly isFirstDisk: boolean
-  readonly out: EffectList<PendingCommit>
+  readonly effects: EffectList<PendingCommit>
   readonly placement: () => Placement | undefined
   readonly canCompare: () => boolean
-  readonly nextTurn: () => number
+  readonly nextRequestNumber: () => number
 }
 
 /**

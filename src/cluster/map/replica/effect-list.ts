@@ -10,7 +10,7 @@ import type { ReplicaMessage } from './message.ts'
  */
 export class EffectList<Purpose> {
   #effects: ReplicaEffect[] = []
-  readonly #pending: { readonly token: number; readonly item: Purpose }[] = []
+  readonly #pending: { readonly token: number; readonly purpose: Purpose }[] = []
   #lastToken = 0
 
   /** Whether all requested commits are durable. */
@@ -19,18 +19,18 @@ export class EffectList<Purpose> {
   }
 
   /** The purposes of the commits that are waiting for the disk. */
-  get items(): readonly Purpose[] {
-    return this.#pending.map(({ item }) => item)
+  get pendingCommits(): readonly Purpose[] {
+    return this.#pending.map(({ purpose }) => purpose)
   }
 
   /** Reports whether a matching commit is waiting for the disk. */
-  awaits(matches: (item: Purpose) => boolean): boolean {
-    return this.#pending.some(({ item }) => matches(item))
+  hasPendingCommit(matches: (purpose: Purpose) => boolean): boolean {
+    return this.#pending.some(({ purpose }) => matches(purpose))
   }
 
-  persist(operations: readonly EngineOperation[], version: Version | undefined, item: Purpose) {
+  persist(operations: readonly EngineOperation[], version: Version | undefined, purpose: Purpose) {
     const token = ++this.#lastToken
-    this.#pending.push({ token, item })
+    this.#pending.push({ token, purpose })
     this.#effects.push({ kind: 'persist', operations, token, version })
   }
 
@@ -38,7 +38,8 @@ export class EffectList<Purpose> {
    * Removes the oldest commit and returns its purpose. Returns undefined if it has another token.
    */
   persisted(token: number): Purpose | undefined {
-    return this.#pending[0]?.token === token ? this.#pending.shift()?.item : undefined
+    if (this.#pending[0]?.token !== token) return undefined
+    return this.#pending.shift()?.purpose
   }
 
   /**
@@ -46,7 +47,8 @@ export class EffectList<Purpose> {
    */
   refused(token: number): readonly Purpose[] {
     const index = this.#pending.findIndex((pending) => pending.token === token)
-    return index === -1 ? [] : this.#pending.splice(index).map(({ item }) => item)
+    if (index === -1) return []
+    return this.#pending.splice(index).map(({ purpose }) => purpose)
   }
 
   reply(reply: ClientReply): void {

@@ -56,10 +56,10 @@ export class Fetch {
   #since: Version = VERSION_NONE
   /**
    * The version that the records must reach before the replica is complete: the newest source state
-   * that its entries may reflect. If it is unknown what this disk had, at least the end of the
+   * that its entries may reflect. If this disk may have lost writes, it is at least the end of the
    * source's log.
    */
-  #until: Version = VERSION_NONE
+  #requiredVersion: Version = VERSION_NONE
   #completeUpTo: Version = VERSION_NONE
   #resync: Resync | undefined
   #isDone = false
@@ -78,8 +78,8 @@ export class Fetch {
   begin(): void {
     const { log, history, partition, view, isComplete, bounds } = this.#options
     const common = isComplete() ? log.commonWith(history) : undefined
-    this.#completeUpTo = this.#options.had ?? common ?? log.durable
-    if (isSameVersion(this.#completeUpTo, HAD_UNKNOWN)) this.#until = endOf(history)
+    this.#completeUpTo = this.#options.completeUpTo ?? common ?? log.durable
+    if (isSameVersion(this.#completeUpTo, HAD_UNKNOWN)) this.#requiredVersion = endOf(history)
     const keys = common && keysWrittenBy(view, partition, log.after(common), bounds.retained)
     const keysBytes = keys?.reduce((sum, key) => sum + key.length, 0) ?? 0
     if (common === undefined || keys === undefined || keysBytes > PULLED_BYTES_MAX) {
@@ -108,11 +108,16 @@ export class Fetch {
     if (from !== this.#options.from || page.turn !== this.#pending?.request.turn) return
     const { window } = this.#pending
     this.#pending = undefined
-    if (page.kind === 'records') this.#applyRecords(page)
-    // The source could not send the requested records, because its log has moved past them.
-    else if (window === undefined) this.#beginResync(page.at)
-    else if (page.kind === 'entries') this.#applyEntries(page, window)
-    else this.#applyDifferences(page, window)
+    if (page.kind === 'records') {
+      this.#applyRecords(page)
+    } else if (window === undefined) {
+      // The source could not send the requested records, because its log has moved past them.
+      this.#beginResync(page.at)
+    } else if (page.kind === 'entries') {
+      this.#applyEntries(page, window)
+    } else {
+      this.#applyDifferences(page, window)
+    }
   }
 
   /** Reports whether the fetch is waiting for this scan. */
@@ -123,16 +128,17 @@ export class Fetch {
   /** Handles a scan result. Returns false if the scan does not belong to this fetch. */
   scanned(token: number, found: readonly EngineEntry[]): boolean {
     if (token !== this.#scan?.token) return false
-    const { epoch, partition, bounds, canCompare, nextTurn } = this.#options
+    const { epoch, partition, bounds, canCompare, nextRequestNumber } = this.#options
     const window = windowOf(this.#scan.range, found)
-    const turn = nextTurn()
+    const turn = nextRequestNumber()
     this.#scan = undefined
     if (found.length > 0 && canCompare()) {
       const hashes = hashRanges(window, bounds.rangeEntries)
       this.#send({ kind: 'compare', epoch, turn, hashes }, window)
       return true
     }
-    // Every window except the first starts at `keyAfter(key)`, so dropping a byte yields that key.
+    // Every window except the first starts at `keyAfter(key)`, so dropping the last byte yields
+    // `key`.
     const isFirst = compareBytes(window.start, partitionPrefix(partition)) === 0
     const after = isFirst ? undefined : window.start.subarray(0, -1)
     this.#send({ kind: 'pull', epoch, turn, since: undefined, keys: [], oldest: 1, after }, window)
@@ -154,10 +160,11 @@ export class Fetch {
     return this.#ageTicks
   }
 
+  /** Requests the next records and differing entries, or scans the next window of a resync. */
   #requestNext(): void {
     const { partition, log, bounds, scan } = this.#options
     const { start, differences = [] } = this.#resync ?? {}
-    const isLogBehind = compareWriteVersions(log.durable, this.#until) < 0
+    const isLogBehind = compareWriteVersions(log.durable, this.#requiredVersion) < 0
     if (start === undefined || differences.length > 0 || isLogBehind) {
       // Leave half of the page for the records.
       this.#pullRecords(takeBatch(differences, bounds.pageBytes / 2).map(({ key }) => key))
@@ -174,54 +181,55 @@ export class Fetch {
     const { partition, log, promised } = this.#options
     this.#resync = { start: partitionPrefix(partition), differences: [] }
     this.#since = since
-    this.#raiseUntil(since)
+    this.#raiseRequiredVersion(since)
     const operations = [
       sealOperation(partition, promised()),
       incompleteOperation(partition, this.#completeUpTo),
-      ...log.after(VERSION_NONE).map((version) => this.#recordDeletion(version)),
+      ...log.after(VERSION_NONE).map((version) => this.#deleteRecordOperation(version)),
     ]
-    const change = { common: VERSION_NONE, older: [], newer: [], had: this.#completeUpTo }
+    const change = { common: VERSION_NONE, older: [], newer: [], completeUpTo: this.#completeUpTo }
     this.#options.persist(operations, undefined, change)
   }
 
-  #applyDifferences({ at, differences }: DifferencePage, own: KeyWindow): void {
-    const differing = differences.windows.flatMap((theirs) => differencesOf(own, theirs))
-    this.#raiseUntil(at)
-    this.#advance(differences.end, differing)
+  #applyDifferences({ at, differences }: DifferencePage, localWindow: KeyWindow): void {
+    const differing = differences.windows.flatMap((theirs) => differencesOf(localWindow, theirs))
+    this.#raiseRequiredVersion(at)
+    this.#advanceResync(differences.end, differing)
     this.#requestNext()
   }
 
-  #applyEntries({ at, entries, next }: EntryPage, own: KeyWindow): void {
-    const end = next === undefined ? own.end : earlierOf(keyAfter(next), own.end)
-    const kept = new Set(entries.map(({ key }) => hex(key)))
-    const operations: EngineOperation[] = entriesIn(own, { start: own.start, end })
-      .filter(({ key }) => !kept.has(hex(key)))
+  #applyEntries({ at, entries, next }: EntryPage, localWindow: KeyWindow): void {
+    const end = next === undefined ? localWindow.end : earlierOf(keyAfter(next), localWindow.end)
+    const sourceKeys = new Set(entries.map(({ key }) => hex(key)))
+    const operations: EngineOperation[] = entriesIn(localWindow, { start: localWindow.start, end })
+      .filter(({ key }) => !sourceKeys.has(hex(key)))
       .map(({ key }) => ({ kind: 'delete', key }))
     for (const { key, value } of entries) {
       operations.push({ kind: 'put', key, value })
-      this.#raiseUntil(decodeEntry(value).version)
+      this.#raiseRequiredVersion(decodeEntry(value).version)
     }
-    this.#raiseUntil(at)
-    this.#advance(end, [])
+    this.#raiseRequiredVersion(at)
+    this.#advanceResync(end, [])
     if (operations.length === 0) this.#requestNext()
     else this.#options.persist(operations, undefined, undefined)
   }
 
   /** Records that all keys before `end` match the source, except for `differences`. */
-  #advance(end: Uint8Array, differences: Difference[]): void {
+  #advanceResync(end: Uint8Array, differences: Difference[]): void {
     const isLast = compareBytes(end, partitionRange(this.#options.partition).end) >= 0
     this.#resync = { start: isLast ? undefined : end, differences }
   }
 
+  /** Rolls back the writes after `#since`, and stores the page's records and entries. */
   #applyRecords({ older, newer, entries, purged }: RecordPage): void {
     const { partition, log, history, isComplete, promised, bounds } = this.#options
     const common = this.#since
-    const operations = log.after(common).map((version) => this.#recordDeletion(version))
+    const operations = log.after(common).map((version) => this.#deleteRecordOperation(version))
     for (const { key, value } of entries) {
       operations.push(value === undefined ? { kind: 'delete', key } : { kind: 'put', key, value })
-      if (value !== undefined) this.#raiseUntil(decodeEntry(value).version)
+      if (value !== undefined) this.#raiseRequiredVersion(decodeEntry(value).version)
     }
-    if (purged !== undefined) this.#raiseUntil(purged)
+    if (purged !== undefined) this.#raiseRequiredVersion(purged)
     const change = { common, older: older.map(decodeRecord), newer: newer.map(decodeRecord) }
     const last = change.newer.at(-1)?.version ?? common
     for (const value of [...older, ...newer]) {
@@ -230,38 +238,48 @@ export class Fetch {
       if (seq <= last.seq - bounds.retained) continue
       operations.push({ kind: 'put', key: recordKey(partition, seq, bounds.retained), value })
     }
-    const { start, differences = [] } = this.#resync ?? {}
-    if (start === undefined && differences.length === 0) this.#resync = undefined
+    if (this.#resync !== undefined && isFinished(this.#resync)) this.#resync = undefined
     // The replica stays incomplete until it has the full number of retained records.
-    const count = older.length + log.before(common.seq + 1).length + newer.length
-    const hasAllRecords = this.#resync === undefined && count >= Math.min(last.seq, bounds.retained)
-    const becomesComplete = hasAllRecords && compareWriteVersions(last, this.#until) >= 0
-    const had = becomesComplete ? undefined : this.#completeUpTo
+    const keptRecords = log.before(common.seq + 1)
+    const recordCount = older.length + keptRecords.length + newer.length
+    const hasAllRecords = recordCount >= Math.min(last.seq, bounds.retained)
+    const hasRequiredVersion = compareWriteVersions(last, this.#requiredVersion) >= 0
+    const becomesComplete = this.#resync === undefined && hasAllRecords && hasRequiredVersion
+    const completeUpTo = becomesComplete ? undefined : this.#completeUpTo
     // The removed records may have implied the promise for their epoch, so write it explicitly.
     if (last.epoch < promised()) operations.push(sealOperation(partition, promised()))
-    if (isComplete() !== becomesComplete) operations.push(incompleteOperation(partition, had))
+    if (isComplete() !== becomesComplete)
+      operations.push(incompleteOperation(partition, completeUpTo))
     const isAtEnd = compareWriteVersions(last, endOf(history)) >= 0 || newer.length === 0
     this.#isDone = becomesComplete && isAtEnd
     this.#since = last
-    this.#options.persist(operations, last, { ...change, had })
+    this.#options.persist(operations, last, { ...change, completeUpTo })
   }
 
-  #recordDeletion({ seq }: Version): EngineOperation {
+  #deleteRecordOperation({ seq }: Version): EngineOperation {
     const { partition, bounds } = this.#options
     return { kind: 'delete', key: recordKey(partition, seq, bounds.retained) }
   }
 
   /** Records that local entries may reflect the source's state at this version. */
-  #raiseUntil(version: Version): void {
-    this.#until = laterOf(this.#until, version)
+  #raiseRequiredVersion(version: Version): void {
+    this.#requiredVersion = laterOf(this.#requiredVersion, version)
   }
 
   /** Requests the next records, and the entries of `keys`. */
   #pullRecords(keys: readonly Uint8Array[]): void {
-    const { epoch, log, nextTurn } = this.#options
+    const { epoch, log, nextRequestNumber } = this.#options
     const since = this.#since
     const oldest = Math.min(log.oldest, since.seq + 1)
-    this.#send({ kind: 'pull', epoch, turn: nextTurn(), since, keys, oldest, after: undefined })
+    this.#send({
+      kind: 'pull',
+      epoch,
+      turn: nextRequestNumber(),
+      since,
+      keys,
+      oldest,
+      after: undefined,
+    })
   }
 
   #send(request: FetchRequest, window?: KeyWindow): void {
@@ -278,6 +296,10 @@ type Resync = {
   readonly differences: Difference[]
 }
 
+function isFinished({ start, differences }: Resync): boolean {
+  return start === undefined && differences.length === 0
+}
+
 /**
  * A request in flight. `window` has the local entries in its range; undefined for record requests.
  */
@@ -289,7 +311,7 @@ export type LogChange = {
   readonly older: readonly Retained[]
   readonly newer: readonly Retained[]
   /** Version up to which the replica had every write; undefined if this commit completes it. */
-  readonly had: Version | undefined
+  readonly completeUpTo: Version | undefined
 }
 
 export type FetchOptions = {
@@ -303,13 +325,15 @@ export type FetchOptions = {
   readonly view: View
   /** Reports whether this replica has every write up to its last version. */
   readonly isComplete: () => boolean
-  /** If the replica is incomplete: the version up to which it had every write, or `HAD_UNKNOWN`. */
-  readonly had: Version | undefined
+  /**
+   * If the replica is incomplete: the version up to which it had every write, or `VERSION_UNKNOWN`.
+   */
+  readonly completeUpTo: Version | undefined
   /** Returns the epoch that this replica has promised. */
   readonly promised: () => number
   /** Reports whether all nodes support `compare` requests. */
   readonly canCompare: () => boolean
-  readonly nextTurn: () => number
+  readonly nextRequestNumber: () => number
   readonly send: (to: NodeId, request: FetchRequest) => void
   /** Starts a scan, and returns the token that identifies its result. */
   readonly scan: (range: EngineRange) => number

@@ -5,7 +5,7 @@ import { hex } from '../../../base/bytes.ts'
 import { isDamage } from '../../../base/fault.ts'
 import type { PartitionId } from '../../../base/ids.ts'
 import type { Version } from '../../../base/port.ts'
-import { compareWriteVersions, VERSION_NONE } from '../../../base/write-version.ts'
+import { compareWriteVersions, laterOf, VERSION_NONE } from '../../../base/write-version.ts'
 import type { Engine, EngineOperation } from '../../../storage/index.ts'
 import { decodeEntry } from '../entry.ts'
 import { keyAfter, partitionRange, prefixEnd, recordPrefix } from '../key.ts'
@@ -31,7 +31,8 @@ export type HistoryRepair = {
  */
 const SEQ_GAP = 1_000_000
 
-const STEP_ENTRIES = 64
+/** Number of entries read per scan. */
+const SCAN_ENTRIES = 64
 
 /** Plans the repair of a partition's history. `mark` is a version known to have been durable. */
 export async function repairHistory(
@@ -44,20 +45,20 @@ export async function repairHistory(
   const records = stored
     .map(({ value }) => ({ ...decodeRecord(value), keys: keysOf(partition, value) }))
     .sort((a, b) => compareWriteVersions(a.version, b.version))
-  const recorded = records.at(-1)?.version ?? VERSION_NONE
-  const surviving = laterVersion(recorded, await newestEntry(engine, partition))
-  const { epoch, seq } = laterVersion(surviving, mark)
-  const isComplete = seq === recorded.seq && (await isHistoryIntact(engine, partition))
-  const written = new Map<string, { key: Uint8Array; version: Version }>()
+  const lastRecorded = records.at(-1)?.version ?? VERSION_NONE
+  const lastSurviving = laterOf(lastRecorded, await findNewestEntryVersion(engine, partition))
+  const { epoch, seq } = laterOf(lastSurviving, mark)
+  const isComplete = seq === lastRecorded.seq && (await isHistoryIntact(engine, partition))
+  const lastWriteByKey = new Map<string, { key: Uint8Array; version: Version }>()
   for (const { keys, version, purged } of records) {
     for (const key of keys) {
-      if (purged === undefined) written.set(hex(key), { key, version })
-      else written.delete(hex(key))
+      if (purged === undefined) lastWriteByKey.set(hex(key), { key, version })
+      else lastWriteByKey.delete(hex(key))
     }
   }
   const lostKeys: Uint8Array[] = []
   const outdatedKeys: Uint8Array[] = []
-  for (const { key, version } of written.values()) {
+  for (const { key, version } of lastWriteByKey.values()) {
     const found = engine.get(key)
     if (found === undefined) lostKeys.push(key)
     else if (compareWriteVersions(decodeEntry(found).version, version) < 0) outdatedKeys.push(key)
@@ -66,18 +67,18 @@ export async function repairHistory(
     operations: isComplete ? [] : emptyHistory(partition, { epoch, seq: seq + SEQ_GAP }),
     lostKeys,
     outdatedKeys,
-    lostWrites: seq - surviving.seq,
+    lostWrites: seq - lastSurviving.seq,
   }
 }
 
-async function newestEntry(engine: Engine, partition: PartitionId): Promise<Version> {
+async function findNewestEntryVersion(engine: Engine, partition: PartitionId): Promise<Version> {
   const { start, end } = partitionRange(partition)
   let newest = VERSION_NONE
   for (let gte = start; ; ) {
-    const entries = await engine.scan({ gte, lt: end, limit: STEP_ENTRIES })
+    const entries = await engine.scan({ gte, lt: end, limit: SCAN_ENTRIES })
     const last = entries.at(-1)
     if (last === undefined) return newest
-    for (const { value } of entries) newest = laterVersion(newest, decodeEntry(value).version)
+    for (const { value } of entries) newest = laterOf(newest, decodeEntry(value).version)
     gte = keyAfter(last.key)
   }
 }
@@ -90,8 +91,4 @@ async function isHistoryIntact(engine: Engine, partition: PartitionId): Promise<
     if (isDamage(error)) return false
     throw error
   }
-}
-
-function laterVersion(a: Version, b: Version): Version {
-  return compareWriteVersions(a, b) >= 0 ? a : b
 }

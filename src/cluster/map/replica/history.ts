@@ -40,21 +40,26 @@ export function recoverHistory(
     const previous = retained[index - 1]?.version
     if (previous === undefined) continue
     if (version.seq !== previous.seq + 1 || version.epoch < previous.epoch) {
-      throw damageError(partition, `the write after ${format(previous)} is ${format(version)}`)
+      throw damageError(
+        partition,
+        `the write after ${formatVersion(previous)} is ${formatVersion(version)}`,
+      )
     }
   }
   if (!isComplete) return retained
   const last = retained.at(-1)?.version ?? VERSION_NONE
-  if (promised <= mark.epoch && compareWriteVersions(last, mark) < 0) {
+  const mustReachMark = promised <= mark.epoch
+  if (mustReachMark && compareWriteVersions(last, mark) < 0) {
     throw damageError(
       partition,
-      `writes are missing: the log ends at ${format(last)}, but it had already been saved to disk up to ${format(mark)}`,
+      `writes are missing: the log ends at ${formatVersion(last)}, but it had already been saved to disk up to ${formatVersion(mark)}`,
     )
   }
-  if (retained.length !== Math.min(last.seq, count)) {
+  const expectedCount = Math.min(last.seq, count)
+  if (retained.length !== expectedCount) {
     throw damageError(
       partition,
-      `its log should have ${Math.min(last.seq, count)} records, but has ${retained.length} (last write: ${format(last)})`,
+      `its log should have ${expectedCount} records, but has ${retained.length} (last write: ${formatVersion(last)})`,
     )
   }
   return retained
@@ -78,6 +83,6 @@ function damageError(partition: PartitionId, detail: string): AetherError {
   )
 }
 
-function format(version: Version): string {
+function formatVersion(version: Version): string {
   return `${version.epoch}/${version.seq}`
 }

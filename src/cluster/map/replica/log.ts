@@ -20,15 +20,15 @@ export type Run = { readonly epoch: number; readonly first: number; readonly las
  * collection, so durable writes are kept in typed arrays, and their details stay in the engine.
  */
 export class Log {
-  readonly #retained: number
-  readonly #requestOf: RequestOf
+  readonly #capacity: number
+  readonly #readRequestId: RequestOf
   /**
    * Ring buffers with the epoch, the request id digest and the partition key digest of each
    * retained durable write. A write has the slot `seq % retained` in all three.
    */
   readonly #epochs: Uint32Array
-  readonly #requests: Uint32Array
-  readonly #keys: Uint32Array
+  readonly #requestDigests: Uint32Array
+  readonly #keyDigests: Uint32Array
   /** The seq of the oldest retained write. */
   #firstSeq = 1
   #durable: Version = VERSION_NONE
@@ -39,12 +39,12 @@ export class Log {
    * Creates a log from `history`, all of which is durable. At most `retained` durable writes are
    * kept.
    */
-  constructor(history: readonly Retained[], retained: number, requestOf: RequestOf) {
-    this.#retained = retained
-    this.#requestOf = requestOf
+  constructor(history: readonly Retained[], retained: number, readRequestId: RequestOf) {
+    this.#capacity = retained
+    this.#readRequestId = readRequestId
     this.#epochs = new Uint32Array(retained)
-    this.#requests = new Uint32Array(retained)
-    this.#keys = new Uint32Array(retained)
+    this.#requestDigests = new Uint32Array(retained)
+    this.#keyDigests = new Uint32Array(retained)
     this.#reset(history.map(digestOf))
   }
 
@@ -66,7 +66,7 @@ export class Log {
 
   /** The seq of the oldest retained write, or infinity if the log is empty. */
   get oldest(): number {
-    return this.#oldest?.seq ?? Number.POSITIVE_INFINITY
+    return this.#oldestVersion?.seq ?? Number.POSITIVE_INFINITY
   }
 
   /**
@@ -77,13 +77,13 @@ export class Log {
     const ordered = this.#ordered.find((write) => write.requestId === requestId)
     if (ordered !== undefined) return ordered.version
     const digest = digestText(requestId)
-    if (!this.#requests.includes(digest)) return undefined
+    if (!this.#requestDigests.includes(digest)) return undefined
     for (let seq = this.#durable.seq; seq >= this.#firstSeq; seq--) {
-      if (this.#requests[seq % this.#retained] !== digest) continue
+      if (this.#requestDigests[seq % this.#capacity] !== digest) continue
       const version = this.#version(seq)
-      const found = this.#requestOf(version)
-      if (found === undefined) return 'gone'
-      if (found === requestId) return version
+      const storedRequestId = this.#readRequestId(version)
+      if (storedRequestId === undefined) return 'gone'
+      if (storedRequestId === requestId) return version
     }
     return undefined
   }
@@ -105,7 +105,8 @@ export class Log {
   /** Discards this write and all later writes. None of them may be durable. */
   cancel({ seq }: Version): void {
     assert(seq > this.#durable.seq, 'cannot cancel a write that is already durable')
-    this.#ordered.splice(seq - this.#durable.seq - 1)
+    const firstOrderedSeq = this.#durable.seq + 1
+    this.#ordered.splice(seq - firstOrderedSeq)
   }
 
   /**
@@ -121,7 +122,7 @@ export class Log {
 
   /** Reports whether this write is durable and still retained. */
   has({ epoch, seq }: Version): boolean {
-    return this.#isRetained(seq) && this.#epochs[seq % this.#retained] === epoch
+    return this.#isRetained(seq) && this.#epochs[seq % this.#capacity] === epoch
   }
 
   /** Returns the durable writes after this version, oldest first. */
@@ -145,8 +146,9 @@ export class Log {
     const { epoch, seq } = this.#durable
     // Fast path, because every write needs this: epochs only grow, so if the first and the last
     // write have the same epoch, there is a single run.
-    if (this.#isRetained(this.#firstSeq) && this.#epochs[this.#firstSeq % this.#retained] === epoch)
-      return [{ epoch, first: this.#firstSeq, last: seq }]
+    const first = this.#firstSeq
+    const isSingleRun = this.#isRetained(first) && this.#epochs[first % this.#capacity] === epoch
+    if (isSingleRun) return [{ epoch, first, last: seq }]
     return runsOf(this.after(VERSION_NONE))
   }
 
@@ -157,8 +159,9 @@ export class Log {
   commonWith(runs: readonly Run[]): Version | undefined {
     const common = this.after(VERSION_NONE).findLast((version) => isWithin(runs, version))
     if (common !== undefined) return common
-    const reachesBack = this.reachesBackTo(VERSION_NONE) && (runs[0]?.first ?? 1) === 1
-    return reachesBack ? VERSION_NONE : undefined
+    // Logs without a common write share the empty history, if both still begin at the first write.
+    const otherFirstSeq = runs[0]?.first ?? 1
+    return this.reachesBackTo(VERSION_NONE) && otherFirstSeq === 1 ? VERSION_NONE : undefined
   }
 
   /**
@@ -167,19 +170,21 @@ export class Log {
    */
   lastWrite(space: string, partitionKey: string, seqMax: number): Version {
     const digest = digestText(partitionKey, digestText(space))
-    const isOfKey = ({ space: other, partitionKey: key, version }: Retained) =>
-      key === partitionKey && other === space && version.seq <= seqMax
+    const isOfKey = (write: Retained) =>
+      write.partitionKey === partitionKey && write.space === space && write.version.seq <= seqMax
     const ordered = this.#ordered.findLast(isOfKey)
     if (ordered !== undefined) return ordered.version
     for (let seq = Math.min(this.#durable.seq, seqMax); seq >= this.#firstSeq; seq--) {
-      if (this.#keys[seq % this.#retained] === digest) return this.#version(seq)
+      if (this.#keyDigests[seq % this.#capacity] === digest) return this.#version(seq)
     }
-    const oldest = this.#oldest
+    const oldest = this.#oldestVersion
     if (oldest === undefined || oldest.seq === 1) return VERSION_NONE
-    // Round up to a step, so that an unchanged key keeps its version for a while as other keys are
-    // written. A step is smaller than the retained window, so no later write gets this version.
-    const step = this.#retained / 2
-    return { epoch: oldest.epoch, seq: Math.ceil((oldest.seq - 1) / step) * step }
+    // Round the bound up to a multiple of `step`, so that an unchanged key keeps its version for a
+    // while as other keys are written. `step` is smaller than the retained window, so no later
+    // write gets this version.
+    const step = this.#capacity / 2
+    const lastDroppedSeq = oldest.seq - 1
+    return { epoch: oldest.epoch, seq: Math.ceil(lastDroppedSeq / step) * step }
   }
 
   /**
@@ -194,19 +199,19 @@ export class Log {
   ): readonly Version[] | undefined {
     if (from.seq >= to.seq || !this.has(to) || !this.#isRetained(from.seq + 1)) return undefined
     const digest = digestText(partitionKey, digestText(space))
-    const isOfKey = ({ seq }: Version) => this.#keys[seq % this.#retained] === digest
+    const isOfKey = ({ seq }: Version) => this.#keyDigests[seq % this.#capacity] === digest
     return this.#versions(from.seq + 1, to.seq).filter(isOfKey)
   }
 
-  get #oldest(): Version | undefined {
+  get #oldestVersion(): Version | undefined {
     return this.#isRetained(this.#firstSeq)
       ? this.#version(this.#firstSeq)
       : this.#ordered[0]?.version
   }
 
   /** Replaces the durable writes with the last `retained` of these writes. */
-  #reset(writes: readonly Digest[]): void {
-    const kept = writes.slice(-this.#retained)
+  #reset(writes: readonly WriteDigest[]): void {
+    const kept = writes.slice(-this.#capacity)
     this.#firstSeq = kept[0]?.version.seq ?? 1
     this.#durable = VERSION_NONE
     for (const [offset, write] of kept.entries()) {
@@ -216,19 +221,19 @@ export class Log {
     }
   }
 
-  #add({ version, request, key }: Digest): void {
-    const slot = version.seq % this.#retained
+  #add({ version, request, key }: WriteDigest): void {
+    const slot = version.seq % this.#capacity
     this.#epochs[slot] = version.epoch
-    this.#requests[slot] = request
-    this.#keys[slot] = key
+    this.#requestDigests[slot] = request
+    this.#keyDigests[slot] = key
     this.#durable = version
-    this.#firstSeq = Math.max(this.#firstSeq, version.seq - this.#retained + 1)
+    this.#firstSeq = Math.max(this.#firstSeq, version.seq - this.#capacity + 1)
   }
 
-  #digest(version: Version): Digest {
-    const slot = version.seq % this.#retained
-    const request = this.#requests[slot]
-    const key = this.#keys[slot]
+  #digest(version: Version): WriteDigest {
+    const slot = version.seq % this.#capacity
+    const request = this.#requestDigests[slot]
+    const key = this.#keyDigests[slot]
     assert(
       request !== undefined && key !== undefined,
       'a retained write is missing from the replica log',
@@ -241,7 +246,7 @@ export class Log {
   }
 
   #version(seq: number): Version {
-    return { epoch: this.#epochs[seq % this.#retained] as number, seq }
+    return { epoch: this.#epochs[seq % this.#capacity] as number, seq }
   }
 
   #versions(first: number, last: number): readonly Version[] {
@@ -254,9 +259,9 @@ export class Log {
 export type RequestOf = (version: Version) => RequestId | undefined
 
 /** The numbers that are kept in memory for a durable write. */
-type Digest = { readonly version: Version; readonly request: number; readonly key: number }
+type WriteDigest = { readonly version: Version; readonly request: number; readonly key: number }
 
-function digestOf({ version, requestId, space, partitionKey }: Retained): Digest {
+function digestOf({ version, requestId, space, partitionKey }: Retained): WriteDigest {
   const key = digestText(partitionKey, digestText(space))
   return { version, request: digestText(requestId), key }
 }

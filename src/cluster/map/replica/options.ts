@@ -44,7 +44,7 @@ export type PrimaryOptions = {
   readonly bounds: ReplicaBounds
   readonly log: Log
   readonly view: View
-  readonly nextTurn: () => number
+  readonly nextRequestNumber: () => number
   readonly host: PrimaryHost
 }
 

@@ -41,7 +41,7 @@ export class Primary {
   readonly #log: Log
   /** The nodes that receive the writes: the other replicas and the learners. */
   readonly #followers: readonly NodeId[]
-  readonly #inFlight: InFlight[] = []
+  readonly #inFlight: InFlightWrite[] = []
   /** The latest in-flight write to each entry, by `entryName`. */
   readonly #overlay = new Map<string, Pending>()
   /** The highest seq that each follower has acknowledged in this epoch. */
@@ -51,9 +51,12 @@ export class Primary {
    * follower that makes no progress has missed a message.
    */
   readonly #ackProgress = new Map<NodeId, AckProgress>()
-  /** The durable seq at the last two samples, which are `LAG_TICKS` apart. */
-  #durableLast = 0
-  #durableBefore = 0
+  /**
+   * The durable seq at the latest sample and at the sample before it. Samples are `LAG_TICKS`
+   * apart.
+   */
+  #latestDurableSample = 0
+  #previousDurableSample = 0
   #ticks = 0
   readonly #reads: Reads
   #committed: Version
@@ -61,7 +64,7 @@ export class Primary {
 
   /** Creates the primary. All writes in the log must be durable. */
   constructor(options: PrimaryOptions) {
-    const { log, epoch, others, readQuorum, nextTurn, host } = options
+    const { log, epoch, others, readQuorum, nextRequestNumber, host } = options
     this.#options = options
     this.#log = log
     this.#followers = [...others, ...options.learners]
@@ -73,8 +76,8 @@ export class Primary {
     this.#isServing = this.isAlone
     this.#reads = new Reads({
       readQuorum,
-      nextTurn,
-      ask: (turn) => {
+      nextRequestNumber,
+      requestConfirmation: (turn) => {
         for (const other of others) host.send(other, { kind: 'confirm', epoch, turn })
       },
       committed: () => this.#committed.seq,
@@ -111,37 +114,41 @@ export class Primary {
     return this.#followers.some((other) => (this.#acks.get(other) ?? 0) < durable)
   }
 
-  /** Returns the replicas that are missing a write that was durable here `LAG_TICKS` ago. */
+  /**
+   * Returns the replicas that are missing a write that was durable here at least `LAG_TICKS` ago.
+   */
   lagging(): readonly NodeId[] {
     return this.#options.others.filter(
-      (other) => (this.#acks.get(other) ?? 0) < this.#durableBefore,
+      (other) => (this.#acks.get(other) ?? 0) < this.#previousDurableSample,
     )
   }
 
   write(write: MapWrite, client: number): void {
     const { host, bounds, writeQuorum, partition, view } = this.#options
     const original = this.#log.find(write.requestId)
-    if (typeof original === 'object') {
+    if (original !== undefined && original !== 'gone') {
       this.#replyWhenCommitted(original, { client, result: ok(original) })
       return
     }
     const { since } = write
-    const isForgotten =
-      original === 'gone' || (since !== undefined && !this.#log.reachesBackTo(since))
-    if (isForgotten) {
+    const isTooOld = since !== undefined && !this.#log.reachesBackTo(since)
+    if (original === 'gone' || isTooOld) {
       host.reply({ client, result: err({ kind: 'forgotten', committed: this.#committed }) })
       return
     }
     if (writeQuorum > 1 && this.#inFlight.length >= bounds.inFlight) {
-      host.reply({ client, result: unavailable('too many writes are waiting for other replicas') })
+      host.reply({
+        client,
+        result: unavailableError('too many writes are waiting for other replicas'),
+      })
       return
     }
     const prefix = entryPrefix(partition, write.space, write.partitionKey)
-    const refusal = failedCondition(write, prefix, this.#overlay, view)
-    if (refusal === undefined) {
+    const failure = failedCondition(write, prefix, this.#overlay, view)
+    if (failure === undefined) {
       this.#order(write, prefix, client)
     } else {
-      this.#reads.add({ client, result: err(refusal.conflict) }, refusal.basis ?? this.#committed)
+      this.#reads.add({ client, result: err(failure.conflict) }, failure.basis ?? this.#committed)
     }
   }
 
@@ -149,7 +156,10 @@ export class Primary {
   purge(keys: readonly Uint8Array[], client: number): void {
     const { host, bounds, partition, view } = this.#options
     if (this.#inFlight.length >= bounds.inFlight) {
-      host.reply({ client, result: unavailable('too many writes are waiting for other replicas') })
+      host.reply({
+        client,
+        result: unavailableError('too many writes are waiting for other replicas'),
+      })
       return
     }
     const purged = purgeable(keys, view, (name) => this.#overlay.has(name))
@@ -159,7 +169,7 @@ export class Primary {
     }
     const record = { ...this.#emptyRecord(), purged }
     const replies = [{ client, result: ok(record.version) }]
-    this.#inFlight.push({ ...record, pending: [], replies, age: 0 })
+    this.#inFlight.push({ ...record, pending: [], replies, ageTicks: 0 })
     this.#persist(record, [], purgeOperations(partition, purged, view))
   }
 
@@ -168,7 +178,7 @@ export class Primary {
    * has replied to a client before this call.
    */
   read({ space, partitionKey, sortKey }: MapRead, client: number): void {
-    const affectsRead = (write: InFlight) => {
+    const affectsRead = (write: InFlightWrite) => {
       if (space === WHOLE_PARTITION.space) return true
       if (sortKey === undefined) return write.space === space && write.partitionKey === partitionKey
       return write.pending.some(([name]) => name === entryName(space, partitionKey, sortKey))
@@ -187,7 +197,7 @@ export class Primary {
 
   /** Discards this write and all later writes, which failed because the disk is full. */
   refused({ seq }: Version): void {
-    const dropped = this.#inFlight.splice(seq - this.#committed.seq - 1)
+    const dropped = this.#inFlight.splice(this.#inFlightIndex(seq))
     this.#overlay.clear()
     for (const { pending } of this.#inFlight) {
       for (const [name, entry] of pending) this.#overlay.set(name, entry)
@@ -239,13 +249,15 @@ export class Primary {
       const isDue = stalledTicks > 0 && stalledTicks % bounds.repeatTicks === 0
       if (isBehind && isDue) this.#append([other], undefined)
     }
-    if (++this.#ticks % LAG_TICKS === 0) {
-      this.#durableBefore = this.#durableLast
-      this.#durableLast = this.#log.durable.seq
+    this.#ticks++
+    if (this.#ticks % LAG_TICKS === 0) {
+      this.#previousDurableSample = this.#latestDurableSample
+      this.#latestDurableSample = this.#log.durable.seq
     }
     for (const write of this.#inFlight) {
-      write.age++
-      if (write.age >= bounds.outcomeTicks) this.#giveUp(write, 'too few replicas are responding')
+      write.ageTicks++
+      if (write.ageTicks >= bounds.outcomeTicks)
+        this.#giveUp(write, 'too few replicas are responding')
     }
     this.#reads.tick(bounds.outcomeTicks)
   }
@@ -261,7 +273,7 @@ export class Primary {
     const { partition, view, bounds } = this.#options
     let visible = this.#committed
     for (let index = 0; index < this.#inFlight.length; ) {
-      const { version } = this.#inFlight[index] as InFlight
+      const { version } = this.#inFlight[index] as InFlightWrite
       const isStored = findRecord(view, partition, version, bounds.retained) !== undefined
       if (isStored) visible = version
       // A missing record is either not stored yet, or was overwritten by the write `retained`
@@ -294,14 +306,14 @@ export class Primary {
       pending.push([entryName(space, partitionKey, sortKey), { version, live }])
     }
     const replies = [{ client, result: ok(version) }]
-    this.#inFlight.push({ version, space, partitionKey, pending, replies, age: 0 })
+    this.#inFlight.push({ version, space, partitionKey, pending, replies, ageTicks: 0 })
     for (const [name, entry] of pending) this.#overlay.set(name, entry)
     this.#persist({ version, requestId, space, partitionKey, sortKeys }, entries)
   }
 
   #orderEmptyWrite(): void {
     const record = this.#emptyRecord()
-    this.#inFlight.push({ ...record, pending: [], replies: [], age: 0 })
+    this.#inFlight.push({ ...record, pending: [], replies: [], ageTicks: 0 })
     this.#persist(record, [])
   }
 
@@ -357,9 +369,11 @@ export class Primary {
       committed: this.#committedWithOneAck(),
       write,
     } as const
-    const committed = this.committed ?? VERSION_NONE
-    for (const to of peers)
-      host.send(to, learners.includes(to) ? { ...message, committed } : message)
+    const alreadyCommitted = this.committed ?? VERSION_NONE
+    for (const to of peers) {
+      if (learners.includes(to)) host.send(to, { ...message, committed: alreadyCommitted })
+      else host.send(to, message)
+    }
   }
 
   /** Returns the version that is committed once one more replica has all locally durable writes. */
@@ -393,16 +407,17 @@ export class Primary {
   #quorumSeq(): number {
     const { others, writeQuorum } = this.#options
     if (writeQuorum === 1) return this.#log.durable.seq
-    let best = 0
+    let highestSeq = 0
     for (const candidate of others) {
       const seq = this.#acks.get(candidate) ?? 0
+      // This replica has every write that a follower has acknowledged.
       let count = 1
       for (const other of others) {
         if ((this.#acks.get(other) ?? 0) >= seq) count++
       }
-      if (count >= writeQuorum && seq > best) best = seq
+      if (count >= writeQuorum && seq > highestSeq) highestSeq = seq
     }
-    return best
+    return highestSeq
   }
 
   #replyWhenCommitted(original: Version, clientReply: ClientReply): void {
@@ -410,34 +425,43 @@ export class Primary {
       this.#options.host.reply(clientReply)
       return
     }
-    const write = this.#inFlight[original.seq - this.#committed.seq - 1]
+    const write = this.#inFlight[this.#inFlightIndex(original.seq)]
     assert(write !== undefined, `no write ${original.seq} is in flight`)
     write.replies.push(clientReply)
   }
 
-  #giveUp(write: InFlight, reason: string): void {
+  /** Returns a write's index in `#inFlight`, which begins right after the last committed write. */
+  #inFlightIndex(seq: number): number {
+    return seq - this.#committed.seq - 1
+  }
+
+  /** Replies with an unknown outcome. The write stays in flight, and may still be committed. */
+  #giveUp(write: InFlightWrite, reason: string): void {
     for (const { client } of write.replies.splice(0)) {
       this.#options.host.reply({ client, result: err({ kind: 'outcome-unknown', reason }) })
     }
   }
 }
 
-/** One second. Under steady writes, a slow follower is always a few ticks behind. */
+/**
+ * Ticks that a follower may be behind before it counts as lagging: one second. Under steady writes,
+ * a slow follower is always a few ticks behind.
+ */
 const LAG_TICKS = 10
 
 type Put = Extract<EngineOperation, { kind: 'put' }>
 
 type AckProgress = { readonly acked: number; readonly ticks: number }
 
-type InFlight = {
+type InFlightWrite = {
   readonly version: Version
   readonly space: string
   readonly partitionKey: string
   readonly pending: readonly (readonly [string, Pending])[]
   readonly replies: ClientReply[]
-  age: number
+  ageTicks: number
 }
 
-function unavailable(reason: string): Result<never, Unavailable> {
+function unavailableError(reason: string): Result<never, Unavailable> {
   return err({ kind: 'unavailable', reason })
 }

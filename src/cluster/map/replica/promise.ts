@@ -30,16 +30,16 @@ export function sealOperation(partition: PartitionId, epoch: number): EngineOper
 }
 
 /**
- * Returns the operation that marks the replica as incomplete, with every write up to `had`. If
- * `had` is undefined, the operation removes the mark.
+ * Returns the operation that marks the replica as incomplete, with every write up to
+ * `completeUpTo`. If that is undefined, the operation removes the mark.
  */
 export function incompleteOperation(
   partition: PartitionId,
-  had: Version | undefined,
+  completeUpTo: Version | undefined,
 ): EngineOperation {
   const key = incompleteKey(partition)
-  if (had === undefined) return { kind: 'delete', key }
-  const value = encodeBinary((writer) => writeVersion(writer.uint8(FORMAT), had))
+  if (completeUpTo === undefined) return { kind: 'delete', key }
+  const value = encodeBinary((writer) => writeVersion(writer.uint8(FORMAT), completeUpTo))
   return { kind: 'put', key, value }
 }
 
@@ -51,15 +51,19 @@ export function readPromise(
   const sealed = view(sealedKey(partition))
   const incomplete = view(incompleteKey(partition))
   return {
-    epoch: sealed === undefined ? 0 : readerOf(sealed).uint32(),
-    had: incomplete === undefined ? undefined : readVersion(readerOf(incomplete)),
+    epoch: sealed === undefined ? 0 : openValue(sealed).uint32(),
+    had: incomplete === undefined ? undefined : readVersion(openValue(incomplete)),
   }
 }
 
-/** The stored promise. `epoch` is 0 if there is none. `had` is undefined for a complete replica. */
+/**
+ * The stored promise. `epoch` is 0 if there is none. `completeUpTo` is undefined for a complete
+ * replica.
+ */
 export type Promised = { readonly epoch: number; readonly had: Version | undefined }
 
-function readerOf(bytes: Uint8Array): BinaryReader {
+/** Checks a stored value's format byte, and returns a reader for the rest. */
+function openValue(bytes: Uint8Array): BinaryReader {
   const reader = new BinaryReader(bytes)
   assertFormat(reader.uint8(), FORMAT)
   return reader

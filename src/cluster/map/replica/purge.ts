@@ -8,7 +8,7 @@
 import type { PartitionId } from '../../../base/ids.ts'
 import { compareWriteVersions } from '../../../base/write-version.ts'
 import type { EngineOperation } from '../../../storage/index.ts'
-import { decodeEntry, isTombstone } from '../entry.ts'
+import { decodeEntry, isDamagedValue, isTombstone } from '../entry.ts'
 import { entryName, keyInPartition, keySuffix, parseEntryKey } from '../key.ts'
 import type { Purged } from './record.ts'
 import { readOrEmpty, type View } from './view.ts'
@@ -40,7 +40,8 @@ export function purgeOperations(
   return purged.flatMap(({ suffix, version }) => {
     const key = keyInPartition(partition, suffix)
     const stored = readOrEmpty(view, key)
-    const isNewer = stored?.length && compareWriteVersions(decodeEntry(stored).version, version) > 0
+    const isIntact = stored !== undefined && !isDamagedValue(stored)
+    const isNewer = isIntact && compareWriteVersions(decodeEntry(stored).version, version) > 0
     return isNewer ? [] : [{ kind: 'delete', key }]
   })
 }

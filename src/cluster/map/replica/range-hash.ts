@@ -11,7 +11,7 @@ import { sha256 } from '../../../base/hash.ts'
 import type { Version } from '../../../base/port.ts'
 import { isSameVersion, VERSION_NONE, writeVersion } from '../../../base/write-version.ts'
 import { type EngineEntry, type EngineRange, isTruncated } from '../../../storage/index.ts'
-import { decodeEntry } from '../entry.ts'
+import { decodeEntry, isDamagedValue } from '../entry.ts'
 import { type KeyRange, keyAfter } from '../key.ts'
 import type { ReplicaBounds } from './bound.ts'
 
@@ -58,7 +58,7 @@ export function windowScan({ start, end }: KeyRange, bounds: ReplicaBounds): Eng
 /** Returns the window that `scan` has read. The window holds no references to the values. */
 export function windowOf(scan: EngineRange, found: readonly EngineEntry[]): KeyWindow {
   const entries = found.map(({ key, value }) => {
-    const version = value.length === 0 ? VERSION_NONE : decodeEntry(value).version
+    const version = isDamagedValue(value) ? VERSION_NONE : decodeEntry(value).version
     return { key, version, sizeBytes: value.length }
   })
   return { start: scan.gte, end: endOfScan(scan, found), entries }
@@ -76,8 +76,10 @@ export function hashRanges(window: KeyWindow, rangeEntries: number): RangeHashes
   const count = Math.max(1, Math.ceil(entries.length / rangeEntries))
   const ranges = Array.from({ length: count }, (_, index) => {
     const part = entries.slice(index * rangeEntries, (index + 1) * rangeEntries)
-    const last = index < count - 1 ? part.at(-1) : undefined
-    return { end: last === undefined ? end : keyAfter(last.key), hash: hashOf(part) }
+    const lastEntry = part.at(-1)
+    const isLastRange = index === count - 1
+    const rangeEnd = isLastRange || lastEntry === undefined ? end : keyAfter(lastEntry.key)
+    return { end: rangeEnd, hash: hashEntries(part) }
   })
   return { start, ranges }
 }
@@ -87,35 +89,35 @@ export function coveredBy({ start, ranges }: RangeHashes): KeyRange {
   return { start, end: ranges.at(-1)?.end ?? start }
 }
 
-/** Compares a peer's hashes with the window `own`, which has the same start but may end earlier. */
-export function compareRanges({ start, ranges }: RangeHashes, own: KeyWindow): RangeDifferences {
+/** Compares a peer's hashes with `localWindow`, which has the same start but may end earlier. */
+export function compareRanges(hashes: RangeHashes, localWindow: KeyWindow): RangeDifferences {
   const windows: KeyWindow[] = []
-  let from = start
-  let first = 0
-  for (const range of ranges) {
-    if (compareBytes(from, own.end) >= 0) break
-    const end = earlierOf(range.end, own.end)
-    const last = indexOfKey(own.entries, end)
-    const entries = own.entries.slice(first, last)
-    if (compareBytes(hashOf(entries), range.hash) !== 0) windows.push({ start: from, end, entries })
-    from = end
-    first = last
+  let start = hashes.start
+  let startIndex = 0
+  for (const range of hashes.ranges) {
+    if (compareBytes(start, localWindow.end) >= 0) break
+    const end = earlierOf(range.end, localWindow.end)
+    const endIndex = indexOfKey(localWindow.entries, end)
+    const entries = localWindow.entries.slice(startIndex, endIndex)
+    if (compareBytes(hashEntries(entries), range.hash) !== 0) windows.push({ start, end, entries })
+    start = end
+    startIndex = endIndex
   }
-  return { end: own.end, windows }
+  return { end: localWindow.end, windows }
 }
 
 /** Returns the keys that differ between two windows. `ours` must cover the range of `theirs`. */
 export function differencesOf(ours: KeyWindow, theirs: KeyWindow): Difference[] {
-  const own = new Map(entriesIn(ours, theirs).map((entry) => [hex(entry.key), entry]))
+  const unmatched = new Map(entriesIn(ours, theirs).map((entry) => [hex(entry.key), entry]))
   const differences: Difference[] = []
   for (const entry of theirs.entries) {
     const name = hex(entry.key)
-    const ownEntry = own.get(name)
-    own.delete(name)
-    if (ownEntry !== undefined && isSameVersion(ownEntry.version, entry.version)) continue
-    differences.push({ key: entry.key, ours: ownEntry, theirs: entry })
+    const ourEntry = unmatched.get(name)
+    unmatched.delete(name)
+    if (ourEntry !== undefined && isSameVersion(ourEntry.version, entry.version)) continue
+    differences.push({ key: entry.key, ours: ourEntry, theirs: entry })
   }
-  for (const entry of own.values()) {
+  for (const entry of unmatched.values()) {
     differences.push({ key: entry.key, ours: entry, theirs: undefined })
   }
   return differences
@@ -124,11 +126,13 @@ export function differencesOf(ours: KeyWindow, theirs: KeyWindow): Difference[] 
 /** Removes and returns as many leading differences as fit in `bytesMax`, but at least one. */
 export function takeBatch(differences: Difference[], bytesMax: number): Difference[] {
   let sizeBytes = 0
-  const firstExcess = differences.findIndex(({ key, theirs }, index) => {
+  let count = 0
+  for (const { key, theirs } of differences) {
     sizeBytes += key.length + (theirs?.sizeBytes ?? 0)
-    return index > 0 && sizeBytes > bytesMax
-  })
-  return differences.splice(0, firstExcess < 0 ? differences.length : firstExcess)
+    if (count > 0 && sizeBytes > bytesMax) break
+    count++
+  }
+  return differences.splice(0, count)
 }
 
 export function entriesIn({ entries }: KeyWindow, { start, end }: KeyRange): EntrySummary[] {
@@ -154,7 +158,7 @@ function indexOfKey(entries: readonly EntrySummary[], key: Uint8Array): number {
  * Hashes keys and versions. Values can be left out, because a version identifies its value and the
  * engine has verified the value's checksum.
  */
-function hashOf(entries: readonly EntrySummary[]): Uint8Array {
+function hashEntries(entries: readonly EntrySummary[]): Uint8Array {
   const bytes = encodeBinary((writer) => {
     for (const { key, version } of entries) writeVersion(writer.sizedBytes(key), version)
   })

@@ -8,9 +8,8 @@ import type { ClientReply, NotServing } from './effect.ts'
  * is committed, and this node was still the primary after the read arrived.
  *
  * Before a later primary replies to anything, `writeQuorum` replicas have promised its epoch. Any
- * `readQuorum` = N − W + 1 replicas include at least one of them, which would not confirm. One
- * round of confirmations serves all reads that arrived before it began. Later reads share the next
- * round.
+ * `readQuorum` replicas include at least one of them, which would not confirm. One round of
+ * confirmations serves all reads that arrived before it began. Later reads share the next round.
  */
 export class Reads {
   readonly #options: ReadsOptions
@@ -29,14 +28,14 @@ export class Reads {
       this.#options.reply({ client: response.client, result: err({ kind: 'unavailable', reason }) })
       return
     }
-    this.#waiting.push({ response, basis, age: 0, round: undefined, isConfirmed: false })
+    this.#waiting.push({ response, basis, ageTicks: 0, round: undefined, isConfirmed: false })
     this.#startRound()
     this.release()
   }
 
   confirmed(from: NodeId, turn: number): void {
     if (this.#round?.turn !== turn) return
-    this.#round.voters.add(from)
+    this.#round.confirmedBy.add(from)
     this.#completeIfQuorum(this.#round)
     this.#startRound()
     this.release()
@@ -73,12 +72,12 @@ export class Reads {
     this.release()
   }
 
-  /** Resends the confirmation request, and fails reads that have waited for `ageMax` ticks. */
-  tick(ageMax: number): void {
-    if (this.#round !== undefined) this.#options.ask(this.#round.turn)
-    for (const read of this.#waiting) read.age++
+  /** Resends the confirmation request, and fails reads that have waited for `timeoutTicks`. */
+  tick(timeoutTicks: number): void {
+    if (this.#round !== undefined) this.#options.requestConfirmation(this.#round.turn)
+    for (const read of this.#waiting) read.ageTicks++
     const reason = 'a quorum of replicas is not responding'
-    this.#reject((read) => read.age >= ageMax, { kind: 'unavailable', reason })
+    this.#reject((read) => read.ageTicks >= timeoutTicks, { kind: 'unavailable', reason })
   }
 
   /** Fails all waiting reads. Call it when this node has lost the primary role. */
@@ -99,17 +98,17 @@ export class Reads {
     while (this.#round === undefined) {
       const unassigned = this.#waiting.filter(({ round }) => round === undefined)
       if (unassigned.length === 0) return
-      const round = { turn: this.#options.nextTurn(), voters: new Set<NodeId>() }
+      const round = { turn: this.#options.nextRequestNumber(), confirmedBy: new Set<NodeId>() }
       for (const read of unassigned) read.round = round
       this.#round = round
-      this.#options.ask(round.turn)
+      this.#options.requestConfirmation(round.turn)
       this.#completeIfQuorum(round)
     }
   }
 
   /** Completes the round if a quorum has confirmed it. The primary counts towards the quorum. */
   #completeIfQuorum(round: Round): void {
-    if (round.voters.size + 1 < this.#options.readQuorum) return
+    if (round.confirmedBy.size + 1 < this.#options.readQuorum) return
     for (const read of this.#waiting) {
       if (read.round === round) read.isConfirmed = true
     }
@@ -126,19 +125,19 @@ const WAITING_MAX = 1_024
 export type ReadsOptions = {
   readonly readQuorum: number
   /** Sends a confirmation request to all other replicas. */
-  readonly ask: (turn: number) => void
-  readonly nextTurn: () => number
+  readonly requestConfirmation: (turn: number) => void
+  readonly nextRequestNumber: () => number
   /** Returns the seq of the last committed write. */
   readonly committed: () => number
   readonly reply: (response: ClientReply) => void
 }
 
-type Round = { readonly turn: number; readonly voters: Set<NodeId> }
+type Round = { readonly turn: number; readonly confirmedBy: Set<NodeId> }
 
 type WaitingRead = {
   response: ClientReply
   basis: Version
-  age: number
+  ageTicks: number
   round: Round | undefined
   isConfirmed: boolean
 }

@@ -2,7 +2,7 @@ import { BinaryReader, encodeTransient } from '../../../base/binary.ts'
 import type { PartitionId, RequestId } from '../../../base/ids.ts'
 import type { Version } from '../../../base/port.ts'
 import { isSameVersion, readVersion, writeVersion } from '../../../base/write-version.ts'
-import { assertFormat } from '../entry.ts'
+import { assertFormat, isDamagedValue } from '../entry.ts'
 import { entryKey, entryPrefix, keyInPartition, recordKey } from '../key.ts'
 import { readOrEmpty, type View } from './view.ts'
 
@@ -107,7 +107,7 @@ export function findRecord(
   retained: number,
 ): Uint8Array | undefined {
   const record = view(recordKey(partition, version.seq, retained))
-  if (record === undefined || record.length === 0) return undefined
+  if (record === undefined || isDamagedValue(record)) return undefined
   const storedVersion = readHead(new BinaryReader(record))
   return isSameVersion(storedVersion, version) ? record : undefined
 }

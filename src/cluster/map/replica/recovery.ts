@@ -1,6 +1,7 @@
 import type { PartitionId } from '../../../base/ids.ts'
 import type { Version } from '../../../base/port.ts'
 import type { Engine, EngineOperation } from '../../../storage/index.ts'
+import { isDamagedValue } from '../entry.ts'
 import { prefixEnd, recordPrefix } from '../key.ts'
 import { RECORDS_RETAINED, type Retained, recoverHistory } from './history.ts'
 import { HAD_UNKNOWN, incompleteOperation, readPromise, sealOperation } from './promise.ts'
@@ -17,9 +18,9 @@ export async function readHistory(
 ): Promise<Retained[]> {
   const prefix = recordPrefix(partition)
   const range = { gte: prefix, lt: prefixEnd(prefix), limit: RECORDS_RETAINED }
-  const { epoch: promised, had } = readPromise(partition, (key) => engine.get(key))
-  const isComplete = had === undefined
-  return recoverHistory(partition, await engine.scan(range), mark, { isComplete, promised })
+  const promise = readPromise(partition, (key) => engine.get(key))
+  const options = { isComplete: promise.had === undefined, promised: promise.epoch }
+  return recoverHistory(partition, await engine.scan(range), mark, options)
 }
 
 /**
@@ -33,13 +34,14 @@ export async function dropHistory(
   mark: Version | undefined,
 ): Promise<EngineOperation[]> {
   const prefix = recordPrefix(partition)
+  // There are only `RECORDS_RETAINED` valid keys. The higher limit also covers damaged keys.
   const range = { gte: prefix, lt: prefixEnd(prefix), limit: 2 * RECORDS_RETAINED }
   const records = await engine.scan({ ...range, includesDamaged: true })
-  const epoch = Math.max(
-    readPromise(partition, (key) => engine.get(key)).epoch,
-    mark?.epoch ?? 0,
-    ...records.map(({ value }) => (value.length === 0 ? 0 : decodeRecord(value).version.epoch)),
-  )
+  const promise = readPromise(partition, (key) => engine.get(key))
+  const writtenEpochs = records
+    .filter(({ value }) => !isDamagedValue(value))
+    .map(({ value }) => decodeRecord(value).version.epoch)
+  const epoch = Math.max(promise.epoch, mark?.epoch ?? 0, ...writtenEpochs)
   return [
     sealOperation(partition, epoch),
     incompleteOperation(partition, HAD_UNKNOWN),

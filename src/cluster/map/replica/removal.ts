@@ -34,8 +34,8 @@ export function beginRemoval(
   epoch: number,
   retained: number,
 ): EngineOperation[] {
-  const records = Array.from({ length: retained }, (_, seq): EngineOperation => {
-    return { kind: 'delete', key: recordKey(partition, seq, retained) }
+  const records = Array.from({ length: retained }, (_, slot): EngineOperation => {
+    return { kind: 'delete', key: recordKey(partition, slot, retained) }
   })
   return [sealOperation(partition, epoch), incompleteOperation(partition, HAD_UNKNOWN), ...records]
 }

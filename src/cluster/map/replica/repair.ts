@@ -11,7 +11,7 @@ import type { PartitionId } from '../../../base/ids.ts'
 import type { Version } from '../../../base/port.ts'
 import { compareWriteVersions } from '../../../base/write-version.ts'
 import type { EngineOperation } from '../../../storage/index.ts'
-import { decodeEntry } from '../entry.ts'
+import { decodeEntry, isDamagedValue } from '../entry.ts'
 import { RECORD } from '../key.ts'
 import type { Log } from './log.ts'
 import { decodeRecord, keysWrittenBy } from './record.ts'
@@ -44,20 +44,21 @@ export function planRepair(
   { partition, log, retained, view, pending }: RepairTarget,
 ): EngineOperation[] | undefined {
   if (!log.reachesBackTo(at)) return undefined
-  const written = keysWrittenBy(view, partition, log.after(at), retained)
-  if (written === undefined) return undefined
-  const changed = new Set([...written, ...pending.map(({ key }) => key)].map(hex))
+  const writtenKeys = keysWrittenBy(view, partition, log.after(at), retained)
+  if (writtenKeys === undefined) return undefined
+  const changedKeys = new Set([...writtenKeys, ...pending.map(({ key }) => key)].map(hex))
   return values.flatMap(({ key, value }): EngineOperation[] => {
-    if (changed.has(hex(key)) || value?.length === 0) return []
-    const own = readOrEmpty(view, key)
+    if (changedKeys.has(hex(key)) || isDamagedValue(value)) return []
+    const localValue = readOrEmpty(view, key)
     if (value === undefined) {
-      return isAbsentEverywhere && own?.length === 0 ? [{ kind: 'delete', key }] : []
+      return isAbsentEverywhere && isDamagedValue(localValue) ? [{ kind: 'delete', key }] : []
     }
     const isRecord = key[0] === RECORD
     const decode = isRecord ? decodeRecord : decodeEntry
-    const versionOf = (bytes: Uint8Array) => decode(bytes).version
-    if (isRecord && !log.has(versionOf(value))) return []
-    const isNewer = !own?.length || compareWriteVersions(versionOf(value), versionOf(own)) > 0
+    const decodeVersion = (bytes: Uint8Array) => decode(bytes).version
+    if (isRecord && !log.has(decodeVersion(value))) return []
+    if (localValue === undefined || isDamagedValue(localValue)) return [{ kind: 'put', key, value }]
+    const isNewer = compareWriteVersions(decodeVersion(value), decodeVersion(localValue)) > 0
     return isNewer ? [{ kind: 'put', key, value }] : []
   })
 }

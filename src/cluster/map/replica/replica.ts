@@ -35,12 +35,12 @@ import { Takeover } from './takeover.ts'
 export class Replica {
   readonly #options: ReplicaOptions
   readonly #bounds: ReplicaBounds
-  readonly #out = new EffectList<PendingCommit>()
+  readonly #effects = new EffectList<PendingCommit>()
   readonly #copy: Copy
   #placement: Placement | undefined
   #primary: Primary | undefined
   #takeover: Takeover | undefined
-  #lastTurn: number
+  #lastRequestNumber: number
 
   /** Creates a replica from the `history` that `recoverHistory` has returned. */
   constructor(options: ReplicaOptions, history: readonly Retained[]) {
@@ -54,9 +54,9 @@ export class Replica {
     } = options
     this.#options = options
     this.#bounds = bounds
-    this.#lastTurn = requestNumberStart
+    this.#lastRequestNumber = requestNumberStart
     const placement = () => this.#placement
-    const nextTurn = () => ++this.#lastTurn
+    const nextRequestNumber = () => ++this.#lastRequestNumber
     const { canCompare = () => true } = options
     this.#copy = new Copy(
       {
@@ -65,10 +65,10 @@ export class Replica {
         view,
         bounds,
         isFirstDisk,
-        out: this.#out,
+        effects: this.#effects,
         placement,
         canCompare,
-        nextTurn,
+        nextRequestNumber,
       },
       history,
     )
@@ -93,10 +93,10 @@ export class Replica {
         this.#copy.repair(input.operations, input.client)
         break
       case 'persisted':
-        this.#persisted(input.token)
+        this.#handlePersisted(input.token)
         break
       case 'refused':
-        this.#refused(input.token)
+        this.#handleRefused(input.token)
         break
       case 'scanned':
         this.#copy.scanned(input.token, input.entries)
@@ -119,7 +119,7 @@ export class Replica {
         this.#tick()
         break
     }
-    return this.#out.drain()
+    return this.#effects.drain()
   }
 
   /** Returns the version of the state that is currently visible in the engine. */
@@ -167,9 +167,8 @@ export class Replica {
 
   /** Whether the replica has pending work and needs ticks. */
   get isBusy(): boolean {
-    const isFollowing = this.#primary === undefined && this.#takeover === undefined
-    if (isFollowing) return this.#copy.isFetching
-    return this.#primary?.isBusy ?? true
+    if (this.#primary !== undefined) return this.#primary.isBusy
+    return this.#takeover !== undefined || this.#copy.isFetching
   }
 
   /** Whether the replica is catching up. Until it is done, it may have less data than before. */
@@ -178,8 +177,8 @@ export class Replica {
   }
 
   /**
-   * Returns the other replicas that are missing a write that was durable here a tick ago. Empty
-   * unless this replica is the primary.
+   * Returns the other replicas that have been missing a write for a second or more. Empty unless
+   * this replica is the primary.
    */
   lagging(): readonly NodeId[] {
     return this.#primary?.lagging() ?? []
@@ -205,7 +204,7 @@ export class Replica {
 
   /** Whether all of this replica's commits are durable. */
   get isDurable(): boolean {
-    return this.#out.isDurable
+    return this.#effects.isDurable
   }
 
   /** The read-only repair methods of `Copy`. */
@@ -224,14 +223,14 @@ export class Replica {
     this.#placement = placement
     this.#observeEpoch(placement.epoch)
     const { epoch, primary, replicas } = placement
-    this.#copy.placed()
+    this.#copy.processDeferredAppend()
     if (epoch < this.#copy.promised || primary !== this.#options.self) return
-    if (replicas.length === 1 && this.#copy.isComplete && this.#out.isDurable) {
+    if (replicas.length === 1 && this.#copy.isComplete && this.#effects.isDurable) {
       this.#becomePrimary(placement)
       return
     }
     this.#takeover = new Takeover(epoch, replicas, this.#quorums(placement))
-    this.#out.role('taking-over', epoch)
+    this.#effects.role('taking-over', epoch)
     this.#requestPromises(this.#takeover)
   }
 
@@ -244,18 +243,18 @@ export class Replica {
 
   #stepDown(): void {
     if (this.#primary === undefined && this.#takeover === undefined) return
-    this.#copy.learn(this.#primary?.committed ?? VERSION_NONE)
-    this.#copy.abandon()
+    this.#copy.learnCommitted(this.#primary?.committed ?? VERSION_NONE)
+    this.#copy.abandonFetch()
     this.#primary?.close()
     this.#primary = undefined
     this.#takeover = undefined
-    this.#out.role('replica', this.#copy.promised)
+    this.#effects.role('replica', this.#copy.promised)
   }
 
   #becomePrimary(placement: Placement): void {
     const { partition, self, view } = this.#options
     const { write, read } = this.#quorums(placement)
-    assert(this.#out.isDurable, 'cannot become the primary before all writes are durable')
+    assert(this.#effects.isDurable, 'cannot become the primary before all writes are durable')
     this.#takeover = undefined
     this.#primary = new Primary({
       partition,
@@ -267,30 +266,42 @@ export class Replica {
       bounds: this.#bounds,
       log: this.#copy.log,
       view,
-      nextTurn: () => ++this.#lastTurn,
+      nextRequestNumber: () => ++this.#lastRequestNumber,
       host: {
         order: (write, record, entries, append) =>
           this.#copy.order(write, record, entries, { append, ackTo: undefined }),
-        send: (to, message) => this.#out.send(to, message),
-        reply: (response) => this.#out.reply(response),
-        serving: (epoch) => this.#out.role('primary', epoch),
+        send: (to, message) => this.#effects.send(to, message),
+        reply: (response) => this.#effects.reply(response),
+        serving: (epoch) => this.#effects.role('primary', epoch),
       },
     })
-    if (this.#primary.isServing) this.#out.role('primary', placement.epoch)
+    if (this.#primary.isServing) this.#effects.role('primary', placement.epoch)
   }
 
-  #persisted(token: number): void {
-    const item = this.#copy.persisted(token)
-    if (item.kind === 'seal') this.#respondToSeal(item.to, item.epoch)
-    else if (item.kind !== 'write') this.#tryTakeOver()
-    else if (item.version.epoch === this.#epoch() && item.ackTo === undefined) {
-      this.#primary?.persisted(item.append)
+  #handlePersisted(token: number): void {
+    const commit = this.#copy.persisted(token)
+    switch (commit.kind) {
+      case 'seal':
+        this.#respondToSeal(commit.to, commit.epoch)
+        break
+      case 'fetch':
+      case 'repair':
+        this.#tryTakeOver()
+        break
+      case 'write': {
+        const isOrderedHere = commit.ackTo === undefined
+        if (isOrderedHere && commit.version.epoch === this.#epoch()) {
+          this.#primary?.persisted(commit.append)
+        }
+        break
+      }
     }
   }
 
-  #refused(token: number): void {
-    const first = this.#copy.refused(token)
-    if (first?.epoch === this.#epoch() && first !== undefined) this.#primary?.refused(first)
+  #handleRefused(token: number): void {
+    const firstFailedWrite = this.#copy.refused(token)
+    if (firstFailedWrite !== undefined && firstFailedWrite.epoch === this.#epoch())
+      this.#primary?.refused(firstFailedWrite)
     this.#takeover?.restart()
   }
 
@@ -328,7 +339,7 @@ export class Replica {
   #serve(from: NodeId, message: Extract<ReplicaMessage, { kind: RequestKind }>): void {
     const { promised } = this.#copy
     if (message.epoch < promised) {
-      this.#out.send(from, { kind: 'fenced', epoch: message.epoch, by: promised })
+      this.#effects.send(from, { kind: 'fenced', epoch: message.epoch, by: promised })
       return
     }
     switch (message.kind) {
@@ -338,10 +349,10 @@ export class Replica {
         break
       case 'seal':
         this.#observeEpoch(message.epoch)
-        if (this.#copy.seal(message.epoch, from)) this.#respondToSeal(from, message.epoch)
+        this.#seal(from, message.epoch)
         break
       case 'confirm':
-        this.#out.send(from, { ...message, kind: 'confirmed' })
+        this.#effects.send(from, { ...message, kind: 'confirmed' })
         break
       case 'pull':
       case 'compare':
@@ -358,10 +369,16 @@ export class Replica {
     return this.#primary === undefined || this.#copy.log.durable.epoch === this.#epoch()
   }
 
+  /** Stores the promise for `epoch`, and responds to `requester` once it is durable. */
+  #seal(requester: NodeId, epoch: number): void {
+    const isDurable = this.#copy.seal(epoch, requester)
+    if (isDurable) this.#respondToSeal(requester, epoch)
+  }
+
   #respondToSeal(to: NodeId, epoch: number): void {
-    const response = this.#copy.sealed(epoch)
+    const response = this.#copy.sealResponse(epoch)
     if (to !== this.#options.self) {
-      this.#out.send(to, response)
+      this.#effects.send(to, response)
     } else {
       this.#takeover?.sealed(to, response)
       this.#tryTakeOver()
@@ -374,14 +391,14 @@ export class Replica {
 
   #requestPromise({ epoch }: Takeover, replica: NodeId): void {
     const { self } = this.#options
-    if (replica !== self) this.#out.send(replica, { kind: 'seal', epoch })
-    else if (this.#copy.seal(epoch, self)) this.#respondToSeal(self, epoch)
+    if (replica === self) this.#seal(self, epoch)
+    else this.#effects.send(replica, { kind: 'seal', epoch })
   }
 
   /** Becomes the primary once enough replicas have responded and the chosen history is local. */
   #tryTakeOver(): void {
     const takeover = this.#takeover
-    if (takeover === undefined || this.#copy.isFetching || !this.#out.isDurable) return
+    if (takeover === undefined || this.#copy.isFetching || !this.#effects.isDurable) return
     // After losing its log, this node may have issued versions in this epoch that only one other
     // replica has, so it must wait for all replicas.
     const hasLostLog = this.#copy.hasLostLogOf(takeover.epoch)
@@ -397,11 +414,11 @@ export class Replica {
   #tick(): void {
     const { repeatTicks } = this.#bounds
     this.#primary?.tick()
-    const fetchAge = this.#copy.tick()
+    const fetchStalledTicks = this.#copy.tick()
     const takeover = this.#takeover
     if (takeover === undefined) return
-    if (fetchAge >= REPEATS_MAX * repeatTicks) {
-      this.#copy.abandon()
+    if (fetchStalledTicks >= FETCH_RETRIES_MAX * repeatTicks) {
+      this.#copy.abandonFetch()
       takeover.restart()
     }
     const isResendDue = takeover.age % repeatTicks === 0
@@ -412,7 +429,10 @@ export class Replica {
 
   #rejectNotServing(client: number): void {
     const isTakingOver = this.#takeover !== undefined || this.#primary !== undefined
-    this.#out.reply({ client, result: err({ kind: isTakingOver ? 'taking-over' : 'not-primary' }) })
+    this.#effects.reply({
+      client,
+      result: err({ kind: isTakingOver ? 'taking-over' : 'not-primary' }),
+    })
   }
 
   #quorums({ replicas }: Placement): Quorums {
@@ -425,6 +445,6 @@ export class Replica {
 }
 
 /** Number of retries after which a takeover abandons its fetch and chooses a source again. */
-const REPEATS_MAX = 4
+const FETCH_RETRIES_MAX = 4
 
 type RequestKind = 'append' | 'seal' | 'confirm' | 'pull' | 'compare'
