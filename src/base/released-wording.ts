@@ -18,6 +18,11 @@ export function releasedProblemKind({
   return undefined
 }
 
+/** Reports whether the node denied a request because of its token. */
+export function isReleasedTokenDenial(detail: string): boolean {
+  return detail.startsWith("The token '")
+}
+
 /** Returns the kind of an error in a submitted blueprint. */
 export function releasedFaultKind(detail: string): 'not-deployed' | undefined {
   return detail.includes('store it with') ? 'not-deployed' : undefined

@@ -68,3 +68,15 @@ test('a call names its method instead of the request', async () => {
   const error = await errorOf(['call', 'shop', 'order'], { ...REWORDED, status: 400 })
   expect(error.message).toBe('shop.order: Not today.')
 })
+
+test.each([
+  ['shop/files', { kind: 'forbidden', detail: 'shop does not require files' }, false],
+  ['orders', { kind: 'forbidden', detail: 'The order has no payment token.' }, false],
+  ['orders', { kind: 'forbidden', detail: 'Not today.', needed: { action: 'administer' } }, true],
+  ['orders', { detail: "The token 'ci' is not allowed to make this request." }, true],
+  ['artifact-repo', { kind: 'forbidden', detail: 'Not today.' }, true],
+])('a call of %s that is denied with %j suggests a token: %s', async (name, fields, isToken) => {
+  const error = await errorOf(['call', name, 'get'], { status: 403, title: 'Forbidden', ...fields })
+  expect(error).toMatchObject({ cause: 'forbidden', statusCode: 403 })
+  expect(error.next).toEqual(isToken ? expect.stringContaining('token') : undefined)
+})

@@ -1,10 +1,12 @@
 import { text } from 'node:stream/consumers'
 import { callMethod } from '../../../api-types/calls.ts'
+import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { parseJson } from '../../../base/json.ts'
+import { isReleasedTokenDenial } from '../../../base/released-wording.ts'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { targetOf } from '../../../client/api.ts'
-import { badUsage } from '../../../client/failure.ts'
+import { badUsage, type Failure } from '../../../client/failure.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 
 /**
@@ -23,15 +25,22 @@ export async function call(
   }
   const target = targetOf(callMethod, { params: { method: `${service}/${method}` } })
   const response = await server.request('POST', target, Buffer.from(input ?? ''))
-  if (!response.ok) {
-    const { error } = response
-    // Drop the request URL from the message. The user typed only a service and a method name.
-    const message = error.problem?.detail ?? error.message
-    return err(
-      error.kind === 'refused' ? { ...error, message: `${service}.${method}: ${message}` } : error,
-    )
-  }
+  if (!response.ok) return err(callFailure(service, method, response.error))
   return ok({ data: undefined, text: formatResult(response.value) })
+}
+
+function callFailure(service: string, method: string, failure: Failure): Failure {
+  if (failure.kind !== 'refused') return failure
+  // Drop the request URL from the message. The user typed only a service and a method name.
+  const detail = failure.problem?.detail ?? failure.message
+  const message = `${service}.${method}: ${detail}`
+  if (failure.cause !== 'forbidden') return { ...failure, message }
+  // Only the node and the repository see the token. Other services deny calls by their own rules.
+  const isTokenDenied =
+    service === ARTIFACT_REPO ||
+    failure.problem?.needed !== undefined ||
+    isReleasedTokenDenial(detail)
+  return { ...failure, message, next: isTokenDenied ? failure.next : undefined }
 }
 
 function formatResult(value: unknown): string {

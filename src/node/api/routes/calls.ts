@@ -25,7 +25,9 @@ export function callRoutes(calls: PlatformCalls, isInline: (service: string) => 
       const slashAt = method.lastIndexOf('/')
       if (slashAt < 1) return NO_METHOD
       const mayCallAll = principal.instanceOf !== undefined || principal.may('administer')
-      if (!mayCallAll && !isInline(method.slice(0, slashAt))) return challengeOf(principal)
+      if (!mayCallAll && !isInline(method.slice(0, slashAt))) {
+        return challengeOf(principal, { action: 'administer' })
+      }
       const waitMs = waitMsOf(exchange.request.headers[DEADLINE_HEADER.toLowerCase()])
       if (!waitMs.ok) return callRefusal(waitMs.error)
       const input = await readBytes(exchange, CALL_BYTES_MAX, tooLarge)
