@@ -35,6 +35,10 @@ export function releasedIssueKind(message: string): 'unknown-key' | undefined {
 
 /** The causes of upstream errors, by their reason. The first match wins. */
 const UPSTREAM_CAUSES = [
+  // These timeouts come first, because their reasons also name the HTTP proxy that was used.
+  [/Timeout awaiting '(?:response|socket)'/, 'slow'],
+  [/did not open a tunnel/, 'slow-proxy'],
+  [/waiting for a free connection/, 'timeout'],
   [/wrong version number|packet length too long/, 'not-tls'],
   [/certificate/i, 'certificate'],
   [/\bTLS\b|SSL|EPROTO|'secureConnect'/, 'tls'],

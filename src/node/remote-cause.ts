@@ -4,6 +4,9 @@ import type { ProxyChoice } from '../outbound/proxy-selection.ts'
 import { TUNNEL_DENIED, TUNNEL_TIMEOUT, TUNNEL_UNREACHABLE } from '../outbound/tunnel-agent.ts'
 import type { RemoteCause } from '../slice/index.ts'
 
+/** Error code for a request that waited too long for a free connection or a response. */
+export const WAIT_TIMEOUT = 'ERR_WAIT_TIMEOUT'
+
 const TUNNEL_CAUSES: Readonly<Record<string, RemoteCause>> = {
   [TUNNEL_DENIED]: 'denied',
   [TUNNEL_TIMEOUT]: 'slow-proxy',
@@ -27,6 +30,7 @@ export function remoteCauseOf(error: RequestError, route: ProxyChoice): RemoteCa
   if (isUnknownAuthority(code) || /CERT|^INVALID_(?:CA|PURPOSE)$/.test(code)) return 'certificate'
   if (/^EPROTO$|SSL|TLS/.test(code) || HANDSHAKE_CLOSED.test(message)) return 'tls'
   if (expiredPhase === 'secureConnect') return 'tls'
+  if (code === WAIT_TIMEOUT) return 'timeout'
   // Through an HTTP proxy, the node looks up and connects to only that proxy.
   if (route.kind !== 'direct') return 'proxy'
   if (expiredPhase === 'lookup' || /^(?:ENOTFOUND|EAI_)/.test(code)) return 'dns'

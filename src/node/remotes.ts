@@ -9,7 +9,7 @@ import { listProxyHosts, selectProxy } from '../outbound/proxy-selection.ts'
 import { RedirectGate } from '../outbound/redirect-gate.ts'
 import { LOOKUP_TIMEOUT_MS, Transport } from '../outbound/transport.ts'
 import type { Remote, RemoteCause, RemoteFailure, RemoteResponse, Remotes } from '../slice/index.ts'
-import { remoteCauseOf } from './remote-cause.ts'
+import { remoteCauseOf, WAIT_TIMEOUT } from './remote-cause.ts'
 
 /**
  * Connection limit per remote, enough for a build's 16 parallel downloads and their checksum files.
@@ -87,7 +87,7 @@ export class HttpRemotes implements Remotes {
     const waitMs = QUEUE_MS_MAX + (remote.timeoutMs ?? RESPONSE_MS_MAX)
     const deadline = setTimeout(() => {
       const message = `timeout after ${waitMs / 1_000} s while waiting for a free connection or a response`
-      stream.destroy(new RequestError(message, { code: 'ETIMEDOUT' }, stream))
+      stream.destroy(new RequestError(message, { code: WAIT_TIMEOUT }, stream))
     }, waitMs).unref()
     try {
       const response = await responseOf(stream)
@@ -228,9 +228,8 @@ async function* withMinimumRate(body: AsyncIterable<Uint8Array>): AsyncGenerator
       waitedMs = 0
     } else if (waitedMs > PROGRESS_MIN.withinMs) {
       const seconds = PROGRESS_MIN.withinMs / 1_000
-      throw new Error(
-        `only ${receivedBytes} bytes were received within the timeout of ${seconds} s`,
-      )
+      const message = `only ${receivedBytes} bytes were received within the timeout of ${seconds} s`
+      throw Object.assign(new Error(message), { code: 'ETIMEDOUT' })
     }
     yield chunk
     waitStartMs = performance.now()

@@ -48,7 +48,10 @@ export type RemoteResponse = {
   readonly redirectedTo?: string | undefined
   /** The response headers, with lowercase names. */
   readonly headers: Readonly<Record<string, string | undefined>>
-  /** The streamed body, which throws if it is truncated or stalls. Read it, or call `discard`. */
+  /**
+   * The streamed body. Read it, or call `discard`. It throws if it is truncated, and with the code
+   * `ETIMEDOUT` if it stalls.
+   */
   readonly body: AsyncIterable<Uint8Array>
   /** Discards the rest of the body. */
   discard(): void

@@ -95,6 +95,18 @@ test('gives up waiting for a free connection, and goes on when there is one', as
   expect(await remotes.get({ url }, 'c')).toMatchObject({ value: { status: 200 } })
 })
 
+test('waiting for a free connection to an HTTP proxy is a timeout too', async () => {
+  const { url } = await serverThatSays(LONG_BODY)
+  useVirtualTime()
+  const remotes = new HttpRemotes('1')
+  const remote = { url, httpProxy: url }
+  await Promise.all(Array.from({ length: 32 }, () => remotes.get(remote, 'a')))
+  const queued = remotes.get(remote, 'b')
+  await new Promise(setImmediate)
+  await vi.advanceTimersByTimeAsync(3 * MINUTE_MS)
+  expect((await queued).error.cause).toBe('timeout')
+})
+
 /** Reads a body of which `bytes` arrive each minute, for half an hour. */
 async function readSlowBody(bytes: number) {
   const { url, asked } = await serverThatSays(LONG_BODY)
@@ -112,7 +124,7 @@ async function readSlowBody(bytes: number) {
 }
 
 test('gives up on a body that only drips', async () => {
-  await expect(readSlowBody(10)).rejects.toThrow(/timeout/)
+  await expect(readSlowBody(10)).rejects.toMatchObject({ code: 'ETIMEDOUT' })
 })
 
 test('waits for a body that is slow but advances', async () => {

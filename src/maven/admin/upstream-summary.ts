@@ -177,7 +177,8 @@ const REMEDIES: readonly Remedy[] = [
       `Check the upstream's user and password: ${setCommand} --username <name> --password. Then run "aether repo test" again. Some upstreams return 401 or 403 for missing files. Only if yours does, run: ${setCommand} --not-found-statuses <401 or 403>`,
   },
   {
-    causes: ['dns', 'unreachable', 'proxy'],
+    // Includes timeouts of the lookup and the handshake, which `timeout_seconds` does not extend.
+    causes: ['dns', 'unreachable', 'proxy', 'tls', 'not-tls'],
     remedy: (setCommand) =>
       'Check the upstream address, or configure an HTTP proxy to reach it: ' +
       `${setCommand} --url <address> or --http-proxy <address>`,

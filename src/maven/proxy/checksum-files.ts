@@ -50,10 +50,8 @@ export class ChecksumFiles {
     else this.#shortenStreak(exchange)
     if (exchange.kind === 'not-found' || exchange.kind === 'excluded') return ok(undefined)
     if (exchange.kind === 'found') {
-      return startOf(exchange.response.body, CHECKSUM_FILE_BYTES_MAX).then(ok, (cause: Error) => {
-        const reason = `the download of ${path} was interrupted: ${cause.message}`
-        return err({ by: 'upstream', reason, isSilent: true, maySkip: true })
-      })
+      const start = startOf(exchange.response.body, CHECKSUM_FILE_BYTES_MAX)
+      return start.then(ok, (error) => err(interruptionOf(path, error)))
     }
     if (exchange.kind === 'paused') {
       const maySkip = !exchange.by.isDenied
@@ -96,6 +94,12 @@ export class ChecksumFiles {
     const shortened = Math.min(this.#streak, STREAK_MAX) - STREAK_MIN
     this.#streak = kind === 'not-found' ? Math.max(0, shortened) : 0
   }
+}
+
+function interruptionOf(path: string, error: Error & { readonly code?: string }): UpstreamFault {
+  const reason = `the download of ${path} was interrupted: ${error.message}`
+  const cause = error.code === 'ETIMEDOUT' ? 'slow' : 'other'
+  return { by: 'upstream', reason, cause, isSilent: true, maySkip: true }
 }
 
 function needsChecksumFile(exchange: Exchange): boolean {

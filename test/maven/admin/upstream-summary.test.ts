@@ -3,6 +3,8 @@ import { summariseUpstreams } from '../../../src/maven/admin/upstream-summary.ts
 
 const NOW_MS = 1_800_000_000_000
 
+const VIA_PROXY = 'The request used the HTTP proxy proxy.example:3128'
+
 const OK = {
   ...{ name: 'central', url: 'https://repo.example/maven', state: 'ok', hits: 6, misses: 2 },
   ...{ requests: { taken: 2 }, stored: { files: 2, bytes: 20 }, errors: [] },
@@ -43,6 +45,14 @@ test.each([
   ['a.pom: it answers 401', '--username'],
   ['a.pom: it answers 407', '--http-proxy'],
   ["a.pom: Timeout awaiting 'response' for 10000ms", '--timeout-seconds'],
+  [`a.pom: Timeout awaiting 'response' for 10000ms. ${VIA_PROXY}`, '--timeout-seconds'],
+  [`a.pom: the HTTP proxy did not open a tunnel within the timeout of 10 s`, '--timeout-seconds'],
+  [
+    `a.pom: timeout after 130 s while waiting for a free connection or a response. ${VIA_PROXY}`,
+    '--timeout-seconds',
+  ],
+  [`a.pom: Timeout awaiting 'connect' for 5000ms. ${VIA_PROXY}`, '--http-proxy'],
+  ["a.pom: Timeout awaiting 'secureConnect' for 5000ms", '--http-proxy'],
   ['a.pom: it answers 502', '--offline'],
 ])('names what mends a remote that fails like this: %s', (reason, setting) => {
   const told = [{ node: 'n1', remotes: [blockedBy(reason)] }]
@@ -54,6 +64,8 @@ test.each([
   ['password', '--username'],
   ['denied', '--http-proxy'],
   ['dns', '--url'],
+  ['tls', '--http-proxy'],
+  ['not-tls', '--url'],
   ['slow', '--timeout-seconds'],
   ['other', '--offline'],
 ])('chooses the advice by the cause %s, and not by the words in a path', (cause, setting) => {

@@ -151,3 +151,16 @@ test('the command in an error quotes the path', async () => {
   proxy.remotes.answer("$(it's).txt", { body: PAGE })
   expect(await proxy.why("$(it's).txt")).toContain(`--checksum-overrides '$(it'\\''s).txt=`)
 })
+
+test.each([
+  ['stall', 'slow'],
+  ['cut', 'other'],
+])('a checksum file with the fault %s is recorded with the cause %s', async (fault, cause) => {
+  const own = await openProxy()
+  onTestFinished(() => own.close())
+  const path = 'org/lib/lib/1/lib-1.pom'
+  own.remotes.answer(path, { body: POM })
+  own.remotes.answer(`${path}.sha1`, { body: hash('sha1', POM), fault })
+  await own.why(path)
+  expect(await own.status()).toMatchObject([{ errors: [{ cause }] }])
+})

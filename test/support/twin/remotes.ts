@@ -6,8 +6,8 @@ export type Reply = {
   readonly status?: number
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: string | Uint8Array
-  /** The connection ends in the middle of the body, or before there is an answer. */
-  readonly fault?: 'cut' | 'no-answer'
+  /** The connection closes or times out in the middle of the body, or there is no response. */
+  readonly fault?: 'cut' | 'stall' | 'no-answer'
 }
 
 export type Request = {
@@ -69,14 +69,15 @@ function answerOf({ status = 200, headers = {}, body: given = '', fault }: Reply
   return {
     status,
     headers: { 'content-length': String(body.length), ...Object.fromEntries(own) },
-    body: piecesOf(body, fault === 'cut'),
+    body: piecesOf(body, fault),
     discard: () => {},
   }
 }
 
-async function* piecesOf(body: Buffer, isCut: boolean): AsyncGenerator<Uint8Array> {
+async function* piecesOf(body: Buffer, fault: Reply['fault']): AsyncGenerator<Uint8Array> {
   const half = Math.ceil(body.length / 2)
   yield body.subarray(0, half)
-  if (isCut) throw new Error('the connection was closed')
+  if (fault === 'cut') throw new Error('the connection was closed')
+  if (fault === 'stall') throw Object.assign(new Error('no more data'), { code: 'ETIMEDOUT' })
   yield body.subarray(half)
 }
