@@ -118,8 +118,13 @@ export const ProblemBody = z.object({
   next: z.optional(z.string()),
   /** The invalid inputs by name, if `detail` describes only what a valid request looks like. */
   issues: z.optional(z.string()),
-  /** Each invalid input, with its path as `name` and its part of the error message as `text`. */
-  inputs: z.optional(z.array(z.object({ name: z.string(), text: z.string() }))),
+  /**
+   * Each invalid input, with its part of the error message as `text`. It is identified by its path
+   * as `name`, or else by its `value`.
+   */
+  inputs: z.optional(
+    z.array(z.object({ name: z.string(), value: z.optional(z.string()), text: z.string() })),
+  ),
   /** The missing permission, if the kind is `forbidden`. */
   needed: z.optional(
     z.object({

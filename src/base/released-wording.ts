@@ -62,11 +62,15 @@ export function releasedScalingKind(reason: string): 'lack-of-memory' | 'unrepor
   return reason.includes('the nodes lack memory') ? 'lack-of-memory' : undefined
 }
 
-/** Splits the validation error `path: message; path: message.` into its invalid inputs. */
-export function releasedInvalidInputs(detail: string): { name: string; text: string }[] {
+/**
+ * Splits the validation error `path: message; path: message.` into its invalid inputs. An error
+ * may begin with the value instead: `"My repo" is not valid`.
+ */
+export function releasedInvalidInputs(detail: string) {
   return detail.split(/; (?=[\w.]+: )/).map((text) => {
     const [, name = ''] = /^([\w.]+): /.exec(text) ?? []
-    return { name, text }
+    const [, , value] = /^(["'])(.+?)\1(?!\w)/.exec(text) ?? []
+    return { name, value, text }
   })
 }
 

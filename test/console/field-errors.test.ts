@@ -50,3 +50,12 @@ test('does not place a named input at another field that has the quoted value', 
   const detail = 'One input is invalid.'
   expect(placeErrors({ detail, inputs }, FIELDS)).toEqual({ byField: new Map(), rest: detail })
 })
+
+test('places an unnamed input at the only field that has its value', () => {
+  const detail = 'Write a duration.'
+  const inputs = [{ name: '', value: 'long', text: detail }]
+  const placed = placeErrors({ detail, inputs }, FIELDS)
+  expect(placed).toEqual({ byField: new Map([['keepAge', detail]]), rest: '' })
+  const twice = [...FIELDS, { name: 'reason', label: 'Reason', value: 'long' }]
+  expect(placeErrors({ detail, inputs }, twice)).toEqual({ byField: new Map(), rest: detail })
+})

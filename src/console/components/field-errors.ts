@@ -33,8 +33,7 @@ export function placeErrors(
   const byField = new Map<string, string>()
   const rest: string[] = []
   for (const input of problem.inputs ?? releasedInvalidInputs(whole)) {
-    let placed = placeByName(input, fields)
-    if (problem.inputs === undefined) placed ??= placeByValue(input.text, fields)
+    const placed = placeByName(input, fields) ?? placeByValue(input, fields)
     if (placed === undefined) rest.push(input.text)
     else if (!byField.has(placed.name)) byField.set(placed.name, withLabels(placed.text, fields))
   }
@@ -57,13 +56,12 @@ function asSentence(text: string): string {
   return /[.?]$/.test(text) ? text : `${text}.`
 }
 
-/** Matches an error that starts with the value of exactly one field: `"My repo" is not valid`. */
-function placeByValue(issue: string, fields: readonly FormField[]) {
-  const [field, ...others] = fields.filter(
-    ({ value }) => value !== '' && [`"${value}"`, `'${value}'`].some((it) => issue.startsWith(it)),
-  )
+/** Places an error at the field that has the rejected value, unless several fields have it. */
+function placeByValue({ value, text }: InvalidInput, fields: readonly FormField[]) {
+  if (!value) return undefined
+  const [field, ...others] = fields.filter((each) => each.value === value)
   if (field === undefined || others.length > 0) return undefined
-  return { name: field.name, text: issue }
+  return { name: field.name, text }
 }
 
 /**

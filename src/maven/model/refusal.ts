@@ -15,7 +15,7 @@ export type Refusal = {
   readonly retryAfterS?: number
   /** The permission that the principal is missing. */
   readonly needed?: Permission | undefined
-  /** The invalid settings that `detail` lists. */
+  /** The invalid inputs that `detail` describes. */
   readonly inputs?: readonly InvalidInput[]
   /** Whether `detail` reveals the content of another repository, which some readers may not see. */
   readonly namesOtherRepository?: boolean
@@ -120,4 +120,9 @@ export const FILE_CONTENDED = err(
 
 export function invalid(detail: string): Result<never, Refusal> {
   return err(refusal('invalid', detail))
+}
+
+/** Rejects a value that the user entered. The console shows the error at the field that has it. */
+export function invalidValue(value: string, detail: string): Result<never, Refusal> {
+  return err({ kind: 'invalid', detail, inputs: [{ name: '', value, text: detail }] })
 }

@@ -1,10 +1,10 @@
 /**
  * Parses the target of commands like `aether delete`: a group, an artifact, a version or a path.
  */
-import { err, ok, type Result } from '../../base/result.ts'
+import { ok, type Result } from '../../base/result.ts'
 import { artifactPath, parseCoordinates } from './coordinates.ts'
 import { checkPath } from './path.ts'
-import { type Refusal, refusal } from './refusal.ts'
+import { invalidValue, type Refusal } from './refusal.ts'
 import { baseVersionOf } from './version.ts'
 
 /** A parsed target. `path` is its directory or file in the repository, without a trailing slash. */
@@ -26,11 +26,11 @@ export function parseSelector(text: string): Result<Selector, Refusal> {
   if (parts.length === 1) {
     const path = text.includes('/') ? text.replace(/(?<=.)\/$/, '') : text.replaceAll('.', '/')
     const isValid = !path.split('/').includes('') && checkPath(path).ok
-    return isValid ? ok({ kind: 'path', path }) : err(notASelector(text))
+    return isValid ? ok({ kind: 'path', path }) : notASelector(text)
   }
   if (parts.length <= 3 && !text.includes('@')) return parseArtifactSelector(text)
   const file = parseCoordinates(text)
-  if (!file.ok) return err(refusal('invalid', file.error.detail))
+  if (!file.ok) return invalidValue(text, file.error.detail)
   return ok({ kind: 'path', path: artifactPath(file.value) })
 }
 
@@ -39,13 +39,13 @@ export function parseArtifactSelector(text: string): Result<ArtifactSelector, Re
   const [groupId = '', artifactId, version, ...rest] = text.split(':')
   if (artifactId === undefined || rest.length > 0) {
     const detail = `"${text}" is not group:artifact or group:artifact:version.`
-    return err(refusal('invalid', detail))
+    return invalidValue(text, detail)
   }
   const checked = parseCoordinates(`${groupId}:${artifactId}:jar::${version ?? '1'}`)
-  if (!checked.ok) return err(refusal('invalid', checked.error.detail))
+  if (!checked.ok) return invalidValue(text, checked.error.detail)
   if (version !== undefined && baseVersionOf(version) !== version) {
     const detail = `${version} is a single SNAPSHOT build. Specify the base version instead: ${baseVersionOf(version)}.`
-    return err(refusal('invalid', detail))
+    return invalidValue(text, detail)
   }
   const artifactDirectory = `${groupId.replaceAll('.', '/')}/${artifactId}`
   const path = version === undefined ? artifactDirectory : `${artifactDirectory}/${version}`
@@ -73,7 +73,7 @@ export function parentOf(path: string): string {
   return path.slice(0, Math.max(0, path.lastIndexOf('/')))
 }
 
-function notASelector(text: string): Refusal {
+function notASelector(text: string): Result<never, Refusal> {
   const forms = 'group, group:artifact, group:artifact:version, or a path such as com/acme/a.txt'
-  return refusal('invalid', `"${text}" is not a valid target. Use ${forms}.`)
+  return invalidValue(text, `"${text}" is not a valid target. Use ${forms}.`)
 }

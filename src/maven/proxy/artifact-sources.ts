@@ -1,9 +1,9 @@
-import { err, ok, type Result } from '../../base/result.ts'
+import { ok, type Result } from '../../base/result.ts'
 import type { Principal } from '../../slice/index.ts'
 import { artifactPath, parseCoordinates } from '../model/coordinates.ts'
 import type { ArtifactFacts } from '../model/file-fact.ts'
 import { type ArtifactPath, METADATA_FILE, parseLayout } from '../model/layout.ts'
-import { type Refusal, refusal } from '../model/refusal.ts'
+import { invalidValue, type Refusal } from '../model/refusal.ts'
 import { mayUseFile } from '../policy/access/group-id.ts'
 import { maySeeBlockOn } from '../policy/access/hidden-blocks.ts'
 import { findReadable } from '../policy/access/readable.ts'
@@ -245,10 +245,10 @@ export class ArtifactSources {
 
 function layoutOf(text: string): Result<ArtifactPath, Refusal> {
   const coordinates = parseCoordinates(text)
-  if (!coordinates.ok) return err(refusal('invalid', coordinates.error.detail))
+  if (!coordinates.ok) return invalidValue(text, coordinates.error.detail)
   const layout = parseLayout(artifactPath(coordinates.value))
   if (layout.kind === 'artifact') return ok(layout)
-  return err(refusal('invalid', `"${text}" does not identify an artifact.`))
+  return invalidValue(text, `"${text}" does not identify an artifact.`)
 }
 
 /** Returns the path of the version's POM, or of any of its files if it has no POM. */

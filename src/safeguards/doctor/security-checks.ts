@@ -22,6 +22,8 @@ import { describeEncryption, describeSecretChange } from './keys.ts'
  */
 const CERTIFICATE_WARNING_MS = 14 * 86_400_000
 
+export const REQUIRE_TOKENS = 'aether access require-tokens'
+
 export function checkTls(facts: Facts): Finding[] {
   const next = `set tls_certificate and tls_key, ${THEN_RESTART}`
   return onEachNode(facts, ({ certificateEndsMs, isLocalOnly }) => {
@@ -111,7 +113,7 @@ export function checkAnonymousAccess(facts: Facts): Finding[] {
       ? warning('anyone may read without a token', `set anonymous_read = false, ${THEN_RESTART}`)
       : problem(
           'anyone can deploy and delete without a token if they connect from localhost, or through a proxy that adds no forwarding headers',
-          'aether access require-tokens',
+          REQUIRE_TOKENS,
         )
   })
   const byGrants = given(facts.grants, ({ grants, artifactGrants = [] }) => {

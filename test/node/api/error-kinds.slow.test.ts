@@ -48,6 +48,23 @@ test.each([
   expect(problem).toMatchObject({ status: 400, kind: 'invalid', inputs: [{ name }] })
 })
 
+test.each([
+  ['block', { target: 'leaky', reason: 'leaks' }, 'leaky'],
+  ['block', { target: 'org.acme:leaky:[1', reason: 'leaks' }, 'org.acme:leaky:[1'],
+  ['delete', { repository: 'releases', target: 'org//acme' }, 'org//acme'],
+])('%s names the invalid value in %j', async (method, body, value) => {
+  const headers = { 'Content-Type': 'application/json' }
+  const path = `/api/v1/services/artifact-repo/${method}`
+  const problem = await bodyOf(admin.send('POST', path, JSON.stringify(body), headers))
+  expect(problem).toMatchObject({ status: 400, inputs: [{ value, text: problem.detail }] })
+})
+
+test('a call with a token that may not call names the missing permission', async () => {
+  const reader = await admin.createToken('caller --role read')
+  const problem = await bodyOf(reader.send('POST', '/api/v1/call/shop/order', '{}'))
+  expect(problem).toMatchObject({ kind: 'forbidden', needed: { action: 'administer' } })
+})
+
 test('a grant tells its warnings apart', async () => {
   const { warning, warningParts } = await admin.json('grant group:nobody read')
   expect(warningParts).toEqual([{ kind: 'subject', text: warning }])

@@ -22,7 +22,10 @@ const FOREIGN_TEXT = {
   'src/storage/s3-client/advice.ts': 2,
 }
 
-/** The number of matches on public names inside our messages, by file. These names never change. */
+/**
+ * The number of matches on public names inside our messages, by file. These names never change, and
+ * a match only changes how the name is shown.
+ */
 const PUBLIC_NAMES = {
   // A blueprint setting, which is shown as an option.
   'src/cli/commands/run/run.ts': 1,

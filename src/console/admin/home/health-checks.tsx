@@ -1,13 +1,13 @@
 import { showCount } from '../../../base/text.ts'
 import { type NamedFinding, runChecklist } from '../../../safeguards/doctor/checklist.ts'
 import { NO_BACKUP } from '../../../safeguards/doctor/data-checks.ts'
+import { REQUIRE_TOKENS } from '../../../safeguards/doctor/security-checks.ts'
 import { supportBundle } from '../../../safeguards/doctor/support-bundle.ts'
 import { Advice } from '../../components/advice.tsx'
 import { Button } from '../../components/button.tsx'
 import { saveFile } from '../../components/download-link.tsx'
 import { Badge } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
-import { splitRemedy } from '../../components/remedy.ts'
 import { toast } from '../../components/toast.tsx'
 import type { Overview, Steps } from './steps.ts'
 
@@ -56,9 +56,9 @@ export function HealthChecks({ facts, steps, onChange }: ChangeProps & Overview)
   )
 }
 
-function duplicatesOpenStep({ summary, next = '' }: NamedFinding, steps: Steps): boolean {
+function duplicatesOpenStep({ summary, next }: NamedFinding, steps: Steps): boolean {
   if (summary === NO_BACKUP.summary) return steps.backups === 'open'
-  return splitRemedy(next).remedy?.kind === 'require-tokens' && steps['sign-in'] === 'open'
+  return next === REQUIRE_TOKENS && steps['sign-in'] === 'open'
 }
 
 const TONES = { problem: 'bad', warning: 'warning', 'not-checked': 'neutral', ok: 'good' } as const

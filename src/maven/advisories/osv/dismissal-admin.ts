@@ -10,7 +10,7 @@ import {
   defineAdminMethod,
   type Principal,
 } from '../../../slice/index.ts'
-import { type Refusal, refusal } from '../../model/refusal.ts'
+import { invalidValue, type Refusal, refusal } from '../../model/refusal.ts'
 import { type ArtifactSelector, parseArtifactSelector } from '../../model/selector.ts'
 import { maySeeBlockOn } from '../../policy/access/hidden-blocks.ts'
 import type { Repositories } from '../../repositories/repository.ts'
@@ -165,7 +165,7 @@ export function parseDismissalExpiry(until: string, nowMs: number): Result<numbe
   const detail =
     `"${until}" is not a valid expiry within the next five years. Use a duration such as 90d, ` +
     `or an end date such as ${example}.`
-  return err(refusal('invalid', detail))
+  return invalidValue(until, detail)
 }
 
 /** Returns a warning if the dismissal currently has no effect, which suggests a typo. */

@@ -7,7 +7,7 @@ import * as api from '../../../api-types/advisory-methods.ts'
 import { err, ok } from '../../../base/result.ts'
 import { type AdminCall, type AdminMethod, defineAdminMethod } from '../../../slice/index.ts'
 import { formatGav } from '../../model/coordinates.ts'
-import { refusal } from '../../model/refusal.ts'
+import { invalidValue, refusal } from '../../model/refusal.ts'
 import { isIndexable, parseGav } from '../contents/names.ts'
 import {
   type DismissalOptions,
@@ -69,9 +69,8 @@ async function exempt(
   const components = [...new Set(input.components)]
   const malformed = components.find((name) => !isSingleVersion(name))
   if (malformed !== undefined) {
-    return err(
-      refusal('invalid', `"${malformed}" is not a single version. Use group:artifact:version.`),
-    )
+    const detail = `"${malformed}" is not a single version. Use group:artifact:version.`
+    return invalidValue(malformed, detail)
   }
   const timeMs = store.wallMs()
   const untilMs = parseDismissalExpiry(input.until, timeMs)

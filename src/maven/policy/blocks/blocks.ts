@@ -1,7 +1,7 @@
 /** Matches versions and files against blocks, without I/O. `BlockStore` supplies the blocks. */
 import { ok, type Result } from '../../../base/result.ts'
 import type { LayoutPath } from '../../model/layout.ts'
-import { invalid, type Refusal } from '../../model/refusal.ts'
+import { invalidValue, type Refusal } from '../../model/refusal.ts'
 import { parseArtifactSelector } from '../../model/selector.ts'
 import { compareVersions } from '../../model/version.ts'
 import { mavenDirectoryOf, versionsContaining } from '../../model/version-membership.ts'
@@ -43,13 +43,13 @@ export function parseBlockTarget(
   }
   const [groupId = '', artifactId, version, ...rest] = input.split(':')
   if (artifactId === undefined || rest.length > 0 || /^(?:sha-?\d+|md5)$/i.test(groupId)) {
-    return invalid(`"${input}" ${complaint}. ${SYNTAX_HINT}`)
+    return invalidValue(input, `"${input}" ${complaint}. ${SYNTAX_HINT}`)
   }
   const artifact = parseArtifactSelector(`${groupId}:${artifactId}`)
-  if (!artifact.ok) return artifact
+  if (!artifact.ok) return invalidValue(input, artifact.error.detail)
   const includes = version === undefined ? () => true : parseVersions(version)
   if (includes === undefined)
-    return invalid(`"${version}" is not a version or version range. ${SYNTAX_HINT}`)
+    return invalidValue(input, `"${version}" is not a version or version range. ${SYNTAX_HINT}`)
   const text = input.replaceAll(' ', '')
   return ok({
     kind: 'versions',

@@ -1,7 +1,7 @@
 /** Defines claim targets, and finds the targets that apply to a path. */
 import { ok, type Result } from '../../../base/result.ts'
 import type { LayoutPath } from '../../model/layout.ts'
-import { invalid, type Refusal } from '../../model/refusal.ts'
+import { invalidValue, type Refusal } from '../../model/refusal.ts'
 import { parentOf, parseSelector } from '../../model/selector.ts'
 import { idsOf } from '../access/scope.ts'
 
@@ -32,7 +32,8 @@ export function targetNamed(name: string): ClaimTarget {
 
 export function parseClaimTarget(text: string): Result<ClaimTarget, Refusal> {
   const isValid = /^[^:/]+(?::[^:/]+)?$/.test(text) && parseSelector(text).ok
-  return isValid ? ok(targetNamed(text)) : invalid(`"${text}" is not a group or group:artifact.`)
+  if (isValid) return ok(targetNamed(text))
+  return invalidValue(text, `"${text}" is not a group or group:artifact.`)
 }
 
 /** Returns the target, followed by its group if it is not a group itself. */
