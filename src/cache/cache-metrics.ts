@@ -36,7 +36,7 @@ export class CacheMetrics {
   update(reports: readonly CacheReport[]): void {
     const sums = new Map([...this.#labels].map((cache) => [cache, { entries: 0, sizeBytes: 0 }]))
     for (const report of reports) {
-      const cache = this.#labelOf(wholeCacheOf(report.name))
+      const cache = this.#assignLabel(wholeCacheOf(report.name))
       const previous = this.#previousReports.get(report.name)
       this.#previousReports.set(report.name, report)
       for (const [key, add] of this.#counters) {
@@ -56,7 +56,8 @@ export class CacheMetrics {
     }
   }
 
-  #labelOf(name: string): string {
+  /** Returns a cache's label: its name, or `OVERFLOW_LABEL` if too many labels are in use. */
+  #assignLabel(name: string): string {
     const hasOwnLabel = this.#labels.has(name) || this.#labels.size < LABELED_CACHES_MAX
     const label = hasOwnLabel ? name : OVERFLOW_LABEL
     this.#labels.add(label)

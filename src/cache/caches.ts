@@ -76,7 +76,7 @@ export class Caches {
     return [...this.#byName.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
   }
 
-  /** Returns the named cache and its partitions, as far as this process holds them. */
+  /** Returns the named cache and its partitions, omitting any that this process does not hold. */
   partsOf(name: string): readonly NamedCache[] {
     return [...this.#byName.values()].filter((cache) => wholeCacheOf(cache.name) === name)
   }
@@ -149,7 +149,8 @@ export class Caches {
     const existing = this.#byName.get(name)
     if (existing !== undefined) return existing
     const settings = initialSettings ?? this.registry.settingsOf(name)
-    const engine = new JournaledCache(this.#memory, boundsOf(name, settings), isDatabase(name))
+    const hasPriorities = isDatabase(name)
+    const engine = new JournaledCache(this.#memory, boundsOf(name, settings), hasPriorities)
     const cache = new NamedCache(name, settings, engine, this)
     this.#byName.set(name, cache)
     this.#connectJournal(cache)

@@ -1,4 +1,4 @@
-import type { Span } from './engine.ts'
+import { type Span, spanOf } from './engine.ts'
 import type { NamedCache } from './named-cache.ts'
 
 /**
@@ -8,14 +8,14 @@ import type { NamedCache } from './named-cache.ts'
 export function copyEntry(from: NamedCache, key: Span, to: NamedCache, newKey: Span): boolean {
   const { engine } = from
   const entry = engine.peek(key)
-  const count = engine.itemCountOf(entry)
+  const itemCount = engine.itemCountOf(entry)
   const value = new Uint8Array(engine.valueSizeOf(entry))
   engine.copyValue(entry, value, 0)
   const kind = engine.kindOf(entry)
   const expiryMs = engine.expiryOf(entry)
-  if (count > 0 && !to.engine.hasRoomFor(newKey, 0, engine.sizeOf(entry))) return false
-  if (!to.put(newKey, { bytes: value, start: 0, end: value.length }, kind, expiryMs)) return false
-  for (let index = 0; index < count; index++) {
+  if (itemCount > 0 && !to.engine.hasRoomFor(newKey, 0, engine.sizeOf(entry))) return false
+  if (!to.put(newKey, spanOf(value), kind, expiryMs)) return false
+  for (let index = 0; index < itemCount; index++) {
     // Look both entries up again: making room for one may have evicted the other.
     const source = engine.peek(key)
     const target = to.engine.peek(newKey)
@@ -26,8 +26,7 @@ export function copyEntry(from: NamedCache, key: Span, to: NamedCache, newKey: S
     const item = engine.itemAt(source, index)
     const itemKey = engine.itemKeyOf(item)
     const itemValue = engine.itemValueOf(item)
-    const span = (bytes: Uint8Array): Span => ({ bytes, start: 0, end: bytes.length })
-    if (!to.putItem(newKey, target, span(itemKey), span(itemValue))) return false
+    if (!to.putItem(newKey, target, spanOf(itemKey), spanOf(itemValue))) return false
   }
   return true
 }

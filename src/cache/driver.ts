@@ -96,21 +96,13 @@ export const slice: Slice = {
       changed()
     })
     await listener.listen(bind)
-    // In a cluster, the primary creates a cache on first use.
-    const create = (cache: string) => group === undefined && caches.open(cache)
+    const create = (cache: string) => {
+      // In a cluster, the primary creates a cache on first use.
+      if (group === undefined) caches.open(cache)
+    }
     loopback = new LoopbackClients({ port, password, create })
     administration = new Administration(caches, () => group)
-    jobs = serviceJobs(context)
-    const failure = 'background work failed'
-    jobs.start({
-      name: 'expiry',
-      intervalMs: EXPIRY_INTERVAL_MS,
-      run: () => removeExpired(caches),
-      failure,
-    })
-    const metrics = new CacheMetrics(context.metrics)
-    const updateMetrics = () => metrics.update((group?.led() ?? caches.list()).map(reportOf))
-    jobs.start({ name: 'metrics', intervalMs: METRICS_INTERVAL_MS, run: updateMetrics, failure })
+    startJobs(context, caches)
   },
 
   async stop() {
@@ -139,6 +131,24 @@ function joinGroup(
     copyTo: (cache, node) => joined.copyTo(cache, node),
   })
   return joined
+}
+
+/** Starts the background jobs that remove expired entries and update the metrics. */
+function startJobs(context: SliceContext, caches: Caches): void {
+  jobs = serviceJobs(context)
+  const failure = 'background work failed'
+  jobs.start({
+    name: 'expiry',
+    intervalMs: EXPIRY_INTERVAL_MS,
+    run: () => removeExpired(caches),
+    failure,
+  })
+  const metrics = new CacheMetrics(context.metrics)
+  const updateMetrics = () => {
+    const primaryCaches = group?.led() ?? caches.list()
+    metrics.update(primaryCaches.map(reportOf))
+  }
+  jobs.start({ name: 'metrics', intervalMs: METRICS_INTERVAL_MS, run: updateMetrics, failure })
 }
 
 function reportStatus({ feed, environment }: SliceContext): void {

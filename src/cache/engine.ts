@@ -126,8 +126,14 @@ export interface Engine {
  * Stores an entry copied from another cache. If it does not fit, deletes the key, so that no stale
  * value remains.
  */
-export function copyInto(engine: Engine, ...[key, ...change]: Parameters<Engine['put']>): void {
-  if (!engine.put(key, ...change)) deleteFrom(engine, key)
+export function copyInto(
+  engine: Engine,
+  key: Span,
+  value: Span,
+  kind: Kind,
+  expiryMs: number,
+): void {
+  if (!engine.put(key, value, kind, expiryMs)) deleteFrom(engine, key)
 }
 
 /**
@@ -144,6 +150,10 @@ export function deleteItemFrom(engine: Engine, key: Span, item: Span): void {
   if (entry !== 0) engine.deleteItem(entry, item)
 }
 
+/**
+ * Repeats a rename from another cache. If the entry is missing or cannot be renamed, deletes
+ * `newKey`, so that no stale value remains.
+ */
 export function renameIn(engine: Engine, key: Span, newKey: Span): void {
   const entry = engine.peek(key)
   if (entry === 0 || !engine.rename(entry, newKey)) deleteFrom(engine, newKey)

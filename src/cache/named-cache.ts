@@ -1,7 +1,7 @@
 import { bytesOfText, textOfBytes } from './byte-text.ts'
 import type { Changes } from './changes.ts'
 import { type Claim, Claims } from './claims.ts'
-import { type Entry, type Kind, NEVER, type Removal, type Span } from './engine.ts'
+import { type Entry, type Kind, NEVER, type Removal, type Span, spanOf } from './engine.ts'
 import type { JournaledCache } from './persistent/index.ts'
 import type { CacheSettings, CacheUse } from './settings.ts'
 import { LimitError, type UndoLog } from './undo-log.ts'
@@ -74,7 +74,7 @@ export class NamedCache {
     engine.removed = this.#removed
   }
 
-  /** Stores an entry. Returns false if it is too large for this cache. */
+  /** Stores an entry. Returns false if it is too large for this cache, or there is no room. */
   put(key: Span, value: Span, kind: Kind, expiryMs: number): boolean {
     const undo = this.#undo
     if (undo.isRecording) undo.saveEntry(this, key)
@@ -82,7 +82,7 @@ export class NamedCache {
     if (!this.engine.put(key, value, kind, expiryMs)) return false
     // An undo must free this entry's memory before it restores the evicted entries.
     if (undo.evictionCount !== evictionCount) undo.saveAbsence(this, key)
-    // In a small cache the new entry may already be evicted, and its eviction was reported.
+    // A small cache may already have evicted the new entry. `#removed` has then sent a deletion.
     if (this.changes !== undefined && this.engine.peek(key) !== 0) {
       this.changes.put(key, value, kind, expiryMs)
     }
@@ -111,7 +111,7 @@ export class NamedCache {
     this.touch(key)
   }
 
-  /** Renames an entry. Returns false if the new key is too long. */
+  /** Renames an entry. Returns false if the renamed entry is too large, or there is no room. */
   rename(key: Span, entry: Entry, newKey: Span): boolean {
     if (this.engine.peek(newKey) === entry) return true
     const undo = this.#undo
@@ -193,7 +193,8 @@ export class NamedCache {
   watch(key: Span, watcher: Watcher): () => void {
     const name = keyToString(key)
     const watchers = this.#watchers.get(name) ?? new Set()
-    this.#watchers.set(name, watchers.add(watcher))
+    watchers.add(watcher)
+    this.#watchers.set(name, watchers)
     return () => {
       watchers.delete(watcher)
       if (watchers.size === 0 && this.#watchers.get(name) === watchers) this.#watchers.delete(name)
@@ -210,8 +211,7 @@ export class NamedCache {
     const isUndoable = this.#undo.isRecording && reason === 'evicted'
     const isKeyNeeded = isUndoable || this.#shared.events.hasSubscribers(this.name, reason)
     if (this.changes === undefined && !isKeyNeeded) return
-    const bytes = this.engine.keyOf(entry)
-    const key = { bytes, start: 0, end: bytes.length }
+    const key = spanOf(this.engine.keyOf(entry))
     if (isUndoable) this.#undo.saveEvicted(this, key, entry)
     this.changes?.delete(key)
     this.notify(reason, key)
@@ -224,6 +224,5 @@ function keyToString({ bytes, start, end }: Span): string {
 }
 
 function keyFromString(name: string): Span {
-  const bytes = bytesOfText(name)
-  return { bytes, start: 0, end: bytes.length }
+  return spanOf(bytesOfText(name))
 }

@@ -23,6 +23,7 @@ export const PARTITIONS_FEATURE = 'partitioned-caches'
 export const PARTITIONED = 'PARTITIONED'
 export const UNPARTITIONED = 'UNPARTITIONED'
 
+/** The end of a partition's name: `.0` to `.31`. */
 const SUFFIX = /\.(?:[12]?\d|3[01])$/
 
 /** Returns a key's partition. Persistent caches rely on this mapping, so it must never change. */

@@ -3,7 +3,7 @@ import * as z from 'zod/mini'
 import { parseJson } from '../../base/json.ts'
 import { parseDuration } from '../../base/quantity.ts'
 import { JsonValue, methodInput } from '../../slice/service/index.ts'
-import { textIn } from '../client/cache-connection.driver.ts'
+import { textIn } from '../client/replies.ts'
 import type { Argument } from '../redis/index.ts'
 import { CACHE_NAME } from '../settings.ts'
 import type { LoopbackClients } from './loopback-clients.driver.ts'
@@ -15,7 +15,7 @@ const TTL_RULE = 'must be a duration such as "5m" or "PT5M", or a number of mill
 const CacheName = z.string(NAME_RULE).check(z.regex(CACHE_NAME, NAME_RULE))
 const KEY = { cache: CacheName, key: z.string('must be text') }
 const Ttl = z.pipe(
-  z.pipe(z.union([z.string(), z.number()], TTL_RULE), z.transform(ttlMsOf)),
+  z.pipe(z.union([z.string(), z.number()], TTL_RULE), z.transform(parseTtlMs)),
   z.int(TTL_RULE).check(z.positive(TTL_RULE)),
 )
 
@@ -70,9 +70,13 @@ function parseValue(text: string | undefined): unknown {
 const ISO_DURATION = /^PT(?:(\d+)H)?(?:(\d+)M)?(?:([\d.]+)S)?$/
 
 /** Converts a TTL to milliseconds. Returns 0 for a string that is not a duration. */
-function ttlMsOf(ttl: string | number): number {
+function parseTtlMs(ttl: string | number): number {
   if (typeof ttl === 'number') return Math.ceil(ttl)
-  const [, hours = 0, minutes = 0, seconds = 0] = ISO_DURATION.exec(ttl) ?? []
-  const isoSeconds = Number(hours) * 3_600 + Number(minutes) * 60 + Number(seconds)
-  return Math.ceil(parseDuration(ttl) ?? isoSeconds * 1_000)
+  return Math.ceil(parseDuration(ttl) ?? parseIsoDurationMs(ttl))
+}
+
+/** Converts an ISO 8601 duration to milliseconds. Returns 0 for any other text. */
+function parseIsoDurationMs(text: string): number {
+  const [, hours = 0, minutes = 0, seconds = 0] = ISO_DURATION.exec(text) ?? []
+  return (Number(hours) * 3_600 + Number(minutes) * 60 + Number(seconds)) * 1_000
 }

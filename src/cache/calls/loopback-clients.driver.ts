@@ -8,7 +8,7 @@ type LoopbackOptions = {
   readonly create: (cache: string) => void
 }
 
-type Client = { readonly router: CacheRouter; calls: number }
+type Client = { readonly router: CacheRouter; activeCalls: number }
 
 /**
  * Client count above which idle clients are closed. Each client has one connection, or 32 for a
@@ -29,6 +29,7 @@ export class LoopbackClients {
     this.#options = options
   }
 
+  /** Runs `work` with the client of a blueprint's cache. Creates the client on first use. */
   async use<T>(
     blueprint: string,
     name: string,
@@ -38,7 +39,7 @@ export class LoopbackClients {
     const client = this.#clients.get(cache) ?? this.#connect(blueprint, name)
     this.#clients.delete(cache)
     this.#clients.set(cache, client)
-    client.calls++
+    client.activeCalls++
     try {
       this.#options.create(cache)
       return await work(client.router)
@@ -46,7 +47,7 @@ export class LoopbackClients {
       // Rethrow as a new error: a caller receives only the errors that the method itself raises.
       throw cause instanceof CallError ? new CallError(cause.kind, cause.message) : cause
     } finally {
-      client.calls--
+      client.activeCalls--
       this.#closeSurplus()
     }
   }
@@ -56,13 +57,13 @@ export class LoopbackClients {
     const url = new URL(`redis://${blueprint}:${password}@127.0.0.1:${port}`)
     // Start with `ping`: `aether.open` would replace the options that the slices have set.
     const router = new CacheRouter({ url, name, openRequest: ['ping'], isPartitioned: false })
-    return { router, calls: 0 }
+    return { router, activeCalls: 0 }
   }
 
   #closeSurplus(): void {
-    for (const [cache, { router, calls }] of this.#clients) {
+    for (const [cache, { router, activeCalls }] of this.#clients) {
       if (this.#clients.size <= CLIENTS_MAX) return
-      if (calls > 0) continue
+      if (activeCalls > 0) continue
       router.close()
       this.#clients.delete(cache)
     }

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { contextError } from '../../slice/context-error.ts'
 import { type Argument, ReplyError, type ReplyValue } from '../redis/index.ts'
 import { RedisConnection } from '../redis/protocol/connection.tcp.ts'
+import { errorDetailOf, textIn } from './replies.ts'
 
 export type CacheEvent = 'evict' | 'expire'
 
@@ -41,7 +42,7 @@ export class CacheConnection {
   /** Passes events to `listener` until `signal` aborts. Resubscribes after a lost connection. */
   async listen(listener: (event: CacheEvent, key: string) => void, signal: AbortSignal) {
     const channels = ['evicted', 'expired'].map((reason) => `__keyevent@${this.#name}__:${reason}`)
-    const pushed = (value: ReplyValue) => {
+    const onPush = (value: ReplyValue) => {
       const [kind, channel, key] = Array.isArray(value) ? value.map(textIn) : []
       if (kind !== 'message' || channel === undefined || key === undefined) return
       listener(channel.endsWith('evicted') ? 'evict' : 'expire', key)
@@ -50,7 +51,7 @@ export class CacheConnection {
     signal.addEventListener('abort', () => current?.close(), { once: true })
     while (!signal.aborted) {
       try {
-        const { connection, closed } = await this.#connect(pushed)
+        const { connection, closed } = await this.#connect(onPush)
         current = connection
         if (signal.aborted) connection.close()
         await connection.ask('subscribe', ...channels)
@@ -77,24 +78,24 @@ export class CacheConnection {
     const error = (await Promise.all(replies)).find((reply) => reply instanceof ReplyError)
     if (error === undefined) return connection
     connection.close()
-    throw contextError('refused-input', error.message.replace(/^[A-Z]+ /, ''))
+    throw contextError('refused-input', errorDetailOf(error))
   }
 
   /** Connects and authenticates to the node's caching service. Waits while the service restarts. */
-  async #connect(pushed: (value: ReplyValue) => void = () => {}) {
+  async #connect(onPush: (value: ReplyValue) => void = () => {}) {
     const deadlineMs = performance.now() + CONNECT_TIMEOUT_MS
     for (;;) {
       const closed = Promise.withResolvers<string>()
       const connection = new RedisConnection({
         to: { host: this.#url.hostname, port: Number(this.#url.port) },
         closed: closed.resolve,
-        pushed,
+        pushed: onPush,
       })
       const { username, password } = this.#url
       const hello = await connection.ask('hello', '3', 'auth', username, password)
       if (!(hello instanceof ReplyError)) return { connection, closed: closed.promise }
       connection.close()
-      if (!hello.message.startsWith('LOST') || performance.now() > deadlineMs) {
+      if (!isConnectionLost(hello) || performance.now() > deadlineMs) {
         throw contextError(
           'no-instance',
           `the caching service on this node is not responding: ${hello.message}`,
@@ -105,6 +106,7 @@ export class CacheConnection {
   }
 }
 
-export function textIn(reply: ReplyValue): string | undefined {
-  return reply instanceof Uint8Array ? `${Buffer.from(reply)}` : undefined
+/** Reports whether an error has the code LOST: the connection closed before the reply arrived. */
+function isConnectionLost(error: ReplyError): boolean {
+  return error.message.startsWith('LOST')
 }

@@ -3,6 +3,7 @@ import { contextError } from '../../slice/context-error.ts'
 import { PARTITIONED, partitionNames, partitionOfKey, UNPARTITIONED } from '../partitions.ts'
 import { type Argument, ReplyError, type ReplyValue } from '../redis/index.ts'
 import { CacheConnection, type CacheEvent } from './cache-connection.driver.ts'
+import { errorCodeOf, errorDetailOf } from './replies.ts'
 
 export type CacheRouterOptions = {
   readonly url: URL
@@ -29,6 +30,9 @@ const RETRYABLE_COMMANDS = new Set([
 ])
 const ATTEMPTS_MAX = 3
 
+/** Error codes after which the client cannot tell whether its request was run. */
+const OUTCOME_UNKNOWN_CODES = new Set(['LOST', 'UNKNOWN', 'TRYAGAIN'])
+
 /** Time to keep retrying after a partitioning change, which all nodes learn within moments. */
 const REPARTITION_TIMEOUT_MS = 5_000
 const REPARTITION_RETRY_MS = 20
@@ -47,7 +51,7 @@ export class CacheRouter {
   /** The connections in use: either `#whole` or `#partitions`. */
   #current: readonly CacheConnection[]
   #listener: ((event: CacheEvent, key: string) => void) | undefined
-  #listening = new AbortController()
+  #subscription = new AbortController()
   #timer: NodeJS.Timeout | undefined
 
   constructor({ url, name, openRequest, isPartitioned }: CacheRouterOptions) {
@@ -78,25 +82,26 @@ export class CacheRouter {
   /** Sends a command to every partition. */
   sendToAll(command: string): Promise<readonly ReplyValue[]> {
     return this.#withRerouting(() =>
-      Promise.all(this.#current.map((it) => this.#send(it, [command]))),
+      Promise.all(this.#current.map((connection) => this.#send(connection, [command]))),
     )
   }
 
   /** Replaces the listener for the events of all partitions. Undefined unsubscribes. */
   listen(listener: ((event: CacheEvent, key: string) => void) | undefined): void {
     this.#listener = listener
-    this.#listening.abort()
+    this.#subscription.abort()
     clearInterval(this.#timer)
     if (listener === undefined) return
-    this.#listening = new AbortController()
-    const { signal } = this.#listening
+    this.#subscription = new AbortController()
+    const { signal } = this.#subscription
     // Each connection gets a derived signal, since a signal with over ten listeners logs a warning.
     for (const connection of this.#current) {
       void connection.listen(listener, AbortSignal.any([signal]))
     }
-    const check = () => this.sendForKey('', 'exists', '').catch(() => {})
-    this.#timer = setInterval(check, CHECK_INTERVAL_MS).unref()
-    void check()
+    // Any request detects a partitioning change, and `#switchTo` then subscribes again.
+    const checkPartitioning = () => this.sendForKey('', 'exists', '').catch(() => {})
+    this.#timer = setInterval(checkPartitioning, CHECK_INTERVAL_MS).unref()
+    void checkPartitioning()
   }
 
   close(): void {
@@ -132,17 +137,15 @@ export class CacheRouter {
     for (let attempt = 1; ; attempt++) {
       const reply = await connection.send(request)
       if (!(reply instanceof ReplyError)) return reply
-      const [code = ''] = reply.message.split(' ', 1)
+      const code = errorCodeOf(reply)
       if (code === PARTITIONED || code === UNPARTITIONED) {
         this.#switchTo(code === PARTITIONED ? this.#partitions : this.#whole)
         throw new WrongPartitioning()
       }
-      const isOutcomeUnknown = code === 'LOST' || code === 'UNKNOWN' || code === 'TRYAGAIN'
-      if (isOutcomeUnknown && attempt < ATTEMPTS_MAX && RETRYABLE_COMMANDS.has(`${request[0]}`)) {
-        continue
-      }
-      const kind = isOutcomeUnknown ? 'outcome-unknown' : 'refused-input'
-      throw contextError(kind, `cache '${this.#name}': ${reply.message.replace(/^[A-Z]+ /, '')}`)
+      const message = `cache '${this.#name}': ${errorDetailOf(reply)}`
+      if (!OUTCOME_UNKNOWN_CODES.has(code)) throw contextError('refused-input', message)
+      const canRetry = attempt < ATTEMPTS_MAX && RETRYABLE_COMMANDS.has(`${request[0]}`)
+      if (!canRetry) throw contextError('outcome-unknown', message)
     }
   }
 

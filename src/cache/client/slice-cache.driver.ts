@@ -6,8 +6,8 @@ import { parseDuration } from '../../base/quantity.ts'
 import { contextError } from '../../slice/context-error.ts'
 import type { Argument, ReplyValue } from '../redis/index.ts'
 import { totalOf } from '../stats.ts'
-import { textIn } from './cache-connection.driver.ts'
 import { CacheRouter } from './cache-router.driver.ts'
+import { textIn } from './replies.ts'
 
 /** The slice that uses the cache. */
 type Identity = { readonly artifact: string; readonly digest: string }
@@ -26,6 +26,7 @@ export class SliceCache<Value> implements Cache<Value> {
   /** Throws if `url` is undefined, which means that the blueprint does not require caching. */
   constructor(url: string | undefined, name: string, options: CacheOptions, identity: Identity) {
     if (url === undefined) throw contextError('no-instance', NO_CACHING)
+    // The slice is named `groupId:artifactId`, without its version.
     const slice = identity.artifact.split(':').slice(0, 2).join(':')
     const openRequest = ['aether.open', name, JSON.stringify(options), slice, identity.digest]
     const isPartitioned = options?.partitioned === true
@@ -37,7 +38,7 @@ export class SliceCache<Value> implements Cache<Value> {
   }
 
   async set(key: string, value: Value, options?: TtlOption): Promise<void> {
-    await this.#send('set', key, jsonOf(value), ...expiryArgs(options))
+    await this.#send('set', key, toJson(value), ...expiryArgs(options))
   }
 
   getOrSet(key: string, load: () => Value | Promise<Value>, options?: TtlOption): Promise<Value> {
@@ -88,9 +89,9 @@ export class SliceCache<Value> implements Cache<Value> {
     to: Value,
     options?: TtlOption,
   ): Promise<boolean> {
-    const expected = from === undefined ? '' : jsonOf(from)
+    const expected = from === undefined ? '' : toJson(from)
     const expiry = expiryArgs(options)
-    const request = ['eval', REPLACE_SCRIPT, 1, key, expected, jsonOf(to), ...expiry]
+    const request = ['eval', REPLACE_SCRIPT, 1, key, expected, toJson(to), ...expiry]
     return (await this.#router.sendForKey(key, ...request)) === 1
   }
 
@@ -154,7 +155,7 @@ export class SliceCache<Value> implements Cache<Value> {
     }, RENEW_MS)
     try {
       const value = await load()
-      const valueArgs = value === undefined ? [] : [jsonOf(value), ...expiryArgs(options)]
+      const valueArgs = value === undefined ? [] : [toJson(value), ...expiryArgs(options)]
       await this.#send('aether.loaded', key, owner, ...valueArgs)
       return value
     } catch (cause) {
@@ -178,6 +179,10 @@ const NO_CACHING = 'caching is not enabled: add requires = ["caching"] to the bl
 
 type Listener = (key: string) => void
 
+/**
+ * The compare-and-set script of `replace`. Its arguments are the expected value ('' for a missing
+ * key), the new value, and optionally `px` with a TTL.
+ */
 const REPLACE_SCRIPT = `
 local known = redis.call('get', KEYS[1])
 if (known or '') ~= ARGV[1] then return 0 end
@@ -188,7 +193,7 @@ return 1`
 const RENEW_MS = 1_000
 const CLAIM_BACK_OFF = { firstMs: 5, maxMs: 50 }
 
-function jsonOf(value: unknown): string {
+function toJson(value: unknown): string {
   const text = JSON.stringify(value)
   if (text === undefined) {
     throw contextError(

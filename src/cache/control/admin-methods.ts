@@ -30,12 +30,12 @@ export function adminMethods(current: () => CacheAdministration | undefined): Ad
     }),
 
     defineAdminMethod(listPersistentCaches, async () => {
-      const listed = await current()?.list()
-      if (listed === undefined) return STARTING
-      const persistent = listed.caches.filter(({ settings }) => settings['engine'] === 'persistent')
+      const list = await current()?.list()
+      if (list === undefined) return STARTING
+      const persistent = list.caches.filter(({ settings }) => settings['engine'] === 'persistent')
       const items = [
         ...persistent.map(({ name }) => `the persistent cache ${name}`),
-        ...listed.silent.map((node) => `any persistent caches on ${node}, which did not respond`),
+        ...list.silent.map((node) => `any persistent caches on ${node}, which did not respond`),
       ]
       return ok({ items })
     }),
@@ -43,8 +43,9 @@ export function adminMethods(current: () => CacheAdministration | undefined): Ad
     defineAdminMethod(getCache, async ({ name }) => (await current()?.stats(name)) ?? STARTING),
 
     defineAdminMethod(clearCache, async ({ name }) => {
-      const before = (await current()?.clear(name)) ?? STARTING
-      return before.ok ? ok({ name: before.value.name, cleared: before.value.entries }) : before
+      const report = (await current()?.clear(name)) ?? STARTING
+      if (!report.ok) return report
+      return ok({ name: report.value.name, cleared: report.value.entries })
     }),
 
     defineAdminMethod(

@@ -30,7 +30,9 @@ export class Administration {
     const group = this.#group()
     const { texts = [], silent = [] } = (await group?.askAll('aether.reports')) ?? {}
     const localCaches = group?.led() ?? this.#caches.list()
-    const reports = [...localCaches.map(reportOf), ...texts.flatMap((text) => JSON.parse(text))]
+    const localReports = localCaches.map(reportOf)
+    const peerReports = texts.flatMap((text) => JSON.parse(text))
+    const reports = [...localReports, ...peerReports]
     // Without contact to a majority, this node counts as unresponsive too.
     const isIsolated = group !== undefined && !group.mayAnswer
     const isolatedSelf = isIsolated ? [group.self] : []
@@ -43,6 +45,7 @@ export class Administration {
 
   /** Deletes the caches of a deleted blueprint in all processes. */
   async purge(blueprint: string): Promise<Result<Record<string, never>, AdminRefusal>> {
+    // `isOrphaned` takes a cache name, but uses only its blueprint part.
     if (!this.#caches.registry.isOrphaned(`${blueprint}/`)) {
       const detail = `${blueprint} still requires caching`
       return err({ kind: 'conflict', detail, next: 'aether cache clear <cache>' })

@@ -50,8 +50,8 @@ export function mergePartitions(reports: readonly CacheReport[]): readonly Cache
 
 /** Finds a cache by name. A short name such as `prices` is enough if it is unambiguous. */
 export function findCache({ caches, silent }: CacheList, name: string): CacheLookup {
-  const found = caches.filter((it) => it.name === name || it.name.endsWith(`/${name}`))
-  const [first, ...others] = found
+  const matches = caches.filter((cache) => cache.name === name || cache.name.endsWith(`/${name}`))
+  const [first, ...others] = matches
   // An unresponsive node may lead the cache, some of its partitions, or a cache of the same name.
   const isCertain = first?.name === name && !first.settings['partitioned']
   if (silent.length > 0 && !isCertain) {
@@ -59,11 +59,11 @@ export function findCache({ caches, silent }: CacheList, name: string): CacheLoo
   }
   if (first !== undefined && others.length === 0) return ok(first)
   if (others.length > 0) {
-    const candidates = found.map((it) => it.name).join(', ')
+    const candidates = matches.map((cache) => cache.name).join(', ')
     const detail = `several blueprints have a cache '${name}'; specify one of ${candidates}`
     return err({ kind: 'not-found', detail })
   }
-  const names = caches.map((it) => it.name).join(', ')
+  const names = caches.map((cache) => cache.name).join(', ')
   const hint = names === '' ? 'no cache is in use' : `available: ${names}`
   return err({ kind: 'not-found', detail: `there is no cache '${name}'; ${hint}` })
 }

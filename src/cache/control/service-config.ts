@@ -43,8 +43,9 @@ export function configOf(view: ServiceView): CacheServiceConfig {
 
 /** Converts the platform's placement to the form that cache processes exchange. */
 export function cachePlacementOf(placement: ServiceView['placement']): CachePlacement | undefined {
-  const colocatesDatabases = placement?.features?.includes(COLOCATION) || undefined
-  return placement && { ...placement, colocatesDatabases }
+  if (placement === undefined) return undefined
+  const colocatesDatabases = placement.features?.includes(COLOCATION) ? true : undefined
+  return { ...placement, colocatesDatabases }
 }
 
 export function statusOf(report: CachesReport): ServiceStatus {

@@ -9,7 +9,9 @@ import { typeOf, type Value } from './values.ts'
 export function badArgument(run: Run, index: number, reason: string): ScriptFault {
   const { name, isMethod } = run.site
   if (isMethod && index === 0) return run.fault(`calling '${name}' on bad self (${reason})`)
-  return run.fault(`bad argument #${isMethod ? index : index + 1} to '${name}' (${reason})`)
+  // Lua numbers arguments from 1, and does not count a method's receiver.
+  const number = isMethod ? index : index + 1
+  return run.fault(`bad argument #${number} to '${name}' (${reason})`)
 }
 
 function wrongType(run: Run, args: readonly Value[], index: number, expected: string): ScriptFault {
@@ -55,6 +57,7 @@ export function integerArg(
   return integerOf(numberArg(run, args, index, fallback))
 }
 
+/** Truncates a number. As on x86-64, NaN and numbers beyond 64 bits become the lowest integer. */
 export function integerOf(number: number): number {
   return Math.abs(number) < 2 ** 63 ? Math.trunc(number) : -(2 ** 63)
 }

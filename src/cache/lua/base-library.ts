@@ -2,8 +2,8 @@ import { anyArg, badArgument, integerArg, tableArg, textArg } from './arguments.
 import { call, metamethod, metatableOf } from './calls.ts'
 import { ExhaustionFault, ScriptFault } from './fault.ts'
 import { nextEntry, nextItem } from './iterators.ts'
-import { numberIn, textOfNumber } from './number-text.ts'
-import { store } from './operators.ts'
+import { textOfNumber } from './number-text.ts'
+import { numberOf, store } from './operators.ts'
 import { ENTRY_STEPS, type Run, withLinePrefix } from './run.ts'
 import { Table } from './table.ts'
 import {
@@ -49,6 +49,7 @@ export const BASE: Readonly<Record<string, Value>> = {
   select: (run, args) => {
     if (args[0] === '#') return args.length - 1
     const index = integerArg(run, args, 0)
+    // A negative index counts from the end, and must not reach the index argument itself.
     const isInRange = index < 0 ? -index < args.length : index > 0
     if (isInRange) return new MultiValue(args.slice(index))
     throw badArgument(run, 0, 'index out of range')
@@ -57,9 +58,9 @@ export const BASE: Readonly<Record<string, Value>> = {
   tonumber: (run, args) => {
     const value = anyArg(run, args, 0)
     const base = integerArg(run, args, 1, 10)
-    if (base === 10) return typeof value === 'string' ? numberIn(value) : numberOnly(value)
+    if (base === 10) return numberOf(value)
     if (base < 2 || base > 36) throw badArgument(run, 1, 'base out of range')
-    return numberInBase(textArg(run, args, 0), base)
+    return parseInBase(textArg(run, args, 0), base)
   },
   tostring: (run, args) => textOfValue(run, anyArg(run, args, 0)),
   type: (run, args) => typeOf(anyArg(run, args, 0)),
@@ -72,18 +73,17 @@ export const BASE: Readonly<Record<string, Value>> = {
     run.spend(count)
     return new MultiValue(Array.from({ length: count }, (_, at) => table.get(first + at)))
   },
-  xpcall: (run, args) =>
-    protectedCall(run, anyArg(run, args, 0), [], (value) => firstOf(call(run, args[1], [value]))),
+  xpcall: (run, args) => {
+    const callHandler = (error: Value) => firstOf(call(run, args[1], [error]))
+    return protectedCall(run, anyArg(run, args, 0), [], callHandler)
+  },
 } satisfies Record<string, Value>
 
 /** Maximum number of values that `unpack` returns: ten times the limit in Redis. */
 const UNPACKED_MAX = 80_000
 
-function numberOnly(value: Value): number | undefined {
-  return typeof value === 'number' ? value : undefined
-}
-
-function numberInBase(text: string, base: number): number | undefined {
+/** Parses an integer like C's `strtoul`, in which a negative number wraps around at 2^64. */
+function parseInBase(text: string, base: number): number | undefined {
   const found = /^[\t-\r ]*([+-]?)(?:0x(?=[\da-f]))?([\da-z]+)[\t-\r ]*$/i.exec(text)
   const [, sign, digits = ''] = found ?? []
   let number = 0
@@ -114,7 +114,7 @@ function protectedCall(
   run: Run,
   callee: Value,
   args: readonly Value[],
-  handle: (value: Value) => Value,
+  handleError: (value: Value) => Value,
 ): Result {
   const { site, caller, depth } = run
   try {
@@ -125,7 +125,7 @@ function protectedCall(
     run.caller = caller
     run.leave(run.depth - depth)
     run.spend(FAULT_STEPS)
-    return new MultiValue([false, handle(cause.value as Value)])
+    return new MultiValue([false, handleError(cause.value as Value)])
   }
 }
 

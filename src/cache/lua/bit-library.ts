@@ -2,6 +2,9 @@ import { integerArg, numberArg } from './arguments.ts'
 import type { Run } from './run.ts'
 import type { Native, Value } from './values.ts'
 
+/** Number of hexadecimal digits in 32 bits. */
+const HEX_DIGITS = 8
+
 /** The `bit` library: 32-bit operations with signed results. */
 export const BIT: Readonly<Record<string, Native>> = {
   tobit: (run, args) => bitsArg(run, args, 0),
@@ -20,12 +23,11 @@ export const BIT: Readonly<Record<string, Native>> = {
   },
   tohex: (run, args) => {
     const bits = bitsArg(run, args, 0) >>> 0
-    const digits = integerArg(run, args, 1, 8)
-    const text = bits
-      .toString(16)
-      .padStart(8, '0')
-      .slice(-Math.min(Math.abs(digits), 8))
+    const digits = integerArg(run, args, 1, HEX_DIGITS)
     if (digits === 0) return ''
+    const allDigits = bits.toString(16).padStart(HEX_DIGITS, '0')
+    const text = allDigits.slice(-Math.abs(digits))
+    // A negative digit count selects uppercase.
     return digits < 0 ? text.toUpperCase() : text
   },
 }
@@ -49,6 +51,7 @@ function reduceArgs(
   return bits
 }
 
+/** Rotates 32 bits. Shift counts are taken modulo 32, so `-by` means `32 - by`. */
 function rotateLeft(bits: number, by: number): number {
   return (bits << by) | (bits >>> -by)
 }

@@ -10,12 +10,13 @@ export type List = (frame: Frame) => readonly Value[]
 export function listNode(values: readonly Evaluate[], last?: EvaluateAll): List {
   if (last !== undefined) {
     return (frame) => {
-      const first = values.map((value) => value(frame))
-      const others = listOf(last(frame))
-      frame.run.spend(others.length)
-      return first.concat(others)
+      const leading = values.map((value) => value(frame))
+      const trailing = listOf(last(frame))
+      frame.run.spend(trailing.length)
+      return leading.concat(trailing)
     }
   }
+  // Short lists are common, and are built without a loop.
   const [first, second, third] = values
   if (first === undefined) return () => []
   if (second === undefined) return (frame) => [first(frame)]

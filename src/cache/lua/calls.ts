@@ -16,7 +16,7 @@ export function call(run: Run, callee: Value, args: readonly Value[]): Result {
 }
 
 /**
- * Stack levels for such a call. Library functions that call back, such as `sort`, use more stack
+ * Stack levels used by one `call`. Library functions that call back, such as `sort`, use more stack
  * than script code does.
  */
 const LIBRARY_LEVELS = 12

@@ -38,12 +38,12 @@ export class Frame {
   constructor(run: Run, code: Code, upvalues: readonly Cell[], args: readonly Value[]) {
     this.run = run
     this.upvalues = upvalues
-    const { parameterCount, captured } = code
+    const { parameterCount, capturedSlots } = code
     const slots = new Array<Value>(code.slotCount)
     for (let at = 0; at < parameterCount; at++) slots[at] = args[at]
     this.slots = slots
     this.cells = code.hasCells ? new Array<Cell>(code.slotCount) : NO_CELLS
-    for (const slot of captured) this.cells[slot] = new Cell(slots[slot])
+    for (const slot of capturedSlots) this.cells[slot] = new Cell(slots[slot])
     this.varargs = code.isVariadic ? args.slice(parameterCount) : NO_VALUES
   }
 }
@@ -55,7 +55,7 @@ const NO_VALUES: readonly Value[] = []
 export type Code = {
   readonly parameterCount: number
   /** Slots of the parameters that inner functions capture. */
-  readonly captured: readonly number[]
+  readonly capturedSlots: readonly number[]
   readonly isVariadic: boolean
   readonly slotCount: number
   readonly hasCells: boolean

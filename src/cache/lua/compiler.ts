@@ -71,15 +71,15 @@ class FunctionCompiler {
   }
 
   code({ parameters, isVariadic, statements, slotCount }: FunctionBody): Code {
-    const captured = parameters.filter((it) => it.isCaptured).map(({ slot }) => slot)
+    const capturedSlots = parameters.filter(({ isCaptured }) => isCaptured).map(({ slot }) => slot)
     const execute = this.#block(statements)
     return {
       parameterCount: parameters.length,
-      captured,
+      capturedSlots,
       isVariadic,
       slotCount,
       execute,
-      hasCells: this.#hasCells || captured.length > 0,
+      hasCells: this.#hasCells || capturedSlots.length > 0,
       levels: this.#levelsMax + CALL_LEVELS,
     }
   }
@@ -88,7 +88,9 @@ class FunctionCompiler {
   #block(statements: Statements, extraSteps = 0): Execute {
     const outerSteps = this.#steps
     this.#steps = extraSteps
-    const nodes = statements.map((it) => this.#nested(() => this.#statement(it), 2))
+    const nodes = statements.map((statement) =>
+      this.#nested(() => this.#statement(statement), STATEMENT_LEVELS),
+    )
     const block = blockNode(nodes, this.#steps + 1)
     this.#steps = outerSteps
     return block
@@ -148,27 +150,25 @@ class FunctionCompiler {
     }
     if (loop.kind === 'each') {
       const values = this.#list(loop.values)
-      const declares = loop.variables.map((it) => this.#declaration(it))
+      const declares = loop.variables.map((variable) => this.#declaration(variable))
       const site = { line: loop.line, name: '?', isMethod: false }
       return eachNode(declares, values, this.#block(loop.body), site)
     }
-    const before = this.#steps
+    const stepsBefore = this.#steps
     const test = this.#value(loop.test)
-    const body = this.#block(loop.body, this.#steps - before)
+    const body = this.#block(loop.body, this.#steps - stepsBefore)
     return loop.kind === 'while' ? whileNode(test, body) : repeatNode(test, body)
   }
 
   #local({ variables, values }: Statement & { readonly kind: 'local' }): Execute {
-    const [value] = values
-    const [declare, ...others] = variables.map((it) => this.#declaration(it))
-    if (declare && others.length === 0 && value && values.length === 1) {
-      return setterNode(declare, this.#value(value))
-    }
+    const setters = variables.map((variable) => this.#declaration(variable))
+    const setter = onlyElementOf(setters)
+    const value = onlyElementOf(values)
+    if (setter !== undefined && value !== undefined) return setterNode(setter, this.#value(value))
     const list = this.#list(values)
     return (frame) => {
       const all = list(frame)
-      declare?.(frame, all[0])
-      for (let at = 0; at < others.length; at++) others[at]?.(frame, all[at + 1])
+      for (let at = 0; at < setters.length; at++) setters[at]?.(frame, all[at])
       return NEXT
     }
   }
@@ -183,19 +183,19 @@ class FunctionCompiler {
   }
 
   #assignment({ targets, values, line }: Statement & { readonly kind: 'assign' }): Execute {
-    const [target] = targets
-    const [value] = values
-    if (targets.length === 1 && values.length === 1 && target && value) {
+    const target = onlyElementOf(targets)
+    const value = onlyElementOf(values)
+    if (target !== undefined && value !== undefined) {
       if (target.kind !== 'index') return setterNode(this.#setter(target), this.#value(value))
       this.#steps += ENTRY_STEPS
       const { object, key } = target
       const operandSite = operandSiteOf(line, object)
       return setIndexNode(this.#value(object), this.#value(key), this.#value(value), operandSite)
     }
-    const prepared = targets.map((it) => this.#target(it, line))
+    const targetNodes = targets.map((expression) => this.#target(expression, line))
     const list = this.#list(values)
     return (frame) => {
-      const assigns = prepared.map((prepare) => prepare(frame))
+      const assigns = targetNodes.map((node) => node(frame))
       const all = list(frame)
       for (let at = assigns.length - 1; at >= 0; at--) assigns[at]?.(all[at])
       return NEXT
@@ -242,14 +242,8 @@ class FunctionCompiler {
         return RETURN
       }
     }
-    const node =
-      values.length === 1
-        ? (this.#allValues(value) ?? this.#value(value))
-        : multiValueNode(this.#list(values))
-    return (frame) => {
-      frame.result = node(frame)
-      return RETURN
-    }
+    if (values.length > 1) return returnNode(multiValueNode(this.#list(values)))
+    return returnNode(this.#allValues(value) ?? this.#value(value))
   }
 
   #list(values: readonly Expression[]): List {
@@ -312,7 +306,7 @@ class FunctionCompiler {
         return (frame) => firstOf(call(frame))
       }
       case 'function': {
-        this.#steps += FUNCTION_STEPS + 2 * expression.body.captures.length
+        this.#steps += FUNCTION_STEPS + CAPTURE_STEPS * expression.body.captures.length
         const code = new FunctionCompiler(this.#library).code(expression.body)
         return functionNode(code, expression.body.captures)
       }
@@ -353,7 +347,8 @@ class FunctionCompiler {
       key: key && this.#value(key),
       value: this.#value(value),
     }))
-    return tableNode(nodes, all && listNode([], all), line)
+    const trailingValues = all === undefined ? undefined : listNode([], all)
+    return tableNode(nodes, trailingValues, line)
   }
 }
 
@@ -362,6 +357,18 @@ function setterNode(set: Setter, value: Evaluate): Execute {
     set(frame, value(frame))
     return NEXT
   }
+}
+
+function returnNode(result: EvaluateAll): Execute {
+  return (frame) => {
+    frame.result = result(frame)
+    return RETURN
+  }
+}
+
+/** Returns the element of a list that has exactly one, and otherwise undefined. */
+function onlyElementOf<T>(list: readonly T[]): T | undefined {
+  return list.length === 1 ? list[0] : undefined
 }
 
 function multiValueNode(list: List): EvaluateAll {
@@ -402,9 +409,13 @@ function siteOf({ callee, method, line }: Call): Site {
 const CALL_STEPS = 4
 /** Memory cost of creating a function, in steps, without its captured variables. */
 const FUNCTION_STEPS = 12
+/** Memory cost of each captured variable, in steps. */
+const CAPTURE_STEPS = 2
 /**
  * Stack levels used by a function call, and by a list of arguments or table items. An operator uses
  * one level.
  */
 const CALL_LEVELS = 5
 const LIST_LEVELS = 3
+/** Stack levels used by a statement and its enclosing block. */
+const STATEMENT_LEVELS = 2

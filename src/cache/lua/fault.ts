@@ -14,9 +14,10 @@ export class ScriptFault extends Error {
 }
 
 /**
- * A script has hit a limit that Redis does not have. Its changes are undone unless it catches this.
+ * An error for a limit that Redis does not have. Unless the script catches it, the script's changes
+ * are undone.
  */
 export class LimitFault extends ScriptFault {}
 
-/** A script has exhausted its execution budget. `pcall` cannot catch this error. */
+/** An error for a script that has exhausted its execution budget. `pcall` cannot catch it. */
 export class ExhaustionFault extends LimitFault {}

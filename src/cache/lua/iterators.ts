@@ -9,11 +9,11 @@ export const nextEntry: Native = (run, args) => {
   const previous = key === undefined ? 0 : table.positionOf(key)
   if (previous === undefined) throw run.fault("invalid key to 'next'", 0)
   const position = table.nextPosition(previous)
-  const scanned = (position || table.positionCount) - previous
-  run.spend(scanned / POSITIONS_PER_STEP)
-  return position === 0
-    ? undefined
-    : new MultiValue([table.keyAt(position), table.valueAt(position)])
+  const isAtEnd = position === 0
+  const lastScanned = isAtEnd ? table.positionCount : position
+  run.spend((lastScanned - previous) / POSITIONS_PER_STEP)
+  if (isAtEnd) return undefined
+  return new MultiValue([table.keyAt(position), table.valueAt(position)])
 }
 
 /** The iterator function that `ipairs` returns. */

@@ -15,9 +15,9 @@ export const JSON_LIBRARY: Readonly<Record<string, Value>> = {
     if (args.length === 1) return new JsonReader(run, textArg(run, args, 0)).read()
     throw badArgument(run, 0, 'expected 1 argument')
   },
-  encode_max_depth: setting('encodeDepth', 1_000),
-  decode_max_depth: setting('decodeDepth', 1_000),
-  encode_number_precision: setting('digits', 16),
+  encode_max_depth: settingAccessor('encodeDepth', 1_000),
+  decode_max_depth: settingAccessor('decodeDepth', 1_000),
+  encode_number_precision: settingAccessor('digits', 16),
   encode_sparse_array: (run, args) => {
     const { json } = run
     if (args[0] !== undefined) json.convertsSparse = args[0] === true
@@ -30,7 +30,7 @@ export const JSON_LIBRARY: Readonly<Record<string, Value>> = {
 }
 
 /** Creates a function that returns a setting, and first changes it if given a value in 1..`max`. */
-function setting(name: 'encodeDepth' | 'decodeDepth' | 'digits', max: number): Native {
+function settingAccessor(name: 'encodeDepth' | 'decodeDepth' | 'digits', max: number): Native {
   return (run, args) => {
     const value = integerArg(run, args, 0, run.json[name])
     if (value < 1 || value > max) {

@@ -103,24 +103,28 @@ export class JsonReader {
 
   #escapeSequence(expected: string): string {
     const char = this.#text[this.#at + 1] ?? ''
-    if (char !== 'u') {
-      const unescaped = ESCAPES.get(char)
-      if (unescaped === undefined) throw this.#fault(expected, 'invalid escape code')
-      this.#at += 2
-      return unescaped
+    if (char === 'u') return this.#unicodeEscape(expected)
+    const unescaped = ESCAPES.get(char)
+    if (unescaped === undefined) throw this.#fault(expected, 'invalid escape code')
+    this.#at += 2
+    return unescaped
+  }
+
+  /** Reads one Unicode escape, or the two escapes of a surrogate pair, as UTF-8. */
+  #unicodeEscape(expected: string): string {
+    const escapes = this.#text.slice(this.#at, this.#at + 2 * UNICODE_ESCAPE_LENGTH)
+    const [, firstDigits = '', secondDigits = ''] = UNICODE.exec(escapes) ?? []
+    const first = Number.parseInt(firstDigits, 16)
+    const second = Number.parseInt(secondDigits, 16)
+    if (isHighSurrogate(first) && isLowSurrogate(second)) {
+      this.#at += 2 * UNICODE_ESCAPE_LENGTH
+      return encodeUtf8(codePointOfPair(first, second))
     }
-    const start = this.#at
-    const [, high = '', low = ''] = UNICODE.exec(this.#text.slice(start, start + 12)) ?? []
-    const code = Number.parseInt(high, 16)
-    const isPair = (code & 0xfc00) === 0xd800
-    const second = Number.parseInt(low, 16)
-    const isLoneLowSurrogate = (code & 0xfc00) === 0xdc00
-    const isLoneHighSurrogate = isPair && (second & 0xfc00) !== 0xdc00
-    if (high === '' || isLoneLowSurrogate || isLoneHighSurrogate) {
+    if (firstDigits === '' || isHighSurrogate(first) || isLowSurrogate(first)) {
       throw this.#fault(expected, 'invalid unicode escape code')
     }
-    this.#at += isPair ? 12 : 6
-    return utf8(isPair ? 0x10000 + ((code & 0x3ff) << 10) + (second & 0x3ff) : code)
+    this.#at += UNICODE_ESCAPE_LENGTH
+    return encodeUtf8(first)
   }
 
   /** Returns a syntax error that names the token at the current position. */
@@ -128,6 +132,7 @@ export class JsonReader {
     this.#skipWhitespace()
     const char = this.#text[this.#at] ?? ''
     if (char === '"') {
+      // Read the string first, so that an error inside it is reported instead.
       const start = this.#at++
       this.#string(expected)
       this.#at = start
@@ -155,6 +160,7 @@ const WORD = /true|false|null/y
 /** Like `cjson`, also accepts hexadecimal numbers, infinity and NaN, which are not valid JSON. */
 const NUMBER = /-?(?:0x[\da-f]+|\d+(?:\.\d*)?(?:e[+-]?\d+)?|inf(?:inity)?|nan)/iy
 const UNICODE = /^\\u([\da-f]{4})(?:\\u([\da-f]{4}))?/i
+const UNICODE_ESCAPE_LENGTH = 6
 
 const WORDS = new Map<string, Value>([
   ['true', true],
@@ -162,14 +168,14 @@ const WORDS = new Map<string, Value>([
   ['null', NULL],
 ])
 const ESCAPES = new Map([
-  ...['"', '\\', '/'].map((char) => [char, char] as const),
-  ...([
-    ['b', '\b'],
-    ['t', '\t'],
-    ['n', '\n'],
-    ['f', '\f'],
-    ['r', '\r'],
-  ] as const),
+  ['"', '"'],
+  ['\\', '\\'],
+  ['/', '/'],
+  ['b', '\b'],
+  ['t', '\t'],
+  ['n', '\n'],
+  ['f', '\f'],
+  ['r', '\r'],
 ])
 /** Token names for error messages. */
 const TOKENS = new Map([
@@ -183,8 +189,20 @@ const TOKENS = new Map([
   [',', 'T_COMMA'],
 ])
 
+function isHighSurrogate(code: number): boolean {
+  return code >= 0xd800 && code < 0xdc00
+}
+
+function isLowSurrogate(code: number): boolean {
+  return code >= 0xdc00 && code < 0xe000
+}
+
+function codePointOfPair(high: number, low: number): number {
+  return 0x10000 + ((high & 0x3ff) << 10) + (low & 0x3ff)
+}
+
 /** Encodes a code point as UTF-8, with one character per byte. */
-function utf8(code: number): string {
+function encodeUtf8(code: number): string {
   const continuationByte = (shift: number) => 0x80 | ((code >> shift) & 0x3f)
   if (code < 0x80) return String.fromCharCode(code)
   if (code < 0x800) return String.fromCharCode(0xc0 | (code >> 6), continuationByte(0))

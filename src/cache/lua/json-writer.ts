@@ -1,5 +1,5 @@
 import type { ScriptFault } from './fault.ts'
-import { generalText, textOfNumber } from './number-text.ts'
+import { DEFAULT_DIGITS, generalText, textOfNumber } from './number-text.ts'
 import type { JsonSettings, Run } from './run.ts'
 import { Table } from './table.ts'
 import { NULL, typeOf, type Value } from './values.ts'
@@ -48,7 +48,8 @@ export class JsonWriter {
 
   #numberText(number: number): string {
     const { digits } = this.#settings
-    return digits === 14 ? textOfNumber(number) : generalText(number, digits)
+    // `textOfNumber` has a fast path for the default precision.
+    return digits === DEFAULT_DIGITS ? textOfNumber(number) : generalText(number, digits)
   }
 
   #table(table: Table, depth: number): void {
@@ -121,12 +122,12 @@ function escapeChar(char: string): string {
 }
 
 const SHORT_ESCAPES = new Map([
-  ...['"', '\\', '/'].map((char) => [char, `\\${char}`] as const),
-  ...([
-    ['\b', '\\b'],
-    ['\t', '\\t'],
-    ['\n', '\\n'],
-    ['\f', '\\f'],
-    ['\r', '\\r'],
-  ] as const),
+  ['"', '\\"'],
+  ['\\', '\\\\'],
+  ['/', '\\/'],
+  ['\b', '\\b'],
+  ['\t', '\\t'],
+  ['\n', '\\n'],
+  ['\f', '\\f'],
+  ['\r', '\\r'],
 ])

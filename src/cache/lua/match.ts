@@ -61,7 +61,7 @@ export class Match {
       this.#run.spend(PART_STEPS)
       if (part.kind === 'letters') {
         if (part.repeat !== '') return this.#repeat(part.set, part.repeat, index + 1, at)
-        if (!this.#isIn(part.set, at)) return -1
+        if (!this.#isCharInSet(part.set, at)) return -1
         at++
       } else if (part.kind === 'open' || part.kind === 'position') {
         return this.#open(part.kind === 'open' ? OPEN : POSITION, index + 1, at)
@@ -75,20 +75,25 @@ export class Match {
     return at
   }
 
-  #isIn(set: Uint8Array, at: number): boolean {
+  #isCharInSet(set: Uint8Array, at: number): boolean {
     return at < this.#text.length && set[this.#text.charCodeAt(at)] === 1
   }
 
+  /**
+   * Matches a repeated set, and then the parts from index `next` on. `-` tries the shortest
+   * repetition first, and `*`, `+` and `?` the longest.
+   */
   #repeat(set: Uint8Array, repeat: string, next: number, start: number): number {
     if (repeat === '-') {
       for (let at = start; ; at++) {
         const end = this.#matchParts(next, at)
-        if (end >= 0 || !this.#isIn(set, at)) return end
+        if (end >= 0 || !this.#isCharInSet(set, at)) return end
       }
     }
     const minEnd = repeat === '+' ? start + 1 : start
     let at = start
-    while (this.#isIn(set, at) && (repeat !== '?' || at === start)) at++
+    const maxEnd = repeat === '?' ? start + 1 : this.#text.length
+    while (at < maxEnd && this.#isCharInSet(set, at)) at++
     this.#run.spend((at - start) / CHARS_PER_STEP)
     // The last part needs no backtracking, since nothing after it can fail.
     if (next === this.#parts.length) return at < minEnd ? -1 : at
@@ -104,21 +109,21 @@ export class Match {
     const { length } = this.#starts
     this.#starts.push(at)
     this.#ends.push(end)
-    const found = this.#matchParts(next, at)
-    if (found < 0) {
+    const matchEnd = this.#matchParts(next, at)
+    if (matchEnd < 0) {
       this.#starts.length = length
       this.#ends.length = length
     }
-    return found
+    return matchEnd
   }
 
   #close(next: number, at: number): number {
     const capture = this.#ends.lastIndexOf(OPEN)
     if (capture < 0) throw this.#run.fault('invalid pattern capture')
     this.#ends[capture] = at
-    const found = this.#matchParts(next, at)
-    if (found < 0) this.#ends[capture] = OPEN
-    return found
+    const matchEnd = this.#matchParts(next, at)
+    if (matchEnd < 0) this.#ends[capture] = OPEN
+    return matchEnd
   }
 
   /** Matches `$`, a frontier, a back-reference or `%b`. Returns the end of the match, or -1. */

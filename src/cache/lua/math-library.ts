@@ -4,28 +4,22 @@ import { MultiValue, type Native, type Value } from './values.ts'
 
 /** The `math` library. Each run of a script gets the same sequence of random numbers. */
 export const MATH: Readonly<Record<string, Value>> = {
-  ...Object.fromEntries(
-    (
-      [
-        'abs',
-        'acos',
-        'asin',
-        'atan',
-        'ceil',
-        'cos',
-        'cosh',
-        'exp',
-        'floor',
-        'log',
-        'log10',
-        'sin',
-        'sinh',
-        'sqrt',
-        'tan',
-        'tanh',
-      ] as const
-    ).map((name) => [name, unary(Math[name as 'abs'])]),
-  ),
+  abs: unary(Math.abs),
+  acos: unary(Math.acos),
+  asin: unary(Math.asin),
+  atan: unary(Math.atan),
+  ceil: unary(Math.ceil),
+  cos: unary(Math.cos),
+  cosh: unary(Math.cosh),
+  exp: unary(Math.exp),
+  floor: unary(Math.floor),
+  log: unary(Math.log),
+  log10: unary(Math.log10),
+  sin: unary(Math.sin),
+  sinh: unary(Math.sinh),
+  sqrt: unary(Math.sqrt),
+  tan: unary(Math.tan),
+  tanh: unary(Math.tanh),
   huge: Number.POSITIVE_INFINITY,
   pi: Math.PI,
   atan2: (run, args) => Math.atan2(numberArg(run, args, 0), numberArg(run, args, 1)),
@@ -76,7 +70,9 @@ function reduceArgs(
 /** Splits a number into a mantissa, whose magnitude is in [0.5, 1), and a power-of-two exponent. */
 function frexp(number: number): [number, number] {
   if (number === 0 || !Number.isFinite(number)) return [number, 0]
-  let exponent = Math.max(-1023, Math.floor(Math.log2(Math.abs(number))) + 1)
+  const estimate = Math.floor(Math.log2(Math.abs(number))) + 1
+  // Below -1023, `2 ** -exponent` would overflow. The loops correct the remaining error.
+  let exponent = Math.max(-1023, estimate)
   let mantissa = number * 2 ** -exponent
   while (Math.abs(mantissa) < 0.5) {
     mantissa *= 2

@@ -7,14 +7,21 @@ import { MultiValue, type Native, type Value } from './values.ts'
 /** The `cmsgpack` library. */
 export const MESSAGE_LIBRARY: Readonly<Record<string, Native>> = {
   pack: (run, args) => {
+    // Index -1 makes the message say `bad argument #0`, as in Redis.
     if (args.length === 0) throw badArgument(run, -1, 'MessagePack pack needs input.')
     return args.reduce((text: string, value) => run.append(text, packValue(run, value)), '')
   },
   unpack: (run, args) =>
     new MultiValue(unpackValues(run, args, 0, Number.POSITIVE_INFINITY).values),
-  unpack_one: (run, args) => unpackWithOffset(run, args, 1, integerArg(run, args, 1, 0)),
-  unpack_limit: (run, args) =>
-    unpackWithOffset(run, args, integerArg(run, args, 1), integerArg(run, args, 2, 0)),
+  unpack_one: (run, args) => {
+    const start = integerArg(run, args, 1, 0)
+    return unpackWithOffset(run, args, start, 1)
+  },
+  unpack_limit: (run, args) => {
+    const count = integerArg(run, args, 1)
+    const start = integerArg(run, args, 2, 0)
+    return unpackWithOffset(run, args, start, count)
+  },
 }
 
 /**
@@ -23,8 +30,8 @@ export const MESSAGE_LIBRARY: Readonly<Record<string, Native>> = {
 function unpackWithOffset(
   run: Run,
   args: readonly Value[],
-  count: number,
   start: number,
+  count: number,
 ): MultiValue {
   const { values, end } = unpackValues(run, args, start, count)
   return new MultiValue([end, ...values])

@@ -23,11 +23,14 @@ export class MessageReader {
   value(): Value {
     this.#run.spend(1)
     const marker = this.#unsigned(1)
+    // These ranges hold a small number or size in the marker: positive fixint, fixmap, fixarray,
+    // fixstr and negative fixint.
     if (marker < 0x80) return marker
     if (marker < 0x90) return this.#map(marker & 0x0f)
     if (marker < 0xa0) return this.#list(marker & 0x0f)
     if (marker < 0xc0) return this.#string(marker & 0x1f)
     if (marker >= 0xe0) return marker - 0x100
+    // Unsigned and signed integers each have four markers, for 1, 2, 4 and 8 bytes.
     if (marker >= 0xcc && marker < 0xd0) return this.#unsigned(2 ** (marker - 0xcc))
     if (marker >= 0xd0 && marker < 0xd4) return this.#signed(2 ** (marker - 0xd0))
     switch (marker) {

@@ -51,6 +51,7 @@ type Markers = {
   /** Marker of the fixed format, which stores counts up to `smallMax` in the marker byte. */
   readonly small: number
   readonly smallMax: number
+  /** Markers of the formats with a count of one, two and four bytes. */
   readonly byte?: number
   readonly short: number
   readonly long: number
@@ -98,5 +99,6 @@ function packFloat(number: number): string {
   if (isFloat32) view.setFloat32(0, number)
   else view.setFloat64(0, number)
   const bytes = new Uint8Array(view.buffer, 0, isFloat32 ? 4 : 8)
-  return String.fromCharCode(isFloat32 ? 0xca : 0xcb, ...bytes)
+  const marker = isFloat32 ? 0xca : 0xcb
+  return String.fromCharCode(marker, ...bytes)
 }

@@ -3,12 +3,13 @@ export function textOfNumber(number: number): string {
   const magnitude = Math.abs(number)
   if (magnitude >= PLAIN_FROM && magnitude < PLAIN_BELOW) {
     const text = `${number}`
-    if (text.length <= DIGITS || Number.isInteger(number)) return text
+    if (text.length <= DEFAULT_DIGITS || Number.isInteger(number)) return text
   }
-  return number === 0 && !Object.is(number, -0) ? '0' : generalText(number, DIGITS)
+  return Object.is(number, 0) ? '0' : generalText(number, DEFAULT_DIGITS)
 }
 
-const DIGITS = 14
+/** Significant digits with which Lua formats a number. */
+export const DEFAULT_DIGITS = 14
 /** Range in which JavaScript formats short numbers in the same way as Lua. */
 const PLAIN_FROM = 1e-4
 const PLAIN_BELOW = 1e14
@@ -18,17 +19,16 @@ export function numberIn(text: string): number | undefined {
   if (text.length > TEXT_LENGTH_MAX) return undefined
   const found = NUMBER.exec(text)
   if (found === null) return undefined
-  const [, sign, whole, fraction, power, decimal, nonFinite] = found
+  const [, sign, hexWhole, hexFraction = '', binaryPower = '0', decimal, nonFinite] = found
   const factor = sign === '-' ? -1 : 1
   if (decimal !== undefined) return factor * Number(decimal)
   if (nonFinite !== undefined) {
     return /^i/i.test(nonFinite) ? factor * Number.POSITIVE_INFINITY : Number.NaN
   }
-  const digits = `${whole}${fraction ?? ''}`
-  const shift = 4 * (fraction?.length ?? 0)
-  return digits === ''
-    ? undefined
-    : factor * hexadecimal(digits) * 2 ** (Number(power ?? 0) - shift)
+  const digits = `${hexWhole}${hexFraction}`
+  if (digits === '') return undefined
+  const exponent = Number(binaryPower) - hexFraction.length * BITS_PER_HEX_DIGIT
+  return factor * parseHex(digits) * 2 ** exponent
 }
 
 /**
@@ -48,7 +48,9 @@ const NUMBER = new RegExp(
 /** Maximum length of a number's text. No real script has a longer number. */
 const TEXT_LENGTH_MAX = 1_000
 
-function hexadecimal(digits: string): number {
+const BITS_PER_HEX_DIGIT = 4
+
+function parseHex(digits: string): number {
   return Number(`0x${digits}`)
 }
 
@@ -74,6 +76,7 @@ export function scientificText(number: number, places: number): string {
 /** Formats a number like C's `%f`. */
 export function fixedText(number: number, places: number): string {
   if (!Number.isFinite(number)) return nonFiniteText(number)
+  // From 1e21 on, `toFixed` would use scientific notation.
   if (Math.abs(number) >= 1e21) {
     const decimals = places > 0 ? `.${'0'.repeat(places)}` : ''
     return `${BigInt(number)}${decimals}`
@@ -116,8 +119,9 @@ function shiftPoint(mantissa: string, exponent: number): string {
 
 /** Formats a number with `format`, but rounds ties to even as C does. JavaScript rounds them up. */
 function roundHalfEven(number: number, format: (places: number) => string, places: number): string {
-  if (!/5(?:e|$)/.test(`${number}`)) return format(places)
-  const [digits = '', power] = format(Math.min(places + TIE_DIGITS, 100)).split('e')
+  const endsWithFive = /5(?:e|$)/.test(`${number}`)
+  if (!endsWithFive) return format(places)
+  const [digits = '', power] = format(Math.min(places + TIE_DIGITS, PLACES_MAX)).split('e')
   const end = digits.indexOf('.') + 1 + places
   const truncated = digits.slice(0, places === 0 ? end - 1 : end)
   const isTie = /^50*$/.test(digits.slice(end))
@@ -128,3 +132,5 @@ function roundHalfEven(number: number, format: (places: number) => string, place
 
 /** Number of extra digits that are examined to decide whether a value is an exact tie. */
 const TIE_DIGITS = 25
+/** The most decimal places that `toFixed` and `toExponential` accept. */
+const PLACES_MAX = 100

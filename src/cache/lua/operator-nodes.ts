@@ -24,23 +24,23 @@ export function binaryNode(
   if (operator === 'and') {
     return (frame) => {
       const value = left(frame)
-      return value === undefined || value === false ? value : right(frame)
+      return isTrue(value) ? right(frame) : value
     }
   }
   if (operator === 'or') {
     return (frame) => {
       const value = left(frame)
-      return value === undefined || value === false ? right(frame) : value
+      return isTrue(value) ? value : right(frame)
     }
   }
   if (operator === '..') return (frame) => concatenate(frame.run, left(frame), right(frame), site)
   const operation = ARITHMETIC_OPERATIONS.get(operator)
   return operation === undefined
-    ? comparison(operator, left, right, site.line)
-    : arithmetic(operator, operation, left, right, site)
+    ? comparisonNode(operator, left, right, site.line)
+    : arithmeticNode(operator, operation, left, right, site)
 }
 
-function comparison(operator: string, left: Evaluate, right: Evaluate, line: number): Evaluate {
+function comparisonNode(operator: string, left: Evaluate, right: Evaluate, line: number): Evaluate {
   switch (operator) {
     case '==':
       return (frame) => areEqual(frame.run, left(frame), right(frame))
@@ -67,7 +67,7 @@ function comparison(operator: string, left: Evaluate, right: Evaluate, line: num
  * Returns a node for an arithmetic operator. Common operators have their own closure, so that their
  * fast path for numbers is optimized separately.
  */
-function arithmetic(
+function arithmeticNode(
   operator: string,
   operation: ArithmeticOperation,
   left: Evaluate,
@@ -100,10 +100,8 @@ function arithmetic(
       return (frame) => {
         const a = left(frame)
         const b = right(frame)
-        if (typeof a !== 'number' || typeof b !== 'number') {
-          return applyArithmetic(frame.run, operation, a, b, site)
-        }
-        return operation.compute(a, b)
+        if (typeof a === 'number' && typeof b === 'number') return operation.compute(a, b)
+        return applyArithmetic(frame.run, operation, a, b, site)
       }
   }
 }

@@ -1,4 +1,5 @@
 import { call, metamethod, typeError } from './calls.ts'
+import type { ScriptFault } from './fault.ts'
 import { numberIn, textOfNumber } from './number-text.ts'
 import type { Run } from './run.ts'
 import { Table } from './table.ts'
@@ -7,6 +8,7 @@ import { firstOf, isTrue, typeOf, type Value } from './values.ts'
 /** An operator's line, and the names of its operands for error messages: `local 'a'`, or ''. */
 export type OperandSite = { readonly line: number; readonly left: string; readonly right: string }
 
+/** Evaluates `object[key]`, following the `__index` metamethod. */
 export function index(run: Run, object: Value, key: Value, site: OperandSite): Value {
   let current = object
   for (let depth = 0; depth < CHAIN_MAX; depth++) {
@@ -26,6 +28,7 @@ export function index(run: Run, object: Value, key: Value, site: OperandSite): V
   throw run.fault('loop in gettable', site.line)
 }
 
+/** Performs `object[key] = value`, following the `__newindex` metamethod. */
 export function setIndex(
   run: Run,
   object: Value,
@@ -150,9 +153,9 @@ export function isLess(run: Run, left: Value, right: Value, line = 0): boolean {
     run.chargeRead(left)
     return left < right
   }
-  return isTrue(
-    callComparison(run, '__lt', left, right) ?? throwIncomparable(run, left, right, line),
-  )
+  const result = callComparison(run, '__lt', left, right)
+  if (result === undefined) throw comparisonError(run, left, right, line)
+  return result
 }
 
 export function isAtMost(run: Run, left: Value, right: Value, line = 0): boolean {
@@ -162,23 +165,24 @@ export function isAtMost(run: Run, left: Value, right: Value, line = 0): boolean
     return left <= right
   }
   const result = callComparison(run, '__le', left, right)
-  if (result !== undefined) return isTrue(result)
-  return !isTrue(
-    callComparison(run, '__lt', right, left) ?? throwIncomparable(run, left, right, line),
-  )
+  if (result !== undefined) return result
+  // Without `__le`, Lua evaluates `a <= b` as `not (b < a)`.
+  const isGreater = callComparison(run, '__lt', right, left)
+  if (isGreater === undefined) throw comparisonError(run, left, right, line)
+  return !isGreater
 }
 
 /** Calls a comparison metamethod. Returns undefined unless both operands have the same one. */
-function callComparison(run: Run, name: string, left: Value, right: Value): Value {
+function callComparison(run: Run, name: string, left: Value, right: Value): boolean | undefined {
   const handler = metamethod(run, left, name)
   const isShared = handler !== undefined && handler === metamethod(run, right, name)
   return isShared ? isTrue(firstOf(call(run, handler, [left, right]))) : undefined
 }
 
-function throwIncomparable(run: Run, left: Value, right: Value, line = 0): never {
+function comparisonError(run: Run, left: Value, right: Value, line: number): ScriptFault {
   const [a, b] = [typeOf(left), typeOf(right)]
   const both = a === b ? `two ${a} values` : `${a} with ${b}`
-  throw run.fault(`attempt to compare ${both}`, line)
+  return run.fault(`attempt to compare ${both}`, line)
 }
 
 export function lengthOf(run: Run, value: Value, site: OperandSite): Value {

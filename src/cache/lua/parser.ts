@@ -16,7 +16,7 @@ export function parse(source: string): FunctionBody {
 }
 
 class Parser extends TokenReader {
-  #scope = new Scope(true)
+  #scope = new Scope({ isVariadic: true })
 
   script(): FunctionBody {
     const statements = this.#statements()
@@ -73,12 +73,12 @@ class Parser extends TokenReader {
   #statement(): Statement {
     const levels = this.levels
     this.deepen()
-    const statement = this.#anyStatement()
+    const statement = this.#statementByKeyword()
     this.levels = levels
     return statement
   }
 
-  #anyStatement(): Statement {
+  #statementByKeyword(): Statement {
     const { line } = this.token
     if (this.accept('if')) return this.#if(line)
     if (this.accept('while')) {
@@ -151,14 +151,15 @@ class Parser extends TokenReader {
       const key: Expression = { kind: 'constant', value: this.name() }
       target = { kind: 'index', object: target, key, line }
     }
-    return { kind: 'assign', targets: [target], values: [this.#function(isMethod, line)], line }
+    const value = this.#function(line, isMethod ? ['self'] : [])
+    return { kind: 'assign', targets: [target], values: [value], line }
   }
 
   #local(): Statement {
     const { line } = this.token
     if (this.accept('function')) {
       const variable = this.#declare(this.name())
-      return { kind: 'local function', variable, value: this.#function(false, line) }
+      return { kind: 'local function', variable, value: this.#function(line) }
     }
     const names = [this.name()]
     while (this.accept(',')) names.push(this.name())
@@ -168,10 +169,10 @@ class Parser extends TokenReader {
   }
 
   #assignment(): Statement {
-    const first = this.#suffixed()
+    const first = this.#suffixedExpression()
     if (first.kind === 'call') return { kind: 'call', call: first }
     const targets: Expression[] = [first]
-    while (this.accept(',')) targets.push(this.#suffixed())
+    while (this.accept(',')) targets.push(this.#suffixedExpression())
     if (!this.isNext('=') || targets.some(({ kind }) => !ASSIGNABLE_KINDS.has(kind))) {
       const isLastAssignable = ASSIGNABLE_KINDS.has(targets.at(-1)?.kind ?? '')
       throw this.fault(isLastAssignable ? "'=' expected" : 'syntax error')
@@ -181,9 +182,10 @@ class Parser extends TokenReader {
     return { kind: 'assign', targets, values, line: this.line }
   }
 
-  #function(isMethod: boolean, line: number): Expression {
+  /** Parses a function's parameters and body. A method has the implicit parameter `self`. */
+  #function(line: number, implicitParameters: readonly string[] = []): Expression {
     this.expect('(')
-    const names = isMethod ? ['self'] : []
+    const names = [...implicitParameters]
     let isVariadic = false
     while (!this.isNext(')')) {
       isVariadic = this.accept('...')
@@ -194,7 +196,7 @@ class Parser extends TokenReader {
     }
     this.expect(')')
     const outer = this.#scope
-    const scope = new Scope(isVariadic, outer)
+    const scope = new Scope({ isVariadic, outer })
     this.#scope = scope
     const parameters = names.map((name) => this.#declare(name))
     const statements = this.#body('function', line)
@@ -232,7 +234,7 @@ class Parser extends TokenReader {
   #operand(): Expression {
     const { kind, text } = this.token
     const isUnary = (kind === 'sign' || kind === 'word') && UNARY_OPERATORS.has(text)
-    if (!isUnary) return this.#simple()
+    if (!isUnary) return this.#simpleExpression()
     this.take()
     const operand = this.#expression(UNARY_PRECEDENCE)
     if (text === '-' && operand.kind === 'constant' && typeof operand.value === 'number') {
@@ -241,7 +243,7 @@ class Parser extends TokenReader {
     return { kind: 'unary', operator: text, operand, line: this.line }
   }
 
-  #simple(): Expression {
+  #simpleExpression(): Expression {
     const { kind, text, number, line } = this.token
     if (kind === 'number' || kind === 'text') {
       this.take()
@@ -251,9 +253,9 @@ class Parser extends TokenReader {
       this.take()
       return { kind: 'constant', value: CONSTANTS.get(text) }
     }
-    if (this.accept('function')) return this.#function(false, line)
+    if (this.accept('function')) return this.#function(line)
     if (this.isNext('{')) return this.#table()
-    if (!this.isNext('...')) return this.#suffixed()
+    if (!this.isNext('...')) return this.#suffixedExpression()
     if (!this.#scope.isVariadic) {
       throw this.fault("cannot use '...' outside a vararg function")
     }
@@ -288,9 +290,9 @@ class Parser extends TokenReader {
   }
 
   /** Parses a variable or a parenthesized expression, with all indexes and calls that follow it. */
-  #suffixed(): Expression {
+  #suffixedExpression(): Expression {
     const levels = this.levels
-    let value = this.#prefix()
+    let value = this.#prefixExpression()
     for (;;) {
       this.deepen()
       if (this.accept('.')) {
@@ -312,7 +314,7 @@ class Parser extends TokenReader {
     }
   }
 
-  #prefix(): Expression {
+  #prefixExpression(): Expression {
     const { line, kind } = this.token
     if (kind === 'name') return this.#scope.resolve(this.take().text, line)
     if (!this.accept('(')) throw this.fault('unexpected symbol')
@@ -328,7 +330,10 @@ class Parser extends TokenReader {
   #call(callee: Expression, method?: string): Call {
     const { line } = this.token
     if (!this.#isCall()) throw this.fault('function arguments expected')
-    if (!this.isNext('(')) return { kind: 'call', callee, method, args: [this.#simple()], line }
+    if (!this.isNext('(')) {
+      // A single string or table argument needs no parentheses.
+      return { kind: 'call', callee, method, args: [this.#simpleExpression()], line }
+    }
     if (line !== this.line) {
       throw this.fault('ambiguous syntax (function call x new statement)')
     }

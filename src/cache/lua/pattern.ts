@@ -24,12 +24,12 @@ export function parsePattern(pattern: string): readonly Part[] | string {
     if (char !== '[') return singleCharSet(char ?? '')
     const end = endOfSet(pattern, at)
     if (end < 0) return "malformed pattern (missing ']')"
-    const found = parseSet(pattern.slice(at, end))
+    const set = parseSet(pattern.slice(at, end))
     at = end + 1
-    return found
+    return set
   }
   while (at < pattern.length) {
-    const special = specialAt(pattern, at)
+    const special = parseSpecial(pattern, at)
     if (typeof special === 'string') return special
     if (special !== undefined) {
       parts.push(special.part)
@@ -39,15 +39,16 @@ export function parsePattern(pattern: string): readonly Part[] | string {
     const isFrontier = pattern.startsWith('%f', at)
     if (isFrontier) at += 2
     if (isFrontier && pattern[at] !== '[') return "missing '[' after '%f' in pattern"
-    const found = readSet()
-    if (typeof found === 'string') return found
+    const set = readSet()
+    if (typeof set === 'string') return set
     if (isFrontier) {
-      parts.push({ kind: 'frontier', set: found })
+      parts.push({ kind: 'frontier', set })
       continue
     }
-    const repeat = /[*+?-]/.exec(pattern[at] ?? '')?.[0] ?? ''
+    const next = pattern[at] ?? ''
+    const repeat = REPEAT_SIGNS.has(next) ? next : ''
     at += repeat.length
-    parts.push({ kind: 'letters', set: found, repeat })
+    parts.push({ kind: 'letters', set, repeat })
   }
   return parts
 }
@@ -56,7 +57,7 @@ export function parsePattern(pattern: string): readonly Part[] | string {
  * Parses an element that is not a character set. Returns undefined for any other element, and a
  * message on error.
  */
-function specialAt(
+function parseSpecial(
   pattern: string,
   at: number,
 ): { readonly part: Part; readonly length: number } | string | undefined {
@@ -91,8 +92,9 @@ function parseSet(text: string): Uint8Array {
   const set = new Uint8Array(256)
   for (let at = isNegated ? 1 : 0; at < text.length; at++) {
     if (text[at] === '%') {
-      const classSet = classOf(text[++at] ?? '')
-      for (let code = 0; code < 256; code++) set[code] = (set[code] ?? 0) | (classSet[code] ?? 0)
+      at++
+      const classSet = classOf(text[at] ?? '')
+      for (let code = 0; code < 256; code++) if (classSet[code] === 1) set[code] = 1
     } else if (text[at + 1] === '-' && at + 2 < text.length) {
       set.fill(1, text.charCodeAt(at), text.charCodeAt(at + 2) + 1)
       at += 2
@@ -100,7 +102,11 @@ function parseSet(text: string): Uint8Array {
       set[text.charCodeAt(at)] = 1
     }
   }
-  return isNegated ? set.map((has) => 1 - has) : set
+  return isNegated ? complementOf(set) : set
+}
+
+function complementOf(set: Uint8Array): Uint8Array {
+  return set.map((has) => 1 - has)
 }
 
 function setOf(has: (code: number) => boolean): Uint8Array {
@@ -116,6 +122,7 @@ function singleCharSet(char: string): Uint8Array {
   return SINGLE_CHAR_SETS[char.charCodeAt(0)] ?? NONE
 }
 
+const REPEAT_SIGNS = new Set(['*', '+', '?', '-'])
 const NONE = new Uint8Array(256)
 const SINGLE_CHAR_SETS = Array.from(NONE, (_, char) => setOf((code) => code === char))
 const ANY = setOf(() => true)
@@ -133,6 +140,7 @@ const CLASSES = new Map(
     z: /\0/,
   }).flatMap(([name, regex]) => {
     const set = setOf((code) => regex.test(String.fromCharCode(code)))
-    return [[name, set] as const, [name.toUpperCase(), set.map((has) => 1 - has)] as const]
+    // The uppercase name of a class stands for its complement.
+    return [[name, set] as const, [name.toUpperCase(), complementOf(set)] as const]
   }),
 )

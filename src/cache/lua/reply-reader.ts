@@ -24,27 +24,28 @@ export class ReplyReader {
     const start = this.#at
     while (this.#bytes[this.#at] !== CR) this.#at++
     const line = textOfBytes(this.#bytes, start, this.#at)
-    this.#at += 2
-    if (kind === PLUS) return Table.of({ ok: line })
-    if (kind === MINUS) return errorTable(line)
-    if (kind === UNDERSCORE) return undefined
-    if (kind === COMMA) return Table.of({ double: Number(line.replace('inf', 'Infinity')) })
-    const number = Number(line)
-    if (kind === COLON) return number
-    if (number < 0) return false
-    if (kind === PERCENT) return Table.of({ map: this.#pairs(number, () => this.value()) })
-    if (kind === TILDE) return Table.of({ set: this.#pairs(number, () => true) })
-    return kind === DOLLAR ? this.#text(number) : this.#list(number)
+    this.#at += CRLF_BYTES
+    if (kind === SIMPLE_STRING) return Table.of({ ok: line })
+    if (kind === ERROR) return errorTable(line)
+    if (kind === NULL) return undefined
+    if (kind === DOUBLE) return Table.of({ double: Number(line.replace('inf', 'Infinity')) })
+    if (kind === INTEGER) return Number(line)
+    const size = Number(line)
+    // RESP2 writes null as a bulk string or an array of size -1.
+    if (size < 0) return false
+    if (kind === MAP) return Table.of({ map: this.#table(size, () => this.value()) })
+    if (kind === SET) return Table.of({ set: this.#table(size, () => true) })
+    return kind === BULK_STRING ? this.#text(size) : this.#list(size)
   }
 
   #text(size: number): string {
     this.#run.chargeString(size)
     const start = this.#at
-    this.#at += size + 2
+    this.#at += size + CRLF_BYTES
     return textOfBytes(this.#bytes, start, start + size)
   }
 
-  #pairs(count: number, value: () => Value): Table {
+  #table(count: number, value: () => Value): Table {
     this.#run.spend(TABLE_STEPS + count * ENTRY_STEPS)
     const table = new Table()
     for (let remaining = count; remaining > 0; remaining--) table.set(this.value(), value())
@@ -63,11 +64,14 @@ export class ReplyReader {
 const ITEM_STEPS = 4
 
 const CR = 0x0d
-const PLUS = 0x2b
-const MINUS = 0x2d
-const COLON = 0x3a
-const DOLLAR = 0x24
-const UNDERSCORE = 0x5f
-const COMMA = 0x2c
-const PERCENT = 0x25
-const TILDE = 0x7e
+const CRLF_BYTES = 2
+
+// The first byte of each RESP type.
+const SIMPLE_STRING = '+'.charCodeAt(0)
+const ERROR = '-'.charCodeAt(0)
+const INTEGER = ':'.charCodeAt(0)
+const BULK_STRING = '$'.charCodeAt(0)
+const NULL = '_'.charCodeAt(0)
+const DOUBLE = ','.charCodeAt(0)
+const MAP = '%'.charCodeAt(0)
+const SET = '~'.charCodeAt(0)

@@ -64,19 +64,19 @@ export class Run {
 
   /** Checks the time limit. Call it after work of unknown cost. */
   checkTime(): void {
-    this.#stopFor(this.#guard?.checkTime())
+    this.#throwIfStopped(this.#guard?.checkTime())
   }
 
   #check(steps: number): void {
     // A single large charge may precede one large allocation, which the guard would see too late.
     if (this.#guard === undefined || steps > UNGUARDED_STEPS_MAX) {
-      this.#stopFor('the script exceeded its execution limit')
+      this.#throwIfStopped('the script exceeded its execution limit')
     }
-    this.#stopFor(this.#guard?.checkAll())
+    this.#throwIfStopped(this.#guard?.checkAll())
     this.#stepsUntilCheck = CHECK_STEPS
   }
 
-  #stopFor(reason: string | undefined): void {
+  #throwIfStopped(reason: string | undefined): void {
     if (reason !== undefined) throw new ExhaustionFault(reason, this.site.line)
   }
 
@@ -93,8 +93,8 @@ export class Run {
 
   /** Concatenates two strings, and charges only for the appended part. */
   append(text: string, suffix: string): string {
-    if (text.length + suffix.length > STRING_LENGTH_MAX)
-      throw this.limitFault('a string is too long')
+    const length = text.length + suffix.length
+    if (length > STRING_LENGTH_MAX) throw this.limitFault('a string is too long')
     this.spend(1 + suffix.length / BYTES_PER_STEP)
     return text + suffix
   }
@@ -124,6 +124,7 @@ export class Run {
    * script that needs different numbers takes a seed as an argument.
    */
   random(): number {
+    // The linear congruential generator from Numerical Recipes.
     this.seed = (Math.imul(this.seed, 1_664_525) + 1_013_904_223) >>> 0
     return this.seed / 2 ** 32
   }

@@ -11,7 +11,7 @@ export class Scope {
   readonly #outer: Scope | undefined
   readonly #visible: Variable[] = []
 
-  constructor(isVariadic: boolean, outer?: Scope) {
+  constructor({ isVariadic, outer }: { readonly isVariadic: boolean; readonly outer?: Scope }) {
     this.isVariadic = isVariadic
     this.#outer = outer
   }

@@ -78,7 +78,8 @@ export function forNode(declare: Setter, range: List, body: Execute, line: numbe
     const first = bound(0, 'initial value')
     const last = bound(1, 'limit')
     const step = bounds.length > 2 ? bound(2, 'step') : 1
-    for (let counter = first; step > 0 ? counter <= last : counter >= last; counter += step) {
+    const isAscending = step > 0
+    for (let counter = first; isAscending ? counter <= last : counter >= last; counter += step) {
       declare(frame, counter)
       const completion = body(frame)
       if (completion === BREAK) break
@@ -90,7 +91,7 @@ export function forNode(declare: Setter, range: List, body: Execute, line: numbe
 
 /** Returns a node for a generic loop: `for a, b in iterator, state, first do`. */
 export function eachNode(
-  declares: readonly Setter[],
+  setters: readonly Setter[],
   values: List,
   body: Execute,
   site: Site,
@@ -99,14 +100,14 @@ export function eachNode(
     const { run } = frame
     const [iterator, state, first] = values(frame)
     if (iterator === nextEntry && state instanceof Table && first === undefined) {
-      return eachEntry(frame, state, declares, body)
+      return eachEntry(frame, state, setters, body)
     }
     for (let control = first; ; ) {
       run.site = site
       const result = listOf(callAt(run, iterator, [state, control], ''))
       control = result[0]
       if (control === undefined) return NEXT
-      for (let index = 0; index < declares.length; index++) declares[index]?.(frame, result[index])
+      for (let index = 0; index < setters.length; index++) setters[index]?.(frame, result[index])
       const completion = body(frame)
       if (completion === BREAK) return NEXT
       if (completion !== NEXT) return completion

@@ -28,10 +28,24 @@ export const format: Native = (run, args) => {
       throw run.fault(`invalid option '%${conversion}' to 'format'`)
     }
     if (argIndex >= args.length) throw badArgument(run, argIndex, 'no value')
-    const digits = precision === undefined ? undefined : Number(precision)
-    const formatted = formatArgument(run, args, argIndex++, conversion, digits, flags)
-    result = run.append(result, pad(formatted, conversion, flags, Number(width), digits))
+    const specifier = {
+      flags,
+      width: Number(width),
+      precision: precision === undefined ? undefined : Number(precision),
+      conversion,
+    }
+    const formatted = formatArgument(run, args, argIndex, specifier)
+    result = run.append(result, pad(formatted, specifier))
+    argIndex++
   }
+}
+
+/** A conversion specifier, such as `%-8.3f`. */
+type Specifier = {
+  readonly flags: string
+  readonly width: number
+  readonly precision: number | undefined
+  readonly conversion: string
 }
 
 const SPECIFIER = /%([-+ #0]*)(\d*)(?:\.(\d*))?([\s\S]?)/y
@@ -45,16 +59,15 @@ function formatArgument(
   run: Run,
   args: readonly Value[],
   argIndex: number,
-  conversion: string,
-  precision: number | undefined,
-  flags: string,
+  specifier: Specifier,
 ): string {
+  const { flags, precision, conversion } = specifier
   if (conversion === 's') return textArg(run, args, argIndex).slice(0, precision)
   if (conversion === 'q') return quote(textArg(run, args, argIndex))
   const number = numberArg(run, args, argIndex)
   run.spend(NUMBER_STEPS + (precision ?? 0) * DIGIT_STEPS)
   if (conversion === 'c') return String.fromCharCode(integerOf(number) & 0xff)
-  const text = numberText(number, conversion, precision, flags)
+  const text = numberText(number, specifier)
   const isSigned = 'dieEfgG'.includes(conversion)
   const signed = isSigned && !text.startsWith('-') ? positiveSign(flags) + text : text
   return 'EGX'.includes(conversion) ? signed.toUpperCase() : signed
@@ -66,12 +79,7 @@ function positiveSign(flags: string): string {
   return flags.includes(' ') ? ' ' : ''
 }
 
-function numberText(
-  number: number,
-  conversion: string,
-  precision: number | undefined,
-  flags: string,
-): string {
+function numberText(number: number, { flags, precision, conversion }: Specifier): string {
   const isAlternateForm = flags.includes('#')
   if (conversion === 'f') return fixedText(number, precision ?? 6)
   if (conversion === 'e' || conversion === 'E') return scientificText(number, precision ?? 6)
@@ -83,7 +91,7 @@ function numberText(
     const digits = `${whole < 0n ? -whole : whole}`.padStart(precision ?? 1, '0')
     return whole < 0n ? `-${digits}` : digits
   }
-  const base = baseOf(conversion)
+  const base = radixOf(conversion)
   const digits = BigInt.asUintN(64, whole)
     .toString(base)
     .padStart(precision ?? 1, '0')
@@ -92,18 +100,12 @@ function numberText(
 }
 
 /** Returns the base of an unsigned conversion: `o`, `u`, `x` or `X`. */
-function baseOf(conversion: string): number {
+function radixOf(conversion: string): number {
   if (conversion === 'o') return 8
   return conversion === 'u' ? 10 : 16
 }
 
-function pad(
-  text: string,
-  conversion: string,
-  flags: string,
-  width: number,
-  precision: number | undefined,
-): string {
+function pad(text: string, { flags, width, precision, conversion }: Specifier): string {
   if (conversion === 'q') return text
   if (flags.includes('-')) return text.padEnd(width)
   const isInteger = 'diouxX'.includes(conversion)
@@ -111,8 +113,10 @@ function pad(
   // As in C, the flag `0` is ignored for an integer with a precision, and for `inf` and `nan`.
   const padsWithZeros = isInteger ? precision === undefined : /\d/.test(text)
   if (!padsWithZeros) return text.padStart(width)
-  const [sign = ''] = /^[-+ ]?(?:0[xX])?/.exec(text) ?? []
-  return `${sign}${text.slice(sign.length).padStart(width - sign.length, '0')}`
+  // The zeros go after the sign and `0x`.
+  const [prefix = ''] = /^[-+ ]?(?:0[xX])?/.exec(text) ?? []
+  const digits = text.slice(prefix.length)
+  return prefix + digits.padStart(width - prefix.length, '0')
 }
 
 /** Quotes a string as a Lua string literal, for `%q`. */

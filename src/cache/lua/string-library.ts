@@ -12,7 +12,7 @@ export const STRING: Readonly<Record<string, Native>> = {
     const text = textArg(run, args, 0)
     const first = absolutePosition(text, integerArg(run, args, 1, 1))
     const last = args[2] === undefined ? first : absolutePosition(text, integerArg(run, args, 2))
-    const chars = text.slice(Math.max(first, 1) - 1, Math.max(last, 0))
+    const chars = substring(text, first, last)
     if (chars.length === 1) return chars.charCodeAt(0)
     run.spend(chars.length)
     return new MultiValue(Array.from(chars, (char) => char.charCodeAt(0)))
@@ -48,7 +48,7 @@ export const STRING: Readonly<Record<string, Native>> = {
     const text = textArg(run, args, 0)
     const first = absolutePosition(text, integerArg(run, args, 1))
     const last = absolutePosition(text, integerArg(run, args, 2, -1))
-    const part = text.slice(Math.max(first, 1) - 1, Math.max(last, 0))
+    const part = substring(text, first, last)
     run.chargeString(part.length)
     return part
   },
@@ -62,4 +62,9 @@ export const STRING: Readonly<Record<string, Native>> = {
 /** Resolves a one-based position. A negative position counts from the end. */
 function absolutePosition(text: string, position: number): number {
   return position < 0 ? text.length + position + 1 : position
+}
+
+/** Returns the characters from one-based `first` through `last`, clamped to the text. */
+function substring(text: string, first: number, last: number): string {
+  return text.slice(Math.max(first, 1) - 1, Math.max(last, 0))
 }

@@ -13,15 +13,16 @@ export const PATTERN_FUNCTIONS: Readonly<Record<string, Native>> = {
   find: (run, args) => {
     const text = textArg(run, args, 0)
     const pattern = textArg(run, args, 1)
-    if (!isTrue(args[3]) && SPECIAL.test(pattern)) return search(run, args, true)
+    const isPlain = isTrue(args[3]) || !SPECIAL.test(pattern)
+    if (!isPlain) return search(run, args, positionsAndCapturesOf)
     run.spend((text.length / CHARS_PER_STEP) * (1 + pattern.length / CHARS_PER_STEP))
     const at = text.indexOf(pattern, startOffset(run, text, args))
     return at < 0 ? undefined : new MultiValue([at + 1, at + pattern.length])
   },
-  match: (run, args) => search(run, args, false),
+  match: (run, args) => search(run, args, capturesOf),
   gmatch: (run, args) => {
     const text = textArg(run, args, 0)
-    const match = new Match(run, text, patternOf(run, textArg(run, args, 1)))
+    const match = new Match(run, text, compilePattern(run, textArg(run, args, 1)))
     let at = 0
     return () => {
       for (; at <= text.length; at++) {
@@ -53,7 +54,7 @@ function startOffset(run: Run, text: string, args: readonly Value[]): number {
   return Math.min(Math.max(offset, 0), text.length)
 }
 
-function patternOf(run: Run, pattern: string): readonly Part[] {
+function compilePattern(run: Run, pattern: string): readonly Part[] {
   const cached = run.patterns.get(pattern)
   if (cached !== undefined) return cached
   run.spend(pattern.length * STEPS_PER_PATTERN_CHAR)
@@ -63,20 +64,28 @@ function patternOf(run: Run, pattern: string): readonly Part[] {
   return parts
 }
 
-function search(run: Run, args: readonly Value[], withPositions: boolean): MultiValue | undefined {
+/** Finds the first match of a pattern, and returns the values that `resultOf` derives from it. */
+function search(
+  run: Run,
+  args: readonly Value[],
+  resultOf: (match: Match, start: number, end: number) => MultiValue,
+): MultiValue | undefined {
   const text = textArg(run, args, 0)
   const pattern = textArg(run, args, 1)
   const isAnchored = pattern.startsWith('^')
-  const match = new Match(run, text, patternOf(run, isAnchored ? pattern.slice(1) : pattern))
+  const match = new Match(run, text, compilePattern(run, isAnchored ? pattern.slice(1) : pattern))
   const first = startOffset(run, text, args)
   const last = isAnchored ? first : text.length
   for (let start = first; start <= last; start++) {
     const end = match.endFrom(start)
-    if (end < 0) continue
-    if (!withPositions) return capturesOf(match, start, end)
-    return new MultiValue([start + 1, end, ...match.captures()])
+    if (end >= 0) return resultOf(match, start, end)
   }
   return undefined
+}
+
+/** Returns the one-based positions of a match's first and last character, and its captures. */
+function positionsAndCapturesOf(match: Match, start: number, end: number): MultiValue {
+  return new MultiValue([start + 1, end, ...match.captures()])
 }
 
 /** Returns the captures, or the whole match if there are none. */
@@ -89,8 +98,8 @@ function substitute(run: Run, args: readonly Value[]): MultiValue {
   const text = textArg(run, args, 0)
   const pattern = textArg(run, args, 1)
   const isAnchored = pattern.startsWith('^')
-  const match = new Match(run, text, patternOf(run, isAnchored ? pattern.slice(1) : pattern))
-  const replacement = replacementOf(run, args[2], match)
+  const match = new Match(run, text, compilePattern(run, isAnchored ? pattern.slice(1) : pattern))
+  const replacement = compileReplacement(run, args[2], match)
   const countMax = integerArg(run, args, 3, text.length + 1)
   let result = ''
   let at = 0
@@ -122,23 +131,24 @@ function replacementText(run: Run, value: Value): string {
 }
 
 /** Returns a function that computes a match's replacement. Nil or false keeps the match. */
-function replacementOf(
+function compileReplacement(
   run: Run,
   replacer: Value,
   match: Match,
 ): (start: number, end: number) => Value {
   if (typeof replacer === 'string' || typeof replacer === 'number') {
+    // Even pieces are literal text, and odd pieces are the character after a percent sign.
     const pieces = replacementText(run, replacer).split(/%([\s\S]?)/)
     return (start, end) =>
       pieces.reduce((text, piece, at) => {
-        if (at % 2 === 0 || !/\d/.test(piece)) return run.append(text, piece)
+        const isCaptureNumber = at % 2 === 1 && /\d/.test(piece)
+        if (!isCaptureNumber) return run.append(text, piece)
         const capture = match.capture(Number(piece), start, end)
         return run.append(text, replacementText(run, capture))
       }, '')
   }
-  const first = (start: number, end: number) => match.capture(1, start, end)
   if (replacer instanceof Table) {
-    return (start, end) => index(run, replacer, first(start, end), UNKNOWN_OPERAND_SITE)
+    return (start, end) => index(run, replacer, match.capture(1, start, end), UNKNOWN_OPERAND_SITE)
   }
   if (typeOf(replacer) === 'function') {
     return (start, end) => firstOf(call(run, replacer, capturesOf(match, start, end).values))

@@ -18,31 +18,37 @@ export const STRUCT: Readonly<Record<string, Native>> = {
   pack: (run, args) => {
     let text = ''
     let argIndex = 1
-    for (const field of fieldsOf(run, textArg(run, args, 0))) {
+    for (const field of parseFormat(run, textArg(run, args, 0))) {
       text = run.append(text, '\0'.repeat(paddingAt(text.length, field)))
-      text = run.append(text, field.option === 'x' ? '\0' : packField(run, args, argIndex++, field))
+      if (field.option === 'x') {
+        text = run.append(text, '\0')
+      } else {
+        text = run.append(text, packField(run, args, argIndex, field))
+        argIndex++
+      }
     }
     return text
   },
   unpack: (run, args) => {
-    const fields = fieldsOf(run, textArg(run, args, 0))
+    const fields = parseFormat(run, textArg(run, args, 0))
     const text = textArg(run, args, 1)
     const values: Value[] = []
     let at = integerArg(run, args, 2, 1) - 1
     if (at < 0) throw badArgument(run, 2, 'offset must be 1 or greater')
     for (const field of fields) {
       at += paddingAt(at, field)
-      const size = fieldSizeAt(run, text, at, field, values)
+      const size = readFieldSize(run, text, at, field, values)
       if (at + size > text.length) throw badArgument(run, 1, 'data string too short')
       run.chargeString(size)
       if (field.option !== 'x') values.push(unpackField(text.slice(at, at + size), field))
-      at += size + (field.option === 's' ? 1 : 0)
+      const terminatorSize = field.option === 's' ? 1 : 0
+      at += size + terminatorSize
     }
     return new MultiValue([...values, at + 1])
   },
   size: (run, args) => {
     let size = 0
-    for (const field of fieldsOf(run, textArg(run, args, 0))) {
+    for (const field of parseFormat(run, textArg(run, args, 0))) {
       if (field.size === 0) {
         throw badArgument(run, 0, `option '${field.option}' has no fixed size`)
       }
@@ -52,7 +58,7 @@ export const STRUCT: Readonly<Record<string, Native>> = {
   },
 }
 
-function fieldsOf(run: Run, format: string): readonly Field[] {
+function parseFormat(run: Run, format: string): readonly Field[] {
   run.spend(format.length * STEPS_PER_FORMAT_CHAR)
   const fields: Field[] = []
   let isBigEndian = false
@@ -76,6 +82,11 @@ function fieldsOf(run: Run, format: string): readonly Field[] {
 }
 
 const STEPS_PER_FORMAT_CHAR = 16
+
+/**
+ * Default size in bytes of each format option: `x` is padding, `c` a string of fixed length, `s` a
+ * zero-terminated string, `f` and `d` are floats, and the others are integers.
+ */
 const SIZES: ReadonlyMap<string, number> = new Map(
   Object.entries({
     x: 1,
@@ -108,6 +119,7 @@ function packField(run: Run, args: readonly Value[], argIndex: number, field: Fi
     return size === 0 ? text : text.slice(0, size)
   }
   const number = numberArg(run, args, argIndex)
+  // Write the number big-endian at the end of eight bytes, and keep the last `size` bytes.
   const view = new DataView(new ArrayBuffer(8))
   if (option === 'f') view.setFloat32(4, number)
   else if (option === 'd') view.setFloat64(0, number)
@@ -117,7 +129,7 @@ function packField(run: Run, args: readonly Value[], argIndex: number, field: Fi
 }
 
 /** Returns a field's size in the data. For `c0`, pops the size from the values read so far. */
-function fieldSizeAt(
+function readFieldSize(
   run: Run,
   text: string,
   at: number,
@@ -144,5 +156,6 @@ function unpackField(text: string, { option, size, isBigEndian }: Field): Value 
   if (option === 'f') return view.getFloat32(4)
   if (option === 'd') return view.getFloat64(0)
   const bits = view.getBigUint64(0)
-  return Number('bhil'.includes(option) ? BigInt.asIntN(8 * size, bits) : bits)
+  const isSigned = 'bhil'.includes(option)
+  return Number(isSigned ? BigInt.asIntN(8 * size, bits) : bits)
 }

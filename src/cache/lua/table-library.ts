@@ -30,7 +30,7 @@ export const TABLE: Readonly<Record<string, Native>> = {
     if (args.length !== 3) throw run.fault("wrong number of arguments to 'insert'")
     const position = integerArg(run, args, 1)
     run.spend(Math.max(0, end - position))
-    for (let at = Math.max(end, position); at > position; at--) {
+    for (let at = end; at > position; at--) {
       store(run, table, at, table.get(at - 1))
     }
     store(run, table, position, args[2])

@@ -8,9 +8,9 @@ import type { Value } from './values.ts'
 export function indexNode(object: Evaluate, key: Evaluate, site: OperandSite): Evaluate {
   return (frame) => {
     const table = object(frame)
-    const name = key(frame)
-    if (typeof name === 'string') frame.run.chargeRead(name)
-    return index(frame.run, table, name, site)
+    const keyValue = key(frame)
+    if (typeof keyValue === 'string') frame.run.chargeRead(keyValue)
+    return index(frame.run, table, keyValue, site)
   }
 }
 
@@ -27,9 +27,9 @@ export function setIndexNode(
 ): Execute {
   return (frame) => {
     const table = object(frame)
-    const name = key(frame)
-    if (typeof name === 'string') frame.run.chargeRead(name)
-    setIndex(frame.run, table, name, value(frame), site)
+    const keyValue = key(frame)
+    if (typeof keyValue === 'string') frame.run.chargeRead(keyValue)
+    setIndex(frame.run, table, keyValue, value(frame), site)
     return NEXT
   }
 }

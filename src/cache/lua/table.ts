@@ -21,8 +21,8 @@ export class Table {
   }
 
   /**
-   * The result of `#`: an index that is followed by nil. As in Lua, any such index if there are
-   * gaps.
+   * The result of `#`: the index of a value that is followed by nil, or 0. As in Lua, a list with
+   * gaps may give any such index.
    */
   get length(): number {
     const list = this.#list
@@ -155,8 +155,8 @@ class Entries {
   }
 
   /**
-   * Drops removed entries and builds the index. Avoids copies, since a large table has no memory to
-   * spare.
+   * Drops removed entries and builds the index. Copies the arrays only if an entry was removed,
+   * since a copy doubles the memory of a large table.
    */
   #compact(): void {
     if (this.values.includes(undefined)) {

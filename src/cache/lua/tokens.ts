@@ -25,14 +25,14 @@ export class Scanner {
   }
 
   next(): Token {
-    this.#skip()
+    this.#skipWhitespaceAndComments()
     const source = this.#source
     const start = this.#at
     if (start >= source.length) return this.#token('end', '<eof>')
     const char = source[start] as string
     if (char === '"' || char === "'") return this.#token('text', this.#quotedString(char))
-    const long = this.#longString()
-    if (long !== undefined) return this.#token('text', long)
+    const longString = this.#longString()
+    if (longString !== undefined) return this.#token('text', longString)
     const isNumber = /[\d.]/.test(char) && /^\.?\d/.test(source.slice(start, start + 2))
     if (isNumber) return this.#number()
     const name = this.#match(NAME)
@@ -58,8 +58,7 @@ export class Scanner {
     return found
   }
 
-  /** Skips whitespace and comments. */
-  #skip(): void {
+  #skipWhitespaceAndComments(): void {
     for (;;) {
       this.#countLines(this.#match(SPACE))
       if (!this.#source.startsWith('--', this.#at)) return
@@ -91,6 +90,7 @@ export class Scanner {
     const text = this.#source.slice(this.#at, end)
     this.#at = end + opening.length
     this.#countLines(text)
+    // Lua drops a line break that directly follows the opening bracket.
     return text.replace(/^(?:\r\n|\n\r|\n|\r)/, '').replace(LINE_END, '\n')
   }
 
@@ -144,15 +144,13 @@ const DOUBLE_QUOTED_TEXT = /[^"\\\r\n]*/y
 const SINGLE_QUOTED_TEXT = /[^'\\\r\n]*/y
 
 const ESCAPES = new Map<string, string>([
-  ...([
-    ['n', '\n'],
-    ['t', '\t'],
-    ['r', '\r'],
-    ['a', '\x07'],
-    ['b', '\b'],
-    ['f', '\f'],
-    ['v', '\v'],
-  ] as const),
+  ['n', '\n'],
+  ['t', '\t'],
+  ['r', '\r'],
+  ['a', '\x07'],
+  ['b', '\b'],
+  ['f', '\f'],
+  ['v', '\v'],
 ])
 
 const KEYWORDS = new Set([

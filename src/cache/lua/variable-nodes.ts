@@ -21,8 +21,8 @@ export function globalNode(name: string, line: number): Evaluate {
 }
 
 function throwUndefinedGlobal(run: Run, name: Value, line: number): never {
-  const shown = typeof name === 'string' ? name : typeOf(name)
-  throw run.fault(`Script attempted to access nonexistent global variable '${shown}'`, line)
+  const label = typeof name === 'string' ? name : typeOf(name)
+  throw run.fault(`Script attempted to access nonexistent global variable '${label}'`, line)
 }
 
 /** Returns a node for `_G`. The table is built on first use, since few scripts need it. */

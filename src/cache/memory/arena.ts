@@ -1,3 +1,5 @@
+import { bitsAbove, lowBit, topBit } from './bits.ts'
+
 /**
  * A fixed-size buffer with an allocator. All caches of this process store everything in it, which
  * enforces the memory limit. Free blocks are found by size class in constant time, and are merged
@@ -19,32 +21,34 @@ export class Arena {
   #levelBitmap = 0
   readonly #classBitmaps = new Int32Array(LEVELS)
 
-  /** The operating system commits the buffer's pages only when they are first used. */
+  /** Allocates the buffer. The operating system commits its pages only when they are first used. */
   constructor(sizeBytes: number) {
-    const size = Math.floor(sizeBytes / 8) * 2
-    const buffer = new ArrayBuffer(size * 4)
+    // Block sizes are even, so the buffer has an even number of words.
+    const size = Math.floor(sizeBytes / (2 * WORD_BYTES)) * 2
+    const buffer = new ArrayBuffer(size * WORD_BYTES)
     this.words = new Int32Array(buffer)
     this.bytes = new Uint8Array(buffer)
-    // The first and the last two words are reserved: address 0 means "no block", and the end marker
-    // stops blocks from merging past the end.
+    // Two words at each end are reserved: address 0 means "no block", and the end marker stops
+    // blocks from merging past the end.
     this.#set(size - 2, 0)
     this.#insert(2, size - 4)
   }
 
   /** Allocates a block with at least `wordCount` words after its tag. Returns 0 if none fits. */
   allocate(wordCount: number): number {
-    const size = Math.max(BLOCK_WORDS_MIN, (wordCount + 2) & ~1)
-    const block = this.#find(size)
+    const size = Math.max(BLOCK_WORDS_MIN, roundUpToEven(TAG_WORDS + wordCount))
+    const block = this.#findFreeBlock(size)
     if (block === 0) return 0
     this.#remove(block)
     const remainder = this.sizeOf(block) - size
     const afterFreeFlag = this.#word(block) & IS_AFTER_FREE
     if (remainder >= BLOCK_WORDS_MIN) {
-      this.#set(block, size * 2 + afterFreeFlag)
+      this.#set(block, tagOf(size, afterFreeFlag))
       this.#insert(block + size, remainder)
     } else {
-      this.#set(block, (size + remainder) * 2 + afterFreeFlag)
-      this.#set(block + size + remainder, this.#word(block + size + remainder) & ~IS_AFTER_FREE)
+      const next = block + size + remainder
+      this.#set(block, tagOf(size + remainder, afterFreeFlag))
+      this.#set(next, this.#word(next) & ~IS_AFTER_FREE)
     }
     return block
   }
@@ -55,7 +59,7 @@ export class Arena {
     const level = topBit(this.#levelBitmap)
     const classIndex = topBit(this.#element(this.#classBitmaps, level))
     const block = this.#element(this.#heads, level * CLASSES_PER_LEVEL + classIndex)
-    return this.allocate(this.sizeOf(block) - 1)
+    return this.allocate(this.sizeOf(block) - TAG_WORDS)
   }
 
   free(block: number): void {
@@ -77,23 +81,19 @@ export class Arena {
 
   /** Returns a block's size in words, including its tag. */
   sizeOf(block: number): number {
-    return (this.#word(block) & ~3) / 2
+    return (this.#word(block) & ~FLAGS) / 2
   }
 
-  #find(size: number): number {
-    const exactClass = classOf(size)
+  #findFreeBlock(size: number): number {
+    const exactClass = sizeClassOf(size)
     const candidate = this.#element(this.#heads, exactClass)
     // Sizes within a class vary slightly, but most allocations repeat a size that was freed.
     if (candidate !== 0 && this.sizeOf(candidate) >= size) return candidate
     let level = Math.floor(exactClass / CLASSES_PER_LEVEL)
     const classIndex = exactClass % CLASSES_PER_LEVEL
-    // The last class is a special case, because a shift by 32 bits is a shift by 0.
-    let classBits =
-      classIndex === CLASSES_PER_LEVEL - 1
-        ? 0
-        : this.#element(this.#classBitmaps, level) & (-1 << (classIndex + 1))
+    let classBits = bitsAbove(this.#element(this.#classBitmaps, level), classIndex)
     if (classBits === 0) {
-      const higherLevels = this.#levelBitmap & (-1 << (level + 1))
+      const higherLevels = bitsAbove(this.#levelBitmap, level)
       if (higherLevels === 0) return 0
       level = lowBit(higherLevels)
       classBits = this.#element(this.#classBitmaps, level)
@@ -106,9 +106,9 @@ export class Arena {
    * adjacent free blocks are always merged.
    */
   #insert(block: number, size: number): void {
-    const sizeClass = classOf(size)
+    const sizeClass = sizeClassOf(size)
     const head = this.#element(this.#heads, sizeClass)
-    this.#set(block, size * 2 + IS_FREE)
+    this.#set(block, tagOf(size, IS_FREE))
     this.#set(block + NEXT, head)
     this.#set(block + PREVIOUS, 0)
     this.#set(block + size - 1, size)
@@ -116,8 +116,8 @@ export class Arena {
     if (head !== 0) this.#set(head + PREVIOUS, block)
     this.#heads[sizeClass] = block
     const level = Math.floor(sizeClass / CLASSES_PER_LEVEL)
-    this.#classBitmaps[level] =
-      this.#element(this.#classBitmaps, level) | (1 << (sizeClass % CLASSES_PER_LEVEL))
+    const classBit = 1 << (sizeClass % CLASSES_PER_LEVEL)
+    this.#classBitmaps[level] = this.#element(this.#classBitmaps, level) | classBit
     this.#levelBitmap |= 1 << level
     this.freeWords += size
   }
@@ -128,7 +128,7 @@ export class Arena {
     const previous = this.#word(block + PREVIOUS)
     if (next !== 0) this.#set(next + PREVIOUS, previous)
     if (previous !== 0) this.#set(previous + NEXT, next)
-    else this.#setHead(classOf(size), next)
+    else this.#setHead(sizeClassOf(size), next)
     this.freeWords -= size
   }
 
@@ -136,8 +136,8 @@ export class Arena {
     this.#heads[sizeClass] = next
     if (next !== 0) return
     const level = Math.floor(sizeClass / CLASSES_PER_LEVEL)
-    const classBits =
-      this.#element(this.#classBitmaps, level) & ~(1 << (sizeClass % CLASSES_PER_LEVEL))
+    const classBit = 1 << (sizeClass % CLASSES_PER_LEVEL)
+    const classBits = this.#element(this.#classBitmaps, level) & ~classBit
     this.#classBitmaps[level] = classBits
     if (classBits === 0) this.#levelBitmap &= ~(1 << level)
   }
@@ -155,8 +155,13 @@ export class Arena {
   }
 }
 
+export const WORD_BYTES = 4
+export const TAG_WORDS = 1
+
+/** Flags in the two lowest bits of a tag. */
 const IS_FREE = 1
 const IS_AFTER_FREE = 2
+const FLAGS = IS_FREE | IS_AFTER_FREE
 
 /** Offsets of the free-list links in a free block. */
 const NEXT = 1
@@ -170,20 +175,24 @@ const BLOCK_WORDS_MIN = 4
  * have one class for each size.
  */
 const CLASSES_PER_LEVEL = 32
+/** Number of bits that select a size class within a level. */
+const CLASS_BITS = 5
 /** Number of levels. They cover blocks of up to 2^30 words, the most that a tag can hold. */
 const LEVELS = 26
 
 /** Returns the size class for a block size, which is always even. */
-function classOf(size: number): number {
+function sizeClassOf(size: number): number {
   if (size < 2 * CLASSES_PER_LEVEL) return size >> 1
-  const top = topBit(size)
-  return (top - 5) * CLASSES_PER_LEVEL + ((size >> (top - 5)) & (CLASSES_PER_LEVEL - 1))
+  // The highest bit of the size selects the level, and the bits after it select the class.
+  const level = topBit(size) - CLASS_BITS
+  const classIndex = (size >> level) & (CLASSES_PER_LEVEL - 1)
+  return level * CLASSES_PER_LEVEL + classIndex
 }
 
-function topBit(bits: number): number {
-  return 31 - Math.clz32(bits)
+function tagOf(size: number, flags: number): number {
+  return size * 2 + flags
 }
 
-function lowBit(bits: number): number {
-  return 31 - Math.clz32(bits & -bits)
+function roundUpToEven(size: number): number {
+  return (size + 1) & ~1
 }

@@ -4,17 +4,18 @@
  * word 1 links to the next block.
  */
 import type { Span } from '../engine.ts'
-import type { Arena } from './arena.ts'
+import { type Arena, TAG_WORDS, WORD_BYTES } from './arena.ts'
 
 const NEXT_BLOCK = 1
+/** Header size of the blocks after the first: the tag and the link. */
 const LINK_WORDS = 2
 
 /** Minimum useful size of a chained block. Smaller blocks would consist mostly of links. */
 const PIECE_WORDS_MIN = 16
 
 /**
- * Factor of free memory that a chained allocation needs, since some fragments are too small and
- * links take space.
+ * Factor by which free memory must exceed the size of a chained allocation, since some fragments
+ * are too small to use and links take space.
  */
 const FRAGMENTATION_FACTOR = 1.25
 
@@ -23,7 +24,7 @@ const FRAGMENTATION_FACTOR = 1.25
  * block, or 0 if there is not enough usable free memory.
  */
 export function allocateBlocks(arena: Arena, headWords: number, sizeBytes: number): number {
-  const words = headWords - 1 + ((sizeBytes + 3) >> 2)
+  const words = headWords - TAG_WORDS + wordsFor(sizeBytes)
   const whole = arena.allocate(words)
   if (whole !== 0) {
     arena.words[whole + NEXT_BLOCK] = 0
@@ -36,7 +37,7 @@ export function allocateBlocks(arena: Arena, headWords: number, sizeBytes: numbe
   let last = first
   let remainingBytes = sizeBytes - capacityOf(arena, first, headWords)
   while (remainingBytes > 0 && arena.sizeOf(last) >= PIECE_WORDS_MIN) {
-    const neededWords = LINK_WORDS - 1 + ((remainingBytes + 3) >> 2)
+    const neededWords = LINK_WORDS - TAG_WORDS + wordsFor(remainingBytes)
     const next = arena.allocate(neededWords) || arena.allocateLargest()
     if (next === 0) break
     arena.words[next + NEXT_BLOCK] = 0
@@ -73,7 +74,7 @@ export function fitsInPlace(
   headWords: number,
   sizeBytes: number,
 ): boolean {
-  const needed = headWords + ((sizeBytes + 3) >> 2)
+  const needed = headWords + wordsFor(sizeBytes)
   const size = arena.sizeOf(first)
   return arena.words[first + NEXT_BLOCK] === 0 && needed <= size && size - needed <= SPARE_WORDS
 }
@@ -90,8 +91,8 @@ export function writeInto(
   from: Span,
 ): void {
   const { bytes, start, end } = from
-  walk(arena, first, headWords, at, end - start, (byteOffset, done, size) => {
-    copyBytes(bytes, start + done, arena.bytes, byteOffset, size)
+  walk(arena, first, headWords, at, end - start, (byteOffset, bytesDone, size) => {
+    copyBytes(bytes, start + bytesDone, arena.bytes, byteOffset, size)
   })
 }
 
@@ -105,8 +106,8 @@ export function readFrom(
   target: Uint8Array,
   to: number,
 ): void {
-  walk(arena, first, headWords, at, size, (byteOffset, done, pieceBytes) => {
-    copyBytes(arena.bytes, byteOffset, target, to + done, pieceBytes)
+  walk(arena, first, headWords, at, size, (byteOffset, bytesDone, pieceBytes) => {
+    copyBytes(arena.bytes, byteOffset, target, to + bytesDone, pieceBytes)
   })
 }
 
@@ -122,7 +123,7 @@ export function compareKey(
   key: Span,
 ): number {
   let bytes = arena.bytes
-  let byteOffset = (first + headWords) * 4
+  let byteOffset = (first + headWords) * WORD_BYTES
   if (size > capacityOf(arena, first, headWords)) {
     bytes = new Uint8Array(size)
     byteOffset = 0
@@ -138,7 +139,12 @@ export function compareKey(
 }
 
 function capacityOf(arena: Arena, block: number, headWords: number): number {
-  return (arena.sizeOf(block) - headWords) * 4
+  return (arena.sizeOf(block) - headWords) * WORD_BYTES
+}
+
+/** Converts bytes to words, rounding up. */
+function wordsFor(sizeBytes: number): number {
+  return (sizeBytes + 3) >> 2
 }
 
 /**
@@ -150,18 +156,18 @@ function walk(
   firstHeadWords: number,
   at: number,
   size: number,
-  visit: (byteOffset: number, done: number, size: number) => void,
+  visit: (byteOffset: number, bytesDone: number, size: number) => void,
 ): void {
   let block = first
   let headWords = firstHeadWords
   let skip = at
-  let done = 0
-  while (done < size) {
+  let bytesDone = 0
+  while (bytesDone < size) {
     const capacity = capacityOf(arena, block, headWords)
     if (skip < capacity) {
-      const pieceBytes = Math.min(capacity - skip, size - done)
-      visit((block + headWords) * 4 + skip, done, pieceBytes)
-      done += pieceBytes
+      const pieceBytes = Math.min(capacity - skip, size - bytesDone)
+      visit((block + headWords) * WORD_BYTES + skip, bytesDone, pieceBytes)
+      bytesDone += pieceBytes
       skip = 0
     } else {
       skip -= capacity

@@ -1,6 +1,6 @@
 import type { Bounds, Removal } from '../engine.ts'
-import type { Arena } from './arena.ts'
-import { OWNER } from './entry.ts'
+import { type Arena, WORD_BYTES } from './arena.ts'
+import { OWNER, PRIORITY_MASK, PRIORITY_SHIFT } from './entry.ts'
 import { type Eviction, LeastRecentlyUsed } from './eviction.ts'
 import type { ExpiryQueue } from './expiry-queue.ts'
 import { HIGH, HIGH_SHARE_MAX, LOW, NORMAL, type Priority } from './priority.ts'
@@ -20,11 +20,12 @@ type Tier = { eviction: Eviction; count: number; words: number }
 
 /** The entries of one cache. Clearing a cache replaces its `Content` with a new one. */
 export class Content {
+  /** The cache number that this content's entries store in `OWNER`. */
   readonly number: number
   readonly #memory: SharedMemory
   readonly #tiers: readonly [Tier, Tier, Tier]
   #bounds: Bounds
-  #removed: (reason: Removal, entry: number) => void
+  #beforeRemoval: (reason: Removal, entry: number) => void
   count = 0
   words = 0
   /** Number of entries with an expiry time, and the sum of those times relative to `#originMs`. */
@@ -32,17 +33,17 @@ export class Content {
   #expirySumMs = 0
   #originMs = 0
 
-  /** `removed` is called before an entry is evicted or expires. */
+  /** Creates an empty content. `beforeRemoval` is called before an entry is evicted or expires. */
   constructor(
     memory: SharedMemory,
     bounds: Bounds,
     number: number,
-    removed: (reason: Removal, entry: number) => void,
+    beforeRemoval: (reason: Removal, entry: number) => void,
   ) {
     this.number = number
     this.#memory = memory
     this.#bounds = bounds
-    this.#removed = removed
+    this.#beforeRemoval = beforeRemoval
     const tier = () => ({ eviction: this.#newEviction(), count: 0, words: 0 })
     this.#tiers = [tier(), tier(), tier()]
   }
@@ -133,10 +134,11 @@ export class Content {
   enforceBounds(kept: number): void {
     const { entriesMax = Number.POSITIVE_INFINITY, bytesMax = Number.POSITIVE_INFINITY } =
       this.#bounds
-    while (this.count > entriesMax || this.words * 4 > bytesMax) {
+    while (this.count > entriesMax || this.words * WORD_BYTES > bytesMax) {
       const { count, words } = this.#tiers[HIGH]
-      const share = Math.max(count / entriesMax, (words * 4) / bytesMax)
-      if (!this.evict(kept, share <= HIGH_SHARE_MAX)) return
+      const highShare = Math.max(count / entriesMax, (words * WORD_BYTES) / bytesMax)
+      const sparesHigh = highShare <= HIGH_SHARE_MAX
+      if (!this.evict(kept, sparesHigh)) return
     }
   }
 
@@ -155,20 +157,20 @@ export class Content {
     if (entry === 0) entry = second.eviction.choose(kept)
     if (entry === 0) entry = high.eviction.choose(kept)
     if (entry === 0) return false
-    this.#removed('evicted', entry)
+    this.#beforeRemoval('evicted', entry)
     this.remove(entry)
     return true
   }
 
   expire(entry: number): void {
-    this.#removed('expired', entry)
+    this.#beforeRemoval('expired', entry)
     this.remove(entry)
   }
 
   /** Marks this content as cleared. Later removals are not reported. */
   retire(): void {
     for (const { eviction } of this.#tiers) eviction.release()
-    this.#removed = () => {}
+    this.#beforeRemoval = () => {}
     this.#bounds = { eviction: 'lru' }
   }
 
@@ -214,9 +216,6 @@ export class Content {
       : new LeastRecentlyUsed(arena.words)
   }
 }
-
-const PRIORITY_SHIFT = 24
-const PRIORITY_MASK = 3
 
 /**
  * Share of the low and normal tiers that low-priority entries may keep, so that normal entries that

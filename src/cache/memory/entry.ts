@@ -20,5 +20,17 @@ export const VALUE_SIZE = 10
 export const OWNER = 11
 export const HEAD_WORDS = 12
 
+/** Bit fields of `KEY`. */
+export const KEY_SIZE_MASK = 0xffff
+export const EXPIRY_HIGH_SHIFT = 16
+
+/** Bit fields of `OWNER`. */
+export const CACHE_NUMBER_MASK = 0xffff
+export const KIND_SHIFT = 16
+export const KIND_MASK = 0xff
+export const PRIORITY_SHIFT = 24
+export const PRIORITY_MASK = 3
+export const REGION_SHIFT = 30
+
 /** Maximum key length. It must fit into 16 bits. */
 export const KEY_BYTES_MAX = 32 * 1_024

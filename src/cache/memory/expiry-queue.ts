@@ -1,4 +1,5 @@
-import { EXPIRY, KEY, LATER, SOONER } from './entry.ts'
+import { lowBit, topBit } from './bits.ts'
+import { EXPIRY, EXPIRY_HIGH_SHIFT, KEY, KEY_SIZE_MASK, LATER, SOONER } from './entry.ts'
 
 /**
  * Finds expired entries without visiting the others (hierarchical timing wheels, Varghese and
@@ -10,13 +11,14 @@ export class ExpiryQueue {
   readonly #words: Int32Array
   readonly #heads = new Int32Array(LEVELS * SLOTS)
   /** Bitmap of the non-empty slots of each level. */
-  readonly #slots = new Int32Array(LEVELS)
+  readonly #slotBitmaps = new Int32Array(LEVELS)
+  /** The lower 30 bits and the upper 16 bits of the current time. */
   #nowLow = 0
   #nowHigh = 0
   /** The slot that is due but not yet empty, or -1. */
   #dueSlot = -1
 
-  /** `words` is the arena that holds the entries. `nowMs` is the initial time of the clock. */
+  /** Creates a queue for the entries in the arena `words`, with its clock set to `nowMs`. */
   constructor(words: Int32Array, nowMs: number) {
     this.#words = words
     this.#setTime(nowMs)
@@ -24,26 +26,21 @@ export class ExpiryQueue {
 
   /** Returns an entry's expiry time, or 0 if it never expires. */
   timeOf(entry: number): number {
-    const low = this.#at(entry + EXPIRY)
-    const high = this.#at(entry + KEY) >>> 16
-    return high * LOW_RANGE + low
+    return this.#highOf(entry) * LOW_RANGE + this.#lowOf(entry)
   }
 
   /** Sets the expiry time of an entry that is not in the queue. A `timeMs` of 0 means never. */
   add(entry: number, timeMs: number): void {
     const time = Math.min(timeMs, TIME_MAX)
-    const high = Math.floor(time / LOW_RANGE)
-    this.#words[entry + EXPIRY] = time % LOW_RANGE
-    this.#words[entry + KEY] = (this.#at(entry + KEY) & 0xffff) | (high << 16)
+    this.#storeExpiry(entry, Math.floor(time / LOW_RANGE), time % LOW_RANGE)
     if (time !== 0) this.#link(entry)
   }
 
   /** Removes an entry from the queue if it is there, so that it never expires. */
   remove(entry: number): void {
-    if (this.#at(entry + EXPIRY) === 0 && this.#at(entry + KEY) >>> 16 === 0) return
+    if (this.#lowOf(entry) === 0 && this.#highOf(entry) === 0) return
     this.#unlink(entry)
-    this.#words[entry + EXPIRY] = 0
-    this.#words[entry + KEY] = this.#at(entry + KEY) & 0xffff
+    this.#storeExpiry(entry, 0, 0)
   }
 
   /**
@@ -88,20 +85,18 @@ export class ExpiryQueue {
   /** Returns the earliest non-empty slot, or -1. Lower levels are due before higher levels. */
   #nextSlot(): number {
     for (let level = 0; level < LEVELS; level++) {
-      const slots = this.#slots[level] as number
-      if (slots !== 0) return level * SLOTS + 31 - Math.clz32(slots & -slots)
+      const slots = this.#slotBitmaps[level] as number
+      if (slots !== 0) return level * SLOTS + lowBit(slots)
     }
     return -1
   }
 
+  /** Returns the time at which a slot is due. */
   #startOf(slot: number): number {
-    const level = slot >> 5
-    const isLow = level < LOW_LEVELS
-    const shift = (isLow ? level : level - LOW_LEVELS) * 5
-    const now = isLow ? this.#nowLow : this.#nowHigh
-    // Keep the digits above this level, and zero the digits below it.
-    const start = (((now >> shift) >> 5) * SLOTS + (slot & 31)) * 2 ** shift
-    return isLow ? this.#nowHigh * LOW_RANGE + start : start * LOW_RANGE
+    const level = levelOf(slot)
+    const digit = digitOf(slot)
+    if (level < LOW_LEVELS) return this.#nowHigh * LOW_RANGE + withDigit(this.#nowLow, level, digit)
+    return withDigit(this.#nowHigh, level - LOW_LEVELS, digit) * LOW_RANGE
   }
 
   #link(entry: number): void {
@@ -112,13 +107,14 @@ export class ExpiryQueue {
     this.#words[entry + LATER] = head
     if (head !== 0) this.#words[head + SOONER] = entry
     this.#heads[slot] = entry
-    const level = slot >> 5
-    this.#slots[level] = (this.#slots[level] as number) | (1 << (slot & 31))
+    const level = levelOf(slot)
+    const bitmap = this.#slotBitmaps[level] as number
+    this.#slotBitmaps[level] = bitmap | (1 << digitOf(slot))
   }
 
   #unlink(entry: number): void {
-    const previous = this.#at(entry + SOONER)
-    const next = this.#at(entry + LATER)
+    const previous = this.#word(entry + SOONER)
+    const next = this.#word(entry + LATER)
     if (next !== 0) this.#words[next + SOONER] = previous
     if (previous > 0) {
       this.#words[previous + LATER] = next
@@ -126,29 +122,67 @@ export class ExpiryQueue {
     }
     const slot = -1 - previous
     this.#heads[slot] = next
-    const level = slot >> 5
-    if (next === 0) this.#slots[level] = (this.#slots[level] as number) & ~(1 << (slot & 31))
+    if (next !== 0) return
+    const level = levelOf(slot)
+    const bitmap = this.#slotBitmaps[level] as number
+    this.#slotBitmaps[level] = bitmap & ~(1 << digitOf(slot))
   }
 
   /** Returns an entry's slot. An expired entry goes into the slot of the current millisecond. */
   #slotFor(entry: number): number {
-    if (this.timeOf(entry) <= this.#nowMs) return this.#nowLow & 31
-    const high = this.#at(entry + KEY) >>> 16
-    if (high !== this.#nowHigh) return LOW_LEVELS * SLOTS + slotIn(high, this.#nowHigh)
-    return slotIn(this.#at(entry + EXPIRY), this.#nowLow)
+    if (this.timeOf(entry) <= this.#nowMs) return this.#nowLow & DIGIT_MASK
+    const high = this.#highOf(entry)
+    if (high !== this.#nowHigh) return LOW_LEVELS * SLOTS + slotOfTime(high, this.#nowHigh)
+    return slotOfTime(this.#lowOf(entry), this.#nowLow)
   }
 
-  #at(address: number): number {
+  /** Returns the lower 30 bits of an entry's expiry time. */
+  #lowOf(entry: number): number {
+    return this.#word(entry + EXPIRY)
+  }
+
+  /** Returns the upper 16 bits of an entry's expiry time. */
+  #highOf(entry: number): number {
+    return this.#word(entry + KEY) >>> EXPIRY_HIGH_SHIFT
+  }
+
+  #storeExpiry(entry: number, high: number, low: number): void {
+    const keySize = this.#word(entry + KEY) & KEY_SIZE_MASK
+    this.#words[entry + KEY] = keySize | (high << EXPIRY_HIGH_SHIFT)
+    this.#words[entry + EXPIRY] = low
+  }
+
+  #word(address: number): number {
     return this.#words[address] as number
   }
 }
 
-function slotIn(time: number, now: number): number {
-  const level = Math.floor((31 - Math.clz32(time ^ now)) / 5)
-  return level * SLOTS + ((time >> (level * 5)) & 31)
+/** Returns the slot for the highest digit in which `time` differs from `now`. */
+function slotOfTime(time: number, now: number): number {
+  const level = Math.floor(topBit(time ^ now) / DIGIT_BITS)
+  const digit = (time >> (level * DIGIT_BITS)) & DIGIT_MASK
+  return level * SLOTS + digit
 }
 
-const SLOTS = 32
+/** Returns `time` with `digit` at `level`, and with all lower digits set to zero. */
+function withDigit(time: number, level: number, digit: number): number {
+  const shift = level * DIGIT_BITS
+  const higherDigits = time >> (shift + DIGIT_BITS)
+  return (higherDigits * SLOTS + digit) * 2 ** shift
+}
+
+function levelOf(slot: number): number {
+  return slot >> DIGIT_BITS
+}
+
+function digitOf(slot: number): number {
+  return slot & DIGIT_MASK
+}
+
+const DIGIT_BITS = 5
+/** Slots per level: one for each value of a digit. */
+const SLOTS = 1 << DIGIT_BITS
+const DIGIT_MASK = SLOTS - 1
 /** Number of levels for the lower 30 bits of a time. Four more levels cover the upper 16 bits. */
 const LOW_LEVELS = 6
 const LEVELS = LOW_LEVELS + 4

@@ -1,4 +1,4 @@
-import type { Arena } from './arena.ts'
+import { type Arena, TAG_WORDS } from './arena.ts'
 
 /**
  * Estimates how often each key was used recently, up to 15 times, with four-bit counters (TinyLFU,
@@ -36,14 +36,15 @@ export class FrequencySketch {
 
   frequencyOf(hash: number): number {
     if (this.#mask < 0) return 0
-    const block = spread(hash)
-    const counters = respread(block)
-    const group = this.#table + 1 + (block & this.#mask) * GROUP_WORDS
+    const groupHash = spread(hash)
+    const counterHash = respread(groupHash)
+    const group = this.#groupAddress(groupHash)
     let min = COUNT_MAX
     for (let row = 0; row < ROWS; row++) {
-      const counter = (counters >>> (row * 8)) & 31
-      const word = this.#arena.words[group + row * ROW_WORDS + (counter >> 3)] as number
-      min = Math.min(min, (word >>> ((counter & 7) * 4)) & COUNT_MAX)
+      const counter = counterIndex(counterHash, row)
+      const word = this.#arena.words[group + wordOffset(row, counter)] as number
+      const count = (word >>> bitOffset(counter)) & COUNT_MAX
+      min = Math.min(min, count)
     }
     return min
   }
@@ -51,14 +52,14 @@ export class FrequencySketch {
   add(hash: number): void {
     if (this.#mask < 0) return
     const { words } = this.#arena
-    const block = spread(hash)
-    const counters = respread(block)
-    const group = this.#table + 1 + (block & this.#mask) * GROUP_WORDS
+    const groupHash = spread(hash)
+    const counterHash = respread(groupHash)
+    const group = this.#groupAddress(groupHash)
     let isAdded = false
     for (let row = 0; row < ROWS; row++) {
-      const counter = (counters >>> (row * 8)) & 31
-      const address = group + row * ROW_WORDS + (counter >> 3)
-      const shift = (counter & 7) * 4
+      const counter = counterIndex(counterHash, row)
+      const address = group + wordOffset(row, counter)
+      const shift = bitOffset(counter)
       const word = words[address] as number
       if (((word >>> shift) & COUNT_MAX) === COUNT_MAX) continue
       words[address] = word + (1 << shift)
@@ -66,13 +67,19 @@ export class FrequencySketch {
     }
     if (!isAdded) return
     this.#uses++
-    if (this.#uses >= this.#usesMax) this.#age()
+    if (this.#uses >= this.#usesMax) this.#halveCounters()
   }
 
-  #age(): void {
+  #groupAddress(groupHash: number): number {
+    return this.#table + TAG_WORDS + (groupHash & this.#mask) * GROUP_WORDS
+  }
+
+  #halveCounters(): void {
     const { words } = this.#arena
-    const end = this.#table + 1 + (this.#mask + 1) * GROUP_WORDS
-    for (let address = this.#table + 1; address < end; address++) {
+    const start = this.#table + TAG_WORDS
+    const end = start + (this.#mask + 1) * GROUP_WORDS
+    for (let address = start; address < end; address++) {
+      // The mask clears the bit that each counter has received from its neighbor.
       words[address] = ((words[address] as number) >>> 1) & 0x77777777
     }
     this.#uses >>= 1
@@ -88,12 +95,15 @@ export class FrequencySketch {
     const size = Math.max(GROUP_WORDS, oldSize * 2)
     const table = this.#arena.allocate(size)
     if (table === 0) return false
-    if (oldSize === 0) words.fill(0, table + 1, table + 1 + size)
-    const old = this.#table + 1
-    for (let at = 0; at < size && oldSize > 0; at += oldSize) {
-      words.copyWithin(table + 1 + at, old, old + oldSize)
+    const start = table + TAG_WORDS
+    if (oldSize === 0) {
+      words.fill(0, start, start + size)
+    } else {
+      const oldStart = this.#table + TAG_WORDS
+      words.copyWithin(start, oldStart, oldStart + oldSize)
+      words.copyWithin(start + oldSize, oldStart, oldStart + oldSize)
+      this.#arena.free(this.#table)
     }
-    if (oldSize > 0) this.#arena.free(this.#table)
     this.#table = table
     this.#mask = size / GROUP_WORDS - 1
     return true
@@ -104,7 +114,8 @@ export class FrequencySketch {
 const GROUP_WORDS = 16
 const ROWS = 4
 /**
- * This takes twice Caffeine's memory, and gains half a point of hit ratio where estimates matter.
+ * Entries per counter group. This takes twice the memory of Caffeine's sketch, and improves the hit
+ * ratio by half a percentage point in workloads that depend on the estimates.
  */
 const ENTRIES_PER_GROUP = 4
 const ROW_WORDS = 4
@@ -116,6 +127,21 @@ const COUNT_MAX = 15
  */
 const USES_PER_ENTRY = 10
 const ENTRIES_MIN = 256
+
+/** Selects one of a row's 32 counters. Each row uses a different byte of the hash. */
+function counterIndex(counterHash: number, row: number): number {
+  return (counterHash >>> (row * 8)) & 31
+}
+
+/** Returns the offset of a counter's word within its group. A word holds eight counters. */
+function wordOffset(row: number, counter: number): number {
+  return row * ROW_WORDS + (counter >> 3)
+}
+
+/** Returns the position of a counter's four bits within its word. */
+function bitOffset(counter: number): number {
+  return (counter & 7) * 4
+}
 
 /**
  * Rehashes a key's hash, since the key table also uses its lowest bits. These are the two rounds of

@@ -85,7 +85,8 @@ export class ItemTree {
     const [left, right] = [this.#field(root, LEFT), this.#field(root, RIGHT)]
     if (order < 0) return this.#balance(root, this.remove(left, key), right)
     if (order > 0) return this.#balance(root, left, this.remove(right, key))
-    if (left === 0 || right === 0) return left || right
+    if (left === 0) return right
+    if (right === 0) return left
     if (this.countOf(left) > this.countOf(right)) {
       const last = this.#outermost(left, RIGHT)
       return this.#balance(last, this.#withoutLast(left), right)
@@ -122,8 +123,12 @@ export class ItemTree {
       const left = this.#field(item, LEFT)
       const leftCount = this.countOf(left)
       if (remaining === leftCount) return
-      item = remaining < leftCount ? left : this.#field(item, RIGHT)
-      if (remaining > leftCount) remaining -= leftCount + 1
+      if (remaining < leftCount) {
+        item = left
+      } else {
+        item = this.#field(item, RIGHT)
+        remaining -= leftCount + 1
+      }
     }
   }
 

@@ -14,6 +14,7 @@ const ROOT = 1
 const WORDS = 2
 /** Next collection in the list of dropped collections. */
 const NEXT = 3
+const COLLECTION_HEAD_WORDS = 4
 
 /** Allocates blocks for a header and `sizeBytes` bytes. Returns 0 if there is no room. */
 export type Allocate = (headWords: number, sizeBytes: number) => number
@@ -137,7 +138,8 @@ export class Items {
       if (head === 0) return remaining < limit
       const root = this.#words[head + ROOT] as number
       if (root !== 0) {
-        this.#words[head + ROOT] = this.#tree.dismantle(root, (it) => freeBlocks(this.#arena, it))
+        const freeItem = (item: Item) => freeBlocks(this.#arena, item)
+        this.#words[head + ROOT] = this.#tree.dismantle(root, freeItem)
         continue
       }
       this.#dropped = this.#words[head + NEXT] as number
@@ -151,7 +153,7 @@ export class Items {
       this.#words[entry + VALUE_SIZE] === 0,
       'wrong type: cannot add collection elements to a cache key that holds a string',
     )
-    const head = allocate(NEXT + 1, 0)
+    const head = allocate(COLLECTION_HEAD_WORDS, 0)
     if (head === 0) return false
     this.#words[head + ROOT] = 0
     this.#words[head + WORDS] = this.#arena.sizeOf(head)
@@ -181,6 +183,8 @@ export class Items {
 
   /** Returns the address of the entry's header block, or 0 if it has none or `entry` is 0. */
   #headOf(entry: Entry): number {
-    return entry === 0 ? 0 : Math.max(0, -(this.#words[entry + VALUE_SIZE] as number))
+    if (entry === 0) return 0
+    const valueSize = this.#words[entry + VALUE_SIZE] as number
+    return valueSize < 0 ? -valueSize : 0
   }
 }

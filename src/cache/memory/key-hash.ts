@@ -10,8 +10,9 @@ export function hashOf({ bytes, start, end }: Span, seed: number, secret: number
   let v2 = 0x6c796765 ^ seed
   let v3 = 0x74656462 ^ secret
   const fullWordsEnd = start + ((end - start) & ~3)
-  let word = (end - start) << 24
+  // The SipRound appears twice below, since a function could not update the four local variables.
   for (let at = start; at <= fullWordsEnd; at += 4) {
+    let word: number
     if (at < fullWordsEnd) {
       word =
         (bytes[at] as number) |
@@ -19,6 +20,7 @@ export function hashOf({ bytes, start, end }: Span, seed: number, secret: number
         ((bytes[at + 2] as number) << 16) |
         ((bytes[at + 3] as number) << 24)
     } else {
+      // The last word holds the remaining bytes, and the key's length in its highest byte.
       word = (end - start) << 24
       for (let rest = at; rest < end; rest++) word |= (bytes[rest] as number) << ((rest - at) * 8)
     }

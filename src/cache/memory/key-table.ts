@@ -1,3 +1,5 @@
+import { WORD_BYTES } from './arena.ts'
+import { reverseBits, topBit } from './bits.ts'
 import { CHAIN, HASH } from './entry.ts'
 
 /**
@@ -13,10 +15,10 @@ export class KeyTable {
   #split = 0
   #count = 0
 
-  /** `words` is the arena that holds the entries. */
+  /** Creates a table of up to `sizeBytes` bytes for the entries in the arena `words`. */
   constructor(words: Int32Array, sizeBytes: number) {
     this.#words = words
-    this.#heads = new Int32Array(Math.max(BUCKETS_MIN, Math.floor(sizeBytes / 4)))
+    this.#heads = new Int32Array(Math.max(BUCKETS_MIN, Math.floor(sizeBytes / WORD_BYTES)))
   }
 
   /** Returns the first entry in the hash's bucket. The other entries are linked by `CHAIN`. */
@@ -32,12 +34,12 @@ export class KeyTable {
   }
 
   remove(entry: number): void {
-    this.replace(entry, this.#words[entry + CHAIN] as number)
+    this.#replaceLink(entry, this.#words[entry + CHAIN] as number)
     this.#count--
   }
 
   /** Replaces the link to `entry` in its bucket with a link to `next`. */
-  replace(entry: number, next: number): void {
+  #replaceLink(entry: number, next: number): void {
     const bucket = this.#bucketOf(this.#words[entry + HASH] as number)
     let previous = this.#heads[bucket] as number
     if (previous === entry) {
@@ -64,9 +66,10 @@ export class KeyTable {
       entry = next
     }
     const isSplit = bucket < this.#split || bucket > this.#mask
-    const width = 2 ** (32 - topBit(this.#mask + 1) - (isSplit ? 1 : 0))
-    const next = (Math.floor(cursor / width) + 1) * width
-    return next >= 2 ** 32 ? 0 : next
+    const hashBits = topBit(this.#mask + 1) + (isSplit ? 1 : 0)
+    const cursorsPerBucket = 2 ** (32 - hashBits)
+    const nextCursor = (Math.floor(cursor / cursorsPerBucket) + 1) * cursorsPerBucket
+    return nextCursor >= 2 ** 32 ? 0 : nextCursor
   }
 
   #bucketOf(hash: number): number {
@@ -96,16 +99,3 @@ export class KeyTable {
 }
 
 const BUCKETS_MIN = 16
-
-function topBit(bits: number): number {
-  return 31 - Math.clz32(bits)
-}
-
-/** Reverses the order of 32 bits, and returns an unsigned integer. */
-function reverseBits(bits: number): number {
-  let result = ((bits >>> 1) & 0x55555555) | ((bits & 0x55555555) << 1)
-  result = ((result >>> 2) & 0x33333333) | ((result & 0x33333333) << 2)
-  result = ((result >>> 4) & 0x0f0f0f0f) | ((result & 0x0f0f0f0f) << 4)
-  result = ((result >>> 8) & 0x00ff00ff) | ((result & 0x00ff00ff) << 8)
-  return ((result >>> 16) | (result << 16)) >>> 0
-}

@@ -10,9 +10,23 @@ import type {
   Removal,
   Span,
 } from '../engine.ts'
+import { WORD_BYTES } from './arena.ts'
 import { compareKey, fitsInPlace, readFrom, wordsOf, writeInto } from './blocks.ts'
 import { Content } from './content.ts'
-import { CHAIN, EXPIRY, HASH, HEAD_WORDS, KEY, KEY_BYTES_MAX, OWNER, VALUE_SIZE } from './entry.ts'
+import {
+  CACHE_NUMBER_MASK,
+  CHAIN,
+  EXPIRY,
+  HASH,
+  HEAD_WORDS,
+  KEY,
+  KEY_BYTES_MAX,
+  KEY_SIZE_MASK,
+  KIND_MASK,
+  KIND_SHIFT,
+  OWNER,
+  VALUE_SIZE,
+} from './entry.ts'
 import { ITEM_HEAD_WORDS } from './item-tree.ts'
 import { hashOf } from './key-hash.ts'
 import type { Memory } from './memory.ts'
@@ -28,7 +42,9 @@ export class MemoryCache implements Engine {
   readonly #counts = { hits: 0, misses: 0, evictions: 0, expirations: 0 }
   #content: Content
 
-  /** With `hasPriorities`, sessions and locks are evicted after cached values. */
+  /**
+   * Creates an empty cache. With `hasPriorities`, it evicts sessions and locks after cached values.
+   */
   constructor(memory: Memory, bounds: Bounds, hasPriorities = false) {
     this.#hasPriorities = hasPriorities
     this.#memory = memory
@@ -42,7 +58,7 @@ export class MemoryCache implements Engine {
   }
 
   get sizeBytes(): number {
-    return this.#content.words * 4
+    return this.#content.words * WORD_BYTES
   }
 
   get isFull(): boolean {
@@ -86,16 +102,17 @@ export class MemoryCache implements Engine {
   }
 
   kindOf(entry: Entry): Kind {
-    return ((this.#words[entry + OWNER] as number) >>> 16) & KIND_MAX
+    return ((this.#words[entry + OWNER] as number) >>> KIND_SHIFT) & KIND_MASK
   }
 
   valueSizeOf(entry: Entry): number {
+    // A collection has no value, and stores a negative address in this word (see `items.ts`).
     return Math.max(0, this.#words[entry + VALUE_SIZE] as number)
   }
 
   sizeOf(entry: Entry): number {
     const { arena, items } = this.#memory
-    return (wordsOf(arena, entry) + items.wordsOf(entry)) * 4
+    return (wordsOf(arena, entry) + items.wordsOf(entry)) * WORD_BYTES
   }
 
   expiryOf(entry: Entry): number {
@@ -116,8 +133,8 @@ export class MemoryCache implements Engine {
   canHold(keySize: number, valueSize: number): boolean {
     const { bytesMax = Number.POSITIVE_INFINITY } = this.#bounds
     const sizeBytes = keySize + valueSize
-    const isSmall = sizeBytes <= this.#memory.entryBytesMax && sizeBytes * 2 <= bytesMax
-    return keySize <= KEY_BYTES_MAX && isSmall
+    const isWithinLimits = sizeBytes <= this.#memory.entryBytesMax && sizeBytes * 2 <= bytesMax
+    return keySize <= KEY_BYTES_MAX && isWithinLimits
   }
 
   put(key: Span, value: Span, kind: Kind, expiryMs: number): boolean {
@@ -174,11 +191,12 @@ export class MemoryCache implements Engine {
     if (!this.canHold(key.end - key.start, 0)) return 'none'
     const memory = this.#memory
     const { bytesMax = Number.POSITIVE_INFINITY } = this.#bounds
-    const currentBytes = memory.items.wordsOf(this.peek(key)) * 4
-    const addedBytes = count * (ITEM_HEAD_WORDS + SPARE_WORDS) * 4 + sizeBytes
+    const currentBytes = memory.items.wordsOf(this.peek(key)) * WORD_BYTES
+    const addedBytes = count * (ITEM_HEAD_WORDS + SPARE_WORDS) * WORD_BYTES + sizeBytes
     if (currentBytes + addedBytes > Math.min(memory.itemsBytesMax, bytesMax / 2)) return 'none'
-    const unevictableBytes =
-      memory.unevictableBytes + (this.#content.neverEvicts ? 0 : currentBytes) + addedBytes
+    // The entry cannot be evicted while it grows. If the cache never evicts, it is already counted.
+    const uncountedBytes = this.#content.neverEvicts ? 0 : currentBytes
+    const unevictableBytes = memory.unevictableBytes + uncountedBytes + addedBytes
     if (unevictableBytes > memory.bytesMax * UNEVICTABLE_SHARE_MAX) return 'none'
     return unevictableBytes > memory.bytesMax * UNFRAGMENTED_SHARE_MAX ? 'likely' : 'certain'
   }
@@ -230,11 +248,11 @@ export class MemoryCache implements Engine {
 
   #newContent(): Content {
     return this.#memory.register(
-      (number) => new Content(this.#memory, this.#bounds, number, this.#removed),
+      (number) => new Content(this.#memory, this.#bounds, number, this.#onRemoval),
     )
   }
 
-  readonly #removed = (reason: Removal, entry: Entry): void => {
+  readonly #onRemoval = (reason: Removal, entry: Entry): void => {
     if (reason === 'evicted') this.#counts.evictions++
     else this.#counts.expirations++
     this.beforeRemoval(reason, entry)
@@ -296,7 +314,7 @@ export class MemoryCache implements Engine {
   }
 
   #isOwn(entry: Entry): boolean {
-    return ((this.#words[entry + OWNER] as number) & 0xffff) === this.#content.number
+    return ((this.#words[entry + OWNER] as number) & CACHE_NUMBER_MASK) === this.#content.number
   }
 
   #hasExpired(entry: Entry): boolean {
@@ -305,7 +323,7 @@ export class MemoryCache implements Engine {
   }
 
   #keySizeOf(entry: Entry): number {
-    return (this.#words[entry + KEY] as number) & 0xffff
+    return (this.#words[entry + KEY] as number) & KEY_SIZE_MASK
   }
 
   #hasKey(entry: Entry, key: Span): boolean {
@@ -314,15 +332,15 @@ export class MemoryCache implements Engine {
 
   /** Writes the value, kind and expiry time of an entry whose key is already stored. */
   #fill(entry: Entry, keySize: number, value: Span, kind: Kind, expiryMs: number): void {
-    const owner = (this.#words[entry + OWNER] as number) & ~(KIND_MAX << 16)
-    this.#words[entry + OWNER] = owner | (kind << 16)
+    const owner = this.#words[entry + OWNER] as number
+    const otherBits = owner & ~(KIND_MASK << KIND_SHIFT)
+    this.#words[entry + OWNER] = otherBits | (kind << KIND_SHIFT)
     this.#words[entry + VALUE_SIZE] = value.end - value.start
     writeInto(this.#memory.arena, entry, HEAD_WORDS, keySize, value)
     this.#content.setExpiry(entry, expiryMs)
   }
 }
 
-const KIND_MAX = 0xff
 /** Maximum overhead of a block beyond its content, in words. */
 const SPARE_WORDS = 8
 /** Maximum share of memory for unevictable data. The rest is for the key table and for gaps. */

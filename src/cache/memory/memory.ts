@@ -1,7 +1,7 @@
-import { Arena } from './arena.ts'
+import { Arena, WORD_BYTES } from './arena.ts'
 import { allocateBlocks, freeBlocks, wordsOf } from './blocks.ts'
 import type { Content } from './content.ts'
-import { OWNER } from './entry.ts'
+import { CACHE_NUMBER_MASK, OWNER } from './entry.ts'
 import { ExpiryQueue } from './expiry-queue.ts'
 import { Items } from './items.ts'
 import { KeyTable } from './key-table.ts'
@@ -60,7 +60,7 @@ export class Memory {
     for (const content of this.#contents) {
       if (content?.neverEvicts) words += content.words
     }
-    return words * 4
+    return words * WORD_BYTES
   }
 
   /** True if the caches that never evict have used up their share of the memory. */
@@ -70,7 +70,7 @@ export class Memory {
 
   /** Accounts for a change in memory use by `words`, which may be negative. */
   countWords(words: number): void {
-    this.#usedBytes += words * 4
+    this.#usedBytes += words * WORD_BYTES
     if (this.#usedBytes > this.peakBytes) this.peakBytes = this.#usedBytes
   }
 
@@ -103,6 +103,7 @@ export class Memory {
     for (;;) {
       const blocks = allocateBlocks(this.arena, headWords, sizeBytes)
       if (blocks !== 0) return blocks
+      // Free discarded items and entries before evicting live entries.
       if (this.items.free(STEP_ITEMS) || this.#freeCleared(1)) continue
       if (!this.#evict(kept)) return 0
     }
@@ -119,7 +120,7 @@ export class Memory {
   }
 
   readonly #expire = (entry: number): void => {
-    const number = (this.arena.words[entry + OWNER] as number) & 0xffff
+    const number = (this.arena.words[entry + OWNER] as number) & CACHE_NUMBER_MASK
     this.#contents[number]?.expire(entry)
   }
 
@@ -128,8 +129,9 @@ export class Memory {
     let unevictableWords = 0
     let highWords = 0
     for (const content of this.#contents) {
-      if (content?.neverEvicts) unevictableWords += content.words
-      else highWords += content?.highWords ?? 0
+      if (content === undefined) continue
+      if (content.neverEvicts) unevictableWords += content.words
+      else highWords += content.highWords
     }
     const sparesHigh = highWords <= (this.arena.words.length - unevictableWords) * HIGH_SHARE_MAX
     let largest: Content | undefined

@@ -1,5 +1,5 @@
 import type { Arena } from './arena.ts'
-import { HASH, OWNER } from './entry.ts'
+import { HASH, OWNER, REGION_SHIFT } from './entry.ts'
 import type { Eviction } from './eviction.ts'
 import { FrequencySketch } from './frequency-sketch.ts'
 import { UseOrder } from './use-order.ts'
@@ -74,9 +74,9 @@ export class WindowTinyLfu implements Eviction {
     const candidate = this.#candidate === kept ? 0 : this.#candidate
     this.#candidate = 0
     const victim = this.#probation.oldestExcept(kept) || this.#protected.oldestExcept(kept)
-    if (victim === 0 || candidate === 0) {
-      return victim || candidate || this.#window.oldestExcept(kept)
-    }
+    if (victim === 0 && candidate === 0) return this.#window.oldestExcept(kept)
+    if (victim === 0) return candidate
+    if (candidate === 0) return victim
     return this.#isMoreFrequent(candidate, victim) ? victim : candidate
   }
 
@@ -136,12 +136,12 @@ export class WindowTinyLfu implements Eviction {
   }
 }
 
+/** An entry's region, as stored in the two highest bits of its `OWNER` word. */
 const WINDOW = 0
 const PROBATION = 1
 const PROTECTED = 2
-/** The region is stored in the two highest bits of the `OWNER` word. */
-const REGION_SHIFT = 30
 
 /** The window's initial share of the capacity. */
 const INITIAL_WINDOW_SHARE = 0.01
+/** The share of the main region that protected entries may take. */
 const PROTECTED_SHARE = 0.8

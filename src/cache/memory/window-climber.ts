@@ -19,7 +19,8 @@ export class WindowClimber {
 
   /** Returns the window's new share of a cache that can hold `capacity` entries. */
   next(share: number, capacity: number): number {
-    if (this.#windowHits + this.#otherHits + this.#misses < capacity * USES_PER_ENTRY) return share
+    const sampleSize = this.#windowHits + this.#otherHits + this.#misses
+    if (sampleSize < capacity * USES_PER_ENTRY) return share
     // Add one hit to each region, so that neither value is zero.
     const windowHitsPerEntry = (this.#windowHits + 1) / Math.max(1, share * capacity)
     const otherHitsPerEntry = (this.#otherHits + 1) / Math.max(1, (1 - share) * capacity)
@@ -33,8 +34,9 @@ export class WindowClimber {
 }
 
 /**
- * Tuned on the hit ratios of `test/cache/memory/hit-ratio.slow.test.ts` and of a Zipf distribution.
- * Halving or doubling these values changes the ratios by less than one point.
+ * Sample size per entry, the change of the share per unit of advantage, and the largest change.
+ * They are tuned on the hit ratios of `test/cache/memory/hit-ratio.slow.test.ts` and of a Zipf
+ * distribution. Halving or doubling them changes the ratios by less than one percentage point.
  */
 const USES_PER_ENTRY = 5
 const STEP_SHARE = 0.03

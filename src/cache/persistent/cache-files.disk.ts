@@ -53,7 +53,7 @@ export class CacheFiles implements Journals {
   restore(caches: Caches): void {
     const isSettings = (path: string) => path.endsWith(SETTINGS_SUFFIX)
     const settingsFirst = (a: string, b: string) => Number(isSettings(b)) - Number(isSettings(a))
-    for (const path of this.#paths().toSorted(settingsFirst)) {
+    for (const path of this.#listFiles().toSorted(settingsFirst)) {
       try {
         if (path.endsWith(NEXT_SUFFIX)) fs.rmSync(path)
         else if (isSettings(path)) this.#restoreSettings(path, caches)
@@ -89,7 +89,7 @@ export class CacheFiles implements Journals {
     for (const journal of this.#journals.values()) journal.poll()
   }
 
-  #paths(): readonly string[] {
+  #listFiles(): readonly string[] {
     const options = { recursive: true, withFileTypes: true } as const
     const folder = join(this.#directory, CACHES_FOLDER)
     if (!fs.existsSync(folder)) return []
@@ -99,5 +99,7 @@ export class CacheFiles implements Journals {
   }
 }
 
-/** Sync interval. A power cut loses at most this much. */
+/**
+ * Interval at which the journals are synced. A power failure loses the changes since the last sync.
+ */
 const POLL_INTERVAL_MS = 1_000

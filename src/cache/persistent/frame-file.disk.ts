@@ -39,7 +39,7 @@ export class FrameFile {
    */
   static open(path: string, onFrame: (frame: Uint8Array) => void): FrameFile {
     const file = new FrameFile(path, 'r+')
-    for (const frame of framesOf(file.#descriptor)) {
+    for (const frame of readFrames(file.#descriptor)) {
       onFrame(frame)
       file.sizeBytes += frame.length
     }
@@ -52,7 +52,7 @@ export class FrameFile {
   static readFirstFrame(path: string): Uint8Array | undefined {
     const descriptor = fs.openSync(path, 'r')
     try {
-      return framesOf(descriptor).next().value
+      return readFrames(descriptor).next().value
     } finally {
       fs.closeSync(descriptor)
     }
@@ -131,7 +131,7 @@ export class FrameFile {
  * Yields frames up to the first damaged or incomplete frame. Each frame is a view that stays valid
  * only until the next iteration.
  */
-function* framesOf(descriptor: number): Generator<Uint8Array, undefined> {
+function* readFrames(descriptor: number): Generator<Uint8Array, undefined> {
   const fileBytes = fs.fstatSync(descriptor).size
   let bytes = Buffer.allocUnsafe(READ_BYTES)
   // `bytes` has unread data from `start` to `end`. `fileOffset` is the file position of `start`.
@@ -142,21 +142,22 @@ function* framesOf(descriptor: number): Generator<Uint8Array, undefined> {
     const size = end - start < HEAD_BYTES ? HEAD_BYTES : frameBytes(bytes, start)
     if (size > FRAME_BYTES_MAX || fileOffset + size > fileBytes) return undefined
     if (end - start < size) {
-      const larger = size > bytes.length ? Buffer.allocUnsafe(size) : bytes
-      bytes.copy(larger, 0, start, end)
-      bytes = larger
+      // Move the unread data to the start of a buffer that can hold the frame, and read more.
+      const target = size > bytes.length ? Buffer.allocUnsafe(size) : bytes
+      bytes.copy(target, 0, start, end)
+      bytes = target
       end -= start
       start = 0
       const count = fs.readSync(descriptor, bytes, end, bytes.length - end, fileOffset + end)
       if (count === 0) return undefined
       end += count
-    } else if (size === HEAD_BYTES || !isIntact(bytes.subarray(start, start + size))) {
-      return undefined
-    } else {
-      yield bytes.subarray(start, start + size)
-      start += size
-      fileOffset += size
+      continue
     }
+    const frame = bytes.subarray(start, start + size)
+    if (!isIntact(frame)) return undefined
+    yield frame
+    start += size
+    fileOffset += size
   }
 }
 

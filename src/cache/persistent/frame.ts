@@ -5,7 +5,7 @@
  */
 import { viewOf } from '../../base/bytes.ts'
 import { crc32 } from '../../base/hash.ts'
-import type { Kind, Span } from '../engine.ts'
+import { type Kind, type Span, spanOf } from '../engine.ts'
 import type { History } from '../replication/index.ts'
 
 /** Callbacks that receive a frame's changes in order. */
@@ -24,6 +24,12 @@ export type FrameReader = {
 export const HEAD_BYTES = 8
 /** Size of the history: the epoch, the sequence number and the `isPartial` flag. */
 const HISTORY_BYTES = 17
+
+// Offsets within a frame.
+const CRC_OFFSET = 4
+const EPOCH_OFFSET = HEAD_BYTES
+const NUMBER_OFFSET = HEAD_BYTES + 8
+const IS_PARTIAL_OFFSET = HEAD_BYTES + 16
 const CHANGES_OFFSET = HEAD_BYTES + HISTORY_BYTES
 
 // Opcodes. Each change begins with one.
@@ -42,6 +48,14 @@ const EXPIRE_HEAD_BYTES = 10
 /** Bytes before the key of a DELETE: key size (2). */
 const DELETE_HEAD_BYTES = 2
 
+// Offsets of the fields of a PUT or EXPIRE, counted from the byte after the opcode.
+const EXPIRY_OFFSET = 2
+const KIND_OFFSET = 10
+const VALUE_SIZE_OFFSET = 11
+
+/** Size of the length before each span in an ABOUT, RENAME, PUT_ITEM or DELETE_ITEM. */
+const LENGTH_BYTES = 4
+
 /** A buffer that encodes changes into a frame. */
 export class Frame {
   #bytes = new Uint8Array(BUFFER_BYTES)
@@ -53,19 +67,16 @@ export class Frame {
   }
 
   about(text: string): void {
-    const bytes = new TextEncoder().encode(text)
-    const at = this.#add(ABOUT, 4 + bytes.length)
-    this.#view.setUint32(at, bytes.length)
-    this.#bytes.set(bytes, at + 4)
+    this.#addSpans(ABOUT, spanOf(new TextEncoder().encode(text)))
   }
 
   put(key: Span, value: Span, kind: Kind, expiryMs: number): void {
     const [keySize, valueSize] = [key.end - key.start, value.end - value.start]
     const at = this.#add(PUT, PUT_HEAD_BYTES + keySize + valueSize)
     this.#view.setUint16(at, keySize)
-    this.#view.setFloat64(at + 2, expiryMs)
-    this.#view.setUint8(at + 10, kind)
-    this.#view.setUint32(at + 11, valueSize)
+    this.#view.setFloat64(at + EXPIRY_OFFSET, expiryMs)
+    this.#view.setUint8(at + KIND_OFFSET, kind)
+    this.#view.setUint32(at + VALUE_SIZE_OFFSET, valueSize)
     this.#bytes.set(key.bytes.subarray(key.start, key.end), at + PUT_HEAD_BYTES)
     this.#bytes.set(value.bytes.subarray(value.start, value.end), at + PUT_HEAD_BYTES + keySize)
   }
@@ -73,7 +84,7 @@ export class Frame {
   expire(key: Span, expiryMs: number): void {
     const at = this.#add(EXPIRE, EXPIRE_HEAD_BYTES + key.end - key.start)
     this.#view.setUint16(at, key.end - key.start)
-    this.#view.setFloat64(at + 2, expiryMs)
+    this.#view.setFloat64(at + EXPIRY_OFFSET, expiryMs)
     this.#bytes.set(key.bytes.subarray(key.start, key.end), at + EXPIRE_HEAD_BYTES)
   }
 
@@ -100,12 +111,12 @@ export class Frame {
    * the next change is added.
    */
   take({ epoch, number, isPartial }: History): Uint8Array {
-    this.#view.setFloat64(HEAD_BYTES, epoch)
-    this.#view.setFloat64(HEAD_BYTES + 8, number)
-    this.#view.setUint8(HEAD_BYTES + 16, isPartial ? 1 : 0)
+    this.#view.setFloat64(EPOCH_OFFSET, epoch)
+    this.#view.setFloat64(NUMBER_OFFSET, number)
+    this.#view.setUint8(IS_PARTIAL_OFFSET, isPartial ? 1 : 0)
     const frame = this.#bytes.subarray(0, this.sizeBytes)
     this.#view.setUint32(0, this.sizeBytes - HEAD_BYTES)
-    this.#view.setUint32(4, crc32(frame.subarray(HEAD_BYTES)))
+    this.#view.setUint32(CRC_OFFSET, crc32(frame.subarray(HEAD_BYTES)))
     this.clear()
     return frame
   }
@@ -118,12 +129,12 @@ export class Frame {
 
   /** Appends a change that consists of length-prefixed spans. */
   #addSpans(opcode: number, ...spans: readonly Span[]): void {
-    const size = spans.reduce((sum, { start, end }) => sum + 4 + end - start, 0)
+    const size = spans.reduce((sum, { start, end }) => sum + LENGTH_BYTES + end - start, 0)
     let at = this.#add(opcode, size)
     for (const { bytes, start, end } of spans) {
       this.#view.setUint32(at, end - start)
-      this.#bytes.set(bytes.subarray(start, end), at + 4)
-      at += 4 + end - start
+      this.#bytes.set(bytes.subarray(start, end), at + LENGTH_BYTES)
+      at += LENGTH_BYTES + end - start
     }
   }
 
@@ -153,7 +164,7 @@ export function frameBytes(bytes: Uint8Array, at: number): number {
 export function isIntact(frame: Uint8Array): boolean {
   return (
     frame.length >= CHANGES_OFFSET &&
-    viewOf(frame).getUint32(4) === crc32(frame.subarray(HEAD_BYTES))
+    viewOf(frame).getUint32(CRC_OFFSET) === crc32(frame.subarray(HEAD_BYTES))
   )
 }
 
@@ -162,9 +173,9 @@ export function readFrame(frame: Uint8Array, reader: FrameReader): History {
   const view = viewOf(frame)
   for (let at = CHANGES_OFFSET; at < frame.length; ) at = readChange(frame, view, at, reader)
   return {
-    epoch: view.getFloat64(HEAD_BYTES),
-    number: view.getFloat64(HEAD_BYTES + 8),
-    isPartial: view.getUint8(HEAD_BYTES + 16) === 1,
+    epoch: view.getFloat64(EPOCH_OFFSET),
+    number: view.getFloat64(NUMBER_OFFSET),
+    isPartial: view.getUint8(IS_PARTIAL_OFFSET) === 1,
   }
 }
 
@@ -173,29 +184,38 @@ function readChange(bytes: Uint8Array, view: DataView, start: number, reader: Fr
   const opcode = bytes[start]
   const at = start + 1
   if (opcode === ABOUT) {
-    const end = at + 4 + view.getUint32(at)
-    reader.about(new TextDecoder('utf-8').decode(bytes.subarray(at + 4, end)))
-    return end
+    const text = readSpan(bytes, view, at)
+    reader.about(new TextDecoder('utf-8').decode(bytes.subarray(text.start, text.end)))
+    return text.end
   }
-  if (opcode === RENAME || opcode === PUT_ITEM || opcode === DELETE_ITEM) {
-    const first = readSpan(bytes, view, at)
-    const second = readSpan(bytes, view, first.end)
-    if (opcode === RENAME) reader.rename(first, second)
-    if (opcode === DELETE_ITEM) reader.deleteItem(first, second)
-    if (opcode !== PUT_ITEM) return second.end
-    const value = readSpan(bytes, view, second.end)
-    reader.putItem(first, second, value)
+  if (opcode === RENAME) {
+    const key = readSpan(bytes, view, at)
+    const newKey = readSpan(bytes, view, key.end)
+    reader.rename(key, newKey)
+    return newKey.end
+  }
+  if (opcode === DELETE_ITEM) {
+    const key = readSpan(bytes, view, at)
+    const item = readSpan(bytes, view, key.end)
+    reader.deleteItem(key, item)
+    return item.end
+  }
+  if (opcode === PUT_ITEM) {
+    const key = readSpan(bytes, view, at)
+    const item = readSpan(bytes, view, key.end)
+    const value = readSpan(bytes, view, item.end)
+    reader.putItem(key, item, value)
     return value.end
   }
   const keyStart = at + headBytesOf(opcode)
   const keyEnd = keyStart + view.getUint16(at)
   const key = { bytes, start: keyStart, end: keyEnd }
   if (opcode === PUT) {
-    const value = { bytes, start: keyEnd, end: keyEnd + view.getUint32(at + 11) }
-    reader.put(key, value, view.getUint8(at + 10), view.getFloat64(at + 2))
+    const value = { bytes, start: keyEnd, end: keyEnd + view.getUint32(at + VALUE_SIZE_OFFSET) }
+    reader.put(key, value, view.getUint8(at + KIND_OFFSET), view.getFloat64(at + EXPIRY_OFFSET))
     return value.end
   }
-  if (opcode === EXPIRE) reader.expire(key, view.getFloat64(at + 2))
+  if (opcode === EXPIRE) reader.expire(key, view.getFloat64(at + EXPIRY_OFFSET))
   else reader.delete(key)
   return keyEnd
 }
@@ -207,7 +227,8 @@ function headBytesOf(opcode: number | undefined): number {
 
 /** Returns the length-prefixed span at offset `at`. */
 function readSpan(bytes: Uint8Array, view: DataView, at: number): Span {
-  return { bytes, start: at + 4, end: at + 4 + view.getUint32(at) }
+  const start = at + LENGTH_BYTES
+  return { bytes, start, end: start + view.getUint32(at) }
 }
 
 /** Size of the reusable buffer. A buffer that has grown larger is dropped after its frame. */

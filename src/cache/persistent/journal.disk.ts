@@ -28,11 +28,16 @@ export class CacheJournal implements Journal {
   #isRestoring = false
   /** The current file. Undefined until the first write, and after a failure. */
   #file: FrameFile | undefined
+  /** The file that a running compaction writes. */
   #nextFile: FrameFile | undefined
   /** Cursor of the snapshot that is being written to `#nextFile`. */
   #cursor: SnapshotCursor | undefined
   #writtenMetadata: CacheMetadata | undefined
-  #hasFailed = false
+  /**
+   * Whether no file holds the cache's entries, as after an I/O error. Only a compaction may then
+   * create the file.
+   */
+  #isIncomplete = false
   #isClosed = false
   /** Number of polls to wait after a failure before trying a new file. */
   #pollsUntilRetry = 0
@@ -48,7 +53,7 @@ export class CacheJournal implements Journal {
       this.#file = FrameFile.open(this.#options.path, (frame) => replay(frame, cache))
     })
     this.#isRestoring = false
-    if (this.#hasFailed) cache.engine.clear()
+    if (this.#isIncomplete) cache.engine.clear()
   }
 
   put(key: Span, value: Span, kind: Kind, expiryMs: number): void {
@@ -63,9 +68,9 @@ export class CacheJournal implements Journal {
     if (this.#beginChange()) this.#frame.delete(key)
   }
 
-  rename(key: Span, next: Span): void {
-    if (this.#beginChange()) this.#frame.rename(key, next)
-    if (this.#nextFile !== undefined) this.#cursor?.renamed(next)
+  rename(key: Span, newKey: Span): void {
+    if (this.#beginChange()) this.#frame.rename(key, newKey)
+    if (this.#nextFile !== undefined) this.#cursor?.renamed(newKey)
   }
 
   putItem(key: Span, item: Span, value: Span): void {
@@ -89,7 +94,7 @@ export class CacheJournal implements Journal {
     const cache = this.#options.cache()
     if (cache === undefined || (this.#file === undefined && cache.engine.count === 0)) return
     // Keep `write` from creating a file, since it would be missing the existing entries.
-    if (this.#file === undefined) this.#hasFailed = true
+    if (this.#file === undefined) this.#isIncomplete = true
     const outdated = this.#nextFile
     this.#nextFile = undefined
     this.#attempt(() => outdated?.delete())
@@ -108,8 +113,8 @@ export class CacheJournal implements Journal {
     }
     const fileBytesMax = COMPACTION_BYTES_MIN + COMPACTION_FACTOR * cache.engine.sizeBytes
     const isTooLarge = (this.#file?.sizeBytes ?? 0) > fileBytesMax
-    if (this.#hasFailed) this.#pollsUntilRetry--
-    const isDue = this.#hasFailed ? this.#pollsUntilRetry <= 0 : isTooLarge
+    if (this.#isIncomplete) this.#pollsUntilRetry--
+    const isDue = this.#isIncomplete ? this.#pollsUntilRetry <= 0 : isTooLarge
     if (isDue && this.#nextFile === undefined) this.#startCompaction(cache)
     if (this.#file === undefined) return
     this.write()
@@ -129,7 +134,7 @@ export class CacheJournal implements Journal {
     this.#writtenMetadata = { settings, uses, epoch, number, isPartial }
     const frame = this.#frame.take(cache)
     this.#attempt(() => {
-      if (!this.#hasFailed) this.#file ??= FrameFile.create(this.#options.path)
+      if (!this.#isIncomplete) this.#file ??= FrameFile.create(this.#options.path)
       this.#file?.append(frame)
       this.#nextFile?.append(frame)
     })
@@ -154,7 +159,7 @@ export class CacheJournal implements Journal {
 
   /** Reports whether a change can be recorded. If so, makes room for it and schedules a write. */
   #beginChange(): boolean {
-    const isWritable = !this.#hasFailed || this.#nextFile !== undefined
+    const isWritable = !this.#isIncomplete || this.#nextFile !== undefined
     if (this.#isRestoring || this.#isClosed || !isWritable) return false
     if (this.#frame.sizeBytes >= FRAME_BYTES) this.write()
     this.#scheduleWrite()
@@ -208,10 +213,11 @@ export class CacheJournal implements Journal {
       this.#file?.close()
       this.#file = next
       this.#nextFile = undefined
-      this.#hasFailed = false
+      this.#isIncomplete = false
     })
   }
 
+  /** Runs file operations, and passes any error to `#fail`. */
   #attempt(work: () => void): void {
     try {
       work()
@@ -226,7 +232,7 @@ export class CacheJournal implements Journal {
    */
   #fail({ message }: Error): void {
     this.#options.warn(message)
-    this.#hasFailed = true
+    this.#isIncomplete = true
     this.#pollsUntilRetry = RETRY_POLLS
     this.#attempt(() => this.#deleteFiles())
   }

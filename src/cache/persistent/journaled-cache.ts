@@ -1,5 +1,5 @@
 import type { Changes } from '../changes.ts'
-import type { Entry, Kind, Removal, Span } from '../engine.ts'
+import { type Entry, type Kind, type Removal, type Span, spanOf } from '../engine.ts'
 import { MemoryCache } from '../memory/index.ts'
 
 /** A log that records every change to a cache. */
@@ -61,7 +61,6 @@ export class JournaledCache extends MemoryCache {
   }
 
   #keySpanOf(entry: Entry): Span {
-    const bytes = this.keyOf(entry)
-    return { bytes, start: 0, end: bytes.length }
+    return spanOf(this.keyOf(entry))
   }
 }

@@ -31,7 +31,10 @@ export function readDescription(firstFrame: Uint8Array): SavedCache | undefined 
 
 /** Applies a frame's changes to the cache. Frames must be replayed in file order. */
 export function replay(frame: Uint8Array, cache: NamedCache): void {
-  Object.assign(cache, readFrame(frame, readerFor(cache)))
+  const { epoch, number, isPartial } = readFrame(frame, readerFor(cache))
+  cache.epoch = epoch
+  cache.number = number
+  cache.isPartial = isPartial
 }
 
 function readerFor(cache: NamedCache): FrameReader {

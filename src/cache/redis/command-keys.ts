@@ -5,25 +5,38 @@ import { integerIn, textOf } from './protocol/number.ts'
 /** Returns the keys of a request. `args[0]` is the command name. */
 export function keysIn(args: readonly Span[], command: Command): readonly Span[] {
   const name = textOf(args[0] as Span).toLowerCase()
-  const [first, last, step] = command.keys ?? [0, 0, 0]
-  if (name === 'xread' || name === 'xreadgroup') {
-    const start = 1 + args.findIndex((arg) => textOf(arg).toLowerCase() === 'streams')
-    if (start === 0) return []
-    // STREAMS is followed by the keys, and then by the same number of ids.
-    const keyCount = Math.floor((args.length - start) / 2)
-    return args.slice(start, start + keyCount)
-  }
+  if (name === 'xread' || name === 'xreadgroup') return streamKeys(args)
   const countIndex = KEY_COUNT_INDEXES[name]
   if (countIndex !== undefined) {
     const count = Number(integerIn(args[countIndex] as Span) ?? 0)
     const target = name.endsWith('store') ? args.slice(1, 2) : []
     return [...target, ...args.slice(countIndex + 1, countIndex + 1 + count)]
   }
+  const keys = declaredKeys(args, command)
+  return STORE_COMMANDS.test(name) ? [...keys, ...storeOptionKeys(args)] : keys
+}
+
+/** Returns the keys after STREAMS, which are followed by the same number of ids. */
+function streamKeys(args: readonly Span[]): readonly Span[] {
+  const streamsIndex = args.findIndex((arg) => textOf(arg).toLowerCase() === 'streams')
+  if (streamsIndex < 0) return []
+  const keysAndIds = args.slice(streamsIndex + 1)
+  return keysAndIds.slice(0, Math.floor(keysAndIds.length / 2))
+}
+
+/** Returns the keys at the positions that the command declares. */
+function declaredKeys(args: readonly Span[], { keys }: Command): readonly Span[] {
+  if (keys === undefined) return []
+  const [first, last, step] = keys
   const end = last < 0 ? args.length + last : last
-  const keys = args.filter((_, at) => at >= first && at <= end && (at - first) % step === 0)
-  if (!STORE_COMMANDS.test(name)) return keys
-  const storeIndex = args.findLastIndex((arg, at) => at > 1 && /^store(dist)?$/i.test(textOf(arg)))
-  return [...keys, ...(storeIndex < 0 ? [] : args.slice(storeIndex + 1, storeIndex + 2))]
+  return args.filter((_, at) => at >= first && at <= end && (at - first) % step === 0)
+}
+
+/** Returns the key of the last STORE or STOREDIST option, or no key if there is no such option. */
+function storeOptionKeys(args: readonly Span[]): readonly Span[] {
+  const options = args.slice(2)
+  const storeIndex = options.findLastIndex((arg) => /^store(dist)?$/i.test(textOf(arg)))
+  return storeIndex < 0 ? [] : options.slice(storeIndex + 1, storeIndex + 2)
 }
 
 /** Commands that take a destination key in a STORE or STOREDIST option. */

@@ -70,7 +70,8 @@ export class Collection {
     }
     const entry = this.#lookUp()
     this.#touch()
-    this.#isLost = entry === 0 || !this.#cache.putItem(this.#key, entry, item, value)
+    const isStored = entry !== 0 && this.#cache.putItem(this.#key, entry, item, value)
+    this.#isLost = !isStored
   }
 
   /** Deletes an item, and reports whether it existed. */
@@ -87,6 +88,7 @@ export class Collection {
     this.#isTouched = true
   }
 
+  /** Returns the entry, or 0. Looks it up again if its handle may have become invalid. */
   #lookUp(): Entry {
     const { engine } = this.#cache
     if (this.#generation !== engine.generation) {

@@ -46,9 +46,11 @@ export function scanItems(
     }
   }
   client.reply.array(2)
-  client.reply.text(
-    stop < end && lastVisited !== undefined ? cursors.save(lastVisited, random()) : '0',
-  )
+  if (stop < end && lastVisited !== undefined) {
+    client.reply.text(cursors.save(lastVisited, random()))
+  } else {
+    client.reply.text('0')
+  }
   client.reply.array(found.length * (options.omitsValues ? 1 : width))
   for (const { item, index } of found) {
     if (options.omitsValues) client.reply.bulk(nameOf(item))
@@ -74,14 +76,17 @@ function parseOptions(client: Client, supportsNoValues: boolean): Options | stri
       continue
     }
     if (at + 1 === client.count) return SYNTAX
-    const value = client.arg(++at)
-    if (option === 'match') matches = globOf(value)
-    else if (option !== 'count') return SYNTAX
-    else {
-      const given = integerIn(value)
-      if (given === undefined) return NO_INTEGER
-      if (given < 1) return SYNTAX
-      count = Number(given)
+    at++
+    const value = client.arg(at)
+    if (option === 'match') {
+      matches = globOf(value)
+    } else if (option === 'count') {
+      const requestedCount = integerIn(value)
+      if (requestedCount === undefined) return NO_INTEGER
+      if (requestedCount < 1) return SYNTAX
+      count = Number(requestedCount)
+    } else {
+      return SYNTAX
     }
   }
   return { count, matches, omitsValues }

@@ -62,10 +62,12 @@ export class List {
 
   /** Gives all elements new 8-byte keys. Repeated insertions at one position make keys grow. */
   #renumber(): void {
-    const last = sequenceOf(this.#items.keyAt(this.count - 1) as Uint8Array)
-    for (let remaining = this.count, sequence = last + 1; remaining > 0; remaining--, sequence++) {
+    const { count } = this
+    const lastSequence = sequenceOf(this.#items.keyAt(count - 1) as Uint8Array)
+    // Move each element in turn from the front to the back, which keeps their order.
+    for (let step = 1; step <= count; step++) {
       const element = this.at(0) as Uint8Array
-      this.#items.set(spanOf(itemKey(sequence)), spanOf(element))
+      this.#items.set(spanOf(itemKey(lastSequence + step)), spanOf(element))
       this.remove(0)
     }
   }
@@ -95,6 +97,7 @@ function sequenceOf(key: Uint8Array): number {
 /** Returns a key halfway between two keys, treating them as base-256 fractions. */
 function keyBetween(before: Uint8Array, after: Uint8Array): Uint8Array {
   const key: number[] = []
+  // `after` limits the next byte only while the key so far is a prefix of `after`.
   let isBounded = true
   for (let at = 0; ; at++) {
     const low = before[at] ?? 0

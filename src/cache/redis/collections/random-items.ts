@@ -40,6 +40,6 @@ export function replyRandom(client: Client, { count, send, width }: SampleSource
   }
 }
 
-/** Limit for a negative count, which could get a reply of any size from a small collection. */
+/** Limits for a negative count, with which a small collection could produce a reply of any size. */
 const REPEATED_MAX = 1_000_000
 const REPEATED_BYTES_MAX = 64 * 1_024 ** 2

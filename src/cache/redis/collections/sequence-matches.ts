@@ -6,7 +6,7 @@ export type Match = { readonly a: number; readonly b: number; readonly size: num
  * of memory per pair of bytes, and processes 30 pairs per step.
  */
 export function matchesOf(a: Uint8Array, b: Uint8Array): readonly Match[] {
-  const isLongerAbove = directionsFor(a, b)
+  const isLongerAbove = computeDirections(a, b)
   const matches: Match[] = []
   let [i, j] = [a.length, b.length]
   while (i > 0 && j > 0) {
@@ -28,14 +28,15 @@ function commonSuffixLength(a: Uint8Array, i: number, b: Uint8Array, j: number):
 }
 
 /**
- * Computes the LCS table, and returns a predicate for backtracking through it. Given that `a[i -
- * 1]` and `b[j - 1]` differ, the predicate reports whether LCS(i - 1, j) > LCS(i, j - 1).
+ * Computes the LCS table, and returns a predicate for backtracking through it. Given that the last
+ * bytes of `a[0..i)` and `b[0..j)` differ, the predicate reports whether
+ * LCS(i - 1, j) > LCS(i, j - 1).
  *
  * That is the case when `b[j - 1]` lengthens the common subsequence with `a[0..i)`. Row `i` has a
  * zero bit for each byte of `b` that does. Hyyrö's bit-parallel formula derives each row from the
  * previous row, one word at a time.
  */
-function directionsFor(a: Uint8Array, b: Uint8Array): (i: number, j: number) => boolean {
+function computeDirections(a: Uint8Array, b: Uint8Array): (i: number, j: number) => boolean {
   const width = Math.ceil(b.length / WORD_BITS)
   const rows = new Int32Array((a.length + 1) * width).fill(ONES, 0, width)
   const masks = positionMasks(b, new Set(a))
@@ -51,8 +52,10 @@ function directionsFor(a: Uint8Array, b: Uint8Array): (i: number, j: number) => 
     }
   }
   return (i, j) => {
-    const word = rows[i * width + Math.floor((j - 1) / WORD_BITS)] as number
-    return ((word >> ((j - 1) % WORD_BITS)) & 1) === 0
+    const column = j - 1
+    const word = rows[i * width + Math.floor(column / WORD_BITS)] as number
+    const bit = 1 << (column % WORD_BITS)
+    return (word & bit) === 0
   }
 }
 
@@ -65,8 +68,10 @@ function positionMasks(
   const masks = new Map([...bytes].map((byte) => [byte, new Int32Array(width)]))
   for (let at = 0; at < text.length; at++) {
     const words = masks.get(text[at] as number)
+    if (words === undefined) continue
     const word = Math.floor(at / WORD_BITS)
-    if (words !== undefined) words[word] = (words[word] as number) | (1 << (at % WORD_BITS))
+    const bit = 1 << (at % WORD_BITS)
+    words[word] = (words[word] as number) | bit
   }
   return masks
 }

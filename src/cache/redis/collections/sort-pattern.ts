@@ -24,7 +24,8 @@ export function lookupOf(client: Client, pattern: Span): Lookup | undefined {
   const star = text.indexOf('*')
   if (star < 0) return undefined
   const arrow = text.indexOf('->', star)
-  const hasField = arrow >= 0 && arrow + 2 < text.length
+  const fieldStart = arrow + '->'.length
+  const hasField = arrow >= 0 && fieldStart < text.length
   const slice = (from: number, to: number) => ({
     ...pattern,
     start: pattern.start + from,
@@ -32,7 +33,7 @@ export function lookupOf(client: Client, pattern: Span): Lookup | undefined {
   })
   const prefix = slice(0, star)
   const suffix = slice(star + 1, hasField ? arrow : text.length)
-  const field = hasField ? slice(arrow + 2, text.length) : undefined
+  const field = hasField ? slice(fieldStart, text.length) : undefined
   return (element) => {
     const key = concatSpans(prefix, spanOf(element), suffix)
     const { cache, nowMs } = client

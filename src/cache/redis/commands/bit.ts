@@ -47,7 +47,17 @@ function readString(client: Client, keyIndex: number): Uint8Array | undefined {
 }
 
 function bitAt(value: Uint8Array, offset: number): number {
-  return ((value[offset >>> 3] ?? 0) >> (7 - (offset & 7))) & 1
+  const byte = value[byteIndexOf(offset)] ?? 0
+  return (byte & maskOf(offset)) === 0 ? 0 : 1
+}
+
+function byteIndexOf(offset: number): number {
+  return offset >>> 3
+}
+
+/** Returns the mask that selects a bit within its byte. */
+function maskOf(offset: number): number {
+  return 0x80 >> (offset & 7)
 }
 
 function setbit(client: Client): undefined {
@@ -59,11 +69,12 @@ function setbit(client: Client): undefined {
   }
   const value = readString(client, 1)
   if (value === undefined) return
-  const changed = new Uint8Array(Math.max(value.length, (offset >>> 3) + 1))
+  const byteIndex = byteIndexOf(offset)
+  const changed = new Uint8Array(Math.max(value.length, byteIndex + 1))
   changed.set(value)
-  const mask = 0x80 >> (offset & 7)
-  const byte = changed[offset >>> 3] as number
-  changed[offset >>> 3] = bit === 1 ? byte | mask : byte & ~mask
+  const mask = maskOf(offset)
+  const byte = changed[byteIndex] as number
+  changed[byteIndex] = bit === 1 ? byte | mask : byte & ~mask
   if (replaceValue(client, client.arg(1), changed)) client.reply.integer(bitAt(value, offset))
 }
 
@@ -80,11 +91,11 @@ function parseRange(client: Client, first: number, bytes: number): Range | strin
   if (from === undefined || to === undefined) return NO_INTEGER
   const bitsPerUnit = unit === 'bit' ? 1 : 8
   const size = (bytes * 8) / bitsPerUnit
-  const resolve = (at: number | bigint) =>
-    Math.max(0, Number(at) < 0 ? size + Number(at) : Number(at))
+  // A negative index counts from the end.
+  const resolve = (index: number) => (index < 0 ? Math.max(0, size + index) : index)
   const isBackwards = from < 0 && to < 0 && from > to
-  const start = resolve(from) * bitsPerUnit
-  const end = isBackwards ? 0 : Math.min(resolve(to) + 1, size) * bitsPerUnit
+  const start = resolve(Number(from)) * bitsPerUnit
+  const end = isBackwards ? 0 : Math.min(resolve(Number(to)) + 1, size) * bitsPerUnit
   return { start, end }
 }
 
@@ -96,33 +107,47 @@ function bitcount(client: Client): undefined {
   const range = client.count === 2 ? whole : parseRange(client, 2, value.length)
   if (typeof range === 'string') return client.reply.error(range)
   let count = 0
-  for (let offset = range.start; offset < range.end; offset++) {
-    if (offset % 8 !== 0 || offset + 8 > range.end) {
+  let offset = range.start
+  while (offset < range.end) {
+    const isWholeByte = offset % 8 === 0 && offset + 8 <= range.end
+    if (isWholeByte) {
+      count += countSetBits(value[byteIndexOf(offset)] as number)
+      offset += 8
+    } else {
       count += bitAt(value, offset)
-      continue
+      offset++
     }
-    for (let byte = value[offset >>> 3] as number; byte !== 0; byte &= byte - 1) count++
-    offset += 7
   }
   client.reply.integer(count)
+}
+
+function countSetBits(byte: number): number {
+  let count = 0
+  // Each step clears the lowest set bit.
+  for (let rest = byte; rest !== 0; rest &= rest - 1) count++
+  return count
 }
 
 function bitpos(client: Client): undefined {
   const bit = integerIn(client.arg(2))
   if (bit !== 0 && bit !== 1) return client.reply.error('ERR The bit argument must be 1 or 0.')
-  if (client.cache.engine.peek(client.arg(1)) === 0) return client.reply.integer(-bit)
+  // A missing key counts as an endless string of zero bits.
+  if (client.cache.engine.peek(client.arg(1)) === 0) return client.reply.integer(bit === 0 ? 0 : -1)
   const value = readString(client, 1)
   if (value === undefined) return
   const range =
     client.count === 3 ? { start: 0, end: value.length * 8 } : parseRange(client, 3, value.length)
   if (typeof range === 'string') return client.reply.error(range)
-  const skippedByte = bit === 1 ? 0 : 0xff
-  for (let offset = range.start; offset < range.end; offset++) {
-    if (offset % 8 === 0 && value[offset >>> 3] === skippedByte) offset += 7
-    else if (bitAt(value, offset) === bit) return client.reply.integer(offset)
+  const byteWithoutBit = bit === 1 ? 0 : 0xff
+  let offset = range.start
+  while (offset < range.end) {
+    if (bitAt(value, offset) === bit) return client.reply.integer(offset)
+    const canSkipByte = offset % 8 === 0 && value[byteIndexOf(offset)] === byteWithoutBit
+    offset += canSkipByte ? 8 : 1
   }
-  // Without an explicit end, the string counts as padded with zeros.
-  const isFound = bit === 0 && client.count < 5 && range.start < range.end
+  const hasExplicitEnd = client.count >= 5
+  // Without an explicit end, the string counts as padded with zeros, so a zero bit follows it.
+  const isFound = bit === 0 && !hasExplicitEnd && range.start < range.end
   client.reply.integer(isFound ? value.length * 8 : -1)
 }
 

@@ -8,8 +8,13 @@ const KEY = [1, 1, 1] as const
 
 /** Commands that treat a string as an array of integers of arbitrary bit width. */
 export const BITFIELD_COMMANDS: Commands = {
-  bitfield: { arity: -2, keys: KEY, isWrite: true, run: (client) => bitfield(client, false) },
-  bitfield_ro: { arity: -2, keys: KEY, run: (client) => bitfield(client, true) },
+  bitfield: {
+    arity: -2,
+    keys: KEY,
+    isWrite: true,
+    run: (client) => bitfield(client, { isReadOnly: false }),
+  },
+  bitfield_ro: { arity: -2, keys: KEY, run: (client) => bitfield(client, { isReadOnly: true }) },
 }
 
 type Field = { readonly isSigned: boolean; readonly bits: number; readonly offset: number }
@@ -21,7 +26,7 @@ type Step = Field & {
   readonly overflow: string
 }
 
-function bitfield(client: Client, isReadOnly: boolean): undefined {
+function bitfield(client: Client, { isReadOnly }: { readonly isReadOnly: boolean }): undefined {
   const steps = parseSteps(client)
   if (typeof steps === 'string') return client.reply.error(steps)
   const writes = steps.filter(({ subcommand }) => subcommand !== 'get')
@@ -86,11 +91,13 @@ function parseField(client: Client, at: number): Field | string {
   // An offset that begins with `#` is multiplied by the field's width.
   const isFieldIndex = bytes[start] === HASH_SIGN
   const position = integerIn({ bytes, start: isFieldIndex ? start + 1 : start, end })
-  const offset = Number(position ?? -1) * (isFieldIndex ? bits : 1)
+  if (position === undefined) return INVALID_OFFSET
+  const offset = Number(position) * (isFieldIndex ? bits : 1)
   const isInRange = offset >= 0 && offset + bits <= 8 * client.service.valueBytesMax
-  if (isInRange) return { isSigned, bits, offset }
-  return 'ERR bit offset is not an integer or out of range'
+  return isInRange ? { isSigned, bits, offset } : INVALID_OFFSET
 }
+
+const INVALID_OFFSET = 'ERR bit offset is not an integer or out of range'
 
 const HASH_SIGN = 0x23
 
@@ -125,7 +132,8 @@ function readField(value: Uint8Array, { isSigned, bits, offset }: Field): bigint
   for (let byte = Math.floor(offset / 8); byte * 8 < end; byte++) {
     number = (number << 8n) | BigInt(value[byte] ?? 0)
   }
-  number >>= BigInt(-end & 7)
+  const bitsAfterField = Math.ceil(end / 8) * 8 - end
+  number >>= BigInt(bitsAfterField)
   return isSigned ? BigInt.asIntN(bits, number) : BigInt.asUintN(bits, number)
 }
 
