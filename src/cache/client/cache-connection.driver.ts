@@ -78,7 +78,8 @@ export class CacheConnection {
     const error = (await Promise.all(replies)).find((reply) => reply instanceof ReplyError)
     if (error === undefined) return connection
     connection.close()
-    throw contextError('refused-input', errorDetailOf(error))
+    const kind = isConnectionLost(error) ? 'no-instance' : 'refused-input'
+    throw contextError(kind, errorDetailOf(error))
   }
 
   /** Connects and authenticates to the node's caching service. Waits while the service restarts. */

@@ -67,6 +67,20 @@ describe('on a node', () => {
     for (const socket of sockets) socket.destroy()
   })
 
+  it('reports an unavailable service when the connection closes while the cache is opened', async () => {
+    const server = createServer((socket) => {
+      socket.once('data', () => {
+        socket.write('+OK\r\n')
+        socket.once('data', () => socket.destroy())
+      })
+    })
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    const { port } = server.address() as AddressInfo
+    const reading = open('closing', {}, 'shop', 'd1', port).get('a')
+    await expect(reading).rejects.toMatchObject({ kind: 'no-instance' })
+    server.close()
+  })
+
   it('has one connection for a slice that asks for its cache again and again', async () => {
     vi.stubEnv('REDIS_URL', `redis://shop:secret@127.0.0.1:${place.port}`)
     const context = contextOf({ identity: { artifact: 'com.acme:shop:1', digest: 'd1' } } as never)
