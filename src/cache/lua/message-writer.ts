@@ -33,14 +33,16 @@ export function packValue(run: Run, value: Value, depth = 0): string {
 /** Counts a table's entries. The table is a list if its keys run from 1 without gaps. */
 function shapeOf(table: Table): { readonly count: number; readonly isList: boolean } {
   let count = 0
+  let isList = true
   for (
     let position = table.nextPosition(0);
     position > 0;
     position = table.nextPosition(position)
   ) {
     count++
+    if (table.keyAt(position) !== count) isList = false
   }
-  return { count, isList: table.length === count }
+  return { count, isList }
 }
 
 const DEPTH_MAX = 16

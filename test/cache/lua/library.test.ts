@@ -115,6 +115,10 @@ expectAnswers([
     'return {cmsgpack.unpack(cmsgpack.pack(1, -1, 127, 128, 255, 256, 65535, 65536, 4294967295, 4294967296, -33, -129, -32769, -2147483649, 1.5))}',
     '*15 :1 :-1 :127 :128 :255 :256 :65535 :65536 :4294967295 :4294967296 :-33 :-129 :-32769 :-2147483649 :1',
   ],
+  [
+    "local t = cmsgpack.unpack(cmsgpack.pack({1, nil, 3, a = 'x'})) return {t[1], t[3], t.a}",
+    '*3 :1 :3 $1 x',
+  ],
   ["return cmsgpack.unpack('')", '$-1'],
   ["return {cmsgpack.unpack_one('\\1\\2\\3')}", '*2 :1 :1'],
   ["return {cmsgpack.unpack_one('\\1\\2\\3', 2)}", '*2 :-1 :3'],
