@@ -84,8 +84,9 @@ const UNPACKED_MAX = 80_000
 
 /** Parses an integer like C's `strtoul`, in which a negative number wraps around at 2^64. */
 function parseInBase(text: string, base: number): number | undefined {
-  const found = /^[\t-\r ]*([+-]?)(?:0x(?=[\da-f]))?([\da-z]+)[\t-\r ]*$/i.exec(text)
-  const [, sign, digits = ''] = found ?? []
+  const found = /^[\t-\r ]*([+-]?)([\da-z]+)[\t-\r ]*$/i.exec(text)
+  const [, sign, word = ''] = found ?? []
+  const digits = base === 16 ? word.replace(/^0x/i, '') : word
   let number = 0
   for (const digit of digits) {
     const value = Number.parseInt(digit, 36)

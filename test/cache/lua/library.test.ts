@@ -74,6 +74,10 @@ expectAnswers([
     '*8 $2 12 $3 nil $4 1000 $3 nil $3 255 $4 1295 $3 nil $3 nil',
   ],
   [
+    "return {tonumber('0x10', 16), tostring(tonumber('0x10', 8)), tonumber('0x10', 36)}",
+    '*3 :16 $3 nil :42804',
+  ],
+  [
     'return {bit.band(0xff, 0x0f), bit.bor(1, 2), bit.bxor(5, 1), bit.bnot(0), bit.lshift(1, 31), bit.rshift(-1, 28), bit.arshift(-8, 1), bit.rol(1, 33), bit.ror(1, 1), bit.bswap(0x12345678), bit.tobit(0xffffffff), bit.tohex(255), bit.tohex(-1, 4), bit.tohex(255, -2)}',
     '*14 :15 :3 :4 :-1 :-2147483648 :15 :-4 :2 :-2147483648 :2018915346 :-1 $8 000000ff $4 ffff $2 FF',
   ],
