@@ -69,7 +69,7 @@ test.each([
   ["error(redis.pcall('set', ('k'):rep(40000), 1))", 'larger than the cache'],
   ["while true do redis.call('rpush', 'list', ('x'):rep(1e5)) end", 'OOM'],
 ])('a script is undone with its messages when it is stopped: %s', async (end, error) => {
-  const cpuMs = error.startsWith('takes') ? 50 : SCRIPT_LIMITS.cpuMs
+  const cpuMs = error.includes('execution limit') ? 50 : SCRIPT_LIMITS.cpuMs
   const client = await start({
     bytesMax: 4 * 1_024 ** 2,
     scriptLimits: { ...SCRIPT_LIMITS, cpuMs },
