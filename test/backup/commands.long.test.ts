@@ -187,9 +187,7 @@ test('has the files that are deleted while it runs, whose space comes back after
   await expect.poll(() => chunks.filter(existsSync)).toEqual([])
 })
 
-test('a deploy that gets into a running backup has its audit entry there', {
-  tags: ['ci'],
-}, async () => {
+test('a deploy that gets into a running backup has its audit entry there', async () => {
   const node = await startNode()
   await node.deploy(jarPath('app', '1'), bytesOf('first', 100))
   const partition = partitionOf('artifacts', 'releases/com/acme/app')

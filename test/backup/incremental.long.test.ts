@@ -40,9 +40,7 @@ async function expectVersions(node: Admin, id: string, last: number, has: (at: n
   await restored.server.kill()
 }
 
-test('a backup adds about what was deployed, after few writes or many', {
-  tags: ['ci'],
-}, async () => {
+test('a backup adds about what was deployed, after few writes or many', async () => {
   const node = await startNode()
   await deployAndSettle(node, 1, 100)
   await node.json('backup', 'create', 'out')

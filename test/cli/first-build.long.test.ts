@@ -11,9 +11,7 @@ const BUILDING = /^aether: building the program.*\n$/
 /** The superuser may write everywhere, so another one runs what must not. */
 const nobody = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : {}
 
-test('an installation from Git is built by its first starts, also by several at once', {
-  tags: ['ci'],
-}, async () => {
+test('an installation from Git is built by its first starts, also by several at once', async () => {
   const installed = installFromGit()
   const [first, second] = await Promise.all([version(installed), version(installed)])
   for (const { stdout, stderr } of [first, second]) {

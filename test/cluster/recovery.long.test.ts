@@ -51,9 +51,7 @@ async function addEmpty(cluster: ClusterFixture, admin: Admin, id: string) {
   await admin.json('cluster', 'add', id)
 }
 
-test('one survivor of three goes on with all files, refuses the others, and grows', {
-  tags: ['ci'],
-}, async () => {
+test('one survivor of three goes on with all files, refuses the others, and grows', async () => {
   const { cluster, at, files } = await startCluster(3)
   const [n1, n2, n3] = [...cluster.nodes.values()] as [ClusterNode, ClusterNode, ClusterNode]
   expect((await recover(n2, '--others-are-off')).stderr).toContain('another process is using')

@@ -1,4 +1,3 @@
-/** @module-tag ci */
 /** "Restore all machines from snapshots", with the commands that the nodes print. */
 import { execSync } from 'node:child_process'
 import { renameSync, writeFileSync } from 'node:fs'

@@ -141,9 +141,7 @@ async function settled(page: Page, name: string, version: string): Promise<void>
   await expect.poll(() => answerOf(`/${name}/`), { timeout: 30_000 }).toBe(version)
 }
 
-test('applies a blueprint, tries a canary, promotes it and rolls back', {
-  tags: ['ci'],
-}, async () => {
+test('applies a blueprint, tries a canary, promotes it and rolls back', async () => {
   // A faulty blueprint, and the page's last refresh of the deleted one.
   const page = await open('/applications', admin, [422, 404])
   await press(page, 'Apply blueprint')
@@ -241,7 +239,7 @@ test('shows why a version has failed, and keeps it in the history', async () => 
   expect(await editor.inputValue()).toBe(blueprintOf('fragile'))
 })
 
-test('installs caching, and shows the panels of caches and routes', { tags: ['ci'] }, async () => {
+test('installs caching, and shows the panels of caches and routes', async () => {
   const page = await open('/services')
   await press(page, 'Install caching')
   await rows(page, 'Services', 'caching', 'available').waitFor()

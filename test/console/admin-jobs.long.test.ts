@@ -192,9 +192,7 @@ test('loads advisories, finds a CVE in a stage and by search, and blocks it', as
   expect(await admin.status(`public/${stemOf(shop)}.jar`)).toBe(403)
 })
 
-test("progress passes nginx's buffers while the work is still running", {
-  tags: ['ci'],
-}, async () => {
+test("progress passes nginx's buffers while the work is still running", async () => {
   const zip = await exportOf([LOG4SHELL])
   const seen = Promise.withResolvers()
   upstream.stream('slow.zip', async (_, response) => {
@@ -211,9 +209,7 @@ test("progress passes nginx's buffers while the work is still running", {
   await see(page, 'Loaded 1 advisory')
 })
 
-test('takes a backup, reads the health checks and saves a support bundle', {
-  tags: ['ci'],
-}, async () => {
+test('takes a backup, reads the health checks and saves a support bundle', async () => {
   await expect.poll(async () => (await admin.get('/api/v1/backup')).text).toContain('lastMs')
   const page = await company.open('/backups')
   await submit(page, 'Back up now')

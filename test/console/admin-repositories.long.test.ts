@@ -116,7 +116,7 @@ test('adds, changes and removes an upstream', async () => {
   await admin.ok('repo remove vendor')
 })
 
-test('previews a clean-up, runs it, and restores from the trash', { tags: ['ci'] }, async () => {
+test('previews a clean-up, runs it, and restores from the trash', async () => {
   const page = await open('/repositories')
   await submit(page, 'Add repository', { Name: 'staging', Type: 'hosted', Quota: '1MB' })
   await deployVersions('staging', 'app', 30)

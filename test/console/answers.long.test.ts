@@ -29,7 +29,7 @@ async function explain(page, text: string) {
   await press(page, 'Explain')
 }
 
-describe('why a build fails', { tags: ['ci'] }, () => {
+describe('why a build fails', () => {
   test("Maven's error for a deleted release leads to Restore", async () => {
     await admin.deploy('com.acme:gone:1.0')
     await admin.ok('delete com.acme:gone:1.0')
@@ -100,7 +100,7 @@ describe('why a build fails', { tags: ['ci'] }, () => {
   })
 })
 
-describe('forms and dialogs', { tags: ['ci'] }, () => {
+describe('forms and dialogs', () => {
   test('an error stands at its field, and "30 days" is a duration', async () => {
     const label = 'Keep versions deployed within'
     const page = await open('/repositories/staging', [400])

@@ -1,4 +1,3 @@
-/** @module-tag ci */
 import { expect, test } from 'vitest'
 import { startCompany } from '../node/access/fixture.ts'
 import { checkPage, openConsole, see } from './fixture.ts'

@@ -123,9 +123,7 @@ test('creates a personal token and changes the password', async () => {
   await user.ok('login --user dev', 'a better one')
 })
 
-test('browses staging, promotes a version, deletes it there and restores it', {
-  tags: ['ci'],
-}, async () => {
+test('browses staging, promotes a version, deletes it there and restores it', async () => {
   await admin.deploy('org.team:lib:1', 'staging')
   await admin.deploy('org.team:lib:2', 'releases')
   const statuses = () =>

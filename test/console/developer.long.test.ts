@@ -1,4 +1,3 @@
-/** @module-tag ci */
 import { hash } from 'node:crypto'
 import { buffer } from 'node:stream/consumers'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
@@ -29,7 +28,9 @@ const clipboardOf = (page) => page.evaluate(() => navigator.clipboard.readText()
 const firstColumnOf = (page, name: string) =>
   page.getByRole('table', { name }).locator('td:first-child a').allTextContents()
 
-test('finds an artifact while it is typed, and opens it, by keyboard alone', async () => {
+test('finds an artifact while it is typed, and opens it, by keyboard alone', {
+  tags: ['ci'],
+}, async () => {
   const page = await open(developer)
   await see(page, 'checkout')
   await page.keyboard.press('/')
@@ -63,7 +64,9 @@ test('finds by a pasted dependency, a checksum and a class', async () => {
   expect(await page.getByRole('searchbox').inputValue()).toBe('100% &unknown#')
 })
 
-test('shows a version with its snippets, files, origin and downloads', async () => {
+test('shows a version with its snippets, files, origin and downloads', {
+  tags: ['ci'],
+}, async () => {
   await developer.get(`public/${stemOf(`${LEDGER}:2.1.0`)}.jar`)
   const page = await open(developer, LEDGER_PAGE)
   for (const text of ['Apache-2.0', 'Books payments', /^builds$/, /^\d+ in 30 days/])
@@ -110,7 +113,7 @@ test('lists versions in order, and follows dependencies both ways', async () => 
   await see(page, 'Amounts, currencies and rounding.')
 })
 
-test('opens Javadoc and sources where they cannot reach the token', async () => {
+test('opens Javadoc and sources where they cannot reach the token', { tags: ['ci'] }, async () => {
   const page = await open(developer, LEDGER_PAGE)
   for (const [name, text] of [
     ['Javadoc', 'Class LedgerClient'],
@@ -167,7 +170,7 @@ test('a block leads to what it blocks', async () => {
   await page.getByRole('row').filter({ hasText: '1.2.0' }).getByText('blocked').waitFor()
 })
 
-test('shows markup in a POM as text', async () => {
+test('shows markup in a POM as text', { tags: ['ci'] }, async () => {
   const markup = '<img src=x onerror="document.title=1"><script>document.title=1</script>'
   const text = `<![CDATA[${markup}]]>`
   const script = 'javascript:document.title=1'
@@ -197,7 +200,7 @@ test('browses by group down to an artifact', async () => {
   await see(page, 'Books payments')
 })
 
-test('shows and offers a reader only what the token allows', async () => {
+test('shows and offers a reader only what the token allows', { tags: ['ci'] }, async () => {
   const page = await open(reader, '/', [404])
   await see(page, 'checkout')
   expect(await page.locator('main').textContent()).not.toContain('ledger')

@@ -18,9 +18,7 @@ afterAll(() => Promise.all([server.stop(), upstream.close()]))
 
 const open = (path) => openConsole(server.url, path, { token: server.token })
 
-test('a search leads to the newest version, and shows the cached and used ones', {
-  tags: ['ci'],
-}, async () => {
+test('a search leads to the newest version, and shows the cached and used ones', async () => {
   const page = await open('/search?q=text')
   await follow(page, 'org.lib:text')
   await see(page, '<version>2.1</version>')
@@ -43,7 +41,7 @@ test('a cached version names the newest, and has only its own findings', async (
   await checkPage(page, 'library-findings')
 })
 
-test('the page of a BOM is complete while the upstream hangs', { tags: ['ci'] }, async () => {
+test('the page of a BOM is complete while the upstream hangs', async () => {
   const { promise: failure, resolve: fail } = Promise.withResolvers<void>()
   upstream.stream('org/lib/lib-bom/maven-metadata.xml', async (_, response) => {
     await failure

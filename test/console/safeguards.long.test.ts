@@ -69,7 +69,7 @@ function jarWith(projects: readonly string[], inner = '') {
 const LOST_PARENT =
   '<parent><groupId>org.x</groupId><artifactId>lost</artifactId><version>1</version></parent>'
 
-describe('uploads', { tags: ['ci'] }, () => {
+describe('uploads', () => {
   test.each([
     [
       'report-tool-2.0.jar',
@@ -147,7 +147,7 @@ test('an upload with warnings succeeds after a confirmation', async () => {
   await see(page, 'Stored 1 file in releases')
 })
 
-describe("an administrator's own access", { tags: ['ci'] }, () => {
+describe("an administrator's own access", () => {
   test.each([
     ['user remove olga', 'users', 'Remove user olga', {}, 'this is your own account'],
     ['user reset olga', 'users', 'Reset user olga', {}, 'need the new link to sign in again'],

@@ -1,4 +1,3 @@
-/** @module-tag ci */
 import { once } from 'node:events'
 import { createServer, request } from 'node:http'
 import { expect, onTestFinished, test } from 'vitest'
@@ -9,7 +8,9 @@ import { freePort } from '../support/fixture/port.ts'
 import { rows } from './admin-fixture.ts'
 import { checkPage, openConsole, see } from './fixture.ts'
 
-test('asks for a token, refuses a wrong one, and asks again when it is revoked', async () => {
+test('asks for a token, refuses a wrong one, and asks again when it is revoked', {
+  tags: ['ci'],
+}, async () => {
   const { admin } = await startCompany()
   const { token } = await admin.createToken('laptop --role read')
   const page = await openConsole(admin.url, '/', { refusals: [401] })
@@ -136,7 +137,9 @@ async function startPrefixProxy(port: number): Promise<string> {
   return `http://127.0.0.1:${proxy.address().port}${prefix}`
 }
 
-test('below a path prefix, a link leads through OpenID Connect to its page', async () => {
+test('below a path prefix, a link leads through OpenID Connect to its page', {
+  tags: ['ci'],
+}, async () => {
   const port = await freePort()
   const url = await startPrefixProxy(port)
   const provider = await startProvider([url])

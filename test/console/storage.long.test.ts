@@ -12,9 +12,7 @@ test('a new node claims no growth', async () => {
   await checkPage(page, 'storage-empty')
 })
 
-test('an administrator sees what fills the disk, and reaches each remedy', {
-  tags: ['ci'],
-}, async () => {
+test('an administrator sees what fills the disk, and reaches each remedy', async () => {
   const filling = new FillingNode(temporaryDirectory())
   const server = await startServer({ env: filling.env })
   await filling.fill(server, 1_024)

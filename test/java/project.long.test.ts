@@ -76,7 +76,7 @@ describe.skipIf(isMissing)('a new project in Java', () => {
     expect(await mvn('verify')).toContain('Tests run: 2, Failures: 0, Errors: 0')
   })
 
-  test('gets the library from the node, and runs there', { tags: ['ci'] }, async () => {
+  test('gets the library from the node, and runs there', async () => {
     const { parent, cwd, env, port, repository, mvn } = await newProject()
     const routerPort = await freePort()
     writeFileSync(join(parent, 'aether.toml'), `[routing]\nport = ${routerPort}\n`)

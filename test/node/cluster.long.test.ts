@@ -78,7 +78,7 @@ describe('three nodes', () => {
     })
   })
 
-  test('hold what was written to one of them, whichever is killed', { tags: ['ci'] }, async () => {
+  test('hold what was written to one of them, whichever is killed', async () => {
     for (const [i, victim] of ['n1', 'n2', 'n3'].entries()) {
       const [other, third] = ['n1', 'n2', 'n3'].filter((id) => id !== victim) as [string, string]
       expect((await put(cluster, victim, `k${i}`, 'before')).status).toBe(204)

@@ -88,7 +88,7 @@ test('what one node is told holds for all', async () => {
   expect((await ask('n1', own.replace('libs', 'public'))).status).toBe(200)
 })
 
-test('all nodes tell a missing file of a bucket from a ban', { tags: ['ci'] }, async () => {
+test('all nodes tell a missing file of a bucket from a ban', async () => {
   const at = (id: string, path: string) => ask(id, `/repository/${name}/${path}`)
   const archive = gzipSync(Buffer.alloc(1_024))
   upstream.answer('tool.tar.gz', { body: archive, headers: { 'Content-Encoding': 'gzip' } })

@@ -1,4 +1,3 @@
-/** @module-tag ci */
 /** Internal routes and instance metrics on a real node. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

@@ -1,4 +1,3 @@
-/** @module-tag ci */
 /** What a real node gives a Java program: its Java version, its directories, and its errors. */
 import { execFileSync } from 'node:child_process'
 import { chmodSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'

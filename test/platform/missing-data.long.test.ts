@@ -1,4 +1,3 @@
-/** @module-tag ci */
 import { execSync } from 'node:child_process'
 import { chownSync, existsSync, mkdirSync, renameSync, statSync } from 'node:fs'
 import { join } from 'node:path'

@@ -36,7 +36,7 @@ async function pidsOf(slice) {
   return instances.flatMap((it) => (it.slice === slice && it.state === 'healthy' ? it.pid : []))
 }
 
-describe('one jar as web and worker', { tags: ['ci'], shuffle: false }, () => {
+describe('one jar as web and worker', { shuffle: false }, () => {
   beforeAll(async () => {
     await node.start()
     for (const version of [1, 2]) await node.deploy(`com.acme:shop:${version}`, SHOP)

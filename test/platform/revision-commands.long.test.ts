@@ -1,4 +1,3 @@
-/** @module-tag ci */
 /** Data directories, and the warnings of `rollback` and `run`, as a team meets them. */
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'

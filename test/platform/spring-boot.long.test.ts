@@ -12,7 +12,7 @@ const isRequired = process.env['AETHER_REQUIRE_CLIENTS'] === '1'
 
 test.skipIf(missingMaven() !== undefined && !isRequired)(
   'a Spring Boot jar runs with one command, and answers at the address that is printed',
-  { tags: ['ci'], timeout: 900_000 },
+  { timeout: 900_000 },
   async () => {
     const jar = await springBootJar()
     const cwd = temporaryDirectory()

@@ -1,4 +1,3 @@
-/** @module-tag ci */
 import fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

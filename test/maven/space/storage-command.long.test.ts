@@ -5,7 +5,7 @@ import { temporaryDirectory } from '../../support/fixture/server.ts'
 
 const EVENTUALLY = { timeout: 60_000, interval: 500 }
 
-test('each node counts a file once, and names a node that is down', { tags: ['ci'] }, async () => {
+test('each node counts a file once, and names a node that is down', async () => {
   const directory = temporaryDirectory()
   const cluster = await ClusterFixture.found(['n1', 'n2', 'n3'], { directory })
   onTestFinished(() => cluster.close())

@@ -1,4 +1,3 @@
-/** @module-tag ci */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -42,7 +41,9 @@ async function closeAll(): Promise<void> {
   rmSync(directory, { recursive: true, force: true })
 }
 
-test('every reader sees the members, and only administrators change them', async () => {
+test('every reader sees the members, and only administrators change them', {
+  tags: ['ci'],
+}, async () => {
   const anonymous = new Client({ port: client.port })
   // Where it is reached the node has the log say itself, a moment after it is up.
   const seen = async () => statusOf(await anonymous.send('GET', '/api/v1/cluster'))

@@ -95,9 +95,7 @@ test('three nodes are one Redis with the settings of the blueprint', { tags: ['c
   }
 })
 
-test('a partitioned cache of the blueprint lies on all nodes, and outlives one', {
-  tags: ['ci'],
-}, async () => {
+test('a partitioned cache of the blueprint lies on all nodes, and outlives one', async () => {
   await apply('[caches.pages]\npartitioned = true\nwrite_quorum = 2\n')
   const cacheOn = (node: string) => {
     const { host, port, password } = addressOf(node)

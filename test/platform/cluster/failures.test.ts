@@ -41,7 +41,7 @@ async function expectSameProcesses(name: string, before: object): Promise<void> 
   }
 }
 
-test('a node is killed and started again: every instance goes on', { tags: ['ci'] }, async () => {
+test('a node is killed and started again: every instance goes on', async () => {
   await running('killed', WAITING)
   const before = await site.processes('killed')
   await underLoad(site, 'killed', async () => {

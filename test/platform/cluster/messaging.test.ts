@@ -146,9 +146,7 @@ async function survive(fault: keyof typeof FAULTS): Promise<void> {
   expect(stored).toEqual([...new Set(stored)].sort((a, b) => a - b))
 }
 
-test('nothing confirmed is lost when the owner loses its power', { tags: ['ci'] }, () =>
-  survive('loses its power'),
-)
+test('nothing confirmed is lost when the owner loses its power', () => survive('loses its power'))
 
 test.each(['is killed without the service', 'stops as planned'] as const)(
   'the clients of a node that %s go on through the others',

@@ -89,7 +89,7 @@ describe('the order system', () => {
     return path
   }
 
-  test('runs after the commands of its page', { tags: ['ci'] }, async () => {
+  test('runs after the commands of its page', async () => {
     const { body } = await sendRequest(site.router('n3') + (await order()), { timeoutMs: 60_000 })
     expect(JSON.parse(body)).toMatchObject({ item: 'book' })
   })

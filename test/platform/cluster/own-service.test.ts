@@ -51,7 +51,7 @@ async function restart(id: string, end: 'stop' | 'kill', call: string): Promise<
   )
 }
 
-test('the example of feature flags works as its page says', { tags: ['ci'] }, async () => {
+test('the example of feature flags works as its page says', async () => {
   const cwd = join(site.directory, 'examples/feature-flags')
   cpSync(EXAMPLE, cwd, { recursive: true })
   const blueprint = readFileSync(join(cwd, 'store.toml'), 'utf8')

@@ -44,9 +44,7 @@ async function browse(url: string): Promise<string[]> {
   return ran.stdout.split(' ')
 }
 
-test('a visitor signs in below a prefix, and stays so on every node', {
-  tags: ['ci'],
-}, async () => {
+test('a visitor signs in below a prefix, and stays so on every node', async () => {
   onTestFailed(() => console.error(site.complaints()))
   await site.store('shop', '1.0', SHOP)
   const blueprint = `

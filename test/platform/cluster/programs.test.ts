@@ -76,7 +76,7 @@ function blueprint(name, settings, head = 'min_healthy_time = 0') {
 const get = (path) => fetch(site.router('n2') + path)
 const ask = async (path) => (await get(path)).text()
 
-test('a jar with a classifier gets its files, secrets and ports', { tags: ['ci'] }, async () => {
+test('a jar with a classifier gets its files, secrets and ports', async () => {
   const keystore = Buffer.from([0xfe, 0xed, 0, 10])
   await site.run(['secret', 'set', 'keystore'], { stdin: keystore })
   await site.run(['secret', 'set', 'word'], { stdin: 'ä{port}$&' })

@@ -28,9 +28,7 @@ function sharedFile(): string {
   return notes
 }
 
-test('a singleton whose node is cut off ends there before it starts elsewhere', {
-  tags: ['ci'],
-}, async () => {
+test('a singleton whose node is cut off ends there before it starts elsewhere', async () => {
   const notes = sharedFile()
   const job = `import { appendFileSync } from 'node:fs'
     const note = () => appendFileSync('${notes}', process.pid + '\\n')

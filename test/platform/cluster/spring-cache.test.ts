@@ -56,9 +56,7 @@ describe.skipIf(missing !== undefined && !isRequired)('Spring Boot with caches',
     return `${answer.status} ${await answer.text()}`
   }
 
-  test('the second call is answered from the cache, whoever answers', {
-    tags: ['ci'],
-  }, async () => {
+  test('the second call is answered from the cache, whoever answers', async () => {
     // The other test ends an instance.
     const states = async () => (await site.status('prices')).instances.map(({ state }) => state)
     await expect.poll(states, { timeout: 300_000 }).toEqual(['healthy', 'healthy'])

@@ -36,7 +36,7 @@ describe.skipIf(missingMaven() !== undefined && !isRequired)('Spring Boot with K
 
   afterAll(() => site?.close())
 
-  test('the listener hears what the template sends, in order', { tags: ['ci'] }, async () => {
+  test('the listener hears what the template sends, in order', async () => {
     const url = `${site.router('n1')}/orders`
     const items = ['tea', 'milk', 'sugar']
     for (const [offset, item] of items.entries()) {

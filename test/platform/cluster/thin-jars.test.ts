@@ -166,9 +166,7 @@ test('each node says which instances have a library, also after its version is d
   expect(hidden).toMatchObject({ running: [], isLimited: true })
 })
 
-test('runs everywhere, and goes back to jars that no repository has any more', {
-  tags: ['ci'],
-}, async () => {
+test('runs everywhere, and goes back to jars that no repository has any more', async () => {
   onTestFinished(() => site.delete('shop'))
   await deploy('com.acme:own:1-SNAPSHOT', [])
   await deploy('com.acme:shop:1', [
@@ -220,9 +218,7 @@ test('the failure of a thin jar names the option, with which the file runs', asy
     .toEqual(['hello report1 greeter1 small1'])
 })
 
-test('a blocked or missing dependency is refused, with what needs it', {
-  tags: ['ci'],
-}, async () => {
+test('a blocked or missing dependency is refused, with what needs it', async () => {
   await publish('org.lib:logging:1', ['org.lib:risky:1'])
   await publish('org.lib:risky:1')
   await succeed('block', 'org.lib:risky:1', '--reason', 'CVE-1')

@@ -1,4 +1,3 @@
-/** @module-tag ci */
 /** Short sequences of deployments against the model, with real processes. */
 import { test } from 'vitest'
 import { begin, expectSeamlessUpgrade } from './real-sequences.ts'
@@ -15,4 +14,6 @@ test('a failed rollout changes nothing, and a rename fails no request', async ()
   await sequence.take(['rollBack', 1])
 })
 
-test('applications of 0.5.0 run through the upgrade of a node', () => expectSeamlessUpgrade(['n1']))
+test('applications of 0.5.0 run through the upgrade of a node', { tags: ['ci'] }, () =>
+  expectSeamlessUpgrade(['n1']),
+)

@@ -1,4 +1,3 @@
-/** @module-tag ci */
 /** Tasks as real processes, on a node that was upgraded from 0.6.0 and still has its runner. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

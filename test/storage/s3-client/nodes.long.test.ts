@@ -146,7 +146,9 @@ describe.each(SERVERS)('with %s as the store', (server) => {
     })
   })
 
-  test('a backup goes there, is pruned, verified and restored', { tags: ['ci'] }, async () => {
+  const tags = server === 'files' ? ['ci'] : []
+
+  test('a backup goes there, is pruned, verified and restored', { tags }, async () => {
     const url = `s3://${BUCKET}/back ups`
     const node = await startNode()
     const bytes = bytesOf('app', 5 * MiB)

@@ -1,4 +1,3 @@
-/** @module-tag ci */
 /** Nodes on disk twins that keep their chunks in a real S3 server. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { ChunkCache } from '../../../src/storage/chunk-cache.disk.ts'
@@ -17,7 +16,13 @@ const MIB = 1_024 * 1_024
 const SWEEP = { interval: 20, timeout: 120_000 }
 const CACHE = '/data/chunk-cache'
 
-describe.each(SERVERS)('chunks in %s', (server) => {
+for (const server of SERVERS) {
+  describe(`chunks in ${server}`, { tags: server === 'files' ? ['ci'] : [] }, () =>
+    testsWith(server),
+  )
+}
+
+function testsWith(server: string) {
   let store: Awaited<ReturnType<typeof startStore>>
   let worlds = 0
   beforeAll(async () => {
@@ -294,4 +299,4 @@ describe.each(SERVERS)('chunks in %s', (server) => {
       .toContain(BUCKET)
     expect(world.node('n1').maintenance.offload.status.offloadedBytes).toBe(MIB)
   })
-})
+}

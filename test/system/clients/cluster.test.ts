@@ -60,9 +60,7 @@ describe.skipIf(missing !== undefined && !isRequired)('Maven on a cluster', () =
     return client.get(`releases/${GROUP_PATH}/${path}`)
   }
 
-  it('deploys a build of many modules through one node while another one is killed', {
-    tags: ['ci'],
-  }, async () => {
+  it('deploys a build of many modules through one node while another one is killed', async () => {
     const project = manyModules('1.0')
     const deploy = maven.mvn(project, ['deploy'])
     const isThere = async (module: string) =>

@@ -95,14 +95,17 @@ describe('what Gradle publishes', () => {
   })
 
   if (isMissing) return
-  it.each([
+  for (const [version, name, fileVersion] of [
     ['1.9', 'app-1.9.jar', '1.9'],
     ['1.+', 'app-1.10.jar', '1.10'],
     ['[1.0,1.10)', 'app-1.9.jar', '1.9'],
     ['2.0-SNAPSHOT', 'app-2.0-SNAPSHOT.jar', '2.0-20260101.110000-2'],
-  ])('resolves with Gradle: %s', { tags: ['ci'] }, async (version, name, fileVersion) => {
-    expect(await resolved(version)).toEqual({ [name]: hex('sha256', jarOf(fileVersion)) })
-  })
+  ]) {
+    const tags = version === '2.0-SNAPSHOT' ? ['ci'] : []
+    it(`resolves with Gradle: ${version}`, { tags }, async () => {
+      expect(await resolved(version)).toEqual({ [name]: hex('sha256', jarOf(fileVersion)) })
+    })
+  }
 
   it('publishes a SNAPSHOT to the snapshots with the build that is shown', async () => {
     const shown = welcome({

@@ -46,7 +46,7 @@ describe.skipIf(isMissing && !isRequired)("JFrog's plugin", () => {
     return maven.mvn(project, ['deploy'], PLUGIN_CACHE)
   }
 
-  test('for Maven deploys a release', { tags: ['ci'] }, async () => {
+  test('for Maven deploys a release', async () => {
     const { code, output } = await deployWithMaven('frog', '1.0')
     expect(code, output).toBe(0)
     await expectDeployed('frog', '1.0', ['jar', 'pom'])

@@ -43,7 +43,8 @@ function newcomer() {
     XDG_CONFIG_HOME: join(home, '.config'),
     PATH: `${bin}:${process.env['PATH']}`,
     GRADLE_USER_HOME: join(home, '.gradle'),
-    GRADLE_OPTS,
+    // Gradle builds in a second JVM, which gets only these options.
+    GRADLE_OPTS: `${GRADLE_OPTS} "-Dorg.gradle.jvmargs=${GRADLE_OPTS} -Xmx512m"`,
   }
   async function bash(script: string, env: object, stdin = '') {
     const options = { cwd: work, env: { ...variables, ...env }, detached: true }
@@ -113,7 +114,7 @@ describe.skipIf(isMissing && !isRequired)('a newcomer', () => {
     expect(output).toContain('Hello from Aether')
   })
 
-  test('publishes and resolves a library with Maven and Gradle', async () => {
+  test('publishes and resolves a library with Maven and Gradle', { tags: ['ci'] }, async () => {
     const { home, follow } = newcomer()
     const maven = await serveCentralTo(home)
     await maven.fetchLibraries(['org.apache.commons:commons-lang3:3.18.0'])
@@ -123,7 +124,7 @@ describe.skipIf(isMissing && !isRequired)('a newcomer', () => {
     expect(output).toMatch(/com\.acme:greeting/)
   })
 
-  test('runs a Spring service with a cache, messages and files', async () => {
+  test('runs a Spring service with a cache, messages and files', { tags: ['ci'] }, async () => {
     const { work, follow } = newcomer()
     const filter = (path: string) => !path.endsWith('target')
     cpSync(join(ROOT, 'examples/bookstore'), work, { recursive: true, filter })

@@ -43,9 +43,7 @@ describe.skipIf(missing !== undefined && !isRequired)('Builds and the life of a 
     return { ...run, jars: () => files().filter((name) => name.endsWith('.jar')) }
   }
 
-  it('Maven fails with the reason of a block, and a range passes over it', {
-    tags: ['ci'],
-  }, async () => {
+  it('Maven fails with the reason of a block, and a range passes over it', async () => {
     const pinned = await resolve('lib', '1.1')
     expect([pinned.code, pinned.output]).toEqual([1, expect.stringContaining('CVE-2021-44228')])
     const range = await resolve('lib', '[1,2)')

@@ -69,28 +69,25 @@ describe('A recorded build with repositories of its own', () => {
     for (const path of [used, near]) expect(await inside.get(path)).toContain(BOM)
   })
 
-  it.skipIf(!hasGradle)(
-    'keeps those of Gradle, and gets the same files inside',
-    { tags: ['ci'] },
-    async () => {
-      for (const each of ['used:1', 'patched:1', 'range:1.5', 'range:1.6', 'only:1']) {
-        central.artifact(`org.lib:${each}`)
-      }
-      const loser =
-        '<groupId>org.lib</groupId><artifactId>used</artifactId><version>[0.5,0.9]</version>'
-      central.artifact(
-        'org.lib:old:1',
-        `<dependencies><dependency>${loser}</dependency></dependencies>`,
-      )
-      central.artifact('org.lib:used:0.8')
-      central.listing('org/lib/used', '0.8', '1')
-      central.listing('org/lib/range', '1.5', '1.6')
-      const project = projectWith({
-        'settings.gradle': '',
-        'libs/flat-1.jar': 'flat',
-        'repo/org/lib/patched/1/patched-1.pom': pomOf('org.lib', 'patched', '1'),
-        'repo/org/lib/patched/1/patched-1.jar': 'our patch',
-        'build.gradle': `repositories {
+  it.skipIf(!hasGradle)('keeps those of Gradle, and gets the same files inside', async () => {
+    for (const each of ['used:1', 'patched:1', 'range:1.5', 'range:1.6', 'only:1']) {
+      central.artifact(`org.lib:${each}`)
+    }
+    const loser =
+      '<groupId>org.lib</groupId><artifactId>used</artifactId><version>[0.5,0.9]</version>'
+    central.artifact(
+      'org.lib:old:1',
+      `<dependencies><dependency>${loser}</dependency></dependencies>`,
+    )
+    central.artifact('org.lib:used:0.8')
+    central.listing('org/lib/used', '0.8', '1')
+    central.listing('org/lib/range', '1.5', '1.6')
+    const project = projectWith({
+      'settings.gradle': '',
+      'libs/flat-1.jar': 'flat',
+      'repo/org/lib/patched/1/patched-1.pom': pomOf('org.lib', 'patched', '1'),
+      'repo/org/lib/patched/1/patched-1.jar': 'our patch',
+      'build.gradle': `repositories {
             maven { url = uri('repo') }
             mavenLocal()
             maven { url = '${named.upstream.url}'; credentials { username = 'a'; password = 'b' } }
@@ -111,16 +108,15 @@ describe('A recorded build with repositories of its own', () => {
             needed 'com.vendor:flat:1'
           }
           task fetch(type: Sync) { from configurations.needed; into 'got' }`,
-      })
-      const asked = named.upstream.requests.length
-      const build = ['gradle', '--no-daemon', '-q', 'fetch']
-      await record(outside, 'gradle', project, ...build)
-      await inside.import(await outside.export('gradle'))
-      await record(inside, 'gradle', project, ...build)
-      const got = ['flat-1', 'old-1', 'only-1', 'patched-1', 'range-1.6', 'used-1']
-      expect(readdirSync(join(project, 'got')).sort()).toEqual(got.map((name) => `${name}.jar`))
-      expect(readFileSync(join(project, 'got', 'patched-1.jar'), 'utf8')).toBe('our patch')
-      expect(named.upstream.requests).toHaveLength(asked)
-    },
-  )
+    })
+    const asked = named.upstream.requests.length
+    const build = ['gradle', '--no-daemon', '-q', 'fetch']
+    await record(outside, 'gradle', project, ...build)
+    await inside.import(await outside.export('gradle'))
+    await record(inside, 'gradle', project, ...build)
+    const got = ['flat-1', 'old-1', 'only-1', 'patched-1', 'range-1.6', 'used-1']
+    expect(readdirSync(join(project, 'got')).sort()).toEqual(got.map((name) => `${name}.jar`))
+    expect(readFileSync(join(project, 'got', 'patched-1.jar'), 'utf8')).toBe('our patch')
+    expect(named.upstream.requests).toHaveLength(asked)
+  })
 })

@@ -137,9 +137,8 @@ function buildWithGradle(maven: Maven, url: string, target: string) {
 }
 
 describe.skipIf(missing !== undefined && !isRequired)('behind Squid', () => {
-  test('Maven 3.9 builds while the upstreams are down for three seconds', { tags: ['ci'] }, () =>
-    expectSurvival('are down', buildWithMaven),
-  )
+  test('Maven 3.9 builds while the upstreams are down for three seconds', () =>
+    expectSurvival('are down', buildWithMaven))
 
   test('Maven 3.9 builds while the upstreams return 503 for three seconds', () =>
     expectSurvival('return 503', buildWithMaven))

@@ -22,7 +22,7 @@ function packagedMachine() {
   }
 }
 
-describe('starting the service', { ...SUITE, tags: ['ci'] }, () => {
+describe('starting the service', SUITE, () => {
   const { machine, configure, show } = packagedMachine()
 
   test.each([
@@ -153,7 +153,7 @@ requires = ["http-routing"]
 /** Longer than the default stop_timeout, and than the lease of a singleton. */
 const LONG_STOP_SECONDS = 12
 
-describe('applications under the service', { ...SUITE, tags: ['ci'] }, () => {
+describe('applications under the service', SUITE, () => {
   const { machine, configure } = packagedMachine()
   const ASK = 'curl -fsS http://127.0.0.1:80/hello/'
   const applicationPid = () =>

@@ -64,9 +64,7 @@ describe('a trial of three nodes', () => {
     expect(statSync(data).mode & 0o777).toBe(0o711)
   })
 
-  test('is one cluster: each node knows the members, and what another was told', {
-    tags: ['ci'],
-  }, async () => {
+  test('is one cluster: each node knows the members, and what another was told', async () => {
     for (const at of [0, 1, 2]) {
       await expect
         .poll(async () => statusOf(port + at), { timeout: 10_000 })

@@ -76,7 +76,6 @@ function asCi(path: string, init: RequestInit = {}) {
 const requestLog = () => join(nexus.data, 'log/request.log')
 
 describe('the steps of one migration', {
-  tags: ['ci'],
   shuffle: false,
   timeout: 10 * 60_000,
 }, () => {

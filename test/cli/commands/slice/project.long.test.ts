@@ -74,9 +74,7 @@ test('an installation from Git packs itself too', async () => {
   expect(stdout).toMatch(/pass 1\b/)
 })
 
-test('aether slice dev runs the slice again after each change, and ends all that it started', {
-  tags: ['ci'],
-}, async () => {
+test('aether slice dev runs the slice again after each change, and ends all that it started', async () => {
   const project = await newProject(join(ROOT, 'bin/aether.mjs'))
   const source = join(project, 'src/slice.ts')
   const write = (text: string) =>

@@ -9,9 +9,7 @@ import { found, publish, read, zipOf } from './fixture.ts'
 
 const EVENTUALLY = { timeout: 60_000, interval: 200 }
 
-test('each of three nodes finds what the others took, even if one dies', {
-  tags: ['ci'],
-}, async () => {
+test('each of three nodes finds what the others took, even if one dies', async () => {
   const cluster = await ClusterFixture.found(['n1', 'n2', 'n3'], {
     directory: temporaryDirectory(),
   })

@@ -28,9 +28,7 @@ beforeAll(async () => {
 
 afterAll(() => cluster.close())
 
-test('a node with data takes in two empty ones, which serve its data when it is dead', {
-  tags: ['ci'],
-}, async () => {
+test('a node with data takes in two empty ones, which serve its data when it is dead', async () => {
   await cluster.node('node-1').start()
   await cluster.node('node-1').ready()
   for (const id of ['n2', 'n3']) {
