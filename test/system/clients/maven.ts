@@ -1,7 +1,16 @@
 import { spawn, spawnSync } from 'node:child_process'
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { hash } from 'node:crypto'
+import {
+  copyFileSync,
+  existsSync,
+  linkSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { dirname, join, relative } from 'node:path'
 import { withLock } from '../../support/fixture/port.ts'
 
 /** Why Maven cannot be run here; undefined when it can. */
@@ -140,8 +149,18 @@ export class Maven {
     return join(project, `${artifact}-${version}-${classifier}.${extension}`)
   }
 
-  /** Lets Maven fetch the plugins of a build, so that no test waits for them. */
+  /** Lets Maven fetch the plugins of a build, so that no test waits for them. Once for each Maven. */
   async fetchPlugins(): Promise<Run> {
+    const version = await run(this.#program, ['--version'], { cwd: tmpdir(), env: { MAVEN_OPTS } })
+    const release = /Apache Maven \S+/.exec(version.output)?.[0] ?? version.output
+    const marker = join(PLUGIN_CACHE, `fetched-${hash('sha1', release)}`)
+    if (existsSync(marker)) return version
+    const fetched = await this.#buildWithPlugins()
+    if (fetched.code === 0) writeFileSync(marker, '')
+    return fetched
+  }
+
+  async #buildWithPlugins(): Promise<Run> {
     const project = this.project({ 'pom.xml': this.pom({ artifactId: 'warm-up', version: '1.0' }) })
     const target = `-DaltDeploymentRepository=here::default::file://${this.#directory}/warm-up`
     const deployed = await this.#mvn(project, ['deploy', target], PLUGIN_CACHE)
@@ -170,11 +189,16 @@ export class Maven {
   localRepository(): string {
     this.#count += 1
     const repository = join(this.#directory, `local${this.#count}`)
-    cpSync(PLUGIN_CACHE, repository, {
-      recursive: true,
-      filter: (path) =>
-        !path.startsWith(join(PLUGIN_CACHE, GROUP_PATH)) && !TRANSIENT_FILE.test(path),
-    })
+    for (const entry of readdirSync(PLUGIN_CACHE, { recursive: true, withFileTypes: true })) {
+      const source = join(entry.parentPath, entry.name)
+      const path = relative(PLUGIN_CACHE, source)
+      if (!entry.isFile() || path.startsWith(GROUP_PATH) || TRANSIENT_FILE.test(path)) continue
+      const target = join(repository, path)
+      mkdirSync(dirname(target), { recursive: true })
+      // Jars are most of the bytes, and Maven never changes the jar of a plugin.
+      if (path.endsWith('.jar')) linkSync(source, target)
+      else copyFileSync(source, target)
+    }
     return repository
   }
 
