@@ -1,7 +1,7 @@
 import { ownValue } from '../../base/own-value.ts'
 import type { Span } from '../engine.ts'
 import { NO_INTEGER, SYNTAX } from './errors.ts'
-import { integerIn } from './protocol/number.ts'
+import { INT64_LIMIT, integerIn } from './protocol/number.ts'
 
 /**
  * Parses an expiry option such as `PX 500`. Returns the absolute time in milliseconds, or an error
@@ -15,11 +15,14 @@ export function expiryIn(
 ): number | string {
   const unit = ownValue(UNITS, option)
   if (unit === undefined) return SYNTAX
-  const given = integerIn(value)
-  if (given === undefined) return NO_INTEGER
-  const timeMs = Number(given) * unit.ms + (unit.isAbsolute ? 0 : nowMs)
-  const isValid = given > 0 && timeMs < 2 ** 63
-  return isValid ? timeMs : `ERR invalid expire time in '${commandName}' command`
+  const amount = integerIn(value)
+  if (amount === undefined) return NO_INTEGER
+  const sinceMs = unit.isAbsolute ? 0 : nowMs
+  const timeMs = sinceMs + Number(amount) * unit.ms
+  if (amount <= 0 || timeMs >= INT64_LIMIT) {
+    return `ERR invalid expire time in '${commandName}' command`
+  }
+  return timeMs
 }
 
 const UNITS: Readonly<Record<string, { readonly ms: number; readonly isAbsolute: boolean }>> = {

@@ -11,21 +11,24 @@ export function globOf(span: Span): (key: Uint8Array) => boolean {
 function isMatch(pattern: Uint8Array, key: Uint8Array): boolean {
   let at = 0
   let keyAt = 0
-  let star = -1
-  let keyAtStar = 0
+  let lastStarAt = -1
+  let starMatchEnd = 0
   while (keyAt < key.length) {
     if (pattern[at] === STAR) {
-      star = at++
-      keyAtStar = keyAt
+      lastStarAt = at
+      starMatchEnd = keyAt
+      at++
       continue
     }
     const next = at < pattern.length ? matchOne(pattern, at, key[keyAt] as number) : -1
     if (next >= 0) {
       at = next
       keyAt++
-    } else if (star >= 0) {
-      at = star + 1
-      keyAt = ++keyAtStar
+    } else if (lastStarAt >= 0) {
+      // Let the last star match one more byte, and continue after it.
+      starMatchEnd++
+      keyAt = starMatchEnd
+      at = lastStarAt + 1
     } else {
       return false
     }

@@ -14,12 +14,13 @@ export function replacementFor(
   items: readonly Uint8Array[],
 ): Collection | undefined {
   const { cache, nowMs } = client
-  const old = cache.engine.peek(key)
+  const oldEntry = cache.engine.peek(key)
   if (items.length === 0) {
-    if (old !== 0) cache.delete(key, old)
+    if (oldEntry !== 0) cache.delete(key, oldEntry)
     return new Collection(cache, key, kind, nowMs)
   }
-  const freedBytes = cache.engine.itemCountOf(old) === 0 ? 0 : cache.engine.sizeOf(old)
+  const replacesItems = cache.engine.itemCountOf(oldEntry) > 0
+  const freedBytes = replacesItems ? cache.engine.sizeOf(oldEntry) : 0
   const sizeBytes = items.reduce((sum, { length }) => sum + length, 0)
   if (!client.hasRoomFor(key, items.length, sizeBytes - freedBytes)) return undefined
   if (!client.put(key, EMPTY, kind, cache.expiryFrom(nowMs))) return undefined

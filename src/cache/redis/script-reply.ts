@@ -1,5 +1,6 @@
 import { bytesOfText } from '../byte-text.ts'
 import { type Run, Table, type Value } from '../lua/index.ts'
+import { INT64_LIMIT, INT64_MIN } from './protocol/number.ts'
 import type { Reply } from './protocol/reply.ts'
 
 /** Replies with a script's return value, using the conversion rules of Redis 7. */
@@ -69,13 +70,19 @@ function oneLine(text: string): string {
   return text.replace(/[\r\n]/g, ' ')
 }
 
-/** Truncates a number to a 64-bit integer, like a cast in C. */
+/**
+ * Truncates a number to a 64-bit integer. Overflow gives the smallest integer, like a cast in C on
+ * x86.
+ */
 function toInt64(number: number): number | bigint {
   if (Number.isSafeInteger(number)) return number
-  return Math.abs(number) < 2 ** 63 ? BigInt(Math.trunc(number)) : -(2n ** 63n)
+  return Math.abs(number) < INT64_LIMIT ? BigInt(Math.trunc(number)) : INT64_MIN
 }
 
-/** Steps charged per value. A table that contains itself twice makes a reply grow exponentially. */
+/**
+ * Steps charged per value. They bound the reply of nested tables that share subtables, which can
+ * grow exponentially.
+ */
 const ITEM_STEPS = 4
 /** Stack levels charged per nested table. */
 const REPLY_LEVELS = 6

@@ -1,5 +1,5 @@
 import type { Span } from '../engine.ts'
-import { decimalIn } from './protocol/number.ts'
+import { decimalIn, INT64_LIMIT } from './protocol/number.ts'
 
 /**
  * Parses a blocking command's timeout from seconds into milliseconds, where 0 means no timeout.
@@ -7,8 +7,9 @@ import { decimalIn } from './protocol/number.ts'
  */
 export function timeoutIn(span: Span): number | string {
   const seconds = decimalIn(span)
-  if (seconds === undefined || !Number.isFinite(seconds) || seconds * 1_000 >= 2 ** 63) {
+  if (seconds === undefined || !Number.isFinite(seconds) || seconds * 1_000 >= INT64_LIMIT) {
     return 'ERR timeout is not a float or out of range'
   }
-  return seconds < 0 ? 'ERR timeout is negative' : Math.ceil(seconds * 1_000)
+  if (seconds < 0) return 'ERR timeout is negative'
+  return Math.ceil(seconds * 1_000)
 }

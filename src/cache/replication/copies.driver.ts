@@ -25,7 +25,7 @@ export class Copies implements Changes {
   /** Number of changes that have reached their quorum or timed out. */
   #settledCount = 0
   /** Listeners that are called when a replica acknowledges a change or becomes complete. */
-  readonly #progress = new Set<() => void>()
+  readonly #progressListeners = new Set<() => void>()
 
   constructor(cache: NamedCache, clock: Clock) {
     this.#cache = cache
@@ -74,15 +74,20 @@ export class Copies implements Changes {
   confirm(count: number): Promise<boolean> | undefined {
     const changeCount = this.#changeCount
     if (changeCount === this.#settledCount) return undefined
-    const sent = this.#sentCounts()
+    const sentCounts = this.#sentCounts()
     // A replica added after this call receives these writes with its initial sync.
     const isCaughtUp = (copy: Copy) =>
-      copy.isComplete && !copy.hasFailed && copy.answered >= (sent.get(copy) ?? 0)
+      copy.isComplete && !copy.hasFailed && copy.replyCount >= (sentCounts.get(copy) ?? 0)
     const isDone = () => [...this.#copies.values()].filter(isCaughtUp).length >= count
-    // A long script can make more changes than replicas apply within one timeout.
+    // The wait is extended while this backlog shrinks, because a long script can make more changes
+    // than replicas apply within one timeout.
     const backlog = () => {
-      const pending = [...sent].map(([copy, wanted]) => Math.max(0, wanted - copy.answered))
-      return pending.sort((a, b) => a - b)[count - 1] ?? 0
+      const backlogs = [...sentCounts].map(([copy, sentCount]) =>
+        Math.max(0, sentCount - copy.replyCount),
+      )
+      backlogs.sort((a, b) => a - b)
+      // The quorum depends on the slowest of the `count` fastest replicas.
+      return backlogs[count - 1] ?? 0
     }
     return this.#wait(isDone, backlog).then((isConfirmed) => {
       this.#settledCount = Math.max(this.#settledCount, changeCount)
@@ -95,40 +100,40 @@ export class Copies implements Changes {
    * Resolves anyway if a replica does not respond in time.
    */
   async waitForAll(): Promise<true> {
-    const sent = this.#sentCounts()
+    const sentCounts = this.#sentCounts()
     const isCaughtUp = (copy: Copy) => {
       if (copy.link === undefined || copy.hasFailed) return false
-      const wanted = sent.get(copy)
-      return wanted === undefined ? copy.isComplete : copy.answered >= wanted
+      const sentCount = sentCounts.get(copy)
+      return sentCount === undefined ? copy.isComplete : copy.replyCount >= sentCount
     }
     await this.#wait(() => [...this.#copies.values()].every(isCaughtUp))
     return true
   }
 
   #sentCounts(): ReadonlyMap<Copy, number> {
-    return new Map([...this.#copies.values()].map((copy) => [copy, copy.sent]))
+    return new Map([...this.#copies.values()].map((copy) => [copy, copy.sentCount]))
   }
 
   /** Waits for `isDone`. Resolves with false once `CONFIRM_MS` pass without `backlog` shrinking. */
   #wait(isDone: () => boolean, backlog = () => 0): Promise<boolean> {
     return new Promise((resolve) => {
-      let before = backlog()
+      let previousBacklog = backlog()
       const finish = (isSuccess: boolean) => {
         clearTimeout(timer)
-        this.#progress.delete(poll)
+        this.#progressListeners.delete(checkDone)
         resolve(isSuccess)
       }
-      const poll = () => {
+      const checkDone = () => {
         if (isDone()) finish(true)
       }
       const timer = setTimeout(() => {
-        const pending = backlog()
-        if (pending === 0 || pending >= before) return finish(false)
-        before = pending
+        const currentBacklog = backlog()
+        if (currentBacklog === 0 || currentBacklog >= previousBacklog) return finish(false)
+        previousBacklog = currentBacklog
         timer.refresh()
       }, CONFIRM_MS)
-      this.#progress.add(poll)
-      poll()
+      this.#progressListeners.add(checkDone)
+      checkDone()
     })
   }
 
@@ -196,7 +201,7 @@ export class Copies implements Changes {
   }
 
   #notify(): void {
-    for (const poll of this.#progress) poll()
+    for (const checkDone of this.#progressListeners) checkDone()
   }
 }
 
@@ -205,12 +210,12 @@ export class Copy {
   readonly link: RedisConnection | undefined
   readonly #cache: NamedCache
   readonly #clock: Clock
-  readonly #progress: () => void
+  readonly #onProgress: () => void
   readonly cursor: SnapshotCursor
   /** Number of requests sent to the replica. */
-  sent = 0
+  sentCount = 0
   /** Number of requests that the replica has responded to. */
-  answered = 0
+  replyCount = 0
   isComplete = false
   hasFailed = false
 
@@ -219,21 +224,21 @@ export class Copy {
     clock: Clock,
     epoch: number,
     link: RedisConnection | undefined,
-    progress: () => void,
+    onProgress: () => void,
   ) {
     this.link = link
     this.#cache = cache
     this.#clock = clock
-    this.#progress = progress
+    this.#onProgress = onProgress
     this.cursor = new SnapshotCursor(cache.engine)
     const { name, epoch: lastChangeEpoch, number } = cache
     link?.request(
       ['aether.begin', name, epoch, lastChangeEpoch, number, descriptionJson(cache)],
       (reply) => {
         if (reply instanceof ReplyError) this.hasFailed = true
-        // The replica already has the same entries, from before the leader changed.
+        // A reply of 1 means that the replica still has the same entries from the previous leader.
         else if (reply === 1) this.#complete()
-        else this.#begin()
+        else this.#beginSync()
       },
     )
   }
@@ -263,8 +268,9 @@ export class Copy {
       ['aether.configure', name, epoch, number, descriptionJson(cache)],
       (reply) => {
         if (!(reply instanceof ReplyError)) return
-        // Older versions do not support this request. Such a replica drops its entries when the next
-        // sync brings different settings, so it must not appear up to date then.
+        // Older versions do not support this request. Such a replica drops its entries when the
+        // next sync brings different settings, so advance the change number to keep it from
+        // appearing up to date in that sync.
         this.hasFailed = true
         cache.number++
       },
@@ -278,30 +284,30 @@ export class Copy {
       this.link.close()
       return
     }
-    this.sent++
+    this.sentCount++
     this.link.request(args, (reply) => {
-      this.answered++
+      this.replyCount++
       if (reply instanceof ReplyError) this.hasFailed = true
-      this.#progress()
+      this.#onProgress()
     })
   }
 
-  #begin(): void {
+  #beginSync(): void {
     const { name, epoch, number, claims } = this.#cache
     for (const { key, owner, endMs } of claims.list()) {
       this.send('aether.hold', name, epoch, number, key, owner, remainingMs(endMs, this.#clock))
     }
-    this.#fill()
+    this.#sendEntries()
   }
 
   /**
    * Sends all current entries in batches. Changes follow in order on the same connection, so an
    * entry may be sent twice but is never stale.
    */
-  #fill(): void {
+  #sendEntries(): void {
     const { link } = this
     if (link?.isOpen !== true || this.hasFailed) return
-    while (link.waitingBytes < FILL_BYTES) {
+    while (link.waitingBytes < SYNC_BYTES_MAX) {
       if (this.cursor.next(this.#visitor)) continue
       link.request(
         ['aether.end', this.#cache.name, this.#cache.epoch, this.#cache.number],
@@ -312,12 +318,12 @@ export class Copy {
       )
       return
     }
-    setTimeout(() => this.#fill(), FILL_INTERVAL_MS)
+    setTimeout(() => this.#sendEntries(), SYNC_INTERVAL_MS)
   }
 
   #complete(): void {
     this.isComplete = true
-    this.#progress()
+    this.#onProgress()
   }
 }
 
@@ -346,5 +352,5 @@ const BACKLOG_BYTES_MAX = 128 * 1_024 ** 2
  * Limit on the bytes queued during an initial sync. A network link carries this much in a few
  * milliseconds, so the sync barely delays other changes.
  */
-const FILL_BYTES = 1_024 * 1_024
-const FILL_INTERVAL_MS = 5
+const SYNC_BYTES_MAX = 1_024 * 1_024
+const SYNC_INTERVAL_MS = 5

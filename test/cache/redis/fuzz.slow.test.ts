@@ -78,7 +78,7 @@ test('requests are read as they were sent, however they are cut', () => {
         }
       }
       expect(read).toEqual(sent)
-      expect(reader.heldBytes).toBe(0)
+      expect(reader.bufferedBytes).toBe(0)
     },
   )
   fc.assert(property)

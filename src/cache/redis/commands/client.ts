@@ -43,8 +43,11 @@ export const CLIENT_COMMANDS: Commands = {
     isLocal: true,
     isPeerOnly: true,
     run: (client) => {
-      const [space = '', id, reason = ''] = [1, 2, 3].map((at) => textIn(client.arg(at)))
-      client.reply.text(`${unblockLocally(client, space, Number(id), reason)}`)
+      const space = textIn(client.arg(1))
+      const id = Number(textIn(client.arg(2)))
+      const reason = textIn(client.arg(3))
+      const wasBlocked = unblockLocally(client, space, id, reason)
+      client.reply.text(`${wasBlocked}`)
     },
   },
 }
@@ -77,7 +80,7 @@ const SUBCOMMANDS: Subcommands = {
 }
 
 function peerRequest(client: Client): readonly string[] | undefined {
-  const subcommand = wordAt(client, 1)
+  const subcommand = lowercaseArg(client, 1)
   if (subcommand === 'list') return ['aether.clients', client.space]
   if (subcommand !== 'unblock' || client.count <= 2) return undefined
   const target = parseUnblock(client)
@@ -85,7 +88,7 @@ function peerRequest(client: Client): readonly string[] | undefined {
   return ['aether.unblock', client.space, `${target.id}`, target.reason]
 }
 
-function wordAt(client: Client, index: number): string {
+function lowercaseArg(client: Client, index: number): string {
   return textOf(client.arg(index)).toLowerCase()
 }
 
@@ -112,19 +115,18 @@ type Listing = Pick<Client, 'id' | 'hops' | 'isForwarding' | 'isSubscribed'> & {
  */
 function listingOf(client: Client): Listing {
   const { id, hops, isForwarding, isSubscribed, nowMs, queue, reply, subcommand } = client
-  const flags = [isSubscribed && 'P', queue && 'x', client.unblock && 'b', client.isTouched && 'd']
   const command = client.service.nameOf(client.command) ?? 'NULL'
   const isNamed = !/^\d+$/.test(client.database)
   const fields = {
     id,
     addr: client.address,
     laddr: client.localAddress,
-    // Node does not expose file descriptors. Redis reports -1 for a client without one.
+    // Node.js does not expose file descriptors. Redis reports -1 for a client without one.
     fd: -1,
     name: client.name,
     age: Math.floor((nowMs - client.connectedMs) / 1_000),
     idle: Math.floor((nowMs - client.activeMs) / 1_000),
-    flags: flags.filter(Boolean).join('') || 'N',
+    flags: flagsOf(client),
     // Clients expect a number here, which a named cache does not have.
     db: isNamed ? -1 : client.database,
     sub: client.channels.size,
@@ -156,6 +158,16 @@ function listingOf(client: Client): Listing {
   return { id, hops, isForwarding, isSubscribed, line }
 }
 
+/** Returns the `flags` field of CLIENT LIST, in which `N` means that no flag is set. */
+function flagsOf(client: Client): string {
+  let flags = ''
+  if (client.isSubscribed) flags += 'P'
+  if (client.queue !== undefined) flags += 'x'
+  if (client.unblock !== undefined) flags += 'b'
+  if (client.isTouched) flags += 'd'
+  return flags === '' ? 'N' : flags
+}
+
 function list(client: Client): undefined {
   const isWanted = parseFilter(client)
   if (typeof isWanted === 'string') return client.reply.error(isWanted)
@@ -176,13 +188,15 @@ function list(client: Client): undefined {
 /** Parses the filter of CLIENT LIST. Returns a predicate or an error. */
 function parseFilter(client: Client): ((listing: Listing) => boolean) | string {
   if (client.count === 2) return () => true
-  const option = wordAt(client, 2)
+  const option = lowercaseArg(client, 2)
   if (option === 'id' && client.count > 3) {
     const ids = client.args.slice(3, client.count).map((arg) => Number(integerIn(arg)))
-    return ids.every((id) => id > 0) ? ({ id }) => ids.includes(id) : 'ERR Invalid client ID'
+    const areValid = ids.every((id) => id > 0)
+    if (!areValid) return 'ERR Invalid client ID'
+    return ({ id }) => ids.includes(id)
   }
   if (option !== 'type' || client.count !== 4) return SYNTAX
-  const type = wordAt(client, 3)
+  const type = lowercaseArg(client, 3)
   if (!/^(normal|pubsub|master|replica|slave)$/.test(type)) {
     return `ERR Unknown client type '${textIn(client.arg(3))}'`
   }
@@ -195,14 +209,16 @@ const INVALID_CHARACTERS = 'cannot contain spaces, newlines or special character
 
 /** Sets the client's name. Replies with an error and returns false if the name is invalid. */
 export function setName(client: Client, name: string): boolean {
-  const isValid = !UNPRINTABLE.test(name)
-  if (isValid) client.name = name
-  else client.reply.error(`ERR Client names ${INVALID_CHARACTERS}`)
-  return isValid
+  if (UNPRINTABLE.test(name)) {
+    client.reply.error(`ERR Client names ${INVALID_CHARACTERS}`)
+    return false
+  }
+  client.name = name
+  return true
 }
 
 function setInfo(client: Client): undefined {
-  const [option, value] = [wordAt(client, 2), textIn(client.arg(3))]
+  const [option, value] = [lowercaseArg(client, 2), textIn(client.arg(3))]
   if (option !== 'lib-name' && option !== 'lib-ver') {
     return client.reply.error(`ERR Unrecognized option '${textIn(client.arg(2))}'`)
   }
@@ -213,7 +229,7 @@ function setInfo(client: Client): undefined {
 }
 
 function setReplyMode(client: Client): undefined {
-  const mode = wordAt(client, 2)
+  const mode = lowercaseArg(client, 2)
   if (mode !== 'on' && mode !== 'off' && mode !== 'skip') return client.reply.error(SYNTAX)
   if (!client.mayWait) return client.reply.error('ERR CLIENT REPLY is not allowed in a transaction')
   if (mode !== 'skip') client.replyMode = mode
@@ -222,7 +238,7 @@ function setReplyMode(client: Client): undefined {
 }
 
 function acceptOnOrOff(client: Client): undefined {
-  if (/^(on|off)$/.test(wordAt(client, 2))) client.reply.raw(OK)
+  if (/^(on|off)$/.test(lowercaseArg(client, 2))) client.reply.raw(OK)
   else client.reply.error(SYNTAX)
 }
 
@@ -231,7 +247,7 @@ function parseUnblock(client: Client): { readonly id: number; readonly reason: s
   if (client.count > 4) return SYNTAX
   const id = integerIn(client.arg(2))
   if (id === undefined) return NO_INTEGER
-  const reason = client.count === 4 ? wordAt(client, 3) : 'timeout'
+  const reason = client.count === 4 ? lowercaseArg(client, 3) : 'timeout'
   if (reason === 'timeout' || reason === 'error') return { id: Number(id), reason }
   return 'ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR'
 }
@@ -247,7 +263,10 @@ function unblock(client: Client): undefined {
 
 /** Unblocks a client in this process, and reports whether it was blocked here. */
 function unblockLocally({ service }: Client, space: string, id: number, reason: string): boolean {
-  const other = service.clientsOf(space).find((it) => it.id === id && it.unblock !== undefined)
-  other?.unblock?.(reason === 'error' ? 'UNBLOCKED client unblocked via CLIENT UNBLOCK' : undefined)
-  return other !== undefined
+  const blocked = service
+    .clientsOf(space)
+    .find((other) => other.id === id && other.unblock !== undefined)
+  if (blocked?.unblock === undefined) return false
+  blocked.unblock(reason === 'error' ? 'UNBLOCKED client unblocked via CLIENT UNBLOCK' : undefined)
+  return true
 }

@@ -18,7 +18,8 @@ export const CONNECTION_COMMANDS: Commands = {
     run: (client) => {
       if (client.count > 3) return client.reply.error(SYNTAX)
       const name = client.count === 3 ? textIn(client.arg(1)) : DEFAULT_USER
-      if (authenticate(client, name, textIn(client.arg(client.count - 1)))) client.reply.raw(OK)
+      const password = textIn(client.arg(client.count - 1))
+      if (authenticate(client, name, password)) client.reply.raw(OK)
     },
   },
   quit: {
@@ -95,20 +96,22 @@ const DEFAULT_USER = 'default'
  * wait for a token check.
  */
 function authenticate(client: Client, name: string, password: string): boolean {
-  const user = client.service.userOf(name, password)
-  if (typeof user !== 'object') {
+  const result = client.service.userOf(name, password)
+  if (result === undefined || typeof result === 'string') {
     // Some clients match the exact text of Redis.
     const message = 'WRONGPASS invalid username-password pair or user is disabled.'
-    client.reply.error(user === undefined ? message : `${message} ${user}`)
+    client.reply.error(result === undefined ? message : `${message} ${result}`)
     return false
   }
-  if (!('space' in user)) {
-    if (user.asked !== undefined && client.mayWait) client.tokenCheck = user.asked
-    else client.reply.error(`TRYAGAIN ${user.detail}`)
-    return false
+  if ('space' in result) {
+    client.setUser(result)
+    return true
   }
-  client.setUser(user)
-  return true
+  // The token cannot be verified yet.
+  const { asked: pendingCheck, detail } = result
+  if (pendingCheck !== undefined && client.mayWait) client.tokenCheck = pendingCheck
+  else client.reply.error(`TRYAGAIN ${detail}`)
+  return false
 }
 
 function hello(client: Client): undefined {
@@ -136,22 +139,27 @@ function hello(client: Client): undefined {
   }
   if (name !== undefined && !setName(client, name)) return
   client.reply.version = version === '3' ? 3 : 2
-  client.reply.map(7)
-  const fields = { server: 'redis', version: client.service.redisVersion }
-  for (const [field, value] of Object.entries(fields)) {
-    client.reply.text(field)
-    client.reply.text(value)
+  replyServerProperties(client)
+}
+
+/** Writes the reply of HELLO. */
+function replyServerProperties({ reply, service, id }: Client): undefined {
+  const properties = Object.entries({
+    server: 'redis',
+    version: service.redisVersion,
+    proto: reply.version,
+    id,
+    mode: 'standalone',
+    role: 'master',
+    modules: [],
+  })
+  reply.map(properties.length)
+  for (const [name, value] of properties) {
+    reply.text(name)
+    if (typeof value === 'string') reply.text(value)
+    else if (typeof value === 'number') reply.integer(value)
+    else reply.array(0)
   }
-  client.reply.text('proto')
-  client.reply.integer(client.reply.version)
-  client.reply.text('id')
-  client.reply.integer(client.id)
-  for (const [field, value] of Object.entries({ mode: 'standalone', role: 'master' })) {
-    client.reply.text(field)
-    client.reply.text(value)
-  }
-  client.reply.text('modules')
-  client.reply.array(0)
 }
 
 function ping(client: Client): undefined {

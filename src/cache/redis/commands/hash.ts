@@ -101,7 +101,7 @@ function withHash(client: Client, handle: (hash: Collection) => undefined): unde
   if (hash !== undefined) handle(hash)
 }
 
-function hset(client: Client, name: string): undefined {
+function hset(client: Client, name: 'hset' | 'hmset'): undefined {
   if (client.count % 2 === 1) {
     return client.reply.error(`ERR wrong number of arguments for '${name}' command`)
   }

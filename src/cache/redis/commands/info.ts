@@ -13,8 +13,11 @@ export const INFO_COMMANDS: Commands = {
     isForScripts: true,
     isLocal: true,
     // Health checks request only `server`, and should not wait for another node.
-    peerRequest: (client) =>
-      sectionsOf(client).join() === 'Server' ? undefined : ['aether.status', client.space],
+    peerRequest: (client) => {
+      const sections = requestedSections(client)
+      const isServerOnly = sections.length === 1 && sections[0] === 'Server'
+      return isServerOnly ? undefined : ['aether.status', client.space]
+    },
     run: info,
   },
   'aether.status': {
@@ -22,7 +25,7 @@ export const INFO_COMMANDS: Commands = {
     isLocal: true,
     isPeerOnly: true,
     run: (client) => {
-      client.reply.text(JSON.stringify(statusOf(client.service, textIn(client.arg(1)))))
+      client.reply.text(JSON.stringify(collectStatus(client.service, textIn(client.arg(1)))))
     },
   },
 }
@@ -50,7 +53,7 @@ type Database = Counts & {
   readonly averageTtlMs: number
 }
 
-function statusOf(service: ServerState<Client>, space: string): Status {
+function collectStatus(service: ServerState<Client>, space: string): Status {
   const { caches, channels, counts, places } = service
   const clients = service.clientsOf(space)
   const databases = DATABASES.flatMap((number) => {
@@ -79,6 +82,8 @@ type Statuses = readonly [Status, ...Status[]]
 
 type Fields = Readonly<Record<string, string | number | undefined>>
 
+const DAY_MS = 24 * 60 * 60 * 1_000
+
 const SECTIONS: Readonly<Record<string, (client: Client, statuses: Statuses) => Fields>> = {
   Server: ({ service, nowMs }) => ({
     redis_version: service.redisVersion,
@@ -91,7 +96,7 @@ const SECTIONS: Readonly<Record<string, (client: Client, statuses: Statuses) => 
     tcp_port: service.process?.port,
     server_time_usec: `${nowMs}000`,
     uptime_in_seconds: Math.floor((nowMs - service.startMs) / 1_000),
-    uptime_in_days: Math.floor((nowMs - service.startMs) / 86_400_000),
+    uptime_in_days: Math.floor((nowMs - service.startMs) / DAY_MS),
   }),
   Clients: (_, statuses) => ({
     connected_clients: sumOf(statuses, 'connected'),
@@ -99,12 +104,14 @@ const SECTIONS: Readonly<Record<string, (client: Client, statuses: Statuses) => 
     blocked_clients: sumOf(statuses, 'blocked'),
   }),
   Memory: (client, statuses) => {
+    // Report the memory of a process that holds the blueprint's databases, or else of this process.
     const { memory } = statuses.find(({ databases }) => databases.length > 0) ?? statuses[0]
+    const cacheBytesMax = settingsOf(client).bytesMax ?? memory.max
     return {
       ...sizeFields('used_memory', memory.used),
       ...sizeFields('used_memory_rss', client.service.process?.usage().rssBytes),
       ...sizeFields('used_memory_peak', memory.peak),
-      ...sizeFields('maxmemory', Math.min(memory.max, settingsOf(client).bytesMax ?? memory.max)),
+      ...sizeFields('maxmemory', Math.min(memory.max, cacheBytesMax)),
       maxmemory_policy: policyOf(settingsOf(client)),
     }
   },
@@ -149,7 +156,7 @@ const SECTIONS: Readonly<Record<string, (client: Client, statuses: Statuses) => 
 }
 
 /** Returns the names of the requested sections. */
-function sectionsOf({ args, count }: Client): readonly string[] {
+function requestedSections({ args, count }: Client): readonly string[] {
   const requested = args.slice(1, count).map((arg) => textOf(arg).toLowerCase())
   const isAll = count === 1 || requested.some((name) => /^(all|everything|default)$/.test(name))
   return Object.keys(SECTIONS).filter((name) => isAll || requested.includes(name.toLowerCase()))
@@ -157,8 +164,8 @@ function sectionsOf({ args, count }: Client): readonly string[] {
 
 function info(client: Client): undefined {
   const others = (client.peerAnswers ?? []).map((text): Status => JSON.parse(text))
-  const statuses: Statuses = [statusOf(client.service, client.space), ...others]
-  const texts = sectionsOf(client).map((name) => {
+  const statuses: Statuses = [collectStatus(client.service, client.space), ...others]
+  const texts = requestedSections(client).map((name) => {
     const fields = Object.entries(SECTIONS[name]?.(client, statuses) ?? {})
     const lines = fields.flatMap(([field, value]) =>
       value === undefined ? [] : `${field}:${value}`,
@@ -175,9 +182,14 @@ function sumOf<Key extends string>(records: readonly Record<Key, number>[], key:
 /** Returns two fields for a size: in bytes, and in Redis's human-readable form, such as `1.50M`. */
 function sizeFields(name: string, bytes: number | undefined): Fields {
   if (bytes === undefined) return {}
-  const power = Math.min(3, Math.floor(Math.log2(Math.max(1, bytes)) / 10))
-  const amount = power === 0 ? bytes : (bytes / 1_024 ** power).toFixed(2)
-  return { [name]: bytes, [`${name}_human`]: `${amount}${'BKMG'[power]}` }
+  return { [name]: bytes, [`${name}_human`]: formatSize(bytes) }
+}
+
+function formatSize(bytes: number): string {
+  if (bytes < 1_024) return `${bytes}B`
+  if (bytes < 1_024 ** 2) return `${(bytes / 1_024).toFixed(2)}K`
+  if (bytes < 1_024 ** 3) return `${(bytes / 1_024 ** 2).toFixed(2)}M`
+  return `${(bytes / 1_024 ** 3).toFixed(2)}G`
 }
 
 /** Returns the settings of the selected database, even if another node is its primary. */

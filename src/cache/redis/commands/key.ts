@@ -4,7 +4,7 @@ import type { NamedCache } from '../../named-cache.ts'
 import type { Commands } from '../command.ts'
 import { NO_INTEGER, NO_KEY, SYNTAX } from '../errors.ts'
 import { globOf } from '../glob.ts'
-import { integerIn, textOf } from '../protocol/number.ts'
+import { INT64_LIMIT, integerIn, textOf } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
 import { HASH, LIST, SET, SORTED_SET, STREAM, STRING } from '../values.ts'
@@ -35,25 +35,25 @@ export const KEY_COMMANDS: Commands = {
     arity: -3,
     keys: KEY,
     isWrite: true,
-    run: (client) => expire(client, 'expire', 1_000, false),
+    run: (client) => expire(client, 'expire', 1_000, client.nowMs),
   },
   pexpire: {
     arity: -3,
     keys: KEY,
     isWrite: true,
-    run: (client) => expire(client, 'pexpire', 1, false),
+    run: (client) => expire(client, 'pexpire', 1, client.nowMs),
   },
   expireat: {
     arity: -3,
     keys: KEY,
     isWrite: true,
-    run: (client) => expire(client, 'expireat', 1_000, true),
+    run: (client) => expire(client, 'expireat', 1_000, 0),
   },
   pexpireat: {
     arity: -3,
     keys: KEY,
     isWrite: true,
-    run: (client) => expire(client, 'pexpireat', 1, true),
+    run: (client) => expire(client, 'pexpireat', 1, 0),
   },
   persist: {
     arity: 2,
@@ -85,13 +85,14 @@ export const KEY_COMMANDS: Commands = {
     isWrite: true,
     run: (client) => {
       const { engine } = client.cache
-      const isFree = engine.peek(client.arg(2)) === 0
-      if (!isFree && engine.peek(client.arg(1)) !== 0) client.reply.zeroOrOne(false)
-      else if (rename(client)) client.reply.zeroOrOne(true)
+      // A missing source is an error even if the target exists. `rename` reports it.
+      const bothExist = engine.peek(client.arg(2)) !== 0 && engine.peek(client.arg(1)) !== 0
+      if (bothExist) return client.reply.zeroOrOne(false)
+      if (rename(client)) client.reply.zeroOrOne(true)
     },
   },
   move: { arity: 3, keys: KEY, isWrite: true, run: move },
-  copy: { arity: -3, keys: TWO_KEYS, isWrite: true, run: copyTo },
+  copy: { arity: -3, keys: TWO_KEYS, isWrite: true, run: copyCommand },
   keys: { arity: 2, isForScripts: true, run: keys },
   scan: { arity: -2, isForScripts: true, run: scan },
   randomkey: { arity: 1, isForScripts: true, run: randomKey },
@@ -132,12 +133,13 @@ function del(client: Client): undefined {
   replyExistingCount(client, (key, entry) => client.cache.delete(key, entry))
 }
 
-function expire(client: Client, name: string, unitMs: number, isAbsolute: boolean): undefined {
-  const given = integerIn(client.arg(2))
-  if (given === undefined) return client.reply.error(NO_INTEGER)
-  const givenMs = Number(given) * unitMs
-  const timeMs = givenMs + (isAbsolute ? 0 : client.nowMs)
-  if (Math.abs(givenMs) >= 2 ** 63 || timeMs >= 2 ** 63) {
+/** Sets a key's expiry. The request gives it in units of `unitMs`, relative to `sinceMs`. */
+function expire(client: Client, name: string, unitMs: number, sinceMs: number): undefined {
+  const amount = integerIn(client.arg(2))
+  if (amount === undefined) return client.reply.error(NO_INTEGER)
+  const offsetMs = Number(amount) * unitMs
+  const timeMs = offsetMs + sinceMs
+  if (Math.abs(offsetMs) >= INT64_LIMIT || timeMs >= INT64_LIMIT) {
     return client.reply.error(`ERR invalid expire time in '${name}' command`)
   }
   const options = new Set<string>()
@@ -157,22 +159,23 @@ function expire(client: Client, name: string, unitMs: number, isAbsolute: boolea
   }
   const key = client.arg(1)
   const entry = client.cache.engine.peek(key)
-  const shouldApply = entry !== 0 && mayExpire(client.cache.engine.expiryOf(entry), timeMs, options)
-  if (shouldApply) {
-    if (timeMs <= client.nowMs) client.cache.delete(key, entry)
-    else client.cache.expire(key, entry, timeMs)
-  }
-  client.reply.zeroOrOne(shouldApply)
+  if (entry === 0) return client.reply.zeroOrOne(false)
+  const currentMs = client.cache.engine.expiryOf(entry)
+  if (!allowsExpiry(currentMs, timeMs, options)) return client.reply.zeroOrOne(false)
+  if (timeMs <= client.nowMs) client.cache.delete(key, entry)
+  else client.cache.expire(key, entry, timeMs)
+  client.reply.zeroOrOne(true)
 }
 
 const EXPIRE_OPTIONS = new Set(['nx', 'xx', 'gt', 'lt'])
 
 /** Reports whether NX, XX, GT and LT allow the new expiry. No expiry counts as an infinite TTL. */
-function mayExpire(current: number, next: number, options: ReadonlySet<string>): boolean {
-  if (options.has('nx') && current !== NEVER) return false
-  if (options.has('xx') && current === NEVER) return false
-  if (options.has('gt') && (current === NEVER || next <= current)) return false
-  return !options.has('lt') || current === NEVER || next < current
+function allowsExpiry(currentMs: number, newMs: number, options: ReadonlySet<string>): boolean {
+  if (currentMs === NEVER) return !options.has('xx') && !options.has('gt')
+  if (options.has('nx')) return false
+  if (options.has('gt')) return newMs > currentMs
+  if (options.has('lt')) return newMs < currentMs
+  return true
 }
 
 /**
@@ -182,10 +185,10 @@ function mayExpire(current: number, next: number, options: ReadonlySet<string>):
 function replyExpiry(client: Client, unitMs: number, sinceMs: number): undefined {
   const { engine } = client.cache
   const entry = engine.peek(client.arg(1))
-  const expiryMs = entry === 0 ? NEVER : engine.expiryOf(entry)
-  if (entry === 0) client.reply.integer(-2)
-  else if (expiryMs === NEVER) client.reply.integer(-1)
-  else client.reply.integer(Math.floor((expiryMs - sinceMs + unitMs / 2) / unitMs))
+  if (entry === 0) return client.reply.integer(-2)
+  const expiryMs = engine.expiryOf(entry)
+  if (expiryMs === NEVER) return client.reply.integer(-1)
+  client.reply.integer(Math.floor((expiryMs - sinceMs + unitMs / 2) / unitMs))
 }
 
 /** Renames the request's key. Replies with an error and returns false on failure. */
@@ -202,7 +205,7 @@ function rename(client: Client): boolean {
 }
 
 /** Copies an entry. Replies with an error and returns false if the target has no room for it. */
-function copy(client: Client, key: Span, target: NamedCache, targetKey: Span): boolean {
+function copyOrReject(client: Client, key: Span, target: NamedCache, targetKey: Span): boolean {
   // The copy may run out of memory after it has replaced an entry, which must then be restored.
   if (target.engine.peek(targetKey) !== 0) client.service.beginUndoable()
   if (copyEntry(client.cache, key, target, targetKey)) return true
@@ -211,7 +214,7 @@ function copy(client: Client, key: Span, target: NamedCache, targetKey: Span): b
   return false
 }
 
-function copyTo(client: Client): undefined {
+function copyCommand(client: Client): undefined {
   let database: Span | undefined
   let isReplacing = false
   for (let at = 3; at < client.count; at++) {
@@ -229,7 +232,7 @@ function copyTo(client: Client): undefined {
   const sourceExists = client.cache.engine.peek(from) !== 0
   const isFree = isReplacing || target.engine.peek(to) === 0
   if (!sourceExists || !isFree) return client.reply.zeroOrOne(false)
-  if (!copy(client, from, target, to)) return
+  if (!copyOrReject(client, from, target, to)) return
   target.notify('copy_to', to)
   client.reply.zeroOrOne(true)
 }
@@ -242,7 +245,7 @@ function move(client: Client): undefined {
   const { cache } = client
   const entry = cache.engine.peek(key)
   if (entry === 0 || target.engine.peek(key) !== 0) return client.reply.zeroOrOne(false)
-  if (!copy(client, key, target, key)) return
+  if (!copyOrReject(client, key, target, key)) return
   // Look the source up again: making room for the copy may have moved or evicted it.
   const old = cache.engine.peek(key)
   if (old !== 0) cache.remove(key, old)
@@ -297,27 +300,29 @@ function scan(client: Client): undefined {
     if (at + 1 === client.count) return client.reply.error(SYNTAX)
     const value = client.arg(at + 1)
     if (option === 'count') {
-      const given = integerIn(value)
-      if (given === undefined) return client.reply.error(NO_INTEGER)
-      if (given < 1) return client.reply.error(SYNTAX)
-      count = Number(given)
+      const requestedCount = integerIn(value)
+      if (requestedCount === undefined) return client.reply.error(NO_INTEGER)
+      if (requestedCount < 1) return client.reply.error(SYNTAX)
+      count = Number(requestedCount)
     } else if (option === 'match') matches = globOf(value)
     else if (option === 'type') type = textOf(value).toLowerCase()
     else return client.reply.error(SYNTAX)
   }
   const { engine } = client.cache
   const found: Uint8Array[] = []
+  // The engine's cursors have 32 bits.
   let cursor = Number(start) % 2 ** 32
-  let seen = 0
+  let scannedCount = 0
   let steps = 0
   do {
+    steps++
     cursor = engine.scan(cursor, (entry) => {
-      seen++
+      scannedCount++
       const key = engine.keyOf(entry)
       const matchesType = type === undefined || TYPE_NAMES[engine.kindOf(entry)] === type
       if (matchesType && matches(key)) found.push(key)
     })
-  } while (cursor !== 0 && seen < count && steps++ < SCAN_STEPS_MAX)
+  } while (cursor !== 0 && scannedCount < count && steps <= SCAN_STEPS_MAX)
   client.reply.array(2)
   client.reply.text(`${cursor}`)
   client.reply.array(found.length)
@@ -337,11 +342,11 @@ function randomKey(client: Client): undefined {
   let cursor = client.service.random()
   let found: Uint8Array | undefined
   // Allow a second pass, since the random cursor may start after the last entry.
-  for (let rounds = 0; found === undefined && rounds < 2; ) {
+  for (let passes = 0; found === undefined && passes < 2; ) {
     cursor = engine.scan(cursor, (entry) => {
       found ??= engine.keyOf(entry)
     })
-    if (cursor === 0) rounds++
+    if (cursor === 0) passes++
   }
   if (found === undefined) client.reply.null()
   else client.reply.bulk(found)

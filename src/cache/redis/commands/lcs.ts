@@ -33,13 +33,14 @@ function lcs(client: Client): undefined {
   const length = matches.reduce((sum, { size }) => sum + size, 0)
   if (options.isLengthOnly) return reply.integer(length)
   if (options.withIndexes) return replyMatches(client, matches, length, options)
-  const common = new Uint8Array(length)
+  const subsequence = new Uint8Array(length)
+  // The matches are listed from last to first, so fill the result from its end.
   let end = length
   for (const { a: start, size } of matches) {
     end -= size
-    common.set(a.subarray(start, start + size), end)
+    subsequence.set(a.subarray(start, start + size), end)
   }
-  reply.bulk(common)
+  reply.bulk(subsequence)
 }
 
 /** Maximum product of the two string lengths, as in Redis. */
@@ -84,11 +85,11 @@ function replyMatches(
   length: number,
   { minMatchLength, withMatchLengths }: Options,
 ): undefined {
-  const shown = matches.filter(({ size }) => size >= minMatchLength)
+  const longMatches = matches.filter(({ size }) => size >= minMatchLength)
   reply.map(2)
   reply.text('matches')
-  reply.array(shown.length)
-  for (const { a, b, size } of shown) {
+  reply.array(longMatches.length)
+  for (const { a, b, size } of longMatches) {
     reply.array(withMatchLengths ? 3 : 2)
     for (const start of [a, b]) {
       reply.array(2)

@@ -2,7 +2,8 @@ import { type Span, spanOf } from '../../engine.ts'
 import { List, type ListEnd } from '../collections/list.ts'
 import type { Commands } from '../command.ts'
 import { SYNTAX } from '../errors.ts'
-import { integerIn, textOf } from '../protocol/number.ts'
+import { parseMultiPop } from '../multi-pop.ts'
+import { textOf } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { timeoutIn } from '../timeout.ts'
 import { areSame, copyOf, LIST } from '../values.ts'
@@ -73,14 +74,10 @@ export function popSome(client: Client, list: List, end: ListEnd, maxCount: numb
   for (let remaining = count; remaining > 0; remaining--) client.reply.bulkOrNull(list.pop(end))
 }
 
-function argsBetween(client: Client, start: number, end: number): readonly Span[] {
-  return Array.from({ length: end - start }, (_, at) => client.arg(start + at))
-}
-
 function blockingPop(client: Client, end: ListEnd): undefined {
   const timeoutMs = timeoutIn(client.arg(client.count - 1))
   if (typeof timeoutMs === 'string') return client.reply.error(timeoutMs)
-  const keys = argsBetween(client, 1, client.count - 1)
+  const keys = client.args.slice(1, client.count - 1)
   const found = firstNonEmpty(client, keys)
   if (found === undefined) return
   if (found === null) {
@@ -100,33 +97,20 @@ function parseEnd(span: Span): ListEnd | undefined {
 
 /** Handles LMPOP and BLMPOP. `numKeysIndex` is the index of the `numkeys` argument. */
 function popMany(client: Client, numKeysIndex: 1 | 2): undefined {
-  const isBlocking = numKeysIndex === 2
-  const timeoutMs = isBlocking ? timeoutIn(client.arg(1)) : 0
-  if (typeof timeoutMs === 'string') return client.reply.error(timeoutMs)
-  const keyCount = integerIn(client.arg(numKeysIndex))
-  if (keyCount === undefined || keyCount < 1) {
-    return client.reply.error('ERR numkeys should be greater than 0')
-  }
-  const afterKeys = numKeysIndex + 1 + Number(keyCount)
-  const end = afterKeys < client.count ? parseEnd(client.arg(afterKeys)) : undefined
-  const hasCount =
-    client.count === afterKeys + 3 && /^count$/i.test(textOf(client.arg(afterKeys + 1)))
-  const hasUnknownOption = client.count > afterKeys + 1 && !hasCount
-  if (end === undefined || hasUnknownOption) return client.reply.error(SYNTAX)
-  const maxCount = hasCount ? integerIn(client.arg(afterKeys + 2)) : 1
-  if (maxCount === undefined || maxCount < 1) {
-    return client.reply.error('ERR count should be greater than 0')
-  }
-  const keys = argsBetween(client, numKeysIndex + 1, afterKeys)
+  const request = parseMultiPop(client, numKeysIndex, parseEnd)
+  if (typeof request === 'string') return client.reply.error(request)
+  const { keys, end, maxCount, timeoutMs } = request
   const found = firstNonEmpty(client, keys)
   if (found === undefined) return
   if (found === null) {
     const giveUp = () => client.reply.nullArray()
-    return isBlocking ? client.waitFor({ keys, timeoutMs, giveUp }) : giveUp()
+    if (timeoutMs === undefined) return giveUp()
+    return client.waitFor({ keys, timeoutMs, giveUp })
   }
+  const [key, list] = found
   client.reply.array(2)
-  client.reply.span(found[0])
-  popSome(client, found[1], end, Number(maxCount))
+  client.reply.span(key)
+  popSome(client, list, end, maxCount)
 }
 
 function lmove(client: Client, timeout?: Span): undefined {
@@ -150,12 +134,13 @@ function move(client: Client, from: ListEnd, to: ListEnd, timeout?: Span): undef
     if (timeout === undefined) return giveUp()
     return client.waitFor({ keys: [spanOf(copyOf(key))], timeoutMs, giveUp })
   }
-  const source = found[1]
+  const [, source] = found
   const element = source.at(from === 'left' ? 0 : source.count - 1) as Uint8Array
   const items = client.collectionForWrite(targetKey, LIST, 1, element.length)
   if (items === undefined) return
   const target = areSame(key, targetKey) ? source : new List(items)
-  if (source.count > 1 || target !== source) {
+  const changesNothing = target === source && source.count === 1
+  if (!changesNothing) {
     source.pop(from)
     target.push(to, spanOf(element))
   }

@@ -2,7 +2,7 @@ import { type Span, spanOf } from '../../engine.ts'
 import { List, type ListEnd } from '../collections/list.ts'
 import type { Commands } from '../command.ts'
 import { NO_INTEGER, NO_KEY, SYNTAX } from '../errors.ts'
-import { integerIn, textOf } from '../protocol/number.ts'
+import { INT64_MIN, integerIn, textOf } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
 import { areSame, LIST } from '../values.ts'
@@ -55,26 +55,27 @@ function pop(client: Client, end: ListEnd): undefined {
     const name = textOf(client.arg(0)).toLowerCase()
     return client.reply.error(`ERR wrong number of arguments for '${name}' command`)
   }
-  const wanted = client.count === 3 ? integerIn(client.arg(2)) : 1
-  if (wanted === undefined || wanted < 0) {
+  const maxCount = client.count === 3 ? integerIn(client.arg(2)) : 1
+  if (maxCount === undefined || maxCount < 0) {
     return client.reply.error('ERR value is out of range, must be positive')
   }
   withList(client, (list) => {
     if (client.count === 2) return client.reply.bulkOrNull(list.pop(end))
     if (list.count === 0) return client.reply.nullArray()
-    popSome(client, list, end, Number(wanted))
+    popSome(client, list, end, Number(maxCount))
   })
 }
 
 /** Converts a Redis index, which counts from the end if negative, to a zero-based index. */
-function resolveIndex(given: number | bigint, count: number): number {
-  return Number(given) < 0 ? Number(given) + count : Number(given)
+function resolveIndex(redisIndex: number | bigint, count: number): number {
+  const index = Number(redisIndex)
+  return index < 0 ? index + count : index
 }
 
 function lindex(client: Client): undefined {
-  const given = integerIn(client.arg(2))
-  if (given === undefined) return client.reply.error(NO_INTEGER)
-  withList(client, (list) => client.reply.bulkOrNull(list.at(resolveIndex(given, list.count))))
+  const redisIndex = integerIn(client.arg(2))
+  if (redisIndex === undefined) return client.reply.error(NO_INTEGER)
+  withList(client, (list) => client.reply.bulkOrNull(list.at(resolveIndex(redisIndex, list.count))))
 }
 
 /**
@@ -116,12 +117,12 @@ function ltrim(client: Client): undefined {
 }
 
 function lset(client: Client): undefined {
-  const given = integerIn(client.arg(2))
-  if (given === undefined) return client.reply.error(NO_INTEGER)
+  const redisIndex = integerIn(client.arg(2))
+  if (redisIndex === undefined) return client.reply.error(NO_INTEGER)
   const items = client.collectionForWrite(client.arg(1), LIST)
   if (items === undefined) return
   const list = new List(items)
-  const index = resolveIndex(given, list.count)
+  const index = resolveIndex(redisIndex, list.count)
   if (list.count === 0) return client.reply.error(NO_KEY)
   if (list.at(index) === undefined) return client.reply.error('ERR index out of range')
   list.set(index, client.arg(3))
@@ -150,11 +151,12 @@ function linsert(client: Client): undefined {
 }
 
 function lrem(client: Client): undefined {
-  const given = integerIn(client.arg(2))
-  if (given === undefined) return client.reply.error(NO_INTEGER)
+  const count = integerIn(client.arg(2))
+  if (count === undefined) return client.reply.error(NO_INTEGER)
   withList(client, (list) => {
-    const limit = given === 0 ? list.count : Math.abs(Number(given))
-    const step = given < 0 ? -1 : 1
+    // A count of 0 removes all matches, and a negative count searches from the tail.
+    const limit = count === 0 ? list.count : Math.abs(Number(count))
+    const step = count < 0 ? -1 : 1
     let removed = 0
     let index = step === 1 ? 0 : list.count - 1
     while (removed < limit) {
@@ -162,6 +164,7 @@ function lrem(client: Client): undefined {
       if (index < 0) break
       list.remove(index)
       removed++
+      // When searching forwards, the next element has already moved to `index`.
       if (step === -1) index--
     }
     client.reply.integer(removed)
@@ -183,7 +186,7 @@ function parseLposOptions(client: Client): LposOptions | string {
       if (value === 0) {
         return "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... or use negative to start from the end of the list"
       }
-      if (value === -(2n ** 63n)) return 'ERR value is out of range'
+      if (value === INT64_MIN) return 'ERR value is out of range'
       options.rank = Number(value)
     } else if (name === 'count') {
       if (value < 0) return "ERR COUNT can't be negative"
@@ -199,25 +202,36 @@ function parseLposOptions(client: Client): LposOptions | string {
 function lpos(client: Client): undefined {
   const options = parseLposOptions(client)
   if (typeof options === 'string') return client.reply.error(options)
-  const { rank, count, maxLength } = options
   withList(client, (list) => {
-    const step = rank < 0 ? -1 : 1
-    const start = step === 1 ? 0 : list.count - 1
-    const isWithin = (index: number) => maxLength === 0 || Math.abs(index - start) < maxLength
-    const found: number[] = []
-    const matchesMax = count || list.count
-    let toSkip = Math.abs(rank) - 1
-    let index = find(list, client.arg(2), start, step)
-    while (index >= 0 && isWithin(index) && found.length < matchesMax) {
-      if (toSkip > 0) toSkip--
-      else found.push(index)
-      if (count === undefined && found.length === 1) break
-      index = find(list, client.arg(2), index + step, step)
+    const indexes = findMatches(list, client.arg(2), options)
+    if (options.count === undefined) {
+      const [index] = indexes
+      return index === undefined ? client.reply.null() : client.reply.integer(index)
     }
-    if (count !== undefined) {
-      client.reply.array(found.length)
-      for (const match of found) client.reply.integer(match)
-    } else if (found[0] === undefined) client.reply.null()
-    else client.reply.integer(found[0])
+    client.reply.array(indexes.length)
+    for (const index of indexes) client.reply.integer(index)
   })
+}
+
+/** Returns the indexes of `element` that the options of LPOS select. */
+function findMatches(
+  list: List,
+  element: Span,
+  { rank, count = 1, maxLength }: LposOptions,
+): readonly number[] {
+  const step = rank < 0 ? -1 : 1
+  const start = step === 1 ? 0 : list.count - 1
+  const isWithinMaxLength = (index: number) =>
+    maxLength === 0 || Math.abs(index - start) < maxLength
+  const matchesMax = count === 0 ? list.count : count
+  const indexes: number[] = []
+  let matchesToSkip = Math.abs(rank) - 1
+  let index = find(list, element, start, step)
+  while (index >= 0 && isWithinMaxLength(index)) {
+    if (matchesToSkip > 0) matchesToSkip--
+    else indexes.push(index)
+    if (indexes.length === matchesMax) break
+    index = find(list, element, index + step, step)
+  }
+  return indexes
 }

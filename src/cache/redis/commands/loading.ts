@@ -14,7 +14,7 @@ export const LOADING_COMMANDS: Commands = {
    */
   'aether.claim': { arity: 3, keys: [1, 1, 1], isWrite: true, run: claim },
   /** `aether.loaded <key> <owner> [<value> [px <ms>]]` releases a claim, and stores the value. */
-  'aether.loaded': { arity: -3, keys: [1, 1, 1], isWrite: true, run: loaded },
+  'aether.loaded': { arity: -3, keys: [1, 1, 1], isWrite: true, run: finishLoading },
 }
 
 function claim(client: Client): undefined {
@@ -34,17 +34,22 @@ function claim(client: Client): undefined {
   reply.zeroOrOne(true)
 }
 
-function loaded(client: Client): undefined {
+function finishLoading(client: Client): undefined {
   const { cache, nowMs, reply, count } = client
   const [key, owner] = [textOf(client.arg(1)), textIn(client.arg(2))]
   // Do nothing if this owner's claim has expired or was already released.
   if (cache.claims.ownerOf(key, nowMs) === owner) {
-    const usesDefaultTtl = count < 6
-    const expiry = usesDefaultTtl
-      ? cache.expiryFrom(nowMs)
-      : expiryIn(textOf(client.arg(4)).toLowerCase(), client.arg(5), nowMs, 'aether.loaded')
+    const hasValue = count > 3
+    const hasTtl = count > 5
+    const expiry = hasTtl
+      ? expiryIn(textOf(client.arg(4)).toLowerCase(), client.arg(5), nowMs, 'aether.loaded')
+      : cache.expiryFrom(nowMs)
     if (typeof expiry === 'string') return reply.error(expiry)
-    if (count > 3 && !client.put(client.arg(1), client.arg(3), STRING, expiry)) return
+    if (hasValue) {
+      const isStored = client.put(client.arg(1), client.arg(3), STRING, expiry)
+      if (!isStored) return
+    }
+    // An end time in the past releases the claim.
     cache.claim({ key, owner, endMs: 0 }, nowMs)
   }
   reply.raw(OK)

@@ -48,33 +48,52 @@ function encodingOf(client: Client, kind: number): string {
   const { count } = items
   if (kind === STRING) return stringEncoding(client)
   if (kind === LIST) return fitsInListpack(items) ? 'listpack' : 'quicklist'
-  if (kind === HASH) return count <= 512 && hasSmallItems(items, count) ? 'listpack' : 'hashtable'
-  // The first half of a sorted set's items are its members, each with a one-byte prefix.
-  if (kind === SORTED_SET) {
-    return count <= 256 && hasSmallItems(items, count / 2, 1) ? 'listpack' : 'skiplist'
+  if (kind === HASH) {
+    const isCompact = count <= HASH_LISTPACK_ENTRIES_MAX && hasSmallItems(items, count)
+    return isCompact ? 'listpack' : 'hashtable'
   }
-  if (count <= 512 && hasOnlyIntegers(items)) return 'intset'
-  return count <= 128 && hasSmallItems(items, count) ? 'listpack' : 'hashtable'
+  if (kind === SORTED_SET) {
+    // The first half of a sorted set's items are its members, each with a one-byte prefix.
+    const memberCount = count / 2
+    const isCompact =
+      memberCount <= SORTED_SET_LISTPACK_ENTRIES_MAX && hasSmallItems(items, memberCount, 1)
+    return isCompact ? 'listpack' : 'skiplist'
+  }
+  if (count <= INTSET_ENTRIES_MAX && hasOnlyIntegers(items)) return 'intset'
+  const isCompact = count <= SET_LISTPACK_ENTRIES_MAX && hasSmallItems(items, count)
+  return isCompact ? 'listpack' : 'hashtable'
 }
+
+/** The default limits of Redis 7.2 for its compact encodings. */
+const HASH_LISTPACK_ENTRIES_MAX = 512
+const SORTED_SET_LISTPACK_ENTRIES_MAX = 128
+const SET_LISTPACK_ENTRIES_MAX = 128
+const INTSET_ENTRIES_MAX = 512
+const LISTPACK_VALUE_BYTES_MAX = 64
+const LIST_LISTPACK_BYTES_MAX = 8 * 1_024
+const EMBSTR_BYTES_MAX = 44
 
 function stringEncoding(client: Client): string {
   const value = client.valueOf(client.cache.engine.peek(client.arg(2)))
   if (integerIn(spanOf(value)) !== undefined) return 'int'
-  return value.length <= 44 ? 'embstr' : 'raw'
+  return value.length <= EMBSTR_BYTES_MAX ? 'embstr' : 'raw'
 }
 
-/** Reports whether the keys and values of the first `count` items are at most 64 bytes each. */
+/**
+ * Reports whether the keys and values of the first `count` items are small enough for a listpack.
+ */
 function hasSmallItems(items: Collection, count: number, prefixBytes = 0): boolean {
   for (let index = 0; index < count; index++) {
-    const [key, value] = [items.keyAt(index), items.valueAt(index)]
-    if ((key?.length ?? 0) - prefixBytes > 64 || (value?.length ?? 0) > 64) return false
+    const keyBytes = (items.keyAt(index)?.length ?? 0) - prefixBytes
+    const valueBytes = items.valueAt(index)?.length ?? 0
+    if (Math.max(keyBytes, valueBytes) > LISTPACK_VALUE_BYTES_MAX) return false
   }
   return true
 }
 
-/** Reports whether a list's elements take at most 8 KB in total. */
+/** Reports whether a list's elements fit into a single listpack. */
 function fitsInListpack(items: Collection): boolean {
-  let remainingBytes = 8 * 1_024
+  let remainingBytes = LIST_LISTPACK_BYTES_MAX
   for (let index = 0; index < items.count && remainingBytes >= 0; index++) {
     // Redis adds two bytes per element for its size.
     remainingBytes -= (items.valueAt(index)?.length ?? 0) + 2

@@ -13,7 +13,7 @@ import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
 import { textIn } from '../values.ts'
 
-/** Commands with which slices open named caches and set their options. */
+/** Commands with which slices open named caches, set their options and read their statistics. */
 export const OPEN_COMMANDS: Commands = {
   /**
    * Opens a cache: `aether.open prices {"eviction":"lfu","defaultTtl":"5m"} com.acme:shop
@@ -22,11 +22,11 @@ export const OPEN_COMMANDS: Commands = {
   'aether.open': {
     arity: 5,
     run: (client) => {
-      const [name, given, slice, digest] = [1, 2, 3, 4].map((at) => textIn(client.arg(at)))
-      if (!CACHE_NAME.test(name ?? '')) {
+      const name = textIn(client.arg(1))
+      if (!CACHE_NAME.test(name)) {
         return client.reply.error('ERR invalid cache name: use a name such as prices or page-parts')
       }
-      const requested = parseSettings(given ?? '')
+      const requested = parseSettings(textIn(client.arg(2)))
       if (typeof requested === 'string') return client.reply.error(`ERR ${requested}`)
       const cache = `${client.space}/${name}`
       if (requested.partitioned && isDatabase(cache)) {
@@ -35,12 +35,13 @@ export const OPEN_COMMANDS: Commands = {
         )
       }
       const use = {
-        slice: slice ?? '',
-        digest: digest ?? '',
+        slice: textIn(client.arg(3)),
+        digest: textIn(client.arg(4)),
         settings: { ...DEFAULT_SETTINGS, ...requested },
       }
-      const error =
-        conflictWithBlueprint(client, cache, use.digest, requested) ?? useCache(client, cache, use)
+      const conflict = conflictWithBlueprint(client, cache, use.digest, requested)
+      if (conflict !== undefined) return client.reply.error(`ERR ${conflict}`)
+      const error = recordUse(client, cache, use)
       if (error !== undefined) return client.reply.error(`ERR ${error}`)
       const { caches, places } = client.service
       caches.applySettings(caches.open(cache))
@@ -80,7 +81,7 @@ function conflictWithBlueprint(
   const tables = service.caches.registry.declaredForJar(cache, digest)
   const names = Object.keys(requested) as (keyof CacheSettings)[]
   const allows = (table: Partial<CacheSettings>) =>
-    names.every((name) => (table[name] ?? requested[name]) === requested[name])
+    names.every((name) => table[name] === undefined || table[name] === requested[name])
   if (tables.some(allows)) return undefined
   const [clientSettings, blueprintSettings] = [requested, ...tables].map(describeSettings)
   return `the client opens the cache '${cache}' with the settings ${clientSettings}, but the [caches] section of its blueprint sets ${blueprintSettings}`
@@ -89,10 +90,12 @@ function conflictWithBlueprint(
 /**
  * Records in all processes that a slice uses the cache. Returns an error if the use is rejected.
  */
-function useCache({ service, nowMs }: Client, cache: string, use: CacheUse): string | undefined {
+function recordUse({ service, nowMs }: Client, cache: string, use: CacheUse): string | undefined {
   const { caches, places } = service
   const opened = caches.registry.withUse(cache, use, nowMs)
-  if (typeof opened !== 'object') return opened
+  if (typeof opened === 'string') return opened
+  // The use is already recorded.
+  if (opened === undefined) return undefined
   caches.learn(cache, opened)
   places?.broadcast('aether.opened', cache, JSON.stringify(opened))
   return undefined
@@ -100,22 +103,22 @@ function useCache({ service, nowMs }: Client, cache: string, use: CacheUse): str
 
 /** Parses and validates cache settings given as JSON. Returns the settings or an error. */
 function parseSettings(text: string): Partial<CacheSettings> | string {
-  const given = parseJsonObject(text)
-  if (given === undefined) {
+  const json = parseJsonObject(text)
+  if (json === undefined) {
     return `settings must be JSON, such as '{"defaultTtl":"5m"}', not ${text}`
   }
-  const unknown = Object.keys(given).find((name) => !Object.hasOwn(SETTINGS, name))
-  if (unknown !== undefined) {
-    return `unknown cache setting '${unknown}'; valid settings: ${Object.keys(SETTINGS).join(', ')}`
+  const unknownName = Object.keys(json).find((name) => !Object.hasOwn(SETTINGS, name))
+  if (unknownName !== undefined) {
+    return `unknown cache setting '${unknownName}'; valid settings: ${Object.keys(SETTINGS).join(', ')}`
   }
   const settings: Record<string, unknown> = {}
-  for (const [name, value] of Object.entries(given)) {
-    const [target, read, expected] = SETTINGS[name] as Setting
-    const parsed = read(value)
+  for (const [name, value] of Object.entries(json)) {
+    const [field, parse, expected] = SETTINGS[name] as Setting
+    const parsed = parse(value)
     if (parsed === undefined) {
       return `the cache setting '${name}' must be ${expected}, not ${JSON.stringify(value)}`
     }
-    settings[target] = parsed
+    settings[field] = parsed
   }
   const { replicas = 2, writeQuorum = 1 } = settings as Partial<CacheSettings>
   if (writeQuorum > replicas) {
@@ -125,7 +128,7 @@ function parseSettings(text: string): Partial<CacheSettings> | string {
 }
 
 /** A setting's field in `CacheSettings`, its parser, and a description of its valid values. */
-type Setting = readonly [name: string, read: (value: unknown) => unknown, expected: string]
+type Setting = readonly [field: string, parse: (value: unknown) => unknown, expected: string]
 
 const isText = (value: unknown): value is string => typeof value === 'string'
 /** Returns `value` if it is an integer from 1 to `max`, and otherwise undefined. */
@@ -134,12 +137,25 @@ function parseCount(value: unknown, max: number): number | undefined {
   return value > 0 && value <= max ? value : undefined
 }
 
+const REPLICAS_MAX = 5
+/** Largest duration in milliseconds or size in bytes: over a thousand years, or 32 TB. */
+const AMOUNT_MAX = 2 ** 45
+const ENTRIES_MAX = 2 ** 31
+
 const SETTINGS: Readonly<Record<string, Setting>> = {
-  replicas: ['replicas', (value) => parseCount(value, 5), 'a number from 1 to 5'],
-  writeQuorum: ['writeQuorum', (value) => parseCount(value, 5), 'a number from 1 to 5'],
+  replicas: [
+    'replicas',
+    (value) => parseCount(value, REPLICAS_MAX),
+    `a number from 1 to ${REPLICAS_MAX}`,
+  ],
+  writeQuorum: [
+    'writeQuorum',
+    (value) => parseCount(value, REPLICAS_MAX),
+    `a number from 1 to ${REPLICAS_MAX}`,
+  ],
   defaultTtl: [
     'defaultTtlMs',
-    (value) => (isText(value) ? parseDuration(value) : parseCount(value, 2 ** 45)),
+    (value) => (isText(value) ? parseDuration(value) : parseCount(value, AMOUNT_MAX)),
     "a duration such as '5m', or a number of milliseconds",
   ],
   eviction: [
@@ -154,7 +170,7 @@ const SETTINGS: Readonly<Record<string, Setting>> = {
   ],
   maxBytes: [
     'bytesMax',
-    (value) => (isText(value) ? parseBytes(value) : parseCount(value, 2 ** 45)),
+    (value) => (isText(value) ? parseBytes(value) : parseCount(value, AMOUNT_MAX)),
     "a size such as '64MB', or a number of bytes",
   ],
   partitioned: [
@@ -162,5 +178,5 @@ const SETTINGS: Readonly<Record<string, Setting>> = {
     (value) => (typeof value === 'boolean' ? value : undefined),
     'true or false',
   ],
-  maxEntries: ['entriesMax', (value) => parseCount(value, 2 ** 31), 'a number of entries'],
+  maxEntries: ['entriesMax', (value) => parseCount(value, ENTRIES_MAX), 'a number of entries'],
 }

@@ -15,9 +15,11 @@ export const PEER_COMMANDS: Commands = {
     isLocal: true,
     isPeerOnly: true,
     run: (client) => {
-      const [space, name, database, version, hops] = [1, 2, 3, 4, 5].map((at) =>
-        textIn(client.arg(at)),
-      ) as [string, string, string, string, string]
+      const space = textIn(client.arg(1))
+      const name = textIn(client.arg(2))
+      const database = textIn(client.arg(3))
+      const version = textIn(client.arg(4))
+      const hops = textIn(client.arg(5))
       client.setUser({ space, name })
       client.select(database)
       client.reply.raw(OK)
@@ -33,10 +35,12 @@ export const PEER_COMMANDS: Commands = {
     isLocal: true,
     isPeerOnly: true,
     run: (client) => {
-      const [space, command, channel] = [1, 2, 3].map((at) => textIn(client.arg(at)))
+      const space = textIn(client.arg(1))
+      const command = textIn(client.arg(2))
+      const channel = textIn(client.arg(3))
       const { channels } = client.service
       const isSharded = command === 'spublish'
-      client.reply.integer(channels.send(`${space}`, `${channel}`, client.arg(4), isSharded))
+      client.reply.integer(channels.send(space, channel, client.arg(4), isSharded))
     },
   },
 }

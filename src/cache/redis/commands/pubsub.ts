@@ -44,13 +44,15 @@ function publish(client: Client, command: 'publish' | 'spublish'): undefined {
     places.publish(channelCache, command, channel, copyOf(client.arg(2)))
     return reply.integer(0)
   }
-  reply.integer(channels.send(space, channel, client.arg(2), command === 'spublish'))
+  const isSharded = command === 'spublish'
+  reply.integer(channels.send(space, channel, client.arg(2), isSharded))
 }
 
 /** Returns the client's set of subscriptions that a subscribe or unsubscribe command changes. */
 function subscriptionsFor(client: Client, command: string): Set<string> {
-  if (command.startsWith('p')) return client.patterns
-  return /^s(un)?sub/.test(command) ? client.shardChannels : client.channels
+  if (command === 'psubscribe' || command === 'punsubscribe') return client.patterns
+  if (command === 'ssubscribe' || command === 'sunsubscribe') return client.shardChannels
+  return client.channels
 }
 
 function subscribe(client: Client, command: string): undefined {
@@ -58,24 +60,24 @@ function subscribe(client: Client, command: string): undefined {
   for (let at = 1; at < client.count; at++) {
     subscriptions.add(textIn(client.arg(at)))
     client.service.channels.update(client)
-    confirm(client, command, textIn(client.arg(at)))
+    replyConfirmation(client, command, textIn(client.arg(at)))
   }
 }
 
 function unsubscribe(client: Client, command: string): undefined {
   const subscriptions = subscriptionsFor(client, command)
-  const given: string[] = []
-  for (let at = 1; at < client.count; at++) given.push(textIn(client.arg(at)))
-  const names = given.length > 0 ? given : [...subscriptions]
-  if (names.length === 0) confirm(client, command, undefined)
+  const requested: string[] = []
+  for (let at = 1; at < client.count; at++) requested.push(textIn(client.arg(at)))
+  const names = requested.length > 0 ? requested : [...subscriptions]
+  if (names.length === 0) replyConfirmation(client, command, undefined)
   for (const name of names) {
     subscriptions.delete(name)
-    confirm(client, command, name)
+    replyConfirmation(client, command, name)
   }
   client.service.channels.update(client)
 }
 
-function confirm(client: Client, command: string, name: string | undefined): undefined {
+function replyConfirmation(client: Client, command: string, name: string | undefined): undefined {
   const { channels, patterns, shardChannels } = client
   client.reply.push(3)
   client.reply.text(command)

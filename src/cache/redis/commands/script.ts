@@ -55,7 +55,7 @@ export const SCRIPT_COMMANDS: Commands = {
 
 function evaluateSource(client: Client): undefined {
   const source = client.arg(1)
-  const digest = digestOf(source)
+  const digest = computeDigest(source)
   const script = compileCached(client, source, digest)
   return typeof script === 'string' ? client.reply.error(script) : evaluate(client, script, digest)
 }
@@ -78,8 +78,8 @@ const SUBCOMMANDS: Subcommands = {
     arity: 3,
     usage: 'LOAD <script>',
     run: (client) => {
-      const loaded = load(client, client.arg(2))
-      if (loaded !== undefined) client.service.places?.broadcast('aether.script', loaded)
+      const newSource = load(client, client.arg(2))
+      if (newSource !== undefined) client.service.places?.broadcast('aether.script', newSource)
     },
   },
   exists: {
@@ -115,14 +115,14 @@ const SUBCOMMANDS: Subcommands = {
 /** Loads a script, and replies with its digest. Returns the source if it was not loaded before. */
 function load(client: Client, source: Span): Uint8Array | undefined {
   const { reply, service } = client
-  const digest = digestOf(source)
+  const digest = computeDigest(source)
   const result = compileCached(client, source, digest)
   if (typeof result === 'string') return reply.error(result)
   reply.text(digest)
   if (service.loadedScripts.has(digest)) return
-  const text = copyOf(source)
-  service.loadedScripts.set(digest, text)
-  return text
+  const sourceCopy = copyOf(source)
+  service.loadedScripts.set(digest, sourceCopy)
+  return sourceCopy
 }
 
 function flushScripts({ scripts, loadedScripts }: ServerState<Client>): void {
@@ -145,7 +145,7 @@ function compileCached({ service }: Client, source: Span, digest: string): Scrip
       (sum, script) => sum + script.sourceLength,
       sourceBytes,
     )
-    // A client that needs an evicted script sends it again.
+    // Evicting all scripts is safe: a client that gets NOSCRIPT sends its script again.
     if (totalBytes > CACHED_SOURCE_BYTES_MAX || scripts.size >= SCRIPTS_MAX) flushScripts(service)
     scripts.set(digest, compiled)
     return compiled
@@ -164,7 +164,7 @@ const SOURCE_BYTES_MAX = 256 * 1_024
 const CACHED_SOURCE_BYTES_MAX = 3 * SOURCE_BYTES_MAX
 const SCRIPTS_MAX = 1_000
 
-function digestOf({ bytes, start, end }: Span): string {
+function computeDigest({ bytes, start, end }: Span): string {
   return createHash('sha1').update(bytes.subarray(start, end)).digest('hex')
 }
 
@@ -176,10 +176,10 @@ function evaluate(client: Client, script: Script, digest: string): undefined {
     return client.reply.error("ERR Number of keys can't be greater than number of args")
   }
   const { args, count } = client
-  const given = Array.from({ length: count - 3 }, (_, at) => textOf(client.arg(at + 3)))
+  const keysAndArgs = args.slice(3, count).map(textOf)
   const globals = new Table()
-  globals.set('KEYS', new Table(given.slice(0, Number(keyCount))))
-  globals.set('ARGV', new Table(given.slice(Number(keyCount))))
+  globals.set('KEYS', new Table(keysAndArgs.slice(0, Number(keyCount))))
+  globals.set('ARGV', new Table(keysAndArgs.slice(Number(keyCount))))
   globals.set('redis', libraryOf(client))
   const { service, reply, database } = client
   const run = newRun(globals, service.scriptGuard?.())
@@ -191,10 +191,12 @@ function evaluate(client: Client, script: Script, digest: string): undefined {
     const fault = toScriptFault(cause)
     const isUndone = isAtLimit(fault)
     reply.remove(start, reply.size)
-    reply.error(formatError(fault, digest, isUndone && client.hasWritten))
+    const losesWrites = isUndone && client.hasWritten
+    reply.error(formatError(fault, digest, losesWrites))
     // As in Redis, writes made before any other kind of error are kept.
     if (isUndone) service.undo()
   }
+  // Restore the database and the request, which the script's commands have replaced.
   if (client.database !== database) client.select(database)
   client.args = args
   client.count = count
@@ -252,13 +254,19 @@ function isAtLimit(fault: ScriptFault): boolean {
 }
 
 /** Formats a script error with the wording of Redis. */
-function formatError({ value, line }: ScriptFault, digest: string, isUndone: boolean): string {
-  const given = value instanceof Table ? value.get('err') : value
-  const message =
-    typeof given === 'string' || typeof given === 'number' ? `${given}` : 'unknown error'
-  const error = value instanceof Table && message === given ? message : `ERR ${message}`
-  const text = isUndone ? `${error}; its writes were undone` : error
+function formatError({ value, line }: ScriptFault, digest: string, losesWrites: boolean): string {
+  const error = errorText(value)
+  const text = losesWrites ? `${error}; its writes were undone` : error
   return line === 0 ? text : `${text} script: ${digest}, on @user_script:${line}.`
+}
+
+/** Converts a value that a script has thrown to an error reply. */
+function errorText(thrown: unknown): string {
+  const message = thrown instanceof Table ? thrown.get('err') : thrown
+  // The text in an error table supplies its own error code.
+  if (thrown instanceof Table && typeof message === 'string') return message
+  if (typeof message === 'string' || typeof message === 'number') return `ERR ${message}`
+  return 'ERR unknown error'
 }
 
 /**

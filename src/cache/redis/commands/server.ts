@@ -74,26 +74,26 @@ const CONFIG: Subcommands = {
 
 function getConfig(client: Client): undefined {
   const { reply, service } = client
-  const patterns = Array.from({ length: client.count - 2 }, (_, at) => globOf(client.arg(at + 2)))
+  const patterns = client.args.slice(2, client.count).map(globOf)
   const cacheSettings = settingsOf(client)
   const cacheBytesMax = cacheSettings.bytesMax ?? Number.POSITIVE_INFINITY
   const settings = {
-    ...SETTINGS,
+    ...FIXED_SETTINGS,
     appendonly: cacheSettings.engine === 'persistent' ? 'yes' : 'no',
     maxmemory: `${Math.min(service.caches.bytesMax, cacheBytesMax)}`,
     'maxmemory-policy': policyOf(cacheSettings),
   }
-  const found = Object.entries(settings).filter(([name]) =>
+  const matching = Object.entries(settings).filter(([name]) =>
     patterns.some((matches) => matches(encoder.encode(name))),
   )
-  reply.map(found.length)
-  for (const [name, value] of found) {
+  reply.map(matching.length)
+  for (const [name, value] of matching) {
     reply.text(name)
     reply.text(value)
   }
 }
 
-const SETTINGS = {
+const FIXED_SETTINGS = {
   databases: '16',
   maxclients: `${CONNECTIONS_MAX}`,
   // Events for deleted, expired and evicted keys. Spring tries to enable them if they are off.
@@ -103,7 +103,7 @@ const SETTINGS = {
 }
 
 function command(client: Client): undefined {
-  if (client.count === 1) describeAll(client, namesOf(client))
+  if (client.count === 1) describeAll(client, commandNames(client))
   else runSubcommand(client, 'command', COMMAND)
 }
 
@@ -111,22 +111,22 @@ const COMMAND: Subcommands = {
   count: {
     arity: 2,
     usage: 'COUNT',
-    run: (client) => client.reply.integer(namesOf(client).length),
+    run: (client) => client.reply.integer(commandNames(client).length),
   },
   docs: { arity: -2, usage: 'DOCS (empty)', run: ({ reply }) => reply.map(0) },
   info: {
     arity: -2,
     usage: 'INFO [<command> ...]',
     run: (client) => {
-      const given = client.args.slice(2, client.count).map((arg) => textIn(arg).toLowerCase())
-      describeAll(client, given.length === 0 ? namesOf(client) : given)
+      const names = client.args.slice(2, client.count).map((arg) => textIn(arg).toLowerCase())
+      describeAll(client, names.length === 0 ? commandNames(client) : names)
     },
   },
   getkeys: { arity: -3, usage: 'GETKEYS <command> [<arg> ...]', run: replyKeys },
 }
 
 /** Returns the names of the commands that clients may use. */
-function namesOf({ service }: Client): readonly string[] {
+function commandNames({ service }: Client): readonly string[] {
   return Object.entries(service.commands).flatMap(([name, spec]) => (spec.isPeerOnly ? [] : name))
 }
 
@@ -139,31 +139,33 @@ function describeAll(client: Client, names: readonly string[]): undefined {
 function replyKeys(client: Client): undefined {
   const { reply, service } = client
   const request = client.args.slice(2, client.count)
-  const found = ownValue(service.commands, textOf(client.arg(2)).toLowerCase())
-  if (found === undefined) return reply.error('ERR Invalid command specified')
-  const { arity } = found
+  const spec = ownValue(service.commands, textOf(client.arg(2)).toLowerCase())
+  if (spec === undefined) return reply.error('ERR Invalid command specified')
+  const { arity } = spec
   const hasValidArity = arity > 0 ? request.length === arity : request.length >= -arity
   if (!hasValidArity) {
     return reply.error('ERR Invalid number of arguments specified for command')
   }
-  const keys = keysIn(request, found)
+  const keys = keysIn(request, spec)
   reply.array(keys.length)
   for (const key of keys) reply.span(key)
 }
 
 function describe({ reply, service }: Client, name: string): undefined {
-  const found = ownValue(service.commands, name)
-  if (found === undefined) return reply.nullArray()
-  const [first, last, step] = found.keys ?? [0, 0, 0]
+  const spec = ownValue(service.commands, name)
+  if (spec === undefined) return reply.nullArray()
+  const [first, last, step] = spec.keys ?? [0, 0, 0]
   reply.array(10)
   reply.text(name)
-  reply.integer(found.arity)
+  reply.integer(spec.arity)
   reply.set(1)
-  reply.status(found.isWrite ? 'write' : 'readonly')
-  for (const keySpec of [first, last, step]) reply.integer(keySpec)
-  // ACL categories, tips, key specifications and subcommands are all empty.
+  reply.status(spec.isWrite ? 'write' : 'readonly')
+  for (const position of [first, last, step]) reply.integer(position)
+  // The last four elements are empty: ACL categories, tips, key specifications and subcommands.
   reply.set(0)
-  for (let remaining = 3; remaining > 0; remaining--) reply.array(0)
+  reply.array(0)
+  reply.array(0)
+  reply.array(0)
 }
 
 const encoder = new TextEncoder()

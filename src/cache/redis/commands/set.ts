@@ -125,12 +125,12 @@ function add(set: Collection, member: Span): void {
 function spop(client: Client): undefined {
   const { reply, service } = client
   if (client.count > 3) return reply.error(SYNTAX)
-  const wanted = client.count === 2 ? 1 : integerIn(client.arg(2))
-  if (wanted === undefined) return reply.error(NO_INTEGER)
-  if (wanted < 0) return reply.error('ERR value is out of range, must be positive')
+  const maxCount = client.count === 2 ? 1 : integerIn(client.arg(2))
+  if (maxCount === undefined) return reply.error(NO_INTEGER)
+  if (maxCount < 0) return reply.error('ERR value is out of range, must be positive')
   withSet(client, (set) => {
     if (client.count === 2 && set.count === 0) return reply.null()
-    const indexes = randomIndexes(set.count, Number(wanted), service.random)
+    const indexes = randomIndexes(set.count, Number(maxCount), service.random)
     const members = indexes.flatMap((index) => set.keyAt(index) ?? [])
     if (client.count === 3) reply.set(members.length)
     for (const member of members) {
@@ -171,7 +171,7 @@ function smove(client: Client): undefined {
  * Returns the sets whose keys are the arguments from `first` up to but excluding `end`. Replies
  * with an error and returns undefined if a key holds another type.
  */
-function setsIn(client: Client, first: number, end: number): Collection[] | undefined {
+function lookUpSets(client: Client, first: number, end: number): Collection[] | undefined {
   const sets: Collection[] = []
   for (let at = first; at < end; at++) {
     const set = client.collection(client.arg(at), SET)
@@ -182,7 +182,7 @@ function setsIn(client: Client, first: number, end: number): Collection[] | unde
 }
 
 function replyCombined(client: Client, combine: Combination): undefined {
-  const sets = setsIn(client, 1, client.count)
+  const sets = lookUpSets(client, 1, client.count)
   if (sets === undefined) return
   const members = combine(sets)
   client.reply.set(members.length)
@@ -191,7 +191,7 @@ function replyCombined(client: Client, combine: Combination): undefined {
 
 /** Combines the sets, and stores the result under the first key, replacing its value. */
 function storeCombined(client: Client, combine: Combination): undefined {
-  const sets = setsIn(client, 2, client.count)
+  const sets = lookUpSets(client, 2, client.count)
   if (sets === undefined) return
   const members = combine(sets)
   const set = replacementFor(client, client.arg(1), SET, members)
@@ -202,11 +202,11 @@ function storeCombined(client: Client, combine: Combination): undefined {
 
 function sintercard(client: Client): undefined {
   const { reply } = client
-  const given = integerIn(client.arg(1))
-  if (given === undefined || given < 1) {
+  const keyCount = integerIn(client.arg(1))
+  if (keyCount === undefined || keyCount < 1) {
     return reply.error('ERR numkeys should be greater than 0')
   }
-  const end = 2 + Number(given)
+  const end = 2 + Number(keyCount)
   if (end > client.count) {
     return reply.error("ERR Number of keys can't be greater than number of args")
   }
@@ -217,6 +217,9 @@ function sintercard(client: Client): undefined {
     limit = integerIn(client.arg(at + 1))
     if (limit === undefined || limit < 0) return reply.error("ERR LIMIT can't be negative")
   }
-  const sets = setsIn(client, 2, end)
-  if (sets !== undefined) reply.integer(intersection(sets, Number(limit) || undefined).length)
+  const sets = lookUpSets(client, 2, end)
+  if (sets === undefined) return
+  // LIMIT 0 means no limit.
+  const maxCount = limit === 0 ? undefined : Number(limit)
+  reply.integer(intersection(sets, maxCount).length)
 }

@@ -13,8 +13,13 @@ import { copyOf, LIST, SET, SORTED_SET } from '../values.ts'
 const KEY = [1, 1, 1] as const
 
 export const SORT_COMMANDS: Commands = {
-  sort: { arity: -2, keys: KEY, isWrite: true, run: (client) => sort(client, false) },
-  sort_ro: { arity: -2, keys: KEY, run: (client) => sort(client, true) },
+  sort: {
+    arity: -2,
+    keys: KEY,
+    isWrite: true,
+    run: (client) => sort(client, { isReadOnly: false }),
+  },
+  sort_ro: { arity: -2, keys: KEY, run: (client) => sort(client, { isReadOnly: true }) },
 }
 
 type Options = {
@@ -32,11 +37,11 @@ type Options = {
   target: Span | undefined
 }
 
-function sort(client: Client, isReadOnly: boolean): undefined {
+function sort(client: Client, { isReadOnly }: { readonly isReadOnly: boolean }): undefined {
   const { reply } = client
   const options = parseOptions(client, isReadOnly)
   if (typeof options === 'string') return reply.error(options)
-  const elements = elementsIn(client, options)
+  const elements = readElements(client, options)
   if (elements === undefined) return reply.error(WRONG_TYPE)
   const sorted = options.isUnsorted ? elements : sortElements(elements, options)
   if (sorted === undefined) {
@@ -45,10 +50,10 @@ function sort(client: Client, isReadOnly: boolean): undefined {
   const { start, count, getPatterns, target } = options
   const outputsOf = (element: Uint8Array) =>
     getPatterns.length === 0 ? [element] : getPatterns.map((lookup) => lookup?.(element))
-  const found = sorted.slice(start, start + count).flatMap(outputsOf)
-  if (target !== undefined) return store(client, target, found)
-  reply.array(found.length)
-  for (const value of found) reply.bulkOrNull(value)
+  const outputs = sorted.slice(start, start + count).flatMap(outputsOf)
+  if (target !== undefined) return store(client, target, outputs)
+  reply.array(outputs.length)
+  for (const value of outputs) reply.bulkOrNull(value)
 }
 
 /** Parses the options of SORT. Returns them or an error. */
@@ -70,30 +75,35 @@ function parseOptions(client: Client, isReadOnly: boolean): Options | string {
     else if (word === 'desc') options.isDescending = true
     else if (word === 'alpha') options.isAlphabetic = true
     else if (word === 'limit' && remaining >= 2) {
-      const start = integerIn(client.arg(++at))
-      const count = integerIn(client.arg(++at))
+      const start = integerIn(client.arg(at + 1))
+      const count = integerIn(client.arg(at + 2))
+      at += 2
       if (start === undefined || count === undefined) return NO_INTEGER
       options.start = Math.max(0, Number(start))
       if (count >= 0) options.count = Number(count)
     } else if (word === 'by' && remaining >= 1) {
-      const hasWildcard = textOf(client.arg(++at)).includes('*')
-      options.by = hasWildcard ? lookupOf(client, client.arg(at)) : undefined
+      const pattern = client.arg(++at)
+      const hasWildcard = textOf(pattern).includes('*')
+      options.by = hasWildcard ? lookupOf(client, pattern) : undefined
       options.isUnsorted = !hasWildcard
     } else if (word === 'get' && remaining >= 1) {
-      options.getPatterns.push(lookupOf(client, client.arg(++at)))
-    } else if (word === 'store' && remaining >= 1 && !isReadOnly) options.target = client.arg(++at)
-    else return SYNTAX
+      const pattern = client.arg(++at)
+      options.getPatterns.push(lookupOf(client, pattern))
+    } else if (word === 'store' && remaining >= 1 && !isReadOnly) {
+      options.target = client.arg(++at)
+    } else return SYNTAX
   }
   return options
 }
 
 /** Returns the key's elements in stored order, or undefined if its type cannot be sorted. */
-function elementsIn(
+function readElements(
   client: Client,
   { isUnsorted, isDescending }: Options,
 ): Uint8Array[] | undefined {
   const { engine } = client.cache
   const entry = engine.peek(client.arg(1))
+  // A missing key is treated as an empty set.
   const kind = entry === 0 ? SET : engine.kindOf(entry)
   if (kind !== SET && kind !== LIST && kind !== SORTED_SET) return undefined
   const items = client.collection(client.arg(1), kind)
@@ -106,7 +116,8 @@ function elementsIn(
     return scored === undefined ? undefined : copyOf(scored.member)
   }
   const elements = Array.from({ length: count }, (_, index) => elementAt(index) ?? NO_BYTES)
-  return kind === SORTED_SET && isUnsorted && isDescending ? elements.reverse() : elements
+  const isReversed = kind === SORTED_SET && isUnsorted && isDescending
+  return isReversed ? elements.reverse() : elements
 }
 
 const NO_BYTES = new Uint8Array(0)
@@ -142,8 +153,8 @@ function sortElements(
 }
 
 /** Stores the result as a list under `key`, and replies with its length. */
-function store(client: Client, key: Span, found: readonly (Uint8Array | undefined)[]): undefined {
-  const elements = found.map((element) => element ?? NO_BYTES)
+function store(client: Client, key: Span, outputs: readonly (Uint8Array | undefined)[]): undefined {
+  const elements = outputs.map((element) => element ?? NO_BYTES)
   const items = replacementFor(client, key, LIST, elements)
   if (items === undefined) return
   const list = new List(items)

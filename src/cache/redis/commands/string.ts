@@ -2,7 +2,7 @@ import { NEVER, type Span, spanOf } from '../../engine.ts'
 import type { Commands } from '../command.ts'
 import { NO_INTEGER, SYNTAX } from '../errors.ts'
 import { expiryIn } from '../expiry-option.ts'
-import { decimalIn, decimalText, integerIn, sumOf, textOf } from '../protocol/number.ts'
+import { decimalIn, decimalText, INT64_MIN, integerIn, sumOf, textOf } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
 import { STRING } from '../values.ts'
@@ -19,8 +19,9 @@ export const STRING_COMMANDS: Commands = {
     keys: KEY,
     isWrite: true,
     run: (client) => {
-      const isNew = client.cache.engine.peek(client.arg(1)) === 0
-      if (!isNew || store(client, client.arg(1), client.arg(2))) client.reply.zeroOrOne(isNew)
+      const exists = client.cache.engine.peek(client.arg(1)) !== 0
+      if (exists) return client.reply.zeroOrOne(false)
+      if (store(client, client.arg(1), client.arg(2))) client.reply.zeroOrOne(true)
     },
   },
   setex: { arity: 4, keys: KEY, isWrite: true, run: (client) => setWithTtl(client, 'ex') },
@@ -33,7 +34,9 @@ export const STRING_COMMANDS: Commands = {
       const replyStart = client.reply.size
       if (replyValue(client) === undefined) return
       const replyEnd = client.reply.size
-      if (!store(client, client.arg(1), client.arg(2))) client.reply.remove(replyStart, replyEnd)
+      const isStored = store(client, client.arg(1), client.arg(2))
+      // Remove the old value from the reply, so that only the error remains.
+      if (!isStored) client.reply.remove(replyStart, replyEnd)
     },
   },
   getdel: {
@@ -72,15 +75,7 @@ export const STRING_COMMANDS: Commands = {
       if (storeAll(client)) client.reply.zeroOrOne(true)
     },
   },
-  strlen: {
-    arity: 2,
-    keys: KEY,
-    run: (client) => {
-      const entry = client.find(client.arg(1))
-      if (entry === undefined) return
-      client.reply.integer(entry === 0 ? 0 : client.cache.engine.valueSizeOf(entry))
-    },
-  },
+  strlen: { arity: 2, keys: KEY, run: strlen },
   append: {
     arity: 3,
     keys: KEY,
@@ -103,6 +98,12 @@ export const STRING_COMMANDS: Commands = {
   incrby: { arity: 3, keys: KEY, isWrite: true, run: (client) => incrementByArgument(client, 1) },
   decrby: { arity: 3, keys: KEY, isWrite: true, run: (client) => incrementByArgument(client, -1) },
   incrbyfloat: { arity: 3, keys: KEY, isWrite: true, run: incrbyfloat },
+}
+
+function strlen(client: Client): undefined {
+  const entry = client.find(client.arg(1))
+  if (entry === undefined) return
+  client.reply.integer(entry === 0 ? 0 : client.cache.engine.valueSizeOf(entry))
 }
 
 function get(client: Client): undefined {
@@ -136,21 +137,20 @@ function set(client: Client): undefined {
   }
   const options = parseSetOptions(client)
   if (typeof options === 'string') return client.reply.error(options)
-  const { engine } = client.cache
-  const found = engine.peek(key)
-  const satisfiedCondition = found === 0 ? 'nx' : 'xx'
+  const entry = client.cache.engine.peek(key)
+  const satisfiedCondition = entry === 0 ? 'nx' : 'xx'
   const shouldSet = options.condition === undefined || options.condition === satisfiedCondition
-  const start = client.reply.size
-  if (options.returnsOld && replyValue(client) === undefined) return
+  const replyStart = client.reply.size
+  if (options.returnsOld) {
+    const hasWrongType = replyValue(client) === undefined
+    if (hasWrongType) return
+  }
   const replyEnd = client.reply.size
   if (shouldSet) {
-    const currentExpiryMs =
-      found === 0 ? client.cache.expiryFrom(client.nowMs) : engine.expiryOf(found)
-    const expiryMs = options.keepsTtl
-      ? currentExpiryMs
-      : (options.expiryMs ?? client.cache.expiryFrom(client.nowMs))
+    const expiryMs = expiryAfterSet(client, entry, options)
     if (!client.put(key, client.arg(2), STRING, expiryMs)) {
-      client.reply.remove(start, replyEnd)
+      // Remove the old value from the reply, so that only the error remains.
+      client.reply.remove(replyStart, replyEnd)
       return
     }
     if (options.expiryMs !== undefined) client.cache.notify('expire', key)
@@ -158,6 +158,12 @@ function set(client: Client): undefined {
   if (options.returnsOld) return
   if (shouldSet) client.reply.raw(OK)
   else client.reply.null()
+}
+
+/** Returns the expiry that SET gives a key. `entry` is 0 if the key is missing. */
+function expiryAfterSet({ cache, nowMs }: Client, entry: number, options: SetOptions): number {
+  if (options.keepsTtl && entry !== 0) return cache.engine.expiryOf(entry)
+  return options.expiryMs ?? cache.expiryFrom(nowMs)
 }
 
 type SetOptions = {
@@ -206,16 +212,19 @@ function setWithTtl(client: Client, unit: 'ex' | 'px'): undefined {
 }
 
 function getex(client: Client): undefined {
-  const { count, nowMs } = client
-  let expiry: number | string | undefined
-  if (count > 2) {
-    const word = textOf(client.arg(2)).toLowerCase()
-    if (word === 'persist' && count === 3) expiry = NEVER
-    else expiry = count === 4 ? expiryIn(word, client.arg(3), nowMs, 'getex') : SYNTAX
-  }
+  if (client.count === 2) return get(client)
+  const expiry = parseGetexOption(client)
   if (typeof expiry === 'string') return client.reply.error(expiry)
   const entry = replyValue(client)
-  if (entry && expiry !== undefined) client.cache.expire(client.arg(1), entry, expiry)
+  if (entry) client.cache.expire(client.arg(1), entry, expiry)
+}
+
+/** Parses the option of GETEX. Returns the new expiry or an error. */
+function parseGetexOption(client: Client): number | string {
+  const option = textOf(client.arg(2)).toLowerCase()
+  if (option === 'persist' && client.count === 3) return NEVER
+  if (client.count !== 4) return SYNTAX
+  return expiryIn(option, client.arg(3), client.nowMs, 'getex')
 }
 
 function mset(client: Client): undefined {
@@ -269,13 +278,13 @@ function setrange(client: Client): undefined {
   if (offset === undefined) return client.reply.error(NO_INTEGER)
   if (offset < 0) return client.reply.error('ERR offset is out of range')
   const { bytes, start, end } = client.arg(3)
-  const needed = Number(offset) + end - start
-  if (needed > client.service.valueBytesMax && end > start) {
+  if (end === start) return strlen(client)
+  const neededBytes = Number(offset) + end - start
+  if (neededBytes > client.service.valueBytesMax) {
     return client.reply.limitError('ERR string exceeds maximum allowed size (proto-max-bulk-len)')
   }
-  if (end === start) return STRING_COMMANDS['strlen']?.run(client)
   updateValue(client, (value) => {
-    const changed = new Uint8Array(Math.max(value.length, needed))
+    const changed = new Uint8Array(Math.max(value.length, neededBytes))
     changed.set(value)
     changed.set(bytes.subarray(start, end), Number(offset))
     return changed
@@ -298,12 +307,12 @@ function getrange(client: Client): undefined {
 }
 
 function incrementByArgument(client: Client, sign: 1 | -1): undefined {
-  const given = integerIn(client.arg(2))
-  if (given === undefined) return client.reply.error(NO_INTEGER)
-  if (sign === -1 && given === -(2n ** 63n)) {
+  const amount = integerIn(client.arg(2))
+  if (amount === undefined) return client.reply.error(NO_INTEGER)
+  if (sign === -1 && amount === INT64_MIN) {
     return client.reply.error('ERR decrement would overflow')
   }
-  incrementBy(client, sign === 1 ? given : -given)
+  incrementBy(client, sign === 1 ? amount : -amount)
 }
 
 function incrementBy(client: Client, increment: number | bigint): undefined {

@@ -57,11 +57,11 @@ function watch(client: Client, key: Span): void {
 }
 
 function exec(client: Client): undefined {
-  const { queue, isQueueSpoilt, isTouched, watched } = client
+  const { queue, isTransactionAborted, isTouched, watched } = client
   if (queue === undefined) return client.reply.error('ERR EXEC without MULTI')
   const hasChanged = isTouched || watched.some((key) => key.hasDisappeared())
   client.leaveTransaction()
-  if (isQueueSpoilt) {
+  if (isTransactionAborted) {
     return client.reply.error('EXECABORT Transaction discarded because of previous errors.')
   }
   if (hasChanged) return client.reply.nullArray()

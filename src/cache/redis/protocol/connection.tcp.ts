@@ -131,9 +131,10 @@ export class RedisConnection {
 
   #onClose(): void {
     this.isOpen = false
-    const lost = new ReplyError(`LOST ${this.#closeReason}`)
-    const pending = this.#callbacks.splice(0).slice(this.#finishedCount)
-    for (const resolve of pending) resolve(lost)
+    const lostError = new ReplyError(`LOST ${this.#closeReason}`)
+    const pending = this.#callbacks.slice(this.#finishedCount)
+    this.#callbacks = []
+    for (const onReply of pending) onReply(lostError)
     this.#options.closed?.(this.#closeReason)
   }
 
@@ -149,8 +150,13 @@ export class RedisConnection {
       const reply = readReply(received, at)
       if (reply === undefined) break
       at = reply.end
-      if (reply.isPush) this.#options.pushed?.(reply.value)
-      else this.#callbacks[this.#finishedCount++]?.(reply.value)
+      if (reply.isPush) {
+        this.#options.pushed?.(reply.value)
+      } else {
+        const onReply = this.#callbacks[this.#finishedCount]
+        this.#finishedCount++
+        onReply?.(reply.value)
+      }
     }
     if (at < received.length) {
       this.#partial = { pieces: [], counter: new ReplyCounter() }
@@ -174,7 +180,8 @@ export class RedisConnection {
     if (this.#partial === undefined) return bytes
     const { pieces, counter } = this.#partial
     pieces.push(bytes)
-    if (counter.push(bytes) + counter.messages === 0) return undefined
+    const replyCount = counter.push(bytes)
+    if (replyCount === 0 && counter.pushCount === 0) return undefined
     this.#partial = undefined
     return Buffer.concat(pieces)
   }

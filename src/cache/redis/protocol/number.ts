@@ -10,8 +10,11 @@ export function integerIn(span: Span): number | bigint | undefined {
   const isNegative = bytes[start] === MINUS
   const first = isNegative ? start + 1 : start
   const digits = end - first
-  if (digits < 1 || digits > 19) return undefined
-  if (bytes[first] === ZERO) return digits === 1 && !isNegative ? 0 : undefined
+  if (digits < 1 || digits > INT64_DIGITS_MAX) return undefined
+  if (bytes[first] === ZERO) {
+    // Only "0" itself may begin with a zero.
+    return end - start === 1 ? 0 : undefined
+  }
   let number = 0
   for (let at = first; at < end; at++) {
     const digit = (bytes[at] as number) - ZERO
@@ -43,7 +46,9 @@ export function decimalIn(span: Span): number | undefined {
 export function decimalText(number: number): string {
   const text = `${number}`
   if (!text.includes('e')) return text
-  return Math.abs(number) >= 1 ? `${BigInt(number)}` : number.toFixed(20).replace(/\.?0+$/, '')
+  if (Math.abs(number) >= 1) return `${BigInt(number)}`
+  // Round a tiny fraction to 20 places, and remove the trailing zeros.
+  return number.toFixed(20).replace(/\.?0+$/, '')
 }
 
 /**
@@ -54,14 +59,21 @@ export function doubleText(number: number): string {
   if (Number.isSafeInteger(number)) return `${number}`
   if (Number.isNaN(number)) return 'nan'
   if (!Number.isFinite(number)) return number > 0 ? 'inf' : '-inf'
-  if (Number.isInteger(number) && Math.abs(number) < 2 ** 62) return `${BigInt(number)}`
+  // Redis prints all digits of an integer in the inner half of the 64-bit range.
+  if (Number.isInteger(number) && Math.abs(number) < INT64_LIMIT / 2) return `${BigInt(number)}`
+  return usesExponent(number) ? number.toExponential() : `${number}`
+}
+
+/** Reports whether Redis 7.2 formats this double with an exponent. */
+function usesExponent(number: number): boolean {
   const [, fraction = '', exponent = ''] = /^-?\d\.?(\d*)e(.*)$/.exec(number.toExponential()) ?? []
+  // The powers of ten of the first and last significant digits.
   const firstDigitPower = Number(exponent)
   const lastDigitPower = firstDigitPower - fraction.length
-  const isShortInteger = lastDigitPower >= 0 && lastDigitPower < 8
-  const isShortFraction =
-    lastDigitPower < 0 && (lastDigitPower > -7 || Math.abs(firstDigitPower) < 4)
-  return isShortInteger || isShortFraction ? `${number}` : number.toExponential()
+  // An integer needs an exponent if it has at least eight trailing zeros.
+  if (lastDigitPower >= 0) return lastDigitPower >= 8
+  // A fraction needs one if it has at least seven decimal places, and is very large or very small.
+  return lastDigitPower <= -7 && Math.abs(firstDigitPower) >= 4
 }
 
 /** Parses the output of `doubleText`. */
@@ -69,7 +81,7 @@ export function doubleIn(text: string): number {
   return Number(text.replace('inf', 'Infinity'))
 }
 
-/** Decodes bytes as one character each. Meant for arguments that should be ASCII. */
+/** Decodes bytes as Latin-1, one character per byte. Meant for arguments that should be ASCII. */
 export function textOf({ bytes, start, end }: Span): string {
   return textOfBytes(bytes, start, end)
 }
@@ -77,6 +89,12 @@ export function textOf({ bytes, start, end }: Span): string {
 function checkInt64(number: bigint): bigint | undefined {
   return BigInt.asIntN(64, number) === number ? number : undefined
 }
+
+/** The smallest signed 64-bit integer. Its negation overflows. */
+export const INT64_MIN = -(2n ** 63n)
+/** The smallest positive number that does not fit into a signed 64-bit integer. */
+export const INT64_LIMIT = 2 ** 63
+const INT64_DIGITS_MAX = 19
 
 const ZERO = 0x30
 const MINUS = 0x2d

@@ -1,7 +1,7 @@
 /** Counts the complete replies in a RESP byte stream without buffering them. */
 export class ReplyCounter {
   /** Number of complete push messages so far. */
-  messages = 0
+  pushCount = 0
   /** Remaining bytes of the current bulk string, including its CRLF. */
   #bytesToSkip = 0
   /** The part of the current line that has been read. */
@@ -15,7 +15,8 @@ export class ReplyCounter {
   }
 
   /**
-   * Consumes bytes, and returns the number of replies that they complete, without push messages.
+   * Consumes bytes, and returns the number of replies that they complete. Push messages do not
+   * count.
    */
   push(bytes: Uint8Array): number {
     let completed = 0
@@ -31,7 +32,7 @@ export class ReplyCounter {
       const end = bytes.indexOf(LF, at)
       const stop = end < 0 ? bytes.length : end + 1
       for (; at < stop; at++) {
-        // Only error and status lines are longer, and their text is not needed.
+        // Truncate long lines. They are errors or statuses, whose text is not needed.
         if (this.#line.length < LINE_MAX) this.#line += String.fromCharCode(bytes[at] as number)
       }
       if (end < 0) break
@@ -45,11 +46,13 @@ export class ReplyCounter {
   #consumeLine(line: string): number {
     const count = Number.parseInt(line.slice(1), 10)
     const type = line[0] ?? ''
-    if ((type === '$' || type === '=') && count >= 0) {
-      this.#bytesToSkip = count + 2
+    const isString = type === '$' || type === '='
+    if (isString && count >= 0) {
+      this.#bytesToSkip = count + CRLF_BYTES
       return 0
     }
     let items = 0
+    // A map has two elements per pair. `*`, `>` and `~` begin an array, a push message and a set.
     if (type === '%') items = 2 * count
     else if ('*>~'.includes(type)) items = count
     if (items <= 0) return this.#completeElement()
@@ -61,18 +64,16 @@ export class ReplyCounter {
    * Completes an element and any arrays that it fills. Returns 1 if a reply is complete, else 0.
    */
   #completeElement(): number {
-    for (
-      let innermost = this.#openArrays.pop();
-      innermost !== undefined;
-      innermost = this.#openArrays.pop()
-    ) {
-      const remaining = innermost > 0 ? innermost - 1 : innermost + 1
+    while (this.#openArrays.length > 0) {
+      const innermost = this.#openArrays.pop() as number
+      const isPush = innermost < 0
+      const remaining = isPush ? innermost + 1 : innermost - 1
       if (remaining !== 0) {
         this.#openArrays.push(remaining)
         return 0
       }
-      if (innermost < 0 && this.#openArrays.length === 0) {
-        this.messages++
+      if (isPush && this.#openArrays.length === 0) {
+        this.pushCount++
         return 0
       }
     }
@@ -81,4 +82,6 @@ export class ReplyCounter {
 }
 
 const LF = 0x0a
+const CRLF_BYTES = 2
+/** Number of characters that are kept of a line, enough for a type and any length. */
 const LINE_MAX = 32

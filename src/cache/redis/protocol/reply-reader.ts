@@ -33,10 +33,10 @@ export type ParsedReply = {
 export function readReply(bytes: Uint8Array, start: number): ParsedReply | undefined {
   const size = bytes.length
   const lineEnd = bytes.indexOf(CR, start)
-  if (lineEnd < 0 || lineEnd + 2 > size) return undefined
+  if (lineEnd < 0 || lineEnd + CRLF_BYTES > size) return undefined
   const type = String.fromCharCode(bytes[start] as number)
   const line = textOfBytes(bytes, start + 1, lineEnd)
-  const end = lineEnd + 2
+  const end = lineEnd + CRLF_BYTES
   const scalar = (value: ReplyValue) => ({ value, end, isPush: false })
   if (type === '+') return scalar({ status: line })
   if (type === '-') {
@@ -53,8 +53,9 @@ export function readReply(bytes: Uint8Array, start: number): ParsedReply | undef
   const count = Number(line)
   if (count < 0) return scalar(null)
   if (type === '$') {
-    if (end + count + 2 > size) return undefined
-    return { value: bytes.subarray(end, end + count), end: end + count + 2, isPush: false }
+    const stringEnd = end + count
+    if (stringEnd + CRLF_BYTES > size) return undefined
+    return { value: bytes.subarray(end, stringEnd), end: stringEnd + CRLF_BYTES, isPush: false }
   }
   const values: ReplyValue[] = []
   let at = end
@@ -69,3 +70,4 @@ export function readReply(bytes: Uint8Array, start: number): ParsedReply | undef
 }
 
 const CR = 0x0d
+const CRLF_BYTES = 2

@@ -58,7 +58,7 @@ export class Reply {
   double(value: number): undefined {
     const text = doubleText(value)
     if (this.version !== 3) this.#writeHeader(DOLLAR, text.length)
-    this.#reserve(text.length + 3)
+    this.#reserve(text.length + LINE_OVERHEAD_BYTES)
     if (this.version === 3) this.bytes[this.size++] = COMMA
     for (let at = 0; at < text.length; at++) this.bytes[this.size++] = text.charCodeAt(at)
     this.#writeCrlf()
@@ -84,11 +84,13 @@ export class Reply {
   /** Writes a verbatim string. RESP2 omits the three-letter format, such as `txt`. */
   verbatim(format: string, text: Uint8Array): undefined {
     if (this.version !== 3) return this.bulk(text)
-    const bytes = new Uint8Array(4 + text.length)
-    bytes.set(bytesOfText(`${format.slice(0, 3).padEnd(3)}:`))
-    bytes.set(text, 4)
+    const prefix = `${format.slice(0, 3).padEnd(3)}:`
+    const bytes = new Uint8Array(prefix.length + text.length)
+    bytes.set(bytesOfText(prefix))
+    bytes.set(text, prefix.length)
     const start = this.size
     this.bulk(bytes)
+    // Only the type byte differs from a bulk string. Nothing was written if the reply is too large.
     if (this.size > start) this.bytes[start] = EQUALS
   }
 
@@ -114,12 +116,12 @@ export class Reply {
   }
 
   /** Writes an entry's value as a bulk string. */
-  value(cache: Engine, entry: Entry): undefined {
-    const size = cache.valueSizeOf(entry)
+  value(engine: Engine, entry: Entry): undefined {
+    const size = engine.valueSizeOf(entry)
     if (!this.#checkSize(size)) return
     this.#writeHeader(DOLLAR, size)
-    this.#reserve(size + 2)
-    cache.copyValue(entry, this.bytes, this.size)
+    this.#reserve(size + CRLF_BYTES)
+    engine.copyValue(entry, this.bytes, this.size)
     this.size += size
     this.#writeCrlf()
   }
@@ -189,7 +191,7 @@ export class Reply {
     const size = end - start
     if (!this.#checkSize(size)) return
     this.#writeHeader(DOLLAR, size)
-    this.#reserve(size + 2)
+    this.#reserve(size + CRLF_BYTES)
     if (size > LOOP_COPY_BYTES_MAX) {
       this.bytes.set(bytes.subarray(start, end), this.size)
     } else {
@@ -207,14 +209,14 @@ export class Reply {
   }
 
   #writeLine(type: number, text: string): undefined {
-    this.#reserve(text.length * 3 + 3)
+    this.#reserve(text.length * UTF8_BYTES_PER_UNIT_MAX + LINE_OVERHEAD_BYTES)
     this.bytes[this.size++] = type
     this.size += encoder.encodeInto(text, this.bytes.subarray(this.size)).written
     this.#writeCrlf()
   }
 
   #writeHeader(type: number, number: number | bigint): undefined {
-    this.#reserve(NUMBER_BYTES + 3)
+    this.#reserve(NUMBER_BYTES + LINE_OVERHEAD_BYTES)
     this.bytes[this.size++] = type
     if (typeof number === 'number' && number >= 0 && number < 2 ** 31) {
       this.#writeDigits(number)
@@ -224,21 +226,21 @@ export class Reply {
     this.#writeCrlf()
   }
 
+  /** Writes a non-negative number below 2^31 in decimal, without allocating a string. */
   #writeDigits(number: number): undefined {
     let count = 1
     for (let rest = number; rest > 9; rest = (rest / 10) | 0) count++
     let rest = number
     for (let at = this.size + count - 1; at >= this.size; at--) {
-      const next = (rest / 10) | 0
-      this.bytes[at] = 0x30 + rest - next * 10
-      rest = next
+      this.bytes[at] = DIGIT_ZERO + (rest % 10)
+      rest = (rest / 10) | 0
     }
     this.size += count
   }
 
   #writeCrlf(): undefined {
-    this.bytes[this.size++] = 0x0d
-    this.bytes[this.size++] = 0x0a
+    this.bytes[this.size++] = CR
+    this.bytes[this.size++] = LF
   }
 
   #reserve(size: number): undefined {
@@ -263,7 +265,15 @@ const COPIED_BYTES_MAX = BYTES_MIN / 2
 const LOOP_COPY_BYTES_MAX = 64
 /** Maximum length of a 64-bit integer in decimal, including its sign. */
 const NUMBER_BYTES = 20
+const CRLF_BYTES = 2
+/** Size of a line's type byte and CRLF. */
+const LINE_OVERHEAD_BYTES = 1 + CRLF_BYTES
+/** Maximum size in UTF-8 of one UTF-16 code unit. */
+const UTF8_BYTES_PER_UNIT_MAX = 3
 
+const CR = 0x0d
+const LF = 0x0a
+const DIGIT_ZERO = 0x30
 const PLUS = 0x2b
 const MINUS = 0x2d
 const COLON = 0x3a

@@ -4,6 +4,8 @@ import { textIn } from '../values.ts'
 /** The state of the next request: complete, incomplete, too large, or malformed. */
 export type ReadStatus = 'request' | 'more' | 'too-large' | 'nonsense'
 
+type MutableSpan = { bytes: Uint8Array; start: number; end: number }
+
 export type ReaderLimits = {
   /** Maximum size of a key or value. */
   readonly argumentBytesMax: number
@@ -58,7 +60,7 @@ export class RequestReader {
   }
 
   /** Size of the buffer that was allocated for an incomplete request. */
-  get heldBytes(): number {
+  get bufferedBytes(): number {
     return this.#ownsBuffer ? this.#bytes.length : 0
   }
 
@@ -73,7 +75,9 @@ export class RequestReader {
     }
   }
 
-  /** Reads the start of a request. Returns undefined if the caller should continue with it. */
+  /**
+   * Reads the start of a request. Returns undefined if the caller should read the arguments next.
+   */
   #readHeader(): ReadStatus | undefined {
     this.#start = this.#at
     this.count = 0
@@ -91,8 +95,8 @@ export class RequestReader {
   /** Reads the remaining arguments. Returns undefined if the request is empty or was discarded. */
   #readArguments(): ReadStatus | undefined {
     while (this.#remainingArgs > 0) {
-      const read = this.#readArgument()
-      if (read !== undefined) return read
+      const status = this.#readArgument()
+      if (status !== undefined) return status
     }
     const isRequest = this.count > 0 && !this.#isDiscarding
     this.#remainingArgs = -1
@@ -118,9 +122,10 @@ export class RequestReader {
       if (size < 0) return this.#protocolError('invalid bulk length')
       this.#argSize = size
       const { argumentBytesMax, requestBytesMax } = this.#limits
-      const isTooLarge = size > argumentBytesMax || this.#at - this.#start + size > requestBytesMax
+      const requestBytes = this.#at - this.#start + size
+      const isTooLarge = size > argumentBytesMax || requestBytes > requestBytesMax
       if (isTooLarge || this.#isDiscarding) {
-        this.#bytesToSkip = size + 2
+        this.#bytesToSkip = size + CRLF_BYTES
         this.#argSize = 0
         if (!this.#isDiscarding) {
           this.#isDiscarding = true
@@ -130,9 +135,9 @@ export class RequestReader {
     }
     if (this.#bytesToSkip > 0) return this.#skip()
     const end = this.#at + this.#argSize
-    if (end + 2 > this.#end) return 'more'
+    if (end + CRLF_BYTES > this.#end) return 'more'
     this.#addArgument(this.#at, end)
-    this.#at = end + 2
+    this.#at = end + CRLF_BYTES
     this.#argSize = -1
     this.#remainingArgs--
     return undefined
@@ -163,9 +168,9 @@ export class RequestReader {
       number = number * 10 + digit
     }
     if (at - this.#at > LINE_BYTES_MAX || number > max) return this.#protocolError(errorText)
-    if (at + 2 > this.#end) return 'more'
+    if (at + CRLF_BYTES > this.#end) return 'more'
     if (bytes[at] !== CR || bytes[at + 1] !== LF) return this.#protocolError(errorText)
-    this.#at = at + 2
+    this.#at = at + CRLF_BYTES
     return isNegative ? -number : number
   }
 
@@ -190,7 +195,7 @@ export class RequestReader {
   }
 
   #addArgument(start: number, end: number): void {
-    const span = this.args[this.count] as { bytes: Uint8Array; start: number; end: number }
+    const span: MutableSpan | undefined = this.args[this.count]
     if (span === undefined) {
       this.args.push({ bytes: this.#bytes, start, end })
     } else {
@@ -212,14 +217,15 @@ export class RequestReader {
    */
   #append(more: Uint8Array): void {
     const keptBytes = this.#end - this.#start
-    const needed = keptBytes + more.length
+    const neededBytes = keptBytes + more.length
     if (!this.#ownsBuffer || this.#end + more.length > this.#bytes.length) {
-      const wanted = this.#at - this.#start + Math.max(0, this.#argSize) + 2
+      const argumentEnd = this.#at - this.#start + Math.max(0, this.#argSize) + CRLF_BYTES
       // Growing by half keeps the copying linear for a request of many arguments.
-      const buffer = new Uint8Array(Math.max(needed + (needed >> 1), wanted + more.length))
+      const grownBytes = neededBytes + (neededBytes >> 1)
+      const buffer = new Uint8Array(Math.max(grownBytes, argumentEnd + more.length))
       buffer.set(this.#bytes.subarray(this.#start, this.#end))
       for (let index = 0; index < this.count; index++) {
-        const span = this.args[index] as { bytes: Uint8Array; start: number; end: number }
+        const span = this.args[index] as MutableSpan
         span.bytes = buffer
         span.start -= this.#start
         span.end -= this.#start
@@ -230,7 +236,7 @@ export class RequestReader {
       this.#ownsBuffer = true
     }
     this.#bytes.set(more, this.#start + keptBytes)
-    this.#end = this.#start + needed
+    this.#end = this.#start + neededBytes
   }
 }
 
@@ -249,3 +255,4 @@ const ZERO = 0x30
 const SPACE = 0x20
 const CR = 0x0d
 const LF = 0x0a
+const CRLF_BYTES = 2

@@ -14,7 +14,8 @@ export function databaseOf(channel: string): string {
 }
 
 function channelOf(cache: string, event: KeyEvent): string {
-  return `__keyevent@${cache.slice(cache.indexOf('/') + 1)}__:${event}`
+  const database = cache.slice(cache.indexOf('/') + 1)
+  return `__keyevent@${database}__:${event}`
 }
 
 /** The part of a client that pub/sub needs. */
@@ -37,7 +38,7 @@ export class Channels implements KeyEvents {
   readonly #clients = new Set<Subscriber>()
   /** Whether a cache's key event has subscribers. Cleared when any subscription changes. */
   readonly #subscribedEvents = new Map<KeyEvent, Map<string, boolean>>()
-  #held: HeldMessage[] | undefined
+  #heldMessages: HeldMessage[] | undefined
 
   /** Records a client's current subscriptions. Must be called whenever they change. */
   update(client: Subscriber): void {
@@ -52,21 +53,23 @@ export class Channels implements KeyEvents {
 
   /** Holds back all messages until `release`. */
   hold(): void {
-    this.#held = []
+    this.#heldMessages = []
   }
 
-  /** Delivers the held messages, except for messages about changes that were undone. */
-  release(isUndone: boolean): void {
-    const held = this.#held ?? []
-    this.#held = undefined
-    for (const { deliver, isUndoable } of held) if (!isUndone || !isUndoable) deliver()
+  /** Delivers the held messages. After a rollback, drops the messages about the undone changes. */
+  release(outcome: 'committed' | 'rolled-back'): void {
+    const messages = this.#heldMessages ?? []
+    this.#heldMessages = undefined
+    for (const { deliver, isUndoable } of messages) {
+      if (outcome === 'committed' || !isUndoable) deliver()
+    }
   }
 
   hasSubscribers(cache: string, event: KeyEvent): boolean {
     if (this.#clients.size === 0) return false
     const cached = this.#subscribedEvents.get(event)?.get(cache)
     if (cached !== undefined) return cached
-    const hasReceivers = this.#receivers(spaceOf(cache), channelOf(cache, event), false).length > 0
+    const hasReceivers = this.#eventReceivers(cache, event).length > 0
     const byCache = this.#subscribedEvents.get(event) ?? new Map<string, boolean>()
     byCache.set(cache, hasReceivers)
     this.#subscribedEvents.set(event, byCache)
@@ -74,14 +77,13 @@ export class Channels implements KeyEvents {
   }
 
   publish(cache: string, event: KeyEvent, key: Span): void {
-    const receivers = this.#receivers(spaceOf(cache), channelOf(cache, event), false)
-    this.#deliver(receivers, key, event !== 'expired')
+    this.#deliver(this.#eventReceivers(cache, event), key, { isUndoable: event !== 'expired' })
   }
 
   /** Delivers a client's message, and returns the number of receivers. */
   send(space: string, channel: string, message: Span, isSharded: boolean): number {
-    const receivers = this.#receivers(space, channel, isSharded)
-    this.#deliver(receivers, message, true)
+    const receivers = this.#receivers(space, channel, isSharded ? 'shardChannels' : 'channels')
+    this.#deliver(receivers, message, { isUndoable: true })
     return receivers.length
   }
 
@@ -99,12 +101,16 @@ export class Channels implements KeyEvents {
     return new Set(this.#subscribersIn(space).flatMap(({ patterns }) => [...patterns])).size
   }
 
-  #receivers(space: string, channel: string, isSharded: boolean): readonly Receiver[] {
+  #eventReceivers(cache: string, event: KeyEvent): readonly Receiver[] {
+    return this.#receivers(spaceOf(cache), channelOf(cache, event), 'channels')
+  }
+
+  #receivers(space: string, channel: string, kind: ChannelKind): readonly Receiver[] {
+    const isSharded = kind === 'shardChannels'
     const receivers: Receiver[] = []
     const name = utf8(channel)
     for (const client of this.#subscribersIn(space)) {
-      const channels = isSharded ? client.shardChannels : client.channels
-      if (channels.has(channel)) {
+      if (client[kind].has(channel)) {
         receivers.push([client, [isSharded ? 'smessage' : 'message', channel]])
       }
       if (isSharded) continue
@@ -116,14 +122,18 @@ export class Channels implements KeyEvents {
     return receivers
   }
 
-  #deliver(receivers: readonly Receiver[], message: Span, isUndoable: boolean): void {
+  #deliver(
+    receivers: readonly Receiver[],
+    message: Span,
+    { isUndoable }: { readonly isUndoable: boolean },
+  ): void {
     if (receivers.length === 0) return
-    const payload = this.#held === undefined ? message : spanOf(copyOf(message))
+    const payload = this.#heldMessages === undefined ? message : spanOf(copyOf(message))
     const deliver = () => {
       for (const [client, head] of receivers) client.deliver(head, payload)
     }
-    if (this.#held === undefined) deliver()
-    else this.#held.push({ deliver, isUndoable })
+    if (this.#heldMessages === undefined) deliver()
+    else this.#heldMessages.push({ deliver, isUndoable })
   }
 
   #subscribersIn(space: string): Subscriber[] {

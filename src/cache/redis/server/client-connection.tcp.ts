@@ -65,8 +65,10 @@ export class ClientConnection {
   }
 
   /** Memory used by the connection's requests, replies and queued transaction. */
-  get heldBytes(): number {
-    return this.#socket.heldBytes + this.#client.queuedBytes + (this.#forwarding?.heldBytes ?? 0)
+  get bufferedBytes(): number {
+    return (
+      this.#socket.bufferedBytes + this.#client.queuedBytes + (this.#forwarding?.bufferedBytes ?? 0)
+    )
   }
 
   end(): void {
@@ -88,19 +90,23 @@ export class ClientConnection {
     if (this.#client.user?.isRevoked?.()) this.destroy()
     const { places } = this.#parts.service
     if (places === undefined) return
-    const hasMoved = (cache: string, key?: string) => {
-      const place = places.placeOf(cache)
-      if (typeof place !== 'object') return place === 'here'
-      return forwardingKey(place, this.#client) !== key
-    }
     const forwarding = this.#forwarding
     if (this.#wait !== undefined && places.placeOf(this.#client.cache.name) !== 'here') {
       this.#unpause()
     } else if (forwarding !== undefined) {
-      if (forwarding.isLate || hasMoved(this.#forwardedCache, forwarding.key)) forwarding.close()
+      const isStale = forwarding.hasOpenTimedOut || this.#hasPrimaryMoved(forwarding, places)
+      if (isStale) forwarding.close()
     } else if (this.#client.isSubscribed && this.#subscribedCache !== undefined) {
-      if (typeof places.placeOf(this.#subscribedCache) === 'object') this.destroy()
+      const isOnOtherNode = typeof places.placeOf(this.#subscribedCache) === 'object'
+      if (isOnOtherNode) this.destroy()
     }
+  }
+
+  #hasPrimaryMoved(forwarding: ForwardingConnection, places: Locations): boolean {
+    const place = places.placeOf(this.#forwardedCache)
+    if (place === 'here') return true
+    if (place === 'nowhere') return false
+    return forwardingKey(place, this.#client) !== forwarding.key
   }
 
   #onReady(): void {
@@ -111,19 +117,15 @@ export class ClientConnection {
     caches.advance(nowMs())
     if (!this.#isPaused) this.#processRequests()
     const isAnonymous = client.user === undefined && !client.isPeer
-    if (isAnonymous && this.heldBytes > ANONYMOUS_BYTES_MAX) this.destroy()
+    if (isAnonymous && this.bufferedBytes > ANONYMOUS_BYTES_MAX) this.destroy()
   }
 
   /** Serves received requests until one must wait, or the client or the primary falls behind. */
   #processRequests(): void {
     const client = this.#client
     const socket = this.#socket
-    while (
-      !client.isLeaving &&
-      !this.#isPaused &&
-      !socket.isBehind &&
-      !this.#forwarding?.isBehind
-    ) {
+    while (!client.isLeaving && !this.#isPaused) {
+      if (socket.isBehind || this.#forwarding?.isBehind) break
       const status = socket.next()
       if (status === 'more') break
       if (status === 'nonsense') {
@@ -145,8 +147,12 @@ export class ClientConnection {
   #serve(): void {
     const { service } = this.#parts
     const { places } = service
-    if (places !== undefined) this.#serveInCluster(places)
-    else if (this.#execute(service)) this.#endWait()
+    if (places !== undefined) {
+      this.#serveInCluster(places)
+      return
+    }
+    const isFinished = this.#execute(service)
+    if (isFinished) this.#endWait()
   }
 
   /** Runs the current request in this process. Returns false if the request must wait. */
@@ -181,7 +187,7 @@ export class ClientConnection {
    */
   #retry(): boolean {
     const wait = this.#wait
-    // A disconnected client must not pop an element that the next one could get.
+    // A disconnected client must not pop an element that the next blocked client could get.
     if (!this.#socket.isOpen) return true
     this.#needsRetry = false
     this.#isPaused = false
@@ -189,7 +195,7 @@ export class ClientConnection {
     if (this.#wait === wait) return false
     this.#send()
     if (this.#isPaused) return true
-    // Other blocked clients come before this client's next request.
+    // Defer this client's next request, so that the other blocked clients are retried first.
     this.#isPaused = true
     setImmediate(() => {
       this.#isPaused = false
@@ -214,7 +220,7 @@ export class ClientConnection {
     if (place !== 'here') this.#endWait()
     if (forwarding?.isBound) {
       forwarding.send(client)
-    } else if (place !== 'here' && this.#hasTimedOut()) {
+    } else if (place !== 'here' && this.#checkPrimaryTimeout()) {
       client.fail('TRYAGAIN no node can serve this cache at the moment')
     } else if (place === 'nowhere') {
       this.#pause()
@@ -222,7 +228,8 @@ export class ClientConnection {
     } else if (place !== 'here') {
       this.#forwardedCache = cache ?? ''
       this.#forward(place, places)
-    } else if (forwarding !== undefined && forwarding.waiting > 0) {
+    } else if (forwarding !== undefined && forwarding.pendingCount > 0) {
+      // A local reply must not overtake the replies to forwarded requests.
       this.#pause()
     } else {
       this.#noPrimarySinceMs = undefined
@@ -235,17 +242,18 @@ export class ClientConnection {
   #executeLocally(cache: string | undefined, places: Locations): void {
     const client = this.#client
     const start = this.#reply.size
-    if (!this.#execute(this.#parts.service)) return
+    const isFinished = this.#execute(this.#parts.service)
+    if (!isFinished) return
     this.#endWait()
     if (client.isSubscribed) this.#subscribedCache = cache ?? this.#subscribedCache
-    const confirmed = cache === undefined ? undefined : confirmWrites(client, places)
-    if (confirmed !== undefined) this.#waitForReplicas(confirmed, start)
+    const confirmation = cache === undefined ? undefined : confirmWrites(client, places)
+    if (confirmation !== undefined) this.#waitForReplicas(confirmation, start)
   }
 
   /** Runs the current request once the other processes have responded to its peer request. */
-  async #executeAfterPeers(answers: Promise<PeerAnswers>): Promise<void> {
+  async #executeAfterPeers(responses: Promise<PeerAnswers>): Promise<void> {
     this.#isPaused = true
-    this.#client.peerAnswers = (await answers).texts
+    this.#client.peerAnswers = (await responses).texts
     this.#isPaused = false
     if (this.#socket.isClosed) return
     this.#execute(this.#parts.service)
@@ -265,7 +273,7 @@ export class ClientConnection {
       return
     }
     if (this.#forwarding !== undefined && this.#forwarding.key !== forwardingKey(place, client)) {
-      if (this.#forwarding.waiting > 0) {
+      if (this.#forwarding.pendingCount > 0) {
         this.#pause()
         return
       }
@@ -277,17 +285,17 @@ export class ClientConnection {
         place,
         links,
         client,
-        take: (bytes) => {
+        onData: (bytes) => {
           this.#socket.write(bytes)
           this.#send()
           if (this.#socket.isBehind) forwarding.pause()
           this.#socket.applyBackpressure()
         },
-        drained: () => this.#onReady(),
-        opened: () => this.#unpause(),
-        answered: () => this.#unpause(),
-        lost: (unanswered, isAtBoundary) => {
-          if (this.#forwarding === forwarding) this.#onForwardingLost(unanswered, isAtBoundary)
+        onDrain: () => this.#onReady(),
+        onOpen: () => this.#unpause(),
+        onAllReplied: () => this.#unpause(),
+        onLost: (pendingCount, isAtBoundary) => {
+          if (this.#forwarding === forwarding) this.#onForwardingLost(pendingCount, isAtBoundary)
         },
       })
       this.#forwarding = forwarding
@@ -303,7 +311,7 @@ export class ClientConnection {
   }
 
   /** Handles a lost forwarding connection. The outcome of its pending requests is unknown. */
-  #onForwardingLost(unanswered: number, isAtBoundary: boolean): void {
+  #onForwardingLost(pendingCount: number, isAtBoundary: boolean): void {
     const { isBound, isOpen, repeatable } = this.#forwarding ?? {}
     this.#forwarding = undefined
     if (!isOpen) {
@@ -315,7 +323,7 @@ export class ClientConnection {
       this.destroy()
       return
     }
-    if (unanswered === 1 && repeatable !== undefined && !this.#isPaused) {
+    if (pendingCount === 1 && repeatable !== undefined && !this.#isPaused) {
       // The request is safe to repeat, so retry it on the cache's current primary.
       this.#client.args = repeatable
       this.#client.count = repeatable.length
@@ -323,7 +331,7 @@ export class ClientConnection {
       this.#unpauseSoon()
       return
     }
-    for (let remaining = unanswered; remaining > 0; remaining--) {
+    for (let remaining = pendingCount; remaining > 0; remaining--) {
       this.#reply.error(
         'UNKNOWN the connection to the node that serves this cache was lost: the command may or may not have run',
       )
@@ -334,7 +342,7 @@ export class ClientConnection {
   }
 
   /** Reports whether the request has waited too long for a primary. If so, resets the timeout. */
-  #hasTimedOut(): boolean {
+  #checkPrimaryTimeout(): boolean {
     if (this.#noPrimarySinceMs === undefined) return false
     const hasTimedOut = performance.now() - this.#noPrimarySinceMs > PRIMARY_WAIT_MS
     if (hasTimedOut) this.#noPrimarySinceMs = undefined
@@ -347,14 +355,15 @@ export class ClientConnection {
   }
 
   /** Holds back the reply until enough replicas have confirmed the write. */
-  #waitForReplicas(confirmed: Promise<boolean>, start: number): void {
+  #waitForReplicas(confirmation: Promise<boolean>, start: number): void {
     const end = this.#reply.size
     this.#isPaused = true
     this.#isUnconfirmed = true
-    void confirmed.then((isConfirmed) => {
+    void confirmation.then((isConfirmed) => {
       this.#isUnconfirmed = false
       if (!isConfirmed && end > start) {
         this.#reply.remove(start, end)
+        // Only a quorum of 2 or more can fail. It may belong to a database that is not selected.
         const nodes = Math.max(2, this.#client.cache.settings.writeQuorum ?? 1)
         this.#reply.error(`UNKNOWN the write may be lost: fewer than ${nodes} nodes have it`)
       }
@@ -379,7 +388,7 @@ export class ClientConnection {
 
   /** Schedules a write of pub/sub messages, so that one turn's messages are sent together. */
   #scheduleSend(): void {
-    if (this.heldBytes > SUBSCRIBER_BYTES_MAX) this.destroy()
+    if (this.bufferedBytes > SUBSCRIBER_BYTES_MAX) this.destroy()
     if (this.#isSendScheduled) return
     this.#isSendScheduled = true
     setImmediate(() => {

@@ -55,8 +55,10 @@ export class ClientSocket {
   }
 
   /** Memory used by buffered requests and replies. */
-  get heldBytes(): number {
-    return this.#unreadBytes + this.reader.heldBytes + this.reply.size + this.#socket.writableLength
+  get bufferedBytes(): number {
+    return (
+      this.#unreadBytes + this.reader.bufferedBytes + this.reply.size + this.#socket.writableLength
+    )
   }
 
   /** Reads the next request into `reader`, which invalidates the previous request. */
@@ -117,7 +119,10 @@ export class ClientSocket {
  */
 const BATCH_BYTES = 64 * 1_024
 
-/** Read-ahead limit behind a blocked request. Only reading detects that the client has left. */
+/**
+ * Read-ahead limit behind a blocked request. The socket is still read then, because a disconnect is
+ * only detected by reading.
+ */
 const UNREAD_BYTES_MAX = 64 * 1_024
 
 /**

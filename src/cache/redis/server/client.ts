@@ -25,10 +25,10 @@ export type BlockingRead = {
   /** Timeout, or 0 to wait forever. */
   readonly timeoutMs: number
   /**
-   * Identity of the awaited data: if one request with this value finds nothing, the others would
-   * find nothing either. Defaults to the whole request.
+   * Identity of the awaited data. If a retried request finds nothing, other requests with the same
+   * value are not retried. Defaults to the whole request.
    */
-  readonly about?: string | undefined
+  readonly waitKey?: string | undefined
   /** Writes the reply for a timeout. */
   readonly giveUp: () => undefined
 }
@@ -87,7 +87,7 @@ export class Client {
   /** Memory used by `queue`. */
   queuedBytes = 0
   /** Whether a request was rejected since MULTI, which makes EXEC fail. */
-  isQueueSpoilt = false
+  isTransactionAborted = false
   /** Whether a watched key has changed. */
   isTouched = false
   readonly watched: WatchedKey[] = []
@@ -155,7 +155,8 @@ export class Client {
    */
   canSelect(database: string): boolean {
     const { caches, places } = this.service
-    if (/^-?[\d.]+$/.test(database)) return DATABASES.includes(database)
+    const isNumeric = /^-?[\d.]+$/.test(database)
+    if (isNumeric) return DATABASES.includes(database)
     if (places !== undefined) return CACHE_NAME.test(wholeCacheOf(database))
     const name = `${this.space}/${database}`
     return caches.find(name) !== undefined || caches.registry.has(name)
@@ -176,9 +177,11 @@ export class Client {
   allDatabases(): readonly NamedCache[] | undefined {
     const { caches, places } = this.service
     if (places?.leadsDatabasesOf(this.space) === false) return undefined
-    const used = DATABASES.filter((it) => caches.find(`${this.space}/${it}`) !== undefined)
-    const all = used.flatMap((it) => this.cacheOf(it) ?? [])
-    return all.length === used.length ? all : undefined
+    const existing = DATABASES.filter(
+      (database) => caches.find(`${this.space}/${database}`) !== undefined,
+    )
+    const local = existing.flatMap((database) => this.cacheOf(database) ?? [])
+    return local.length === existing.length ? local : undefined
   }
 
   select(database: string): void {
@@ -251,8 +254,9 @@ export class Client {
    * value. The request then keeps waiting instead of failing.
    */
   shouldSkipKey(key: Span, kind: number): boolean {
+    if (!this.isAwoken) return false
     const { engine } = this.cache
-    const entry = this.isAwoken ? engine.peek(key) : 0
+    const entry = engine.peek(key)
     return entry !== 0 && engine.kindOf(entry) !== kind
   }
 
@@ -311,7 +315,7 @@ export class Client {
 
   /** Rejects the current request with an error, and makes an open transaction fail. */
   reject(error: string): undefined {
-    this.isQueueSpoilt = this.queue !== undefined
+    this.isTransactionAborted = this.queue !== undefined
     this.reply.error(error)
   }
 
@@ -351,7 +355,7 @@ export class Client {
   leaveTransaction(): void {
     this.queue = undefined
     this.queuedBytes = 0
-    this.isQueueSpoilt = false
+    this.isTransactionAborted = false
     this.unwatch()
   }
 
@@ -388,7 +392,8 @@ export class Client {
 }
 
 /**
- * Limit of a few hundred thousand small requests. redis-py wraps every pipeline in a transaction.
+ * Memory limit of a queued transaction, enough for a few hundred thousand small requests. It is
+ * this high because redis-py wraps every pipeline in a transaction.
  */
 const QUEUED_BYTES_MAX = 128 * 1_024 ** 2
 /** V8's memory overhead per queued request, and per argument. */

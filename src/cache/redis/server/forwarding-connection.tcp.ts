@@ -15,18 +15,18 @@ export type ForwardingConnectionOptions = {
   readonly links: Locations['links']
   readonly client: Client
   /** Receives the raw bytes of replies and messages. */
-  readonly take: (bytes: Buffer) => void
+  readonly onData: (bytes: Buffer) => void
   /** Called when the connection is ready for requests. */
-  readonly opened: () => void
+  readonly onOpen: () => void
   /** Called when the write buffer has drained. */
-  readonly drained: () => void
+  readonly onDrain: () => void
   /** Called when all requests have received their replies. */
-  readonly answered: () => void
+  readonly onAllReplied: () => void
   /**
    * Called when the connection closes, with the number of pending requests. `isAtBoundary` is false
    * if a reply was received only in part.
    */
-  readonly lost: (unanswered: number, isAtBoundary: boolean) => void
+  readonly onLost: (pendingCount: number, isAtBoundary: boolean) => void
 }
 
 /** Forwards one client's requests to its cache's primary, and relays the replies unchanged. */
@@ -41,7 +41,7 @@ export class ForwardingConnection {
   isOpen = false
   #isFlushScheduled = false
   /** Number of requests that have no reply yet. */
-  waiting = 0
+  pendingCount = 0
   /**
    * The pending request, if it is the only one and is safe to send again because it is a read or a
    * blocking pop.
@@ -51,16 +51,16 @@ export class ForwardingConnection {
   #isWatching = false
   #isInTransaction = false
   /** Whether only the primary knows the client's current database, user or reply mode. */
-  #hasState = false
+  #hasSessionState = false
 
   constructor(options: ForwardingConnectionOptions) {
     this.#options = options
-    const { place, links, client, lost, drained } = options
+    const { place, links, client, onLost, onDrain } = options
     this.key = forwardingKey(place, client)
     this.#connection = new RedisConnection({
       to: (signal) => links.connect(place, { signal, withoutTls: place.withoutTls }),
-      drained,
-      closed: () => lost(this.waiting, this.#counter.isBetween),
+      drained: onDrain,
+      closed: () => onLost(this.pendingCount, this.#counter.isBetween),
     })
     void this.#open()
   }
@@ -70,7 +70,7 @@ export class ForwardingConnection {
    * requests depend on, such as a transaction or subscriptions.
    */
   get isBound(): boolean {
-    return this.#hasState || this.#isSubscribed || this.#isWatching || this.#isInTransaction
+    return this.#hasSessionState || this.#isSubscribed || this.#isWatching || this.#isInTransaction
   }
 
   /** Whether the relayed bytes end at a reply boundary. */
@@ -78,17 +78,17 @@ export class ForwardingConnection {
     return this.#counter.isBetween
   }
 
-  /** Whether the write buffer is full. `drained` is called when it has emptied. */
+  /** Whether the write buffer is full. `onDrain` is called when it has emptied. */
   get isBehind(): boolean {
     return this.#connection.isBehind
   }
 
-  get heldBytes(): number {
+  get bufferedBytes(): number {
     return this.#writer.size + this.#connection.waitingBytes
   }
 
   /** Whether opening the connection has timed out. */
-  get isLate(): boolean {
+  get hasOpenTimedOut(): boolean {
     return !this.isOpen && performance.now() - this.#startMs > OPEN_TIMEOUT_MS
   }
 
@@ -96,7 +96,7 @@ export class ForwardingConnection {
   send(client: Client): void {
     if (client.replyMode !== 'on') {
       this.#writer.add(['client', 'reply', client.replyMode])
-      this.#hasState = true
+      this.#hasSessionState = true
       client.replyMode = 'on'
     }
     client.isForwarding = true
@@ -104,11 +104,11 @@ export class ForwardingConnection {
     const name = textOf(client.arg(0)).toLowerCase()
     const command = ownValue(client.service.commands, name)
     const isReadOnly = command?.keys !== undefined && command.isWrite !== true
-    const isRepeatable = this.waiting === 0 && (isReadOnly || BLOCKING_COMMANDS.has(name))
+    const isRepeatable = this.pendingCount === 0 && (isReadOnly || BLOCKING_COMMANDS.has(name))
     this.repeatable = isRepeatable
       ? client.args.slice(0, client.count).map((arg) => spanOf(copyOf(arg)))
       : undefined
-    this.waiting++
+    this.pendingCount++
     this.#trackState(name)
     if (this.#isFlushScheduled) return
     this.#isFlushScheduled = true
@@ -130,7 +130,8 @@ export class ForwardingConnection {
 
   async #open(): Promise<void> {
     const { client } = this.#options
-    if ((await this.#connection.authenticated) === undefined) return
+    const peerBootId = await this.#connection.authenticated
+    if (peerBootId === undefined) return
     const { space, user, database, reply, hops } = client
     const session = [space, user?.name ?? '', database, reply.version, hops + 1]
     // An older process rejects this command, and assigns its own client id.
@@ -139,7 +140,7 @@ export class ForwardingConnection {
     if (response instanceof ReplyError) return this.close()
     this.#connection.startRawMode((bytes) => this.#receive(bytes))
     this.isOpen = true
-    this.#options.opened()
+    this.#options.onOpen()
   }
 
   /** Tracks the state that a forwarded command leaves on the primary. */
@@ -147,7 +148,7 @@ export class ForwardingConnection {
     if (SUBSCRIBE_COMMANDS.has(name)) {
       this.#isSubscribed = true
     } else if (SESSION_COMMANDS.has(name)) {
-      this.#hasState = true
+      this.#hasSessionState = true
     } else if (name === 'watch') {
       this.#isWatching = true
     } else if (name === 'multi') {
@@ -166,10 +167,11 @@ export class ForwardingConnection {
   }
 
   #receive(bytes: Buffer): void {
-    // A subscriber also receives messages, which are not replies.
-    this.waiting = Math.max(0, this.waiting - this.#counter.push(bytes))
-    this.#options.take(bytes)
-    if (this.waiting === 0) this.#options.answered()
+    // In RESP2, a subscriber's messages look like replies, so the count can exceed the requests.
+    const replyCount = this.#counter.push(bytes)
+    this.pendingCount = Math.max(0, this.pendingCount - replyCount)
+    this.#options.onData(bytes)
+    if (this.pendingCount === 0) this.#options.onAllReplied()
   }
 }
 

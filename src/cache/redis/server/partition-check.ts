@@ -7,7 +7,8 @@ import type { Client } from './client.ts'
  */
 export function refusalOfPartitioning({ database, cache }: Client): string | undefined {
   const isPartitioned = cache.settings.partitioned === true
-  if (isPartitioned === isPartition(database)) return undefined
+  const hasSelectedPartition = isPartition(database)
+  if (isPartitioned === hasSelectedPartition) return undefined
   const name = wholeCacheOf(cache.name)
   return isPartitioned
     ? `${PARTITIONED} the cache '${name}' is partitioned by key, so only slices can use it`

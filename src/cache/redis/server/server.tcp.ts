@@ -12,8 +12,8 @@ export class RedisServer {
     connectionsMax: CONNECTIONS_MAX,
     allowsSilence: true,
     allowsPeersWithoutTls: () => this.#parts.service.places?.requiresTls === false,
-    accept: (socket) => this.#accept(socket, false),
-    acceptPeer: (socket) => this.#accept(socket, true),
+    accept: (socket) => this.#accept(socket, { isPeer: false }),
+    acceptPeer: (socket) => this.#accept(socket, { isPeer: true }),
   })
   readonly #parts: ConnectionParts
   readonly #connections = new Set<ClientConnection>()
@@ -29,7 +29,7 @@ export class RedisServer {
     return this.listener.close(CLOSE_TIMEOUT_MS)
   }
 
-  #accept(socket: Socket, isPeer: boolean): void {
+  #accept(socket: Socket, { isPeer }: { readonly isPeer: boolean }): void {
     const connection = new ClientConnection(socket, isPeer, this.#parts)
     this.#connections.add(connection)
     this.#timer ??= systemClock.after(CHECK_INTERVAL_MS, () => this.#check())
@@ -49,12 +49,12 @@ export class RedisServer {
    * the process would be killed, and lose all its caches.
    */
   #shedConnections(): void {
-    const all = [...this.#connections]
-    let bytes = all.reduce((sum, { heldBytes }) => sum + heldBytes, 0)
-    if (bytes <= HELD_BYTES_MAX) return
-    for (const connection of all.sort((a, b) => b.heldBytes - a.heldBytes)) {
-      if (bytes <= HELD_BYTES_MAX) return
-      bytes -= connection.heldBytes
+    const connections = [...this.#connections]
+    let totalBytes = connections.reduce((sum, { bufferedBytes }) => sum + bufferedBytes, 0)
+    if (totalBytes <= BUFFERED_BYTES_MAX) return
+    for (const connection of connections.sort((a, b) => b.bufferedBytes - a.bufferedBytes)) {
+      if (totalBytes <= BUFFERED_BYTES_MAX) return
+      totalBytes -= connection.bufferedBytes
       connection.destroy()
     }
   }
@@ -64,7 +64,7 @@ export class RedisServer {
  * Memory limit for all clients' requests and replies: half of what the process may use besides its
  * cache entries.
  */
-const HELD_BYTES_MAX = 256 * 1_024 ** 2
+const BUFFERED_BYTES_MAX = 256 * 1_024 ** 2
 
 /** Grace period at shutdown, for the last replies to reach their clients. */
 const CLOSE_TIMEOUT_MS = 1_000

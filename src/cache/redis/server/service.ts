@@ -75,7 +75,9 @@ export class Service implements ServerState<Client> {
   constructor({ caches, valueBytesMax, userOf, random, scriptGuard, process }: ServiceOptions) {
     this.process = process
     this.startMs = caches.nowMs
-    this.runId = Array.from({ length: 5 }, () => random().toString(16).padStart(8, '0')).join('')
+    const eightHexDigits = () => random().toString(16).padStart(8, '0')
+    this.runId = Array.from({ length: 5 }, eightHexDigits).join('')
+    // 20 random bits above a 32-bit counter keep every id a safe integer.
     this.#idBase = (random() % 2 ** 20) * 2 ** 32
     this.caches = caches
     this.valueBytesMax = valueBytesMax
@@ -86,7 +88,8 @@ export class Service implements ServerState<Client> {
   }
 
   addClient(options: Omit<ClientOptions, 'id' | 'service'>): Client {
-    const id = ++this.#lastId + (this.places === undefined ? 0 : this.#idBase)
+    this.#lastId++
+    const id = this.places === undefined ? this.#lastId : this.#idBase + this.#lastId
     const client = new Client({ ...options, id, service: this })
     if (!client.isPeer) this.counts.connections++
     this.#clients.add(client)
@@ -109,8 +112,10 @@ export class Service implements ServerState<Client> {
 
   /** Returns the request that other processes must serve before the client's request, if any. */
   peerRequestFor(client: Client): readonly string[] | undefined {
-    const command = client.isPeer || client.queue !== undefined ? undefined : commandOf(client)
-    if (command?.peerRequest === undefined || refusalOf(client, command)) return undefined
+    if (client.isPeer || client.queue !== undefined) return undefined
+    const command = findCommand(client)
+    if (command?.peerRequest === undefined) return undefined
+    if (checkBasicRules(client, command) !== undefined) return undefined
     return command.peerRequest(client)
   }
 
@@ -119,10 +124,9 @@ export class Service implements ServerState<Client> {
    * local or invalid. Pub/sub commands use their channel's database, not the selected database.
    */
   cacheFor(client: Client): string | undefined {
-    const command = commandOf(client)
-    if (command === undefined || command.isLocal || refusalOf(client, command) !== undefined) {
-      return undefined
-    }
+    const command = findCommand(client)
+    if (command === undefined || command.isLocal) return undefined
+    if (checkBasicRules(client, command) !== undefined) return undefined
     if (command === COMMANDS['aether.open']) return `${client.space}/${textIn(client.arg(1))}`
     // A transaction stays on the primary of its keys, which forwards any published messages.
     const isBound = client.queue !== undefined || client.watched.length > 0
@@ -136,7 +140,7 @@ export class Service implements ServerState<Client> {
     client.blockedOn = undefined
     client.tokenCheck = undefined
     client.hasWritten = false
-    const command = commandOf(client)
+    const command = findCommand(client)
     const start = client.reply.size
     client.command = command
     client.subcommand = ''
@@ -162,22 +166,26 @@ export class Service implements ServerState<Client> {
    * `isForScripts`.
    */
   serveInScript(client: Client): undefined {
-    const command = commandOf(client)
-    const isAllowed = command?.keys !== undefined || command?.isForScripts === true
-    let error = command === undefined ? unknownCommandError(client) : refusalOf(client, command)
-    if (client.mayOnlyRead && (command?.isWrite || command?.isForAll)) error ??= READ_ONLY
+    const command = findCommand(client)
+    if (command === undefined) return client.reply.error(unknownCommandError(client))
+    const error = checkBasicRules(client, command)
     if (error !== undefined) return client.reply.error(error)
-    const isFirstWrite = command?.isWrite === true && !client.hasWritten
-    const outOfMemory = isFirstWrite ? refusalWhileFull(client, command) : undefined
-    if (outOfMemory !== undefined) return client.reply.limitError(outOfMemory)
-    if (isFirstWrite) client.hasWritten = true
+    // Commands that are independent of the database, such as PUBLISH, count as writes here.
+    const hasEffects = command.isWrite || command.isForAll
+    if (client.mayOnlyRead && hasEffects) return client.reply.error(READ_ONLY)
+    if (command.isWrite && !client.hasWritten) {
+      const outOfMemory = refusalWhileFull(client, command)
+      if (outOfMemory !== undefined) return client.reply.limitError(outOfMemory)
+      client.hasWritten = true
+    }
+    const isAllowed = command.keys !== undefined || command.isForScripts === true
     if (isAllowed) runInScript(client, command)
     else client.reply.error('ERR This Redis command is not allowed from script')
   }
 
   /** Runs a request that was already validated when it was queued. */
   run(client: Client): void {
-    this.#run(client, commandOf(client))
+    this.#run(client, findCommand(client))
   }
 
   /** Starts recording the current command's changes and holding its messages, for `undo`. */
@@ -190,7 +198,7 @@ export class Service implements ServerState<Client> {
   /** Undoes everything that the current command has done since `beginUndoable`. */
   undo(): void {
     this.caches.undo.rollBack()
-    this.channels.release(true)
+    this.channels.release('rolled-back')
   }
 
   #runWithReplyLimit(client: Client, command: Command | undefined): void {
@@ -213,9 +221,13 @@ export class Service implements ServerState<Client> {
     }
     if (!this.caches.undo.isRecording) return
     this.caches.undo.commit()
-    this.channels.release(false)
+    this.channels.release('committed')
   }
 }
+
+/** The bit that distinguishes a lowercase ASCII letter from its uppercase form. */
+const LOWERCASE_BIT = 0x20
+const LOWERCASE_A = 0x61
 
 const COMMANDS: Commands = {
   ...STRING_COMMANDS,
@@ -242,38 +254,45 @@ const COMMANDS: Commands = {
   ...LOADING_COMMANDS,
 }
 
-/** Commands with short names by `codeOf`. This lookup avoids allocating a string per request. */
-const BY_CODE = new Map(
+/**
+ * The commands with short names, by packed name. This lookup avoids allocating a string per
+ * request.
+ */
+const BY_PACKED_NAME = new Map(
   Object.entries(COMMANDS).flatMap(([name, command]) => {
-    const code = codeOf(new TextEncoder().encode(name), 0, name.length)
+    const code = packName(new TextEncoder().encode(name), 0, name.length)
     return code === 0 ? [] : [[code, command] as const]
   }),
 )
 const BY_NAME = new Map(Object.entries(COMMANDS))
 const NAMES = new Map([...BY_NAME].map(([name, command]) => [command, name]))
 
-function runInScript(client: Client, command: Command | undefined): void {
+function runInScript(client: Client, command: Command): void {
   const { reply } = client
   reply.begin()
-  command?.run(client)
+  command.run(client)
   reply.finish()
 }
 
-function commandOf(client: Client): Command | undefined {
+function findCommand(client: Client): Command | undefined {
   const { bytes, start, end } = client.arg(0)
-  const code = codeOf(bytes, start, end)
-  if (code !== 0) return BY_CODE.get(code)
+  const code = packName(bytes, start, end)
+  if (code !== 0) return BY_PACKED_NAME.get(code)
   const name = textOf(client.arg(0)).toLowerCase()
   const command = BY_NAME.get(name) ?? ownValue(client.service.peerCommands, name)
   return command?.isPeerOnly && !client.isPeer ? undefined : command
 }
 
-/** Packs a name of up to six letters into five bits per letter. Returns 0 for any other name. */
-function codeOf(bytes: Uint8Array, start: number, end: number): number {
+/**
+ * Packs a name of up to six letters into five bits per letter, ignoring case. Returns 0 for any
+ * other name.
+ */
+function packName(bytes: Uint8Array, start: number, end: number): number {
   if (end - start > 6) return 0
   let code = 0
   for (let at = start; at < end; at++) {
-    const letter = ((bytes[at] as number) | 0x20) - 0x60
+    const lowercase = (bytes[at] as number) | LOWERCASE_BIT
+    const letter = lowercase - LOWERCASE_A + 1
     if (letter < 1 || letter > 26) return 0
     code = (code << 5) | letter
   }
@@ -282,7 +301,7 @@ function codeOf(bytes: Uint8Array, start: number, end: number): number {
 
 /** Runs all checks on a client's request, and returns the first error. */
 function checkRequest(client: Client, command: Command): string | undefined {
-  const error = refusalOf(client, command)
+  const error = checkBasicRules(client, command)
   if (error !== undefined) return error
   const partitionError = usesNamedCache(client, command) ? refusalOfPartitioning(client) : undefined
   return (
@@ -291,7 +310,7 @@ function checkRequest(client: Client, command: Command): string | undefined {
 }
 
 /** Checks authentication, arity and subscriber mode, and returns the first error. */
-function refusalOf(client: Client, command: Command): string | undefined {
+function checkBasicRules(client: Client, command: Command): string | undefined {
   const isAuthenticated = client.user !== undefined || client.isPeer
   if (!isAuthenticated && command.isOpen !== true) return 'NOAUTH Authentication required.'
   const { arity } = command
@@ -303,11 +322,12 @@ function refusalOf(client: Client, command: Command): string | undefined {
   return client.isSubscribed ? refusalWhileSubscribed(client) : undefined
 }
 
-/** Reports whether the command uses a named cache. Database numbers sort before `a`. */
+/** Reports whether the command uses a selected cache that has a name instead of a number. */
 function usesNamedCache({ database }: Client, command: Command): boolean {
-  return (
-    database >= 'a' && !command.isLocal && !command.isForAll && command !== COMMANDS['aether.open']
-  )
+  // A name begins with a lowercase letter, and digits sort before `a`.
+  const isNamed = database >= 'a'
+  if (!isNamed) return false
+  return !command.isLocal && !command.isForAll && command !== COMMANDS['aether.open']
 }
 
 /**
@@ -342,12 +362,12 @@ const WHILE_SUBSCRIBED = new Set([
 
 /** Returns the error for an unknown command. Some clients match this exact Redis text. */
 function unknownCommandError(client: Client): string {
-  let beginning = ''
-  for (let at = 1; at < client.count && beginning.length < SHOWN_LENGTH_MAX; at++) {
-    beginning += `'${textIn(client.arg(at)).slice(0, SHOWN_LENGTH_MAX - beginning.length)}' `
+  let shownArgs = ''
+  for (let at = 1; at < client.count && shownArgs.length < SHOWN_LENGTH_MAX; at++) {
+    shownArgs += `'${textIn(client.arg(at)).slice(0, SHOWN_LENGTH_MAX - shownArgs.length)}' `
   }
   const name = textIn(client.arg(0)).slice(0, SHOWN_LENGTH_MAX)
-  return `ERR unknown command '${name}', with args beginning with: ${beginning}`
+  return `ERR unknown command '${name}', with args beginning with: ${shownArgs}`
 }
 
 const SHOWN_LENGTH_MAX = 128

@@ -20,9 +20,9 @@ export class Wait {
   ) {
     this.#client = client
     const { cache, args, count, service } = client
-    const awaited = blockedOn.about ?? JSON.stringify(args.slice(0, count).map(textOf))
-    const about = `${cache.name} ${awaited}`
-    this.#waiter = { about, retry }
+    const awaited = blockedOn.waitKey ?? JSON.stringify(args.slice(0, count).map(textOf))
+    const waitKey = `${cache.name} ${awaited}`
+    this.#waiter = { waitKey, retry }
     const watcher = { touched: () => service.waiters.awaken(this.#waiter) }
     this.#unwatchers = blockedOn.keys.map((key) => cache.watch(key, watcher))
     client.unblock = giveUp

@@ -1,7 +1,9 @@
 /** A blocked request that can be retried. */
 export type Waiter = {
-  /** Identity of the awaited data. Requests with equal values succeed or block alike. */
-  readonly about: string
+  /**
+   * Identity of the awaited data. If one request still blocks, so do all others with this value.
+   */
+  readonly waitKey: string
   /** Retries the request, and reports whether it has finished. */
   retry(): boolean
 }
@@ -32,9 +34,9 @@ export class Waiters {
     const stillBlocked = new Set<string>()
     for (const waiter of this.#ready) {
       this.#ready.delete(waiter)
-      if (stillBlocked.has(waiter.about)) continue
+      if (stillBlocked.has(waiter.waitKey)) continue
       if (waiter.retry()) stillBlocked.clear()
-      else stillBlocked.add(waiter.about)
+      else stillBlocked.add(waiter.waitKey)
     }
     this.#isServing = false
   }

@@ -55,15 +55,16 @@ type Options = {
 }
 
 function replyCombined(client: Client, combination: Combination): undefined {
-  const found = combine(client, 1, combination)
-  if (found !== undefined) replyMembers(client.reply, found.members, found.hasScores)
+  const result = combine(client, 1, combination)
+  if (result === undefined) return
+  replyMembers(client.reply, result.members, { hasScores: result.hasScores })
 }
 
 function storeCombined(client: Client, combination: Combination): undefined {
-  const found = combine(client, 2, combination)
-  if (found === undefined) return
-  if (found.hasScores) return client.reply.error(SYNTAX)
-  storeMembers(client, client.arg(1), found.members)
+  const result = combine(client, 2, combination)
+  if (result === undefined) return
+  if (result.hasScores) return client.reply.error(SYNTAX)
+  storeMembers(client, client.arg(1), result.members)
 }
 
 /**
@@ -79,7 +80,7 @@ function combine(
   if (keys === undefined) return undefined
   const options = parseOptions(client, numKeysIndex + 1 + keys.length, keys.length, combination)
   if (typeof options === 'string') return client.reply.error(options)
-  const sources = sourcesOf(client, keys, options.weights)
+  const sources = lookUpSources(client, keys, options.weights)
   if (sources === undefined) return undefined
   const { aggregate, hasScores } = options
   if (combination === 'difference') return { members: differenceOf(sources), hasScores }
@@ -91,17 +92,21 @@ function combine(
 function zintercard(client: Client): undefined {
   const keys = parseKeys(client, 1)
   if (keys === undefined) return
-  const { reply, count } = client
-  const first = 2 + keys.length
-  if (count > first) {
-    const isLimit = textOf(client.arg(first)).toLowerCase() === 'limit'
-    if (!isLimit || count !== first + 2) return reply.error(SYNTAX)
-  }
-  const limit = count > first ? integerIn(client.arg(first + 1)) : 0
-  if (limit === undefined || limit < 0) return reply.error("ERR LIMIT can't be negative")
-  const sources = sourcesOf(client, keys, [])
+  const limit = parseLimit(client, 2 + keys.length)
+  if (typeof limit === 'string') return client.reply.error(limit)
+  const sources = lookUpSources(client, keys, [])
   if (sources === undefined) return
-  reply.integer(intersectionOf(sources, AGGREGATES.sum, Number(limit) || undefined).length)
+  client.reply.integer(intersectionOf(sources, AGGREGATES.sum, limit).length)
+}
+
+/** Parses an optional `LIMIT <count>` at argument `at`. Returns the limit or an error. */
+function parseLimit(client: Client, at: number): number | string {
+  if (client.count === at) return Number.POSITIVE_INFINITY
+  const isLimit = textOf(client.arg(at)).toLowerCase() === 'limit'
+  if (!isLimit || client.count !== at + 2) return SYNTAX
+  const limit = integerIn(client.arg(at + 1))
+  if (limit === undefined || limit < 0) return "ERR LIMIT can't be negative"
+  return limit === 0 ? Number.POSITIVE_INFINITY : Number(limit)
 }
 
 /**
@@ -114,8 +119,10 @@ function parseKeys(client: Client, numKeysIndex: 1 | 2): readonly Span[] | undef
     const name = textOf(client.arg(0)).toLowerCase()
     return client.reply.error(`ERR at least 1 input key is needed for '${name}' command`)
   }
-  if (keyCount > client.count - numKeysIndex - 1) return client.reply.error(SYNTAX)
-  return client.args.slice(numKeysIndex + 1, numKeysIndex + 1 + Number(keyCount))
+  const keysStart = numKeysIndex + 1
+  const keysEnd = keysStart + Number(keyCount)
+  if (keysEnd > client.count) return client.reply.error(SYNTAX)
+  return client.args.slice(keysStart, keysEnd)
 }
 
 function parseOptions(
@@ -132,8 +139,8 @@ function parseOptions(
     if (option === 'withscores') hasScores = true
     else if (combination === 'difference') return SYNTAX
     else if (option === 'weights' && at + keyCount < client.count) {
-      const given = client.args.slice(at + 1, at + 1 + keyCount).map(decimalIn)
-      weights = given.filter((weight) => weight !== undefined)
+      const parsedWeights = client.args.slice(at + 1, at + 1 + keyCount).map(decimalIn)
+      weights = parsedWeights.filter((weight) => weight !== undefined)
       if (weights.length < keyCount) return 'ERR weight value is not a float'
       at += keyCount
     } else if (option === 'aggregate' && at + 1 < client.count) {
@@ -152,21 +159,21 @@ const AGGREGATES = {
 }
 
 /** Returns the weighted sets. Replies with an error and returns undefined for another type. */
-function sourcesOf(
+function lookUpSources(
   client: Client,
   keys: readonly Span[],
   weights: readonly number[],
 ): readonly Weighted[] | undefined {
   const sources: Weighted[] = []
   for (const [at, key] of keys.entries()) {
-    const source = sourceOf(client, key)
+    const source = lookUpSource(client, key)
     if (source === undefined) return undefined
     sources.push({ source, weight: weights[at] ?? 1 })
   }
   return sources
 }
 
-function sourceOf(client: Client, key: Span): Source | undefined {
+function lookUpSource(client: Client, key: Span): Source | undefined {
   const { engine } = client.cache
   const entry = engine.peek(key)
   const isPlain = entry !== 0 && engine.kindOf(entry) === SET

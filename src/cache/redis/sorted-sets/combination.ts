@@ -47,8 +47,9 @@ export function unionOf(sources: readonly Weighted[], aggregate: Aggregate): rea
       const name = textOf(member)
       const existing = found.get(name)
       const weighted = zeroIfNaN(score * weight)
-      const sum = existing === undefined ? weighted : zeroIfNaN(aggregate(existing.score, weighted))
-      found.set(name, { member, score: sum })
+      const combinedScore =
+        existing === undefined ? weighted : zeroIfNaN(aggregate(existing.score, weighted))
+      found.set(name, { member, score: combinedScore })
     }
   }
   return sortByScore([...found.values()])
@@ -65,16 +66,16 @@ export function intersectionOf(
   const found: Scored[] = []
   if (first === undefined) return found
   for (const { member, score } of membersOf(first.source)) {
-    let sum: number | undefined = zeroIfNaN(score * first.weight)
+    let combinedScore: number | undefined = zeroIfNaN(score * first.weight)
     for (const { source, weight } of others) {
-      const other = source.scoreOf(member)
-      if (other === undefined) {
-        sum = undefined
+      const otherScore = source.scoreOf(member)
+      if (otherScore === undefined) {
+        combinedScore = undefined
         break
       }
-      sum = zeroIfNaN(aggregate(sum, zeroIfNaN(other * weight)))
+      combinedScore = zeroIfNaN(aggregate(combinedScore, zeroIfNaN(otherScore * weight)))
     }
-    if (sum !== undefined) found.push({ member, score: sum })
+    if (combinedScore !== undefined) found.push({ member, score: combinedScore })
     if (found.length >= limit) break
   }
   return sortByScore(found)

@@ -56,8 +56,8 @@ export const SORTED_SET_COMMANDS: Commands = {
     keys: KEY,
     run: (client) => withSortedSet(client, (set) => client.reply.integer(set.count)),
   },
-  zrank: { arity: -3, keys: KEY, run: (client) => replyRank(client, false) },
-  zrevrank: { arity: -3, keys: KEY, run: (client) => replyRank(client, true) },
+  zrank: { arity: -3, keys: KEY, run: (client) => replyRank(client, 'ascending') },
+  zrevrank: { arity: -3, keys: KEY, run: (client) => replyRank(client, 'descending') },
   zrandmember: { arity: -2, keys: KEY, run: zrandmember },
   zscan: { arity: -3, keys: KEY, run: zscan },
   ...SORTED_SET_RANGE_COMMANDS,
@@ -80,7 +80,8 @@ function zadd(client: Client): undefined {
     options.add(option)
   }
   const { reply, count } = client
-  if (first === count || (count - first) % 2 === 1) return reply.error(SYNTAX)
+  const pairCount = (count - first) / 2
+  if (pairCount === 0 || !Number.isInteger(pairCount)) return reply.error(SYNTAX)
   const [hasNx, hasXx] = [options.has('nx'), options.has('xx')]
   if (hasNx && hasXx) {
     return reply.error('ERR XX and NX options at the same time are not compatible')
@@ -88,7 +89,7 @@ function zadd(client: Client): undefined {
   if ([hasNx, options.has('gt'), options.has('lt')].filter(Boolean).length > 1) {
     return reply.error('ERR GT, LT, and/or NX options at the same time are not compatible')
   }
-  if (options.has('incr') && count - first > 2) {
+  if (options.has('incr') && pairCount > 1) {
     return reply.error('ERR INCR option supports a single increment-element pair')
   }
   addPairs(client, first, options)
@@ -107,7 +108,7 @@ function addPairs(client: Client, first: number, options: ReadonlySet<string>): 
   addMembers(client, members, options)
 }
 
-function replyRank(client: Client, isReversed: boolean): undefined {
+function replyRank(client: Client, order: 'ascending' | 'descending'): undefined {
   const { reply, count } = client
   const hasScore = count > 3
   if (count > 4 || (hasScore && textOf(client.arg(3)).toLowerCase() !== 'withscore')) {
@@ -117,7 +118,7 @@ function replyRank(client: Client, isReversed: boolean): undefined {
     const index = set.rankOf(client.arg(2))
     if (index === undefined) return hasScore ? reply.nullArray() : reply.null()
     if (hasScore) reply.array(2)
-    reply.integer(isReversed ? set.count - 1 - index : index)
+    reply.integer(order === 'descending' ? set.count - 1 - index : index)
     if (hasScore) client.reply.doubleOrNull(set.scoreOf(client.arg(2)))
   })
 }
@@ -147,15 +148,18 @@ function zrandmember(client: Client): undefined {
 function zscan(client: Client): undefined {
   const items = client.collection(client.arg(1), SORTED_SET)
   if (items === undefined) return
+  const set = new SortedSet(items)
   scanItems(client, items, {
     // Scan in name order, so that a member is not missed when its score changes.
     start: 0,
-    end: new SortedSet(items).count,
+    end: set.count,
     width: 2,
+    // An item's key is a prefix byte followed by the member.
     nameOf: (item) => item.subarray(1),
     send: (item, index) => {
       client.reply.span({ bytes: item, start: 1, end: item.length })
-      client.reply.text(doubleText(new SortedSet(items).namedAt(index)?.score ?? 0))
+      const score = set.namedAt(index)?.score ?? 0
+      client.reply.text(doubleText(score))
     },
   })
 }

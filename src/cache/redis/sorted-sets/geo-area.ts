@@ -15,10 +15,10 @@ import type { Scored, SortedSet } from './sorted-set.ts'
 export type Area = {
   readonly center: Position
   /** East-west distance from the center to the edge, in meters. For a circle, the radius. */
-  readonly acrossM: number
+  readonly halfWidthM: number
   /** North-south distance from the center to the edge, in meters. */
-  readonly upM: number
-  readonly isRound: boolean
+  readonly halfHeightM: number
+  readonly isCircle: boolean
 }
 
 export type GeoMatch = Scored & { readonly position: Position; readonly distanceM: number }
@@ -49,16 +49,19 @@ type Tile = {
 function* search(set: SortedSet, area: Area, bounds: Bounds, tile: Tile): Generator<GeoMatch> {
   const { first, size, width, height } = tile
   if (!overlaps(tile, bounds)) return
-  const start = set.countBelow(first, false)
-  const end = set.countBelow(first + size, false)
+  const start = set.countBelow(first)
+  const end = set.countBelow(first + size)
   if (end - start > LEAF_MEMBERS_MAX && size > 1) {
     for (const quarter of [0, 1, 2, 3]) {
+      // As in a geohash, the high bit selects the east half, and the low bit the north half.
+      const column = quarter >> 1
+      const row = quarter & 1
       yield* search(set, area, bounds, {
         first: first + (quarter * size) / 4,
         size: size / 4,
-        west: tile.west + (quarter >> 1) * (width / 2),
+        west: tile.west + column * (width / 2),
         width: width / 2,
-        south: tile.south + (quarter & 1) * (height / 2),
+        south: tile.south + row * (height / 2),
         height: height / 2,
       })
     }
@@ -68,17 +71,22 @@ function* search(set: SortedSet, area: Area, bounds: Bounds, tile: Tile): Genera
     const member = set.at(rank)
     if (member === undefined) return
     const position = positionOf(member.score)
-    if (isIn(position, area)) {
+    if (isInside(position, area)) {
       yield { ...member, position, distanceM: distanceM(area.center, position) }
     }
   }
 }
 
-function isIn(position: Position, { center, acrossM, upM, isRound }: Area): boolean {
-  if (isRound) return distanceM(center, position) <= acrossM
+function isInside(
+  position: Position,
+  { center, halfWidthM, halfHeightM, isCircle }: Area,
+): boolean {
+  if (isCircle) return distanceM(center, position) <= halfWidthM
   const { longitude, latitude } = position
-  const isWithinHeight = distanceM({ longitude, latitude: center.latitude }, position) <= upM
-  return isWithinHeight && distanceM({ longitude: center.longitude, latitude }, position) <= acrossM
+  const northSouthM = distanceM({ longitude, latitude: center.latitude }, position)
+  if (northSouthM > halfHeightM) return false
+  const eastWestM = distanceM({ longitude: center.longitude, latitude }, position)
+  return eastWestM <= halfWidthM
 }
 
 /** The bounding box of an area, in degrees. */
@@ -87,19 +95,19 @@ type Bounds = {
   readonly north: number
   readonly longitude: number
   /** Degrees that the box extends east and west of `longitude`. */
-  readonly across: number
+  readonly halfWidth: number
 }
 
-function boundsOf({ center, acrossM, upM }: Area): Bounds {
-  const up = degreesOf(upM / EARTH_RADIUS_M) + MARGIN_DEGREES
-  const [south, north] = [center.latitude - up, center.latitude + up]
+function boundsOf({ center, halfWidthM, halfHeightM }: Area): Bounds {
+  const halfHeight = degreesOf(halfHeightM / EARTH_RADIUS_M) + MARGIN_DEGREES
+  const [south, north] = [center.latitude - halfHeight, center.latitude + halfHeight]
   const nearestToPole = Math.max(-south, north)
   // Solve the haversine formula for the longitude, at the latitude where it spans the most degrees.
-  const halfArcSine = Math.sin(Math.min(Math.PI / 2, acrossM / EARTH_RADIUS_M / 2))
+  const halfArcSine = Math.sin(Math.min(Math.PI / 2, halfWidthM / EARTH_RADIUS_M / 2))
   const halfSpanSine = nearestToPole < 90 ? halfArcSine / Math.cos(radiansOf(nearestToPole)) : 1
-  const across =
+  const halfWidth =
     halfSpanSine < 1 ? degreesOf(2 * Math.asin(halfSpanSine)) + MARGIN_DEGREES : 2 * LONGITUDE_MAX
-  return { south, north, longitude: center.longitude, across }
+  return { south, north, longitude: center.longitude, halfWidth }
 }
 
 function overlaps({ west, south, width, height }: Tile, bounds: Bounds): boolean {
@@ -107,11 +115,11 @@ function overlaps({ west, south, width, height }: Tile, bounds: Bounds): boolean
   // An area may cross the antimeridian.
   return [-2 * LONGITUDE_MAX, 0, 2 * LONGITUDE_MAX].some((shift) => {
     const middle = bounds.longitude + shift
-    return west <= middle + bounds.across && west + width >= middle - bounds.across
+    return west <= middle + bounds.halfWidth && west + width >= middle - bounds.halfWidth
   })
 }
 
-/** Up to this many members are tested directly instead of subdividing their cell. */
+/** Largest number of members that are tested one by one instead of subdividing their tile. */
 const LEAF_MEMBERS_MAX = 16
 /** A margin for rounding errors. */
 const MARGIN_DEGREES = 1e-6

@@ -17,7 +17,8 @@ export function cellOf(position: Position, latitudeMax = LATITUDE_MAX): number {
   const row = gridIndexOf(position.latitude, latitudeMax)
   let cell = 0
   for (let bit = BITS - 1; bit >= 0; bit--) {
-    cell = cell * 4 + ((column >> bit) & 1) * 2 + ((row >> bit) & 1)
+    cell = cell * 2 + bitAt(column, bit)
+    cell = cell * 2 + bitAt(row, bit)
   }
   return cell
 }
@@ -28,8 +29,8 @@ export function positionOf(cell: number): Position {
   // Bit shifts work on 32 bits, so decode the 52 bits in two halves.
   for (const half of [Math.floor(cell / 2 ** BITS), cell % 2 ** BITS]) {
     for (let bit = BITS - 1; bit > 0; bit -= 2) {
-      column = column * 2 + ((half >> bit) & 1)
-      row = row * 2 + ((half >> (bit - 1)) & 1)
+      column = column * 2 + bitAt(half, bit)
+      row = row * 2 + bitAt(half, bit - 1)
     }
   }
   return {
@@ -51,8 +52,9 @@ export function distanceM(a: Position, b: Position): number {
 export function geohashOf(position: Position): string {
   const cell = cellOf(position, 90)
   let text = ''
-  for (let bit = 2 * BITS - 5; bit > 0; bit -= 5) {
-    text += BASE32_ALPHABET[Math.floor(cell / 2 ** bit) % 32]
+  for (let bit = 2 * BITS - BASE32_BITS; bit > 0; bit -= BASE32_BITS) {
+    const digit = Math.floor(cell / 2 ** bit) % BASE32_ALPHABET.length
+    text += BASE32_ALPHABET[digit]
   }
   // The remaining two bits do not fill an eleventh character. Redis writes 0 there.
   return `${text}0`
@@ -66,19 +68,25 @@ export function degreesOf(radians: number): number {
   return (radians * 180) / Math.PI
 }
 
+function bitAt(number: number, bit: number): number {
+  return (number >> bit) & 1
+}
+
+/** Returns the column or row of a coordinate that ranges from `-degreesMax` to `degreesMax`. */
 function gridIndexOf(degrees: number, degreesMax: number): number {
-  return Math.min(
-    2 ** BITS - 1,
-    Math.floor(((degrees + degreesMax) / (2 * degreesMax)) * 2 ** BITS),
-  )
+  const fraction = (degrees + degreesMax) / (2 * degreesMax)
+  return Math.min(GRID_SIZE - 1, Math.floor(fraction * GRID_SIZE))
 }
 
 function gridCenterOf(index: number, degreesMax: number): number {
-  const edge = (number: number) => -degreesMax + (number / 2 ** BITS) * (2 * degreesMax)
+  const edge = (number: number) => -degreesMax + (number / GRID_SIZE) * (2 * degreesMax)
   return (edge(index) + edge(index + 1)) / 2
 }
 
 export const EARTH_RADIUS_M = 6_372_797.560856
 /** Bits per coordinate. The 52 bits of both coordinates are exact in a double. */
 export const BITS = 26
+/** Number of columns, and of rows. */
+const GRID_SIZE = 2 ** BITS
+const BASE32_BITS = 5
 const BASE32_ALPHABET = '0123456789bcdefghjkmnpqrstuvwxyz'

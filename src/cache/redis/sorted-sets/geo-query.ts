@@ -25,27 +25,31 @@ export type Query = {
   storesDistance?: boolean
 }
 
-/** Parses a radius or box size from argument `at` on into `query`. Returns an error, if any. */
-export function readSize(
-  client: Client,
-  query: Query,
-  at: number,
-  isRound: boolean,
-): string | undefined {
-  const across = decimalIn(client.arg(at))
-  const up = isRound ? across : decimalIn(client.arg(at + 1))
-  const unitM = unitIn(client.arg(isRound ? at + 1 : at + 2))
-  if (across === undefined || up === undefined) {
-    const side = across === undefined ? 'width' : 'height'
-    return `ERR need numeric ${isRound ? 'radius' : side}`
-  }
-  if (across < 0 || up < 0) {
-    return `ERR ${isRound ? 'radius' : 'height or width'} cannot be negative`
-  }
+/** Parses a radius and its unit from argument `at` on into `query`. Returns an error, if any. */
+export function readRadius(client: Client, query: Query, at: number): string | undefined {
+  const radius = decimalIn(client.arg(at))
+  const unitM = unitIn(client.arg(at + 1))
+  if (radius === undefined) return 'ERR need numeric radius'
+  if (radius < 0) return 'ERR radius cannot be negative'
+  if (unitM === undefined) return NO_UNIT
+  const radiusM = radius * unitM
+  query.size = { halfWidthM: radiusM, halfHeightM: radiusM, isCircle: true }
+  query.unitM = unitM
+  return undefined
+}
+
+/** Parses a width, a height and their unit into `query`. Returns an error, if any. */
+function readBox(client: Client, query: Query, at: number): string | undefined {
+  const width = decimalIn(client.arg(at))
+  const height = decimalIn(client.arg(at + 1))
+  const unitM = unitIn(client.arg(at + 2))
+  if (width === undefined) return 'ERR need numeric width'
+  if (height === undefined) return 'ERR need numeric height'
+  if (width < 0 || height < 0) return 'ERR height or width cannot be negative'
   if (unitM === undefined) return NO_UNIT
   // An area is measured from its center, so halve a box's width and height.
-  const scale = isRound ? unitM : unitM / 2
-  query.size = { acrossM: across * scale, upM: up * scale, isRound }
+  const scale = unitM / 2
+  query.size = { halfWidthM: width * scale, halfHeightM: height * scale, isCircle: false }
   query.unitM = unitM
   return undefined
 }
@@ -57,7 +61,7 @@ type Option = {
   parse(query: Query, client: Client, at: number): string | undefined
 }
 
-type Options = Readonly<Record<string, Option>>
+export type Options = Readonly<Record<string, Option>>
 
 /** Parses the options from argument `first` on into `query`. Returns an error, if any. */
 export function readOptions(
@@ -89,7 +93,7 @@ function flagOption(fields: Partial<Query>): Option {
   }
 }
 
-function storeOption(storesDistance: boolean): Option {
+function storeOption({ storesDistance }: { readonly storesDistance: boolean }): Option {
   return {
     argCount: 1,
     parse: (query, client, at) => {
@@ -99,11 +103,10 @@ function storeOption(storesDistance: boolean): Option {
   }
 }
 
-function shapeOption(argCount: number, isRound: boolean): Option {
+function shapeOption(argCount: number, readSize: typeof readRadius): Option {
   return {
     argCount,
-    parse: (query, client, at) =>
-      query.size === undefined ? readSize(client, query, at, isRound) : SYNTAX,
+    parse: (query, client, at) => (query.size === undefined ? readSize(client, query, at) : SYNTAX),
   }
 }
 
@@ -129,15 +132,15 @@ export const OPTIONS: Options = {
 
 export const STORING_OPTIONS: Options = {
   ...OPTIONS,
-  store: storeOption(false),
-  storedist: storeOption(true),
+  store: storeOption({ storesDistance: false }),
+  storedist: storeOption({ storesDistance: true }),
 }
 
 /** The options of GEOSEARCH, which include the center and the shape. */
 export const AREA_OPTIONS: Options = {
   ...OPTIONS,
-  byradius: shapeOption(2, true),
-  bybox: shapeOption(3, false),
+  byradius: shapeOption(2, readRadius),
+  bybox: shapeOption(3, readBox),
   frommember: {
     argCount: 1,
     parse: (query, client, at) => {

@@ -9,9 +9,10 @@ import { type Position, positionOf } from './geo-position.ts'
 import {
   AREA_OPTIONS,
   OPTIONS,
+  type Options,
   type Query,
   readOptions,
-  readSize,
+  readRadius,
   STORING_AREA_OPTIONS,
   STORING_OPTIONS,
 } from './geo-query.ts'
@@ -32,22 +33,28 @@ export const GEO_SEARCH_COMMANDS: Commands = {
     isWrite: true,
     run: (client) => geosearch(client, 2),
   },
-  georadius: { arity: -6, keys: KEY, isWrite: true, run: (client) => georadius(client, 2, true) },
-  georadius_ro: { arity: -6, keys: KEY, run: (client) => georadius(client, 2, false) },
+  georadius: {
+    arity: -6,
+    keys: KEY,
+    isWrite: true,
+    run: (client) => georadius(client, 2, STORING_OPTIONS),
+  },
+  georadius_ro: { arity: -6, keys: KEY, run: (client) => georadius(client, 2, OPTIONS) },
   georadiusbymember: {
     arity: -5,
     keys: KEY,
     isWrite: true,
-    run: (client) => georadius(client, 1, true),
+    run: (client) => georadius(client, 1, STORING_OPTIONS),
   },
-  georadiusbymember_ro: { arity: -5, keys: KEY, run: (client) => georadius(client, 1, false) },
+  georadiusbymember_ro: { arity: -5, keys: KEY, run: (client) => georadius(client, 1, OPTIONS) },
 }
 
 /** Handles GEOSEARCH and GEOSEARCHSTORE. `keyIndex` is the index of the source key argument. */
 function geosearch(client: Client, keyIndex: 1 | 2): undefined {
   const { reply } = client
   const query: Query = { unitM: 1 }
-  const options = keyIndex === 1 ? AREA_OPTIONS : STORING_AREA_OPTIONS
+  const isStoring = keyIndex === 2
+  const options = isStoring ? STORING_AREA_OPTIONS : AREA_OPTIONS
   const error = readOptions(client, query, keyIndex + 1, options)
   if (error !== undefined) return reply.error(error)
   const name = textOf(client.arg(0)).toLowerCase()
@@ -57,19 +64,20 @@ function geosearch(client: Client, keyIndex: 1 | 2): undefined {
   if (query.size === undefined) {
     return reply.error(`ERR exactly one of BYRADIUS and BYBOX can be specified for ${name}`)
   }
-  if (keyIndex === 2) query.target = client.arg(1)
+  if (isStoring) query.target = client.arg(1)
   search(client, client.arg(keyIndex), query)
 }
 
 /** Handles GEORADIUS and GEORADIUSBYMEMBER. The center is one member or two coordinates. */
-function georadius(client: Client, centerArgCount: 1 | 2, mayStore: boolean): undefined {
+function georadius(client: Client, centerArgCount: 1 | 2, options: Options): undefined {
   const { reply } = client
   const center = centerArgCount === 1 ? client.arg(2) : positionIn(client.arg(2), client.arg(3))
   if (typeof center === 'string') return reply.error(center)
   const query: Query = { center, unitM: 1 }
+  // The center is followed by the radius, its unit and the options.
+  const radiusIndex = 2 + centerArgCount
   const error =
-    readSize(client, query, 2 + centerArgCount, true) ??
-    readOptions(client, query, 4 + centerArgCount, mayStore ? STORING_OPTIONS : OPTIONS)
+    readRadius(client, query, radiusIndex) ?? readOptions(client, query, radiusIndex + 2, options)
   if (error !== undefined) return reply.error(error)
   search(client, client.arg(1), query)
 }
@@ -84,10 +92,10 @@ function search(client: Client, key: Span, query: Query): undefined {
   }
   const items = client.collection(key, SORTED_SET)
   if (items === undefined) return
-  const found = find(new SortedSet(items), query)
-  if (found === undefined) return reply.error('ERR could not decode requested zset member')
-  if (target === undefined) return replyMatches(client, found, query)
-  const members = found.map(({ member, score, distanceM }) => ({
+  const matches = findMatches(new SortedSet(items), query)
+  if (matches === undefined) return reply.error('ERR could not decode requested zset member')
+  if (target === undefined) return replyMatches(client, matches, query)
+  const members = matches.map(({ member, score, distanceM }) => ({
     member,
     score: storesDistance ? distanceM / unitM : score,
   }))
@@ -95,21 +103,21 @@ function search(client: Client, key: Span, query: Query): undefined {
 }
 
 /** Returns the matches, or undefined if a non-empty set does not contain the center member. */
-function find(set: SortedSet, query: Query): readonly GeoMatch[] | undefined {
+function findMatches(set: SortedSet, query: Query): readonly GeoMatch[] | undefined {
   const { size, isAny, count = Number.POSITIVE_INFINITY } = query
   const center = centerOf(set, query.center)
   if (center === undefined || size === undefined) return set.count === 0 ? [] : undefined
-  const found: GeoMatch[] = []
+  const matches: GeoMatch[] = []
   for (const member of membersIn(set, { center, ...size })) {
-    found.push(member)
-    if (isAny && found.length === count) break
+    matches.push(member)
+    if (isAny && matches.length === count) break
   }
   // COUNT without ANY returns the nearest matches, so it implies ascending order.
   const wantsNearest = query.count !== undefined && !isAny
   const order = query.order ?? (wantsNearest ? 'asc' : undefined)
   const sign = order === 'desc' ? -1 : 1
-  if (order !== undefined) found.sort((a, b) => sign * (a.distanceM - b.distanceM))
-  return found.slice(0, count)
+  if (order !== undefined) matches.sort((a, b) => sign * (a.distanceM - b.distanceM))
+  return matches.slice(0, count)
 }
 
 function centerOf(set: SortedSet, center: Query['center']): Position | undefined {
@@ -118,11 +126,11 @@ function centerOf(set: SortedSet, center: Query['center']): Position | undefined
   return cell === undefined ? undefined : positionOf(cell)
 }
 
-function replyMatches({ reply }: Client, found: readonly GeoMatch[], query: Query): undefined {
+function replyMatches({ reply }: Client, matches: readonly GeoMatch[], query: Query): undefined {
   const { hasDistance, hasCell, hasPosition, unitM } = query
   const extraCount = [hasDistance, hasCell, hasPosition].filter(Boolean).length
-  reply.array(found.length)
-  for (const { member, score, position, distanceM } of found) {
+  reply.array(matches.length)
+  for (const { member, score, position, distanceM } of matches) {
     if (extraCount > 0) reply.array(1 + extraCount)
     reply.span(member)
     if (hasDistance) reply.text((distanceM / unitM).toFixed(4))

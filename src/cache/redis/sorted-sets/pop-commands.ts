@@ -1,6 +1,7 @@
 import type { Span } from '../../engine.ts'
 import type { Commands } from '../command.ts'
 import { SYNTAX } from '../errors.ts'
+import { parseMultiPop } from '../multi-pop.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { timeoutIn } from '../timeout.ts'
@@ -56,7 +57,7 @@ function pop(client: Client, end: End): undefined {
   const items = client.collection(client.arg(1), SORTED_SET)
   if (items === undefined) return
   const popped = popMembers(new SortedSet(items), end, Number(maxCount))
-  if (client.count === 3) return replyMembers(client.reply, popped, true)
+  if (client.count === 3) return replyMembers(client.reply, popped, { hasScores: true })
   // Without a count, the member and its score form a flat array, even in RESP3.
   client.reply.array(popped.length * 2)
   for (const member of popped) replyMember(client.reply, member)
@@ -97,31 +98,25 @@ function blockingPop(client: Client, end: End): undefined {
 
 /** Handles ZMPOP and BZMPOP. `numKeysIndex` is the index of the `numkeys` argument. */
 function popMany(client: Client, numKeysIndex: 1 | 2): undefined {
-  const { reply, count } = client
-  const isBlocking = numKeysIndex === 2
-  const timeoutMs = isBlocking ? timeoutIn(client.arg(1)) : 0
-  if (typeof timeoutMs === 'string') return reply.error(timeoutMs)
-  const keyCount = integerIn(client.arg(numKeysIndex))
-  if (keyCount === undefined || keyCount < 1) {
-    return reply.error('ERR numkeys should be greater than 0')
-  }
-  const afterKeys = numKeysIndex + 1 + Number(keyCount)
-  const end = afterKeys < count ? textOf(client.arg(afterKeys)).toLowerCase() : ''
-  const hasCount = count === afterKeys + 3 && /^count$/i.test(textOf(client.arg(afterKeys + 1)))
-  if (end !== 'min' && end !== 'max') return reply.error(SYNTAX)
-  if (count > afterKeys + 1 && !hasCount) return reply.error(SYNTAX)
-  const maxCount = hasCount ? integerIn(client.arg(afterKeys + 2)) : 1
-  if (maxCount === undefined || maxCount < 1) {
-    return reply.error('ERR count should be greater than 0')
-  }
-  const keys = client.args.slice(numKeysIndex + 1, afterKeys)
+  const { reply } = client
+  const request = parseMultiPop(client, numKeysIndex, parseEnd)
+  if (typeof request === 'string') return reply.error(request)
+  const { keys, end, maxCount, timeoutMs } = request
   const found = firstNonEmpty(client, keys)
   if (found === undefined) return
   if (found === null) {
     const giveUp = () => client.reply.nullArray()
-    return isBlocking ? client.waitFor({ keys, timeoutMs, giveUp }) : giveUp()
+    if (timeoutMs === undefined) return giveUp()
+    return client.waitFor({ keys, timeoutMs, giveUp })
   }
+  const [key, set] = found
   reply.array(2)
-  reply.span(found[0])
-  replyPairs(reply, popMembers(found[1], end, Number(maxCount)))
+  reply.span(key)
+  replyPairs(reply, popMembers(set, end, maxCount))
+}
+
+/** Parses MIN or MAX. */
+function parseEnd(span: Span): End | undefined {
+  const text = textOf(span).toLowerCase()
+  return text === 'min' || text === 'max' ? text : undefined
 }

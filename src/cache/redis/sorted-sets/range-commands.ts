@@ -67,7 +67,8 @@ function replyRange(client: Client, implied: ImpliedOptions): undefined {
   if (typeof query === 'string') return client.reply.error(query)
   const items = client.collection(client.arg(1), SORTED_SET)
   if (items === undefined) return
-  replyMembers(client.reply, membersOf(new SortedSet(items), query), query.hasScores)
+  const members = selectMembers(new SortedSet(items), query)
+  replyMembers(client.reply, members, { hasScores: query.hasScores })
 }
 
 function storeRange(client: Client): undefined {
@@ -76,7 +77,7 @@ function storeRange(client: Client): undefined {
   if (query.hasScores) return client.reply.error(SYNTAX)
   const items = client.collection(client.arg(2), SORTED_SET)
   if (items === undefined) return
-  storeMembers(client, client.arg(1), membersOf(new SortedSet(items), query))
+  storeMembers(client, client.arg(1), selectMembers(new SortedSet(items), query))
 }
 
 /** Parses the two bounds at argument `first` and the options. Returns the query or an error. */
@@ -104,26 +105,32 @@ function parseQuery(client: Client, first: number, implied: ImpliedOptions): Que
   if (hasScores && measure === 'name') {
     return `${SYNTAX}, WITHSCORES not supported in combination with BYLEX`
   }
-  const bounds = [client.arg(first), client.arg(first + 1)] as const
-  const [low, high] = isReversed && measure !== 'rank' ? bounds.toReversed() : bounds
-  const find = finderOf(measure, low as Span, high as Span)
+  isReversed ??= false
+  const [from, to] = [client.arg(first), client.arg(first + 1)]
+  const find = isReversed ? parseReversedRange(measure, from, to) : finderOf(measure, from, to)
   if (typeof find === 'string') return find
-  return {
-    find: isReversed && measure === 'rank' ? reversed(find) : find,
-    isReversed: isReversed === true,
-    hasScores,
-    limit: [Number(offset), Number(maxCount)],
-  }
+  return { find, isReversed, hasScores, limit: [Number(offset), Number(maxCount)] }
 }
 
-function membersOf(set: SortedSet, { find, isReversed, limit }: Query): readonly Scored[] {
+/**
+ * Parses the bounds of a reversed range. Ranks count from the highest member, and scores and names
+ * are given with the high bound first. Returns their finder or an error.
+ */
+function parseReversedRange(measure: Measure, from: Span, to: Span): Finder | string {
+  if (measure !== 'rank') return finderOf(measure, to, from)
+  const find = finderOf(measure, from, to)
+  return typeof find === 'string' ? find : reversed(find)
+}
+
+function selectMembers(set: SortedSet, { find, isReversed, limit }: Query): readonly Scored[] {
   const range = find(set)
   const [offset, maxCount] = limit
   const remaining = offset < 0 ? 0 : Math.max(0, range.end - range.start - offset)
   const count = maxCount < 0 ? remaining : Math.min(remaining, maxCount)
   const members: Scored[] = []
   for (let at = offset; at < offset + count; at++) {
-    const member = memberAt(set, isReversed ? range.end - 1 - at : range.start + at, range)
+    const index = isReversed ? range.end - 1 - at : range.start + at
+    const member = memberAt(set, index, range)
     if (member !== undefined) members.push(member)
   }
   return members

@@ -6,7 +6,10 @@ import type { Scored, SortedSet } from './sorted-set.ts'
 /** The property to which a range's bounds apply. */
 export type Measure = 'rank' | 'score' | 'name'
 
-/** Indexes from `start` up to but excluding `end`, in name order if `isByName`, else ranks. */
+/**
+ * Indexes from `start` up to but excluding `end`. They are in name order if `isByName`, and
+ * otherwise ranks.
+ */
 export type Range = { readonly start: number; readonly end: number; readonly isByName: boolean }
 
 /** A function that resolves parsed bounds to a range in a given set. */
@@ -35,9 +38,9 @@ function byRank(low: Span, high: Span): Finder | string {
   const [first, last] = [integerIn(low), integerIn(high)]
   if (first === undefined || last === undefined) return NO_INTEGER
   return ({ count }) => {
-    const rankOf = (given: number | bigint) => Number(given) + (given < 0 ? count : 0)
+    const rankOf = (bound: number | bigint) => (bound < 0 ? count + Number(bound) : Number(bound))
     const start = Math.min(count, Math.max(0, rankOf(first)))
-    return rangeOf(start, Math.min(count, rankOf(last) + 1), false)
+    return rangeOf(start, Math.min(count, rankOf(last) + 1), 'rank')
   }
 }
 
@@ -48,26 +51,32 @@ function byScore(low: Span, high: Span): Finder | string {
   const last = decimalIn(isHighExclusive ? withoutPrefix(high) : high)
   if (first === undefined || last === undefined) return 'ERR min or max is not a float'
   return (set) => {
-    const start = set.countBelow(first, isLowExclusive)
-    return rangeOf(start, set.countBelow(last, !isHighExclusive), false)
+    const start = isLowExclusive ? set.countAtOrBelow(first) : set.countBelow(first)
+    const end = isHighExclusive ? set.countBelow(last) : set.countAtOrBelow(last)
+    return rangeOf(start, end, 'score')
   }
 }
 
 function byName(low: Span, high: Span): Finder | string {
-  const [first, last] = [nameBound(low, false), nameBound(high, true)]
+  const [first, last] = [parseNameBound(low, 'low'), parseNameBound(high, 'high')]
   if (first === undefined || last === undefined) return 'ERR min or max not valid string range item'
-  return (set) => rangeOf(first(set), last(set), true)
+  return (set) => rangeOf(first(set), last(set), 'name')
 }
 
 /**
  * Parses a BYLEX bound: `-`, `+`, `(name` or `[name`. Returns a function that gives the bound's
  * index in name order, or undefined if the bound is malformed.
  */
-function nameBound(bound: Span, isHigh: boolean): ((set: SortedSet) => number) | undefined {
+function parseNameBound(
+  bound: Span,
+  side: 'low' | 'high',
+): ((set: SortedSet) => number) | undefined {
   const prefix = bound.bytes[bound.start]
   const name = withoutPrefix(bound)
-  if (prefix === EXCLUSIVE) return (set) => set.countBefore(name, !isHigh)
-  if (prefix === INCLUSIVE) return (set) => set.countBefore(name, isHigh)
+  const beforeName = (set: SortedSet) => set.countBefore(name)
+  const afterName = (set: SortedSet) => set.countAtOrBefore(name)
+  if (prefix === EXCLUSIVE) return side === 'low' ? afterName : beforeName
+  if (prefix === INCLUSIVE) return side === 'low' ? beforeName : afterName
   if (name.start !== name.end) return undefined
   if (prefix === MINUS) return () => 0
   return prefix === PLUS ? ({ count }) => count : undefined
@@ -77,10 +86,11 @@ function withoutPrefix({ bytes, start, end }: Span): Span {
   return { bytes, start: start + 1, end }
 }
 
-function rangeOf(start: number, end: number, isByName: boolean): Range {
-  return { start, end: Math.max(start, end), isByName }
+function rangeOf(start: number, end: number, measure: Measure): Range {
+  return { start, end: Math.max(start, end), isByName: measure === 'name' }
 }
 
+/** The prefixes `(`, `[`, `-` and `+`. */
 const EXCLUSIVE = 0x28
 const INCLUSIVE = 0x5b
 const MINUS = 0x2d

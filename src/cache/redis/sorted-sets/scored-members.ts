@@ -9,7 +9,7 @@ import { type Scored, SortedSet } from './sorted-set.ts'
 export function replyMembers(
   reply: Reply,
   members: readonly Scored[],
-  hasScores: boolean,
+  { hasScores }: { readonly hasScores: boolean },
 ): undefined {
   if (hasScores && reply.version === 3) return replyPairs(reply, members)
   reply.array(members.length * (hasScores ? 2 : 1))
@@ -48,47 +48,53 @@ export function addMembers(
   if (items === undefined) return
   const set = new SortedSet(items)
   const isIncrement = options.has('incr')
-  let [added, changed] = [0, 0]
+  let [addedCount, changedCount] = [0, 0]
   let lastScore: number | undefined
-  for (const { member, score: given } of members) {
-    const before = set.scoreOf(member)
-    const score = isIncrement ? given + (before ?? 0) : given
+  for (const { member, score: requestedScore } of members) {
+    const oldScore = set.scoreOf(member)
+    const score = isIncrement ? requestedScore + (oldScore ?? 0) : requestedScore
     if (Number.isNaN(score)) return reply.error('ERR resulting score is not a number (NaN)')
-    if (!allowsUpdate(before, score, options)) continue
-    set.set(member, score, before)
+    if (!allowsUpdate(oldScore, score, options)) continue
+    set.set(member, score, oldScore)
     lastScore = score
-    if (before === undefined) added++
-    else if (before !== score) changed++
+    if (oldScore === undefined) addedCount++
+    else if (oldScore !== score) changedCount++
   }
   if (isIncrement) reply.doubleOrNull(lastScore)
-  else reply.integer(options.has('ch') ? added + changed : added)
+  else reply.integer(options.has('ch') ? addedCount + changedCount : addedCount)
 }
 
 /** Reports whether NX, XX, GT and LT allow a member to get this score. */
 function allowsUpdate(
-  before: number | undefined,
+  oldScore: number | undefined,
   score: number,
   options: ReadonlySet<string>,
 ): boolean {
-  if (before === undefined) return !options.has('xx')
-  if (options.has('nx') || (options.has('gt') && score <= before)) return false
-  return !options.has('lt') || score < before
+  if (oldScore === undefined) return !options.has('xx')
+  if (options.has('nx')) return false
+  if (options.has('gt')) return score > oldScore
+  if (options.has('lt')) return score < oldScore
+  return true
 }
 
 /** Replaces the key's value with a sorted set of these members, and replies with their count. */
 export function storeMembers(client: Client, key: Span, members: readonly Scored[]): undefined {
   const { cache, reply } = client
   const { engine } = cache
-  const before = engine.peek(key)
+  const oldEntry = engine.peek(key)
   let sizeBytes = 0
   for (const { member } of members) {
-    sizeBytes += 2 * (member.end - member.start) + MEMBER_OVERHEAD_BYTES
+    sizeBytes += ITEMS_PER_MEMBER * (member.end - member.start) + MEMBER_OVERHEAD_BYTES
   }
   // Replacing the old value frees its memory.
-  const additionalBytes = sizeBytes - (before === 0 ? 0 : engine.sizeOf(before))
-  if (members.length > 0 && !client.hasRoomFor(key, 2 * members.length, additionalBytes)) return
-  if (before !== 0 && members.length === 0) cache.delete(key, before)
-  else if (before !== 0) cache.remove(key, before)
+  const freedBytes = oldEntry === 0 ? 0 : engine.sizeOf(oldEntry)
+  const itemCount = ITEMS_PER_MEMBER * members.length
+  if (itemCount > 0 && !client.hasRoomFor(key, itemCount, sizeBytes - freedBytes)) return
+  if (oldEntry !== 0) {
+    // Unlike `remove`, `delete` notifies subscribers that the key is gone.
+    if (members.length === 0) cache.delete(key, oldEntry)
+    else cache.remove(key, oldEntry)
+  }
   const set = new SortedSet(new Collection(cache, key, SORTED_SET, client.nowMs))
   for (const { member, score } of members) set.set(member, score)
   reply.integer(members.length)
@@ -96,3 +102,4 @@ export function storeMembers(client: Client, key: Span, members: readonly Scored
 
 /** Bytes per member besides its name: a prefix byte and a score in each of its two items. */
 const MEMBER_OVERHEAD_BYTES = 18
+const ITEMS_PER_MEMBER = 2

@@ -24,7 +24,7 @@ export class SortedSet {
 
   scoreOf(member: Span): number | undefined {
     const value = this.#items.get(nameKey(member))
-    return value === undefined ? undefined : scoreInValue(value)
+    return value === undefined ? undefined : decodeValueScore(value)
   }
 
   rankOf(member: Span): number | undefined {
@@ -38,27 +38,38 @@ export class SortedSet {
     const key = this.#items.keyAt(this.count + rank)
     if (key === undefined) return undefined
     const member = { bytes: key, start: SCORE_KEY_HEAD_BYTES, end: key.length }
-    return { member, score: scoreInKey(key) }
+    return { member, score: decodeKeyScore(key) }
   }
 
   /** Returns the member at a zero-based index in name order. */
   namedAt(index: number): Scored | undefined {
     const [key, value] = [this.#items.keyAt(index), this.#items.valueAt(index)]
     if (key === undefined || value === undefined) return undefined
-    return { member: { bytes: key, start: 1, end: key.length }, score: scoreInValue(value) }
+    return { member: { bytes: key, start: 1, end: key.length }, score: decodeValueScore(value) }
   }
 
-  /** Returns the number of members with a lower score, plus equal scores if `isInclusive`. */
-  countBelow(score: number, isInclusive: boolean): number {
+  /** Returns the number of members with a lower score. */
+  countBelow(score: number): number {
+    return this.#items.lowerBound(scoreKey(score, EMPTY)) - this.count
+  }
+
+  /** Returns the number of members with a lower or equal score. */
+  countAtOrBelow(score: number): number {
     const bound = scoreKey(score, EMPTY)
-    if (isInclusive) increment(bound.bytes)
+    increment(bound.bytes)
     return this.#items.lowerBound(bound) - this.count
   }
 
-  /** Returns the number of members with a smaller name, plus `member` itself if `isInclusive`. */
-  countBefore(member: Span, isInclusive: boolean): number {
+  /** Returns the number of members with a smaller name. */
+  countBefore(member: Span): number {
+    return this.#items.lowerBound(nameKey(member))
+  }
+
+  /** Returns the number of members with a smaller or equal name. */
+  countAtOrBefore(member: Span): number {
     const name = nameKey(member)
-    return this.#items.lowerBound(name) + (isInclusive && this.#items.has(name) ? 1 : 0)
+    const smallerCount = this.#items.lowerBound(name)
+    return this.#items.has(name) ? smallerCount + 1 : smallerCount
   }
 
   /** Sets a member's score. Pass its current score as `oldScore` to save a lookup. */
@@ -88,18 +99,20 @@ function scoreKey(score: number, member: Span): Span {
   const key = prefixedMember(SCORE_PREFIX, SCORE_KEY_HEAD_BYTES, member)
   VIEW.setFloat64(0, score + 0)
   toggleSortableEncoding(score < 0)
-  for (let at = 0; at < 8; at++) key.bytes[at + 1] = SCORE[at] as number
+  for (let at = 0; at < SCORE_BYTES; at++) key.bytes[at + 1] = SCORE[at] as number
   return key
 }
 
-function scoreInKey(key: Uint8Array): number {
-  for (let at = 0; at < 8; at++) SCORE[at] = key[at + 1] as number
-  toggleSortableEncoding((SCORE[0] as number) < 0x80)
+function decodeKeyScore(key: Uint8Array): number {
+  for (let at = 0; at < SCORE_BYTES; at++) SCORE[at] = key[at + 1] as number
+  // The encoding inverts the sign bit, so it is clear for a negative score.
+  const isNegative = VIEW.getUint8(0) < 0x80
+  toggleSortableEncoding(isNegative)
   return VIEW.getFloat64(0)
 }
 
-function scoreInValue(value: Uint8Array): number {
-  for (let at = 0; at < 8; at++) SCORE[at] = value[at] as number
+function decodeValueScore(value: Uint8Array): number {
+  for (let at = 0; at < SCORE_BYTES; at++) SCORE[at] = value[at] as number
   return VIEW.getFloat64(0)
 }
 
@@ -132,9 +145,10 @@ function increment(bytes: Uint8Array): void {
 /** Key prefixes `m` and `s`. */
 const NAME_PREFIX = 0x6d
 const SCORE_PREFIX = 0x73
+const SCORE_BYTES = 8
 /** Bytes before the member in a score-ordered key: the prefix and the score. */
-const SCORE_KEY_HEAD_BYTES = 9
+const SCORE_KEY_HEAD_BYTES = 1 + SCORE_BYTES
 
 /** Shared scratch buffer for a score. Allocating a buffer per score would dominate the run time. */
-const SCORE = new Uint8Array(8)
+const SCORE = new Uint8Array(SCORE_BYTES)
 const VIEW = new DataView(SCORE.buffer)

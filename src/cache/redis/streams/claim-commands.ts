@@ -47,7 +47,8 @@ function claim(
   if (delivery === undefined && !claimOptions.isForced) return 'refused'
   if (delivery !== undefined && nowMs - delivery.timeMs < claimOptions.idleMsMin) return 'refused'
   const increment = claimOptions.isJustId ? 0 : 1
-  const count = claimOptions.count ?? (delivery?.count ?? 0) + increment
+  const previousCount = delivery?.count ?? 0
+  const count = claimOptions.count ?? previousCount + increment
   group.deliver(id, { consumer: consumer.number, timeMs: claimOptions.timeMs, count })
   return { id, fields }
 }
@@ -63,8 +64,8 @@ function replyClaimed(
   for (const { id } of claimed) reply.text(idText(id))
 }
 
-function isEntry(claimed: ClaimResult): claimed is StreamEntry {
-  return typeof claimed === 'object'
+function isEntry(result: ClaimResult): result is StreamEntry {
+  return typeof result === 'object'
 }
 
 function xclaim(client: Client): undefined {
@@ -86,8 +87,8 @@ function xclaim(client: Client): undefined {
   if (typeof options === 'string') return reply.error(options)
   const claimOptions = { ...options, idleMsMin: Number(idleMsMin) }
   const { group } = grouped
-  if (options.last > group.last) {
-    group.last = options.last
+  if (options.lastId > group.lastId) {
+    group.lastId = options.lastId
     group.save()
   }
   const consumer = group.ensureConsumer(copyOf(client.arg(3)), nowMs)
@@ -97,13 +98,13 @@ function xclaim(client: Client): undefined {
   replyClaimed(client, claimed, claimOptions.isJustId)
 }
 
-type XclaimOptions = Omit<ClaimOptions, 'idleMsMin'> & { readonly last: StreamId }
+type XclaimOptions = Omit<ClaimOptions, 'idleMsMin'> & { readonly lastId: StreamId }
 
 /** Parses the options of XCLAIM. Returns them or an error. */
 function parseOptions(client: Client, first: number, nowMs: number): XclaimOptions | string {
   let timeMs = nowMs
   let count: number | undefined
-  let last = 0n
+  let lastId = 0n
   const flags = new Set<string>()
   for (let at = first; at < client.count; at++) {
     const option = textOf(client.arg(at)).toLowerCase()
@@ -119,20 +120,20 @@ function parseOptions(client: Client, first: number, nowMs: number): XclaimOptio
     if (option === 'lastid') {
       const id = idIn(client.arg(at))
       if (id === undefined) return INVALID_ID
-      last = id
+      lastId = id
       continue
     }
-    const given = integerIn(client.arg(at))
-    if (given === undefined) {
+    const value = integerIn(client.arg(at))
+    if (value === undefined) {
       return `ERR Invalid ${option.toUpperCase()} option argument for XCLAIM`
     }
-    if (option === 'idle') timeMs = nowMs - Number(given)
-    else if (option === 'time') timeMs = Number(given)
-    else if (given >= 0) count = Number(given)
+    if (option === 'idle') timeMs = nowMs - Number(value)
+    else if (option === 'time') timeMs = Number(value)
+    else if (value >= 0) count = Number(value)
   }
   // The client's clock may differ from the server's, so an impossible time is not an error.
   if (timeMs < 0 || timeMs > nowMs) timeMs = nowMs
-  return { timeMs, count, last, isForced: flags.has('force'), isJustId: flags.has('justid') }
+  return { timeMs, count, lastId, isForced: flags.has('force'), isJustId: flags.has('justid') }
 }
 
 function xautoclaim(client: Client): undefined {
@@ -150,10 +151,10 @@ function xautoclaim(client: Client): undefined {
     const option = textOf(client.arg(at)).toLowerCase()
     if (option === 'justid') isJustId = true
     else if (option === 'count' && at + 1 < client.count) {
-      const given = integerIn(client.arg(++at))
-      if (given === undefined) return reply.error(NO_INTEGER)
-      if (given < 1 || given > COUNT_MAX) return reply.error('ERR COUNT must be > 0')
-      maxCount = Number(given)
+      const count = integerIn(client.arg(++at))
+      if (count === undefined) return reply.error(NO_INTEGER)
+      if (count < 1 || count > COUNT_MAX) return reply.error('ERR COUNT must be > 0')
+      maxCount = Number(count)
     } else return reply.error(SYNTAX)
   }
   const grouped = groupAt(client, client.collectionForWrite(client.arg(1), STREAM))
@@ -169,19 +170,19 @@ function xautoclaim(client: Client): undefined {
   }
   const claimed: StreamEntry[] = []
   const deleted: StreamId[] = []
-  let next: StreamId | undefined = pendingFrom(grouped, start)
+  let nextId: StreamId | undefined = pendingFrom(grouped, start)
   let attemptsLeft = maxCount * ATTEMPTS_PER_ENTRY
-  while (next !== undefined && attemptsLeft > 0 && claimed.length + deleted.length < maxCount) {
+  while (nextId !== undefined && attemptsLeft > 0 && claimed.length + deleted.length < maxCount) {
     attemptsLeft--
-    const result = claim(grouped, consumer, next, claimOptions, nowMs)
-    if (result === 'deleted') deleted.push(next)
+    const result = claim(grouped, consumer, nextId, claimOptions, nowMs)
+    if (result === 'deleted') deleted.push(nextId)
     else if (result !== 'refused') claimed.push(result)
-    next = next === ID_MAX ? undefined : pendingFrom(grouped, next + 1n)
+    nextId = nextId === ID_MAX ? undefined : pendingFrom(grouped, nextId + 1n)
   }
   const activeMs = claimed.length > 0 ? nowMs : consumer.activeMs
   group.saveConsumer({ ...consumer, seenMs: nowMs, activeMs })
   reply.array(3)
-  reply.text(idText(next ?? 0n))
+  reply.text(idText(nextId ?? 0n))
   replyClaimed(client, claimed, isJustId)
   reply.array(deleted.length)
   for (const id of deleted) reply.text(idText(id))

@@ -17,6 +17,7 @@ import {
   idsIn,
   idText,
   lowestIn,
+  millisecondsOf,
   type StreamId,
 } from './id.ts'
 import { STREAM_INFO_COMMANDS } from './info-commands.ts'
@@ -52,31 +53,32 @@ export const STREAM_COMMANDS: Commands = {
 
 function xadd(client: Client): undefined {
   const { reply } = client
-  const options = trimmingIn(client, true)
+  const options = trimmingIn(client, 'xadd')
   if (typeof options === 'string') return reply.error(options)
-  const { trimming, mayBegin, next } = options
-  const fieldCount = client.count - next - 1
-  if (fieldCount < 2 || fieldCount % 2 === 1) {
+  const { trimming, mayCreate, nextIndex: idIndex } = options
+  const fieldsIndex = idIndex + 1
+  const pairCount = (client.count - fieldsIndex) / 2
+  if (pairCount < 1 || !Number.isInteger(pairCount)) {
     return reply.error("ERR wrong number of arguments for 'xadd' command")
   }
-  const idAfter = parseNewId(client.arg(next), Math.floor(client.nowMs))
+  const idAfter = parseNewId(client.arg(idIndex), Math.floor(client.nowMs))
   if (typeof idAfter === 'string') return reply.error(idAfter)
   const items = client.collectionForWrite(client.arg(1), STREAM)
   if (items === undefined) return
   const stream = new Stream(items)
-  if (!stream.isThere && !mayBegin) return reply.null()
-  if (stream.last === ID_MAX) {
+  if (!stream.exists && !mayCreate) return reply.null()
+  if (stream.lastId === ID_MAX) {
     return reply.error(
       'ERR The stream has exhausted the last possible ID, unable to add more items',
     )
   }
-  const id = idAfter(stream.last)
-  if (id === undefined || id <= stream.last) {
+  const id = idAfter(stream.lastId)
+  if (id === undefined || id <= stream.lastId) {
     return reply.error(
       'ERR The ID specified in XADD is equal or smaller than the target stream top item',
     )
   }
-  stream.add(id, encodeFields(client, next + 1))
+  stream.add(id, encodeFields(client, fieldsIndex))
   if (trimming !== undefined) trim(stream, trimming)
   reply.text(idText(id))
 }
@@ -88,20 +90,29 @@ function xadd(client: Client): undefined {
 function parseNewId(
   requested: Span,
   nowMs: number,
-): ((last: StreamId) => StreamId | undefined) | string {
+): ((lastId: StreamId) => StreamId | undefined) | string {
   const text = requested.end - requested.start > WILDCARD_ID_BYTES_MAX ? '' : textOf(requested)
   if (text === '*') {
-    const now = BigInt(nowMs) << 64n
-    return (last) => (now > last ? now : last + 1n)
+    const firstIdOfNow = BigInt(nowMs) << 64n
+    return (lastId) => (firstIdOfNow > lastId ? firstIdOfNow : lastId + 1n)
   }
   const [, ms] = /^(\d+)-\*$/.exec(text) ?? []
-  const id = ms === undefined ? idIn(requested) : idOf(BigInt(ms), 0n)
-  if (id === undefined) return INVALID_ID
   if (ms !== undefined) {
-    const ifSameMillisecond = (next: StreamId) => (next >> 64n === id >> 64n ? next : undefined)
-    return (last) => (id > last ? id : ifSameMillisecond(last + 1n))
+    const firstId = idOf(BigInt(ms), 0n)
+    if (firstId === undefined) return INVALID_ID
+    return (lastId) => nextIdInMillisecond(firstId, lastId)
   }
-  return id === 0n ? 'ERR The ID specified in XADD must be greater than 0-0' : () => id
+  const id = idIn(requested)
+  if (id === undefined) return INVALID_ID
+  if (id === 0n) return 'ERR The ID specified in XADD must be greater than 0-0'
+  return () => id
+}
+
+/** Returns the smallest id after `lastId` in the millisecond that begins at `firstId`, if any. */
+function nextIdInMillisecond(firstId: StreamId, lastId: StreamId): StreamId | undefined {
+  if (firstId > lastId) return firstId
+  const nextId = lastId + 1n
+  return millisecondsOf(nextId) === millisecondsOf(firstId) ? nextId : undefined
 }
 
 /** Longest id argument with a wildcard: a 64-bit number followed by `-*`. */
@@ -110,8 +121,8 @@ const WILDCARD_ID_BYTES_MAX = 22
 /** Handles XRANGE, or XREVRANGE if `step` is -1. */
 function xrange(client: Client, step: 1 | -1): undefined {
   const { reply } = client
-  const [first, last] = step === 1 ? [2, 3] : [3, 2]
-  const [from, to] = [lowestIn(client.arg(first)), highestIn(client.arg(last))]
+  const [fromIndex, toIndex] = step === 1 ? [2, 3] : [3, 2]
+  const [from, to] = [lowestIn(client.arg(fromIndex)), highestIn(client.arg(toIndex))]
   if (typeof from === 'string') return reply.error(from)
   if (typeof to === 'string') return reply.error(to)
   let maxCount = Number.POSITIVE_INFINITY
@@ -119,18 +130,19 @@ function xrange(client: Client, step: 1 | -1): undefined {
     if (textOf(client.arg(at)).toLowerCase() !== 'count' || at + 1 === client.count) {
       return reply.error(SYNTAX)
     }
-    const given = integerIn(client.arg(at + 1))
-    if (given === undefined) return reply.error(NO_INTEGER)
-    maxCount = Math.max(0, Number(given))
+    const value = integerIn(client.arg(at + 1))
+    if (value === undefined) return reply.error(NO_INTEGER)
+    maxCount = Math.max(0, Number(value))
   }
   const stream = streamAt(client)
   if (stream === undefined) return
-  if (maxCount === 0 && stream.isThere) return reply.nullArray()
+  if (maxCount === 0 && stream.exists) return reply.nullArray()
   const { entries } = stream
   const start = entries.lowerBound(from)
   const end = to === ID_MAX ? entries.end : entries.lowerBound(to + 1n)
   const count = Math.max(0, Math.min(maxCount, end - start))
-  replyEntries(reply, entriesAt(stream, step === 1 ? start : end - 1, count, step))
+  const firstIndex = step === 1 ? start : end - 1
+  replyEntries(reply, entriesAt(stream, firstIndex, count, step))
 }
 
 function xdel(client: Client): undefined {
@@ -138,11 +150,13 @@ function xdel(client: Client): undefined {
   if (ids === undefined) return
   const stream = streamAt(client)
   if (stream === undefined) return
-  client.reply.integer(ids.filter((id) => stream.delete(id)).length)
+  let deletedCount = 0
+  for (const id of ids) if (stream.delete(id)) deletedCount++
+  client.reply.integer(deletedCount)
 }
 
 function xtrim(client: Client): undefined {
-  const options = trimmingIn(client, false)
+  const options = trimmingIn(client, 'xtrim')
   if (typeof options === 'string') return client.reply.error(options)
   const stream = streamAt(client)
   if (stream === undefined) return
@@ -152,41 +166,41 @@ function xtrim(client: Client): undefined {
 
 function xsetid(client: Client): undefined {
   const { reply } = client
-  const last = idIn(client.arg(2))
-  if (last === undefined) return reply.error(INVALID_ID)
-  let added: number | undefined
-  let greatestDeleted = 0n
+  const lastId = idIn(client.arg(2))
+  if (lastId === undefined) return reply.error(INVALID_ID)
+  let addedCount: number | undefined
+  let maxDeletedId = 0n
   for (let at = 3; at < client.count; at += 2) {
     const option = textOf(client.arg(at)).toLowerCase()
     if (at + 1 === client.count) return reply.error(SYNTAX)
     if (option === 'entriesadded') {
-      const given = integerIn(client.arg(at + 1))
-      if (given === undefined) return reply.error(NO_INTEGER)
-      if (given < 0) return reply.error('ERR entries_added must be positive')
-      added = Number(given)
+      const value = integerIn(client.arg(at + 1))
+      if (value === undefined) return reply.error(NO_INTEGER)
+      if (value < 0) return reply.error('ERR entries_added must be positive')
+      addedCount = Number(value)
     } else if (option === 'maxdeletedid') {
-      const given = idIn(client.arg(at + 1))
-      if (given === undefined) return reply.error(INVALID_ID)
-      if (given > last) return reply.error(`${ID_TOO_SMALL} provided max_deleted_entry_id`)
-      greatestDeleted = given
+      const id = idIn(client.arg(at + 1))
+      if (id === undefined) return reply.error(INVALID_ID)
+      if (id > lastId) return reply.error(`${ID_TOO_SMALL} provided max_deleted_entry_id`)
+      maxDeletedId = id
     } else return reply.error(SYNTAX)
   }
   const stream = streamAt(client)
   if (stream === undefined) return
-  if (!stream.isThere) return reply.error(NO_KEY)
+  if (!stream.exists) return reply.error(NO_KEY)
   const { entries } = stream
   const { count, end } = entries
-  if (count > 0 && last < (entries.keyAt(end - 1) ?? 0n)) {
+  if (count > 0 && lastId < (entries.keyAt(end - 1) ?? 0n)) {
     return reply.error(`${ID_TOO_SMALL} target stream top item`)
   }
-  if (added !== undefined && added < count) {
+  if (addedCount !== undefined && addedCount < count) {
     return reply.error(
       'ERR The entries_added specified in XSETID is smaller than the target stream length',
     )
   }
-  stream.last = last
-  stream.added = added ?? stream.added
-  if (greatestDeleted > 0n) stream.greatestDeleted = greatestDeleted
+  stream.lastId = lastId
+  stream.addedCount = addedCount ?? stream.addedCount
+  if (maxDeletedId > 0n) stream.maxDeletedId = maxDeletedId
   stream.save()
   reply.raw(OK)
 }

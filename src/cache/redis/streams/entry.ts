@@ -19,28 +19,28 @@ export function encodeFields(client: Client, first: number): Span {
     size += end - start + VARINT_BYTES_MAX
   }
   const bytes = new Uint8Array(size)
-  let to = 0
+  let written = 0
   for (let at = first; at < client.count; at++) {
     const arg = client.arg(at)
     let remaining = arg.end - arg.start
     for (; remaining > SEVEN_BITS; remaining >>>= 7) {
-      bytes[to++] = (remaining & SEVEN_BITS) | CONTINUATION_BIT
+      bytes[written++] = (remaining & SEVEN_BITS) | CONTINUATION_BIT
     }
-    bytes[to++] = remaining
-    bytes.set(arg.bytes.subarray(arg.start, arg.end), to)
-    to += arg.end - arg.start
+    bytes[written++] = remaining
+    bytes.set(arg.bytes.subarray(arg.start, arg.end), written)
+    written += arg.end - arg.start
   }
-  return { bytes, start: 0, end: to }
+  return { bytes, start: 0, end: written }
 }
 
-/** Returns the start index and the number of the ids after `last`, up to `maxCount`. */
+/** Returns the start index and the number of the ids after `lastId`, up to `maxCount`. */
 export function rangeAfter(
   ids: Section<StreamId>,
-  last: StreamId,
+  lastId: StreamId,
   maxCount: number,
 ): { readonly start: number; readonly count: number } {
   const { end } = ids
-  const start = last === ID_MAX ? end : ids.lowerBound(last + 1n)
+  const start = lastId === ID_MAX ? end : ids.lowerBound(lastId + 1n)
   return { start, count: Math.min(maxCount, end - start) }
 }
 
@@ -78,11 +78,12 @@ function decodeFields(bytes: Uint8Array): readonly Span[] {
   const parts: Span[] = []
   for (let at = 0; at < bytes.length; ) {
     let size = 0
-    let shift = 0
-    for (; ((bytes[at] as number) & CONTINUATION_BIT) !== 0; shift += 7) {
-      size |= ((bytes[at++] as number) & SEVEN_BITS) << shift
+    for (let shift = 0; ; shift += 7) {
+      const byte = bytes[at] as number
+      at++
+      size |= (byte & SEVEN_BITS) << shift
+      if ((byte & CONTINUATION_BIT) === 0) break
     }
-    size |= (bytes[at++] as number) << shift
     parts.push({ bytes, start: at, end: at + size })
     at += size
   }

@@ -6,7 +6,7 @@ import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
 import { copyOf, STREAM } from '../values.ts'
 import { Group, READ_UNKNOWN } from './group.ts'
-import { boundIn, INVALID_ID, idIn, type StreamId } from './id.ts'
+import { boundIn, INVALID_ID, idIn } from './id.ts'
 import { noGroupError } from './lookup.ts'
 import { Stream } from './stream.ts'
 
@@ -69,54 +69,55 @@ const SUBCOMMANDS: Subcommands = {
 
 function create(client: Client): undefined {
   const { reply } = client
-  const options = parseOptions(client, true)
+  const options = parseOptions(client, 'create')
   if (typeof options === 'string') return reply.error(options)
   const items = client.collectionForWrite(client.arg(2), STREAM)
   if (items === undefined) return
   const stream = new Stream(items)
-  if (!stream.isThere && !options.createsStream) return reply.error(NO_STREAM)
+  if (!stream.exists && !options.createsStream) return reply.error(NO_STREAM)
   const isLast = textOf(client.arg(4)) === '$'
-  const last = isLast ? stream.last : idIn(client.arg(4))
-  if (last === undefined) return reply.error(INVALID_ID)
+  const lastId = isLast ? stream.lastId : idIn(client.arg(4))
+  if (lastId === undefined) return reply.error(INVALID_ID)
   const name = copyOf(client.arg(3))
   if (Group.find(stream, name) !== undefined) {
     return reply.error('BUSYGROUP Consumer Group name already exists')
   }
-  Group.create(stream, name, last, options.read)
+  Group.create(stream, name, lastId, options.readCount)
   reply.raw(OK)
 }
 
 function setId(client: Client): undefined {
-  const options = parseOptions(client, false)
+  const options = parseOptions(client, 'setid')
   if (typeof options === 'string') return client.reply.error(options)
   const stream = requireStream(client)
-  const group = stream && requireGroup(client)
+  if (stream === undefined) return
+  const group = requireGroup(client)
   if (group === undefined) return
   const isLast = textOf(client.arg(4)) === '$'
-  const last: StreamId | undefined = isLast ? stream?.last : boundIn(client.arg(4), 0n)
-  if (last === undefined) return client.reply.error(INVALID_ID)
-  group.last = last
-  group.read = options.read
+  const lastId = isLast ? stream.lastId : boundIn(client.arg(4), 0n)
+  if (lastId === undefined) return client.reply.error(INVALID_ID)
+  group.lastId = lastId
+  group.readCount = options.readCount
   group.save()
   client.reply.raw(OK)
 }
 
-type Options = { readonly read: number; readonly createsStream: boolean }
+type Options = { readonly readCount: number; readonly createsStream: boolean }
 
-function parseOptions(client: Client, isNew: boolean): Options | string {
-  let read = READ_UNKNOWN
+function parseOptions(client: Client, subcommand: 'create' | 'setid'): Options | string {
+  let readCount = READ_UNKNOWN
   let createsStream = false
   for (let at = 5; at < client.count; at++) {
     const option = textOf(client.arg(at)).toLowerCase()
-    if (option === 'mkstream' && isNew) createsStream = true
+    if (option === 'mkstream' && subcommand === 'create') createsStream = true
     else if (option === 'entriesread' && at + 1 < client.count) {
-      const given = integerIn(client.arg(++at))
-      if (given === undefined) return NO_INTEGER
-      if (given < READ_UNKNOWN) return 'ERR value for ENTRIESREAD must be positive or -1'
-      read = Number(given)
+      const value = integerIn(client.arg(++at))
+      if (value === undefined) return NO_INTEGER
+      if (value < READ_UNKNOWN) return 'ERR value for ENTRIESREAD must be positive or -1'
+      readCount = Number(value)
     } else return SYNTAX
   }
-  return { read, createsStream }
+  return { readCount, createsStream }
 }
 
 /** Returns the request's stream. Replies with an error and returns undefined if there is none. */
@@ -124,7 +125,8 @@ function requireStream(client: Client): Stream | undefined {
   const items = client.collection(client.arg(2), STREAM)
   if (items === undefined) return undefined
   const stream = new Stream(items)
-  return stream.isThere ? stream : client.reply.error(NO_STREAM)
+  if (!stream.exists) return client.reply.error(NO_STREAM)
+  return stream
 }
 
 /** Returns the request's group. Replies with an error and returns undefined if there is none. */
@@ -132,7 +134,9 @@ function requireGroup(client: Client): Group | undefined {
   const stream = requireStream(client)
   if (stream === undefined) return undefined
   const [key, name] = [client.arg(2), client.arg(3)]
-  return Group.find(stream, copyOf(name)) ?? client.reply.error(noGroupError(key, name))
+  const group = Group.find(stream, copyOf(name))
+  if (group === undefined) return client.reply.error(noGroupError(key, name))
+  return group
 }
 
 const NO_STREAM =

@@ -31,31 +31,31 @@ export type Delivery = {
 export class Group {
   readonly name: Uint8Array
   /** Id of the last delivered entry. */
-  last: StreamId
+  lastId: StreamId
   /**
    * Number of entries that the group has read since the stream began, or `READ_UNKNOWN` if
    * deletions make it impossible to determine.
    */
-  read: number
+  readCount: number
   /** The pending deliveries by entry id. */
   readonly pending: Section<StreamId>
   readonly #stream: Stream
   readonly #number: number
   #nextConsumerNumber: number
   readonly #consumers: Section<Uint8Array>
-  readonly #names: Section<number>
+  readonly #consumerNames: Section<number>
 
   private constructor(stream: Stream, name: Uint8Array, record: Uint8Array) {
     const reader = new RecordReader(record)
     this.name = name
-    this.last = reader.id()
-    this.read = reader.number()
+    this.lastId = reader.id()
+    this.readCount = reader.number()
     this.#number = reader.number()
     this.#nextConsumerNumber = reader.number()
     this.#stream = stream
     this.pending = new Section(stream.items, prefixOf('p', this.#number), ID)
     this.#consumers = new Section(stream.items, prefixOf('c', this.#number), NAME)
-    this.#names = new Section(stream.items, prefixOf('n', this.#number), NUMBER)
+    this.#consumerNames = new Section(stream.items, prefixOf('n', this.#number), NUMBER)
   }
 
   static find(stream: Stream, name: Uint8Array): Group | undefined {
@@ -66,22 +66,25 @@ export class Group {
   /** Returns a stream's groups, ordered by name. */
   static all(stream: Stream): readonly Group[] {
     const { start, end } = stream.groups
-    return Array.from({ length: end - start }, (_, at) => {
-      const name = stream.groups.keyAt(start + at)
-      return (name && Group.find(stream, name)) ?? []
-    }).flat()
+    const groups: Group[] = []
+    for (let index = start; index < end; index++) {
+      const name = stream.groups.keyAt(index)
+      const group = name && Group.find(stream, name)
+      if (group !== undefined) groups.push(group)
+    }
+    return groups
   }
 
   /** Creates a group. The name must not be in use. */
-  static create(stream: Stream, name: Uint8Array, last: StreamId, read: number): void {
-    const number = stream.groupsBegun++
+  static create(stream: Stream, name: Uint8Array, lastId: StreamId, readCount: number): void {
+    const number = stream.nextGroupNumber++
     stream.save()
-    stream.groups.set(name, recordOf(last, read, number, 0))
+    stream.groups.set(name, recordOf(lastId, readCount, number, 0))
   }
 
-  /** Stores the group's record. Must be called after changing `last` or `read`. */
+  /** Stores the group's record. Must be called after changing `lastId` or `readCount`. */
   save(): void {
-    const record = recordOf(this.last, this.read, this.#number, this.#nextConsumerNumber)
+    const record = recordOf(this.lastId, this.readCount, this.#number, this.#nextConsumerNumber)
     this.#stream.groups.set(this.name, record)
   }
 
@@ -103,10 +106,13 @@ export class Group {
   /** Returns the consumers, ordered by name. */
   consumers(): readonly Consumer[] {
     const { start, end } = this.#consumers
-    return Array.from({ length: end - start }, (_, at) => {
-      const name = this.#consumers.keyAt(start + at)
-      return (name && this.consumer(name)) ?? []
-    }).flat()
+    const consumers: Consumer[] = []
+    for (let index = start; index < end; index++) {
+      const name = this.#consumers.keyAt(index)
+      const consumer = name && this.consumer(name)
+      if (consumer !== undefined) consumers.push(consumer)
+    }
+    return consumers
   }
 
   /** Returns the consumer with this name, and creates it if it does not exist. */
@@ -115,7 +121,7 @@ export class Group {
     if (existing !== undefined) return existing
     const number = this.#nextConsumerNumber++
     this.save()
-    this.#names.set(number, spanOf(name))
+    this.#consumerNames.set(number, spanOf(name))
     const consumer = { name, number, seenMs: nowMs, activeMs: NEVER_ACTIVE }
     this.saveConsumer(consumer)
     return consumer
@@ -134,13 +140,13 @@ export class Group {
       const id = consumerPending.keyAt(start)
       if (id !== undefined) this.acknowledge(id)
     }
-    this.#names.delete(number)
+    this.#consumerNames.delete(number)
     this.#consumers.delete(name)
     return count
   }
 
   nameOf(consumer: number): Uint8Array | undefined {
-    return this.#names.get(consumer)
+    return this.#consumerNames.get(consumer)
   }
 
   /** Returns the ids of a consumer's pending entries. */

@@ -48,15 +48,17 @@ export function lowestIn(span: Span): StreamId | string {
   if (!isExclusive(span)) return boundIn(span, 0n) ?? INVALID_ID
   const id = idIn(withoutParenthesis(span))
   if (id === undefined) return INVALID_ID
-  return id === ID_MAX ? 'ERR invalid start ID for the interval' : id + 1n
+  if (id === ID_MAX) return 'ERR invalid start ID for the interval'
+  return id + 1n
 }
 
-/** Parses the end of a range, like `lowestIn`. Returns the last included id or an error. */
+/** Parses the end of a range, like `parseRangeStart`. Returns the last included id or an error. */
 export function highestIn(span: Span): StreamId | string {
   if (!isExclusive(span)) return boundIn(span, HALF_MAX) ?? INVALID_ID
   const id = idIn(withoutParenthesis(span), HALF_MAX)
   if (id === undefined) return INVALID_ID
-  return id === 0n ? 'ERR invalid end ID for the interval' : id - 1n
+  if (id === 0n) return 'ERR invalid end ID for the interval'
+  return id - 1n
 }
 
 /** Parses an id, or `-` for the smallest id, or `+` for the greatest id. */
@@ -66,14 +68,18 @@ export function boundIn(span: Span, defaultSequence: bigint): StreamId | undefin
   return text === '+' ? ID_MAX : idIn(span, defaultSequence)
 }
 
+export function millisecondsOf(id: StreamId): bigint {
+  return id >> 64n
+}
+
 export function idText(id: StreamId): string {
-  return `${id >> 64n}-${id & HALF_MAX}`
+  return `${millisecondsOf(id)}-${id & HALF_MAX}`
 }
 
 export const ID: KeyCodec<StreamId> = {
   sizeOf: () => ID_BYTES,
   write: (id, bytes, at) => {
-    view.setBigUint64(0, id >> 64n)
+    view.setBigUint64(0, millisecondsOf(id))
     view.setBigUint64(8, id & HALF_MAX)
     for (let index = 0; index < ID_BYTES; index++) bytes[at + index] = scratch[index] as number
   },

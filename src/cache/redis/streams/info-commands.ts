@@ -32,9 +32,9 @@ const SUBCOMMANDS: Subcommands = {
 function replyFields(reply: Reply, fields: Readonly<Record<string, () => void>>): undefined {
   const entries = Object.entries(fields)
   reply.map(entries.length)
-  for (const [name, send] of entries) {
+  for (const [name, writeValue] of entries) {
     reply.text(name)
-    send()
+    writeValue()
   }
 }
 
@@ -43,7 +43,8 @@ function requireStream(client: Client): Stream | undefined {
   const items = client.collection(client.arg(2), STREAM)
   if (items === undefined) return undefined
   const stream = new Stream(items)
-  return stream.isThere ? stream : client.reply.error(NO_KEY)
+  if (!stream.exists) return client.reply.error(NO_KEY)
+  return stream
 }
 
 function replyStream(client: Client): undefined {
@@ -52,8 +53,10 @@ function replyStream(client: Client): undefined {
   if (typeof maxCount === 'string') return reply.error(maxCount)
   const stream = requireStream(client)
   if (stream === undefined) return
-  const { entries, added, last, greatestDeleted } = stream
+  const { entries, addedCount, lastId, maxDeletedId } = stream
   const { start, count } = entries
+  const firstId = count === 0 ? undefined : entries.keyAt(start)
+  // There is no radix tree. Its size is estimated from the number of blocks that Redis would use.
   const blocks = Math.ceil(count / BLOCK_ENTRIES)
   const entryWriter = (index: number) => () => {
     const [entry] = entriesAt(stream, index, Math.min(count, 1))
@@ -77,36 +80,37 @@ function replyStream(client: Client): undefined {
     length: () => reply.integer(count),
     'radix-tree-keys': () => reply.integer(blocks),
     'radix-tree-nodes': () => reply.integer(blocks + 1),
-    'last-generated-id': () => reply.text(idText(last)),
-    'max-deleted-entry-id': () => reply.text(idText(greatestDeleted)),
-    'entries-added': () => reply.integer(added),
-    'recorded-first-entry-id': () =>
-      reply.text(idText(count === 0 ? 0n : (entries.keyAt(start) ?? 0n))),
+    'last-generated-id': () => reply.text(idText(lastId)),
+    'max-deleted-entry-id': () => reply.text(idText(maxDeletedId)),
+    'entries-added': () => reply.integer(addedCount),
+    'recorded-first-entry-id': () => reply.text(idText(firstId ?? 0n)),
     ...(maxCount === undefined ? summaryFields : fullFields(maxCount)),
   })
 }
 
 /** Parses `FULL [COUNT count]`. Returns the maximum number of entries to list, or an error. */
 function parseFullOption(client: Client): number | string {
-  const [option, name] = [3, 4].map((at) => (at < client.count ? textOf(client.arg(at)) : ''))
-  if (option?.toLowerCase() !== 'full') return SYNTAX
+  if (textOf(client.arg(3)).toLowerCase() !== 'full') return SYNTAX
   if (client.count === 4) return DEFAULT_COUNT
-  if (client.count !== 6 || name?.toLowerCase() !== 'count') return SYNTAX
-  const given = integerIn(client.arg(5))
-  if (given === undefined) return NO_INTEGER
-  if (given < 0) return DEFAULT_COUNT
-  return given === 0 ? Number.POSITIVE_INFINITY : Number(given)
+  if (client.count !== 6 || textOf(client.arg(4)).toLowerCase() !== 'count') return SYNTAX
+  const count = integerIn(client.arg(5))
+  if (count === undefined) return NO_INTEGER
+  if (count < 0) return DEFAULT_COUNT
+  return count === 0 ? Number.POSITIVE_INFINITY : Number(count)
 }
 
 function replyFullGroup(client: Client, stream: Stream, group: Group, maxCount: number): undefined {
   const { reply } = client
   const { pending } = group
   const consumers = group.consumers()
-  const replyPending = (ids: Section<StreamId>, hasConsumer: boolean) => () => {
+  const replyPending = (
+    ids: Section<StreamId>,
+    { hasConsumer }: { readonly hasConsumer: boolean },
+  ) => {
     const { start, count } = ids
-    const shown = Math.min(count, maxCount)
-    reply.array(shown)
-    for (let index = start; index < start + shown; index++) {
+    const listedCount = Math.min(count, maxCount)
+    reply.array(listedCount)
+    for (let index = start; index < start + listedCount; index++) {
       const id = ids.keyAt(index) ?? 0n
       const delivery = group.delivery(id)
       reply.array(hasConsumer ? 4 : 3)
@@ -118,10 +122,10 @@ function replyFullGroup(client: Client, stream: Stream, group: Group, maxCount: 
   }
   replyFields(reply, {
     name: () => reply.bulk(group.name),
-    'last-delivered-id': () => reply.text(idText(group.last)),
-    ...progressOf(reply, stream, group),
+    'last-delivered-id': () => reply.text(idText(group.lastId)),
+    ...progressFields(reply, stream, group),
     'pel-count': () => reply.integer(pending.count),
-    pending: replyPending(pending, true),
+    pending: () => replyPending(pending, { hasConsumer: true }),
     consumers: () => {
       reply.array(consumers.length)
       for (const { name, number, seenMs, activeMs } of consumers) {
@@ -131,19 +135,19 @@ function replyFullGroup(client: Client, stream: Stream, group: Group, maxCount: 
           'seen-time': () => reply.integer(seenMs),
           'active-time': () => reply.integer(activeMs),
           'pel-count': () => reply.integer(consumerPending.count),
-          pending: replyPending(consumerPending, false),
+          pending: () => replyPending(consumerPending, { hasConsumer: false }),
         })
       }
     },
   })
 }
 
-function progressOf(reply: Reply, stream: Stream, group: Group) {
-  const send = (number: number | undefined) => () =>
+function progressFields(reply: Reply, stream: Stream, group: Group) {
+  const writeValue = (number: number | undefined) => () =>
     number === undefined ? reply.null() : reply.integer(number)
   return {
-    'entries-read': send(group.read === READ_UNKNOWN ? undefined : group.read),
-    lag: send(lagOf(group, stream)),
+    'entries-read': writeValue(group.readCount === READ_UNKNOWN ? undefined : group.readCount),
+    lag: writeValue(lagOf(group, stream)),
   }
 }
 
@@ -158,8 +162,8 @@ function replyGroups(client: Client): undefined {
       name: () => reply.bulk(group.name),
       consumers: () => reply.integer(group.consumers().length),
       pending: () => reply.integer(group.pending.count),
-      'last-delivered-id': () => reply.text(idText(group.last)),
-      ...progressOf(reply, stream, group),
+      'last-delivered-id': () => reply.text(idText(group.lastId)),
+      ...progressFields(reply, stream, group),
     })
   }
 }

@@ -19,8 +19,10 @@ export type GroupedStream = { readonly stream: Stream; readonly group: Group }
  */
 export function groupAt(client: Client, items: Collection | undefined): GroupedStream | undefined {
   if (items === undefined) return undefined
-  const found = groupIn(items, client.arg(2))
-  return found ?? client.reply.error(noKeyOrGroupError(client.arg(1), client.arg(2)))
+  const [key, name] = [client.arg(1), client.arg(2)]
+  const grouped = groupIn(items, name)
+  if (grouped === undefined) return client.reply.error(noKeyOrGroupError(key, name))
+  return grouped
 }
 
 export function groupIn(items: Collection, name: Span): GroupedStream | undefined {

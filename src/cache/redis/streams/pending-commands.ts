@@ -17,10 +17,14 @@ export const STREAM_PENDING_COMMANDS: Commands = {
     isWrite: true,
     run: (client) => {
       const ids = idsIn(client, 3)
-      const items = ids && client.collection(client.arg(1), STREAM)
+      if (ids === undefined) return
+      const items = client.collection(client.arg(1), STREAM)
       if (items === undefined) return
       const group = groupIn(items, client.arg(2))?.group
-      client.reply.integer(ids?.filter((id) => group?.acknowledge(id)).length ?? 0)
+      if (group === undefined) return client.reply.integer(0)
+      let acknowledgedCount = 0
+      for (const id of ids) if (group.acknowledge(id)) acknowledgedCount++
+      client.reply.integer(acknowledgedCount)
     },
   },
   xpending: {
@@ -65,9 +69,9 @@ function list(client: Client): undefined {
   if (typeof query === 'string') return reply.error(query)
   const group = groupAt(client, client.collection(client.arg(1), STREAM))?.group
   if (group === undefined) return
-  const found = find(group, query, Math.floor(client.nowMs))
-  reply.array(found.length)
-  for (const { id, consumer, idleMs, count } of found) {
+  const entries = findPending(group, query, Math.floor(client.nowMs))
+  reply.array(entries.length)
+  for (const { id, consumer, idleMs, count } of entries) {
     reply.array(4)
     reply.text(idText(id))
     reply.bulk(group.nameOf(consumer) ?? new Uint8Array(0))
@@ -88,33 +92,35 @@ type PendingQuery = {
 function parseQuery(client: Client): PendingQuery | string {
   const hasIdle = textOf(client.arg(3)).toLowerCase() === 'idle'
   const first = hasIdle ? 5 : 3
-  if (client.count < first + 3 || client.count > first + 4) return SYNTAX
+  const positionalCount = client.count - first
+  const hasConsumer = positionalCount === 4
+  if (positionalCount !== 3 && !hasConsumer) return SYNTAX
   const idleMsMin = hasIdle ? integerIn(client.arg(4)) : 0
   const maxCount = integerIn(client.arg(first + 2))
   if (idleMsMin === undefined || maxCount === undefined) return NO_INTEGER
   const [from, to] = [lowestIn(client.arg(first)), highestIn(client.arg(first + 1))]
   if (typeof from === 'string') return from
   if (typeof to === 'string') return to
-  const consumer = client.count > first + 3 ? copyOf(client.arg(first + 3)) : undefined
+  const consumer = hasConsumer ? copyOf(client.arg(first + 3)) : undefined
   return { from, to, maxCount: Number(maxCount), idleMsMin: Number(idleMsMin), consumer }
 }
 
 type PendingEntry = Delivery & { readonly id: StreamId; readonly idleMs: number }
 
-function find(group: Group, query: PendingQuery, nowMs: number): readonly PendingEntry[] {
+function findPending(group: Group, query: PendingQuery, nowMs: number): readonly PendingEntry[] {
   const { from, to, maxCount, idleMsMin, consumer: name } = query
   const consumer = name && group.consumer(name)
   if (name !== undefined && consumer === undefined) return []
   const ids = consumer === undefined ? group.pending : group.pendingOf(consumer.number)
-  const found: PendingEntry[] = []
+  const entries: PendingEntry[] = []
   const { end } = ids
-  for (let index = ids.lowerBound(from); index < end && found.length < maxCount; index++) {
+  for (let index = ids.lowerBound(from); index < end && entries.length < maxCount; index++) {
     const id = ids.keyAt(index)
     if (id === undefined || id > to) break
     const delivery = group.delivery(id)
     if (delivery === undefined) continue
     const idleMs = Math.max(0, nowMs - delivery.timeMs)
-    if (idleMs >= idleMsMin) found.push({ ...delivery, id, idleMs })
+    if (idleMs >= idleMsMin) entries.push({ ...delivery, id, idleMs })
   }
-  return found
+  return entries
 }

@@ -6,43 +6,47 @@ import type { Stream } from './stream.ts'
  * Returns the number of entries ever added up to and including `id`, or `READ_UNKNOWN`. It cannot
  * always be determined, because only the greatest deleted id is recorded.
  */
-function countUpTo({ entries, last, added, greatestDeleted }: Stream, id: StreamId): number {
-  if (added === 0) return 0
+function countUpTo({ entries, lastId, addedCount, maxDeletedId }: Stream, id: StreamId): number {
+  if (addedCount === 0) return 0
   const { start, count } = entries
-  if (id === last || (count === 0 && id < last)) return added
-  if (id > last) return READ_UNKNOWN
-  const first = entries.keyAt(start) ?? 0n
-  if (greatestDeleted > first || id > first) return READ_UNKNOWN
-  return added - count + (id === first ? 1 : 0)
+  if (id > lastId) return READ_UNKNOWN
+  if (id === lastId || count === 0) return addedCount
+  const firstId = entries.keyAt(start) ?? 0n
+  if (maxDeletedId > firstId || id > firstId) return READ_UNKNOWN
+  // All removed entries precede the first remaining entry.
+  const removedCount = addedCount - count
+  return id === firstId ? removedCount + 1 : removedCount
 }
 
 /**
  * Reports whether the group's read counter is known and can simply be incremented, because no entry
  * was deleted or trimmed from its last delivered id on.
  */
-function hasValidReadCount({ read, last }: Group, stream: Stream): boolean {
-  if (read === READ_UNKNOWN || hasGapFrom(stream, last)) return false
-  const first = stream.entries.keyAt(stream.entries.start)
-  return stream.entries.count > 0 && first !== undefined && last >= first
+function hasValidReadCount({ readCount, lastId }: Group, stream: Stream): boolean {
+  if (readCount === READ_UNKNOWN || hasGapFrom(stream, lastId)) return false
+  const firstId = stream.entries.keyAt(stream.entries.start)
+  return stream.entries.count > 0 && firstId !== undefined && lastId >= firstId
 }
 
 /** Reports whether XDEL has deleted an entry at or after `id`. */
-function hasGapFrom({ greatestDeleted }: Stream, id: StreamId): boolean {
-  return greatestDeleted > 0n && greatestDeleted >= id
+function hasGapFrom({ maxDeletedId }: Stream, id: StreamId): boolean {
+  return maxDeletedId > 0n && maxDeletedId >= id
 }
 
 /** Advances the group past newly delivered entries. The caller must save the group. */
 export function advance(group: Group, stream: Stream, ids: readonly StreamId[]): void {
-  let isKnown = hasValidReadCount(group, stream)
+  let canIncrement = hasValidReadCount(group, stream)
   for (const id of ids) {
-    group.read = isKnown ? group.read + 1 : countUpTo(stream, id)
-    isKnown = group.read !== READ_UNKNOWN && !hasGapFrom(stream, id)
-    group.last = id
+    group.readCount = canIncrement ? group.readCount + 1 : countUpTo(stream, id)
+    canIncrement = group.readCount !== READ_UNKNOWN && !hasGapFrom(stream, id)
+    group.lastId = id
   }
 }
 
 /** Returns the number of entries not yet delivered to the group, or undefined if unknown. */
 export function lagOf(group: Group, stream: Stream): number | undefined {
-  const read = hasValidReadCount(group, stream) ? group.read : countUpTo(stream, group.last)
-  return read === READ_UNKNOWN ? undefined : stream.added - read
+  const readCount = hasValidReadCount(group, stream)
+    ? group.readCount
+    : countUpTo(stream, group.lastId)
+  return readCount === READ_UNKNOWN ? undefined : stream.addedCount - readCount
 }

@@ -11,8 +11,8 @@ import { advance } from './progress.ts'
 import {
   parseReadRequest,
   replyOrBlock,
-  type StreamFound,
   type StreamReadRequest,
+  type StreamResult,
 } from './reading.ts'
 import type { Stream } from './stream.ts'
 
@@ -25,34 +25,34 @@ export const STREAM_READ_COMMANDS: Commands = {
 }
 
 function xread(client: Client): undefined {
-  const request = parseReadRequest(client, false)
+  const request = parseReadRequest(client, 'xread')
   if (typeof request === 'string') return client.reply.error(request)
   const args = client.args.slice(0, client.count)
-  const found: StreamFound[] = []
-  for (const { key, from } of request.keys) {
+  const results: StreamResult[] = []
+  for (const { key, idIndex } of request.keys) {
     // A key that holds another type may become a stream again, so keep waiting.
     if (client.shouldSkipKey(key, STREAM)) continue
     const stream = streamAt(client, key)
     if (stream === undefined) return
-    const specialId = specialIdIn(client.arg(from))
+    const specialId = specialIdOf(client.arg(idIndex))
     if (specialId === '>') {
       return client.reply.error(
         'ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.',
       )
     }
-    const last = specialId === '$' ? stream.last : idIn(client.arg(from))
-    if (last === undefined) return client.reply.error(INVALID_ID)
+    const lastId = specialId === '$' ? stream.lastId : idIn(client.arg(idIndex))
+    if (lastId === undefined) return client.reply.error(INVALID_ID)
     // Resolve `$` once, so that entries added while the request blocks count as new on a retry.
-    if (specialId === '$') args[from] = spanOf(encoder.encode(idText(last)))
-    const entries = entriesAfter(stream, last, request.most)
-    if (entries.length > 0) found.push({ key, entries })
+    if (specialId === '$') args[idIndex] = spanOf(encoder.encode(idText(lastId)))
+    const entries = entriesAfter(stream, lastId, request.maxCount)
+    if (entries.length > 0) results.push({ key, entries })
   }
   client.args = args
-  replyOrBlock(client, request, found)
+  replyOrBlock(client, request, results)
 }
 
 function xreadgroup(client: Client): undefined {
-  const request = parseReadRequest(client, true)
+  const request = parseReadRequest(client, 'xreadgroup')
   if (typeof request === 'string') return client.reply.error(request)
   const { group: name, keys } = request
   if (name === undefined) return
@@ -60,20 +60,22 @@ function xreadgroup(client: Client): undefined {
   if (readyCount === undefined) return
   // A retry that finds nothing must not write, or blocked clients would wake each other forever.
   if (client.isAwoken && readyCount === 0) return replyOrBlock(client, request, [])
-  const found: StreamFound[] = []
-  for (const { key, from } of keys) {
+  const results: StreamResult[] = []
+  for (const { key, idIndex } of keys) {
     const items = client.collection(key, STREAM)
     const grouped = items && groupIn(items, name)
     // Making room for one stream's pending entries may have evicted this stream.
     if (grouped === undefined) continue
-    const last = idIn(client.arg(from))
-    const entries =
-      last === undefined
-        ? deliverNew(client, key, grouped, request)
-        : redeliverPending(client, grouped, request, last)
-    if (entries.length > 0 || last !== undefined) found.push({ key, entries })
+    // `countReady` has validated the id, so only `>` fails to parse.
+    const lastId = idIn(client.arg(idIndex))
+    if (lastId === undefined) {
+      const entries = deliverNew(client, key, grouped, request)
+      if (entries.length > 0) results.push({ key, entries })
+    } else {
+      results.push({ key, entries: redeliverPending(client, grouped, request, lastId) })
+    }
   }
-  replyOrBlock(client, request, found)
+  replyOrBlock(client, request, results)
 }
 
 /**
@@ -82,9 +84,9 @@ function xreadgroup(client: Client): undefined {
  */
 function countReady(client: Client, request: StreamReadRequest, name: Span): number | undefined {
   const { reply } = client
-  const { isPending, most: maxCount } = request
+  const { needsAck, maxCount } = request
   let readyCount = 0
-  for (const { key, from } of request.keys) {
+  for (const { key, idIndex } of request.keys) {
     if (client.isAwoken && !isStream(client, key)) {
       return reply.error(`${lostStreamError(client, key, name)}: the stream no longer exists`)
     }
@@ -94,16 +96,16 @@ function countReady(client: Client, request: StreamReadRequest, name: Span): num
     if (grouped === undefined) {
       return reply.error(`${noKeyOrGroupError(key, name)} in XREADGROUP with GROUP option`)
     }
-    const specialId = specialIdIn(client.arg(from))
+    const specialId = specialIdOf(client.arg(idIndex))
     if (specialId === '$') return reply.error(MEANINGLESS_ID_ERROR)
     if (specialId !== '>') {
-      if (idIn(client.arg(from)) === undefined) return reply.error(INVALID_ID)
+      if (idIn(client.arg(idIndex)) === undefined) return reply.error(INVALID_ID)
       readyCount++
       continue
     }
-    const { count } = rangeAfter(grouped.stream.entries, grouped.group.last, maxCount)
+    const { count } = rangeAfter(grouped.stream.entries, grouped.group.lastId, maxCount)
     if (count === 0) continue
-    if (isPending && !client.hasRoomFor(key, 2, PENDING_BYTES)) return undefined
+    if (needsAck && !client.hasRoomFor(key, PENDING_ITEMS, PENDING_BYTES)) return undefined
     readyCount++
   }
   return readyCount
@@ -122,24 +124,25 @@ function deliverNew(
   client: Client,
   key: Span,
   { stream, group }: GroupedStream,
-  { most: maxCount, isPending, consumer: name }: StreamReadRequest,
+  { maxCount, needsAck, consumer: name }: StreamReadRequest,
 ): readonly StreamEntry[] {
   const { engine } = client.cache
   const nowMs = Math.floor(client.nowMs)
   const consumer = group.ensureConsumer(name, nowMs)
   let { start, count } = rangeAfter(
     stream.entries,
-    group.last,
+    group.lastId,
     Math.min(maxCount, BATCH_ENTRIES_MAX),
   )
-  while (isPending && count > 1 && !engine.hasRoomFor(key, 2 * count, count * PENDING_BYTES)) {
+  while (needsAck && count > 1) {
+    if (engine.hasRoomFor(key, count * PENDING_ITEMS, count * PENDING_BYTES)) break
     count = Math.ceil(count / 2)
   }
   const entries = entriesAt(stream, start, count)
   const ids = entries.map(({ id }) => id)
   // Mark entries as pending before advancing the group. If this process dies in between, they are
   // delivered again.
-  if (isPending) {
+  if (needsAck) {
     for (const id of ids) group.deliver(id, { consumer: consumer.number, timeMs: nowMs, count: 1 })
   }
   advance(group, stream, ids)
@@ -147,25 +150,26 @@ function deliverNew(
   group.saveConsumer({
     ...consumer,
     seenMs: nowMs,
-    activeMs: isPending && count > 0 ? nowMs : consumer.activeMs,
+    activeMs: needsAck && count > 0 ? nowMs : consumer.activeMs,
   })
   return entries
 }
 
-/** Delivers the consumer's own pending entries after `last` again. */
+/** Delivers the consumer's own pending entries after `lastId` again. */
 function redeliverPending(
   client: Client,
   { stream, group }: GroupedStream,
-  { most: maxCount, consumer: name }: StreamReadRequest,
-  last: StreamId,
+  { maxCount, consumer: name }: StreamReadRequest,
+  lastId: StreamId,
 ): readonly StreamEntry[] {
   const nowMs = Math.floor(client.nowMs)
   const consumer = group.ensureConsumer(name, nowMs)
   group.saveConsumer({ ...consumer, seenMs: nowMs })
-  const own = group.pendingOf(consumer.number)
-  const { start, count } = rangeAfter(own, last, maxCount)
-  const ids = Array.from({ length: count }, (_, at) => own.keyAt(start + at) ?? [])
-  return ids.flat().map((id) => {
+  const consumerPending = group.pendingOf(consumer.number)
+  const { start, count } = rangeAfter(consumerPending, lastId, maxCount)
+  const keys = Array.from({ length: count }, (_, at) => consumerPending.keyAt(start + at))
+  const ids = keys.filter((id) => id !== undefined)
+  return ids.map((id) => {
     const fields = stream.entries.get(id)
     const delivery = group.delivery(id)
     if (fields !== undefined && delivery !== undefined) {
@@ -175,8 +179,8 @@ function redeliverPending(
   })
 }
 
-function entriesAfter(stream: Stream, last: StreamId, maxCount: number): readonly StreamEntry[] {
-  const { start, count } = rangeAfter(stream.entries, last, maxCount)
+function entriesAfter(stream: Stream, lastId: StreamId, maxCount: number): readonly StreamEntry[] {
+  const { start, count } = rangeAfter(stream.entries, lastId, maxCount)
   return entriesAt(stream, start, count)
 }
 
@@ -185,8 +189,11 @@ function isStream({ cache: { engine } }: Client, key: Span): boolean {
   return entry !== 0 && engine.kindOf(entry) === STREAM
 }
 
-/** Returns a one-character argument such as `$` or `>`, and otherwise an empty string. */
-function specialIdIn(arg: Span): string {
+/**
+ * Returns the argument if it is a single character such as `$` or `>`, and otherwise an empty
+ * string.
+ */
+function specialIdOf(arg: Span): string {
   return arg.end - arg.start === 1 ? textOf(arg) : ''
 }
 
@@ -196,5 +203,6 @@ const encoder = new TextEncoder()
 const BATCH_ENTRIES_MAX = 10_000
 /** Size of the two items that record one pending entry. */
 const PENDING_BYTES = 80
+const PENDING_ITEMS = 2
 const MEANINGLESS_ID_ERROR =
   'ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. The $ ID would just return an empty result set.'

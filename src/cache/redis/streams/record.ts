@@ -21,7 +21,8 @@ export function recordOf(...parts: readonly (StreamId | number)[]): Span {
 }
 
 /**
- * Decodes the output of `recordOf`. Fields must be read in the order in which they were written.
+ * A decoder for the output of `encodeRecord`. Fields must be read in the order in which they were
+ * written.
  */
 export class RecordReader {
   readonly #bytes: Uint8Array
@@ -32,12 +33,14 @@ export class RecordReader {
   }
 
   id(): StreamId {
+    const start = this.#at
     this.#at += ID_BYTES
-    return ID.read(this.#bytes.subarray(this.#at - ID_BYTES, this.#at))
+    return ID.read(this.#bytes.subarray(start, this.#at))
   }
 
   number(): number {
-    for (let at = 0; at < NUMBER_BYTES; at++) scratch[at] = this.#bytes[this.#at++] as number
+    for (let at = 0; at < NUMBER_BYTES; at++) scratch[at] = this.#bytes[this.#at + at] as number
+    this.#at += NUMBER_BYTES
     return view.getFloat64(0)
   }
 }

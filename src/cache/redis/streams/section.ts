@@ -31,6 +31,7 @@ export class Section<Key> {
 
   /** Index after the last item. */
   get end(): number {
+    // Find the smallest key after all keys with the prefix, by incrementing the prefix as a number.
     let size = this.#prefix.length
     while (this.#prefix[size - 1] === BYTE_MAX) size--
     const next = this.#prefix.slice(0, size)
@@ -43,25 +44,25 @@ export class Section<Key> {
   }
 
   has(key: Key): boolean {
-    return this.#items.has(this.#spanOf(key))
+    return this.#items.has(this.#encodeKey(key))
   }
 
   get(key: Key): Uint8Array | undefined {
-    return this.#items.get(this.#spanOf(key))
+    return this.#items.get(this.#encodeKey(key))
   }
 
   set(key: Key, value: Span): void {
-    this.#items.set(this.#spanOf(key), value)
+    this.#items.set(this.#encodeKey(key), value)
   }
 
   /** Deletes an item, and reports whether it existed. */
   delete(key: Key): boolean {
-    return this.#items.delete(this.#spanOf(key))
+    return this.#items.delete(this.#encodeKey(key))
   }
 
   /** Returns the index of the first item whose key is not less than `key`. */
   lowerBound(key: Key): number {
-    return this.#items.lowerBound(this.#spanOf(key))
+    return this.#items.lowerBound(this.#encodeKey(key))
   }
 
   keyAt(index: number): Key | undefined {
@@ -82,7 +83,7 @@ export class Section<Key> {
     }
   }
 
-  #spanOf(key: Key): Span {
+  #encodeKey(key: Key): Span {
     const size = this.#prefix.length
     const bytes = new Uint8Array(size + this.#codec.sizeOf(key))
     for (let at = 0; at < size; at++) bytes[at] = this.#prefix[at] as number
@@ -108,15 +109,18 @@ export const NAME: KeyCodec<Uint8Array> = {
   read: (bytes) => bytes,
 }
 
+/** Big-endian encoding for unsigned 32-bit numbers. */
 export const NUMBER: KeyCodec<number> = {
   sizeOf: () => NUMBER_BYTES,
   write: (number, bytes, at) => {
     for (let index = 0; index < NUMBER_BYTES; index++) {
-      bytes[at + index] = number >>> (8 * (NUMBER_BYTES - 1 - index))
+      const bytesAfter = NUMBER_BYTES - 1 - index
+      bytes[at + index] = number >>> (bytesAfter * BITS_PER_BYTE)
     }
   },
   read: (bytes) => bytes.reduce((number, byte) => number * 256 + byte, 0),
 }
 
 const NUMBER_BYTES = 4
+const BITS_PER_BYTE = 8
 const BYTE_MAX = 0xff

@@ -15,15 +15,15 @@ export class Stream {
   /** The consumer group records by name. */
   readonly groups: Section<Uint8Array>
   /** Whether the stream existed when this object was created. */
-  readonly isThere: boolean
+  readonly exists: boolean
   /** The greatest id that was ever assigned. */
-  last: StreamId = 0n
+  lastId: StreamId = 0n
   /** Number of entries ever added. */
-  added = 0
+  addedCount = 0
   /** The greatest id that XDEL has deleted. */
-  greatestDeleted: StreamId = 0n
+  maxDeletedId: StreamId = 0n
   /** Number of groups ever created, which is also the next group's number. */
-  groupsBegun = 0
+  nextGroupNumber = 0
   readonly #metadata: Section<Uint8Array>
 
   constructor(items: Collection) {
@@ -32,25 +32,25 @@ export class Stream {
     this.groups = new Section(items, GROUPS, NAME)
     this.#metadata = new Section(items, METADATA, NAME)
     const record = this.#metadata.get(EMPTY_KEY)
-    this.isThere = record !== undefined
+    this.exists = record !== undefined
     if (record === undefined) return
     const reader = new RecordReader(record)
-    this.last = reader.id()
-    this.greatestDeleted = reader.id()
-    this.added = reader.number()
-    this.groupsBegun = reader.number()
+    this.lastId = reader.id()
+    this.maxDeletedId = reader.id()
+    this.addedCount = reader.number()
+    this.nextGroupNumber = reader.number()
   }
 
   /** Stores the metadata record. Must be called after changing one of its fields. */
   save(): void {
-    const { last, greatestDeleted, added, groupsBegun } = this
-    this.#metadata.set(EMPTY_KEY, recordOf(last, greatestDeleted, added, groupsBegun))
+    const { lastId, maxDeletedId, addedCount, nextGroupNumber } = this
+    this.#metadata.set(EMPTY_KEY, recordOf(lastId, maxDeletedId, addedCount, nextGroupNumber))
   }
 
-  /** Appends an entry. Its id must be greater than `last`. */
+  /** Appends an entry. Its id must be greater than `lastId`. */
   add(id: StreamId, fields: Span): void {
-    this.last = id
-    this.added++
+    this.lastId = id
+    this.addedCount++
     this.save()
     this.entries.set(id, fields)
   }
@@ -58,8 +58,8 @@ export class Stream {
   /** Deletes an entry, and reports whether it existed. */
   delete(id: StreamId): boolean {
     if (!this.entries.delete(id)) return false
-    if (id > this.greatestDeleted) {
-      this.greatestDeleted = id
+    if (id > this.maxDeletedId) {
+      this.maxDeletedId = id
       this.save()
     }
     return true

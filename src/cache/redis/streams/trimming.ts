@@ -1,14 +1,15 @@
+import type { Span } from '../../engine.ts'
 import { NO_INTEGER, SYNTAX } from '../errors.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
-import { INVALID_ID, idIn, type StreamId } from './id.ts'
+import { INVALID_ID, idIn } from './id.ts'
 import type { Stream } from './stream.ts'
 
 type Rule = {
   /** Returns how many of the oldest entries the rule would remove. */
   readonly surplusOf: (stream: Stream) => number
   /** Whether trimming is approximate (`~`), so that some surplus entries may stay. */
-  readonly isRough: boolean
+  readonly isApproximate: boolean
 }
 
 export type Trimming = Rule & { readonly limit: number }
@@ -16,53 +17,64 @@ export type Trimming = Rule & { readonly limit: number }
 export type TrimmingOptions = {
   readonly trimming: Trimming | undefined
   /** Whether XADD may create the stream. False with NOMKSTREAM. */
-  readonly mayBegin: boolean
+  readonly mayCreate: boolean
   /** Index of the first argument after the options. */
-  readonly next: number
+  readonly nextIndex: number
 }
 
 /** Parses the options of XADD or XTRIM. Returns them or an error. */
-export function trimmingIn(client: Client, isAdding: boolean): TrimmingOptions | string {
+export function trimmingIn(client: Client, command: 'xadd' | 'xtrim'): TrimmingOptions | string {
+  const isAdding = command === 'xadd'
   let rule: Rule | undefined
   let limit: number | undefined
-  let mayBegin = true
+  let mayCreate = true
   let at = 2
   for (; at < client.count; at++) {
     const option = textOf(client.arg(at)).toLowerCase()
     const hasValue = at + 1 < client.count
     if ((option === 'maxlen' || option === 'minid') && hasValue) {
       if (rule !== undefined) return CONFLICTING_RULES
+      // The threshold may be preceded by `~` for approximate or `=` for exact trimming.
       const sign = textOf(client.arg(at + 1))
-      if ((sign === '~' || sign === '=') && at + 2 < client.count) at++
-      const parsed = parseRule(client, ++at, option === 'maxlen', sign === '~')
-      if (typeof parsed === 'string') return parsed
-      rule = parsed
+      const hasSign = (sign === '~' || sign === '=') && at + 2 < client.count
+      at += hasSign ? 2 : 1
+      const surplusOf =
+        option === 'maxlen' ? parseMaxLength(client.arg(at)) : parseMinId(client.arg(at))
+      if (typeof surplusOf === 'string') return surplusOf
+      rule = { surplusOf, isApproximate: sign === '~' }
     } else if (option === 'limit' && hasValue) {
-      const given = integerIn(client.arg(++at))
-      if (given === undefined) return NO_INTEGER
-      if (given < 0) return 'ERR The LIMIT argument must be >= 0.'
-      limit = Number(given)
-    } else if (isAdding && option === 'nomkstream') mayBegin = false
+      const value = integerIn(client.arg(++at))
+      if (value === undefined) return NO_INTEGER
+      if (value < 0) return 'ERR The LIMIT argument must be >= 0.'
+      limit = Number(value)
+    } else if (isAdding && option === 'nomkstream') mayCreate = false
     else if (isAdding) break
     else return SYNTAX
   }
-  if (limit !== undefined && rule?.isRough !== true) {
+  if (limit !== undefined && rule?.isApproximate !== true) {
     return 'ERR syntax error, LIMIT cannot be used without the special ~ option'
   }
   if (!isAdding && rule === undefined) {
     return 'ERR syntax error, XTRIM must be called with a trimming strategy'
   }
-  const isUnlimited = limit === 0 || !rule?.isRough
-  const effectiveLimit = isUnlimited ? Number.POSITIVE_INFINITY : (limit ?? DEFAULT_LIMIT)
-  return { trimming: rule && { ...rule, limit: effectiveLimit }, mayBegin, next: at }
+  const trimming = rule && { ...rule, limit: effectiveLimit(rule, limit) }
+  return { trimming, mayCreate, nextIndex: at }
+}
+
+/** Returns the maximum number of entries to delete. Exact trimming and LIMIT 0 are unlimited. */
+function effectiveLimit({ isApproximate }: Rule, limit = DEFAULT_LIMIT): number {
+  return isApproximate && limit > 0 ? limit : Number.POSITIVE_INFINITY
 }
 
 /** Deletes the oldest entries according to the rule, and returns their number. */
-export function trim(stream: Stream, { surplusOf, isRough, limit }: Trimming): number {
+export function trim(stream: Stream, { surplusOf, isApproximate, limit }: Trimming): number {
   const { count } = stream.entries
   let surplus = Math.min(surplusOf(stream), limit)
   // Approximate trimming deletes only whole blocks, unless it empties the stream.
-  if (isRough && surplus < count) surplus -= (stream.added - count + surplus) % BLOCK_ENTRIES
+  if (isApproximate && surplus < count) {
+    const removedCount = stream.addedCount - count
+    surplus -= (removedCount + surplus) % BLOCK_ENTRIES
+  }
   if (surplus <= 0) return 0
   stream.entries.deleteFirst(surplus)
   return surplus
@@ -74,25 +86,17 @@ export function trim(stream: Stream, { surplusOf, isRough, limit }: Trimming): n
  */
 export const BLOCK_ENTRIES = 100
 
-function parseRule(
-  client: Client,
-  at: number,
-  isMaxLength: boolean,
-  isRough: boolean,
-): Rule | string {
-  if (!isMaxLength) {
-    const id = idIn(client.arg(at))
-    if (id === undefined) return INVALID_ID
-    return { surplusOf: (stream) => countBefore(stream, id), isRough }
-  }
-  const given = integerIn(client.arg(at))
-  if (given === undefined) return NO_INTEGER
-  if (given < 0) return 'ERR The MAXLEN argument must be >= 0.'
-  return { surplusOf: ({ entries }) => entries.count - Number(given), isRough }
+function parseMaxLength(threshold: Span): Rule['surplusOf'] | string {
+  const maxLength = integerIn(threshold)
+  if (maxLength === undefined) return NO_INTEGER
+  if (maxLength < 0) return 'ERR The MAXLEN argument must be >= 0.'
+  return ({ entries }) => entries.count - Number(maxLength)
 }
 
-function countBefore({ entries }: Stream, id: StreamId): number {
-  return entries.lowerBound(id) - entries.start
+function parseMinId(threshold: Span): Rule['surplusOf'] | string {
+  const minId = idIn(threshold)
+  if (minId === undefined) return INVALID_ID
+  return ({ entries }) => entries.lowerBound(minId) - entries.start
 }
 
 const CONFLICTING_RULES =
