@@ -42,3 +42,14 @@ test('what cannot be sorted is refused, and nothing is stored', async () => {
   expect(await client.ask('sort', 'none', 'store', 'h')).toBe(':0')
   expect(await client.ask('exists', 'h')).toBe(':0')
 })
+
+test('DESC reverses a list or a sorted set that BY leaves unsorted', async () => {
+  await client.ask('rpush', 'l', 'b', 'c', 'a')
+  await client.ask('zadd', 'z', '1', 'b', '2', 'c', '3', 'a')
+  for (const key of ['l', 'z']) {
+    const request = ['sort', key, 'by', 'nosort']
+    expect(await client.ask(...request)).toBe('*3 $1 b $1 c $1 a')
+    expect(await client.ask(...request, 'desc')).toBe('*3 $1 a $1 c $1 b')
+    expect(await client.ask(...request, 'desc', 'limit', '0', '1')).toBe('*1 $1 a')
+  }
+})

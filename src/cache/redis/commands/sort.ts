@@ -96,7 +96,7 @@ function parseOptions(client: Client, isReadOnly: boolean): Options | string {
   return options
 }
 
-/** Returns the key's elements in stored order, or undefined if its type cannot be sorted. */
+/** Returns the key's elements before sorting, or undefined if its type cannot be sorted. */
 function readElements(
   client: Client,
   { isUnsorted, isDescending }: Options,
@@ -116,7 +116,8 @@ function readElements(
     return scored === undefined ? undefined : copyOf(scored.member)
   }
   const elements = Array.from({ length: count }, (_, index) => elementAt(index) ?? NO_BYTES)
-  const isReversed = kind === SORTED_SET && isUnsorted && isDescending
+  // As in Redis, DESC without sorting reverses the types that have an order of their own.
+  const isReversed = kind !== SET && isUnsorted && isDescending
   return isReversed ? elements.reverse() : elements
 }
 
