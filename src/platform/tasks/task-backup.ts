@@ -8,7 +8,10 @@ import {
 } from '../state/records.ts'
 import { isFinished, type TaskRecord, unknownResult } from '../state/task-record.ts'
 
-/** Returns the value to restore. The original cluster may have run an unfinished task since. */
+/**
+ * Returns the task record to restore. An unfinished task gets an unknown result, because the
+ * original cluster may have run it after the backup.
+ */
 export function restoredTask(value: string): string {
   const task = decodeRecord<TaskRecord>(value)
   if (task === undefined || isFinished(task)) return value
@@ -22,8 +25,8 @@ export function restoredTask(value: string): string {
  * Returns the keys of the tasks that a blueprint's revisions wait for. They must be written together
  * with the blueprint, since a revision without a task record is not held back.
  */
-export function taskKeysOf(blueprint: string): readonly string[] {
-  const record = decodeBlueprintRecord(blueprint)
+export function taskKeysOf(encodedBlueprint: string): readonly string[] {
+  const record = decodeBlueprintRecord(encodedBlueprint)
   const versions = record === undefined ? [] : versionsIn(record)
   return versions.flatMap(({ taskId }) => (taskId === undefined ? [] : TASKS + taskId))
 }

@@ -15,7 +15,8 @@ export type TaskPartsOptions = Omit<TaskAgentOptions, 'run'> &
 
 /**
  * Wires a node's components for tasks. Tasks have their own runner, which exists only while a task
- * runs. The runner of the instances may be from an older release, and would restart them.
+ * runs. They cannot share the instances' runner: it may be from an older release, which would
+ * restart a task that exits.
  */
 export class TaskParts {
   readonly tasks: Tasks

@@ -17,7 +17,8 @@ type TaskRecords = Pick<Records, 'blueprints' | 'tasks'>
 /** Returns the revision that a pending task runs with, or undefined if it has been replaced. */
 export function versionOf(task: TaskRecord, { blueprints }: TaskRecords): Deployment | undefined {
   const record = blueprints.get(task.blueprint)?.record
-  return (record === undefined ? [] : versionsIn(record)).find((version) =>
+  if (record === undefined) return undefined
+  return versionsIn(record).find((version) =>
     task.isBeforeRollout
       ? version.taskId === task.id
       : version.slices.some(({ build }) => build === task.build),
@@ -34,7 +35,8 @@ export function blockerOf(
   isActive: (service: string) => boolean,
 ): string | undefined {
   const missing = versionOf(task, records)?.requires.find(({ service }) => !isActive(service))
-  if (missing !== undefined || !task.isBeforeRollout) return missing?.service
+  if (missing !== undefined) return missing.service
+  if (!task.isBeforeRollout) return undefined
   return unfinishedTasks(records.tasks).find(
     (other) =>
       other.blueprint === task.blueprint && other.isBeforeRollout && other.state === 'running',
@@ -74,8 +76,9 @@ export function lostResultOf(task: TaskRecord, hosts: readonly Host[]): TaskResu
 }
 
 /**
- * Finished tasks that a blueprint keeps, counted separately for `[before_rollout]`. It must exceed
- * the length of the history, so that a rollback can see whether its target's task has succeeded.
+ * Number of finished tasks that a blueprint keeps, counted separately for `[before_rollout]` tasks.
+ * It must exceed the length of the revision history, so that a rollback can see whether its
+ * target's task has succeeded.
  */
 const TASKS_KEPT = 12
 
@@ -84,10 +87,11 @@ export function expiredTasks(blueprint: string, records: TaskRecords): readonly 
   const finished = tasksOfBlueprint(blueprint, records).filter(isFinished)
   const record = records.blueprints.get(blueprint)?.record
   if (record === undefined) return finished
-  const inUse = versionsIn(record).map(({ taskId }) => taskId)
-  return [true, false]
-    .flatMap((kind) => finished.filter((it) => it.isBeforeRollout === kind).slice(0, -TASKS_KEPT))
-    .filter(({ id }) => !inUse.includes(id))
+  const idsInUse = versionsIn(record).map(({ taskId }) => taskId)
+  const rolloutTasks = finished.filter((task) => task.isBeforeRollout)
+  const manualTasks = finished.filter((task) => !task.isBeforeRollout)
+  const oldTasks = [...rolloutTasks.slice(0, -TASKS_KEPT), ...manualTasks.slice(0, -TASKS_KEPT)]
+  return oldTasks.filter(({ id }) => !idsInUse.includes(id))
 }
 
 /** Returns the tasks of a blueprint, oldest first. */

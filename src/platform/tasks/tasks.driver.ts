@@ -36,6 +36,7 @@ export type TasksOptions = {
   readonly isActive: (service: string) => boolean
   /** Reads a task's log on its node. Resolves with undefined if the node does not respond. */
   readonly readLog: (node: NodeId, id: string, from: LogPosition) => Promise<LogPage | undefined>
+  /** Returns the error for a blueprint that does not exist. */
   readonly unknown: (blueprint: string) => PlatformRefusal
   readonly newRequestId: () => RequestId
 }
@@ -199,7 +200,8 @@ export class Tasks {
 }
 
 function missingSlice({ name, slices }: Deployment, slice: string | undefined): PlatformRefusal {
-  const available = `available: ${slices.map((it) => it.name).join(', ') || 'none'}`
+  const sliceNames = slices.map((candidate) => candidate.name)
+  const available = `available: ${sliceNames.join(', ') || 'none'}`
   if (slice !== undefined) {
     return { kind: 'not-found', detail: `${name} has no slice "${slice}"; ${available}` }
   }
