@@ -25,6 +25,9 @@ export type TopicLocation = { readonly namespace: Namespace; readonly name: stri
 /** Kafka's rule for topic names. */
 const NAME = /^(?!\.\.?$)[\w.-]{1,249}$/
 
+/** Length at which an invalid name is truncated in errors, above the longest valid name. */
+const SHOWN_NAME_LENGTH_MAX = 300
+
 /** Idle time after which a stream group is unloaded, far above a consumer's poll interval. */
 const GROUP_IDLE_MS = 120_000
 
@@ -41,7 +44,7 @@ export class BlueprintBroker implements Broker {
   /** Topics shared with this blueprint, keyed by `<owner>.<name>`. */
   readonly #shared: ReadonlyMap<string, TopicLocation>
   readonly #namespaces: readonly Namespace[]
-  readonly #closed = new Listeners()
+  readonly #closeListeners = new Listeners()
   readonly #unsubscribe: readonly (() => void)[]
   #isClosed = false
 
@@ -55,9 +58,11 @@ export class BlueprintBroker implements Broker {
     this.stores = stores
     this.blueprint = namespace.blueprint
     this.namespace = namespace
-    this.#shared = new Map(shared.map((it) => [`${it.namespace.blueprint}.${it.name}`, it]))
-    this.#namespaces = [...new Set([namespace, ...shared.map((it) => it.namespace)])]
-    this.#unsubscribe = this.#namespaces.map((it) => it.onClose(() => this.close()))
+    this.#shared = new Map(
+      shared.map((location) => [`${location.namespace.blueprint}.${location.name}`, location]),
+    )
+    this.#namespaces = [...new Set([namespace, ...shared.map((location) => location.namespace)])]
+    this.#unsubscribe = this.#namespaces.map((namespace) => namespace.onClose(() => this.close()))
   }
 
   get settings(): BlueprintSettings {
@@ -76,16 +81,18 @@ export class BlueprintBroker implements Broker {
     if (this.#isClosed) return
     this.#isClosed = true
     for (const unsubscribe of this.#unsubscribe) unsubscribe()
-    this.#closed.notify()
+    this.#closeListeners.notify()
   }
 
   onClose(listener: () => void): () => void {
-    return this.#closed.add(listener)
+    return this.#closeListeners.add(listener)
   }
 
   async confirm(): Promise<BrokerResult<void>> {
-    const all = await Promise.all(this.#namespaces.map((it) => it.confirm()))
-    return all.find((it) => !it.ok) ?? (this.#isClosed ? NOT_OWNER : ok(undefined))
+    const results = await Promise.all(this.#namespaces.map((namespace) => namespace.confirm()))
+    const failure = results.find((result) => !result.ok)
+    if (failure !== undefined) return failure
+    return this.#isClosed ? NOT_OWNER : ok(undefined)
   }
 
   warn(fields: object, message: string): void {
@@ -103,14 +110,15 @@ export class BlueprintBroker implements Broker {
       this.#streamGroups.delete(key)
       release()
     }
-    if ((await this.namespace.confirm()).ok) await this.namespace.maintain()
+    const confirmed = await this.namespace.confirm()
+    if (confirmed.ok) await this.namespace.maintain()
   }
 
   /** Returns an HTTP consumer group, and loads it on first use. */
   streamGroup(topic: Topic, name: string): StreamGroup {
     const key = `${topic.id} ${name}`
-    const known = this.#streamGroups.get(key)
-    if (known !== undefined) return known.group
+    const loaded = this.#streamGroups.get(key)
+    if (loaded !== undefined) return loaded.group
     const group = new StreamGroup(this.stores, this.namespace.offsets, topic, name)
     // Hold the offsets, since offsets set by Kafka's tools could otherwise expire.
     this.#streamGroups.set(key, { group, release: this.holdOffsets(name) })
@@ -121,7 +129,8 @@ export class BlueprintBroker implements Broker {
   locate(kind: DestinationKind, name: string): BrokerResult<TopicLocation> {
     if (!NAME.test(name)) {
       const rule = 'use up to 249 letters, digits, dots, dashes and underscores'
-      return refuse('invalid-name', `'${name.slice(0, 300)}' is not a valid ${kind} name: ${rule}.`)
+      const shownName = name.slice(0, SHOWN_NAME_LENGTH_MAX)
+      return refuse('invalid-name', `'${shownName}' is not a valid ${kind} name: ${rule}.`)
     }
     const location = this.#shared.get(name) ?? { namespace: this.namespace, name }
     return ok(kind === 'stream' ? location : { ...location, name: `${kind}:${location.name}` })
@@ -145,6 +154,7 @@ export class BlueprintBroker implements Broker {
   }
 
   topic(name: string): Topic | undefined {
+    // Queues, pub/sub topics and dead letters are stored with a prefix, such as `queue:`.
     if (name.includes(':')) return undefined
     const shared = this.#shared.get(name)
     const stored = shared ? shared.namespace.topic(shared.name) : this.namespace.topic(name)
@@ -240,7 +250,9 @@ export class BlueprintBroker implements Broker {
   }
 
   deleteOffsets(group: string, partitions: readonly TopicPartition[]): Promise<BrokerResult<void>> {
-    const selected = new Set(partitions.map((it) => `${this.topic(it.topic)?.id} ${it.partition}`))
+    const selected = new Set(
+      partitions.map(({ topic, partition }) => `${this.topic(topic)?.id} ${partition}`),
+    )
     return this.namespace.offsets.delete(
       (record) => record.group === group && selected.has(`${record.topicId} ${record.partition}`),
     )

@@ -33,7 +33,7 @@ export class Brokers {
   readonly #brokers = new Map<string, BlueprintBroker>()
   readonly #purging = new Set<string>()
   /** Names of the background tasks in progress. */
-  readonly #running = new Set<string>()
+  readonly #runningTasks = new Set<string>()
   #assignment: Assignment = { settings: new Map(), shares: [] }
 
   constructor(stores: Stores) {
@@ -65,18 +65,20 @@ export class Brokers {
   }
 
   async get(blueprint: string): Promise<BrokerResult<BlueprintBroker>> {
-    const known = this.#brokers.get(blueprint)
-    if (known !== undefined) return ok(known)
+    const existing = this.#brokers.get(blueprint)
+    if (existing !== undefined) return ok(existing)
     const assignment = this.#assignment
     if (!assignment.settings.has(blueprint)) return NOT_OWNER
     const own = this.#open(blueprint)
     const shared = sharedWith(blueprint, assignment).map(({ owner, name }) => {
       return { name, ...this.#open(owner) }
     })
-    const owners = new Set([own, ...shared].map(({ namespace }) => namespace.blueprint))
-    const outcomes = await Promise.all([...owners].map((it) => this.#prepare(it, assignment)))
+    const namespaces = [own, ...shared].map(({ namespace }) => namespace)
+    const owners = new Set(namespaces.map((namespace) => namespace.blueprint))
+    const outcomes = await Promise.all([...owners].map((owner) => this.#prepare(owner, assignment)))
     for (const outcome of outcomes) if (!outcome.ok) return outcome
-    if ([own, ...shared].some(({ namespace }) => namespace.isClosed)) return NOT_OWNER
+    if (namespaces.some((namespace) => namespace.isClosed)) return NOT_OWNER
+    // Start over if the assignment has changed, or a concurrent call has added the broker.
     if (assignment !== this.#assignment || this.#brokers.has(blueprint)) return this.get(blueprint)
     return ok(this.#add(own.namespace, shared))
   }
@@ -116,28 +118,32 @@ export class Brokers {
     for (const blueprint of settings.keys()) {
       if (!this.#brokers.has(blueprint)) this.#recordUnopened(blueprint, undefined)
       const [wait] = this.#namespaces.get(blueprint)?.namespace.waits ?? []
-      const waiting = wait && {
+      const slowStore = wait && {
         sinceMs: wait.sinceMs,
         reason: `the cluster's data store is slow: ${wait.reason}`,
       }
-      const disruption = this.#unopened.get(blueprint) ?? waiting
+      const disruption = this.#unopened.get(blueprint) ?? slowStore
       if (disruption !== undefined) disruptions.set(blueprint, disruption)
     }
     return disruptions
   }
 
-  /** Records that a blueprint is not open. Keeps the start time, and the old reason by default. */
+  /**
+   * Records that a blueprint is not open. Keeps an earlier record's start time, and also its reason
+   * if `newReason` is undefined.
+   */
   #recordUnopened(blueprint: string, newReason: string | undefined): void {
-    const {
-      sinceMs = this.#stores.timers.nowMs(),
-      reason = "the blueprint's topics are still loading",
-    } = this.#unopened.get(blueprint) ?? {}
-    this.#unopened.set(blueprint, { sinceMs, reason: newReason ?? reason })
+    const earlier = this.#unopened.get(blueprint) ?? {
+      sinceMs: this.#stores.timers.nowMs(),
+      reason: "the blueprint's topics are still loading",
+    }
+    this.#unopened.set(blueprint, { sinceMs: earlier.sinceMs, reason: newReason ?? earlier.reason })
   }
 
   /**
-   * Opens a namespace for appends. Also opens the namespaces that it shares topics with, since
-   * their groups' offsets must be clamped first.
+   * Prepares a namespace for appends, by clamping all committed offsets to the ends of its logs.
+   * This opens the namespaces that it shares topics with, since their groups have offsets in these
+   * logs too.
    */
   async #prepare(blueprint: string, { settings, shares }: Assignment): Promise<BrokerResult<void>> {
     const own = this.#open(blueprint)
@@ -145,23 +151,24 @@ export class Brokers {
     const readers = new Set([own, ...users.map(({ user }) => this.#open(user))])
     for (const { namespace, opened } of readers) {
       const outcome = await opened
-      const clamped = outcome.ok ? await own.namespace.clampOffsets(namespace.offsets) : outcome
+      if (!outcome.ok) return outcome
+      const clamped = await own.namespace.clampOffsets(namespace.offsets)
       if (!clamped.ok) return clamped
     }
     return ok(undefined)
   }
 
   #inBackground(name: string, work: () => Promise<void>): void {
-    if (this.#running.has(name)) return
-    this.#running.add(name)
+    if (this.#runningTasks.has(name)) return
+    this.#runningTasks.add(name)
     work()
       .catch((cause) => this.#stores.logger.error({ name, cause: `${cause}` }, 'a task failed'))
-      .finally(() => this.#running.delete(name))
+      .finally(() => this.#runningTasks.delete(name))
   }
 
   #open(blueprint: string): Opening {
-    const known = this.#namespaces.get(blueprint)
-    if (known !== undefined) return known
+    const existing = this.#namespaces.get(blueprint)
+    if (existing !== undefined) return existing
     const settings = this.#assignment.settings.get(blueprint) ?? NO_SETTINGS
     const namespace = new Namespace(this.#stores, blueprint, settings)
     namespace.onClose(() => {
@@ -175,7 +182,7 @@ export class Brokers {
   }
 
   #add(namespace: Namespace, shared: readonly TopicLocation[]): BlueprintBroker {
-    const neighbours = () => [...this.#namespaces.values()].map((it) => it.namespace)
+    const neighbours = () => [...this.#namespaces.values()].map((opening) => opening.namespace)
     const broker = new BlueprintBroker(this.#stores, namespace, shared, neighbours)
     broker.onClose(() => this.#brokers.delete(namespace.blueprint))
     this.#brokers.set(namespace.blueprint, broker)

@@ -16,7 +16,7 @@ export type Change = readonly [key: string, value: unknown]
 export class Catalog {
   readonly #key: FencedKey
   readonly #writes = new Mutex()
-  #next: { changes: Map<string, unknown>; written: Promise<BrokerResult<void>> } | undefined
+  #nextWrite: { changes: Map<string, unknown>; written: Promise<BrokerResult<void>> } | undefined
 
   constructor(stores: Stores, term: Term, blueprint: string) {
     this.#key = new FencedKey(stores, term, `catalog/${blueprint}`)
@@ -25,10 +25,11 @@ export class Catalog {
   /** Fences off the previous owner and loads the records. Returns a lookup by key prefix. */
   async claim(): Promise<BrokerResult<<T>(prefix: string) => T[]>> {
     const claimed = await this.#key.claim({})
-    const all = claimed.ok ? await this.#key.scan('') : claimed
-    if (!all.ok) return all
+    if (!claimed.ok) return claimed
+    const entries = await this.#key.scan('')
+    if (!entries.ok) return entries
     return ok(<T>(prefix: string) =>
-      all.value
+      entries.value
         .filter(({ sortKey }) => sortKey !== HEAD && sortKey.startsWith(prefix))
         .map(({ value }) => decodeJson<T>(value)),
     )
@@ -43,14 +44,14 @@ export class Catalog {
    * first changes written.
    */
   write(changes: readonly Change[]): Promise<BrokerResult<void>> {
-    this.#next ??= { changes: new Map(), written: this.#writes.run(() => this.#flush()) }
-    for (const [key, value] of changes) this.#next.changes.set(key, value)
-    return this.#next.written
+    this.#nextWrite ??= { changes: new Map(), written: this.#writes.run(() => this.#flush()) }
+    for (const [key, value] of changes) this.#nextWrite.changes.set(key, value)
+    return this.#nextWrite.written
   }
 
   async #flush(): Promise<BrokerResult<void>> {
-    const changes = this.#next?.changes ?? []
-    this.#next = undefined
+    const changes = this.#nextWrite?.changes ?? []
+    this.#nextWrite = undefined
     let operations: MapOperation[] = []
     let sizeBytes = 0
     for (const [sortKey, record] of changes) {

@@ -63,7 +63,7 @@ class Messaging {
     const { feed, log, configuration } = context
     this.#context = context
     this.#jobs = serviceJobs(context)
-    const stores = storesOf(context)
+    const stores = createStores(context)
     this.#warnings = stores.warnings
     const brokers = new Brokers(stores)
     const logins = new Logins(
@@ -102,9 +102,9 @@ class Messaging {
     const failure = 'background work failed'
     const maintain = () => {
       this.#brokers.maintain()
-      this.#report()
+      this.#reportStatus()
     }
-    const load = () => reportLoad(this.#context, this.#brokers.all())
+
     this.#jobs.start({
       name: 'maintenance',
       intervalMs: MAINTENANCE_INTERVAL_MS,
@@ -114,7 +114,7 @@ class Messaging {
     this.#jobs.start({
       name: 'load-report',
       intervalMs: LOAD_REPORT_INTERVAL_MS,
-      run: load,
+      run: () => reportLoad(this.#context, this.#brokers.all()),
       failure,
     })
   }
@@ -153,13 +153,14 @@ class Messaging {
       settled: view.placement?.epoch,
       features: view.tls?.cluster ? [HANDSHAKE_FEATURE, TLS_FEATURE] : [HANDSHAKE_FEATURE],
     }
-    this.#report()
+    this.#reportStatus()
   }
 
-  #report(): void {
+  #reportStatus(): void {
     const status = { ...this.#status, problem: this.#brokers.outages.problem }
-    if (JSON.stringify(status) !== this.#lastStatusJson) this.#context.feed.report({ status })
-    this.#lastStatusJson = JSON.stringify(status)
+    const statusJson = JSON.stringify(status)
+    if (statusJson !== this.#lastStatusJson) this.#context.feed.report({ status })
+    this.#lastStatusJson = statusJson
   }
 
   #warnOnce(fields: object, message: string): void {
@@ -197,7 +198,7 @@ async function post<T>(
   return resultOf(await messaging.router.call(call, signal))
 }
 
-function storesOf(context: SliceContext): Stores {
+function createStores(context: SliceContext): Stores {
   const { map, blobs, clock, log, newRequestId } = context
   return {
     space: map.space('logs'),

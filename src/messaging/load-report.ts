@@ -3,7 +3,8 @@ import { detailsOf, lagsOf } from './api/statistics.ts'
 import type { BlueprintBroker } from './blueprint-broker.ts'
 
 /**
- * Most metrics that `context.reportLoad` accepts. Blueprint totals come first to survive the cut.
+ * Maximum number of metrics that `context.reportLoad` accepts. Blueprint totals are listed first,
+ * so that they are not truncated.
  */
 const METRICS_MAX = 1_000
 
@@ -19,18 +20,19 @@ export function reportLoad(
   const blueprints = brokers.map(({ blueprint }) => blueprint)
   const lags = lagsOf(details, blueprints).filter(({ name }) => PRINTABLE.test(name))
   const totals = brokers.flatMap(({ blueprint, namespace }) => {
-    const own = details.filter((it) => it.blueprint === blueprint)
-    const deadLetters = own.reduce((sum, it) => sum + it.deadLetters, 0)
+    const own = details.filter((destination) => destination.blueprint === blueprint)
+    const deadLetters = own.reduce((sum, destination) => sum + destination.deadLetters, 0)
     return [
       { blueprint, name: 'stored_bytes', value: namespace.sizeBytes },
       { blueprint, name: 'quota_bytes', value: namespace.settings.quota },
       { blueprint, name: 'dead_letters', value: deadLetters },
     ]
   })
-  const lagMetrics = lags
-    .sort((a, b) => Number(a.name !== '') - Number(b.name !== ''))
-    .map(({ blueprint, name, lag }) => {
-      return { blueprint, name: name === '' ? 'lag_messages' : `lag_messages:${name}`, value: lag }
-    })
-  context.reportLoad([...totals, ...lagMetrics].slice(0, METRICS_MAX))
+  const totalLags = lags
+    .filter(({ name }) => name === '')
+    .map(({ blueprint, lag }) => ({ blueprint, name: 'lag_messages', value: lag }))
+  const consumerLags = lags
+    .filter(({ name }) => name !== '')
+    .map(({ blueprint, name, lag }) => ({ blueprint, name: `lag_messages:${name}`, value: lag }))
+  context.reportLoad([...totals, ...totalLags, ...consumerLags].slice(0, METRICS_MAX))
 }

@@ -19,7 +19,8 @@ export class Logins {
   }
 
   /**
-   * Checks a token. Administrators select the blueprint with `user`; other tokens determine it.
+   * Checks a token and returns the login. For an administrator token, `user` selects the blueprint.
+   * Any other token belongs to one blueprint, and `user` must be that blueprint or empty.
    */
   async login(user: string, token: string): Promise<BrokerResult<Login>> {
     let checked = this.#tokens.check(token)

@@ -27,6 +27,9 @@ const PARTITIONS_MAX = 1_000
 /** Fraction of the quota at which warnings start, while there is still time to act. */
 const QUOTA_WARNING_RATIO = 0.8
 
+/** Step to which the percentage in a quota warning is rounded down. */
+const QUOTA_STEP_PERCENT = 5
+
 const QUOTA_REMEDY =
   'delete messages, or raise quota in the [services.messaging] section of the blueprint'
 
@@ -46,10 +49,10 @@ export class Namespace implements TopicOwner {
   readonly #stores: Stores
   readonly #catalog: Catalog
   readonly #topics = new Map<string, StoredTopic>()
-  readonly #deleted = new Set<TopicRecord>()
+  readonly #deletedTopics = new Set<TopicRecord>()
   readonly #changes = new Mutex()
   readonly #flights = new SingleFlight<BrokerResult<void>>()
-  readonly #closed = new Listeners()
+  readonly #closeListeners = new Listeners()
   /** Stored bytes at the last count, plus the bytes admitted since. */
   #usedBytes = 0
 
@@ -70,15 +73,16 @@ export class Namespace implements TopicOwner {
       this.close(claimed.error.detail)
       return claimed
     }
-    const recordsIn = claimed.value
-    await concurrently(recordsIn<TopicRecord>(TOPIC_PREFIX), OPEN_CONCURRENCY, async (record) => {
-      if (record.isDeleted) this.#deleted.add(record)
+    const recordsWithPrefix = claimed.value
+    const topicRecords = recordsWithPrefix<TopicRecord>(TOPIC_PREFIX)
+    await concurrently(topicRecords, OPEN_CONCURRENCY, async (record) => {
+      if (record.isDeleted) this.#deletedTopics.add(record)
       else await this.#openTopic(record)
     })
     if (this.isClosed) return NOT_OWNER
-    this.offsets.restore(recordsIn)
-    this.offsetExpiry.restore(recordsIn)
-    const restored = await this.subscriptions.restore(recordsIn)
+    this.offsets.restore(recordsWithPrefix)
+    this.offsetExpiry.restore(recordsWithPrefix)
+    const restored = await this.subscriptions.restore(recordsWithPrefix)
     if (!restored.ok) this.close(restored.error.detail)
     this.#countUsedBytes()
     return restored
@@ -90,15 +94,15 @@ export class Namespace implements TopicOwner {
    */
   async clampOffsets(offsets: Offsets): Promise<BrokerResult<void>> {
     const logs = new Map(this.topics().map(({ record, logs }) => [record.id, logs]))
-    const clamped = () =>
+    const clampedRecords = () =>
       offsets.all().flatMap((record) => {
         const offset = logs.get(record.topicId)?.[record.partition]?.endOffset ?? record.offset
         return offset < record.offset ? { ...record, offset } : []
       })
-    if (clamped().length === 0) return ok(undefined)
+    if (clampedRecords().length === 0) return ok(undefined)
     // A replaced owner would clamp to stale end offsets.
     const confirmed = await this.confirm()
-    return confirmed.ok ? offsets.commit(clamped()) : confirmed
+    return confirmed.ok ? offsets.commit(clampedRecords()) : confirmed
   }
 
   get isClosed(): boolean {
@@ -112,10 +116,11 @@ export class Namespace implements TopicOwner {
   /** A warning for administrators if the quota is nearly full. */
   get quotaWarning(): string | undefined {
     const { quota } = this.settings
-    const used = this.sizeBytes / quota
-    if (!(used >= QUOTA_WARNING_RATIO)) return undefined
-    // Round down to 5 % steps. Each step changes the text, so it is logged immediately.
-    const share = `${Math.floor(used * 20) * 5} % of its quota of ${showBytes(quota)}`
+    const usedRatio = this.sizeBytes / quota
+    if (Number.isNaN(usedRatio) || usedRatio < QUOTA_WARNING_RATIO) return undefined
+    // Each step changes the text, so that the warning is logged again immediately.
+    const steps = Math.floor(usedRatio * (100 / QUOTA_STEP_PERCENT))
+    const share = `${steps * QUOTA_STEP_PERCENT} % of its quota of ${showBytes(quota)}`
     const state = `The blueprint '${this.blueprint}' uses ${share} for message storage`
     return `${state}. New messages are rejected once the quota is full: ${QUOTA_REMEDY}.`
   }
@@ -128,11 +133,11 @@ export class Namespace implements TopicOwner {
       "closed the blueprint's topics on this node",
     )
     for (const topic of this.#topics.values()) void topic.closeLogs()
-    this.#closed.notify()
+    this.#closeListeners.notify()
   }
 
   onClose(listener: () => void): () => void {
-    return this.#closed.add(listener)
+    return this.#closeListeners.add(listener)
   }
 
   confirm(): Promise<BrokerResult<void>> {
@@ -206,8 +211,9 @@ export class Namespace implements TopicOwner {
   ): Promise<BrokerResult<void>> {
     return this.#change(name, validateOnly, (record) => {
       const config = changeConfig(record.config, changes)
-      if (config.ok && !validateOnly) this.#warnAbout(name, changes)
-      return config.ok ? ok({ ...record, config: config.value }) : config
+      if (!config.ok) return config
+      if (!validateOnly) this.#warnAbout(name, changes)
+      return ok({ ...record, config: config.value })
     })
   }
 
@@ -221,7 +227,7 @@ export class Namespace implements TopicOwner {
       if (!written.ok) return written
       this.#topics.delete(name)
       await topic.closeLogs()
-      this.#deleted.add(record)
+      this.#deletedTopics.add(record)
       this.#countUsedBytes()
       return written
     })
@@ -236,14 +242,16 @@ export class Namespace implements TopicOwner {
       if (!deleted.ok) return deleted
     }
     const offsetsDeleted = await this.offsets.deleteGroups()
-    const swept = offsetsDeleted.ok ? await this.offsetExpiry.sweep() : offsetsDeleted
-    return swept.ok ? this.sweep() : swept
+    if (!offsetsDeleted.ok) return offsetsDeleted
+    const swept = await this.offsetExpiry.sweep()
+    if (!swept.ok) return swept
+    return this.sweep()
   }
 
   /** Deletes the logs and offsets of deleted topics. */
   sweep(): Promise<BrokerResult<void>> {
     return this.#flights.run('sweep', async () => {
-      for (const record of this.#deleted) {
+      for (const record of this.#deletedTopics) {
         for (const name of logNamesOf(record)) {
           const deleted = await deleteLog(this.#stores, name)
           if (!deleted.ok) return deleted
@@ -252,7 +260,7 @@ export class Namespace implements TopicOwner {
         if (!offsetsDeleted.ok) return offsetsDeleted
         const written = await this.#catalog.write([[TOPIC_PREFIX + record.id, undefined]])
         if (!written.ok) return written
-        this.#deleted.delete(record)
+        this.#deletedTopics.delete(record)
       }
       return ok(undefined)
     })
@@ -330,10 +338,10 @@ export class Namespace implements TopicOwner {
         `The number of partitions must be greater than ${currentCount}.`,
       )
     }
-    const used = this.topics().reduce((sum, { logs }) => sum + logs.length, 0)
-    if (used + count - currentCount <= PARTITIONS_MAX) return ok(undefined)
+    const totalCount = this.topics().reduce((sum, { logs }) => sum + logs.length, 0)
+    if (totalCount + count - currentCount <= PARTITIONS_MAX) return ok(undefined)
     const limit = `A blueprint can have at most ${PARTITIONS_MAX} partitions and queues`
-    return refuse('quota-exceeded', `${limit}, and '${this.blueprint}' has ${used}.`)
+    return refuse('quota-exceeded', `${limit}, and '${this.blueprint}' has ${totalCount}.`)
   }
 
   async #unknownTopicError(name: string): Promise<BrokerResult<void>> {

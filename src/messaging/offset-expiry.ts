@@ -41,8 +41,8 @@ export class OffsetExpiry {
     this.#offsets = offsets
   }
 
-  restore(recordsIn: <T>(prefix: string) => T[]): void {
-    for (const { group, emptiedMs } of recordsIn<EmptiedRecord>(EMPTIED_PREFIX)) {
+  restore(recordsWithPrefix: <T>(prefix: string) => T[]): void {
+    for (const { group, emptiedMs } of recordsWithPrefix<EmptiedRecord>(EMPTIED_PREFIX)) {
       this.#emptiedMs.set(group, emptiedMs)
     }
     this.#openedMs = this.#stores.timers.nowMs()

@@ -16,7 +16,10 @@ const OFFSETS_MAX = 50_000
 /** The same as Kafka's `offset.metadata.max.bytes`. */
 export const METADATA_LENGTH_MAX = 4_096
 
-/** Length limit for a group name, so that it fits into a sort key with any characters. */
+/**
+ * Length limit for a group name, so that its sort key stays within the map's limit even if every
+ * character needs escaping.
+ */
 const GROUP_LENGTH_MAX = 255
 
 export type OffsetRecord = {
@@ -49,9 +52,9 @@ export class Offsets {
     this.#catalog = catalog
   }
 
-  restore(recordsIn: <T>(prefix: string) => T[]): void {
-    this.#remember(recordsIn<OffsetRecord>(OFFSET_PREFIX))
-    for (const { group, base64 } of recordsIn<MembershipRecord>(MEMBERSHIP_PREFIX)) {
+  restore(recordsWithPrefix: <T>(prefix: string) => T[]): void {
+    this.#remember(recordsWithPrefix<OffsetRecord>(OFFSET_PREFIX))
+    for (const { group, base64 } of recordsWithPrefix<MembershipRecord>(MEMBERSHIP_PREFIX)) {
       this.#memberships.set(group, base64)
     }
   }
@@ -76,8 +79,8 @@ export class Offsets {
   }
 
   /** Deletes the offsets and membership of the given group, or of all groups. */
-  async deleteGroups(only?: string): Promise<BrokerResult<void>> {
-    const matches = (group: string) => only === undefined || group === only
+  async deleteGroups(onlyGroup?: string): Promise<BrokerResult<void>> {
+    const matches = (group: string) => onlyGroup === undefined || group === onlyGroup
     const groups = [...this.#memberships.keys()].filter(matches)
     const outcomes = await Promise.all([
       this.delete(({ group }) => matches(group)),
@@ -104,10 +107,11 @@ export class Offsets {
 
   #remember(records: readonly OffsetRecord[]): void {
     for (const record of records) {
-      const known = this.#groups.get(record.group) ?? new Map<string, OffsetRecord>()
-      this.#count -= known.size
-      this.#groups.set(record.group, known.set(offsetKey(record), record))
-      this.#count += known.size
+      const groupOffsets = this.#groups.get(record.group) ?? new Map<string, OffsetRecord>()
+      const key = offsetKey(record)
+      if (!groupOffsets.has(key)) this.#count++
+      groupOffsets.set(key, record)
+      this.#groups.set(record.group, groupOffsets)
     }
   }
 
@@ -119,7 +123,9 @@ export class Offsets {
         `An offset's metadata can have at most ${METADATA_LENGTH_MAX} bytes.`,
       )
     }
-    const added = records.filter((it) => this.get(it.group, it.topicId, it.partition) === undefined)
+    const added = records.filter(
+      ({ group, topicId, partition }) => this.get(group, topicId, partition) === undefined,
+    )
     if (added.length > 0 && this.#count + added.length > OFFSETS_MAX) {
       const limit = `A blueprint can have at most ${OFFSETS_MAX} committed offsets`
       const next = 'delete the groups that are no longer used, or lower offset_retention'
@@ -143,13 +149,15 @@ export class Offsets {
   async delete(matches: (record: OffsetRecord) => boolean): Promise<BrokerResult<void>> {
     const records = this.all().filter(matches)
     const written = await this.#catalog.write(
-      records.map((it): Change => [offsetKey(it), undefined]),
+      records.map((record): Change => [offsetKey(record), undefined]),
     )
     if (!written.ok) return written
     for (const record of records) {
-      const known = this.#groups.get(record.group)
-      if (known?.delete(offsetKey(record))) this.#count--
-      if (known?.size === 0) this.#groups.delete(record.group)
+      const groupOffsets = this.#groups.get(record.group)
+      if (groupOffsets === undefined) continue
+      const wasPresent = groupOffsets.delete(offsetKey(record))
+      if (wasPresent) this.#count--
+      if (groupOffsets.size === 0) this.#groups.delete(record.group)
     }
     return written
   }

@@ -68,19 +68,16 @@ export function adminMethods(service: Administration): AdminMethod[] {
     const details = await callOwner<Details>(found.value, 'stats')
     if (!details.ok) return details
     const { blueprint: owner, kind, name } = found.value
-    const consumers = kind === 'topic' ? details.value.consumers.map((it) => it.name) : []
+    const consumers = kind === 'topic' ? details.value.consumers : []
     const isSubscriber = (blueprint: string) =>
-      consumers.some((it) => it.startsWith(`${blueprint}/`))
+      consumers.some((consumer) => consumer.name.startsWith(`${blueprint}/`))
     const subscribers = service.blueprints().filter(isSubscriber)
-    const subscriber = subscribers.find((it) => subscription?.startsWith(`${it}/`))
-    const localName =
-      subscriber === undefined ? subscription : subscription?.slice(subscriber.length + 1)
+    const { blueprints, localName } = selectSubscribers(owner, subscribers, subscription)
     const pathPrefix = localName ? `subscriptions/${encodeURIComponent(localName)}/` : ''
-    const targets = subscription ? [subscriber ?? owner] : [owner, ...subscribers]
     const responses: T[] = []
-    for (const blueprint of targets) {
-      const seenAs = blueprint === owner ? name : `${owner}.${name}`
-      const result = await callOwner<T>({ blueprint, kind, name: seenAs }, pathPrefix + verb)
+    for (const blueprint of blueprints) {
+      const visibleName = blueprint === owner ? name : `${owner}.${name}`
+      const result = await callOwner<T>({ blueprint, kind, name: visibleName }, pathPrefix + verb)
       if (!result.ok) return result
       responses.push(result.value)
     }
@@ -107,20 +104,20 @@ export function adminMethods(service: Administration): AdminMethod[] {
 
     defineAdminMethod(listDeadLetters, async ({ subscription, ...query }) => {
       if (query.kind === 'stream') return ok({ messages: [] })
-      const called = await callSubscribers<{ messages: never[] }>(
+      const outcome = await callSubscribers<{ messages: never[] }>(
         query,
         subscription,
         'dead-letters',
       )
-      if (!called.ok) return called
-      const { name, responses } = called.value
+      if (!outcome.ok) return outcome
+      const { name, responses } = outcome.value
       return ok({ name, messages: responses.flatMap(({ messages }) => messages) })
     }),
 
     defineAdminMethod(redriveDeadLetters, async ({ subscription, ...query }) => {
-      const called = await callSubscribers<{ count: number }>(query, subscription, 'redrive')
-      if (!called.ok) return called
-      const { name, responses } = called.value
+      const outcome = await callSubscribers<{ count: number }>(query, subscription, 'redrive')
+      if (!outcome.ok) return outcome
+      const { name, responses } = outcome.value
       return ok({ name, count: responses.reduce((sum, { count }) => sum + count, 0) })
     }),
 
@@ -141,35 +138,57 @@ export function adminMethods(service: Administration): AdminMethod[] {
   ]
 }
 
+/**
+ * Returns the blueprints to call for a subscription, and the subscription's name within its
+ * blueprint. Subscriptions of blueprints other than the owner are named `<blueprint>/<name>`.
+ */
+function selectSubscribers(
+  owner: string,
+  subscribers: readonly string[],
+  subscription: string | undefined,
+): { blueprints: readonly string[]; localName?: string } {
+  if (!subscription) return { blueprints: [owner, ...subscribers] }
+  const subscriber = subscribers.find((blueprint) => subscription.startsWith(`${blueprint}/`))
+  if (subscriber === undefined) return { blueprints: [owner], localName: subscription }
+  return { blueprints: [subscriber], localName: subscription.slice(`${subscriber}/`.length) }
+}
+
 async function list(service: Administration, blueprints: readonly string[]) {
-  type Listed = { destinations: Summary[]; warning?: string }
-  const results = await Promise.all(blueprints.map((it) => service.call<Listed>(it, LIST_PATH, {})))
+  type Listing = { destinations: Summary[]; warning?: string }
+  const results = await Promise.all(
+    blueprints.map((blueprint) => service.call<Listing>(blueprint, LIST_PATH, {})),
+  )
+  const listings = results.filter((result) => result.ok).map((result) => result.value)
   return {
-    destinations: results.flatMap((result) => (result.ok ? result.value.destinations : [])),
-    unavailable: blueprints.filter((_, at) => !results[at]?.ok),
-    warnings: results.flatMap((result) => (result.ok ? (result.value.warning ?? []) : [])),
+    destinations: listings.flatMap(({ destinations }) => destinations),
+    unavailable: blueprints.filter((_, index) => !results[index]?.ok),
+    warnings: listings.flatMap(({ warning }) => warning ?? []),
   }
 }
 
+/**
+ * Resolves `<name>` or `<blueprint>/<name>` to one destination. With `mayBeNew`, the destination
+ * need not exist if its blueprint and kind are unambiguous.
+ */
 async function find(
   service: Administration,
   query: DestinationQuery,
   { mayBeNew = false } = {},
 ): AdminResponse<Destination> {
-  const [, given, name] = /^(?:([^/]+)\/)?([\w.-]+)$/.exec(query.name) ?? []
+  const [, namedBlueprint, name] = /^(?:([^/]+)\/)?([\w.-]+)$/.exec(query.name) ?? []
   if (name === undefined) {
     return err({
       kind: 'invalid',
       detail: `'${query.name}' is not a valid name. Use a name such as orders or shop/orders.`,
     })
   }
-  const known = service.blueprints()
-  if (given !== undefined && !known.includes(given)) {
-    const detail = `The blueprint '${given}' does not exist or does not use messaging. Blueprints that use messaging: ${known.join(', ')}.`
+  const allBlueprints = service.blueprints()
+  if (namedBlueprint !== undefined && !allBlueprints.includes(namedBlueprint)) {
+    const detail = `The blueprint '${namedBlueprint}' does not exist or does not use messaging. Blueprints that use messaging: ${allBlueprints.join(', ')}.`
     return err({ kind: 'not-found', detail })
   }
-  const blueprints = given === undefined ? known : [given]
-  const [blueprint] = blueprints.length === 1 ? blueprints : []
+  const blueprints = namedBlueprint === undefined ? allBlueprints : [namedBlueprint]
+  const blueprint = blueprints.length === 1 ? blueprints[0] : undefined
   if (mayBeNew && blueprint && query.kind) return ok({ blueprint, kind: query.kind, name })
   const { destinations, unavailable } = await list(service, blueprints)
   if (unavailable.length > 0) {
@@ -177,16 +196,15 @@ async function find(
     return err({ kind: 'unavailable', detail })
   }
   const hasKind = ({ kind }: Summary) => query.kind === undefined || kind === query.kind
-  const found = destinations.filter((it) => it.name === name && hasKind(it))
-  const [only, ...others] = found
-  if (only !== undefined && others.length === 0) return ok(only)
-  if (only !== undefined) {
-    const all = found.map((it) => `the ${it.kind} ${fullName(it)}`).join(', ')
+  const matches = destinations.filter((summary) => summary.name === name && hasKind(summary))
+  if (matches.length > 1) {
+    const all = matches.map((match) => `the ${match.kind} ${fullName(match)}`).join(', ')
     return err({
       kind: 'invalid',
       detail: `'${name}' is ambiguous: it matches ${all}. Include the blueprint in the name, or use --kind.`,
     })
   }
+  if (matches[0] !== undefined) return ok(matches[0])
   const detail = `There is no ${query.kind ?? 'queue, topic or stream'} '${query.name}'.`
   const next = mayBeNew
     ? `To create it, use the full name <blueprint>/${name} and add --kind queue, topic or stream.`

@@ -41,7 +41,10 @@ const CONSUMER = {
   group: z.nullish(Name),
 }
 
-/** A long poll stops this long before the deadline, so that its messages still reach the caller. */
+/**
+ * Time before the call's deadline at which a long poll stops, so that its messages still reach the
+ * caller.
+ */
 const RESPONSE_MARGIN_MS = 250
 
 /** Defines the methods that applications call under the name `messaging`. */
@@ -77,7 +80,9 @@ function producerMethods(run: Run) {
     request: defineBlueprintMethod(
       methodInput({ queue: Name, ...MESSAGE }),
       async ({ queue, ...message }, call) => {
-        const timeoutMs = Math.min(Math.ceil(call.remainingMs) || 1, REQUEST_MS_MAX)
+        // The operation rejects a timeout of 0.
+        const remainingMs = Math.ceil(call.remainingMs) || 1
+        const timeoutMs = Math.min(remainingMs, REQUEST_MS_MAX)
         const body = { message: encode(message), timeoutMs }
         const reply = await run<{ message: Content }>(call, `queues/${queue}/request`, body)
         const { value } = decode(reply.message)
@@ -96,9 +101,9 @@ function producerMethods(run: Run) {
 
 function consumerMethods(run: Run) {
   const poll = async (call: BlueprintCall, path: string, options: { waitMs?: unknown }) => {
-    const leftMs = Math.max(0, Math.floor(call.remainingMs - RESPONSE_MARGIN_MS))
+    const maxWaitMs = Math.max(0, Math.floor(call.remainingMs - RESPONSE_MARGIN_MS))
     const waitMs =
-      typeof options.waitMs === 'number' ? Math.min(options.waitMs, leftMs) : options.waitMs
+      typeof options.waitMs === 'number' ? Math.min(options.waitMs, maxWaitMs) : options.waitMs
     const { messages } = await run<{ messages: Content[] }>(call, path, { ...options, waitMs })
     return messages.map(decode)
   }
@@ -131,12 +136,15 @@ function consumerMethods(run: Run) {
 
 type Consumer = z.output<z.ZodMiniObject<typeof CONSUMER>>
 
+/** Splits a method's input into the consumer's HTTP path and the remaining options. */
 function splitConsumer<Input extends Consumer>(input: Input) {
   const { queue, topic, subscription, stream, group, ...options } = input
-  const count = [queue, topic, subscription, stream, group].filter(Boolean).length
-  if (count === 1 && queue) return { path: `queues/${queue}`, options }
-  if (count === 2 && stream && group) return { path: `streams/${stream}/groups/${group}`, options }
-  if (count === 2 && topic && subscription) {
+  const nameCount = [queue, topic, subscription, stream, group].filter(Boolean).length
+  if (nameCount === 1 && queue) return { path: `queues/${queue}`, options }
+  if (nameCount === 2 && stream && group) {
+    return { path: `streams/${stream}/groups/${group}`, options }
+  }
+  if (nameCount === 2 && topic && subscription) {
     return { path: `topics/${topic}/subscriptions/${subscription}`, options }
   }
   throw new CallError(

@@ -44,17 +44,15 @@ export const receive = operation(
     if (isAtMostOnce && kind === 'stream') {
       return refuse('invalid', 'A consumer group supports only at-least-once delivery.')
     }
-    const ignored = [
-      kind !== 'stream' && from !== 'earliest' && 'from',
-      kind !== 'topic' && temporary && 'temporary',
-      kind === 'stream' && policy.maxAttempts !== DEFAULT_POLICY.maxAttempts && 'maxAttempts',
-    ]
-    for (const option of ignored.filter(Boolean)) {
+    const warnIgnored = (option: string) =>
       broker.warn({ [kind]: target.name }, `${option} has no effect on a consumer of a ${kind}`)
+    if (kind !== 'stream' && from !== 'earliest') warnIgnored('from')
+    if (kind !== 'topic' && temporary) warnIgnored('temporary')
+    if (kind === 'stream' && policy.maxAttempts !== DEFAULT_POLICY.maxAttempts) {
+      warnIgnored('maxAttempts')
     }
-    const source = await (kind === 'stream'
-      ? joinGroup(target, from)
-      : subscribe(target, temporary))
+    const source =
+      kind === 'stream' ? await joinGroup(target, from) : await subscribe(target, temporary)
     if (!source.ok) return source
     const { blueprint } = broker
     const received = await source.value.receive({
@@ -96,7 +94,7 @@ export const createSubscription = operation(
 )
 
 export const deleteSubscription = operation({}, async (target) => {
-  const found = subscriptionOf(target)
+  const found = locateSubscription(target)
   if (!found.ok) return found
   const { subscriptions, id } = found.value
   const selected = subscriptions.find(id)
@@ -112,7 +110,7 @@ export const deleteSubscription = operation({}, async (target) => {
 export const deadLetters = operation(
   { max: intBetween(1, MESSAGES_MAX, 100) },
   async (target, { max }) => {
-    const all = await subscriptionsOf(target)
+    const all = await selectSubscriptions(target)
     if (!all.ok) return all
     const messages: object[] = []
     for (const { name, subscription } of all.value) {
@@ -132,7 +130,7 @@ export const deadLetters = operation(
 )
 
 export const redrive = operation({}, async (target) => {
-  const all = await subscriptionsOf(target)
+  const all = await selectSubscriptions(target)
   if (!all.ok) return all
   let count = 0
   for (const { subscription } of all.value) {
@@ -162,13 +160,13 @@ async function subscribe(
   target: OperationTarget,
   isTemporary = false,
 ): Promise<BrokerResult<Consumable>> {
-  const found = subscriptionOf(target)
+  const found = locateSubscription(target)
   if (!found.ok) return found
   const id = { ...found.value.id, isTemporary: isTemporary && target.kind === 'topic' }
   return found.value.subscriptions.ensure(id, target.broker.blueprint)
 }
 
-function subscriptionOf({ broker, kind, name, consumer }: OperationTarget) {
+function locateSubscription({ broker, kind, name, consumer }: OperationTarget) {
   const location = broker.locate(kind, name)
   if (!location.ok) return location
   const { namespace, name: source } = location.value
@@ -180,26 +178,34 @@ function subscriptionOf({ broker, kind, name, consumer }: OperationTarget) {
   return ok({ subscriptions: namespace.subscriptions, id })
 }
 
-async function subscriptionsOf(target: OperationTarget) {
-  const found = subscriptionOf(target)
+async function selectSubscriptions(target: OperationTarget) {
+  const found = locateSubscription(target)
   if (!found.ok) return found
   const { subscriptions, id } = found.value
-  // Without a consumer, `id.name` is `<blueprint>/`, or empty for the topic's owner.
-  const isOwn = (name: string) => name.slice(0, name.indexOf('/') + 1) === id.name
-  const isSelected = (name: string) => (target.consumer ? name === id.name : isOwn(name))
-  const all = subscriptions.all().filter((it) => it.source === id.source && isSelected(it.name))
-  if (all.length > 0) return ok(all)
+  // Without a consumer, `id.name` is the prefix of the calling blueprint's subscriptions:
+  // `<blueprint>/`, or empty for the topic's owner.
+  const isSelected = (name: string) => (target.consumer ? name : blueprintPrefix(name)) === id.name
+  const selected = subscriptions
+    .all()
+    .filter(({ source, name }) => source === id.source && isSelected(name))
+  if (selected.length > 0) return ok(selected)
   const confirmed = await target.broker.confirm()
-  return confirmed.ok ? ok(all) : confirmed
+  return confirmed.ok ? ok(selected) : confirmed
 }
 
+/** Returns the `<blueprint>/` prefix of a subscription name, or '' if it has no prefix. */
+function blueprintPrefix(subscriptionName: string): string {
+  return subscriptionName.slice(0, subscriptionName.indexOf('/') + 1)
+}
+
+/** Calls `use` with the target's consumer group or subscription. Creates nothing in storage. */
 async function withSource(
   target: OperationTarget,
   use: (source: Consumable) => Promise<BrokerResult<void>>,
 ) {
   const { broker, kind, name, consumer } = target
   const topic = kind === 'stream' ? broker.topic(name) : undefined
-  const found = subscriptionOf(target)
+  const found = locateSubscription(target)
   const subscription = found.ok ? found.value.subscriptions.find(found.value.id) : undefined
   const source = topic === undefined ? subscription : broker.streamGroup(topic, consumer)
   return source === undefined ? notFound(target) : withEmptyBody(await use(source))

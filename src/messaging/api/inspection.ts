@@ -19,7 +19,7 @@ type Message = ReturnType<typeof messageOf>
 
 export const stats = operation({}, async (target) => {
   const { broker, kind, name } = target
-  const found = detailsOf(broker).find((it) => it.kind === kind && it.name === name)
+  const found = detailsOf(broker).find((details) => details.kind === kind && details.name === name)
   return found === undefined ? notFound(target) : ok(found)
 })
 
@@ -46,11 +46,15 @@ export const tail = operation(
 export const deleteDestination = operation({}, async ({ broker, kind, name }) => {
   const location = broker.locateOwned(kind, name)
   if (!location.ok) return location
-  const { namespace, name: stored } = location.value
-  const unsubscribed = await namespace.subscriptions.deleteAll(({ source }) => source === stored)
-  const deleted = unsubscribed.ok ? await namespace.delete(stored) : unsubscribed
+  const { namespace, name: storedName } = location.value
+  const unsubscribed = await namespace.subscriptions.deleteAll(
+    ({ source }) => source === storedName,
+  )
+  if (!unsubscribed.ok) return unsubscribed
+  const deleted = await namespace.delete(storedName)
+  if (!deleted.ok) return deleted
   // A concurrent send or receive may have created a subscription again.
-  return withEmptyBody(deleted.ok ? await namespace.subscriptions.deleteOrphans() : deleted)
+  return withEmptyBody(await namespace.subscriptions.deleteOrphans())
 })
 
 async function readLast(logs: readonly Partition[], count: number) {
@@ -59,10 +63,12 @@ async function readLast(logs: readonly Partition[], count: number) {
   for (const [partition, log] of logs.entries()) {
     const endOffset = next[partition] ?? 0
     const reader = new RecordReader(log)
-    for (let offset = Math.max(log.startOffset, endOffset - count); offset < endOffset; ) {
+    let offset = Math.max(log.startOffset, endOffset - count)
+    while (offset < endOffset) {
       const read = await reader.read(offset, endOffset - offset)
       if (!read.ok) return read
-      offset = (read.value.at(-1)?.offset ?? endOffset) + 1
+      const lastRecord = read.value.at(-1)
+      offset = lastRecord === undefined ? endOffset : lastRecord.offset + 1
       const messages = read.value.map((record) => messageOf(record, partition))
       last = newest([...last, ...messages], count)
     }
@@ -91,15 +97,17 @@ async function readNext(
   return ok(messages.sort(byTime))
 }
 
+/** Returns the newest `count` messages, oldest first, or fewer if they exceed `TAIL_BYTES`. */
 function newest(messages: readonly Message[], count: number): Message[] {
-  const last = messages.toSorted(byTime).slice(-count)
+  const newestFirst = messages.toSorted(byTime).slice(-count).reverse()
+  const selected: Message[] = []
   let sizeBytes = 0
-  const lastDroppedIndex = last.findLastIndex(({ value }) => {
-    const isFull = sizeBytes > TAIL_BYTES
-    sizeBytes += value?.length ?? 0
-    return isFull
-  })
-  return last.slice(lastDroppedIndex + 1)
+  for (const message of newestFirst) {
+    if (sizeBytes > TAIL_BYTES) break
+    selected.push(message)
+    sizeBytes += message.value?.length ?? 0
+  }
+  return selected.reverse()
 }
 
 function byTime(a: Message, b: Message): number {

@@ -18,11 +18,13 @@ const NAME_LENGTH_MAX = 80
 export function describeIssue(issue: z.core.$ZodRawIssue): string | undefined {
   switch (issue.code) {
     case 'unrecognized_keys': {
-      const known = Object.keys((issue.inst as z.ZodMiniObject).shape)
+      const fieldNames = Object.keys((issue.inst as z.ZodMiniObject).shape)
       const name = (issue.keys[0] ?? '').slice(0, NAME_LENGTH_MAX)
       const validFields =
-        known.length === 0 ? '; no fields are allowed' : `; valid fields: ${known.join(', ')}`
-      return `there is no field '${name}'${suggestion(name, known) || validFields}`
+        fieldNames.length === 0
+          ? '; no fields are allowed'
+          : `; valid fields: ${fieldNames.join(', ')}`
+      return `there is no field '${name}'${suggestion(name, fieldNames) || validFields}`
     }
     case 'invalid_type': {
       const expected = `must be ${TYPE_NAMES[issue.expected] ?? issue.expected}`

@@ -31,15 +31,15 @@ export type SentMessage = z.output<typeof SentMessage>
 
 export function recordOf(message: SentMessage, timestampMs: number): NewRecord {
   const { key = null, value, headers = {}, encoding } = message
-  const bytesOf = (field: string | null) => {
+  const toBytes = (field: string | null) => {
     if (field === null) return null
     return encoding === undefined ? utf8(field) : Uint8Array.fromBase64(field)
   }
   return {
     timestampMs,
-    key: bytesOf(key),
-    value: bytesOf(value),
-    headers: Object.entries(headers).map(([key, value]) => ({ key, value: bytesOf(value) })),
+    key: toBytes(key),
+    value: toBytes(value),
+    headers: Object.entries(headers).map(([key, value]) => ({ key, value: toBytes(value) })),
   }
 }
 
@@ -53,17 +53,19 @@ export function messageOf(record: StoredRecord, partition: number): z.output<typ
  */
 export function contentOf(record: NewRecord) {
   try {
-    return contentAs(record, text)
+    return formatContent(record, text)
   } catch {
-    return { ...contentAs(record, (bytes) => bytes.toBase64()), encoding: 'base64' as const }
+    return { ...formatContent(record, (bytes) => bytes.toBase64()), encoding: 'base64' as const }
   }
 }
 
-function contentAs({ key, value, headers }: NewRecord, format: (bytes: Uint8Array) => string) {
+function formatContent({ key, value, headers }: NewRecord, format: (bytes: Uint8Array) => string) {
   return {
     key: key === null ? undefined : format(key),
     value: value && format(value),
-    headers: Object.fromEntries(headers.map((it) => [it.key, it.value ? format(it.value) : ''])),
+    headers: Object.fromEntries(
+      headers.map((header) => [header.key, header.value ? format(header.value) : '']),
+    ),
   }
 }
 

@@ -38,7 +38,10 @@ export function operation<Shape extends z.core.$ZodLooseShape>(
   const schema = z.strictObject(shape)
   return async (target, body) => {
     const input = z.safeParse(schema, body, { error: describeIssue })
-    if (!input.success) return refuse('invalid', describeIssues(input.error).replace(/\?\.$/, '?'))
+    if (!input.success) {
+      // Drop the final period after a suggestion, which ends with a question mark.
+      return refuse('invalid', describeIssues(input.error).replace(/\?\.$/, '?'))
+    }
     return run(target, input.data as z.output<z.ZodMiniObject<Shape>>)
   }
 }

@@ -20,7 +20,7 @@ export const send = operation(
     confirm: z._default(z.boolean(), true),
   },
   async (target, { messages, confirm }) => {
-    const logs = await logsOf(target)
+    const logs = await ensureLogs(target)
     if (!logs.ok) return logs
     const batches = splitByPartition(
       messages,
@@ -31,17 +31,19 @@ export const send = operation(
     const positions: { partition: number; offset: number }[] = []
     const appends = batches.value.map(async ({ partition, records, indexes }) => {
       const appended = await logs.value[partition]?.append(encodeBatch(records))
-      if (!confirm && appended?.ok === false) {
+      if (appended?.ok) {
+        for (const [batchIndex, requestIndex] of indexes.entries()) {
+          positions[requestIndex] = { partition, offset: appended.value + batchIndex }
+        }
+      } else if (appended !== undefined && !confirm) {
         const fields = { [target.kind]: target.name, kind: appended.error.kind }
         target.broker.warn(fields, 'messages that were sent with confirm: false were rejected')
-      }
-      for (const [at, index] of indexes.entries()) {
-        if (appended?.ok) positions[index] = { partition, offset: appended.value + at }
       }
       return appended
     })
     if (!confirm) return ok({ positions: [] })
-    const refusals = (await Promise.all(appends)).flatMap((it) => (it?.ok === false ? it : []))
+    const results = await Promise.all(appends)
+    const refusals = results.filter((result) => result?.ok === false)
     // Prefer `outcome-unknown`: after other errors, clients assume no effect and resend everything.
     const refusal = refusals.find(({ error }) => error.kind === 'outcome-unknown') ?? refusals[0]
     if (refusal === undefined) return ok({ positions })
@@ -95,7 +97,7 @@ export const reply = operation(
   },
 )
 
-async function logsOf({
+async function ensureLogs({
   broker,
   kind,
   name,
@@ -120,7 +122,7 @@ type PartitionBatch = {
 
 function splitByPartition(
   messages: readonly SentMessage[],
-  count: number,
+  partitionCount: number,
   nowMs: number,
 ): BrokerResult<PartitionBatch[]> {
   const batches = new Map<number, PartitionBatch>()
@@ -128,12 +130,12 @@ function splitByPartition(
   for (const [index, message] of messages.entries()) {
     const record = recordOf(message, nowMs)
     const defaultPartition =
-      record.key === null ? roundRobin % count : partitionOfKey(record.key, count)
+      record.key === null ? roundRobin % partitionCount : partitionOfKey(record.key, partitionCount)
     const { partition = defaultPartition } = message
-    if (partition >= count) {
+    if (partition >= partitionCount) {
       return refuse(
         'invalid',
-        `There is no partition ${partition}: the highest partition is ${count - 1}.`,
+        `There is no partition ${partition}: the highest partition is ${partitionCount - 1}.`,
       )
     }
     const batch = batches.get(partition) ?? { partition, records: [], indexes: [] }

@@ -51,8 +51,8 @@ export async function runOperation(
     return ok({ destinations: summaries, warning: broker.namespace.quotaWarning })
   }
   const [, kind, name = '', consumerKind, consumer = '', verb = ''] = PATH.exec(path) ?? []
-  const operations =
-    OPERATIONS[consumerKind === undefined ? `${kind}s` : `${kind}s/${consumerKind}`]
+  const resource = consumerKind === undefined ? `${kind}s` : `${kind}s/${consumerKind}`
+  const operations = OPERATIONS[resource]
   const run = operations && Object.hasOwn(operations, verb) ? operations[verb] : undefined
   if (run === undefined) {
     const detail = operations

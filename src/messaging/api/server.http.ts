@@ -22,7 +22,8 @@ const BODY_BYTES_MAX = 8 * 1_024 ** 2
 const TOTAL_BODY_BYTES_MAX = 48 * 1_024 ** 2
 
 /**
- * Longer than clients' idle timeouts, so that the server never closes a connection being reused.
+ * Idle timeout for connections. It is longer than the clients' idle timeouts, so that the server
+ * never closes a connection that a client is about to reuse.
  */
 const KEEP_ALIVE_MS = 1_260_000
 
@@ -53,7 +54,7 @@ export class ApiServer {
       })
     })
     this.#server.on('upgrade', (request, socket) => void this.#upgrade(request, socket))
-    // Node starts its timeout checks on this event.
+    // Node.js starts its request timeout checks on this event.
     this.#server.emit('listening')
   }
 
@@ -74,25 +75,25 @@ export class ApiServer {
     if (!blueprint.ok) return send(response, replyOf(blueprint))
     if (request.destroyed) return
     const disconnected = new AbortController()
-    let heldBytes = 0
+    let bodyBytes = 0
     response.once('close', () => {
-      this.#totalBodyBytes -= heldBytes
-      heldBytes = 0
+      this.#totalBodyBytes -= bodyBytes
+      bodyBytes = 0
       if (!response.writableEnded) disconnected.abort()
     })
     const body = await readBody(request, (sizeBytes) => {
-      if (heldBytes + sizeBytes > BODY_BYTES_MAX) return TOO_LARGE
+      if (bodyBytes + sizeBytes > BODY_BYTES_MAX) return TOO_LARGE
       if (this.#totalBodyBytes + sizeBytes > TOTAL_BODY_BYTES_MAX) return OVERLOADED
-      heldBytes += sizeBytes
+      bodyBytes += sizeBytes
       this.#totalBodyBytes += sizeBytes
       return ok(undefined)
     })
     if (!body.ok) return send(response, replyOf(body))
     const call = { blueprint: blueprint.value, path: request.url ?? '', body: body.value }
-    const replying = peerBlueprint
+    const pendingReply = peerBlueprint
       ? router.callHere(call, disconnected.signal)
       : router.call(call, disconnected.signal)
-    send(response, await replying)
+    send(response, await pendingReply)
   }
 
   /** Authenticates a client request, and returns the blueprint that it may use. */
@@ -101,6 +102,7 @@ export class ApiServer {
       /^(\w+) +(\S+)$/.exec(headers.authorization ?? '') ?? []
     const isBasic = scheme.toLowerCase() === 'basic'
     if (!isBasic && scheme.toLowerCase() !== 'bearer') return NO_TOKEN
+    // A bearer token is treated as a password with an empty username.
     const pair = isBasic ? Buffer.from(credentials, 'base64').toString() : `:${credentials}`
     const colon = pair.indexOf(':')
     const login = await this.#parts.logins.login(pair.slice(0, colon), pair.slice(colon + 1))
@@ -109,9 +111,11 @@ export class ApiServer {
         ? err({ ...login.error, kind: 'unauthorized' })
         : login
     }
-    return method === 'POST' && url.startsWith('/v1/') ? ok(login.value.blueprint) : NO_OPERATION
+    if (method !== 'POST' || !url.startsWith('/v1/')) return NO_OPERATION
+    return ok(login.value.blueprint)
   }
 
+  /** Accepts a Kafka connection that a peer process forwards. */
   async #upgrade(request: IncomingMessage, socket: Duplex): Promise<void> {
     const { peers, brokers, kafka } = this.#parts
     socket.on('error', () => {})

@@ -12,19 +12,26 @@ type Consumer = z.output<typeof ConsumerSummary>
 /** Returns the details of the blueprint's own queues, topics and streams, sorted by name. */
 export function detailsOf({ namespace, neighbours }: BlueprintBroker): Details[] {
   const groups = groupsByTopic(neighbours())
-  const subscribed = Map.groupBy(namespace.subscriptions.all(), ({ source }) => source)
+  const subscriptionsBySource = Map.groupBy(namespace.subscriptions.all(), ({ source }) => source)
   const all = namespace.topics().flatMap((topic) => {
     const { name, id } = topic.record
     if (name.startsWith('dead:')) return []
-    const subscriptions = (subscribed.get(name) ?? []).map(({ name, subscription }): Consumer => {
-      return { name, blueprint: subscription.consumer, ...subscription.counts }
-    })
+    const subscriptions = (subscriptionsBySource.get(name) ?? []).map(
+      ({ name, subscription }): Consumer => {
+        return { name, blueprint: subscription.consumer, ...subscription.counts }
+      },
+    )
     const readers = [...(groups.get(id)?.values() ?? [])].map(({ offsets, ...group }): Consumer => {
       return { ...group, lag: lagOf(topic.logs, offsets), inFlight: 0, deadLetters: 0 }
     })
     return detailsOfTopic(namespace.blueprint, topic, [...subscriptions, ...readers])
   })
-  return all.sort((a, b) => Number(a.name > b.name) - Number(a.name < b.name))
+  return all.sort(byName)
+}
+
+function byName(a: Details, b: Details): number {
+  if (a.name === b.name) return 0
+  return a.name < b.name ? -1 : 1
 }
 
 /** Returns each blueprint's consumer lag by consumer name. The empty name holds the total. */
@@ -34,17 +41,19 @@ export function lagsOf(all: readonly Details[], blueprints: readonly string[]) {
     for (const { name, blueprint, lag } of consumers) {
       const blueprintLags = lags.get(blueprint)
       const ownName = name.startsWith(`${blueprint}/`) ? name.slice(blueprint.length + 1) : name
+      // A queue's subscription has no name, so its lag is listed under the queue's name.
       for (const key of ['', ownName || destination]) {
         blueprintLags?.set(key, (blueprintLags.get(key) ?? 0) + lag)
       }
     }
   }
-  return [...lags].flatMap(([blueprint, byName]) =>
-    [...byName].map(([name, lag]) => ({ blueprint, name, lag })),
+  return [...lags].flatMap(([blueprint, blueprintLags]) =>
+    [...blueprintLags].map(([name, lag]) => ({ blueprint, name, lag })),
   )
 }
 
 function detailsOfTopic(blueprint: string, topic: StoredTopic, consumers: Consumer[]): Details {
+  // Queues and topics are stored as `<kind>:<name>`, and streams without a prefix.
   const [name = '', kind = 'stream'] = topic.record.name.split(':').reverse()
   const lag = consumers.reduce((max, consumer) => Math.max(max, consumer.lag), 0)
   const retainedCount = topic.logs.reduce((sum, log) => sum + log.endOffset - log.startOffset, 0)
@@ -76,7 +85,8 @@ function groupsByTopic(namespaces: readonly Namespace[]): Map<string, Map<string
         const key = `${blueprint}/${name}`
         const group: Group = groups.get(key) ?? { name, blueprint, offsets: [] }
         group.offsets[partition] = offset
-        byTopic.set(topicId, groups.set(key, group))
+        groups.set(key, group)
+        byTopic.set(topicId, groups)
       }
     }
   }

@@ -75,9 +75,10 @@ export const read = operation(
       attempt: () => new RecordReader(log).read(offset.value, max),
     })
     if (!records.ok) return records
+    const lastRecord = records.value.at(-1)
     return ok({
       messages: records.value.map((record) => messageOf(record, partition)),
-      nextOffset: (records.value.at(-1)?.offset ?? offset.value - 1) + 1,
+      nextOffset: lastRecord === undefined ? offset.value : lastRecord.offset + 1,
       endOffset: log.endOffset,
     })
   },
@@ -88,12 +89,14 @@ export const seek = operation(
   async ({ broker, name, consumer }, { to, partition }) => {
     const topic = await broker.ensureTopic(name)
     if (!topic.ok) return topic
-    const all = [...topic.value.partitions.keys()]
-    if (partition !== undefined && partition >= all.length) {
+    const allPartitions = [...topic.value.partitions.keys()]
+    if (partition !== undefined && partition >= allPartitions.length) {
       return noPartition(topic.value, partition)
     }
     const group = broker.streamGroup(topic.value, consumer)
-    return withEmptyBody(await group.seek(to, partition === undefined ? all : [partition]))
+    return withEmptyBody(
+      await group.seek(to, partition === undefined ? allPartitions : [partition]),
+    )
   },
 )
 
@@ -113,8 +116,9 @@ function differencesOf(topic: Topic, partitions: number | undefined, requested: 
   const differences = Object.keys(config)
     .filter((name) => current.get(name) !== config[name])
     .map((name) => `${name}=${current.get(name) ?? 'its default'}`)
-  const { length } = topic.partitions
-  return (partitions ?? length) === length ? differences : [`partitions=${length}`, ...differences]
+  const partitionCount = topic.partitions.length
+  if (partitions === undefined || partitions === partitionCount) return differences
+  return [`partitions=${partitionCount}`, ...differences]
 }
 
 function descriptionOf({ partitions }: Topic) {

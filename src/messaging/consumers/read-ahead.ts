@@ -1,23 +1,27 @@
 import { boundedMap } from '../../base/bounded-map.ts'
 import type { StoredRecord } from '../records/index.ts'
 
-/** Cache limit: two decoded batches of the largest size, or thirty of clients' default size. */
+/**
+ * Cache size limit. It fits two decoded batches of the largest size, or thirty of the clients'
+ * default size.
+ */
 const READ_AHEAD_BYTES_MAX = 32 * 1_024 ** 2
 
 /** Approximate heap overhead of one record or header. */
 const OBJECT_BYTES = 256
 
-/** Decoded records. The reader has already returned the records before index `at`. */
+/** Decoded records. The reader has already returned the records before `nextIndex`. */
 export type Unpacked = {
   readonly records: readonly StoredRecord[]
-  readonly at: number
+  readonly nextIndex: number
   readonly sizeBytes: number
 }
 
 /** An LRU cache of the records that readers have decoded but not yet returned. */
 export class ReadAhead {
   /**
-   * Sizes are capped so that an oversized batch is cached too, instead of decoded on every read.
+   * Decoded records by reader. An entry's size is capped at the limit, so that an oversized batch
+   * is cached too, instead of decoded on every read.
    */
   readonly #cache = boundedMap<symbol, Unpacked>(READ_AHEAD_BYTES_MAX, ({ sizeBytes }) =>
     Math.min(sizeBytes, READ_AHEAD_BYTES_MAX),

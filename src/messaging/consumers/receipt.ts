@@ -1,8 +1,8 @@
 /** A receipt identifies one delivery from a queue or subscription: `<id>.<attempt>.<instance>`. */
 
-type Delivered = { readonly id: number; readonly attempt: number }
+type DeliveryId = { readonly id: number; readonly attempt: number }
 
-export function receiptOf({ id, attempt }: Delivered, instance: string | undefined): string {
+export function receiptOf({ id, attempt }: DeliveryId, instance: string | undefined): string {
   return instance === undefined ? `${id}.${attempt}` : `${id}.${attempt}.${instance}`
 }
 
@@ -10,7 +10,7 @@ export function receiptOf({ id, attempt }: Delivered, instance: string | undefin
 export function parseReceipts(
   receipts: readonly string[],
   instance: string | undefined,
-): Delivered[] {
+): DeliveryId[] {
   return receipts.flatMap((receipt) => {
     const [, id, attempt, receiptInstance] = /^(-?\d+)\.(\d+)(?:\.(\w+))?$/.exec(receipt) ?? []
     if (id === undefined || receiptInstance !== instance) return []

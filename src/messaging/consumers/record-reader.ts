@@ -24,16 +24,22 @@ export class RecordReader {
    */
   async read(offset: number, max: number): Promise<BrokerResult<readonly StoredRecord[]>> {
     const cached = this.#readAhead.take(this.#key)
-    const ahead = cached?.records[cached.at]?.offset === offset ? cached : undefined
-    const read = ahead === undefined ? await this.#unpack(offset, max) : ok(ahead.records)
+    if (cached !== undefined && cached.records[cached.nextIndex]?.offset === offset) {
+      const { records, nextIndex, sizeBytes } = cached
+      const endIndex = nextIndex + max
+      if (endIndex < records.length) {
+        this.#readAhead.keep(this.#key, { records, nextIndex: endIndex, sizeBytes })
+      }
+      return ok(records.slice(nextIndex, endIndex))
+    }
+    const read = await this.#unpack(offset, max)
     if (!read.ok) return read
     const records = read.value
-    const first = ahead?.at ?? 0
-    if (first + max < records.length) {
-      const sizeBytes = ahead?.sizeBytes ?? retainedBytesOf(records)
-      this.#readAhead.keep(this.#key, { records, at: first + max, sizeBytes })
+    if (max < records.length) {
+      const sizeBytes = retainedBytesOf(records)
+      this.#readAhead.keep(this.#key, { records, nextIndex: max, sizeBytes })
     }
-    return ok(records.slice(first, first + max))
+    return ok(records.slice(0, max))
   }
 
   async #unpack(offset: number, max: number): Promise<BrokerResult<readonly StoredRecord[]>> {
@@ -51,6 +57,7 @@ export class RecordReader {
       }
     }
     // Compaction may have removed all of these batches' records from `offset` on.
-    return records.length === 0 && endOffset > offset ? this.#unpack(endOffset, max) : ok(records)
+    if (records.length === 0 && endOffset > offset) return this.#unpack(endOffset, max)
+    return ok(records)
   }
 }

@@ -22,6 +22,9 @@ import { RecordReader } from './record-reader.ts'
 
 export type Position = number | 'earliest' | 'latest' | { readonly timestampMs: number }
 
+/** Length of a lease id in hex digits. 48 random bits keep stale receipts from matching. */
+const LEASE_ID_LENGTH = 12
+
 type Lease = {
   /** Lease id, which receipts contain. Undefined during the backoff after a nack. */
   id: string | undefined
@@ -45,7 +48,7 @@ export class StreamGroup implements Consumable {
   readonly #leases = new Map<number, Lease>()
   readonly #readers = new Map<number, RecordReader>()
   readonly #mutex = new Mutex()
-  readonly #released = new Listeners()
+  readonly #releaseListeners = new Listeners()
   #lastPartition = -1
 
   constructor(stores: Stores, offsets: Offsets, topic: Topic, group: string) {
@@ -62,7 +65,7 @@ export class StreamGroup implements Consumable {
   initialize(from: Position): Promise<BrokerResult<void>> {
     return this.#mutex.run(async () => {
       const indexes = [...this.#topic.partitions.keys()]
-      const isNew = indexes.every((index) => this.#committed(index) === undefined)
+      const isNew = indexes.every((index) => this.#committedOffset(index) === undefined)
       return isNew ? this.#seek(from, indexes) : ok(undefined)
     })
   }
@@ -79,7 +82,7 @@ export class StreamGroup implements Consumable {
       const deleted = await this.#offsets.delete(
         ({ group, topicId }) => group === this.#group && topicId === this.#topic.id,
       )
-      this.#released.notify()
+      this.#releaseListeners.notify()
       return deleted
     })
   }
@@ -90,7 +93,7 @@ export class StreamGroup implements Consumable {
       waitMs: request.waitMs,
       watch: (wake) => [
         ...this.#topic.partitions.map((log) => log.onAppend(wake)),
-        this.#released.add(wake),
+        this.#releaseListeners.add(wake),
       ],
       attempt: () => this.#mutex.run(() => this.#take(request)),
       dueMs: (attemptMs) => {
@@ -102,59 +105,64 @@ export class StreamGroup implements Consumable {
 
   /** Commits each partition up to and including its last acknowledged message. */
   async ack(receipts: readonly string[]): Promise<BrokerResult<void>> {
-    const moved = new Map<number, Lease>()
-    for (const { partition, offset, lease } of this.#leased(receipts)) {
+    const advancedLeases = new Map<number, Lease>()
+    for (const { partition, offset, lease } of this.#matchLeases(receipts)) {
       if (offset >= lease.offset) lease.attempt = 1
       lease.offset = Math.max(lease.offset, offset + 1)
-      moved.set(partition, lease)
+      advancedLeases.set(partition, lease)
     }
-    const committed = await this.#commit([...moved].map(([index, { offset }]) => [index, offset]))
-    for (const [partition, lease] of moved) {
+    const committed = await this.#commit(
+      [...advancedLeases].map(([partition, lease]) => [partition, lease.offset]),
+    )
+    for (const [partition, lease] of advancedLeases) {
       const isDone = lease.offset >= lease.endOffset && this.#leases.get(partition) === lease
       if (isDone) this.#leases.delete(partition)
     }
-    this.#released.notify()
+    this.#releaseListeners.notify()
     return committed
   }
 
   /** Redelivers the unacknowledged messages of the receipts' partitions after the backoff. */
   async nack(receipts: readonly string[]): Promise<BrokerResult<void>> {
-    for (const { lease } of this.#leased(receipts)) {
+    for (const { lease } of this.#matchLeases(receipts)) {
       lease.id = undefined
       lease.dueMs = this.#timers.nowMs() + backoffMsAfter(lease.attempt, lease.policy)
     }
-    this.#released.notify()
+    this.#releaseListeners.notify()
     return ok(undefined)
   }
 
   extend(receipts: readonly string[], ackTimeoutMs: number): void {
     this.usedMs = this.#timers.nowMs()
-    for (const { lease } of this.#leased(receipts)) lease.dueMs = this.usedMs + ackTimeoutMs
+    for (const { lease } of this.#matchLeases(receipts)) lease.dueMs = this.usedMs + ackTimeoutMs
   }
 
   /** Reports whether the group has been unused since `sinceMs`, and can be unloaded safely. */
   isIdle(sinceMs: number): boolean {
-    return this.usedMs < sinceMs && [...this.#leases.values()].every((it) => it.dueMs < sinceMs)
+    return this.usedMs < sinceMs && [...this.#leases.values()].every(({ dueMs }) => dueMs < sinceMs)
   }
 
+  /** Leases the next free partition that has messages, in round-robin order, and delivers them. */
   async #take({ max, policy, caller }: ReceiveRequest): Promise<BrokerResult<readonly Delivery[]>> {
     const { partitions } = this.#topic
     this.usedMs = this.#timers.nowMs()
     for (let step = 1; step <= partitions.length && !caller.isGone; step++) {
       const partition = (this.#lastPartition + step) % partitions.length
       const log = partitions[partition]
-      const previous = this.#leases.get(partition)
-      if (log === undefined || (previous !== undefined && previous.dueMs > this.usedMs)) continue
-      const committed = Math.min(this.#committed(partition) ?? 0, log.endOffset)
+      const previousLease = this.#leases.get(partition)
+      const isLeased = previousLease !== undefined && previousLease.dueMs > this.usedMs
+      if (log === undefined || isLeased) continue
+      const committed = Math.min(this.#committedOffset(partition) ?? 0, log.endOffset)
       const reader = this.#readers.get(partition) ?? new RecordReader(log, this.#readAhead)
       this.#readers.set(partition, reader)
       const read = await reader.read(Math.max(committed, log.startOffset), max)
       if (!read.ok) return read
       const [first] = read.value
       if (first === undefined) continue
-      const id = this.#newId().slice(0, 12)
-      const attempt = previous === undefined ? 1 : previous.attempt + 1
-      const endOffset = (read.value.at(-1) ?? first).offset + 1
+      const id = this.#newId().slice(0, LEASE_ID_LENGTH)
+      const attempt = previousLease === undefined ? 1 : previousLease.attempt + 1
+      const last = read.value.at(-1) ?? first
+      const endOffset = last.offset + 1
       const dueMs = this.#timers.nowMs() + policy.ackTimeoutMs
       this.#leases.set(partition, { id, dueMs, endOffset, offset: first.offset, attempt, policy })
       this.#lastPartition = partition
@@ -178,11 +186,12 @@ export class StreamGroup implements Consumable {
     }
     for (const index of indexes) this.#leases.delete(index)
     const committed = await this.#commit(offsets)
-    this.#released.notify()
+    this.#releaseListeners.notify()
     return committed
   }
 
-  #leased(receipts: readonly string[]) {
+  /** Parses receipts (`<partition>.<offset>.<lease id>`), and keeps those of current leases. */
+  #matchLeases(receipts: readonly string[]) {
     return receipts.flatMap((receipt) => {
       const [, index, offset, id] = /^(\d+)\.(\d+)\.(\w+)$/.exec(receipt) ?? []
       const partition = Number(index)
@@ -192,7 +201,7 @@ export class StreamGroup implements Consumable {
     })
   }
 
-  #committed(partition: number): number | undefined {
+  #committedOffset(partition: number): number | undefined {
     return this.#offsets.get(this.#group, this.#topic.id, partition)
   }
 

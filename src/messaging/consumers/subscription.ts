@@ -52,8 +52,8 @@ export type Progress = {
    */
   readonly instance?: string | undefined
   /**
-   * Set while a consumer takes one message at a time. `held-up` means that this message awaits a
-   * retry.
+   * Ordering state, set while a consumer takes one message at a time. `held-up` means that the
+   * current message awaits a retry, and blocks later messages.
    */
   readonly order?: 'kept' | 'held-up' | undefined
 }
@@ -91,7 +91,7 @@ export class Subscription implements Consumable {
   readonly #unacked = new Map<number, Unacked>()
   readonly #mutex = new Mutex()
   readonly #saves = new SingleFlight<BrokerResult<void>>()
-  readonly #changed = new Listeners()
+  readonly #changeListeners = new Listeners()
   #next: number
   #deadNext: number
   #redriveEnd: number
@@ -156,7 +156,7 @@ export class Subscription implements Consumable {
     return longPoll(this.#parts.timers, {
       caller: request.caller,
       waitMs: request.waitMs,
-      watch: (wake) => [this.#parts.log.onAppend(wake), this.#changed.add(wake)],
+      watch: (wake) => [this.#parts.log.onAppend(wake), this.#changeListeners.add(wake)],
       attempt: () => this.#mutex.run(() => this.#take(request)),
       dueMs: () => this.#firstDueMs(),
     })
@@ -164,22 +164,25 @@ export class Subscription implements Consumable {
 
   /** Acknowledges messages, even after their timeout, since the work has been done. */
   ack(receipts: readonly string[]): Promise<BrokerResult<void>> {
-    const wasBlocked = this.#unacked.size >= UNACKED_MAX || this.#isHeldUp
+    const wasBlocked = this.#unacked.size >= UNACKED_MAX || this.#isBlockedByRetry
     for (const { id } of parseReceipts(receipts, this.#instance)) this.#unacked.delete(id)
-    if (wasBlocked) this.#changed.notify()
+    if (wasBlocked) this.#changeListeners.notify()
     return this.save()
   }
 
   async nack(receipts: readonly string[], error: string): Promise<BrokerResult<void>> {
-    for (const message of this.#delivered(receipts)) this.#fail(message, error)
-    this.#changed.notify()
+    for (const message of this.#matchDeliveries(receipts)) this.#fail(message, error)
+    this.#changeListeners.notify()
     const expired = await this.expire()
-    return expired.ok && this.#isHeldUp ? this.save() : expired
+    if (expired.ok && this.#isBlockedByRetry) return this.save()
+    return expired
   }
 
   extend(receipts: readonly string[], ackTimeoutMs: number): void {
     this.usedMs = this.#parts.timers.nowMs()
-    for (const message of this.#delivered(receipts)) message.dueMs = this.usedMs + ackTimeoutMs
+    for (const message of this.#matchDeliveries(receipts)) {
+      message.dueMs = this.usedMs + ackTimeoutMs
+    }
   }
 
   /** Handles expired ack timeouts, and moves exhausted messages to the dead-letter log. */
@@ -199,7 +202,7 @@ export class Subscription implements Consumable {
     const { deadLetters } = this.counts
     this.#redriveEnd = this.#parts.deadLog()?.endOffset ?? 0
     const saved = await this.save()
-    this.#changed.notify()
+    this.#changeListeners.notify()
     return saved.ok ? ok(deadLetters) : saved
   }
 
@@ -219,15 +222,17 @@ export class Subscription implements Consumable {
   }
 
   get #order(): Progress['order'] {
-    if (this.#isHeldUp) return 'held-up'
+    if (this.#isBlockedByRetry) return 'held-up'
     return this.#isInOrder ? 'kept' : undefined
   }
 
   /**
    * True if an in-order message awaits a retry. In that mode at most one message is unacknowledged.
    */
-  get #isHeldUp(): boolean {
-    return this.#isInOrder && this.#unacked.values().next().value?.state === 'waiting'
+  get #isBlockedByRetry(): boolean {
+    if (!this.#isInOrder) return false
+    const [message] = this.#unacked.values()
+    return message?.state === 'waiting'
   }
 
   async #take(request: ReceiveRequest): Promise<BrokerResult<readonly Delivery[]>> {
@@ -257,11 +262,13 @@ export class Subscription implements Consumable {
         if (isAbandoned || request.isAtMostOnce) this.#unacked.delete(id)
         else this.#unacked.set(id, { attempts: attempt, state: 'delivered', dueMs })
         if (isAbandoned) continue
-        this.#isInOrder = request.max === 1 && this.#unacked.size === 1 && this.#unacked.has(id)
+        const isOnlyUnacked = this.#unacked.size === 1 && this.#unacked.has(id)
+        this.#isInOrder = request.max === 1 && isOnlyUnacked
         const receipt = receiptOf({ id, attempt }, this.#instance)
         deliveries.push({ record: withoutFailure(record), partition: 0, receipt, attempt })
       }
-      // Losing this write repeats deliveries, so only at-most-once delivery has to wait for it.
+      // If this write is lost, messages are delivered again. Only at-most-once delivery has to wait
+      // for it.
       const saving = this.save()
       if (request.isAtMostOnce) {
         const saved = await saving
@@ -276,8 +283,9 @@ export class Subscription implements Consumable {
    */
   async #find(max: number): Promise<BrokerResult<readonly Deliverable[]>> {
     const due = await this.#findDue(max)
-    const capacity = this.#isHeldUp ? 0 : Math.min(max, UNACKED_MAX - this.#unacked.size)
-    if (!due.ok || due.value.length > 0 || capacity <= 0) return due
+    if (!due.ok || due.value.length > 0) return due
+    const capacity = Math.min(max, UNACKED_MAX - this.#unacked.size)
+    if (this.#isBlockedByRetry || capacity <= 0) return ok([])
     const dead = this.#parts.deadLog()
     const deadFrom = Math.max(this.#deadNext, dead?.startOffset ?? 0)
     if (dead !== undefined && deadFrom < this.#redriveEnd) {
@@ -300,17 +308,22 @@ export class Subscription implements Consumable {
     for (const [id, { state, dueMs }] of this.#unacked) {
       if (found.length >= max || sizeBytes >= REDELIVERY_BYTES) break
       if (state !== 'waiting' || dueMs > nowMs) continue
-      const record = await this.#recordOf(id, readers)
-      if (!record.ok) return record
-      if (record.value === undefined) this.#unacked.delete(id)
-      else found.push([id, record.value])
-      sizeBytes += record.value?.value?.length ?? 0
+      const read = await this.#readRecord(id, readers)
+      if (!read.ok) return read
+      const record = read.value
+      if (record === undefined) {
+        this.#unacked.delete(id)
+      } else {
+        found.push([id, record])
+        sizeBytes += record.value?.length ?? 0
+      }
     }
+    // Skip the messages that were acknowledged during the reads.
     return ok(found.filter(([id]) => this.#unacked.has(id)))
   }
 
   /** Reads the record of a message. Returns undefined if retention has deleted it. */
-  async #recordOf(
+  async #readRecord(
     id: number,
     readers: Map<Partition, RecordReader>,
   ): Promise<BrokerResult<StoredRecord | undefined>> {
@@ -343,11 +356,12 @@ export class Subscription implements Consumable {
     const readers = new Map<Partition, RecordReader>()
     for (const [index, [id, message]] of dead.entries()) {
       if (!this.#unacked.has(id)) continue
-      const record = await this.#recordOf(id, readers)
+      const record = await this.#readRecord(id, readers)
       const moved = record.ok ? await this.#appendDeadLetter(record.value, message) : record
-      const isUnacked = this.#unacked.delete(id)
+      const wasUnacked = this.#unacked.delete(id)
       if (moved.ok) continue
-      if (isUnacked) this.#unacked.set(id, message)
+      // Setting the entry again moves it to the end of the iteration order.
+      if (wasUnacked) this.#unacked.set(id, message)
       if (index > 0) await this.save()
       return moved
     }
@@ -371,7 +385,7 @@ export class Subscription implements Consumable {
   }
 
   /** Returns the messages whose current delivery matches one of the receipts. */
-  #delivered(receipts: readonly string[]): Unacked[] {
+  #matchDeliveries(receipts: readonly string[]): Unacked[] {
     return parseReceipts(receipts, this.#instance).flatMap(({ id, attempt }) => {
       const message = this.#unacked.get(id)
       return message?.state === 'delivered' && message.attempts === attempt ? message : []

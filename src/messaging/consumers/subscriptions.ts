@@ -17,6 +17,9 @@ const SUBSCRIPTIONS_MAX = 5_000
 /** Idle time after which a temporary subscription is deleted: twice the longest long poll. */
 const TEMPORARY_IDLE_MS = 60_000
 
+/** Hex digits in `Progress.instance`. 48 random bits keep stale receipts from matching. */
+const INSTANCE_ID_LENGTH = 12
+
 /** Queue settings. Messages stay until they are acknowledged, limited only by the quota. */
 const QUEUE_OPTIONS: TopicOptions = {
   partitions: 1,
@@ -64,14 +67,17 @@ export class Subscriptions {
    * Loads the subscriptions. Progress that was ahead of its log is corrected and saved immediately,
    * since the mismatch is undetectable once the log grows.
    */
-  async restore(recordsIn: <T>(prefix: string) => T[]): Promise<BrokerResult<void>> {
-    const writes = recordsIn<SubscriptionRecord>(SUBSCRIPTION_PREFIX).map(({ id, progress }) => {
-      const log = this.#topics.topic(id.source)?.logs[0]
-      if (log === undefined) return this.#catalog.write([[subscriptionKey(id), undefined]])
-      const subscription = this.#add(id, log, progress)
-      return subscription.wasAheadOfLog ? subscription.save() : ok(undefined)
-    })
-    return (await Promise.all(writes)).find((written) => !written.ok) ?? ok(undefined)
+  async restore(recordsWithPrefix: <T>(prefix: string) => T[]): Promise<BrokerResult<void>> {
+    const writes = recordsWithPrefix<SubscriptionRecord>(SUBSCRIPTION_PREFIX).map(
+      ({ id, progress }) => {
+        const log = this.#topics.topic(id.source)?.logs[0]
+        if (log === undefined) return this.#catalog.write([[subscriptionKey(id), undefined]])
+        const subscription = this.#add(id, log, progress)
+        return subscription.wasAheadOfLog ? subscription.save() : ok(undefined)
+      },
+    )
+    const results = await Promise.all(writes)
+    return results.find((result) => !result.ok) ?? ok(undefined)
   }
 
   all(): Subscribed[] {
@@ -82,7 +88,9 @@ export class Subscriptions {
     return this.#all.get(subscriptionKey(id))?.subscription
   }
 
-  /** Returns the log of a queue or topic, and creates it if necessary. */
+  /**
+   * Returns the log of a queue or topic. Creates the log, and a queue's subscription, if necessary.
+   */
   async logOf(source: string, blueprint: string): Promise<BrokerResult<Partition>> {
     const log = await this.#ensureLog(source)
     if (!log.ok || !isQueue(source)) return log
@@ -97,9 +105,9 @@ export class Subscriptions {
   async ensure(id: SubscriptionId, consumer: string): Promise<BrokerResult<Subscription>> {
     const log = await this.#ensureLog(id.source)
     if (!log.ok) return log
-    const known = this.#all.get(subscriptionKey(id))
-    if (known !== undefined && !this.#isOrphan(known)) return ok(known.subscription)
-    if (known !== undefined) {
+    const existing = this.#all.get(subscriptionKey(id))
+    if (existing !== undefined) {
+      if (!this.#isOrphan(existing)) return ok(existing.subscription)
       const deleted = await this.deleteOrphans()
       return deleted.ok ? this.ensure(id, consumer) : deleted
     }
@@ -111,11 +119,12 @@ export class Subscriptions {
     }
     const next = isQueue(id.source) ? log.value.startOffset : log.value.endOffset
     const progress = { next, deadNext: 0, redriveEnd: 0, unacked: [], policy: DEFAULT_POLICY }
-    const instance = this.#stores.newId().slice(0, 12)
+    const instance = this.#stores.newId().slice(0, INSTANCE_ID_LENGTH)
     const subscription = this.#add(id, log.value, { ...progress, consumer, instance })
     const saved = await subscription.save()
-    if (!saved.ok && this.find(id) === subscription) this.#all.delete(subscriptionKey(id))
-    return saved.ok ? ok(subscription) : saved
+    if (saved.ok) return ok(subscription)
+    if (this.find(id) === subscription) this.#all.delete(subscriptionKey(id))
+    return saved
   }
 
   /** Deletes the matching subscriptions and their dead letters. */
@@ -123,8 +132,10 @@ export class Subscriptions {
     return this.#deletions.run(async () => {
       for (const subscribed of this.all().filter(matches)) {
         const deadName = deadNameOf(subscribed)
-        const deleted = this.#topics.topic(deadName) && (await this.#topics.delete(deadName))
-        if (deleted?.ok === false) return deleted
+        if (this.#topics.topic(deadName) !== undefined) {
+          const deleted = await this.#topics.delete(deadName)
+          if (!deleted.ok) return deleted
+        }
         this.#all.delete(subscriptionKey(subscribed))
         const written = await this.#catalog.write([[subscriptionKey(subscribed), undefined]])
         if (!written.ok) return written
@@ -135,7 +146,7 @@ export class Subscriptions {
 
   /** Deletes the subscriptions whose log was deleted. */
   deleteOrphans(): Promise<BrokerResult<void>> {
-    return this.deleteAll((it) => this.#isOrphan(it))
+    return this.deleteAll((subscribed) => this.#isOrphan(subscribed))
   }
 
   /** Handles timeouts, and deletes the messages that no subscription needs. */
@@ -146,7 +157,8 @@ export class Subscriptions {
     await this.deleteAll(isExpired)
     for (const { subscription } of this.all()) await subscription.expire()
     const floors = new Map<string, number>()
-    for (const subscribed of this.all().filter((it) => !this.#isOrphan(it))) {
+    for (const subscribed of this.all()) {
+      if (this.#isOrphan(subscribed)) continue
       const { log, dead } = subscribed.subscription.floors
       floors.set(subscribed.source, Math.min(log, floors.get(subscribed.source) ?? log))
       floors.set(deadNameOf(subscribed), dead)

@@ -37,10 +37,12 @@ export function encodeMessage(
 }
 
 /**
- * Skips tagged fields. In the supported versions, none is relevant to a broker without replicas.
+ * Skips tagged fields. In the supported versions, no tagged field is relevant to a broker without
+ * replicas.
  */
 export function skipTaggedFields(reader: WireReader): void {
   for (let count = reader.unsignedVarint(); count > 0; count--) {
+    // Each field consists of a tag, a size and the data.
     reader.unsignedVarint()
     reader.skip(reader.unsignedVarint())
   }
@@ -61,13 +63,15 @@ class Decoder {
     for (const name in fields) {
       const field = fields[name] as Field
       const value = isPresent(field, this.#layout) ? this.#field(field) : defaultOf(field)
-      if (value === null && field.default !== null && !isNullable(field, this.#layout)) {
-        throw new MalformedError(`${name} is null`)
-      }
+      if (value === null && !this.#acceptsNull(field)) throw new MalformedError(`${name} is null`)
       struct[name] = value
     }
     if (this.#layout.isFlexible) skipTaggedFields(this.#reader)
     return struct
+  }
+
+  #acceptsNull(field: Field): boolean {
+    return field.default === null || isNullable(field, this.#layout)
   }
 
   #field(field: Field): unknown {
@@ -111,8 +115,9 @@ class Decoder {
     }
   }
 
-  #length(fixed: 'int16' | 'int32'): number {
-    return this.#layout.isFlexible ? this.#reader.unsignedVarint() - 1 : this.#reader[fixed]()
+  /** Reads a length, or -1 for null. Flexible versions store the length plus one as a varint. */
+  #length(fixedType: 'int16' | 'int32'): number {
+    return this.#layout.isFlexible ? this.#reader.unsignedVarint() - 1 : this.#reader[fixedType]()
   }
 }
 
@@ -129,10 +134,12 @@ class Encoder {
     for (const name in fields) {
       const field = fields[name] as Field
       if (!isPresent(field, this.#layout)) continue
-      const given = struct[name] === undefined ? defaultOf(field) : struct[name]
-      const value = given === null && !isNullable(field, this.#layout) ? emptyOf(field) : given
+      let value = struct[name]
+      if (value === undefined) value = defaultOf(field)
+      if (value === null && !isNullable(field, this.#layout)) value = emptyOf(field)
       if (value === null) {
-        this.#length(-1, field.type === 'string' && !field.array ? 'int16' : 'int32')
+        const isString = field.type === 'string' && !field.array
+        this.#length(-1, isString ? 'int16' : 'int32')
       } else if (field.array) {
         this.#length((value as unknown[]).length, 'int32')
         for (const element of value as unknown[]) this.#value(field, element)
@@ -167,15 +174,15 @@ class Encoder {
     }
   }
 
-  #lengthPrefixed(value: Pieces, fixed: 'int16' | 'int32'): void {
+  #lengthPrefixed(value: Pieces, fixedType: 'int16' | 'int32'): void {
     const pieces = value instanceof Uint8Array ? [value] : value
-    this.#length(sizeOf(pieces), fixed)
+    this.#length(sizeOf(pieces), fixedType)
     for (const piece of pieces) this.#writer.bytes(piece)
   }
 
-  #length(length: number, fixed: 'int16' | 'int32'): void {
+  #length(length: number, fixedType: 'int16' | 'int32'): void {
     if (this.#layout.isFlexible) this.#writer.unsignedVarint(length + 1)
-    else this.#writer[fixed](length)
+    else this.#writer[fixedType](length)
   }
 }
 

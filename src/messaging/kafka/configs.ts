@@ -21,7 +21,7 @@ export async function describeConfigs(
 ): Promise<Response<'DescribeConfigs'>> {
   const ownershipCheck = new OwnershipCheck(broker)
   const results = await mapSequentially(resources, async ({ configurationKeys, ...resource }) => {
-    const entries = await entriesOf(broker, resource, ownershipCheck)
+    const entries = await findEntries(broker, resource, ownershipCheck)
     if ('errorCode' in entries) return { ...resource, ...entries }
     const configs = entries
       .filter(({ name }) => !configurationKeys?.length || configurationKeys.includes(name))
@@ -46,7 +46,7 @@ export async function alterConfigs(
   { resources, validateOnly }: Request<'AlterConfigs'>,
 ): Promise<Response<'AlterConfigs'>> {
   const responses = await mapSequentially(resources, async ({ configs, ...resource }) => {
-    const changes = configs.map((each) => ({ ...each, configOperation: OPERATION.set }))
+    const changes = configs.map((config) => ({ ...config, configOperation: OPERATION.set }))
     const status = await alter(broker, resource, changes, { validateOnly, others: ALL_RESET })
     return { ...resource, ...status }
   })
@@ -68,7 +68,7 @@ export function describeEntry({ name, value, isDefault }: ConfigEntry) {
   return { name, value, configSource: isDefault ? CONFIG_SOURCE.default : CONFIG_SOURCE.topic }
 }
 
-async function entriesOf(
+async function findEntries(
   broker: Broker,
   { resourceType, resourceName }: Resource,
   ownershipCheck: OwnershipCheck,
@@ -81,6 +81,7 @@ async function entriesOf(
   return failureOf(await ownershipCheck.ofTopic(resourceName), ERROR.requestTimedOut)
 }
 
+/** Applies changes to a topic. `others` has the values for settings that the changes omit. */
 async function alter(
   broker: Broker,
   { resourceType, resourceName }: Resource,
@@ -90,7 +91,9 @@ async function alter(
   const refusal = resourceType === RESOURCE.topic ? validateChanges(changes) : ONLY_TOPICS
   if (refusal !== undefined) return refusal
   const topic = broker.topic(resourceName)
-  const values = Object.fromEntries(changes.map((each) => [each.name, valueAfter(each, topic)]))
+  const values = Object.fromEntries(
+    changes.map((change) => [change.name, valueAfter(change, topic)]),
+  )
   return statusOf(await broker.alterConfig(resourceName, { ...others, ...values }, validateOnly))
 }
 
@@ -114,9 +117,9 @@ function validateChanges(changes: readonly Change[]): Failure | undefined {
 function valueAfter({ name, configOperation, value }: Change, topic?: Topic): string | null {
   if (configOperation === OPERATION.set) return value
   if (configOperation === OPERATION.delete) return null
-  const listOf = (text?: string | null): string[] => text?.match(/[^\s,]+/g) ?? []
-  const before = listOf(topic?.config().find((entry) => entry.name === name)?.value)
-  const operands = listOf(value)
+  const parseList = (text?: string | null): string[] => text?.match(/[^\s,]+/g) ?? []
+  const before = parseList(topic?.config().find((entry) => entry.name === name)?.value)
+  const operands = parseList(value)
   const after =
     configOperation === OPERATION.append
       ? [...new Set([...before, ...operands])]

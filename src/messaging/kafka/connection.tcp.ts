@@ -11,8 +11,8 @@ const REQUEST_BYTES_MAX = 16 * 1024 * 1024
 /** Limits on requests in flight. Beyond them, the socket is not read, which slows the producer. */
 const IN_FLIGHT = { requestsMax: 256, bytesMax: 8 * 1024 * 1024 }
 
-type Waiting = { readonly request: RequestFrame; readonly sizeBytes: number }
-type Started = Waiting & { response?: SessionResponse }
+type QueuedRequest = { readonly request: RequestFrame; readonly sizeBytes: number }
+type StartedRequest = QueuedRequest & { response?: SessionResponse }
 
 type Events = {
   /** Called when the connection is closed because of a client error. */
@@ -30,8 +30,8 @@ export class Connection {
   readonly #events: Events
   readonly #splitter = new FrameSplitter(REQUEST_BYTES_MAX)
   readonly #closed = new AbortController()
-  readonly #waiting: Waiting[] = []
-  readonly #started: Started[] = []
+  readonly #queued: QueuedRequest[] = []
+  readonly #started: StartedRequest[] = []
   #startedBytes = 0
 
   constructor(socket: Duplex, session: Session, events: Events) {
@@ -65,7 +65,7 @@ export class Connection {
     for (const frame of frames.value) {
       const request = decodeRequest(frame)
       if (!request.ok) return request.error
-      this.#waiting.push({ request: request.value, sizeBytes: frame.length })
+      this.#queued.push({ request: request.value, sizeBytes: frame.length })
     }
     return undefined
   }
@@ -76,16 +76,16 @@ export class Connection {
    */
   #advance(): void {
     while (true) {
-      const next = this.#waiting[0]
+      const next = this.#queued[0]
       if (next === undefined || !this.#mayStart(next)) break
-      this.#waiting.shift()
+      this.#queued.shift()
       this.#start(next)
     }
-    if (this.#waiting.length > 0) this.#socket.pause()
+    if (this.#queued.length > 0) this.#socket.pause()
     else this.#socket.resume()
   }
 
-  #mayStart({ request }: Waiting): boolean {
+  #mayStart({ request }: QueuedRequest): boolean {
     if (this.#socket.writableNeedDrain) return false
     const last = this.#started.at(-1)
     if (last === undefined) return true
@@ -94,7 +94,7 @@ export class Connection {
     return hasRoom && request.name === 'Produce' && last.request.name === 'Produce'
   }
 
-  #start(started: Started): void {
+  #start(started: StartedRequest): void {
     this.#started.push(started)
     this.#startedBytes += started.sizeBytes
     this.#session.handle(started.request, this.#closed.signal).then(
@@ -130,7 +130,7 @@ export class Connection {
   }
 
   #reject(reason: string): void {
-    this.#waiting.length = 0
+    this.#queued.length = 0
     this.#events.refused(reason)
     this.#socket.destroy()
   }

@@ -16,7 +16,7 @@ type ConnectionInfo = {
 }
 
 /** Range of broker ids. Six digits are readable, and make collisions within a cluster unlikely. */
-const NODE_IDS = 1_000_000
+const NODE_ID_COUNT = 1_000_000
 
 /**
  * Returns the endpoint to advertise to a client, which reconnects to it and verifies the
@@ -25,15 +25,16 @@ const NODE_IDS = 1_000_000
  */
 export function endpointOf(connection: ConnectionInfo, advertise: string | undefined): Endpoint {
   const isOnThisMachine = /^(127\.|::1$)/.test(plainAddress(connection.remoteAddress))
-  const advertised = isOnThisMachine ? undefined : advertise?.trim()
-  const [, advertisedHost = advertised, advertisedPort] =
-    /^(\[.*\]|[^:]*):(\d+)$/.exec(advertised ?? '') ?? []
-  const host =
-    advertisedHost?.replace(/^\[|\]$/g, '') ||
-    connection.serverName ||
-    plainAddress(connection.localAddress)
-  const port = advertisedPort === undefined ? connection.localPort : Number(advertisedPort)
-  return { nodeId: crc32(utf8(`${host}:${port}`)) % NODE_IDS, host, port }
+  const advertised = advertise && !isOnThisMachine ? parseAddress(advertise.trim()) : undefined
+  const host = advertised?.host || connection.serverName || plainAddress(connection.localAddress)
+  const port = advertised?.port ?? connection.localPort
+  return { nodeId: crc32(utf8(`${host}:${port}`)) % NODE_ID_COUNT, host, port }
+}
+
+/** Parses `host` or `host:port`, and strips the brackets around an IPv6 address. */
+function parseAddress(address: string): { host: string; port: number | undefined } {
+  const [, host = address, port] = /^(\[.*\]|[^:]*):(\d+)$/.exec(address) ?? []
+  return { host: host.replace(/^\[|\]$/g, ''), port: port === undefined ? undefined : Number(port) }
 }
 
 /** Strips the `::ffff:` prefix that a socket listening on `::` adds to IPv4 addresses. */

@@ -52,8 +52,8 @@ export const ERROR = {
 } as const
 
 /**
- * Kafka error codes by broker error kind. Clients retry the first three. Only a timeout leaves open
- * whether the write happened.
+ * Kafka error codes by broker error kind. Clients retry the first three codes. Only after
+ * `requestTimedOut` may the write have happened.
  */
 const CODES: Readonly<Record<RefusalKind, number>> = {
   unavailable: ERROR.notLeaderOrFollower,

@@ -35,6 +35,7 @@ export async function fetchRecords(
   version: number,
   signal: AbortSignal,
 ): Promise<Response<'Fetch'>> {
+  // A positive epoch continues a fetch session.
   if (request.sessionEpoch > 0) return { errorCode: ERROR.fetchSessionIdNotFound }
   const deadlineMs = performance.now() + Math.min(request.maxWaitMs, WAIT_MS_MAX)
   while (true) {
@@ -56,7 +57,8 @@ class FetchAttempt {
   readonly #ownershipCheck: OwnershipCheck
   readonly #bytesMax: number
   #sizeBytes = 0
-  #isFinal = false
+  /** True if the response must not wait for `minBytes`. */
+  #shouldRespondNow = false
 
   constructor(broker: Broker, request: Request<'Fetch'>, version: number) {
     this.#broker = broker
@@ -67,20 +69,20 @@ class FetchAttempt {
   }
 
   get isEnough(): boolean {
-    return this.#isFinal || this.#sizeBytes >= this.#request.minBytes
+    return this.#shouldRespondNow || this.#sizeBytes >= this.#request.minBytes
   }
 
   read(): Promise<FetchedTopic[]> {
     return mapSequentially(this.#request.topics, async (requested) => ({
       topic: requested.topic,
       topicId: requested.topicId,
-      partitions: await mapSequentially(requested.partitions, (each) =>
-        this.#read(requested, each),
+      partitions: await mapSequentially(requested.partitions, (partition) =>
+        this.#readPartition(requested, partition),
       ),
     }))
   }
 
-  async #read(
+  async #readPartition(
     requestedTopic: RequestedTopic,
     requested: RequestedPartition,
   ): Promise<FetchedPartition> {
@@ -106,9 +108,12 @@ class FetchAttempt {
       ? await partition.read(fetchOffset, Math.max(remainingBytes, 1))
       : ok([])
     if (!read.ok) return this.#fail(index, read.error)
-    const records = isFirst || sizeOf(read.value) <= remainingBytes ? read.value : []
+    const fits = isFirst || sizeOf(read.value) <= remainingBytes
+    const records = fits ? read.value : []
     // A consumer that is behind should not wait for `minBytes`.
-    this.#isFinal ||= read.value.length > 0 && offsetAfter(records) < partition.endOffset
+    if (!this.#shouldRespondNow && read.value.length > 0) {
+      this.#shouldRespondNow = !fits || offsetAfter(records) < partition.endOffset
+    }
     this.#sizeBytes += sizeOf(records)
     return {
       partitionIndex: index,
@@ -120,7 +125,7 @@ class FetchAttempt {
   }
 
   #fail(partitionIndex: number, refusal: Refusal): FetchedPartition {
-    this.#isFinal = true
+    this.#shouldRespondNow = true
     const { errorCode } = failureOf(refusal, ERROR.notLeaderOrFollower)
     return { partitionIndex, errorCode, highWatermark: -1 }
   }

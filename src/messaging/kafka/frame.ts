@@ -36,20 +36,22 @@ export class FrameSplitter {
   }
 
   /**
-   * Returns the frames that `chunk` completes, without size prefixes. An error ruins the stream.
+   * Returns the frames that `chunk` completes, without size prefixes. After an error, the rest of
+   * the stream cannot be split.
    */
   push(chunk: Uint8Array): Result<Uint8Array[], string> {
     const frames: Uint8Array[] = []
-    for (let rest = chunk; ; ) {
-      const missing = (this.#frameBytes ?? SIZE_BYTES) - this.#bufferedBytes
-      if (rest.length < missing) {
+    let rest = chunk
+    while (true) {
+      const missingBytes = (this.#frameBytes ?? SIZE_BYTES) - this.#bufferedBytes
+      if (rest.length < missingBytes) {
         if (rest.length > 0) this.#chunks.push(rest)
         this.#bufferedBytes += rest.length
         return ok(frames)
       }
-      const last = rest.subarray(0, missing)
+      const last = rest.subarray(0, missingBytes)
       const whole = this.#chunks.length === 0 ? last : concat([...this.#chunks, last])
-      rest = rest.subarray(missing)
+      rest = rest.subarray(missingBytes)
       this.#chunks = []
       this.#bufferedBytes = 0
       if (this.#frameBytes === undefined) {
@@ -90,6 +92,7 @@ export function decodeRequest(frame: Uint8Array): Result<RequestFrame, string> {
     if (version < min || version > max) {
       return err(`${name} supports versions ${min} to ${max}, not ${version}`)
     }
+    // A null client id has the length -1.
     const clientId = reader.text(Math.max(0, reader.int16()))
     const layout = layoutOf(name, version)
     if (layout.isFlexible) skipTaggedFields(reader)
@@ -107,6 +110,7 @@ export function encodeResponse<Name extends ApiName>(
   response: Response<Name>,
 ): Uint8Array[] {
   const layout = layoutOf(name, version)
+  // The frame size is 0 for now, and is filled in once it is known.
   const writer = new WireWriter().int32(0).int32(correlationId)
   // The ApiVersions response header is never flexible, since clients read it before they know which
   // versions the broker supports.
@@ -120,14 +124,17 @@ export function encodeResponse<Name extends ApiName>(
 
 /** Encodes the ApiVersions response. A client that is too new gets it in version 0, and retries. */
 export function encodeApiVersions(header: RequestHeader): Uint8Array[] {
-  const isKnown = header.version <= DEFINITIONS.ApiVersions.max
+  const isSupported = header.version <= DEFINITIONS.ApiVersions.max
   return encodeResponse(
-    { ...header, name: 'ApiVersions', version: isKnown ? header.version : 0 },
-    { errorCode: isKnown ? ERROR.none : ERROR.unsupportedVersion, apiKeys: API_KEYS },
+    { ...header, name: 'ApiVersions', version: isSupported ? header.version : 0 },
+    { errorCode: isSupported ? ERROR.none : ERROR.unsupportedVersion, apiKeys: API_KEYS },
   )
 }
 
-/** Older librdkafka stops compressing unless Produce is announced from 0 (KAFKA-18659). */
+/**
+ * The supported versions of each request. Produce is announced from version 0, because older
+ * librdkafka releases disable compression otherwise (KAFKA-18659).
+ */
 const API_KEYS = Object.entries(DEFINITIONS).map(([name, { key, min, max }]) => ({
   apiKey: key,
   minVersion: name === 'Produce' ? 0 : min,

@@ -12,10 +12,12 @@ export async function describeLogDirs(
   const logDir = `/aether/${broker.blueprint}`
   const confirmed = await broker.confirm()
   if (!confirmed.ok) return { results: [{ logDir, errorCode: ERROR.requestTimedOut }] }
-  const requested = request.topics && new Map(request.topics.map((it) => [it.topic, it.partitions]))
-  const topics = broker.topics().flatMap(({ name, partitions: all }) => {
-    const indexes = new Set(requested === null ? all.keys() : requested.get(name))
-    const partitions = all
+  // Null requests all partitions of all topics.
+  const requested =
+    request.topics && new Map(request.topics.map(({ topic, partitions }) => [topic, partitions]))
+  const topics = broker.topics().flatMap(({ name, partitions: logs }) => {
+    const indexes = new Set(requested === null ? logs.keys() : requested.get(name))
+    const partitions = logs
       .map(({ sizeBytes }, partitionIndex) => ({ partitionIndex, partitionSize: sizeBytes }))
       .filter(({ partitionIndex }) => indexes.has(partitionIndex))
     return partitions.length === 0 ? [] : { name, partitions }

@@ -7,6 +7,7 @@ import { ERROR, failureOf } from './errors.ts'
 import type { Request, Response } from './messages.ts'
 import { OwnershipCheck } from './ownership-check.ts'
 
+/** Kafka's special values for a partition's end offset and start offset. */
 const LATEST = -1
 const EARLIEST = -2
 

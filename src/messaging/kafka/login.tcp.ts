@@ -25,11 +25,11 @@ const NEEDS_SASL =
   'the client has not logged in: set security.protocol=SASL_PLAINTEXT or SASL_SSL. Set ' +
   'sasl.mechanism=PLAIN. Use the blueprint name as the username and a token as the password'
 
-/** A successful login. `answer` is the response frame to send once the connection can be served. */
-type Accepted = { readonly login: Login; readonly answer: Uint8Array }
+/** A successful login. `response` is the frame to send once the connection can be served. */
+type Accepted = { readonly login: Login; readonly response: Uint8Array }
 
 /** A failed login. `reason` is for the log, and is absent if the client simply disconnected. */
-type Rejected = { readonly reason?: string; readonly answer?: Uint8Array }
+type Rejected = { readonly reason?: string; readonly response?: Uint8Array }
 
 /** Performs a login on a paused socket, without reading past the login requests. */
 export async function logIn(socket: Socket, gateway: Gateway): Promise<Result<Accepted, Rejected>> {
@@ -45,20 +45,20 @@ export async function logIn(socket: Socket, gateway: Gateway): Promise<Result<Ac
     } else if (request.name === 'SaslHandshake') {
       hasMechanism = request.body.mechanism === MECHANISM
       const errorCode = hasMechanism ? ERROR.none : ERROR.unsupportedSaslMechanism
-      const answer = concat(encodeResponse(request, { errorCode, mechanisms: [MECHANISM] }))
-      if (!hasMechanism) return err({ reason: `the only SASL mechanism is ${MECHANISM}`, answer })
-      socket.write(answer)
+      const response = concat(encodeResponse(request, { errorCode, mechanisms: [MECHANISM] }))
+      if (!hasMechanism) return err({ reason: `the only SASL mechanism is ${MECHANISM}`, response })
+      socket.write(response)
       if (request.version === 0) return logInUnframed(socket, gateway)
     } else if (request.name === 'SaslAuthenticate' && hasMechanism) {
       const login = await checkPassword(request.body.authBytes, gateway)
       if (login.ok) {
-        return ok({ login: login.value, answer: concat(encodeResponse(request, SUCCESS)) })
+        return ok({ login: login.value, response: concat(encodeResponse(request, SUCCESS)) })
       }
       const reason = login.error.detail
       // Clients treat an authentication error as fatal, but reconnect after a plain close.
       if (login.error.kind !== 'forbidden') return err({ reason })
       const failure = { errorCode: ERROR.saslAuthenticationFailed, errorMessage: reason }
-      return err({ reason, answer: concat(encodeResponse(request, failure)) })
+      return err({ reason, response: concat(encodeResponse(request, failure)) })
     } else {
       break
     }
@@ -78,7 +78,7 @@ async function logInUnframed(
   if (!frame.ok) return frame
   const login = await checkPassword(frame.value, gateway)
   if (!login.ok) return err({ reason: login.error.detail })
-  return ok({ login: login.value, answer: new Uint8Array(SIZE_BYTES) })
+  return ok({ login: login.value, response: new Uint8Array(SIZE_BYTES) })
 }
 
 /** Checks a SASL PLAIN message (RFC 4616): authorization identity (ignored), user and password. */
@@ -110,4 +110,5 @@ function readBytes(socket: Socket, size: number): Promise<Uint8Array | undefined
   })
 }
 
+/** Socket events after which a waiting read may succeed or has to give up. */
 const EVENTS = ['readable', 'end', 'close']

@@ -66,14 +66,14 @@ type Primitives = {
 }
 
 type Decoded<Struct> = {
-  readonly [Key in keyof Struct]: Wrapped<
+  readonly [Key in keyof Struct]: FieldType<
     Struct[Key],
     Struct[Key] extends { fields: infer Inner } ? Decoded<Inner> : PrimitiveOf<Struct[Key]>
   >
 }
 
 type Encodable<Struct> = {
-  readonly [Key in keyof Struct]?: Wrapped<
+  readonly [Key in keyof Struct]?: FieldType<
     Struct[Key],
     Struct[Key] extends { fields: infer Inner }
       ? Encodable<Inner>
@@ -89,6 +89,7 @@ type PrimitiveOf<FieldDefinition> = FieldDefinition extends {
   ? Primitives[Type]
   : never
 
-type Wrapped<FieldDefinition, Value> =
+/** A field's type: `Value` or an array of it, and also null if the field is nullable. */
+type FieldType<FieldDefinition, Value> =
   | (FieldDefinition extends { array: true } ? readonly Value[] : Value)
   | (FieldDefinition extends { nullableFrom: number } ? null : never)

@@ -2,7 +2,7 @@
  * Handlers for Kafka's discovery requests. Every response points to the node that the client
  * reached.
  */
-import type { Broker, Topic } from '../broker.ts'
+import type { Broker, Refusal, Topic } from '../broker.ts'
 import { mapSequentially } from './answers.ts'
 import type { Endpoint } from './endpoint.ts'
 import { ERROR, failureOf, SUCCESS } from './errors.ts'
@@ -22,7 +22,7 @@ export async function metadata(
   const { topics, allowAutoTopicCreation } = request
   const ownershipCheck = new OwnershipCheck(broker)
   const operationsOn = (name: string) => {
-    if (!request.includeTopicAuthorizedOperations) return OPERATIONS.notAsked
+    if (!request.includeTopicAuthorizedOperations) return OPERATIONS.notRequested
     return broker.checkOwnership(name).ok ? OPERATIONS.ownTopic : OPERATIONS.sharedTopic
   }
   const describe = ({ name, id, partitions }: Topic): TopicMetadata => ({
@@ -37,20 +37,19 @@ export async function metadata(
     })),
   })
   const byName = async (name: string): Promise<TopicMetadata> => {
-    const known = broker.topic(name)
-    if (known !== undefined) return describe(known)
-    const created = allowAutoTopicCreation ? await broker.ensureTopic(name) : undefined
-    if (created?.ok) return describe(created.value)
-    if (created !== undefined) {
-      broker.warn({ topic: name, reason: created.error.detail }, 'could not auto-create a topic')
-    }
-    const refusal = created?.error ?? (await ownershipCheck.ofTopic(name))
-    return { name, errorCode: failureOf(refusal, ERROR.leaderNotAvailable).errorCode }
+    const existing = broker.topic(name)
+    if (existing !== undefined) return describe(existing)
+    if (!allowAutoTopicCreation) return failedTopic(name, await ownershipCheck.ofTopic(name))
+    const created = await broker.ensureTopic(name)
+    if (created.ok) return describe(created.value)
+    broker.warn({ topic: name, reason: created.error.detail }, 'could not auto-create a topic')
+    return failedTopic(name, created.error)
   }
   const byId = async (topicId: string): Promise<TopicMetadata> => {
-    const known = broker.topicById(topicId)
-    if (known !== undefined) return describe(known)
-    const isAbsent = (await ownershipCheck.ofTopic(topicId)).kind === 'unknown-topic'
+    const existing = broker.topicById(topicId)
+    if (existing !== undefined) return describe(existing)
+    const refusal = await ownershipCheck.ofTopic(topicId)
+    const isAbsent = refusal.kind === 'unknown-topic'
     const errorCode = isAbsent ? ERROR.unknownTopicId : ERROR.leaderNotAvailable
     return { name: null, topicId, errorCode }
   }
@@ -58,8 +57,9 @@ export async function metadata(
   // A topic that is listed several times is described once.
   const requested = new Map(topics?.map((topic) => [topic.name || topic.topicId, topic]))
   const lookUp = ({ name, topicId }: { name: string | null; topicId: string }) => {
+    if (name) return byName(name)
     const isNilId = /^0+$/.test(topicId)
-    return name || isNilId ? byName(name ?? '') : byId(topicId)
+    return isNilId ? byName('') : byId(topicId)
   }
   return {
     brokers: [endpoint],
@@ -72,6 +72,10 @@ export async function metadata(
   }
 }
 
+function failedTopic(name: string, refusal: Refusal): TopicMetadata {
+  return { name, errorCode: failureOf(refusal, ERROR.leaderNotAvailable).errorCode }
+}
+
 const ENDPOINT_TYPE = { broker: 1, controller: 2 }
 
 export function describeCluster(
@@ -80,8 +84,8 @@ export function describeCluster(
   request: Request<'DescribeCluster'>,
 ): Response<'DescribeCluster'> {
   if (request.endpointType !== ENDPOINT_TYPE.broker) {
-    const isKnown = request.endpointType === ENDPOINT_TYPE.controller
-    const errorCode = isKnown ? ERROR.mismatchedEndpointType : ERROR.unsupportedEndpointType
+    const isController = request.endpointType === ENDPOINT_TYPE.controller
+    const errorCode = isController ? ERROR.mismatchedEndpointType : ERROR.unsupportedEndpointType
     return {
       errorCode,
       errorMessage: 'Aether does not support controller endpoints: use bootstrap.servers',
@@ -118,7 +122,8 @@ export function findCoordinator(
   if (keyType === KEY_TYPE.group) return forAllKeys({ ...SUCCESS, ...endpoint })
   const isTransaction = keyType === KEY_TYPE.transaction
   const refusal = rejectFeature(broker, clientId, isTransaction ? NO_TRANSACTIONS : NO_SHARE_GROUPS)
-  // librdkafka silently retries after any other error code, but Java hides this code's message.
+  // librdkafka reports only `transactionalIdAuthorizationFailed`, and silently retries after other
+  // codes. Java clients hide that code's message, so they get the regular code.
   const errorCode =
     isTransaction && version <= LIBRDKAFKA_VERSION_MAX
       ? ERROR.transactionalIdAuthorizationFailed
@@ -127,7 +132,7 @@ export function findCoordinator(
 }
 
 function clusterOperations(request: { readonly includeClusterAuthorizedOperations: boolean }) {
-  return request.includeClusterAuthorizedOperations ? OPERATIONS.cluster : OPERATIONS.notAsked
+  return request.includeClusterAuthorizedOperations ? OPERATIONS.cluster : OPERATIONS.notRequested
 }
 
 function clusterIdOf(broker: Broker): string {

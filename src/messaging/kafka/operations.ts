@@ -18,5 +18,5 @@ export const OPERATIONS = {
   sharedTopic: READ | WRITE | DESCRIBE | DESCRIBE_CONFIGS,
   group: READ | DELETE | DESCRIBE,
   /** Kafka's placeholder when a request does not include authorized operations. */
-  notAsked: -(2 ** 31),
+  notRequested: -(2 ** 31),
 }

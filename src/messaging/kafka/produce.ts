@@ -39,8 +39,8 @@ export async function produce(
 }
 
 /**
- * Returns a new producer id on every call, even if the producer requests its next epoch, as Kafka
- * does.
+ * Handles InitProducerId. Like Kafka, it returns a new producer id on every call, even if the
+ * producer requests its next epoch.
  */
 export function initProducerId(
   broker: Broker,

@@ -70,13 +70,13 @@ export class KafkaServer implements KafkaProtocol {
     const timeout = setTimeout(() => socket.destroy(), LOGIN_TIMEOUT_MS).unref()
     const admitted = await logIn(socket, this.#gateway)
     if (!admitted.ok) {
-      const { reason, answer } = admitted.error
+      const { reason, response } = admitted.error
       if (reason !== undefined) this.#warn(origin, reason)
-      socket.resume().end(answer ?? '')
+      socket.resume().end(response ?? '')
       return
     }
     clearTimeout(timeout)
-    const { login, answer } = admitted.value
+    const { login, response } = admitted.value
     const route = await this.#gateway.route(login.blueprint, JSON.stringify(origin))
     if (!route.ok) {
       this.#warn(origin, route.error.detail)
@@ -84,7 +84,7 @@ export class KafkaServer implements KafkaProtocol {
     } else if (socket.destroyed) {
       if (route.value.kind === 'remote') route.value.socket.destroy()
     } else {
-      socket.write(answer)
+      socket.write(response)
       closeWhenRevoked(socket, login)
       if (route.value.kind === 'local') this.#serve(socket, route.value.broker, origin)
       else forward(socket, route.value.socket)
@@ -96,7 +96,7 @@ export class KafkaServer implements KafkaProtocol {
       socket.destroy()
       return
     }
-    const { groups, sockets } = this.#stateOf(broker)
+    const { groups, sockets } = this.#ensureState(broker)
     if (sockets.size >= CONNECTIONS_MAX) {
       this.#warn(
         origin,
@@ -113,9 +113,9 @@ export class KafkaServer implements KafkaProtocol {
     }).serve()
   }
 
-  #stateOf(broker: Broker): BlueprintState {
-    const known = this.#states.get(broker)
-    if (known !== undefined) return known
+  #ensureState(broker: Broker): BlueprintState {
+    const existing = this.#states.get(broker)
+    if (existing !== undefined) return existing
     const state = { groups: new GroupRequests(broker), sockets: new Set<Duplex>() }
     this.#states.set(broker, state)
     broker.onClose(() => {
@@ -127,8 +127,9 @@ export class KafkaServer implements KafkaProtocol {
   #originOf(socket: Socket): Origin {
     const { localAddress = '', localPort = 0, remoteAddress = '' } = socket
     const serverName = (socket as Partial<TLSSocket>).servername || undefined
-    const arrival = { localAddress, localPort, remoteAddress, serverName }
-    const endpoint = endpointOf(arrival, this.#advertise)
+    const connection = { localAddress, localPort, remoteAddress, serverName }
+    const endpoint = endpointOf(connection, this.#advertise)
+    // Kafka reports client hosts with a leading slash.
     return { endpoint, clientHost: `/${plainAddress(remoteAddress)}` }
   }
 
@@ -146,13 +147,13 @@ export class KafkaServer implements KafkaProtocol {
 /** Pipes two sockets together. When one side closes, its remaining data is still delivered. */
 function forward(client: Duplex, owner: Duplex): void {
   owner.on('error', () => owner.destroy())
-  for (const [from, to] of [
-    [client, owner],
-    [owner, client],
-  ] as const) {
-    from.pipe(to)
-    from.once('close', () => to.end(() => to.destroy()))
-  }
+  pipeUntilClosed(client, owner)
+  pipeUntilClosed(owner, client)
+}
+
+function pipeUntilClosed(from: Duplex, to: Duplex): void {
+  from.pipe(to)
+  from.once('close', () => to.end(() => to.destroy()))
 }
 
 function closeWhenRevoked(socket: Socket, login: Login): void {

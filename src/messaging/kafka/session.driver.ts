@@ -44,7 +44,7 @@ export class Session {
       case 'Produce': {
         const response = await produce(broker, request.body)
         return request.body.acks === 0
-          ? unacknowledged(response)
+          ? outcomeWithoutAcks(response)
           : encodeResponse(request, response)
       }
       case 'InitProducerId':
@@ -111,8 +111,11 @@ export class Session {
   }
 }
 
-/** With `acks=0`, closing the connection is the only way to report an error to the producer. */
-function unacknowledged({ responses = [] }: Response<'Produce'>): SessionResponse {
+/**
+ * Returns the outcome of a Produce request with `acks=0`, which gets no response. Closing the
+ * connection is the only way to report an error to such a producer.
+ */
+function outcomeWithoutAcks({ responses = [] }: Response<'Produce'>): SessionResponse {
   const failed = responses
     .flatMap(({ partitionResponses = [] }) => partitionResponses)
     .find(({ errorCode }) => errorCode)

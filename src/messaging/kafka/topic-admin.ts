@@ -23,16 +23,20 @@ export async function createTopics(
   { topics, validateOnly }: Request<'CreateTopics'>,
 ): Promise<Response<'CreateTopics'>> {
   const byName = [...Map.groupBy(topics, ({ name }) => name)]
-  const topicResults = await mapSequentially(byName, async ([name, [requested, ...duplicates]]) => {
-    const result =
-      requested === undefined || duplicates.length > 0
-        ? DUPLICATE_TOPIC
-        : (validateTopic(requested) ?? (await createTopic(broker, requested, validateOnly)))
-    const { errorCode, errorMessage: reason } = result
-    if (errorCode !== ERROR.none && errorCode !== ERROR.topicAlreadyExists && !validateOnly) {
-      const next = 'it will be created with the defaults on first use'
-      broker.warn({ topic: name, reason }, `could not create a topic as requested; ${next}`)
+  const warnIfFailed = (name: string, { errorCode, errorMessage }: Failure | typeof SUCCESS) => {
+    if (validateOnly || errorCode === ERROR.none || errorCode === ERROR.topicAlreadyExists) return
+    const next = 'it will be created with the defaults on first use'
+    const fields = { topic: name, reason: errorMessage }
+    broker.warn(fields, `could not create a topic as requested; ${next}`)
+  }
+  const topicResults = await mapSequentially(byName, async ([name, entries]) => {
+    const [requested] = entries
+    if (requested === undefined || entries.length > 1) {
+      warnIfFailed(name, DUPLICATE_TOPIC)
+      return { name, ...DUPLICATE_TOPIC }
     }
+    const result = validateTopic(requested) ?? (await createTopic(broker, requested, validateOnly))
+    warnIfFailed(name, result)
     return { name, ...result }
   })
   return { topics: topicResults }
@@ -40,19 +44,20 @@ export async function createTopics(
 
 async function createTopic(broker: Broker, requested: RequestedTopic, validateOnly: boolean) {
   const { name, numPartitions, assignments, configs } = requested
-  const partitions =
-    numPartitions === DEFAULT ? assignments.length || broker.settings.partitions : numPartitions
+  const defaultCount = assignments.length > 0 ? assignments.length : broker.settings.partitions
+  const partitions = numPartitions === DEFAULT ? defaultCount : numPartitions
   const config = Object.fromEntries(configs.map((entry) => [entry.name, entry.value]))
   const created = await broker.createTopic(name, { partitions, config, validateOnly })
-  const stored = created.ok ? changeConfig({}, config) : created
-  if (!stored.ok) return statusOf(stored)
+  if (!created.ok) return statusOf(created)
+  const storedConfig = changeConfig({}, config)
+  if (!storedConfig.ok) return statusOf(storedConfig)
   const topicId = validateOnly ? undefined : broker.topic(name)?.id
   return {
     ...SUCCESS,
     ...(topicId && { topicId }),
     numPartitions: partitions,
     replicationFactor: 1,
-    configs: describeConfig(stored.value, broker.settings).map(describeEntry),
+    configs: describeConfig(storedConfig.value, broker.settings).map(describeEntry),
   }
 }
 
@@ -97,7 +102,7 @@ function validateTopic(requested: RequestedTopic): Failure | undefined {
     return { errorCode: ERROR.invalidReplicationFactor, errorMessage }
   }
   const indexes = assignments.map(({ partitionIndex }) => partitionIndex).sort((a, b) => a - b)
-  if (indexes.every((index, at) => index === at)) return undefined
+  if (indexes.every((index, expected) => index === expected)) return undefined
   const errorMessage = 'the assignments must list each partition once, starting at 0'
   return { errorCode: ERROR.invalidReplicaAssignment, errorMessage }
 }

@@ -3,24 +3,28 @@ import { type BatchHeader, batchHeader } from '../records/index.ts'
 
 /** Yields a view of each batch with its header. */
 export function* batchesOf(bytes: Uint8Array): Generator<[batch: Uint8Array, header: BatchHeader]> {
-  for (let at = 0; at < bytes.length; ) {
-    const header = batchHeader(bytes, at)
-    yield [bytes.subarray(at, at + header.sizeBytes), header]
-    at += header.sizeBytes
+  for (let position = 0; position < bytes.length; ) {
+    const header = batchHeader(bytes, position)
+    yield [bytes.subarray(position, position + header.sizeBytes), header]
+    position += header.sizeBytes
   }
 }
 
 /** Returns the batches from `offset` on: at most `maxBytes`, but always the first batch. */
 export function batchesFrom(bytes: Uint8Array, offset: number, maxBytes: number): Uint8Array {
-  let start: number | undefined
-  for (let at = 0; at < bytes.length; ) {
-    const { sizeBytes, lastOffset } = batchHeader(bytes, at)
-    if (start !== undefined && at + sizeBytes - start > maxBytes) return bytes.subarray(start, at)
-    if (start === undefined && lastOffset >= offset) {
-      if (bytes.length - at <= maxBytes) return bytes.subarray(at)
-      start = at
-    }
-    at += sizeBytes
+  let start = 0
+  while (start < bytes.length) {
+    const { sizeBytes, lastOffset } = batchHeader(bytes, start)
+    if (lastOffset >= offset) break
+    start += sizeBytes
   }
-  return bytes.subarray(start ?? bytes.length)
+  if (bytes.length - start <= maxBytes) return bytes.subarray(start)
+  let end = start
+  while (end < bytes.length) {
+    const nextEnd = end + batchHeader(bytes, end).sizeBytes
+    const isFirst = end === start
+    if (!isFirst && nextEnd - start > maxBytes) break
+    end = nextEnd
+  }
+  return bytes.subarray(start, end)
 }

@@ -13,6 +13,7 @@ export const SLOT_PREFIX = 't/'
 /** Slot size, equal to the map's value size limit. */
 const SLOT_BYTES = 256 * 1_024
 
+/** Layout of a chunk's prefix: the write time as a float64, then the size as a uint32. */
 const SIZE_OFFSET = 8
 const PREFIX_BYTES = 12
 
@@ -46,26 +47,29 @@ export function newChunk(parts: readonly Uint8Array[], { offset, slot, nowMs }: 
     nextOffset += lastOffset - baseOffset + 1
   }
   const operations: MapOperation[] = []
-  for (let at = 0; at < stored.length; at += SLOT_BYTES) {
+  for (let position = 0; position < stored.length; position += SLOT_BYTES) {
     const sortKey = numberedKey(SLOT_PREFIX, slot + operations.length)
-    const value = stored.subarray(at, at + SLOT_BYTES)
+    const value = stored.subarray(position, position + SLOT_BYTES)
     operations.push({ kind: 'put', sortKey, value, condition: 'absent' })
   }
-  return { chunk: chunkOf(stored, slot + operations.length), operations }
+  return { chunk: decodeChunk(stored, slot + operations.length), operations }
 }
 
 /** Rebuilds chunks from the values of consecutive slots that start at `firstSlot`. */
 export function chunksOf(values: readonly Uint8Array[], firstSlot: number): Chunk[] {
   const chunks: Chunk[] = []
-  for (let at = 0, first = values[0]; first !== undefined; first = values[at]) {
-    const slots = Math.ceil((PREFIX_BYTES + viewOf(first).getUint32(SIZE_OFFSET)) / SLOT_BYTES)
-    chunks.push(chunkOf(concat(values.slice(at, at + slots)), firstSlot + at + slots))
-    at += slots
+  let start = 0
+  while (true) {
+    const firstValue = values[start]
+    if (firstValue === undefined) return chunks
+    const storedBytes = PREFIX_BYTES + viewOf(firstValue).getUint32(SIZE_OFFSET)
+    const end = start + Math.ceil(storedBytes / SLOT_BYTES)
+    chunks.push(decodeChunk(concat(values.slice(start, end)), firstSlot + end))
+    start = end
   }
-  return chunks
 }
 
-function chunkOf(stored: Uint8Array, endSlot: number): Chunk {
+function decodeChunk(stored: Uint8Array, endSlot: number): Chunk {
   const batches = stored.subarray(PREFIX_BYTES)
   let endOffset = 0
   let maxTimestampMs = -1

@@ -39,12 +39,13 @@ export async function compact(
 ): Promise<BrokerResult<void>> {
   const nowMs = stores.deletionClock.reachedMs()
   const sealMs = Math.min(settings.segmentMs, settings.compactionLagMaxMs)
-  if (nowMs - (log.state.tail[0]?.storedMs ?? nowMs) >= sealMs) await log.seal()
-  const all = log.state.segments
-  const firstRecentIndex = all.findIndex(
+  const tailSinceMs = log.state.tail[0]?.storedMs ?? nowMs
+  if (nowMs - tailSinceMs >= sealMs) await log.seal()
+  const allSegments = log.state.segments
+  const firstRecentIndex = allSegments.findIndex(
     ({ storedMs }) => Math.max(0, nowMs - storedMs) < settings.compactionLagMs,
   )
-  const segments = firstRecentIndex < 0 ? all : all.slice(0, firstRecentIndex)
+  const segments = firstRecentIndex < 0 ? allSegments : allSegments.slice(0, firstRecentIndex)
   const pass = new CompactionPass(stores, log, nowMs - settings.tombstoneMs)
   const dirty = segments.filter(isDirty)
   const dirtyBytes = sizeOf(dirty)
@@ -61,7 +62,7 @@ class CompactionPass {
   readonly #log: Log
   readonly #tombstonesBeforeMs: number
   /** Offset of each key's last record before `#endOffset`, by key digest. */
-  readonly #latest = new Map<string, number>()
+  readonly #latestOffsets = new Map<string, number>()
   #endOffset = 0
 
   constructor(stores: Stores, log: Log, tombstonesBeforeMs: number) {
@@ -70,6 +71,7 @@ class CompactionPass {
     this.#tombstonesBeforeMs = tombstonesBeforeMs
   }
 
+  /** Reports whether this pass deletes the segment's tombstones, because they have expired. */
   dropsTombstones(segment: Segment): boolean {
     const { hasTombstones = false, atMs = 0 } = segment.compacted ?? {}
     return hasTombstones && !isDirty(segment) && atMs <= this.#tombstonesBeforeMs
@@ -77,20 +79,21 @@ class CompactionPass {
 
   /** Compacts segments oldest first, so that a tombstone outlives the records that it deletes. */
   async run(segments: readonly Segment[]): Promise<BrokerResult<void>> {
-    const covered: Segment[] = []
+    const indexedSegments: Segment[] = []
     for (const segment of segments) {
-      if (this.#latest.size >= KEYS_MAX) break
+      if (this.#latestOffsets.size >= KEYS_MAX) break
       const indexed = await this.#index(segment)
       if (!indexed.ok) return indexed
-      covered.push(segment)
+      indexedSegments.push(segment)
     }
-    for (const group of groupsOf(covered)) {
+    for (const group of groupSegments(indexedSegments)) {
       const rewritten = await this.#rewrite(group)
       if (!rewritten.ok) return rewritten
     }
     return ok(undefined)
   }
 
+  /** Adds the keys of a segment's uncompacted records to the index, up to `KEYS_MAX`. */
   async #index(segment: Segment): Promise<BrokerResult<void>> {
     const cleanOffset = segment.compacted?.endOffset ?? 0
     for (const block of segment.blocks.filter(({ endOffset }) => endOffset > cleanOffset)) {
@@ -98,9 +101,9 @@ class CompactionPass {
       if (!bytes.ok) return bytes
       for (const [batch, header] of batchesOf(bytes.value)) {
         if (header.baseOffset < cleanOffset) continue
-        if (this.#latest.size >= KEYS_MAX) return ok(undefined)
+        if (this.#latestOffsets.size >= KEYS_MAX) return ok(undefined)
         for (const { key, offset } of decodeRecords(batch)) {
-          if (key !== null) this.#latest.set(digestOf(key), offset)
+          if (key !== null) this.#latestOffsets.set(hashKey(key), offset)
         }
         this.#endOffset = header.lastOffset + 1
       }
@@ -120,7 +123,8 @@ class CompactionPass {
         // Keep the log's last record, since consumers cannot reach the end offset without it.
         const isLast = record.offset === this.#log.endOffset - 1
         if (isLast || record.key === null) return true
-        if ((this.#latest.get(digestOf(record.key)) ?? 0) > record.offset) return false
+        const latestOffset = this.#latestOffsets.get(hashKey(record.key))
+        if (latestOffset !== undefined && latestOffset > record.offset) return false
         if (record.value !== null) return true
         if (this.dropsTombstones(segment)) return false
         compacted.hasTombstones = true
@@ -153,11 +157,12 @@ class CompactionPass {
 }
 
 /** Groups adjacent segments that fit into one segment and can be replaced in one map write. */
-function groupsOf(segments: readonly Segment[]): Segment[][] {
+function groupSegments(segments: readonly Segment[]): Segment[][] {
   const groups: Segment[][] = []
   for (const segment of segments) {
     const last = groups.at(-1)
     const fits = last !== undefined && sizeOf(last) + segment.sizeBytes <= SEGMENT_BYTES
+    // One operation is reserved for writing the new segment.
     if (fits && last.length < OPERATIONS_MAX - 1) last.push(segment)
     else groups.push([segment])
   }
@@ -169,6 +174,6 @@ function isDirty({ compacted, endOffset }: Segment): boolean {
 }
 
 /** Hashes a key to bound the index size. Kafka's log cleaner also uses MD5. */
-function digestOf(key: Uint8Array): string {
+function hashKey(key: Uint8Array): string {
   return hash('md5', key, 'hex')
 }

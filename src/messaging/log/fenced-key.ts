@@ -51,19 +51,19 @@ export class FencedKey {
     const options = { requestId: this.#stores.newRequestId() }
     const value = head && encodeHead(head, options.requestId)
     const fence = { sortKey: HEAD, condition: this.#version }
-    const first: MapOperation =
+    const headOperation: MapOperation =
       value === undefined ? { kind: 'check', ...fence } : { kind: 'put', value, ...fence }
-    const all = [first, ...operations]
+    const fencedOperations = [headOperation, ...operations]
     using wait = new MapWait(timers, this.#term)
     let mayBeWritten = false
     while (!this.#term.isClosed) {
-      const written = await space.write(this.#key, all, options)
-      if (written.ok) return this.#recordWrite(first, written.value.version)
+      const written = await space.write(this.#key, fencedOperations, options)
+      if (written.ok) return this.#recordWrite(headOperation, written.value.version)
       const refusal = written.error
       if (refusal.kind === 'conflict') {
-        const own = await this.#findOwnWrite(all)
-        if (!own.ok) return own
-        if (own.value !== undefined) return this.#recordWrite(first, own.value)
+        const ownWrite = await this.#findOwnWrite(fencedOperations)
+        if (!ownWrite.ok) return ownWrite
+        if (ownWrite.value !== undefined) return this.#recordWrite(headOperation, ownWrite.value)
         this.#term.close(TAKEN_OVER)
         break
       }
@@ -82,8 +82,9 @@ export class FencedKey {
     const found = await this.#stores.space.get(this.#key, HEAD)
     if (!found.ok) return refuse('unavailable', found.error.reason)
     const ownVersion = this.#version
+    const head = found.value
     const isOwner =
-      ownVersion !== 'absent' && found.value && isSameVersion(found.value.version, ownVersion)
+      ownVersion !== 'absent' && head !== undefined && isSameVersion(head.version, ownVersion)
     if (!isOwner) this.#term.close(TAKEN_OVER)
     return this.#term.isClosed ? NOT_OWNER : ok(undefined)
   }
@@ -109,12 +110,15 @@ export class FencedKey {
   async #findOwnWrite(
     operations: readonly MapOperation[],
   ): Promise<BrokerResult<Version | undefined>> {
-    const put = operations.find((it) => it.kind === 'put' && it.condition !== undefined)
+    const put = operations.find(
+      (operation) => operation.kind === 'put' && operation.condition !== undefined,
+    )
     if (put?.kind !== 'put') return ok(undefined)
     const found = await this.#read(() => this.#stores.space.get(this.#key, put.sortKey))
     if (!found.ok) return OUTCOME_UNKNOWN
-    const isOwn = found.value !== undefined && compareBytes(found.value.value, put.value) === 0
-    return ok(isOwn ? found.value?.version : undefined)
+    const entry = found.value
+    const isOwn = entry !== undefined && compareBytes(entry.value, put.value) === 0
+    return ok(isOwn ? entry.version : undefined)
   }
 
   async #read<T>(call: () => Promise<Result<T, Unavailable>>): Promise<BrokerResult<T>> {
@@ -129,8 +133,9 @@ export class FencedKey {
 }
 
 /**
- * Encodes a head so that its bytes are unique to this write. The newline is needed because 0.3.0
- * copies all fields, including the request id, when it claims the key.
+ * Encodes a head so that its bytes are unique to this write. The request id alone is not enough,
+ * because an owner that runs 0.3.0 copies all fields when it claims the key. The trailing newline,
+ * which 0.3.0 does not write, makes the bytes differ from such a copy.
  */
 function encodeHead(head: object, requestId: string): Uint8Array {
   return utf8(`${JSON.stringify({ ...head, requestId })}\n`)
@@ -142,8 +147,8 @@ export async function deleteEntries(
   key: string,
   sortKeys: readonly string[],
 ): Promise<BrokerResult<void>> {
-  for (let at = 0; at < sortKeys.length; at += OPERATIONS_MAX) {
-    const operations = sortKeys.slice(at, at + OPERATIONS_MAX).map(deletion)
+  for (let start = 0; start < sortKeys.length; start += OPERATIONS_MAX) {
+    const operations = sortKeys.slice(start, start + OPERATIONS_MAX).map(deletion)
     const written = await stores.space.write(key, operations, { requestId: stores.newRequestId() })
     if (!written.ok) {
       return refuse(

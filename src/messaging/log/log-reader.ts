@@ -20,16 +20,14 @@ export class LogReader {
   async read(offset: number, maxBytes: number): Promise<BrokerResult<readonly Uint8Array[]>> {
     const { segments, startOffset, endOffset } = this.#state
     if (offset < startOffset || offset > endOffset) return outOfRange(offset, this.#state)
-    const at = indexAfter(segments, offset)
-    const segment = segments[at]
+    const segment = segments[indexAfter(segments, offset)]
     if (segment === undefined) return ok(this.#readTail(offset, maxBytes))
-    const blockAt = indexAfter(segment.blocks, offset)
-    const block = segment.blocks[blockAt]
-    // Compaction has removed the rest of the segment.
+    const block = segment.blocks[indexAfter(segment.blocks, offset)]
+    // No block is left if compaction has removed the rest of the segment.
     if (block === undefined) return this.read(segment.endOffset, maxBytes)
-    const reading = this.#blocks.get(segment.digest, block)
+    const pendingRead = this.#blocks.get(segment.digest, block)
     if (maxBytes >= block.end - block.start) this.#readAhead(block.endOffset)
-    const bytes = await reading
+    const bytes = await pendingRead
     if (bytes.ok) return ok([batchesFrom(bytes.value, offset, maxBytes)])
     const isReplaced = !this.#state.segments.includes(segment)
     return isReplaced ? this.read(offset, maxBytes) : bytes
@@ -43,7 +41,10 @@ export class LogReader {
     for (const { digest, blocks } of segments) {
       for (const block of blocks.filter(mayContain)) {
         const bytes = await this.#blocks.get(digest, block)
-        if (!bytes.ok) return this.#state.segments === segments ? bytes : this.offsetAt(timestampMs)
+        if (!bytes.ok) {
+          const haveSegmentsChanged = this.#state.segments !== segments
+          return haveSegmentsChanged ? this.offsetAt(timestampMs) : bytes
+        }
         const found = findByTimestamp(bytes.value, timestampMs, startOffset)
         if (found !== undefined) return ok(found)
       }
@@ -59,8 +60,8 @@ export class LogReader {
     const { tail } = this.#state
     const pieces: Uint8Array[] = []
     let remainingBytes = maxBytes
-    for (let at = indexAfter(tail, offset); at < tail.length; at++) {
-      const chunk = tail[at]
+    for (let index = indexAfter(tail, offset); index < tail.length; index++) {
+      const chunk = tail[index]
       if (chunk === undefined) break
       const piece = batchesFrom(chunk.batches, offset, remainingBytes)
       if (piece.length > remainingBytes && pieces.length > 0) break

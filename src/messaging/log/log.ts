@@ -24,11 +24,14 @@ import {
 } from './segment.ts'
 import type { Stores, Term } from './stores.ts'
 
-/** Slot count at which the tail is sealed. A takeover reads this many in four pages. */
+/** Slot count at which the tail is sealed. A takeover reads that many slots in four scan pages. */
 const TAIL_SLOTS_MAX = 4_000
 
 /** Size limit for a group commit. Larger writes would delay the Maven repository's writes. */
 const GROUP_BYTES = 1_024 ** 2
+
+/** Multiple of a full tail at which appends wait for the seal, so that the tail stops growing. */
+const THROTTLE_FULLNESS = 2
 
 /** The interface that a log needs from its topic. */
 export type LogOwner = Term & {
@@ -52,8 +55,8 @@ export class Log implements Partition {
   readonly #key: FencedKey
   readonly #reader: LogReader
   readonly #writes = new Mutex()
-  readonly #appended = new Listeners()
-  readonly #waiting: Append[] = []
+  readonly #appendListeners = new Listeners()
+  readonly #queued: Append[] = []
   /** For each idempotent producer, the sequence number of a rejected batch that it will retry. */
   readonly #rejectedSequences = new Map<number, number>()
   #unwrittenBytes = 0
@@ -115,7 +118,7 @@ export class Log implements Partition {
         this.#unwrittenBytes -= batch.length
         settle(outcome)
       }
-      this.#waiting.push({ batch, header, resolve })
+      this.#queued.push({ batch, header, resolve })
       if (!this.#isDraining) void this.#drain()
     })
   }
@@ -131,7 +134,7 @@ export class Log implements Partition {
   }
 
   onAppend(listener: () => void): () => void {
-    return this.#appended.add(listener)
+    return this.#appendListeners.add(listener)
   }
 
   async offsetAt(timestampMs: number): ReturnType<Partition['offsetAt']> {
@@ -163,12 +166,13 @@ export class Log implements Partition {
     const added = segment === undefined ? [] : [segment]
     return this.#writes.run(async () => {
       const { segments } = this.state
-      const areCurrent = old.every((it) => segments.includes(it))
+      const areCurrent = old.every((oldSegment) => segments.includes(oldSegment))
+      // The new segment overwrites the entry that has the same end offset.
       const removed = old.filter(({ endOffset }) => endOffset !== segment?.endOffset)
       const operations = [...removed.map(segmentKey).map(deletion), ...added.map(segmentEntry)]
       const written = areCurrent ? await this.#write(operations) : DELETED_MEANWHILE
       if (!written.ok) return this.#abandon(added, written)
-      const kept = segments.filter((it) => !old.includes(it))
+      const kept = segments.filter((current) => !old.includes(current))
       this.state.segments = [...kept, ...added].sort((a, b) => a.endOffset - b.endOffset)
       await releaseSegments(this.#stores.blobs, old)
       return written
@@ -183,7 +187,7 @@ export class Log implements Partition {
       this.#isClosed = true
       this.#stores.tails.logs.delete(this)
       this.#stores.tails.tailBytes -= this.tailBytes
-      this.#appended.notify()
+      this.#appendListeners.notify()
     }
     return this.#writes.run(async () => {})
   }
@@ -195,7 +199,9 @@ export class Log implements Partition {
       const sizes = `${sizeBytes} bytes, but the limit is ${batchBytesMax}`
       return refuse('too-large', `The message batch is ${sizes} (max.message.bytes).`)
     }
-    // The log accepts any first sequence number from a new producer, so enforce the order here.
+    // After a rejection, reject the producer's later batches too until it retries. The log accepts
+    // any first sequence number from a new producer, so they could otherwise overtake the rejected
+    // batch.
     const awaitedSequence = this.#rejectedSequences.get(producerId)
     if (awaitedSequence !== undefined && baseSequence > awaitedSequence) return OVERLOADED
     this.#rejectedSequences.delete(producerId)
@@ -211,12 +217,12 @@ export class Log implements Partition {
    */
   async #drain(): Promise<void> {
     this.#isDraining = true
-    while (this.#waiting.length > 0) {
+    while (this.#queued.length > 0) {
       await this.#writes.run(() => this.#commit())
       const { tailBytes, nextSlot, firstSlot } = this.state
       const fullness = Math.max(tailBytes / SEGMENT_BYTES, (nextSlot - firstSlot) / TAIL_SLOTS_MAX)
-      const sealed = fullness >= 1 ? this.seal() : undefined
-      if (fullness >= 2) await sealed
+      if (fullness >= THROTTLE_FULLNESS) await this.seal()
+      else if (fullness >= 1) void this.seal()
       await this.#stores.tails.relieve()
     }
     this.#isDraining = false
@@ -240,19 +246,23 @@ export class Log implements Partition {
     })
     const written = parts.length === 0 ? ok(undefined) : await this.#writeChunk(parts)
     if (!written.ok && !this.#isClosed) this.state.restoreProducers()
-    for (const [at, { batch, resolve }] of group.entries()) {
+    for (const [index, { batch, resolve }] of group.entries()) {
       this.#stores.tails.waitingBytes -= batch.length
-      resolve(written.ok ? (outcomes[at] ?? NOT_OWNER) : written)
+      const outcome = outcomes[index] ?? NOT_OWNER
+      resolve(written.ok ? outcome : written)
     }
   }
 
+  /** Dequeues the appends for one write: up to `GROUP_BYTES`, but always the first append. */
   #takeGroup(): Append[] {
+    let count = 0
     let sizeBytes = 0
-    const end = this.#waiting.findIndex(({ batch }, at) => {
+    for (const { batch } of this.#queued) {
       sizeBytes += batch.length
-      return at > 0 && sizeBytes > GROUP_BYTES
-    })
-    return this.#waiting.splice(0, end < 0 ? this.#waiting.length : end)
+      if (count > 0 && sizeBytes > GROUP_BYTES) break
+      count++
+    }
+    return this.#queued.splice(0, count)
   }
 
   async #writeChunk(parts: readonly Uint8Array[]): Promise<BrokerResult<void>> {
@@ -262,7 +272,7 @@ export class Log implements Partition {
     const written = await this.#write(operations)
     if (!written.ok) return written
     this.#changeTail(() => this.state.add(chunk))
-    this.#appended.notify()
+    this.#appendListeners.notify()
     return written
   }
 
@@ -336,7 +346,7 @@ export class Log implements Partition {
 
   /** Deletes unused slots. If this fails, the next owner deletes them. */
   async #deleteSlots(first: number, end: number): Promise<void> {
-    const slots = Array.from({ length: end - first }, (_, at) => first + at)
+    const slots = Array.from({ length: end - first }, (_, index) => first + index)
     const sortKeys = slots.map((slot) => numberedKey(SLOT_PREFIX, slot))
     await deleteEntries(this.#stores, this.#name, sortKeys)
   }
@@ -344,9 +354,10 @@ export class Log implements Partition {
   async #deleteLeftoverSlots(): Promise<void> {
     const { firstSlot } = this.state
     const page = await this.#stores.space.scan(this.#name, SLOT_PREFIX, { limit: 1 })
-    const oldest = page.ok ? page.value.entries[0]?.sortKey.slice(SLOT_PREFIX.length) : undefined
-    const first = oldest === undefined ? firstSlot : Number.parseInt(oldest, 16)
-    if (first < firstSlot) await this.#deleteSlots(first, firstSlot)
+    const oldestEntry = page.ok ? page.value.entries[0] : undefined
+    if (oldestEntry === undefined) return
+    const oldestSlot = Number.parseInt(oldestEntry.sortKey.slice(SLOT_PREFIX.length), 16)
+    if (oldestSlot < firstSlot) await this.#deleteSlots(oldestSlot, firstSlot)
   }
 }
 

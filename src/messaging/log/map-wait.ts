@@ -56,12 +56,14 @@ export class MapWait implements Waiting {
   async pause(reason: string): Promise<void> {
     this.reason = reason
     const nowMs = this.#timers.nowMs()
-    if (nowMs - (this.#unreadableSinceMs ?? nowMs) > UNREACHABLE_MS) {
+    const unreadableMs = this.#unreadableSinceMs === undefined ? 0 : nowMs - this.#unreadableSinceMs
+    if (unreadableMs > UNREACHABLE_MS) {
       this.#term.close(`the cluster's data store cannot be reached: ${reason}`)
     } else if (nowMs - this.sinceMs > WAIT_MS_MAX) {
       this.#term.close(`the cluster's data store is not accepting writes: ${reason}`)
     } else {
-      const pauseMs = backOffMs(BACK_OFF, ++this.#failures)
+      this.#failures++
+      const pauseMs = backOffMs(BACK_OFF, this.#failures)
       await new Promise<void>((resolve) => this.#timers.after(pauseMs, resolve))
     }
   }

@@ -67,7 +67,7 @@ export async function storeSegment(
   )
   if (!stored.ok) return refuse('unavailable', `A segment was not stored: ${stored.error.kind}.`)
   const { digest, reference, sizeBytes } = stored.value
-  return ok({ digest, reference, sizeBytes, blocks: blocksOf(pieces), ...metadata })
+  return ok({ digest, reference, sizeBytes, blocks: splitIntoBlocks(pieces), ...metadata })
 }
 
 export async function readBlock(
@@ -79,12 +79,12 @@ export async function readBlock(
   if (!opened.ok) return unreadable(digest, opened.error.kind)
   const bytes = new Uint8Array(end - start)
   try {
-    for (let at = 0; at < bytes.length; ) {
+    for (let position = 0; position < bytes.length; ) {
       const piece = await opened.value.next()
       if (!piece.ok) return unreadable(digest, piece.error.kind)
       if (piece.value === undefined) return unreadable(digest, 'corrupt')
-      bytes.set(piece.value, at)
-      at += piece.value.length
+      bytes.set(piece.value, position)
+      position += piece.value.length
     }
     return ok(bytes)
   } finally {
@@ -108,12 +108,13 @@ export function segmentEntry(segment: Segment): MapOperation {
   return { kind: 'put', sortKey: segmentKey(segment), value: encodeJson(segment) }
 }
 
-function blocksOf(pieces: readonly Uint8Array[]): Block[] {
+function splitIntoBlocks(pieces: readonly Uint8Array[]): Block[] {
   const blocks: Block[] = []
   let block = { start: 0, end: 0, endOffset: 0, maxTimestampMs: -1 }
   for (const piece of pieces) {
     for (const [, { sizeBytes, lastOffset, maxTimestampMs }] of batchesOf(piece)) {
-      if (block.end > block.start && block.end + sizeBytes - block.start > BLOCK_BYTES) {
+      const blockBytes = block.end - block.start
+      if (blockBytes > 0 && blockBytes + sizeBytes > BLOCK_BYTES) {
         blocks.push(block)
         block = { start: block.end, end: block.end, endOffset: 0, maxTimestampMs: -1 }
       }

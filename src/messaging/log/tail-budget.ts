@@ -7,10 +7,13 @@ const SEAL_BYTES = 32 * 1_024 ** 2
 /** Total tail size above which writes wait for seals. */
 const THROTTLE_BYTES = 64 * 1_024 ** 2
 
+/** Total tail size above which appends are rejected. */
+const REJECT_BYTES = 2 * THROTTLE_BYTES
+
 /** Limit on queued appends, equal to two Java producer buffers. Further appends are rejected. */
 const WAITING_BYTES_MAX = 64 * 1_024 ** 2
 
-/** Limit on concurrent early seals: enough to keep the disk busy, but few next to Maven uploads. */
+/** Limit on concurrent early seals. It keeps the disk busy without starving Maven uploads. */
 const EARLY_SEALS_MAX = 4
 
 type Sealable = { readonly tailBytes: number; seal(): Promise<unknown> }
@@ -29,7 +32,7 @@ export class TailBudget {
   /** Starts an early seal if needed. Returns a promise to wait for if writes must be throttled. */
   relieve(): Promise<unknown> | undefined {
     if (this.tailBytes <= SEAL_BYTES) return undefined
-    const largest = this.#seals.size < EARLY_SEALS_MAX ? this.#largest() : undefined
+    const largest = this.#seals.size < EARLY_SEALS_MAX ? this.#nextToSeal() : undefined
     if (largest !== undefined) {
       const sealed = largest.seal().finally(() => this.#seals.delete(largest))
       this.#seals.set(largest, sealed)
@@ -40,11 +43,14 @@ export class TailBudget {
 
   /** True if appends must be rejected, so that tails stay bounded while seals fail. */
   get isExhausted(): boolean {
-    return this.tailBytes > 2 * THROTTLE_BYTES
+    return this.tailBytes > REJECT_BYTES
   }
 
-  /** Returns the largest tail that is not being sealed, unless the running seals free enough. */
-  #largest(): Sealable | undefined {
+  /**
+   * Returns the largest tail that is not being sealed, or undefined if the seals in progress will
+   * free enough memory.
+   */
+  #nextToSeal(): Sealable | undefined {
     let largest: Sealable | undefined
     let unsealedBytes = 0
     for (const log of this.logs) {
@@ -52,6 +58,7 @@ export class TailBudget {
       unsealedBytes += log.tailBytes
       if (log.tailBytes > (largest?.tailBytes ?? 0)) largest = log
     }
-    return unsealedBytes > SEAL_BYTES || this.#seals.size === 0 ? largest : undefined
+    if (this.#seals.size > 0 && unsealedBytes <= SEAL_BYTES) return undefined
+    return largest
   }
 }

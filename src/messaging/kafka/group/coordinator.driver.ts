@@ -13,7 +13,7 @@ const GROUPS_BYTES_MAX = 16 * 1024 * 1024
  */
 const SAVED_BYTES_MAX = 190_000
 
-type Running = {
+type LoadedGroup = {
   readonly group: Group
   sizeBytes: number
   timer?: NodeJS.Timeout
@@ -25,44 +25,44 @@ type Running = {
 export class Coordinator {
   readonly #broker: Broker
   /** The groups in memory. Groups without members are unloaded. */
-  readonly #running = new Map<string, Running>()
+  readonly #loadedGroups = new Map<string, LoadedGroup>()
   /** Number of times that a group has become empty. Used to detect a stale read of saved state. */
   #emptiedCount = 0
-  readonly #saving = new Map<string, Promise<unknown>>()
-  readonly #waiting = new Map<number, (reply: GroupReply) => void>()
+  readonly #pendingSaves = new Map<string, Promise<unknown>>()
+  readonly #pendingReplies = new Map<number, (reply: GroupReply) => void>()
   #nextTicket = 0
   #sizeBytes = 0
 
   constructor(broker: Broker) {
     this.#broker = broker
     broker.onClose(() => {
-      for (const { timer } of this.#running.values()) clearTimeout(timer)
-      for (const resolve of this.#waiting.values()) resolve(NOT_AVAILABLE)
+      for (const { timer } of this.#loadedGroups.values()) clearTimeout(timer)
+      for (const resolve of this.#pendingReplies.values()) resolve(NOT_AVAILABLE)
     })
   }
 
   /** Returns the groups that have members. */
   groups(): Map<string, Group> {
-    return new Map(Array.from(this.#running, ([groupId, { group }]) => [groupId, group]))
+    return new Map(Array.from(this.#loadedGroups, ([groupId, { group }]) => [groupId, group]))
   }
 
   /** Returns the group with this id, or an empty group if it does not exist. */
   async find(groupId: string): Promise<BrokerResult<Group>> {
-    return this.#withGroup(groupId, (running) => {
-      this.#step(groupId, running, { kind: 'tick' })
-      return running.group
+    return this.#withGroup(groupId, (loaded) => {
+      this.#step(groupId, loaded, { kind: 'tick' })
+      return loaded.group
     })
   }
 
   async send(groupId: string, request: GroupRequest): Promise<GroupReply> {
-    const growthBytes = growthOf(request)
+    const growthBytes = estimateGrowthBytes(request)
     if (growthBytes > 0 && this.#sizeBytes + growthBytes > GROUPS_BYTES_MAX) {
       return { errorCode: ERROR.groupMaxSizeReached }
     }
-    const sent = await this.#withGroup(groupId, (running) => {
+    const sent = await this.#withGroup(groupId, (loaded) => {
       const ticket = this.#nextTicket++
-      const reply = new Promise<GroupReply>((resolve) => this.#waiting.set(ticket, resolve))
-      this.#step(groupId, running, { ...request, ticket })
+      const reply = new Promise<GroupReply>((resolve) => this.#pendingReplies.set(ticket, resolve))
+      this.#step(groupId, loaded, { ...request, ticket })
       return reply
     })
     if (sent.ok) return sent.value
@@ -70,64 +70,68 @@ export class Coordinator {
   }
 
   /** Calls `use` with the group, after loading it from the map if it is not in memory. */
-  async #withGroup<T>(groupId: string, use: (running: Running) => T): Promise<BrokerResult<T>> {
+  async #withGroup<T>(groupId: string, use: (loaded: LoadedGroup) => T): Promise<BrokerResult<T>> {
     while (!this.#broker.isClosed) {
-      const known = this.#running.get(groupId)
-      if (known !== undefined) return ok(use(known))
-      await this.#saving.get(groupId)
+      const existing = this.#loadedGroups.get(groupId)
+      if (existing !== undefined) return ok(use(existing))
+      await this.#pendingSaves.get(groupId)
       const emptiedCount = this.#emptiedCount
       const saved = await this.#broker.groupMembership(groupId)
       if (!saved.ok) return saved
-      const isCurrent = emptiedCount === this.#emptiedCount && !this.#saving.has(groupId)
-      if (isCurrent && !this.#running.has(groupId)) {
+      const isCurrent = emptiedCount === this.#emptiedCount && !this.#pendingSaves.has(groupId)
+      if (isCurrent && !this.#loadedGroups.has(groupId)) {
         const group = new Group(saved.value && decodeMembership(saved.value), performance.now())
-        this.#running.set(groupId, { group, sizeBytes: 0 })
+        this.#loadedGroups.set(groupId, { group, sizeBytes: 0 })
       }
     }
     return err({ kind: 'unavailable', detail: 'another node is taking over the consumer group' })
   }
 
-  #step(groupId: string, running: Running, input: GroupInput): void {
-    const { group } = running
+  #step(groupId: string, loaded: LoadedGroup, input: GroupInput): void {
+    const { group } = loaded
     for (const effect of group.step(input, performance.now())) {
       if (effect.kind === 'save') {
         this.#save(groupId, effect.membership)
       } else {
-        this.#waiting.get(effect.ticket)?.(effect.reply)
-        this.#waiting.delete(effect.ticket)
+        this.#pendingReplies.get(effect.ticket)?.(effect.reply)
+        this.#pendingReplies.delete(effect.ticket)
       }
     }
     const { sizeBytes } = group
-    this.#sizeBytes += sizeBytes - running.sizeBytes
-    running.sizeBytes = sizeBytes
-    clearTimeout(running.timer)
-    if (sizeBytes > 0) running.release ??= this.#broker.holdOffsets(groupId)
+    this.#sizeBytes += sizeBytes - loaded.sizeBytes
+    loaded.sizeBytes = sizeBytes
+    clearTimeout(loaded.timer)
     if (sizeBytes === 0) {
-      this.#running.delete(groupId)
-      running.release?.()
-    } else if (group.deadlineMs < Infinity) {
-      const tick = () => this.#step(groupId, running, { kind: 'tick' })
-      running.timer = setTimeout(tick, Math.max(1, group.deadlineMs - performance.now())).unref()
+      this.#loadedGroups.delete(groupId)
+      loaded.release?.()
+      return
+    }
+    loaded.release ??= this.#broker.holdOffsets(groupId)
+    if (group.deadlineMs < Infinity) {
+      const tick = () => this.#step(groupId, loaded, { kind: 'tick' })
+      loaded.timer = setTimeout(tick, Math.max(1, group.deadlineMs - performance.now())).unref()
     }
   }
 
   /**
-   * Saves a membership in the background. Members that find stale state after a takeover rejoin.
+   * Saves a membership in the background. If the save is lost, the next coordinator has stale
+   * state, and the members rejoin.
    */
   #save(groupId: string, membership: Membership | undefined): void {
     const bytes = membership && encodeMembership(membership)
-    const fitting = bytes !== undefined && bytes.length <= SAVED_BYTES_MAX ? bytes : undefined
+    const fits = bytes !== undefined && bytes.length <= SAVED_BYTES_MAX
     if (membership === undefined) this.#emptiedCount++
-    const saving = this.#broker.saveGroupMembership(groupId, fitting).then(() => {
-      if (this.#saving.get(groupId) === saving) this.#saving.delete(groupId)
+    const saving = this.#broker.saveGroupMembership(groupId, fits ? bytes : undefined).then(() => {
+      if (this.#pendingSaves.get(groupId) === saving) this.#pendingSaves.delete(groupId)
     })
-    this.#saving.set(groupId, saving)
+    this.#pendingSaves.set(groupId, saving)
   }
 }
 
 const NOT_AVAILABLE = { errorCode: ERROR.coordinatorNotAvailable }
 
-function growthOf(request: GroupRequest): number {
+/** Estimates how many bytes a request adds to its group's memory use. */
+function estimateGrowthBytes(request: GroupRequest): number {
   if (request.kind === 'join') return memberBytes(request.member)
   if (request.kind !== 'sync') return 0
   return request.request.assignments.reduce((sum, { assignment }) => sum + assignment.length, 0)

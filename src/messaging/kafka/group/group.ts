@@ -65,6 +65,8 @@ export const SESSION_TIMEOUT_MS = { min: 6_000, max: SESSION_MS_MAX }
  * does not add a second member (KIP-394).
  */
 const MEMBER_ID_REQUIRED_FROM = 4
+
+/** First JoinGroup version whose response can tell the leader to skip the assignment. */
 const SKIP_ASSIGNMENT_FROM = 9
 
 type MemberSession = {
@@ -160,12 +162,14 @@ export class Group {
   #join(join: Join, ticket: number): GroupReply | undefined {
     const { member, isNew, protocolType, version } = join
     const { memberId, groupInstanceId } = member
-    const known = isNew ? this.#sessionOfInstance(groupInstanceId) : this.#sessions.get(memberId)
+    const existingSession = isNew
+      ? this.#sessionOfInstance(groupInstanceId)
+      : this.#sessions.get(memberId)
     if (!isNew && !this.#pendingIds.has(memberId)) {
-      const errorCode = this.#identify(member)
+      const errorCode = this.#checkIdentity(member)
       if (errorCode !== ERROR.none) return { errorCode, memberId }
     }
-    const others = this.members.filter((other) => other !== known?.member)
+    const others = this.members.filter((other) => other !== existingSession?.member)
     const isOtherType = this.#sessions.size > 0 && protocolType !== this.protocolType
     if (protocolType === '' || isOtherType || sharedProtocols([member, ...others]).size === 0) {
       return { errorCode: ERROR.inconsistentGroupProtocol }
@@ -176,8 +180,10 @@ export class Group {
     }
     this.#pendingIds.delete(memberId)
     this.protocolType = protocolType
-    if (known !== undefined) {
-      const reply = isNew ? this.#replace(known, join) : this.#rejoin(known, member)
+    if (existingSession !== undefined) {
+      const reply = isNew
+        ? this.#replace(existingSession, join)
+        : this.#rejoin(existingSession, member)
       if (reply !== undefined) return reply
     }
     this.#prepareRebalance()
@@ -194,9 +200,8 @@ export class Group {
     const isRetry =
       this.state === 'CompletingRebalance' ||
       (this.state === 'Stable' && member.memberId !== this.#leader)
-    return isRetry && haveSameProtocols(session.member, member)
-      ? this.#joinReply(member)
-      : undefined
+    if (!isRetry || !haveSameProtocols(session.member, member)) return undefined
+    return this.#joinReply(member)
   }
 
   /** Replaces a restarted static member. In a stable group it keeps its partitions (KIP-345). */
@@ -210,8 +215,8 @@ export class Group {
       return undefined
     }
     this.#save()
-    // Older clients cannot skip the assignment, which would be discarded, so they are not told that
-    // they are the leader.
+    // An older client cannot be told to skip the assignment. It gets the old leader id, so that it
+    // does not act as the leader and compute an assignment that would be discarded.
     if (version < SKIP_ASSIGNMENT_FROM) {
       return { ...this.#joinReply(member), leader: oldLeader, members: [] }
     }
@@ -247,9 +252,12 @@ export class Group {
     this.#save()
   }
 
-  /** Renews the session of a current-generation member, and returns its request's error code. */
+  /**
+   * Renews the session of a current-generation member, and returns its request's error code. The
+   * code is `rebalanceInProgress` if the group is in `rejectedState`.
+   */
   #renewSession(claim: Claim, rejectedState: GroupState): number {
-    const errorCode = this.#identify(claim)
+    const errorCode = this.#checkIdentity(claim)
     const session = this.#sessions.get(claim.memberId)
     if (errorCode !== ERROR.none || session === undefined) return errorCode
     if (claim.generationId !== this.#generationId) return ERROR.illegalGeneration
@@ -257,7 +265,8 @@ export class Group {
     return this.state === rejectedState ? ERROR.rebalanceInProgress : ERROR.none
   }
 
-  #identify({ memberId, groupInstanceId }: Identity): number {
+  /** Returns `ERROR.none` if the identity belongs to a current member, or else an error code. */
+  #checkIdentity({ memberId, groupInstanceId }: Identity): number {
     const session =
       groupInstanceId === null
         ? this.#sessions.get(memberId)
@@ -269,8 +278,8 @@ export class Group {
   /** Removes a member. An administrator may identify a static member by its instance id alone. */
   #leave({ memberId, groupInstanceId }: Identity): number {
     if (this.#pendingIds.delete(memberId)) return ERROR.none
-    const id = memberId || (this.#sessionOfInstance(groupInstanceId)?.member.memberId ?? '')
-    const errorCode = this.#identify({ memberId: id, groupInstanceId })
+    const id = memberId || this.#sessionOfInstance(groupInstanceId)?.member.memberId || ''
+    const errorCode = this.#checkIdentity({ memberId: id, groupInstanceId })
     if (errorCode === ERROR.none) this.#remove((session) => session.member.memberId === id)
     return errorCode
   }
@@ -280,10 +289,10 @@ export class Group {
       if (untilMs <= this.#nowMs) this.#pendingIds.delete(id)
     }
     const isSyncOverdue = this.state === 'CompletingRebalance' && this.#phaseEndsAtMs <= this.#nowMs
-    this.#remove(
-      (session) =>
-        session.ticket === undefined && (isSyncOverdue || session.expiresAtMs <= this.#nowMs),
-    )
+    this.#remove((session) => {
+      if (session.ticket !== undefined) return false
+      return isSyncOverdue || session.expiresAtMs <= this.#nowMs
+    })
   }
 
   #remove(isGone: (session: MemberSession) => boolean): void {
@@ -308,9 +317,9 @@ export class Group {
   #completeJoinIfDue(): void {
     const isAbsent = (session: MemberSession) => session.ticket === undefined
     const expectsMoreMembers = this.#isInitialDelay || this.#pendingIds.size > 0
-    const isComplete = !expectsMoreMembers && ![...this.#sessions.values()].some(isAbsent)
+    const isIncomplete = expectsMoreMembers || [...this.#sessions.values()].some(isAbsent)
     const canWait = this.#sessions.size > 0 && this.#nowMs < this.#phaseEndsAtMs
-    if (!isComplete && canWait) return
+    if (isIncomplete && canWait) return
     // Static members stay until their session expires.
     this.#remove((session) => isAbsent(session) && session.member.groupInstanceId === null)
     const present = [...this.#sessions]
@@ -340,13 +349,16 @@ export class Group {
   }
 
   #beginPhase(state: GroupState): void {
-    const timeoutMs = this.members.reduce((ms, each) => Math.max(ms, each.rebalanceTimeoutMs), 0)
+    const timeoutMs = this.members.reduce(
+      (maxMs, member) => Math.max(maxMs, member.rebalanceTimeoutMs),
+      0,
+    )
     this.state = state
     this.#phaseEndsAtMs = this.#nowMs + timeoutMs
   }
 
   #joinReply({ memberId }: GroupMember): GroupReply {
-    const described = (member: GroupMember) => ({
+    const describeMember = (member: GroupMember) => ({
       memberId: member.memberId,
       groupInstanceId: member.groupInstanceId,
       metadata: metadataOf(member, this.protocolName),
@@ -358,7 +370,7 @@ export class Group {
       protocolName: this.protocolName,
       leader: this.#leader,
       memberId,
-      members: memberId === this.#leader ? this.members.map(described) : [],
+      members: memberId === this.#leader ? this.members.map(describeMember) : [],
     }
   }
 

@@ -33,8 +33,12 @@ export type Membership = {
 export function electProtocol(members: readonly GroupMember[]): string | undefined {
   const shared = sharedProtocols(members)
   const votes = members.map(({ protocols }) => protocols.find(({ name }) => shared.has(name))?.name)
-  const tallies = [...Map.groupBy(votes, (name) => name)]
-  return tallies.sort(([, a], [, b]) => b.length - a.length)[0]?.[0]
+  const tallies = Array.from(
+    Map.groupBy(votes, (name) => name),
+    ([name, sameVotes]) => ({ name, count: sameVotes.length }),
+  )
+  const [winner] = tallies.sort((a, b) => b.count - a.count)
+  return winner?.name
 }
 
 export function sharedProtocols(members: readonly Pick<GroupMember, 'protocols'>[]): Set<string> {
@@ -63,13 +67,13 @@ export function metadataOf(member: GroupMember, protocolName: string): Uint8Arra
  * Returns the topics that the members subscribe to, or undefined if a subscription is malformed.
  */
 export function subscribedTopics(members: readonly GroupMember[]): Set<string> | undefined {
-  const topicsIn = ({ metadata }: Protocol) => {
+  const decodeTopics = ({ metadata }: Protocol) => {
     const layout = { version: 0, isFlexible: false }
     const subscription = decodeMessage(new WireReader(metadata), SUBSCRIPTION_FIELDS, layout)
     return subscription['topics'] as string[]
   }
   try {
-    return new Set(members.flatMap(({ protocols }) => protocols.flatMap(topicsIn)))
+    return new Set(members.flatMap(({ protocols }) => protocols.flatMap(decodeTopics)))
   } catch (error) {
     if (error instanceof MalformedError) return undefined
     throw error
@@ -93,6 +97,7 @@ export function memberBytes(member: GroupMember): number {
   return size
 }
 
+/** Approximate heap overhead of one member, and of each of its protocols. */
 export const MEMBER_OVERHEAD_BYTES = 512
 const PROTOCOL_OVERHEAD_BYTES = 256
 

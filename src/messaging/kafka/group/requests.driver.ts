@@ -1,6 +1,6 @@
 /** Handlers for the Kafka requests of consumer groups and group administration tools. */
 import { randomUUID } from 'node:crypto'
-import type { Broker, Refusal } from '../../broker.ts'
+import type { Broker, Refusal, TopicPartition } from '../../broker.ts'
 import { METADATA_LENGTH_MAX } from '../../offsets.ts'
 import { mapConcurrently, mapSequentially } from '../answers.ts'
 import { ERROR, failureOf } from '../errors.ts'
@@ -72,12 +72,13 @@ export class GroupRequests {
     const { groupId, memberId } = request
     if (version < LEAVE_BATCHES_FROM) {
       const identity = { memberId, groupInstanceId: null }
-      return { errorCode: (await this.#send(groupId, { kind: 'leave', identity })).errorCode }
+      const { errorCode } = await this.#send(groupId, { kind: 'leave', identity })
+      return { errorCode }
     }
-    const members = await mapSequentially(request.members, async (identity) => ({
-      ...identity,
-      errorCode: (await this.#send(groupId, { kind: 'leave', identity })).errorCode,
-    }))
+    const members = await mapSequentially(request.members, async (identity) => {
+      const { errorCode } = await this.#send(groupId, { kind: 'leave', identity })
+      return { ...identity, errorCode }
+    })
     return { members }
   }
 
@@ -106,14 +107,19 @@ export class GroupRequests {
     if (errorCode === ERROR.none && offsets.length > 0) {
       const retentionMs = request.retentionTimeMs < 0 ? undefined : request.retentionTimeMs
       const committed = await this.#broker.commitOffsets(groupId, offsets, retentionMs)
-      if (!committed.ok) errorCode = groupCodeOf(committed.error)
-      if (!committed.ok && errorCode === ERROR.policyViolation) {
-        this.#broker.warn({ reason: committed.error.detail }, 'offsets were not committed')
+      if (!committed.ok) {
+        errorCode = groupCodeOf(committed.error)
+        if (errorCode === ERROR.policyViolation) {
+          this.#broker.warn({ reason: committed.error.detail }, 'offsets were not committed')
+        }
       }
     }
     const topics = checked.map(({ name, partitions }) => ({
       name,
-      partitions: partitions.map((each) => ({ ...each, errorCode: each.errorCode || errorCode })),
+      partitions: partitions.map((partition) => ({
+        ...partition,
+        errorCode: partition.errorCode === ERROR.none ? errorCode : partition.errorCode,
+      })),
     }))
     return { topics }
   }
@@ -122,8 +128,10 @@ export class GroupRequests {
     request: Request<'OffsetFetch'>,
     version: number,
   ): Promise<Response<'OffsetFetch'>> {
-    if (version < FETCH_BATCHES_FROM) return this.#offsetsOf(request)
-    return { groups: await mapSequentially(request.groups, (group) => this.#offsetsOf(group)) }
+    if (version < FETCH_BATCHES_FROM) return this.#fetchGroupOffsets(request)
+    return {
+      groups: await mapSequentially(request.groups, (group) => this.#fetchGroupOffsets(group)),
+    }
   }
 
   async deleteOffsets(request: Request<'OffsetDelete'>): Promise<Response<'OffsetDelete'>> {
@@ -140,6 +148,7 @@ export class GroupRequests {
       partitions: await mapConcurrently(partitions, async ({ partitionIndex }) => {
         const errorCode = await this.#checkPartition(name, partitionIndex, ownershipCheck)
         if (errorCode !== ERROR.none) return { partitionIndex, errorCode }
+        // If a subscription is malformed, any topic may be in use.
         const isInUse = subscribed?.has(name) ?? true
         return { partitionIndex, errorCode: isInUse ? ERROR.groupSubscribedToTopic : ERROR.none }
       }),
@@ -169,7 +178,9 @@ export class GroupRequests {
         ...summaryOf(groupId, group),
         protocolData: isStable ? group.protocolName : '',
         members,
-        authorizedOperations: includeAuthorizedOperations ? OPERATIONS.group : OPERATIONS.notAsked,
+        authorizedOperations: includeAuthorizedOperations
+          ? OPERATIONS.group
+          : OPERATIONS.notRequested,
       }
     })
     return { groups: described }
@@ -178,10 +189,10 @@ export class GroupRequests {
   async list({ statesFilter }: Request<'ListGroups'>): Promise<Response<'ListGroups'>> {
     const confirmed = await this.#broker.confirm()
     if (!confirmed.ok) return { errorCode: ERROR.coordinatorNotAvailable }
-    const running = this.#coordinator.groups()
+    const activeGroups = this.#coordinator.groups()
     const states = new Set(statesFilter.map((state) => state.toLowerCase()))
-    const groups = [...new Set([...running.keys(), ...this.#broker.groups()])]
-      .map((groupId) => summaryOf(groupId, running.get(groupId)))
+    const groups = [...new Set([...activeGroups.keys(), ...this.#broker.groups()])]
+      .map((groupId) => summaryOf(groupId, activeGroups.get(groupId)))
       .filter(({ groupState }) => states.size === 0 || states.has(groupState.toLowerCase()))
     return { groups }
   }
@@ -236,19 +247,17 @@ export class GroupRequests {
    * Returns a group's offsets. Errors are repeated in each partition, as version 1 has no other
    * field for them.
    */
-  async #offsetsOf({ groupId, topics }: Request<'OffsetFetch'>['groups'][number]) {
+  async #fetchGroupOffsets({ groupId, topics }: Request<'OffsetFetch'>['groups'][number]) {
     const read = isGroupId(groupId) ? await this.#broker.committedOffsets(groupId) : undefined
     let errorCode: number = ERROR.none
     if (read === undefined) errorCode = ERROR.invalidGroupId
     else if (!read.ok) errorCode = groupCodeOf(read.error)
     const committed = read?.ok ? read.value : []
-    const byPartition = new Map(committed.map((each) => [`${each.partition}/${each.topic}`, each]))
-    const requested =
-      topics ??
-      Array.from(
-        Map.groupBy(committed, ({ topic }) => topic),
-        ([name, offsets]) => ({ name, partitionIndexes: offsets.map((each) => each.partition) }),
-      )
+    const byPartition = new Map(
+      committed.map((commit) => [`${commit.partition}/${commit.topic}`, commit]),
+    )
+    // Null requests all partitions that have an offset.
+    const requested = topics ?? groupByTopic(committed)
     const topicOffsets = requested.map(({ name, partitionIndexes }) => ({
       name,
       partitions: partitionIndexes.map((partitionIndex) => {
@@ -271,6 +280,14 @@ function summaryOf(groupId: string, group: Group | undefined) {
     groupState: group?.state ?? 'Empty',
     protocolType: group?.protocolType || 'consumer',
   }
+}
+
+function groupByTopic(partitions: readonly TopicPartition[]) {
+  const byTopic = Map.groupBy(partitions, ({ topic }) => topic)
+  return Array.from(byTopic, ([name, topicPartitions]) => ({
+    name,
+    partitionIndexes: topicPartitions.map(({ partition }) => partition),
+  }))
 }
 
 function isGroupId(text: string): boolean {
