@@ -79,12 +79,21 @@ export async function recoverCluster(options: RecoveryOptions): Promise<boolean>
   }
 }
 
+/** Presents the plan, and begins the recovery if it is confirmed. Reports whether it was. */
 async function beginRecovery(storage: Storage, options: RecoveryOptions): Promise<boolean> {
   const { directory, peering, confirm } = options
   const { name: cluster, id: self, address } = peering
   const founding = foundingOf(peering)
-  const home = { disk: localDisk, directory, storage, cluster, self, founding, meter: NO_METER }
-  const old = await openConsensusDirectory({ ...home, acceptsRollback: true })
+  const directoryOptions = {
+    disk: localDisk,
+    directory,
+    storage,
+    cluster,
+    self,
+    founding,
+    meter: NO_METER,
+  }
+  const old = await openConsensusDirectory({ ...directoryOptions, acceptsRollback: true })
   await old.consensus.close()
   const { machine, stalled } = old.consensus
   if (stalled !== undefined) {
@@ -94,9 +103,9 @@ async function beginRecovery(storage: Storage, options: RecoveryOptions): Promis
       'Use the Aether version that this node last ran.',
     )
   }
-  const before = decodeTable(machine.state.get(TABLE_KEY)?.value ?? '')
-  if (!before.ok) throw noDataError(directory)
-  const table = recoveredTable(before.value, self, await copiesOn(storage))
+  const oldTable = decodeTable(machine.state.get(TABLE_KEY)?.value ?? '')
+  if (!oldTable.ok) throw noDataError(directory)
+  const table = recoveredTable(oldTable.value, self, await inspectCopies(storage))
   const others = machine.membership.members.filter(({ id }) => id !== self)
   const isConfirmed = await confirm({
     cluster,
@@ -108,13 +117,13 @@ async function beginRecovery(storage: Storage, options: RecoveryOptions): Promis
   })
   // The survivor may have chunks whose references it is missing. Dropping `INDEXED_KEY` makes it
   // write the references again before any sweep.
-  const next = { ...home, address, cluster: options.newName ?? cluster }
-  if (isConfirmed) await beginRefounding(next, old, table, [INDEXED_KEY])
+  const newDirectoryOptions = { ...directoryOptions, address, cluster: options.newName ?? cluster }
+  if (isConfirmed) await beginRefounding(newDirectoryOptions, old, table, [INDEXED_KEY])
   return isConfirmed
 }
 
 /** Returns the survivor's copy of each row, combining the row's strong and eventual partition. */
-async function copiesOn({ engine }: Storage): Promise<SurvivingCopy[]> {
+async function inspectCopies({ engine }: Storage): Promise<SurvivingCopy[]> {
   const copies: SurvivingCopy[] = []
   for (let row = 0; row < PARTITION_COUNT; row++) {
     const strong = await inspectReplica(engine, row as PartitionId)
@@ -137,6 +146,7 @@ async function countMissingChunks({ engine, chunks }: Storage): Promise<number> 
       }
     }
   }
+  // Chunks that were offloaded to the object store are not missing.
   for (let partition = 0; partition < PARTITION_COUNT && missing.size > 0; partition++) {
     const references = entriesIn(engine, partition as PartitionId, REFERENCE_SPACE)
     for await (const { partitionKey, value } of references) {

@@ -117,13 +117,13 @@ export async function salvageDirectory(options: SalvageOptions): Promise<Salvage
     onStep('checking for missing data')
     const { lostKeys, outdatedKeys, lostWrites } = await repairHistories(engine, from)
     const brokenBlobs = await findBrokenBlobs(storage)
-    await check(dataOf(engine, brokenBlobs))
+    await check(salvagedData(engine, brokenBlobs))
     return {
       control,
       chunks,
-      gaps: copy.gaps.map((gap) => ({ ...gap, neighbours: namesOf(gap.neighbours) })),
-      lostEntries: namesOf([...copy.damagedKeys, ...lostKeys]),
-      outdatedEntries: namesOf(outdatedKeys),
+      gaps: copy.gaps.map((gap) => ({ ...gap, neighbours: parseEntryNames(gap.neighbours) })),
+      lostEntries: parseEntryNames([...copy.damagedKeys, ...lostKeys]),
+      outdatedEntries: parseEntryNames(outdatedKeys),
       lostWrites,
       brokenBlobs: [...brokenBlobs],
       damagedFiles,
@@ -180,7 +180,7 @@ async function findBrokenBlobs({ engine, chunks }: Storage): Promise<ReadonlySet
   return broken
 }
 
-function dataOf(engine: Engine, brokenBlobs: ReadonlySet<Digest>): SalvagedData {
+function salvagedData(engine: Engine, brokenBlobs: ReadonlySet<Digest>): SalvagedData {
   const get = (name: EntryName) => storedValue(engine, entryKeyOf(name))
   return {
     entries: (space) => allEntries(engine, space),
@@ -199,6 +199,6 @@ async function* allEntries(engine: Engine, space: string): AsyncGenerator<Stored
 }
 
 /** Returns the entry names for `keys`. Skips the keys of write records, which hold no data. */
-function namesOf(keys: readonly Uint8Array[]): EntryName[] {
+function parseEntryNames(keys: readonly Uint8Array[]): EntryName[] {
   return keys.flatMap((key) => tryParseEntryKey(key) ?? [])
 }

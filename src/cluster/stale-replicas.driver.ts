@@ -24,8 +24,8 @@ import { followsPartition, lacksMajority, type PartitionRow } from './partition/
 import { SLOW_PEER_FACTOR } from './wire/index.ts'
 
 /**
- * Minimum gap that causes suspicion. Shorter gaps are ordinary replication lag, and a node counts
- * as down after about twice this time.
+ * Minimum length of a pause or of a cut link that makes replicas suspect. Shorter gaps are ordinary
+ * replication lag, and a node counts as down after about twice this time.
  */
 const GAP_MS = 1_000
 
@@ -38,7 +38,10 @@ const RECONNECT_MS = 3_000
 /** Concurrent confirmations, few enough not to crowd out builds. */
 const CONFIRM_CONCURRENCY = 32
 
-/** Unread partitions that are taken up per tick. All partitions take about ten seconds. */
+/**
+ * Unread replicas whose confirmation is scheduled per tick. At this rate, confirming all partitions
+ * takes about ten seconds.
+ */
 const UNREAD_PER_TICK = 4
 
 /**
@@ -57,9 +60,9 @@ export class StaleReplicas {
   readonly #unread = new Set<PartitionId>()
   /** For each member that is reachable only through a relay, the time at which that began. */
   readonly #cutSinceMs = new Map<NodeId, number>()
-  #up: readonly NodeId[] = []
+  #upMembers: readonly NodeId[] = []
   #lastTickMs = 0
-  #reconnectsUntilMs = 0
+  #reconnectDeadlineMs = 0
   /** Whether this node had a quorum at the last tick. */
   #hadQuorum = false
   #isConfirming = false
@@ -75,14 +78,15 @@ export class StaleReplicas {
     const hasSuspects = this.#suspects.size > 0 || this.#unread.size > 0
     if (this.#hadQuorum) return hasSuspects || this.#wasPaused
     if (!hasSuspects) return false
-    return this.#lastTickMs < this.#reconnectsUntilMs || this.#member.roles.hasQuorum
+    // Without a quorum, replicas serve their local data, unless the peers are still reconnecting.
+    return this.#isReconnecting || this.#member.roles.hasQuorum
   }
 
   /** Reports whether a read must bypass the replica, and if so schedules its confirmation. */
   isStale(partition: PartitionId): boolean {
     const row = this.#member.roles.partitions.table?.rows[partition]
-    if (row === undefined || lacksMajority(row, this.#up)) return false
-    this.#takeUp(partition)
+    if (row === undefined || lacksMajority(row, this.#upMembers)) return false
+    this.#scheduleConfirmation(partition)
     return this.#suspects.has(partition) || this.#wasPaused
   }
 
@@ -90,17 +94,18 @@ export class StaleReplicas {
     if (!this.#member.control.isKnownByAll('partition-version')) return
     const nowMs = performance.now()
     const isResuming = this.#hadQuorum && this.#wasPaused
-    const isInterrupted = this.#wasPaused && this.#lastTickMs < this.#reconnectsUntilMs
-    if (isResuming) this.#reconnectsUntilMs = nowMs + this.#reconnectMs()
-    else if (isInterrupted) this.#reconnectsUntilMs += nowMs - this.#lastTickMs
+    const wasPausedWhileReconnecting = this.#wasPaused && this.#isReconnecting
+    if (isResuming) this.#reconnectDeadlineMs = nowMs + this.#reconnectMs()
+    else if (wasPausedWhileReconnecting) this.#reconnectDeadlineMs += nowMs - this.#lastTickMs
     const hasLostQuorum = this.#hadQuorum && !hasQuorum
     if (isResuming || hasLostQuorum) this.#suspect(() => true)
     this.#hadQuorum = hasQuorum
     this.#lastTickMs = nowMs
     if (!hasQuorum) return
-    this.#reviewMembers(nowMs)
+    this.#checkMembers(nowMs)
     if (this.#unread.size > 0 && !this.#member.roles.liveness.isAnyStarved) {
-      for (const partition of [...this.#unread].slice(0, UNREAD_PER_TICK)) this.#takeUp(partition)
+      for (const partition of [...this.#unread].slice(0, UNREAD_PER_TICK))
+        this.#scheduleConfirmation(partition)
     }
     for (const [partition, { target }] of this.#suspects) {
       if (this.#isCurrent(partition, target)) this.#suspects.delete(partition)
@@ -113,6 +118,11 @@ export class StaleReplicas {
     return performance.now() - this.#lastTickMs > GAP_MS
   }
 
+  /** Whether the peers still had time to reconnect after a pause, as of the last tick. */
+  get #isReconnecting(): boolean {
+    return this.#lastTickMs < this.#reconnectDeadlineMs
+  }
+
   /** Returns the time to allow for reconnecting. A starved peer's handshake takes longer. */
   #reconnectMs(): number {
     const { liveness } = this.#member.roles
@@ -121,11 +131,12 @@ export class StaleReplicas {
     return hasStarvedPeer ? SLOW_PEER_FACTOR * RECONNECT_MS : RECONNECT_MS
   }
 
-  #reviewMembers(nowMs: number): void {
+  /** Updates the members that are up, and suspects the replicas whose primary is cut off. */
+  #checkMembers(nowMs: number): void {
     const { liveness } = this.#member.roles
     const up = liveness.health().filter(({ id, state }) => id === this.#self || state !== 'down')
-    this.#up = up.map(({ id }) => id)
-    const cut = this.#up.filter((id) => liveness.relaysTo(id).length > 0)
+    this.#upMembers = up.map(({ id }) => id)
+    const cut = this.#upMembers.filter((id) => liveness.relaysTo(id).length > 0)
     for (const id of this.#cutSinceMs.keys()) {
       if (!cut.includes(id)) this.#cutSinceMs.delete(id)
     }
@@ -145,7 +156,7 @@ export class StaleReplicas {
     })
   }
 
-  #takeUp(partition: PartitionId): void {
+  #scheduleConfirmation(partition: PartitionId): void {
     if (this.#unread.delete(partition)) this.#suspects.set(partition, {})
   }
 
@@ -162,8 +173,10 @@ export class StaleReplicas {
   async #confirmAll(): Promise<void> {
     this.#isConfirming = true
     const unconfirmed = [...this.#suspects].filter(([partition, { target }]) => {
-      const row = target === undefined ? this.#followedRow(partition) : undefined
-      return row && !this.#cutSinceMs.has(row.primary) && !lacksMajority(row, this.#up)
+      if (target !== undefined) return false
+      const row = this.#followedRow(partition)
+      if (row === undefined) return false
+      return !this.#cutSinceMs.has(row.primary) && !lacksMajority(row, this.#upMembers)
     })
     await concurrently(unconfirmed, CONFIRM_CONCURRENCY, async ([partition, suspicion]) => {
       if (this.#suspects.get(partition) !== suspicion) return

@@ -9,10 +9,11 @@ import type { ReplicationHealth } from './replication-health.ts'
  */
 export class TakeoverLog {
   readonly #options: TakeoverLogOptions
+  /** The epoch of each replicated partition that this node leads, and 0 for all others. */
   #epochs: readonly number[] = []
-  #gained = 0
+  #gainedPartitions = 0
   #startMs = 0
-  #isSlow = false
+  #hasWarned = false
   #timer: NodeJS.Timeout | undefined
 
   constructor(options: TakeoverLogOptions) {
@@ -28,18 +29,17 @@ export class TakeoverLog {
     const leadsReplicated = (partition: number) =>
       rows[partition]?.primary === self && rows[partition].replicas.length > 1
     const epochs = rows.map(({ epoch }, partition) => (leadsReplicated(partition) ? epoch : 0))
-    const gained = epochs.filter(
-      (epoch, partition) => epoch > (this.#epochs[partition] ?? 0),
-    ).length
+    const isNewEpoch = (epoch: number, partition: number) => epoch > (this.#epochs[partition] ?? 0)
+    const gainedPartitions = epochs.filter(isNewEpoch).length
     this.#epochs = epochs
-    if (gained === 0) return
+    if (gainedPartitions === 0) return
     if (this.#timer === undefined) {
-      this.#gained = 0
+      this.#gainedPartitions = 0
       this.#startMs = performance.now()
-      this.#isSlow = false
+      this.#hasWarned = false
+      this.#timer = setInterval(() => this.#poll(), POLL_INTERVAL_MS).unref()
     }
-    this.#gained += gained
-    this.#timer ??= setInterval(() => this.#poll(), POLL_INTERVAL_MS).unref()
+    this.#gainedPartitions += gainedPartitions
   }
 
   close(): void {
@@ -54,9 +54,9 @@ export class TakeoverLog {
     if (takingOver === 0 && led >= leads) {
       clearInterval(this.#timer)
       this.#timer = undefined
-      report('info', SERVING_MESSAGE, { takenOver: this.#gained, tookMs, leads })
-    } else if (!this.#isSlow && tookMs >= SLOW_MS) {
-      this.#isSlow = true
+      report('info', SERVING_MESSAGE, { takenOver: this.#gainedPartitions, tookMs, leads })
+    } else if (!this.#hasWarned && tookMs >= SLOW_MS) {
+      this.#hasWarned = true
       report('warn', NOT_SERVING_MESSAGE, { takingOver, tookMs })
     }
   }

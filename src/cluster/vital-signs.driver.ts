@@ -20,10 +20,10 @@ export class VitalSigns {
 
   /** Starts measuring, and resolves when the first result has been published. */
   async start(): Promise<void> {
-    await this.#measure()
+    await this.#measureDiskSpace()
     this.publish()
     this.#timer = setInterval(() => {
-      void this.#measure()
+      void this.#measureDiskSpace()
       this.publish()
     }, INTERVAL_MS)
     this.#timer.unref()
@@ -43,6 +43,7 @@ export class VitalSigns {
       hasAllChunks: chunks.missing === 0 && !chunks.isCatchingUp,
       lagging: [...replicas.lagging].map(([node, partitions]) => ({ node, partitions })),
       isFull: this.#isFull,
+      // These three counters exist only for nodes up to 0.2.0. See `Vitals`.
       uploadsBegun: 0,
       oldestUpload: 0,
       removedBlobs: 0,
@@ -72,7 +73,7 @@ export class VitalSigns {
   /**
    * Measures disk space. On an error the last values are kept, since writers report the failure.
    */
-  async #measure(): Promise<void> {
+  async #measureDiskSpace(): Promise<void> {
     this.#space = await this.#options.freeSpace().catch(() => this.#space)
     this.#isFull = isFull(this.#space, this.#isFull)
   }

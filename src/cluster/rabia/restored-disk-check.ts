@@ -14,7 +14,7 @@ export class RestoredDiskCheck {
   readonly #boot: string
   readonly #responded = new Set<NodeId>()
   /** A voter's log position at startup. It is cleared when the node casts a new ballot. */
-  #start: LogPosition | undefined
+  #startupPosition: LogPosition | undefined
   #isRolledBack = false
 
   constructor(self: NodeId, boot: string) {
@@ -24,7 +24,7 @@ export class RestoredDiskCheck {
 
   /** Records a voter's log position at startup. */
   start(position: LogPosition): void {
-    this.#start = { ...position, own: [...position.own] }
+    this.#startupPosition = { ...position, own: [...position.own] }
   }
 
   /**
@@ -32,7 +32,7 @@ export class RestoredDiskCheck {
    * ballots that the log did not contain at startup.
    */
   ballotCast(): void {
-    this.#start = undefined
+    this.#startupPosition = undefined
   }
 
   /**
@@ -49,11 +49,13 @@ export class RestoredDiskCheck {
   }
 
   /**
-   * Checks a peer's response against the log, which is at `now`. False means the node must stop.
+   * Checks a peer's response against the log, whose position is `current`. Returns false if the
+   * disk was rolled back, in which case the node must stop.
    */
-  receiveWitness(from: NodeId, { boot, slot, ballot }: Witness, now: LogPosition): boolean {
+  receiveWitness(from: NodeId, { boot, slot, ballot }: Witness, current: LogPosition): boolean {
     if (boot !== this.#boot) return true
-    if (ballot && !couldHaveCast(this.#start ?? now, slot, ballot)) this.#isRolledBack = true
+    const position = this.#startupPosition ?? current
+    if (ballot && !couldHaveCast(position, slot, ballot)) this.#isRolledBack = true
     this.#responded.add(from)
     return !this.#isRolledBack
   }

@@ -7,29 +7,29 @@ import type { SlotNumber } from './slot-number.ts'
  */
 export class RetransmissionTimer {
   #ticks = 0
-  #slotAtTick: SlotNumber = 0
+  #slotAtLastTick: SlotNumber = 0
   /** Ticks for which the replica has had pending work in the same slot. */
   #stuckTicks = 0
-  #hasFetched = false
+  #hasFetchedInTick = false
   /** The highest slot that any node is known to have reached. */
-  #highest: SlotNumber = 0
+  #highestSlot: SlotNumber = 0
 
   /**
-   * Advances the timer, and returns the action for a replica at `slot`. A slot with pending work
-   * that lasts a whole tick causes repeats. They back off, because they carry whole batches. An
-   * idle replica periodically polls a peer for decisions (`ask`).
+   * Advances the timer, and returns the action for a replica at `slot`. A replica that has pending
+   * work in the same slot for a whole tick repeats its messages. Repeats back off, because they
+   * carry whole batches. An idle replica periodically polls a peer for decisions (`ask`).
    */
   tick(slot: SlotNumber, isBusy: boolean): 'repeat' | 'ask' | 'wait' {
-    const hasWork = isBusy || this.#highest > slot
-    this.#stuckTicks = hasWork && slot === this.#slotAtTick ? this.#stuckTicks + 1 : 0
-    this.#slotAtTick = slot
-    this.#hasFetched = false
+    const hasWork = isBusy || this.#highestSlot > slot
+    this.#stuckTicks = hasWork && slot === this.#slotAtLastTick ? this.#stuckTicks + 1 : 0
+    this.#slotAtLastTick = slot
+    this.#hasFetchedInTick = false
     this.#ticks++
     if (hasWork) return isDue(this.#stuckTicks) ? 'repeat' : 'wait'
     return this.#ticks % IDLE_TICKS === 0 ? 'ask' : 'wait'
   }
 
-  /** Returns the next peer to poll, in round-robin order. */
+  /** Returns the next peer to poll in round-robin order, as a list that is empty without peers. */
   nextPeer(peers: readonly NodeId[]): readonly NodeId[] {
     const index = Math.floor(this.#ticks / IDLE_TICKS) % peers.length
     return peers.slice(index, index + 1)
@@ -37,19 +37,19 @@ export class RetransmissionTimer {
 
   /** Records that some node has reached `slot`. */
   reached(slot: SlotNumber): void {
-    this.#highest = Math.max(this.#highest, slot)
+    this.#highestSlot = Math.max(this.#highestSlot, slot)
   }
 
   /**
-   * Records that a peer has reached `slot`, and reports whether a replica at slot `own` should
+   * Records that a peer has reached `slot`, and reports whether a replica at `ownSlot` should
    * immediately request decisions from it. Returns true at most once per tick.
    */
-  notePeerSlot(slot: SlotNumber, own: SlotNumber): boolean {
+  notePeerSlot(slot: SlotNumber, ownSlot: SlotNumber): boolean {
     this.reached(slot)
     // A peer in the next slot does not indicate a gap, because that slot's first ballots can
     // overtake the current slot's last ballots.
-    if (slot <= own + 1 || this.#hasFetched) return false
-    this.#hasFetched = true
+    if (slot <= ownSlot + 1 || this.#hasFetchedInTick) return false
+    this.#hasFetchedInTick = true
     return true
   }
 }

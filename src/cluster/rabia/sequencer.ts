@@ -25,8 +25,8 @@ export class Sequencer {
   /** The journal token of the current slot's ballot while it is being persisted. */
   #ballotToken: number | undefined
   /** The last phase in which this node voted in the previous slot. */
-  #votedPhase: Phase = 0
-  #forfeitsInRow = 0
+  #previousVotedPhase: Phase = 0
+  #consecutiveForfeits = 0
   /** Whether to wait for all proposals, because all members joined the previous slot (R17). */
   #waitsForAll = false
 
@@ -81,8 +81,8 @@ export class Sequencer {
   /** Discards the state of the old slot after the ledger was restored from a snapshot. */
   reset(): void {
     this.queue.clear()
-    this.#votedPhase = 0
-    this.#forfeitsInRow = 0
+    this.#previousVotedPhase = 0
+    this.#consecutiveForfeits = 0
     this.#waitsForAll = false
     this.#ballotToken = undefined
     this.#agreement = this.#nextAgreement()
@@ -95,7 +95,7 @@ export class Sequencer {
    */
   learn(batch: Batch): void {
     const isDecided = this.#options.ledger.history.has(batch.id)
-    if (isDecided && this.#forfeitsInRow < FORFEITS_BEFORE_FORWARD) return
+    if (isDecided && this.#consecutiveForfeits < FORFEITS_BEFORE_FORWARD) return
     this.queue.add(batch)
     this.#perform(this.#agreement.complete())
   }
@@ -142,10 +142,12 @@ export class Sequencer {
 
   /** Reports whether the sender of these ballots for an earlier slot still needs decisions. */
   needsDecisions(message: Ballots): boolean {
-    if (message.repeats || message.slot < this.#options.ledger.slot - 1) return true
-    return message.ballots.some((ballot) => ballot.phase > this.#votedPhase)
+    const previousSlot = this.#options.ledger.slot - 1
+    if (message.repeats || message.slot < previousSlot) return true
+    return message.ballots.some((ballot) => ballot.phase > this.#previousVotedPhase)
   }
 
+  /** Handles the completed sync of all journal writes up to `token`. */
   persisted(token: number): void {
     this.journal.confirm(token)
     if (this.#ballotToken === undefined || this.#ballotToken > token) return
@@ -156,7 +158,7 @@ export class Sequencer {
   /** Begins the slot after the last applied slot. */
   enter(): void {
     const { head } = this.queue
-    if (head && this.#forfeitsInRow >= FORFEITS_BEFORE_FORWARD) {
+    if (head && this.#consecutiveForfeits >= FORFEITS_BEFORE_FORWARD) {
       this.#options.out.broadcast({ kind: 'forward', batch: head })
     }
     this.propose()
@@ -173,7 +175,7 @@ export class Sequencer {
     // After a forfeited slot the queues may differ, so propose only the head, which is most likely
     // the same on all nodes.
     const { head } = this.queue
-    const proposal = this.#forfeitsInRow > 0 ? head : this.queue.next(ledger.slot)
+    const proposal = this.#consecutiveForfeits > 0 ? head : this.queue.next(ledger.slot)
     this.#perform(this.#agreement.join(proposal))
   }
 
@@ -193,10 +195,13 @@ export class Sequencer {
           if (effect.message.ballots[0]?.stage === 'proposal') host.proposing()
           out.broadcast(effect.message)
           break
-        case 'decided':
-          this.#commit(effect.body, Math.max(1, this.#agreement.votedPhase))
+        case 'decided': {
+          // A decision before this node's first vote counts as one phase.
+          const phases = Math.max(1, this.#agreement.votedPhase)
+          this.#commit(effect.body, phases)
           host.entered()
           break
+        }
         case 'violation':
           out.push({
             ...effect,
@@ -207,9 +212,12 @@ export class Sequencer {
     }
   }
 
+  /** Records a decision and applies it. `phases` is 0 if the decision was adopted from a peer. */
   #commit(batch: Batch | undefined, phases: Phase): void {
     const { number, ballots } = this.#agreement
-    const body = batch?.id === ballots[0]?.batch ? undefined : batch
+    // The body of this node's own proposal is already in the log.
+    const isOwnProposal = batch?.id === ballots[0]?.batch
+    const body = isOwnProposal ? undefined : batch
     this.journal.add({ kind: 'decision', slot: number, batch: batch?.id, body })
     this.#apply(batch, phases)
   }
@@ -220,8 +228,8 @@ export class Sequencer {
     const settled = ledger.commit(batch)
     const { stalled, digest } = ledger
     if (batch) this.queue.remove(batch.id)
-    this.#forfeitsInRow = batch ? 0 : this.#forfeitsInRow + 1
-    this.#votedPhase = this.#agreement.votedPhase
+    this.#consecutiveForfeits = batch ? 0 : this.#consecutiveForfeits + 1
+    this.#previousVotedPhase = this.#agreement.votedPhase
     this.#waitsForAll = this.#agreement.hasBallotsFromAll
     this.#ballotToken = undefined
     this.#agreement = this.#nextAgreement()
@@ -245,7 +253,7 @@ export class Sequencer {
       voterSet,
       find,
       waitsForAll: this.#waitsForAll,
-      carriesBody: this.#forfeitsInRow > 0,
+      carriesBody: this.#consecutiveForfeits > 0,
     })
   }
 }
@@ -278,7 +286,10 @@ export type SequencerHost = {
  */
 const BACKLOG_MAX = 1_024
 
-/** Forfeited slots in a row that show that the queues differ. The head is then resent (R11). */
+/**
+ * Number of consecutive forfeited slots after which the members' queues are assumed to differ. The
+ * head of the queue is then resent (R11).
+ */
 const FORFEITS_BEFORE_FORWARD = 3
 
 function missingSlotError(slot: SlotNumber, found: SlotNumber): AetherError {

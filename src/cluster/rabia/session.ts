@@ -26,9 +26,9 @@ export class Sessions {
   }
 
   /** Returns the outcome of a request that was already applied or superseded. */
-  known({ client, seq }: Request): KnownOutcome | undefined {
+  known({ client, seq }: Request): RecordedOutcome | undefined {
     const session = this.#byClient.get(client)
-    return session && knownOutcome(session, seq)
+    return session && outcomeInSession(session, seq)
   }
 
   /**
@@ -40,9 +40,10 @@ export class Sessions {
   execute(request: Request, at: Position, apply: () => Applied): Executed {
     const { client, seq } = request
     const session = this.#byClient.get(client)
-    const known = session && knownOutcome(session, seq)
-    if (known) return known
-    if (!session && (seq > 1 || at.stamp <= this.#floor)) return { kind: 'expired' }
+    const outcome = session && outcomeInSession(session, seq)
+    if (outcome) return outcome
+    const mayOpenSession = seq <= 1 && at.stamp > this.#floor
+    if (!session && !mayOpenSession) return { kind: 'expired' }
     const applied = apply()
     if (applied.kind === 'stalled') return applied
     const updated = session ?? this.#create(client)
@@ -85,6 +86,7 @@ export class Sessions {
   /** Moves the session to the newest end of the LRU list. */
   #touch(session: Session): void {
     if (session === this.#newest) return
+    // Unlink the session. A new session has no neighbours yet.
     const { older, newer } = session
     if (older) older.newer = newer
     else if (newer) this.#oldest = newer
@@ -129,11 +131,11 @@ type Session = {
 
 type Position = { readonly stamp: SlotNumber; readonly slot: SlotNumber }
 
-type KnownOutcome = Exclude<RequestOutcome, { kind: 'busy' }>
+type RecordedOutcome = Exclude<RequestOutcome, { kind: 'busy' }>
 
-type Executed = KnownOutcome | Extract<Applied, { kind: 'stalled' }>
+type Executed = RecordedOutcome | Extract<Applied, { kind: 'stalled' }>
 
-function knownOutcome(session: Session, seq: number): KnownOutcome | undefined {
+function outcomeInSession(session: Session, seq: number): RecordedOutcome | undefined {
   if (seq > session.seq) return undefined
   return seq === session.seq ? { kind: 'applied', result: session.result } : { kind: 'superseded' }
 }

@@ -59,7 +59,7 @@ export class Slot {
         this.#receive(input, effects)
         break
       case 'hurry':
-        this.#advance(effects, true)
+        this.#advance(effects, 'quorum')
         break
     }
     return effects
@@ -82,22 +82,24 @@ export class Slot {
   #countOwnBallot(effects: SlotEffect[]): void {
     const { voterSet, self } = this.context
     const round = this.state.own.length - 1
-    this.#tally(round)[voterSet.members.indexOf(self)] = this.state.own[round]
+    const tally = this.#tally(round)
+    const ownIndex = voterSet.members.indexOf(self)
+    tally[ownIndex] = this.state.own[round]
     this.#advance(effects)
   }
 
   #receive(input: BallotInput, effects: SlotEffect[]): void {
     const { voterSet, number } = this.context
     if (input.epoch !== voterSet.epoch || input.slot !== number) return
-    const sender = voterSet.members.indexOf(input.from)
+    const senderIndex = voterSet.members.indexOf(input.from)
     const round = roundOf(input.ballot)
     const current = this.#round()
-    if (this.state.decision || sender < 0) return
+    if (this.state.decision || senderIndex < 0) return
     if (round < current || round > current + ROUNDS_AHEAD_MAX) return
     const tally = this.#tally(round)
-    const earlier = tally[sender]
+    const earlier = tally[senderIndex]
     if (earlier === undefined) {
-      tally[sender] = input.ballot
+      tally[senderIndex] = input.ballot
       if (input.ballot.stage === 'vote') this.#decide(tally, effects)
       this.#advance(effects)
     } else if (!sameBallot(earlier, input.ballot)) {
@@ -105,14 +107,16 @@ export class Slot {
     }
   }
 
-  #advance(effects: SlotEffect[], isHurried = false): void {
+  /** Ends the current round if it has enough ballots, and then decides or casts the next ballot. */
+  #advance(effects: SlotEffect[], awaitedProposals: 'all' | 'quorum' = 'all'): void {
     const { own, pending, decision, heard } = this.state
     if (pending || decision || own.length === 0) return
     const n = this.context.voterSet.members.length
     const round = this.#round()
     const ballots = this.#tally(round).filter((ballot) => ballot !== undefined)
     if (ballots.length < quorum(n)) return
-    if (round === 0 && ballots.length < n && !isHurried) return
+    const isMissingProposals = round === 0 && ballots.length < n
+    if (isMissingProposals && awaitedProposals === 'all') return
     heard.delete(round)
     const outcome = this.#conclude(ballots)
     if ('decided' in outcome) {
@@ -127,7 +131,8 @@ export class Slot {
   #decide(tally: readonly (Ballot | undefined)[], effects: SlotEffect[]): void {
     const n = this.context.voterSet.members.length
     const votes = tally.filter((vote) => vote !== undefined)
-    const outcome = votes.length < quorum(n) ? undefined : decisionOf(votes, n)
+    if (votes.length < quorum(n)) return
+    const outcome = decisionOf(votes, n)
     if (outcome === undefined) return
     this.state.decision = outcome
     effects.push({ kind: 'decided', batch: outcome.decided })
@@ -141,7 +146,7 @@ export class Slot {
     const { stage, phase } = ballots[0] as Ballot
     if (stage === 'proposal') return this.#concludeProposals(ballots)
     const batch = soleBatch(ballots)
-    const { zeros, ones } = count(ballots)
+    const { zeros, ones } = countValues(ballots)
     if (stage === 'state') {
       if (zeros >= majority(n)) return { stage: 'vote', phase, value: 0, batch: undefined }
       const value = ones >= majority(n) ? 1 : '?'
@@ -167,6 +172,7 @@ export class Slot {
     return ballots.length === n && isConclusive ? { decided: batch } : stateFrom(1, batch)
   }
 
+  /** Returns the round of this member's latest ballot, even if it is pending, or 0 without one. */
   #round(): number {
     return this.state.pending ? this.state.own.length : Math.max(0, this.state.own.length - 1)
   }
@@ -257,7 +263,7 @@ function stateFrom(phase: Phase, batch: BatchId | undefined): Ballot {
   return { stage: 'state', phase, value: batch === undefined ? 0 : 1, batch }
 }
 
-function count(ballots: readonly Ballot[]): { zeros: number; ones: number } {
+function countValues(ballots: readonly Ballot[]): { zeros: number; ones: number } {
   return {
     zeros: ballots.filter((ballot) => ballot.value === 0).length,
     ones: ballots.filter((ballot) => ballot.value === 1).length,
@@ -266,7 +272,7 @@ function count(ballots: readonly Ballot[]): { zeros: number; ones: number } {
 
 /** Returns the decision that the votes of one phase imply among `n` members, if any. */
 function decisionOf(votes: readonly Ballot[], n: number): SlotDecision | undefined {
-  const { zeros, ones } = count(votes)
+  const { zeros, ones } = countValues(votes)
   assert(ones === 0 || zeros === 0, 'consensus violation: one phase has votes for both 0 and 1')
   if (ones > tolerated(n)) return { decided: soleBatch(votes) }
   return zeros > tolerated(n) ? { decided: undefined } : undefined

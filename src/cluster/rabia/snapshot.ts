@@ -23,7 +23,8 @@ export type SnapshotContent = {
 }
 
 /**
- * The snapshot format. Any change to the encoding, even the state machine's, needs a new format.
+ * The snapshot format number. Any change to the encoding, even the state machine's, needs a new
+ * number.
  */
 const FORMAT = 1
 
@@ -49,7 +50,7 @@ export function encodeSnapshot(content: SnapshotContent, needsNewerReader = fals
 
 /** Reports whether this version supports the snapshot's format. */
 export function isReadable(bytes: Uint8Array): boolean {
-  return PREFIXES.some((prefix) => prefix.every((byte, i) => bytes[i] === byte))
+  return READABLE_PREFIXES.some((prefix) => prefix.every((byte, i) => bytes[i] === byte))
 }
 
 /** Decodes a snapshot. Throws a `data-format-newer` AetherError if a newer version created it. */
@@ -79,7 +80,7 @@ type Head = SessionTable & {
   readonly digest: string
 }
 
-const PREFIXES = FORMATS.map((format) => utf8(`{"format":${format},`))
+const READABLE_PREFIXES = FORMATS.map((format) => utf8(`{"format":${format},`))
 
 /** The byte that ends the JSON header. `JSON.stringify` escapes all newlines in the header. */
 const NEWLINE = 0x0a

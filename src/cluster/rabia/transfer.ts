@@ -21,10 +21,10 @@ export class SnapshotTransfer {
   readonly #archive = new SnapshotArchive()
   readonly #catchUp = new CatchUp()
   /** A complete snapshot from another node that is waiting to be saved. */
-  #received: Snapshot | undefined
+  #receivedSnapshot: Snapshot | undefined
   /** Number of slots, and their size in UTF-16 units, applied since the last snapshot. */
-  #slots = 0
-  #units = 0
+  #slotsSinceSnapshot = 0
+  #unitsSinceSnapshot = 0
   #trimmedBelow: SlotNumber = 0
   /** Whether a peer has sent a snapshot that this version cannot read. */
   #isOutdated = false
@@ -45,7 +45,7 @@ export class SnapshotTransfer {
    * decisions during that time.
    */
   get isInProgress(): boolean {
-    return this.#catchUp.isInProgress || this.#received !== undefined
+    return this.#catchUp.isInProgress || this.#receivedSnapshot !== undefined
   }
 
   /** Records the snapshot that the node has on its disk at startup. */
@@ -55,8 +55,8 @@ export class SnapshotTransfer {
 
   /** Counts an applied slot towards the next snapshot. */
   count(batch: Batch | undefined): void {
-    this.#slots++
-    if (batch) this.#units += sizeOf(batch)
+    this.#slotsSinceSnapshot++
+    if (batch) this.#unitsSinceSnapshot += sizeOf(batch)
   }
 
   /** Takes a snapshot if enough has been applied since the last snapshot. */
@@ -64,17 +64,20 @@ export class SnapshotTransfer {
     const { decisions, decisionUnits } = this.#limits
     // Snapshot at half the history limits. While a peer is fetching the current snapshot, wait for
     // the full limits, so that a slow reader can finish.
-    const factor = this.#archive.isBeingFetched ? 1 : 2
-    if (this.#slots * factor < decisions && this.#units * factor < decisionUnits) return
-    this.takeSnapshot()
+    const share = this.#archive.isBeingFetched ? 1 : 0.5
+    const isDue =
+      this.#slotsSinceSnapshot >= share * decisions ||
+      this.#unitsSinceSnapshot >= share * decisionUnits
+    if (isDue) this.takeSnapshot()
   }
 
   /** Takes a snapshot, unless another snapshot is being saved or the ledger has stalled. */
   takeSnapshot(): void {
-    if (!this.#archive.isIdle || this.#received || this.#ledger.stalled !== undefined) return
+    if (!this.#archive.isIdle || this.#receivedSnapshot || this.#ledger.stalled !== undefined)
+      return
     this.#out.push(this.#archive.save(this.#ledger.snapshot()))
-    this.#slots = 0
-    this.#units = 0
+    this.#slotsSinceSnapshot = 0
+    this.#unitsSinceSnapshot = 0
   }
 
   /** Sends decisions or a snapshot offer to a node that needs slot `first`, if it is decided. */
@@ -91,13 +94,16 @@ export class SnapshotTransfer {
     if (message) this.#out.send([from], message)
   }
 
+  /** Starts fetching an offered snapshot if this node needs it and can use it. */
   consider(from: NodeId, offer: SnapshotOffer): void {
     const { slot, stalled } = this.#ledger
-    if (offer.slot < slot || stalled !== undefined || this.#received || this.#isOutdated) return
+    if (offer.slot < slot || this.#receivedSnapshot) return
+    if (stalled !== undefined || this.#isOutdated) return
     const request = this.#catchUp.consider(from, offer)
     if (request) this.#out.send([from], request)
   }
 
+  /** Handles a chunk of the snapshot that is being fetched. */
   add(chunk: SnapshotChunk): void {
     const outcome = this.#catchUp.add(chunk)
     switch (outcome.kind) {
@@ -126,14 +132,14 @@ export class SnapshotTransfer {
   saved(slot: SlotNumber): Snapshot | undefined {
     const snapshot = this.#archive.saved(slot)
     if (!snapshot) return undefined
-    if (snapshot === this.#received) this.#received = undefined
+    if (snapshot === this.#receivedSnapshot) this.#receivedSnapshot = undefined
     if (snapshot.slot < this.#ledger.slot) {
       this.#ledger.history.cover(snapshot.slot)
       this.#saveReceived()
       return undefined
     }
-    this.#slots = 0
-    this.#units = 0
+    this.#slotsSinceSnapshot = 0
+    this.#unitsSinceSnapshot = 0
     return snapshot
   }
 
@@ -154,8 +160,9 @@ export class SnapshotTransfer {
 
   /** Trims the log up to the last slot that the snapshot covers and n − f members have applied. */
   trim(agreed: SlotNumber): void {
-    const below = Math.min(this.#archive.slot ?? 0, agreed) + 1
-    if (below <= Math.max(1, this.#trimmedBelow)) return
+    const lastSlot = Math.min(this.#archive.slot ?? 0, agreed)
+    const below = lastSlot + 1
+    if (lastSlot <= 0 || below <= this.#trimmedBelow) return
     this.#trimmedBelow = below
     this.#out.push({ kind: 'trim', below })
   }
@@ -167,14 +174,14 @@ export class SnapshotTransfer {
       this.#out.push({ kind: 'stalled', slot: this.#ledger.slot, reason })
       return
     }
-    this.#received = snapshotOf(bytes)
+    this.#receivedSnapshot = snapshotOf(bytes)
     this.#saveReceived()
   }
 
   /** Saves the snapshot received from a peer, or drops it if this node has caught up without it. */
   #saveReceived(): void {
-    if (!this.#received) return
-    if (this.#received.slot < this.#ledger.slot) this.#received = undefined
-    else if (this.#archive.isIdle) this.#out.push(this.#archive.save(this.#received))
+    if (!this.#receivedSnapshot) return
+    if (this.#receivedSnapshot.slot < this.#ledger.slot) this.#receivedSnapshot = undefined
+    else if (this.#archive.isIdle) this.#out.push(this.#archive.save(this.#receivedSnapshot))
   }
 }

@@ -65,8 +65,8 @@ export class VotingRight {
     if (voterSet === this.#voterSet) return
     this.#voterSet = voterSet
     this.#isVoter = voterSet.members.includes(self) && (isSelf?.() ?? true)
-    // A joining node starts at the first slots, whose voters may have left long ago. It therefore
-    // also uses its contacts.
+    // A joining node replays the log from the start, and the voters of those slots may have left
+    // long ago. It therefore also uses its contacts.
     const nodes = this.#isVoter ? voterSet.members : [...voterSet.members, ...contacts]
     this.#out.peers = [...new Set(nodes)].filter((node) => node !== self)
     if (this.#hasStarted) this.sendRecall(this.#out.peers)

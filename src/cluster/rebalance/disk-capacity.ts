@@ -2,8 +2,8 @@ import type { DiskUsage } from './move-report.ts'
 import type { PlanMember } from './planner.ts'
 
 /**
- * A disk counts as filling when less than this share or less than `FREE_BYTES_MIN` is free. That is
- * early enough to move data while the disk still accepts uploads.
+ * Free space below which a disk counts as filling: the larger of this share and `FREE_BYTES_MIN`.
+ * That is early enough to move data while the disk still accepts uploads.
  */
 const FREE_SHARE_MIN = 0.02
 const FREE_BYTES_MIN = 2 * 1_024 ** 3
@@ -11,7 +11,10 @@ const FREE_BYTES_MIN = 2 * 1_024 ** 3
 /** Cap on the required free share for small disks, whose own reserve is up to a quarter. */
 const SMALL_DISK_SHARE = 0.3
 
-/** Multiple of the minimum that plans leave free, so that the disk does not refill immediately. */
+/**
+ * Multiple of the minimum free space that plans leave free, so that the disk does not count as
+ * filling again immediately.
+ */
 const HEADROOM = 1.5
 
 /** Returns how many bytes a node can hold. A disk of unknown size counts as unlimited. */
@@ -24,9 +27,9 @@ export function diskCapacity(
   const { sizes, freeBytes, totalBytes } = usage
   const wantedBytes = Math.max(FREE_BYTES_MIN, FREE_SHARE_MIN * totalBytes)
   const freeBytesMin = Math.min(wantedBytes, SMALL_DISK_SHARE * totalBytes)
-  const heldBytes = sizes.reduce((sum, size) => sum + size, 0)
+  const storedBytes = sizes.reduce((sum, size) => sum + size, 0)
   return {
-    capacityBytes: heldBytes + freeBytes - HEADROOM * freeBytesMin,
+    capacityBytes: storedBytes + freeBytes - HEADROOM * freeBytesMin,
     isFilling: freeBytes < freeBytesMin,
   }
 }

@@ -39,7 +39,8 @@ export class MoveMeter {
   sample(table: PartitionTable, atMs: number): void {
     const steps = stepsLeft(table)
     // An increase in remaining steps means a new plan, to which the old samples do not apply.
-    if (steps === 0 || steps > (this.#samples.at(-1)?.steps ?? 0)) this.#samples = []
+    const previousSteps = this.#samples.at(-1)?.steps ?? 0
+    if (steps === 0 || steps > previousSteps) this.#samples = []
     if (steps > 0) this.#samples.push({ atMs, bytes: this.#bytesLeft(table), steps })
     if (this.#samples.length > SAMPLES_MAX) this.#samples.shift()
   }
@@ -50,9 +51,10 @@ export class MoveMeter {
     if (moving.length === 0) return undefined
     const bytesLeft = this.#bytesLeft(table)
     const bytesPerSecond = this.#rate('bytes')
-    const bySteps = stepsLeft(table) / this.#rate('steps')
-    const byBytes = bytesLeft / bytesPerSecond
-    const estimates = [bySteps, byBytes].filter((seconds) => Number.isFinite(seconds))
+    // A rate of 0 gives no finite estimate.
+    const secondsBySteps = stepsLeft(table) / this.#rate('steps')
+    const secondsByBytes = bytesLeft / bytesPerSecond
+    const estimates = [secondsBySteps, secondsByBytes].filter((seconds) => Number.isFinite(seconds))
     return {
       partitions: moving.length,
       copying: moving.filter(({ learners }) => learners !== undefined).length,
@@ -68,14 +70,17 @@ export class MoveMeter {
     const [first] = this.#samples
     const last = this.#samples.at(-1)
     if (first === undefined || last === undefined || first === last) return 0
-    return (1_000 * Math.max(0, first[metric] - last[metric])) / (last.atMs - first.atMs)
+    const decrease = Math.max(0, first[metric] - last[metric])
+    const elapsedMs = last.atMs - first.atMs
+    return (1_000 * decrease) / elapsedMs
   }
 
   #bytesLeft({ rows }: PartitionTable): number {
     const sizes = this.#reports.sizes()
     let bytes = 0
     for (const [partition, { replicas, target = [] }] of rows.entries()) {
-      bytes += (sizes[partition] ?? 0) * target.filter((id) => !replicas.includes(id)).length
+      const newCopies = target.filter((id) => !replicas.includes(id)).length
+      bytes += newCopies * (sizes[partition] ?? 0)
     }
     return Math.max(0, bytes - this.#reports.learnedBytes())
   }
@@ -87,7 +92,9 @@ function stepsLeft({ rows }: PartitionTable): number {
   for (const { replicas, target } of rows) {
     if (target === undefined) continue
     const common = target.filter((id) => replicas.includes(id)).length
-    steps += target.length + replicas.length - 2 * common + 1
+    const additions = target.length - common
+    const removals = replicas.length - common
+    steps += additions + removals + 1
   }
   return steps
 }

@@ -41,6 +41,7 @@ export function decodeMoveReport(bytes: Uint8Array): MoveReport | undefined {
   }
 }
 
+/** Number of entries in `fields`. Newer releases may append more. */
 const KNOWN_FIELD_COUNT = 5
 
 const packr = new Packr({ useRecords: false })

@@ -59,9 +59,13 @@ export function advanceMoves(
     const row = rows[partition] as PartitionRow
     const stepped = step(row, partition, facts)
     if (stepped === undefined) continue
-    const change = Number(isCopying(stepped)) - Number(isCopying(row))
-    if (change > 0 && copying >= COPYING_MAX) continue
-    copying += change
+    const wasCopying = isCopying(row)
+    const willCopy = isCopying(stepped)
+    if (willCopy && !wasCopying) {
+      if (copying >= COPYING_MAX) continue
+      copying++
+    }
+    if (wasCopying && !willCopy) copying--
     next[partition] = stepped
     steps++
     if (steps === Math.min(stepsMax, STEPS_MAX)) break
@@ -82,10 +86,12 @@ function byUrgency(rows: readonly PartitionRow[], { conditionOf }: MoveFacts): r
   return planned.sort((a, b) => a.rank - b.rank).map(({ partition }) => partition)
 }
 
+/** Returns the row after the next step of its move, or undefined if the move must wait. */
 function step(row: PartitionRow, partition: number, facts: MoveFacts): PartitionRow | undefined {
   const { replicas, primary, target = replicas, learners = [] } = row
   const missing = target.filter((id) => !replicas.includes(id))
   const isReady = (id: NodeId) => isUp(facts.conditionOf(id)) && facts.isReady(partition, id)
+  // The replicas of a settled row may change (rule 2).
   const isSettled =
     replicas.filter(isReady).length >= majority(replicas.length) &&
     facts.isEventualCopied(partition, primary)
@@ -95,7 +101,8 @@ function step(row: PartitionRow, partition: number, facts: MoveFacts): Partition
   }
   // Until the row is settled, `former` is the only indication that an earlier quorum may form.
   if (replicas.length === 2 && row.former !== undefined && !isSettled) return undefined
-  if (learners.some((id) => !missing.includes(id))) return withLearners(row, missing, facts)
+  const hasObsoleteLearner = learners.some((id) => !missing.includes(id))
+  if (hasObsoleteLearner) return withLearners(row, missing, facts)
   if (replicas.length > target.length) {
     return isSettled ? withoutSurplus(row, target, isReady, facts) : undefined
   }
@@ -141,8 +148,9 @@ function withLearners(
   { conditionOf }: MoveFacts,
 ): PartitionRow | undefined {
   const { replicas, primary, former = [] } = row
-  const writers = replicas.filter((id) => hasRoom(conditionOf(id)))
-  if (!writers.includes(primary) || writers.length < majority(replicas.length)) return undefined
+  const replicasWithRoom = replicas.filter((id) => hasRoom(conditionOf(id)))
+  if (!replicasWithRoom.includes(primary) || replicasWithRoom.length < majority(replicas.length))
+    return undefined
   return {
     ...row,
     epoch: row.epoch + 1,
@@ -171,12 +179,14 @@ function withoutSurplus(
 ): PartitionRow | undefined {
   const surplus = row.replicas.filter((id) => !target.includes(id))
   const down = surplus.find((id) => conditionOf(id) === 'down')
-  const removed = down ?? surplus.find((id) => !isReady(id)) ?? (surplus.at(-1) as NodeId)
+  const unusable = down ?? surplus.find((id) => !isReady(id))
+  const removed = unusable ?? (surplus.at(-1) as NodeId)
   const replicas = row.replicas.filter((id) => id !== removed)
   const ready = replicas.filter(isReady)
   const readyMin = down === undefined ? replicas.length : majority(replicas.length)
   if (ready.length < readyMin) return undefined
-  const primary = [row.primary, ...target, ...ready].find((id) => ready.includes(id)) as NodeId
+  const preferredPrimaries = [row.primary, ...target, ...ready]
+  const primary = preferredPrimaries.find((id) => ready.includes(id)) as NodeId
   const former = [...(row.former ?? []), removed]
   return { ...row, epoch: row.epoch + 1, replicas, primary, former, origin: undefined }
 }

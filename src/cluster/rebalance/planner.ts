@@ -14,7 +14,10 @@ import { type Candidate, type Placement, withBalancedPrimaries } from '../partit
 export type PlanMember = Candidate & {
   /** Partition bytes that the node's disk can hold, including the bytes that it already holds. */
   readonly capacityBytes: number
-  /** Whether the node must give up the excess over its capacity. Other nodes keep their excess. */
+  /**
+   * Whether the node must give up the bytes that exceed its capacity. A node that is not filling
+   * may stay above its capacity.
+   */
   readonly isFilling: boolean
 }
 
@@ -37,19 +40,22 @@ export function planRebalance(options: RebalanceOptions): Placement {
   draft.resize()
   draft.spreadOverZones()
   draft.relieveFillingDisks()
-  const isNeeded = draft.isChanged || options.isThorough === true
+  const mustLevel = draft.isChanged || options.isThorough === true
   const before = new Map(draft.loads)
-  const unlevelled = draft.sets.map((set) => [...set])
+  const unlevelled = draft.sets.map((replicas) => [...replicas])
   draft.level()
   const ids = options.members.map(({ id }) => id).sort()
-  const shouldLevel = isNeeded || isWorthwhile(before, draft.loads)
+  const shouldLevel = mustLevel || isWorthwhile(before, draft.loads)
   return withBalancedPrimaries(shouldLevel ? draft.sets : unlevelled, ids)
 }
 
 /** Weight added to each partition's size. It accounts for records, and spreads empty partitions. */
 const BASE_WEIGHT_BYTES = 64 * 1_024
 
-/** Tolerated difference between two nodes, as a share of the mean. Less would only cost copying. */
+/**
+ * Tolerated difference between two nodes' loads, as a share of the mean. A smaller difference is
+ * not worth the copying.
+ */
 const LEVEL_TOLERANCE = 0.05
 
 /**
@@ -67,12 +73,15 @@ const NEW_NODE_SHARE = 0.5
 
 function isWorthwhile(before: Loads, after: Loads): boolean {
   const mean = meanOf([...before.values()])
-  const gain = Math.max(...[...before].map(([id, load]) => Math.abs(load - (after.get(id) ?? 0))))
-  return gain > NEW_NODE_SHARE * mean || gain > Math.max(GAIN_SHARE_MIN * mean, GAIN_BYTES_MIN)
+  const loadChanges = [...before].map(([id, load]) => Math.abs(load - (after.get(id) ?? 0)))
+  const gain = Math.max(...loadChanges)
+  if (gain > NEW_NODE_SHARE * mean) return true
+  return gain > GAIN_SHARE_MIN * mean && gain > GAIN_BYTES_MIN
 }
 
 type Loads = ReadonlyMap<NodeId, number>
 
+/** A placement that the planning steps change in place. */
 class Draft {
   readonly sets: NodeId[][]
   /** Total weight of each node's replicas. */
@@ -82,7 +91,7 @@ class Draft {
   readonly #members: readonly PlanMember[]
   readonly #zones = new Map<NodeId, string>()
   /** Bytes that each node can still accept. Negative if the node is over its capacity. */
-  readonly #room = new Map<NodeId, number>()
+  readonly #roomBytes = new Map<NodeId, number>()
   readonly #sizes: readonly number[]
   readonly #replicaCount: number
   /** Partitions, largest first, so that small partitions can even out the remaining differences. */
@@ -94,32 +103,36 @@ class Draft {
     this.#replicaCount = Math.min(factor, members.length)
     this.#partitions = [...current.keys()].sort((a, b) => this.#size(b) - this.#size(a))
     for (const { id, zone, capacityBytes } of this.#members) {
+      // A node without a zone counts as a zone of its own.
       this.#zones.set(id, zone ?? `/${id}`)
-      this.#room.set(id, capacityBytes)
+      this.#roomBytes.set(id, capacityBytes)
       this.loads.set(id, 0)
     }
-    this.sets = current.map((set) => set.filter((id) => this.#zones.has(id)))
-    for (const [partition, set] of this.sets.entries()) {
-      for (const id of set) this.#updateLoad(partition, id, 1)
+    this.sets = current.map((replicas) => replicas.filter((id) => this.#zones.has(id)))
+    for (const [partition, replicas] of this.sets.entries()) {
+      for (const id of replicas) this.#updateLoad(partition, id, 1)
     }
   }
 
   /** Gives every partition its number of replicas. Uses nodes without room as a last resort. */
   resize(): void {
     for (const partition of this.#partitions) {
-      const set = this.#set(partition)
-      while (set.length > this.#replicaCount) {
-        const zonesWithout = (id: NodeId) => this.#zoneCount(set.filter((other) => other !== id))
-        const [surplus] = set.toSorted(
+      const replicas = this.#replicas(partition)
+      while (replicas.length > this.#replicaCount) {
+        // Keep as many zones as possible, and then relieve the most loaded node.
+        const zonesWithout = (id: NodeId) =>
+          this.#zoneCount(replicas.filter((other) => other !== id))
+        const [surplus] = replicas.toSorted(
           (a, b) => zonesWithout(b) - zonesWithout(a) || this.#load(b) - this.#load(a),
         )
         this.#remove(partition, surplus as NodeId)
       }
-      while (set.length < this.#replicaCount) {
-        const zonesWith = (id: NodeId) => this.#zoneCount([...set, id])
-        const hasRoom = (id: NodeId) => Number(this.#hasRoom(id, partition))
+      while (replicas.length < this.#replicaCount) {
+        // Prefer a node with room, then a new zone, and then the least loaded node.
+        const roomScore = (id: NodeId) => (this.#hasRoom(id, partition) ? 1 : 0)
+        const zonesWith = (id: NodeId) => this.#zoneCount([...replicas, id])
         const [best] = this.#nonReplicas(partition).sort(
-          (a, b) => hasRoom(b) - hasRoom(a) || zonesWith(b) - zonesWith(a),
+          (a, b) => roomScore(b) - roomScore(a) || zonesWith(b) - zonesWith(a),
         )
         this.#add(partition, best as NodeId)
       }
@@ -129,10 +142,10 @@ class Draft {
   /** Moves replicas that share a zone to zones without a replica, such as a newly added zone. */
   spreadOverZones(): void {
     for (const partition of this.#partitions) {
-      const set = this.#set(partition)
+      const replicas = this.#replicas(partition)
       for (const from of this.#heaviestFirst(partition)) {
-        const zones = this.#zoneCount(set)
-        if (zones < set.length) this.#moveOut(partition, from, zones + 1, () => true)
+        const zones = this.#zoneCount(replicas)
+        if (zones < replicas.length) this.#moveOut(partition, from, zones + 1)
       }
     }
   }
@@ -140,9 +153,9 @@ class Draft {
   relieveFillingDisks(): void {
     for (const { id } of this.#members.filter(({ isFilling }) => isFilling)) {
       for (const partition of this.#partitions) {
-        if ((this.#room.get(id) ?? 0) >= 0) break
-        const set = this.#set(partition)
-        if (set.includes(id)) this.#moveOut(partition, id, this.#zoneCount(set), () => true)
+        if ((this.#roomBytes.get(id) ?? 0) >= 0) break
+        const replicas = this.#replicas(partition)
+        if (replicas.includes(id)) this.#moveOut(partition, id, this.#zoneCount(replicas))
       }
     }
   }
@@ -155,9 +168,12 @@ class Draft {
   level(): void {
     if (this.#members.length === this.#replicaCount) return
     const mean = meanOf([...this.loads.values()])
-    this.#moveWhile((from, to, weight) => from - weight / 2 > mean && to + weight / 2 < mean)
+    // A move of `weight` brings a node closer to the mean if the node is over half of that away.
+    this.#moveWhile(
+      (fromLoad, toLoad, weight) => fromLoad - weight / 2 > mean && toLoad + weight / 2 < mean,
+    )
     const tolerance = LEVEL_TOLERANCE * mean
-    this.#moveWhile((from, to, weight) => from - to > Math.max(weight, tolerance))
+    this.#moveWhile((fromLoad, toLoad, weight) => fromLoad - toLoad > Math.max(weight, tolerance))
   }
 
   /**
@@ -168,7 +184,7 @@ class Draft {
   #moveWhile(isGain: (fromLoad: number, toLoad: number, weight: number) => boolean): void {
     const moveOne = (partition: number) => {
       const weight = this.#size(partition) + BASE_WEIGHT_BYTES
-      const zones = this.#zoneCount(this.#set(partition))
+      const zones = this.#zoneCount(this.#replicas(partition))
       return this.#heaviestFirst(partition).some((from) => {
         const accepts = (to: NodeId) => isGain(this.#load(from), this.#load(to), weight)
         return this.#moveOut(partition, from, zones, accepts)
@@ -191,9 +207,9 @@ class Draft {
     partition: number,
     from: NodeId,
     zonesMin: number,
-    accepts: (to: NodeId) => boolean,
+    accepts: (to: NodeId) => boolean = () => true,
   ): boolean {
-    const staying = this.#set(partition).filter((id) => id !== from)
+    const staying = this.#replicas(partition).filter((id) => id !== from)
     const to = this.#nonReplicas(partition).find(
       (id) =>
         accepts(id) &&
@@ -207,14 +223,14 @@ class Draft {
   }
 
   #add(partition: number, id: NodeId): void {
-    this.#set(partition).push(id)
+    this.#replicas(partition).push(id)
     this.#updateLoad(partition, id, 1)
     this.isChanged = true
   }
 
   #remove(partition: number, id: NodeId): void {
-    const set = this.#set(partition)
-    set.splice(set.indexOf(id), 1)
+    const replicas = this.#replicas(partition)
+    replicas.splice(replicas.indexOf(id), 1)
     this.#updateLoad(partition, id, -1)
     this.isChanged = true
   }
@@ -222,29 +238,29 @@ class Draft {
   #updateLoad(partition: number, id: NodeId, sign: 1 | -1): void {
     const size = this.#size(partition)
     this.loads.set(id, this.#load(id) + sign * (size + BASE_WEIGHT_BYTES))
-    this.#room.set(id, (this.#room.get(id) ?? 0) - sign * size)
+    this.#roomBytes.set(id, (this.#roomBytes.get(id) ?? 0) - sign * size)
   }
 
   /** Returns the members without a replica of the partition, least loaded first. */
   #nonReplicas(partition: number): NodeId[] {
-    const set = this.#set(partition)
-    const ids = this.#members.map(({ id }) => id).filter((id) => !set.includes(id))
+    const replicas = this.#replicas(partition)
+    const ids = this.#members.map(({ id }) => id).filter((id) => !replicas.includes(id))
     return ids.sort((a, b) => this.#load(a) - this.#load(b))
   }
 
   #heaviestFirst(partition: number): readonly NodeId[] {
-    return this.#set(partition).toSorted((a, b) => this.#load(b) - this.#load(a))
+    return this.#replicas(partition).toSorted((a, b) => this.#load(b) - this.#load(a))
   }
 
   #hasRoom(id: NodeId, partition: number): boolean {
-    return (this.#room.get(id) ?? 0) >= this.#size(partition)
+    return (this.#roomBytes.get(id) ?? 0) >= this.#size(partition)
   }
 
-  #zoneCount(set: readonly NodeId[]): number {
-    return new Set(set.map((id) => this.#zones.get(id))).size
+  #zoneCount(replicas: readonly NodeId[]): number {
+    return new Set(replicas.map((id) => this.#zones.get(id))).size
   }
 
-  #set(partition: number): NodeId[] {
+  #replicas(partition: number): NodeId[] {
     return this.sets[partition] as NodeId[]
   }
 

@@ -53,7 +53,7 @@ export class Rebalancer {
   #lastCheck = { layout: '', usage: '', atMs: 0 }
   #reliefPausedUntilMs = 0
   /** Time at which this node last saw a new table. */
-  #changedMs = 0
+  #tableChangedAtMs = 0
 
   constructor(reports: MoveReports, replaceAfterMs = REPLACE_AFTER_MS) {
     this.#reports = reports
@@ -61,8 +61,8 @@ export class Rebalancer {
   }
 
   /**
-   * Tracks how long members have been down, not counting time without a quorum. Call it every
-   * `ROLES_TICK_MS`.
+   * Tracks how long members have been down. The time restarts from zero while there is no quorum.
+   * Call it every `ROLES_TICK_MS`.
    */
   tick(conditions: MemberConditions, hasQuorum: boolean): void {
     this.#nowMs += ROLES_TICK_MS
@@ -76,7 +76,7 @@ export class Rebalancer {
 
   /** Records the time of a table change. Call it with each new table. */
   tableChanged(): void {
-    this.#changedMs = this.#nowMs
+    this.#tableChangedAtMs = this.#nowMs
   }
 
   /**
@@ -106,6 +106,7 @@ export class Rebalancer {
     const excluded = new Map<NodeId, Exclusion>()
     for (const [id, condition] of conditions) {
       const downMs = this.#nowMs - (this.#downSinceMs.get(id) ?? this.#nowMs)
+      // An absent member stays excluded until it is steady again.
       const isAbsent = before.has(id) ? condition !== 'steady' : downMs > this.#replaceAfterMs
       if (before.get(id) === 'draining') excluded.set(id, 'draining')
       else if (isAbsent) excluded.set(id, 'absent')
@@ -115,6 +116,7 @@ export class Rebalancer {
     return isSame ? undefined : excluded
   }
 
+  /** Returns the rows with new targets, or undefined if no plan is due or it changes nothing. */
   #retarget(
     table: PartitionTable,
     candidates: readonly Candidate[],
@@ -136,12 +138,13 @@ export class Rebalancer {
     })
     const sizes = this.#reports.sizes()
     const usage = usageKey(members, sizes)
-    const isUnchanged = isSameLayout && usage === this.#lastCheck.usage
-    const rows = isUnchanged ? undefined : retarget({ table, members, sizes })
+    const hasNewInputs = !isSameLayout || usage !== this.#lastCheck.usage
+    const rows = hasNewInputs ? retarget({ table, members, sizes }) : undefined
     if (rows === undefined) this.#lastCheck = { layout, usage, atMs: this.#nowMs }
     return rows
   }
 
+  /** Returns the rows after the next move steps. Builds throttle the steps that are not urgent. */
   #advance(
     table: PartitionTable,
     conditions: MemberConditions,
@@ -149,10 +152,10 @@ export class Rebalancer {
   ): readonly PartitionRow[] | undefined {
     const { version, rows, excluded } = table
     const isFilling = (id: NodeId) => diskCapacity(this.#reports.usageOf(id)).isFilling
-    const needsRoom = [...conditions.keys()].some(isFilling)
+    const isAnyDiskFilling = [...conditions.keys()].some(isFilling)
     const isThrottled =
-      isBusy && !needsRoom && !rows.some((row) => isMissingCopies(row, conditions))
-    if (isThrottled && this.#nowMs - this.#changedMs < BUSY_PAUSE_MS) return undefined
+      isBusy && !isAnyDiskFilling && !rows.some((row) => isMissingCopies(row, conditions))
+    if (isThrottled && this.#nowMs - this.#tableChangedAtMs < BUSY_PAUSE_MS) return undefined
     const facts: MoveFacts = {
       conditionOf: (id) => conditions.get(id) ?? 'down',
       isGone: (id) => !conditions.has(id) || excluded?.get(id) === 'absent',
@@ -162,7 +165,8 @@ export class Rebalancer {
     }
     const stepsMax = isThrottled ? BUSY_STEPS_PER_MEMBER * conditions.size : undefined
     const next = advanceMoves(rows, facts, stepsMax)
-    if (next !== undefined && needsRoom) this.#reliefPausedUntilMs = this.#nowMs + RELIEF_PAUSE_MS
+    if (next !== undefined && isAnyDiskFilling)
+      this.#reliefPausedUntilMs = this.#nowMs + RELIEF_PAUSE_MS
     return next
   }
 }

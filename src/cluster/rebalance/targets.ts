@@ -25,25 +25,25 @@ export function retarget(options: TargetOptions): readonly PartitionRow[] | unde
   if (members.length === 0) return undefined
   const isEligible = (id: NodeId) => members.some((member) => member.id === id)
   const isPlaceholder = placeholderPredicate(options)
-  const planFrom = (current: Placement, isThorough: boolean) => {
+  const planFrom = (current: Placement, { isThorough }: { isThorough: boolean }) => {
     const plan = planRebalance({ members, factor, sizes, current, isThorough })
     const next = rows.map((row, partition) => {
-      const kept = row.replicas.filter((id) => !isEligible(id) && isPlaceholder(id))
-      const target = [...(plan[partition] ?? []), ...kept].slice(0, factor)
+      const placeholders = row.replicas.filter((id) => !isEligible(id) && isPlaceholder(id))
+      const target = [...(plan[partition] ?? []), ...placeholders].slice(0, factor)
       const isSame = target.join() === (row.target ?? row.replicas).join()
       return isSame || row.primary === LOST ? row : withTarget(row, target)
     })
     return next.some((row, partition) => row !== rows[partition]) ? next : undefined
   }
   const intended = rows.map(({ replicas, target }) => target ?? replicas)
-  const next = planFrom(intended, false)
+  const next = planFrom(intended, { isThorough: false })
   if (next === undefined || rows.every(({ target }) => target === undefined)) return next
-  // Plan the moves that have not begun again, because some may have become unnecessary.
-  const begun = rows.map((row) => {
+  // Replan the moves that have not begun, because some may have become unnecessary.
+  const withBegunMoves = rows.map((row) => {
     if (row.target !== undefined && hasMoveBegun(row)) return row.target
     return row.replicas
   })
-  return planFrom(begun, true)
+  return planFrom(withBegunMoves, { isThorough: true })
 }
 
 /**

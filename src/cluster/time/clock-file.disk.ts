@@ -15,16 +15,17 @@ export function uptimeMs(): number {
 }
 
 /**
- * Reads the saved state, or returns undefined if the file is missing or invalid. After a reboot or
- * on another machine the elapsed time is unknown, and counts as zero.
+ * Reads the saved state, or returns undefined if the file is missing, unreadable or invalid. After
+ * a reboot or on another machine the elapsed time is unknown, and counts as zero.
  */
 export async function readGuard(path: string): Promise<SavedGuard | undefined> {
   try {
     const saved = JSON.parse(await readFile(path, 'utf8'))
     const { trustedMs, jump } = saved.guard
-    const numbers = [trustedMs, saved.uptimeMs, ...(jump ? [jump.byMs, jump.waitMs] : [])]
+    const numbers = [trustedMs, saved.uptimeMs]
+    if (jump) numbers.push(jump.byMs, jump.waitMs)
     if (!numbers.every(Number.isFinite)) return undefined
-    const isSameBoot = saved.boot === (await bootId()) && saved.uptimeMs <= uptimeMs()
+    const isSameBoot = saved.boot === (await readBootId()) && saved.uptimeMs <= uptimeMs()
     return { guard: { trustedMs, jump }, uptimeMs: isSameBoot ? saved.uptimeMs : uptimeMs() }
   } catch {
     return undefined
@@ -32,13 +33,16 @@ export async function readGuard(path: string): Promise<SavedGuard | undefined> {
 }
 
 export async function writeGuard(path: string, saved: SavedGuard): Promise<void> {
-  await replaceFile(localDisk, path, utf8(JSON.stringify({ ...saved, boot: await bootId() })))
+  await replaceFile(localDisk, path, utf8(JSON.stringify({ ...saved, boot: await readBootId() })))
 }
 
 /**
- * Returns the Linux boot id, or the host name on other systems. The fallback is safe, because on
- * the same machine at least the difference between two uptimes has elapsed.
+ * Returns the Linux boot id, or the host name on other systems. The host name misses a reboot,
+ * which is safe: the difference between two uptimes of one machine never exceeds the elapsed time.
  */
-function bootId(): Promise<string> {
-  return readFile('/proc/sys/kernel/random/boot_id', 'utf8').then((id) => id.trim(), hostname)
+function readBootId(): Promise<string> {
+  return readFile('/proc/sys/kernel/random/boot_id', 'utf8').then(
+    (id) => id.trim(),
+    () => hostname(),
+  )
 }

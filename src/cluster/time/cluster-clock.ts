@@ -64,6 +64,7 @@ export class ClusterClock implements DeletionClock {
   /** Records the wall clock time from a heartbeat of `peer`. */
   recordPeerClock(peer: NodeId, clockMs: number): void {
     this.#peers.record(peer, clockMs, this.#options.monotonic.nowMs())
+    // While the cluster time is unknown, this report may complete the majority.
     if (this.reachedMs() === 0) this.advance(0)
   }
 
@@ -73,8 +74,10 @@ export class ClusterClock implements DeletionClock {
    */
   advance(elapsedMs: number): void {
     const wallMs = this.#options.wall.nowMs()
-    const hasOthers = this.#options.voters().length > 1
-    this.#guard = hasOthers ? { trustedMs: wallMs } : advanceGuard(this.#guard, elapsedMs, wallMs)
+    const hasSeveralVoters = this.#options.voters().length > 1
+    this.#guard = hasSeveralVoters
+      ? { trustedMs: wallMs }
+      : advanceGuard(this.#guard, elapsedMs, wallMs)
     if (this.#isOnlyVoter()) {
       const times = [wallMs, this.#guard.trustedMs]
       this.#current.set({ wallMs, reachedMs: Math.min(...times), stampMs: Math.max(...times) })
@@ -105,10 +108,12 @@ export class ClusterClock implements DeletionClock {
     const voters = this.#options.voters()
     const times = voters.flatMap((id) => this.#clockOf(id, wallMs) ?? []).sort((a, b) => a - b)
     const majority = quorum(Math.max(1, voters.length))
-    const reachedMs = times.at(-majority) ?? 0
-    const latestMs = times[majority - 1] ?? Math.max(wallMs, ...times)
-    const isOwnClockAccurate = Math.abs(latestMs - wallMs) <= CLOCK_TOLERANCE_MS
-    return { wallMs, reachedMs, stampMs: isOwnClockAccurate ? wallMs : latestMs }
+    if (times.length < majority) {
+      return { wallMs, reachedMs: 0, stampMs: preferOwnClock(wallMs, Math.max(wallMs, ...times)) }
+    }
+    const reachedMs = Math.min(...times.slice(-majority))
+    const latestMs = Math.max(...times.slice(0, majority))
+    return { wallMs, reachedMs, stampMs: preferOwnClock(wallMs, latestMs) }
   }
 
   #clockOf(node: NodeId, wallMs: number): number | undefined {
@@ -120,4 +125,9 @@ export class ClusterClock implements DeletionClock {
     const voters = this.#options.voters()
     return voters.length === 1 && voters[0] === this.#options.self
   }
+}
+
+/** Returns `wallMs` if it is within the tolerance of `clusterMs`, and otherwise `clusterMs`. */
+function preferOwnClock(wallMs: number, clusterMs: number): number {
+  return Math.abs(clusterMs - wallMs) <= CLOCK_TOLERANCE_MS ? wallMs : clusterMs
 }

@@ -17,7 +17,10 @@ export type NodeClockOptions = {
 
 const TICK_MS = 1_000
 
-/** Save interval. After a power failure, deletions lag by at most this much, for as long again. */
+/**
+ * Save interval. After a power failure, the time since the last save counts as a clock jump, which
+ * delays deletions by the same amount.
+ */
 const SAVE_INTERVAL_MS = 10 * 60_000
 
 /** Runs the `ClusterClock` of this node with the machine's clocks and the members' heartbeats. */

@@ -1,7 +1,10 @@
 import type { NodeId } from '../../base/ids.ts'
 
 type Reports = {
-  /** The last reported time, used to skip duplicates. Heartbeats repeat a report until the next. */
+  /**
+   * The last reported time. It identifies duplicates, because several heartbeats may carry the same
+   * report.
+   */
   readonly lastClockMs: number
   readonly receivedMs: number
   /** Each reported time minus the monotonic time of its arrival, oldest first. */
@@ -11,7 +14,10 @@ type Reports = {
 /** Reports kept per peer. Delays make a clock appear behind, so the highest offset is used. */
 const REPORTS_KEPT = 5
 
-/** Age at which a report expires, since the clock may have been set. It outlasts a node restart. */
+/**
+ * Age at which a report expires, because the peer's clock may have been changed since. It is longer
+ * than a node restart takes.
+ */
 const REPORT_AGE_MAX_MS = 60_000
 
 /** Estimates peers' wall clocks from their heartbeats. `nowMs` is this node's monotonic time. */
@@ -19,7 +25,7 @@ export class PeerClocks {
   readonly #reports = new Map<NodeId, Reports>()
 
   record(peer: NodeId, clockMs: number, nowMs: number): void {
-    const reports = this.#recent(peer, nowMs)
+    const reports = this.#recentReports(peer, nowMs)
     if (this.#reports.get(peer)?.lastClockMs === clockMs) return
     const offsetsMs = [...(reports?.offsetsMs ?? []), clockMs - nowMs].slice(-REPORTS_KEPT)
     this.#reports.set(peer, { lastClockMs: clockMs, receivedMs: nowMs, offsetsMs })
@@ -27,11 +33,11 @@ export class PeerClocks {
 
   /** Returns the peer's estimated wall clock time, or undefined without a recent report. */
   clockOf(peer: NodeId, nowMs: number): number | undefined {
-    const reports = this.#recent(peer, nowMs)
+    const reports = this.#recentReports(peer, nowMs)
     return reports && Math.floor(nowMs + Math.max(...reports.offsetsMs))
   }
 
-  #recent(peer: NodeId, nowMs: number): Reports | undefined {
+  #recentReports(peer: NodeId, nowMs: number): Reports | undefined {
     const reports = this.#reports.get(peer)
     if (reports === undefined) return undefined
     return nowMs - reports.receivedMs <= REPORT_AGE_MAX_MS ? reports : undefined

@@ -31,7 +31,7 @@ export type ClusterVerifierOptions = LocalCheckOptions & {
  */
 const TIMEOUTS_MS = { check: 5_000, findings: 12_000, holders: 12_000 }
 
-const OLDER_MEMBERS = err({
+const UPGRADE_REQUIRED = err({
   kind: 'unavailable',
   reason: 'all members must first be upgraded to a release that supports data verification',
 } as const)
@@ -45,7 +45,7 @@ type Handlers = { readonly [N in CallName]: (input: Input<N>) => Promise<Output<
 export class ClusterVerifier implements Verifier {
   readonly #options: ClusterVerifierOptions
   readonly #closing = new AbortController()
-  readonly #check: LocalCheck
+  readonly #localCheck: LocalCheck
   readonly #handlers: Handlers
   readonly #calls: Calls
   readonly #inFlight = new Set<Promise<unknown>>()
@@ -56,11 +56,11 @@ export class ClusterVerifier implements Verifier {
     const { signal } = this.#closing
     const search = new HolderSearch(map, placement)
     this.#options = options
-    this.#check = new LocalCheck(options)
+    this.#localCheck = new LocalCheck(options)
     this.#handlers = {
       check: async (shouldStart) => {
-        if (shouldStart) this.#check.start(signal)
-        return this.#check.progress
+        if (shouldStart) this.#localCheck.start(signal)
+        return this.#localCheck.progress
       },
       findings: (shouldRecount) => this.#findings(shouldRecount),
       holders: (query) => search.find(query, signal),
@@ -78,35 +78,35 @@ export class ClusterVerifier implements Verifier {
   }
 
   start(): Promise<Result<readonly MemberCheck[], Unavailable>> {
-    return this.#checks(true)
+    return this.#collectChecks({ shouldStart: true })
   }
 
   progress(): Promise<Result<readonly MemberCheck[], Unavailable>> {
-    return this.#checks(false)
+    return this.#collectChecks({ shouldStart: false })
   }
 
   async unreadable(
     spaces: readonly string[],
     shouldRecount: boolean,
   ): Promise<Result<Unreadable, Unavailable>> {
-    if (!this.#options.isEnabled()) return OLDER_MEMBERS
+    if (!this.#options.isEnabled()) return UPGRADE_REQUIRED
     const findings = await this.#callAll('findings', shouldRecount)
     const records = findings.flatMap(({ output }) => output?.records ?? [])
     // A blob with a damaged manifest is also unreadable.
     const manifests = records.filter(({ space }) => space === MANIFEST_SPACE)
-    const all = new Set<Digest>([
+    const allBlobs = new Set<Digest>([
       ...findings.flatMap(({ output }) => output?.blobs ?? []),
       ...manifests.map(({ partitionKey }) => partitionKey).filter(isDigest),
     ])
-    const blobs = [...all].sort().slice(0, UNREADABLE_MAX)
-    const found = blobs.length === 0 ? [] : await this.#callAll('holders', { spaces, blobs })
-    const responses = [...findings, ...found]
+    const blobs = [...allBlobs].sort().slice(0, UNREADABLE_MAX)
+    const searches = blobs.length === 0 ? [] : await this.#callAll('holders', { spaces, blobs })
+    const responses = [...findings, ...searches]
     const areAllComplete = responses.every(({ output }) => output?.isComplete === true)
     return ok({
       blobs,
-      holders: found.flatMap(({ output }) => output?.holders ?? []),
+      holders: searches.flatMap(({ output }) => output?.holders ?? []),
       records: records.filter(({ space }) => space !== MANIFEST_SPACE),
-      isComplete: blobs.length === all.size && areAllComplete,
+      isComplete: blobs.length === allBlobs.size && areAllComplete,
     })
   }
 
@@ -114,24 +114,29 @@ export class ClusterVerifier implements Verifier {
   async close(): Promise<void> {
     this.#closing.abort()
     this.#calls.close()
-    await Promise.allSettled([this.#check.ended(), ...this.#inFlight])
+    await Promise.allSettled([this.#localCheck.ended(), ...this.#inFlight])
   }
 
-  async #checks(shouldStart: boolean): Promise<Result<readonly MemberCheck[], Unavailable>> {
-    if (!this.#options.isEnabled()) return OLDER_MEMBERS
+  async #collectChecks({
+    shouldStart,
+  }: {
+    shouldStart: boolean
+  }): Promise<Result<readonly MemberCheck[], Unavailable>> {
+    if (!this.#options.isEnabled()) return UPGRADE_REQUIRED
     const responses = await this.#callAll('check', shouldStart)
     return ok(responses.map(({ node, output }) => ({ node, check: output })))
   }
 
   async #findings(shouldRecount: boolean): Promise<Output<'findings'>> {
     const { replicaCounter, isIndexed } = this.#options.maintenance
-    const counted =
+    const counts =
       shouldRecount && isIndexed
         ? replicaCounter.recount(this.#closing.signal)
         : replicaCounter.latest
-    const blobs = [...(await counted).unreadable]
+    const { unreadable } = await counts
+    const blobs = [...unreadable]
     const isComplete = isIndexed && blobs.length < UNREADABLE_MAX
-    return { blobs, records: this.#check.damagedKeys, isComplete }
+    return { blobs, records: this.#localCheck.damagedKeys, isComplete }
   }
 
   #callAll<N extends CallName>(name: N, input: Input<N>) {

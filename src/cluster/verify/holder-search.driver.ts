@@ -13,7 +13,8 @@ const RECORD_BYTES_MAX = 16 * 1_024
 const HOLDERS_MAX = 1_000
 
 /**
- * Result cache lifetime. It covers a retry after a timeout, but is short since paths can change.
+ * Time for which a result is cached. It covers a retry after a timeout, and is short because the
+ * records can change.
  */
 const CACHE_MS = 60_000
 
@@ -48,7 +49,7 @@ export class HolderSearch {
   }
 
   async #search({ spaces, blobs }: HolderQuery, signal: AbortSignal): Promise<Holders> {
-    const wanted = new Set(blobs)
+    const wantedBlobs = new Set(blobs)
     const holders: BlobHolder[] = []
     let isComplete = true
     for (const space of spaces) {
@@ -56,7 +57,7 @@ export class HolderSearch {
         signal.throwIfAborted()
         if (!this.#placement.leads(partition)) continue
         try {
-          for await (const holder of this.#holdersIn(space, partition, wanted)) {
+          for await (const holder of this.#scanPartition(space, partition, wantedBlobs)) {
             holders.push(holder)
             if (holders.length === HOLDERS_MAX) return { holders, isComplete: false }
           }
@@ -69,11 +70,11 @@ export class HolderSearch {
     return { holders, isComplete }
   }
 
-  async *#holdersIn(space: string, partition: PartitionId, wanted: ReadonlySet<Digest>) {
+  async *#scanPartition(space: string, partition: PartitionId, wantedBlobs: ReadonlySet<Digest>) {
     for await (const { partitionKey, sortKey, value } of this.#map.entriesHere(space, partition)) {
       if (value.length > RECORD_BYTES_MAX) continue
       const digests = (Buffer.from(value).toString('latin1').match(DIGEST) ?? []) as Digest[]
-      const blob = digests.find((digest) => wanted.has(digest))
+      const blob = digests.find((digest) => wantedBlobs.has(digest))
       if (blob !== undefined) yield { space, partitionKey, sortKey, blob }
     }
   }

@@ -45,8 +45,11 @@ export type CallName = keyof VerifyCalls
 export type Input<N extends CallName> = VerifyCalls[N]['input']
 export type Output<N extends CallName> = VerifyCalls[N]['output']
 
+/** Maximum length of a problem's description, in UTF-16 units. */
+const PROBLEM_UNITS_MAX = 4_096
+
 const count = whole(0)
-const digest = plain<Digest>('digest', (it) => typeof it === 'string' && isDigest(it))
+const digest = plain<Digest>('digest', (packed) => typeof packed === 'string' && isDigest(packed))
 const key = word(0, KEY_BYTES_MAX)
 const RECORD_KEY_FIELDS = { space: key, partitionKey: key, sortKey: key }
 
@@ -65,7 +68,7 @@ const CALLS: {
       repairedChunks: count,
       damagedRecords: count,
       missingChunks: count,
-      problems: list(word(0, 4_096)),
+      problems: list(word(0, PROBLEM_UNITS_MAX)),
     }),
   },
   findings: {

@@ -51,7 +51,8 @@ export class WeeklyScrub {
     const { partition, dueMs, finishedMs } = this.#position
     const nowMs = Date.now()
     // A due time more than one step ahead means that the clock was set back, so it is ignored.
-    if (dueMs > nowMs && dueMs <= nowMs + STEP_MS) return
+    const waitMs = dueMs - nowMs
+    if (waitMs > 0 && waitMs <= STEP_MS) return
     const throttle: Throttle = (sizeBytes) => this.#rate.spend(sizeBytes)
     const isLast = partition === PARTITION_COUNT - 1
     try {
@@ -62,7 +63,7 @@ export class WeeklyScrub {
       if (!signal.aborted) {
         this.#position = {
           partition: (partition + 1) % PARTITION_COUNT,
-          dueMs: Math.min(nowMs, Math.max(dueMs, nowMs - WEEK_MS)) + STEP_MS,
+          dueMs: nextDueMs(dueMs, nowMs),
           finishedMs: isLast ? Date.now() : finishedMs,
         }
         // Ignore errors. If a full disk or a power loss destroys the file, the round restarts.
@@ -73,17 +74,25 @@ export class WeeklyScrub {
 
   async #load(): Promise<Position> {
     try {
-      const { partition, dueMs, finishedMs } = JSON.parse(
-        await readFile(this.#options.path, 'utf8'),
-      )
+      const text = await readFile(this.#options.path, 'utf8')
+      const { partition, dueMs, finishedMs } = JSON.parse(text)
       const isPartition =
         Number.isInteger(partition) && partition >= 0 && partition < PARTITION_COUNT
       if (isPartition && Number.isFinite(dueMs)) {
         return { partition, dueMs, finishedMs: Number(finishedMs) || undefined }
       }
     } catch {
-      // The file does not exist yet or is truncated, so start a new round.
+      // The file is missing, unreadable or truncated, so start a new round.
     }
     return { partition: 0, dueMs: Date.now() + STEP_MS }
   }
+}
+
+/**
+ * Returns the due time of the partition after the partition that was due at `dueMs`. A node that is
+ * behind catches up by at most one round. A `dueMs` in the future counts as now.
+ */
+function nextDueMs(dueMs: number, nowMs: number): number {
+  const notTooOldMs = Math.max(dueMs, nowMs - WEEK_MS)
+  return Math.min(notTooOldMs, nowMs) + STEP_MS
 }

@@ -1,6 +1,5 @@
 import { randomBytes } from 'node:crypto'
 import type { Server, Socket } from 'node:net'
-import { err } from '../../base/result.ts'
 import { Claims } from './claims.ts'
 import { Connection, SILENT_TICKS_MAX } from './connection.tcp.ts'
 import type { DropReason } from './count.ts'
@@ -32,7 +31,8 @@ export class Acceptor {
   readonly #server: Server
   readonly #secretTls: SecretTlsServer
   /**
-   * Pending connections by remote endpoint, oldest first. Memory, duration and count are limited.
+   * Pending connections by remote endpoint, oldest first. Their number, their duration and the
+   * memory of each are limited.
    */
   readonly #pending = new Map<string, PendingHandshake>()
   readonly #claims: Claims<Inbound>
@@ -45,16 +45,15 @@ export class Acceptor {
     this.#secretTls = new SecretTlsServer(options.transport, {
       onNode: (socket) => this.#greet(withTls(socket)),
       onInvited: (socket, invitation) => {
-        this.#forget(endpointKey(socket))
+        this.#removePending(endpointKey(socket))
         invitations?.serve(socket, invitation)
       },
     })
-    this.#server = serverWith(
-      tls,
-      (socket) => this.#trackPending(socket),
-      (bound) => this.#greet(bound),
-      (host, reason) => onUntrustedCertificate?.(host, reason),
-    )
+    this.#server = serverWith(tls, {
+      onRaw: (socket) => this.#trackPending(socket),
+      onReady: (bound) => this.#greet(bound),
+      onUntrustedCertificate: (host, reason) => onUntrustedCertificate?.(host, reason),
+    })
   }
 
   listen(): Promise<Address> {
@@ -81,8 +80,10 @@ export class Acceptor {
   tick(): void {
     const { limits, transport } = this.#options
     for (const { connection, hello } of this.#claims.holders) {
-      // A silent connection must close on time if another is waiting, or that looks like a clone.
-      connection.tick(transport.isSlow?.(hello.node) && !this.#claims.isContested(hello.node))
+      // Allow no extra time while a second connection of the node is waiting. Otherwise its wait
+      // would expire first, and it would be rejected as a clone.
+      const getsExtraTime = transport.isSlow?.(hello.node) && !this.#claims.isContested(hello.node)
+      connection.tick(getsExtraTime)
     }
     for (const duplicate of this.#claims.tick(limits.pingMs)) {
       this.#denyAdmission(duplicate, 'duplicate')
@@ -117,10 +118,12 @@ export class Acceptor {
       if (this.#pending.get(key) === pending) this.#evict(key)
     })
     // A legitimate handshake takes milliseconds, so the oldest pending one is the most suspicious.
-    const all = [...this.#pending.keys()]
-    const sameHost = all.filter((other) => this.#pending.get(other)?.host === pending.host)
-    this.#evictOldest(sameHost, limits.pendingHandshakesPerHost)
-    this.#evictOldest(all, limits.pendingHandshakes)
+    const pendingKeys = [...this.#pending.keys()]
+    const sameHostKeys = pendingKeys.filter(
+      (other) => this.#pending.get(other)?.host === pending.host,
+    )
+    this.#evictOldest(sameHostKeys, limits.pendingHandshakesPerHost)
+    this.#evictOldest(pendingKeys, limits.pendingHandshakes)
   }
 
   /** Evicts the first of `keys`, which is the oldest, if there are more than `limit`. */
@@ -133,15 +136,16 @@ export class Acceptor {
     const pending = this.#pending.get(key)
     if (pending === undefined) return
     this.#countError(key, 'unauthenticated')
-    this.#forget(key)
+    this.#removePending(key)
     pending.socket.destroy()
   }
 
-  #forget(key: string): void {
+  #removePending(key: string): void {
     clearTimeout(this.#pending.get(key)?.deadline)
     this.#pending.delete(key)
   }
 
+  /** Starts the handshake. It runs again inside TLS if the dialer accepts the offer of TLS. */
   #greet({ socket, isEncrypted, channelBinding }: BoundSocket): void {
     const { transport } = this.#options
     const key = endpointKey(socket)
@@ -159,8 +163,10 @@ export class Acceptor {
     const connection = new Connection(socket, {
       onTls: offersTls ? (raw) => this.#secretTls.accept(raw) : undefined,
       onPiece: (piece) => {
-        const introduction =
-          inbound === undefined ? handshake.verifyIntroduction(piece) : err('malformed' as const)
+        // A dialer sends only one piece.
+        if (inbound !== undefined)
+          return this.#failHandshake({ connection, key, fault: 'malformed' })
+        const introduction = handshake.verifyIntroduction(piece)
         if (!introduction.ok) {
           return this.#failHandshake({ connection, key, fault: introduction.error })
         }
@@ -173,7 +179,7 @@ export class Acceptor {
         const introduced = { connection, hello, key, host, handshake, isEncrypted }
         inbound = introduced
         this.#admit(introduction.value).then(
-          (admission) => this.#conclude(introduced, admission),
+          (admission) => this.#completeHandshake(introduced, admission),
           () => connection.end('could not check whether the peer is allowed to connect'),
         )
       },
@@ -189,8 +195,8 @@ export class Acceptor {
   }
 
   async #admit({ to, sought, hello }: Introduction): Promise<Admission> {
-    // The peer meant to dial another node, and the response tells it which node this is. Admitting
-    // it would close the connection on which it sends to this node.
+    // The peer meant to dial another node. Reject it: the response still tells it which node it has
+    // reached, and admitting it would close its real connection to this node.
     if (to !== this.#options.transport.hello().node) return { admit: false, reason: 'not-a-member' }
     return this.#options.transport.admit(hello, sought)
   }
@@ -199,7 +205,7 @@ export class Acceptor {
    * Sends the admission decision. If the peer already has another connection, the response is
    * deferred until `Claims` has resolved the conflict.
    */
-  #conclude(inbound: Inbound, decision: Admission): void {
+  #completeHandshake(inbound: Inbound, decision: Admission): void {
     const { connection, hello, key } = inbound
     if (connection.hasEnded) return
     // Confirm the decision, because the membership may have changed in the meantime. The rest of
@@ -218,13 +224,13 @@ export class Acceptor {
     }
     const keys = this.#respond(inbound, admission)
     connection.open(needsMacs(inbound.isEncrypted, this.#options.transport) ? keys : undefined)
-    this.#forget(key)
+    this.#removePending(key)
     this.#options.onAdmitted(hello, inbound.host)
   }
 
   #ended(inbound: Inbound): void {
     for (const next of this.#claims.end(inbound.hello.node, inbound)) {
-      this.#conclude(next, { admit: true })
+      this.#completeHandshake(next, { admit: true })
     }
   }
 

@@ -3,8 +3,9 @@ import type { Address } from './transport.ts'
 /** Parses `host:port`, or returns undefined if `text` is invalid. Port 0 means any free port. */
 export function parseAddress(text: string): Address | undefined {
   const match = /^(?:\[([0-9A-Fa-f:.%]+)\]|([0-9A-Za-z._-]+)):(\d{1,5})$/.exec(text)
-  const host = match?.[1] ?? match?.[2]
-  const port = Number(match?.[3])
+  const [, ipv6Address, nameOrIpv4Address, digits] = match ?? []
+  const host = ipv6Address ?? nameOrIpv4Address
+  const port = Number(digits)
   if (host === undefined || port > PORT_MAX || text.length > ADDRESS_UNITS_MAX) return undefined
   return { host, port }
 }

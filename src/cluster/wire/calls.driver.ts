@@ -22,7 +22,7 @@ export class Calls {
   readonly #options: CallsOptions
   readonly #limits: CallLimits
   readonly #peers = new Map<NodeId, PeerLoad>()
-  #lastNumber = randomInt(2 ** 40)
+  #lastNumber = randomInt(FIRST_NUMBER_MAX)
   #isClosed = false
 
   /** Registers as the only listener of the channel. */
@@ -61,8 +61,9 @@ export class Calls {
     { timeoutMs, decode }: CallOptions<T>,
   ): Promise<Result<T, CallFailure>> {
     if (this.#isClosed) return notSent('this node has stopped')
-    const load = this.#loadOf(to)
-    const { number, frame, bytes } = request instanceof Uint8Array ? this.#copy(request) : request
+    const load = this.#getOrCreateLoad(to)
+    const { number, frame, bytes } =
+      request instanceof Uint8Array ? this.#prepareCopy(request) : request
     const { length } = bytes
     assert(length <= CALL_BYTES_MAX, 'the request exceeds the maximum message size')
     const exceedsBytes =
@@ -97,22 +98,28 @@ export class Calls {
   /** Fails all pending calls, and stops serving requests. */
   close(): void {
     this.#isClosed = true
-    for (const peer of [...this.#peers.keys()]) this.#fail(peer, 'this node has stopped')
+    for (const peer of [...this.#peers.keys()])
+      this.#failPendingCalls(peer, 'this node has stopped')
     this.#peers.clear()
   }
 
-  #copy(request: Uint8Array): PreparedRequest {
+  #prepareCopy(request: Uint8Array): PreparedRequest {
     const number = ++this.#lastNumber
-    return { number, frame: frame(REQUEST, number, request), bytes: request }
+    return { number, frame: encodeMessage(REQUEST, number, request), bytes: request }
   }
 
+  /** Handles a message from the network. Returns false if it is malformed. */
   #receive(from: NodeId, payload: Uint8Array): boolean {
     if (payload.length < HEAD_BYTES) return false
     const reader = new BinaryReader(payload)
     const kind = reader.uint8()
     const number = reader.uint48()
     const bytes = payload.subarray(HEAD_BYTES)
-    if (kind === REQUEST) return this.#isClosed || this.#serve(from, number, bytes)
+    if (kind === REQUEST) {
+      // After `close`, a request is valid but ignored.
+      if (this.#isClosed) return true
+      return this.#serve(from, number, bytes)
+    }
     if (kind !== RESPONSE && bytes.length > 0) return false
     // The call is undefined if the response arrives late.
     const call = this.#peers.get(from)?.pending.get(number)
@@ -131,12 +138,12 @@ export class Calls {
   }
 
   #serve(from: NodeId, number: number, request: Uint8Array): boolean {
-    const load = this.#loadOf(from)
+    const load = this.#getOrCreateLoad(from)
     const { length } = request
     const exceedsBytes = load.served > 0 && load.servedBytes + length > this.#limits.servedBytes
     const isFull = load.served >= this.#limits.served || exceedsBytes
     if (isFull) {
-      this.#options.network.send(from, this.#options.channel, frame(BUSY, number))
+      this.#options.network.send(from, this.#options.channel, encodeMessage(BUSY, number))
       return true
     }
     const handling = this.#options.serve(from, request)
@@ -151,8 +158,8 @@ export class Calls {
       this.#respond(from, load, payload)
     }
     handling.then(
-      (response) => finish(frame(RESPONSE, number, response)),
-      () => finish(frame(FAILED, number)),
+      (response) => finish(encodeMessage(RESPONSE, number, response)),
+      () => finish(encodeMessage(FAILED, number)),
     )
     return true
   }
@@ -172,7 +179,8 @@ export class Calls {
     const { network, channel } = this.#options
     for (let head = load.unsent[0]; head !== undefined; head = load.unsent[0]) {
       // Without a connection the response is dropped. The caller sees the disconnect, or retries.
-      if (!network.send(to, channel, head) && network.isConnected(to)) break
+      const isSent = network.send(to, channel, head)
+      if (!isSent && network.isConnected(to)) break
       load.unsent.shift()
       load.served--
       load.servedBytes -= head.length
@@ -182,18 +190,19 @@ export class Calls {
 
   #disconnected(peer: NodeId): void {
     this.#flush(peer)
-    this.#fail(peer, `the connection to ${peer} was closed`)
+    this.#failPendingCalls(peer, `the connection to ${peer} was closed`)
     this.#options.disconnected?.(peer)
   }
 
-  #fail(peer: NodeId, reason: string): void {
-    const { pending = [] } = this.#peers.get(peer) ?? {}
-    for (const [, { fail }] of [...pending]) fail({ kind: 'no-answer', reason })
+  #failPendingCalls(peer: NodeId, reason: string): void {
+    const load = this.#peers.get(peer)
+    if (load === undefined) return
+    for (const call of [...load.pending.values()]) call.fail({ kind: 'no-answer', reason })
   }
 
-  #loadOf(peer: NodeId): PeerLoad {
-    const known = this.#peers.get(peer)
-    if (known !== undefined) return known
+  #getOrCreateLoad(peer: NodeId): PeerLoad {
+    const existing = this.#peers.get(peer)
+    if (existing !== undefined) return existing
     const load: PeerLoad = {
       pending: new Map(),
       pendingBytes: 0,
@@ -278,6 +287,9 @@ const DEFAULT_LIMITS: CallLimits = {
   servedBytes: 16 * 1_024 * 1_024,
 }
 
+/** Upper bound of the first call number. It leaves nearly all 48 bits for counting up. */
+const FIRST_NUMBER_MAX = 2 ** 40
+
 const REQUEST = 1
 const RESPONSE = 2
 /** Message kind for a request that was rejected because of overload. */
@@ -301,7 +313,7 @@ type PeerLoad = {
   readonly unsent: Uint8Array[]
 }
 
-function frame(kind: number, number: number, bytes: Uint8Array = EMPTY_BODY): Uint8Array {
+function encodeMessage(kind: number, number: number, bytes: Uint8Array = EMPTY_BODY): Uint8Array {
   const message = transientBytes(HEAD_BYTES + bytes.length)
   writeHead(message, kind, number)
   message.set(bytes, HEAD_BYTES)
@@ -311,6 +323,7 @@ function frame(kind: number, number: number, bytes: Uint8Array = EMPTY_BODY): Ui
 function writeHead(message: Uint8Array, kind: number, number: number): void {
   const view = new DataView(message.buffer, message.byteOffset, HEAD_BYTES)
   view.setUint8(0, kind)
+  // `DataView` has no 48-bit setter, so write the high 16 and the low 32 bits separately.
   view.setUint16(1, Math.floor(number / 2 ** 32))
   view.setUint32(3, number % 2 ** 32)
 }

@@ -32,12 +32,13 @@ export type ChannelListener = {
   drained?(peer: NodeId): void
 }
 
+/** The channels that a paused link still carries, because they decide when it resumes. */
 const NEVER_PAUSED = [HEARTBEAT_CHANNEL, FORMATION_CHANNEL, DISK_CLOCK_CHANNEL]
 
 export class Channels implements PeerNetwork {
   readonly #transport: () => Pick<Transport, 'send' | 'isConnected'> | undefined
   readonly #listeners = new Map<Channel, ChannelListener>()
-  #paused: ReadonlySet<NodeId> = new Set()
+  #pausedPeers: ReadonlySet<NodeId> = new Set()
 
   /** `transport` returns undefined on a single node. */
   constructor(transport: () => Pick<Transport, 'send' | 'isConnected'> | undefined) {
@@ -50,7 +51,7 @@ export class Channels implements PeerNetwork {
   }
 
   isConnected(peer: NodeId): boolean {
-    return !this.#paused.has(peer) && (this.#transport()?.isConnected(peer) ?? false)
+    return !this.#pausedPeers.has(peer) && (this.#transport()?.isConnected(peer) ?? false)
   }
 
   /**
@@ -59,8 +60,8 @@ export class Channels implements PeerNetwork {
    * disconnected.
    */
   pause(peers: ReadonlySet<NodeId>): void {
-    const before = this.#paused
-    this.#paused = peers
+    const before = this.#pausedPeers
+    this.#pausedPeers = peers
     for (const peer of [...before, ...peers]) {
       const isUnchanged = before.has(peer) === peers.has(peer)
       if (isUnchanged || !this.#transport()?.isConnected(peer)) continue
@@ -81,7 +82,7 @@ export class Channels implements PeerNetwork {
   }
 
   connected(peer: NodeId): void {
-    if (this.#paused.has(peer)) return
+    if (this.#pausedPeers.has(peer)) return
     for (const listener of this.#listeners.values()) listener.connected?.(peer)
   }
 
@@ -94,6 +95,6 @@ export class Channels implements PeerNetwork {
   }
 
   #carries(peer: NodeId, channel: Channel): boolean {
-    return !this.#paused.has(peer) || NEVER_PAUSED.includes(channel)
+    return !this.#pausedPeers.has(peer) || NEVER_PAUSED.includes(channel)
   }
 }

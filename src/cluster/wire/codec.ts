@@ -38,7 +38,8 @@ export function encodeMessage(message: Message): Uint8Array {
 export function decodeMessage(bytes: Uint8Array): Result<Message, Malformed> {
   try {
     const packed: unknown = packr.unpack(bytes)
-    const [kind, body] = Array.isArray(packed) && packed.length === 2 ? packed : []
+    const isPair = Array.isArray(packed) && packed.length === 2
+    const [kind, body] = isPair ? packed : []
     if (!isKind(kind)) return err({ kind: 'malformed', reason: 'unknown message type' })
     return ok({ kind, ...FIELDS[kind].unpack(body) } as Message)
   } catch (error) {
@@ -102,6 +103,7 @@ const FIELDS: { readonly [K in Message['kind']]: Field<Body<K>> } = {
       batch: maybe(batch, undefined),
       repeats: flag,
     },
+    // A batch may only accompany the ballot that proposes it.
     ({ ballots, batch }) =>
       batch === undefined ||
       ballots.some(({ stage, batch: id }) => stage === 'proposal' && id === batch.id),
@@ -125,7 +127,8 @@ const FIELDS: { readonly [K in Message['kind']]: Field<Body<K>> } = {
   recall: record<Body<'recall'>>({ boot: name }),
   witness: record<Body<'witness'>>(
     { boot: name, slot, ballot: maybe(ballot, undefined) },
-    ({ slot, ballot }) => (slot === 0) === (ballot === undefined),
+    // Slot 0 means that the sender has received no ballot.
+    ({ slot, ballot }) => (ballot === undefined ? slot === 0 : slot > 0),
   ),
 }
 

@@ -14,9 +14,11 @@ import { LENGTH_BYTES, SHARED_BYTES_MAX, Splitter } from './splitter.ts'
 import { TLS_FIRST_BYTE } from './tls-offer.ts'
 import { type Channel, SLOW_PEER_FACTOR } from './transport.ts'
 
-/** The reasons for a connection that closed without an error. */
-export const CLOSED = 'closed'
-export const CLOSED_BY_PEER = 'closed by the other side'
+/**
+ * Why a connection ended. `closed` means that its socket closed without an error, and `timeout`
+ * that the handshake took too long.
+ */
+export type EndCause = 'closed' | 'timeout' | 'other'
 
 /**
  * A dialed or accepted TCP connection between nodes. It carries the length-prefixed pieces of a
@@ -43,14 +45,12 @@ export class Connection {
     socket.setNoDelay(true)
     socket.on('data', this.#onData)
     socket.on('drain', () => events.onDrain?.())
-    // When connecting to several addresses fails, the error has a code but no message.
-    socket.on('error', ({ message, code }: NodeJS.ErrnoException) => {
-      this.#errorCode = code
-      const problem = isKeyRefused(code) ? "it rejected this node's key" : certificateFault(code)
-      this.end(problem ?? (message || `${code}`))
+    socket.on('error', (error: NodeJS.ErrnoException) => {
+      this.#errorCode = error.code
+      this.end(describeSocketError(error))
     })
-    socket.on('end', () => this.end(CLOSED_BY_PEER))
-    socket.on('close', () => this.end(CLOSED))
+    socket.on('end', () => this.end('closed by the other side', 'closed'))
+    socket.on('close', () => this.end('closed', 'closed'))
   }
 
   get hasEnded(): boolean {
@@ -107,7 +107,8 @@ export class Connection {
    */
   tick(isSlow = false): void {
     if (this.#frames === undefined || this.#hasEnded) return
-    if (this.#silentTicks >= SILENT_TICKS_MAX * (isSlow ? SLOW_PEER_FACTOR : 1)) {
+    const silentTicksMax = isSlow ? SLOW_PEER_FACTOR * SILENT_TICKS_MAX : SILENT_TICKS_MAX
+    if (this.#silentTicks >= silentTicksMax) {
       this.end('the peer stopped responding')
     } else if (this.#isStuck) {
       this.#drop('malformed')
@@ -124,11 +125,11 @@ export class Connection {
   }
 
   /** Closes immediately, and ignores any data that arrives later. */
-  end(reason: string): void {
+  end(reason: string, cause: EndCause = 'other'): void {
     if (this.#hasEnded) return
     this.#hasEnded = true
     this.#socket.destroy()
-    this.#events.onEnd(reason)
+    this.#events.onEnd(reason, cause)
   }
 
   /** Detaches from the socket without calling `onEnd`, and leaves it open for TLS to take over. */
@@ -161,9 +162,8 @@ export class Connection {
     this.#incompleteBytes += chunk.length
     this.#splitter.push(chunk)
     while (!this.#hasEnded) {
-      const piece = this.#splitter.take(
-        this.#frames === undefined ? HANDSHAKE_BYTES_MAX : FRAME_BYTES_MAX,
-      )
+      const bytesMax = this.#frames === undefined ? HANDSHAKE_BYTES_MAX : FRAME_BYTES_MAX
+      const piece = this.#splitter.take(bytesMax)
       if (piece === 'incomplete') return
       this.#incompleteTicks = 0
       this.#incompleteBytes = 0
@@ -209,14 +209,28 @@ export type ConnectionEvents = {
   onDropped(reason: DropReason): void
   /** Called when the socket's write buffer has room again. */
   onDrain?(): void
-  /** Called once when the connection closes. No other callback follows. */
-  onEnd(reason: string): void
+  /**
+   * Called once when the connection closes. `reason` is text for the operator. No other callback
+   * follows.
+   */
+  onEnd(reason: string, cause: EndCause): void
+}
+
+function describeSocketError({ message, code }: NodeJS.ErrnoException): string {
+  if (isKeyRefused(code)) return "it rejected this node's key"
+  const certificateProblem = certificateFault(code)
+  if (certificateProblem !== undefined) return certificateProblem
+  // When connecting to several addresses fails, the error has a code but no message.
+  return message || `${code}`
 }
 
 /** Silent ticks after which the peer counts as gone. This tolerates one or two lost packets. */
 export const SILENT_TICKS_MAX = 3
 
-/** A frame may take longer than this, about 14 seconds, only while its data keeps arriving. */
+/**
+ * Ticks, about 14 seconds, after which an incomplete frame must have arrived at an average of at
+ * least `TICK_BYTES_MIN`.
+ */
 const INCOMPLETE_TICKS_MAX = 20
 
 /**

@@ -3,7 +3,7 @@ import { isIP } from 'node:net'
 import { backOffMs } from '../../base/back-off.ts'
 import { formatAddress, parseAddress } from './address.ts'
 import { certificateFault } from './certificate.ts'
-import { CLOSED, CLOSED_BY_PEER, Connection } from './connection.tcp.ts'
+import { Connection, type EndCause } from './connection.tcp.ts'
 import { DialingHandshake, NONCE_BYTES } from './handshake.ts'
 import { needsMacs, startTls } from './secret-tls.tcp.ts'
 import { SendQueue } from './send-queue.ts'
@@ -47,8 +47,8 @@ export class Dialer {
   /** Whether this attempt uses the previous secret, because the current secret got no response. */
   #usesPreviousSecret = false
   #failures = 0
-  #retry: NodeJS.Timeout | undefined
-  #deadline: NodeJS.Timeout | undefined
+  #retryTimer: NodeJS.Timeout | undefined
+  #handshakeTimer: NodeJS.Timeout | undefined
   #drainImmediate: NodeJS.Immediate | undefined
   #isNextTickDrainQueued = false
   #isStopped = false
@@ -135,13 +135,13 @@ export class Dialer {
   /** Closes the connection, and stops dialing permanently. */
   stop(reason: string): void {
     this.#isStopped = true
-    clearTimeout(this.#retry)
+    clearTimeout(this.#retryTimer)
     clearImmediate(this.#drainImmediate)
     this.#connection?.end(reason)
   }
 
   #dial(): void {
-    clearTimeout(this.#retry)
+    clearTimeout(this.#retryTimer)
     const { dial } = this.#options
     const address = parseAddress(this.#address)
     if (address === undefined) {
@@ -155,27 +155,29 @@ export class Dialer {
 
   /** Closes the connection after one timeout, or after several if one of its ends is slow. */
   #limitHandshake(round: number): void {
-    this.#deadline = setTimeout(() => {
+    this.#handshakeTimer = setTimeout(() => {
       const mayWait = this.#isSlow && round < SLOW_PEER_FACTOR && !this.#connection?.isConnecting
       if (mayWait) this.#limitHandshake(round + 1)
-      else this.#connection?.end(TIMED_OUT)
+      else this.#connection?.end(TIMED_OUT, 'timeout')
     }, this.#options.limits.handshakeMs)
   }
 
+  /** Runs the handshake on a socket. If the greeting offers TLS, starts over inside TLS. */
   #connectOn({ socket, isEncrypted, channelBinding }: BoundSocket): void {
     const { transport } = this.#options
     let staysUnencrypted = false
     const connection = new Connection(socket, {
       onPiece: (piece) => {
         this.#awaitsGreeting = false
-        if (isEncrypted || staysUnencrypted) return step(piece)
+        if (isEncrypted || staysUnencrypted) return handlePiece(piece)
         if (transport.requiresTls !== undefined && offersTls(piece)) {
           this.#awaitsResponse = true
-          return this.#connectOn(withTls(startTls(connection.release(), this.#secret)))
+          const tlsSocket = startTls(connection.release(), this.#secret)
+          return this.#connectOn(withTls(tlsSocket))
         }
         if (transport.requiresTls?.()) return connection.end(CANNOT_ENCRYPT)
         staysUnencrypted = true
-        step(piece)
+        handlePiece(piece)
       },
       onMessage: () => {
         transport.counts.malformed++
@@ -183,9 +185,9 @@ export class Dialer {
       },
       onDropped: (reason) => transport.counts[reason]++,
       onDrain: () => this.#drain(),
-      onEnd: (reason) => this.#ended(reason, connection.errorCode),
+      onEnd: (reason, cause) => this.#ended(reason, cause, connection.errorCode),
     })
-    const step = this.#handshake(connection, channelBinding)
+    const handlePiece = this.#createHandshakeHandler(connection, channelBinding)
     this.#connection = connection
     this.#isEncrypted = isEncrypted
   }
@@ -196,7 +198,7 @@ export class Dialer {
   }
 
   /** Returns a handler for the handshake pieces: first the greeting, then the response. */
-  #handshake(connection: Connection, channelBinding: () => Uint8Array) {
+  #createHandshakeHandler(connection: Connection, channelBinding: () => Uint8Array) {
     const { transport } = this.#options
     let handshake: DialingHandshake | undefined
     return (piece: Uint8Array) => {
@@ -207,8 +209,8 @@ export class Dialer {
           channelBinding: channelBinding(),
         })
         const { id, incarnation } = this.#peer
-        const own = { to: id, sought: incarnation, hello: transport.hello() }
-        const introduction = handshake.introduce(piece, own)
+        const request = { to: id, sought: incarnation, hello: transport.hello() }
+        const introduction = handshake.introduce(piece, request)
         this.#awaitsResponse = introduction.ok
         if (introduction.ok) return connection.sendPiece(introduction.value)
         transport.counts[introduction.error]++
@@ -234,14 +236,14 @@ export class Dialer {
       }
       connection.open(needsMacs(this.#isEncrypted, transport) ? keys : undefined)
       this.#admit(hello).then(
-        (admission) => this.#decided(connection, hello, admission),
+        (admission) => this.#completeHandshake(connection, hello, admission),
         () => connection.end('could not check whether the peer is allowed to connect'),
       )
     }
   }
 
   /** Completes the connection, or closes it, once both sides have made their admission decision. */
-  #decided(connection: Connection, hello: Hello, decision: Admission): void {
+  #completeHandshake(connection: Connection, hello: Hello, decision: Admission): void {
     const { transport } = this.#options
     if (connection.hasEnded) return
     if (!decision.admit || !matchesIncarnation(this.#peer, hello.incarnation)) {
@@ -250,27 +252,28 @@ export class Dialer {
       connection.end(`this node rejected it: ${reason}`)
       return
     }
-    clearTimeout(this.#deadline)
+    clearTimeout(this.#handshakeTimer)
     this.#incarnation = hello.incarnation
     this.#failures = 0
     transport.onConnected(this.#peer.id)
   }
 
+  /** Runs the admission check. It is async so that an exception becomes a rejection. */
   async #admit(hello: Hello): Promise<Admission> {
     return this.#options.transport.admit(hello)
   }
 
-  #ended(reason: string, errorCode: string | undefined): void {
+  #ended(reason: string, cause: EndCause, errorCode: string | undefined): void {
     const wasConnected = this.isConnected
-    const hint = this.#hint(reason)
-    const hasResponded =
-      !this.#awaitsGreeting || hint !== '' || certificateFault(errorCode) !== undefined
+    const hint = this.#hint(cause)
+    const failureKind = this.#failureKind(cause, errorCode)
+    // If the current secret got no response, the next attempt tries the previous secret.
     const hasPreviousSecret = this.#options.transport.previousSecret !== undefined
     this.#usesPreviousSecret =
       hasPreviousSecret && this.#awaitsResponse && !this.#usesPreviousSecret
     this.#awaitsResponse = false
     this.#awaitsGreeting = false
-    clearTimeout(this.#deadline)
+    clearTimeout(this.#handshakeTimer)
     this.#connection = undefined
     this.#incarnation = undefined
     this.#outbox = new SendQueue(this.#options.limits)
@@ -278,24 +281,33 @@ export class Dialer {
       this.#retryLater()
       this.#options.transport.onDisconnected(this.#peer.id, reason)
     } else if (this.#usesPreviousSecret && !this.#isStopped) {
-      this.#retry = setTimeout(() => this.#dial())
+      this.#retryTimer = setTimeout(() => this.#dial())
     } else {
-      const silentKind = errorCode === 'ECONNREFUSED' ? 'no-listener' : 'no-answer'
-      this.#failed(reason + hint, hasResponded ? 'answered' : silentKind)
+      this.#failed(reason + hint, failureKind)
     }
   }
 
+  #failureKind(cause: EndCause, errorCode: string | undefined): FailedAttempt['kind'] {
+    if (!this.#awaitsGreeting) return 'answered'
+    // With custom certificates, a node that responds may still fail TLS before its greeting.
+    const mayHaveRejectedCertificate =
+      cause === 'closed' && this.#options.transport.tls !== undefined
+    if (mayHaveRejectedCertificate || certificateFault(errorCode) !== undefined) return 'answered'
+    return errorCode === 'ECONNREFUSED' ? 'no-listener' : 'no-answer'
+  }
+
   /**
-   * Returns a hint at the likely cause, since the other side gives unauthenticated peers no reason.
+   * Returns a hint at why a handshake failed, since the other side gives unauthenticated peers no
+   * reason. Returns an empty string if there is no hint.
    */
-  #hint(reason: string): string {
-    if (this.#awaitsResponse && reason === TIMED_OUT) {
+  #hint(cause: EndCause): string {
+    if (this.#awaitsResponse && cause === 'timeout') {
       if (this.#isSlow) return '; one of the two nodes has stalled recently: check their CPU'
       return '; check whether the peer is overloaded, or the network between the nodes drops large packets (MTU)'
     }
     if (this.#awaitsResponse) return '; check that both nodes have the same secret'
     const { tls } = this.#options.transport
-    const wasClosedEarly = this.#awaitsGreeting && (reason === CLOSED || reason === CLOSED_BY_PEER)
+    const wasClosedEarly = this.#awaitsGreeting && cause === 'closed'
     if (!wasClosedEarly || tls === undefined) return ''
     return hasExpired(tls.certificate, Date.now())
       ? '; the certificate of this node has expired: renew it'
@@ -318,17 +330,20 @@ export class Dialer {
    */
   #nextAddress(): string {
     const { address, otherAddress } = this.#peer
-    const known = [address, otherAddress, this.#advertisedAddress, this.#observedAddress]
-    const all = [...new Set(known.filter((each) => each !== undefined))]
-    return all[all.indexOf(this.#address) + 1] ?? address
+    const candidates = [address, otherAddress, this.#advertisedAddress, this.#observedAddress]
+    const addresses = [...new Set(candidates.filter((candidate) => candidate !== undefined))]
+    const nextIndex = addresses.indexOf(this.#address) + 1
+    return addresses[nextIndex] ?? address
   }
 
   #retryLater(): void {
     if (this.#isStopped) return
     const { backOffMs: firstMs, backOffMaxMs: maxMs } = this.#options.limits
-    const pauseMs = backOffMs({ firstMs, maxMs }, ++this.#failures)
-    // Add jitter of 50 to 100%, so that nodes that disconnected together do not retry together.
-    this.#retry = setTimeout(() => this.#dial(), pauseMs * (0.5 + Math.random() / 2))
+    this.#failures++
+    const pauseMs = backOffMs({ firstMs, maxMs }, this.#failures)
+    // Wait a random 50 to 100% of the pause, so that nodes that disconnected together do not retry
+    // together.
+    this.#retryTimer = setTimeout(() => this.#dial(), pauseMs * (0.5 + Math.random() / 2))
   }
 
   /** Sends queued messages until the socket is full, and reports when the queue has room again. */

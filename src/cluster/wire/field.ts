@@ -19,11 +19,11 @@ export class MalformedError extends Error {
 }
 
 /** Creates a field that is packed unchanged, and validated with `isValid`. */
-export function plain<T>(what: string, isValid: (packed: unknown) => boolean): Field<T> {
+export function plain<T>(description: string, isValid: (packed: unknown) => boolean): Field<T> {
   return {
     pack: (value) => value,
     unpack(packed) {
-      if (!isValid(packed)) throw new MalformedError(`no ${what}`)
+      if (!isValid(packed)) throw new MalformedError(`no ${description}`)
       return packed as T
     },
   }
@@ -104,7 +104,10 @@ export function record<T extends object>(
       }
       const value: Partial<T> = {}
       let index = 0
-      for (const { key, field } of parts) value[key] = field.unpack(packed[index++])
+      for (const { key, field } of parts) {
+        value[key] = field.unpack(packed[index])
+        index++
+      }
       if (!isConsistent(value as T)) throw new MalformedError('inconsistent fields')
       return value as T
     },

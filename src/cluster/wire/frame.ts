@@ -36,7 +36,7 @@ export const PROTOCOL_VERSION = 6
  */
 export const PAYLOAD_BYTES_MAX = 9 * 1_024 * 1_024
 
-/** Size of the version and the sequence number. */
+/** Size of the version and the sequence number, which are the header fields that the MAC covers. */
 const SEALED_BYTES = 7
 
 /**
@@ -112,22 +112,20 @@ export class FrameWriter {
     const view = new DataView(head.buffer, head.byteOffset)
     view.setUint32(0, HEADER_BYTES + bodyBytes)
     view.setUint8(LENGTH_BYTES, PROTOCOL_VERSION)
-    const sequence = this.#sequence++
-    view.setUint16(LENGTH_BYTES + 1, Math.floor(sequence / 2 ** 32))
-    view.setUint32(LENGTH_BYTES + 3, sequence % 2 ** 32)
+    setUint48(view, LENGTH_BYTES + VERSION_BYTES, this.#sequence)
+    this.#sequence++
     let offset = BODY_OFFSET
     for (const { channel, payload } of messages) {
       view.setUint8(offset, channel)
-      view.setUint32(offset + 1, payload.length)
+      view.setUint32(offset + CHANNEL_BYTES, payload.length)
       if (!isSingle) head.set(payload, offset + LABEL_BYTES)
       offset += LABEL_BYTES + payload.length
     }
     const pieces = isSingle ? [head, first.payload] : [head]
     if (this.#seal === undefined) return pieces
     const sealed = head.subarray(LENGTH_BYTES, LENGTH_BYTES + SEALED_BYTES)
-    const body = isSingle
-      ? [head.subarray(BODY_OFFSET), first.payload]
-      : [head.subarray(BODY_OFFSET)]
+    const bodyInHead = head.subarray(BODY_OFFSET)
+    const body = isSingle ? [bodyInHead, first.payload] : [bodyInHead]
     head.set(this.#seal.of(sealed, ...body), LENGTH_BYTES + SEALED_BYTES)
     return pieces
   }
@@ -151,10 +149,10 @@ export class FrameReader {
     if (this.#seal && !timingSafeEqual(mac, this.#seal.of(sealed, body))) return err('foreign')
     const view = new DataView(piece.buffer, piece.byteOffset, HEADER_BYTES)
     if (view.getUint8(0) !== PROTOCOL_VERSION) return err('malformed')
-    const sequence = view.getUint16(1) * 2 ** 32 + view.getUint32(3)
+    const sequence = getUint48(view, VERSION_BYTES)
     if (sequence !== this.#sequence) return err('replayed')
     this.#sequence++
-    const messages = messagesOf(body)
+    const messages = parseMessages(body)
     if (messages === undefined) return err('malformed')
     const isShared = messages.length > 1
     if (isShared && body.length > SHARED_BYTES_MAX) return err('malformed')
@@ -171,7 +169,8 @@ export const FRAME_START_BYTES = HEADER_BYTES + LABEL_BYTES
  */
 export function hasDamagedLength(length: number, start: Uint8Array): boolean {
   if (length - HEADER_BYTES <= SHARED_BYTES_MAX) return false
-  const payloadBytes = new DataView(start.buffer, start.byteOffset).getUint32(HEADER_BYTES + 1)
+  const view = new DataView(start.buffer, start.byteOffset)
+  const payloadBytes = view.getUint32(HEADER_BYTES + CHANNEL_BYTES)
   return length !== FRAME_START_BYTES + payloadBytes
 }
 
@@ -187,13 +186,26 @@ export function giveBackPayload({ buffer, length }: Uint8Array): void {
 /** Offset of the first message in a frame. */
 const BODY_OFFSET = LENGTH_BYTES + HEADER_BYTES
 
-function messagesOf(body: Uint8Array): readonly Message[] | undefined {
+const VERSION_BYTES = 1
+const CHANNEL_BYTES = 1
+
+/** Writes a big-endian 48-bit integer, as its high 16 and its low 32 bits. */
+function setUint48(view: DataView, offset: number, value: number): void {
+  view.setUint16(offset, Math.floor(value / 2 ** 32))
+  view.setUint32(offset + 2, value % 2 ** 32)
+}
+
+function getUint48(view: DataView, offset: number): number {
+  return view.getUint16(offset) * 2 ** 32 + view.getUint32(offset + 2)
+}
+
+function parseMessages(body: Uint8Array): readonly Message[] | undefined {
   const view = new DataView(body.buffer, body.byteOffset, body.byteLength)
   const messages: Message[] = []
   for (let offset = 0; offset < body.length; ) {
     const start = offset + LABEL_BYTES
     if (start > body.length) return undefined
-    const end = start + view.getUint32(offset + 1)
+    const end = start + view.getUint32(offset + CHANNEL_BYTES)
     if (end > body.length) return undefined
     messages.push({ channel: view.getUint8(offset), payload: body.subarray(start, end) })
     offset = end

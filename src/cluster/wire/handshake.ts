@@ -78,13 +78,13 @@ export class AcceptingHandshake {
   }
 
   greet(): Uint8Array {
-    return greetingOf(this.#options.nonce)
+    return encodeGreeting(this.#options.nonce)
   }
 
   verifyIntroduction(introduction: Uint8Array): Result<Introduction, HandshakeFault> {
     if (introduction[0] !== PROTOCOL_VERSION) return err('malformed')
     for (const secret of this.#secrets) {
-      const body = provenBody(secret, DIALER_PROOF, this.#transcript, introduction)
+      const body = verifyProof(secret, DIALER_PROOF, this.#transcript, introduction)
       if (body === undefined) continue
       this.#secrets = [secret]
       this.#transcript = sha256(concat([this.#transcript, introduction]))
@@ -93,12 +93,15 @@ export class AcceptingHandshake {
     return err('unauthenticated')
   }
 
-  answer(own: Hello, admission: Admission): { answer: Uint8Array; keys: SessionKeys } {
+  answer(ownHello: Hello, admission: Admission): { answer: Uint8Array; keys: SessionKeys } {
     const [secret] = this.#secrets
-    const verdict = admission.admit ? ADMITTED : 1 + REFUSAL_REASONS.indexOf(admission.reason)
-    const body = concat([Uint8Array.of(verdict), encodeHello(own)])
-    const answer = prove(secret, ACCEPTOR_PROOF, this.#transcript, body)
-    const { dialer, acceptor } = sessionKeys(secret, sha256(concat([this.#transcript, answer])))
+    const verdict = encodeVerdict(admission)
+    const body = concat([Uint8Array.of(verdict), encodeHello(ownHello)])
+    const answer = appendProof(secret, ACCEPTOR_PROOF, this.#transcript, body)
+    const { dialer, acceptor } = deriveSessionKeys(
+      secret,
+      sha256(concat([this.#transcript, answer])),
+    )
     return { answer, keys: { sending: acceptor, receiving: dialer } }
   }
 }
@@ -121,8 +124,8 @@ export class DialingHandshake {
     const { secret, nonce } = this.#options
     const transcript = startTranscript(this.#options, greeting)
     const addressee = encodeBinary((writer) => writer.sizedText(to).sizedText(sought ?? ''))
-    const body = concat([greetingOf(nonce), addressee, encodeHello(hello)])
-    const introduction = prove(secret, DIALER_PROOF, transcript, body)
+    const body = concat([encodeGreeting(nonce), addressee, encodeHello(hello)])
+    const introduction = appendProof(secret, DIALER_PROOF, transcript, body)
     this.#transcript = sha256(concat([transcript, introduction]))
     return ok(introduction)
   }
@@ -132,12 +135,15 @@ export class DialingHandshake {
     answer: Uint8Array,
   ): Result<{ hello: Hello; admission: Admission; keys: SessionKeys }, HandshakeFault> {
     const { secret } = this.#options
-    const body = provenBody(secret, ACCEPTOR_PROOF, this.#transcript, answer)
+    const body = verifyProof(secret, ACCEPTOR_PROOF, this.#transcript, answer)
     if (body === undefined) return err('unauthenticated')
     const hello = decodeHello(body.subarray(1))
-    const admission = admissionOf(body[0])
+    const admission = decodeVerdict(body[0])
     if (!hello.ok || admission === undefined) return err('malformed')
-    const { dialer, acceptor } = sessionKeys(secret, sha256(concat([this.#transcript, answer])))
+    const { dialer, acceptor } = deriveSessionKeys(
+      secret,
+      sha256(concat([this.#transcript, answer])),
+    )
     return ok({ hello: hello.value, admission, keys: { sending: dialer, receiving: acceptor } })
   }
 }
@@ -147,7 +153,9 @@ const GREETING_BYTES = 1 + NONCE_BYTES
 
 const PROOF_BYTES = 32
 
+/** Values of the verdict byte. The rejections follow in the order of `REFUSAL_REASONS`. */
 const ADMITTED = 0
+const FIRST_REFUSAL = 1
 
 const DIALER_PROOF = utf8('aether dialer proof ')
 const ACCEPTOR_PROOF = utf8('aether acceptor proof ')
@@ -161,7 +169,7 @@ const ACCEPTOR_KEY = utf8('aether acceptor frames ')
 const NAME = /^[!-~]{1,255}$/
 const TEXT_UNITS_MAX = 255
 
-function greetingOf(nonce: Uint8Array): Uint8Array {
+function encodeGreeting(nonce: Uint8Array): Uint8Array {
   return concat([Uint8Array.of(PROTOCOL_VERSION), nonce])
 }
 
@@ -169,7 +177,7 @@ function startTranscript({ channelBinding }: HandshakeOptions, greeting: Uint8Ar
   return sha256(concat([greeting, channelBinding]))
 }
 
-function prove(
+function appendProof(
   secret: Uint8Array,
   label: Uint8Array,
   transcript: Uint8Array,
@@ -179,7 +187,7 @@ function prove(
 }
 
 /** Verifies the proof at the end of `piece`, and returns the content before it if it is valid. */
-function provenBody(
+function verifyProof(
   secret: Uint8Array,
   label: Uint8Array,
   transcript: Uint8Array,
@@ -191,21 +199,26 @@ function provenBody(
   return timingSafeEqual(proof, hmacSha256(secret, label, transcript, body)) ? body : undefined
 }
 
-function sessionKeys(secret: Uint8Array, transcript: Uint8Array) {
+function deriveSessionKeys(secret: Uint8Array, transcript: Uint8Array) {
   return {
     dialer: hmacSha256(secret, DIALER_KEY, transcript),
     acceptor: hmacSha256(secret, ACCEPTOR_KEY, transcript),
   }
 }
 
-function admissionOf(verdict: number | undefined): Admission | undefined {
+function encodeVerdict(admission: Admission): number {
+  return admission.admit ? ADMITTED : FIRST_REFUSAL + REFUSAL_REASONS.indexOf(admission.reason)
+}
+
+function decodeVerdict(verdict: number | undefined): Admission | undefined {
+  if (verdict === undefined) return undefined
   if (verdict === ADMITTED) return { admit: true }
-  const reason = REFUSAL_REASONS[(verdict ?? 0) - 1]
+  const reason = REFUSAL_REASONS[verdict - FIRST_REFUSAL]
   return reason && { admit: false, reason }
 }
 
 function encodeHello(hello: Hello): Uint8Array {
-  assert(isValid(hello), "this node's handshake contains values that peers do not accept")
+  assert(isValidHello(hello), "this node's handshake contains values that peers do not accept")
   return encodeBinary((writer) =>
     writer
       .sizedText(hello.cluster)
@@ -246,14 +259,14 @@ function decodeHello(bytes: Uint8Array): Result<Hello, 'malformed'> {
       epoch: reader.uint48(),
       isJoining: reader.uint8() === 1,
     }
-    return isValid(hello) && reader.rest().length === 0 ? ok(hello) : err('malformed')
+    return isValidHello(hello) && reader.rest().length === 0 ? ok(hello) : err('malformed')
   } catch {
     // The hello is truncated, or contains invalid text.
     return err('malformed')
   }
 }
 
-function isValid({ cluster, roster, node, incarnation, address }: Hello): boolean {
+function isValidHello({ cluster, roster, node, incarnation, address }: Hello): boolean {
   return (
     [node, incarnation].every((name) => NAME.test(name)) &&
     [cluster, roster ?? ''].every((text) => text.length <= TEXT_UNITS_MAX) &&

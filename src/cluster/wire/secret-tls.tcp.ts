@@ -38,14 +38,15 @@ export type SecretTlsEvents = {
 }
 
 /**
- * The accepting side. It accepts keys derived from the cluster secrets or from open invitations.
+ * The accepting side of TLS. It accepts keys derived from the cluster secrets or from open
+ * invitations.
  */
 export class SecretTlsServer {
   readonly #server: Server
   readonly #transport: TransportOptions
   readonly #nodeKeys: readonly PreSharedKey[]
   /** The invitation whose key each client claims to have. The TLS handshake verifies the claim. */
-  readonly #invited = new WeakMap<TLSSocket, Uint8Array | undefined>()
+  readonly #claimedInvitations = new WeakMap<TLSSocket, Uint8Array>()
 
   constructor(transport: TransportOptions, events: SecretTlsEvents) {
     this.#transport = transport
@@ -54,10 +55,10 @@ export class SecretTlsServer {
       .map((secret) => derivePreSharedKey(secret, NODE_KEY_LABEL))
     this.#server = createServer({
       ...preSharedServerOptions(() => []),
-      pskCallback: (socket, identity) => this.#keyOf(socket, identity),
+      pskCallback: (socket, identity) => this.#selectKey(socket, identity),
     })
     this.#server.on('secureConnection', (socket) => {
-      const invitation = this.#invited.get(socket)
+      const invitation = this.#claimedInvitations.get(socket)
       if (invitation === undefined) events.onNode(socket)
       else events.onInvited(socket, invitation)
     })
@@ -68,15 +69,20 @@ export class SecretTlsServer {
     this.#server.emit('connection', socket)
   }
 
-  #keyOf(socket: TLSSocket, identity: string): Buffer | null {
+  /** Returns the key with this identity, or null. Records the invitation that it belongs to. */
+  #selectKey(socket: TLSSocket, identity: string): Buffer | null {
     const nodeKey = this.#nodeKeys.find((key) => key.identity === identity)
-    const invitation = nodeKey
-      ? undefined
-      : this.#transport.invitations?.open().find((it) => keyOf(it).identity === identity)
-    const found = invitation ? keyOf(invitation) : nodeKey
-    if (found === undefined) return null
-    this.#invited.set(socket, invitation)
-    return Buffer.from(found.key, 'hex')
+    if (nodeKey !== undefined) {
+      this.#claimedInvitations.delete(socket)
+      return Buffer.from(nodeKey.key, 'hex')
+    }
+    const invitations = this.#transport.invitations?.open() ?? []
+    const invitation = invitations.find(
+      (candidate) => deriveInvitationKey(candidate).identity === identity,
+    )
+    if (invitation === undefined) return null
+    this.#claimedInvitations.set(socket, invitation)
+    return Buffer.from(deriveInvitationKey(invitation).key, 'hex')
   }
 }
 
@@ -102,7 +108,7 @@ export function dialInvited(
       if (!offersTls(greeting)) {
         return connection.end('the contacted node does not support joining by invitation')
       }
-      const options = preSharedClientOptions(keyOf(invitation))
+      const options = preSharedClientOptions(deriveInvitationKey(invitation))
       const secure = connectTls({ socket: connection.release(), ...options })
       secure.once('secureConnect', () => resolve(secure)).on('error', reject)
     },
@@ -113,6 +119,6 @@ export function dialInvited(
   return promise.finally(() => signal.removeEventListener('abort', onAbort))
 }
 
-function keyOf(invitation: Uint8Array): PreSharedKey {
+function deriveInvitationKey(invitation: Uint8Array): PreSharedKey {
   return derivePreSharedKey(invitation, INVITATION_KEY_LABEL)
 }

@@ -92,7 +92,7 @@ type QueueLimits = {
 class Lane {
   readonly #bytesMax: number
   #messages: Message[] = []
-  #first = 0
+  #headIndex = 0
   #bytes = 0
 
   constructor(bytesMax: number) {
@@ -100,7 +100,7 @@ class Lane {
   }
 
   get isEmpty(): boolean {
-    return this.#first === this.#messages.length
+    return this.#headIndex === this.#messages.length
   }
 
   add(message: Message): boolean {
@@ -112,17 +112,18 @@ class Lane {
   }
 
   get head(): Message | undefined {
-    return this.#messages[this.#first]
+    return this.#messages[this.#headIndex]
   }
 
   /** Removes the first message. The lane must not be empty. */
   removeHead(): void {
-    const message = this.#messages[this.#first] as Message
+    const message = this.#messages[this.#headIndex] as Message
     this.#bytes -= costOf(message)
-    this.#first++
-    if (2 * this.#first >= this.#messages.length) {
-      this.#messages = this.#messages.slice(this.#first)
-      this.#first = 0
+    this.#headIndex++
+    // Compact the array only once half of it is consumed, so that removal is O(1) on average.
+    if (this.#headIndex >= this.#messages.length / 2) {
+      this.#messages = this.#messages.slice(this.#headIndex)
+      this.#headIndex = 0
     }
   }
 }

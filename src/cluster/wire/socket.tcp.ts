@@ -14,6 +14,15 @@ export type BoundSocket = {
 /** Starts connecting to `address`. With TLS, the returned socket carries the decrypted data. */
 export type Dial = (address: Address) => BoundSocket
 
+type ServerEvents = {
+  /** Called when a connection is accepted. */
+  readonly onRaw: (socket: Socket) => void
+  /** Called after the TLS handshake, or directly after `onRaw` if there are no certificates. */
+  readonly onReady: (socket: BoundSocket) => void
+  /** Called when a client's certificate is rejected. */
+  readonly onUntrustedCertificate: (host: string, reason: string) => void
+}
+
 /**
  * Returns the function that dials peers, using TLS if certificates are configured. Dialing throws
  * if the certificate and key in `tls` do not match.
@@ -29,16 +38,10 @@ export function dialWith(tls: TransportTls | undefined): Dial {
   }
 }
 
-/**
- * Creates a server that reports each connection twice: to `onRaw` when it is accepted, and to
- * `onReady` after the TLS handshake, or immediately if there are no certificates. `onUntrustedCertificate` is
- * called with the reason when a client's certificate is rejected.
- */
+/** Creates the server that peers dial, using TLS if certificates are configured. */
 export function serverWith(
   tls: TransportTls | undefined,
-  onRaw: (socket: Socket) => void,
-  onReady: (socket: BoundSocket) => void,
-  onUntrustedCertificate: (host: string, reason: string) => void,
+  { onRaw, onReady, onUntrustedCertificate }: ServerEvents,
 ): Server {
   if (tls === undefined) {
     const server = createServer()
@@ -46,6 +49,7 @@ export function serverWith(
   }
   let active = tlsOptions(tls)
   const server = createTlsServer({ ...active, requestCert: true, rejectUnauthorized: true })
+  // Load renewed certificates before the server starts TLS on a new connection.
   server.prependListener('connection', () => {
     const current = tlsOptions(tls)
     if (current.cert.equals(active.cert) && current.ca.equals(active.ca)) return
@@ -86,9 +90,11 @@ export function withTls(socket: TLSSocket): BoundSocket {
   return {
     socket,
     isEncrypted: true,
-    channelBinding: () => socket.exportKeyingMaterial(32, TLS_EXPORTER, Buffer.alloc(0)),
+    channelBinding: () =>
+      socket.exportKeyingMaterial(CHANNEL_BINDING_BYTES, TLS_EXPORTER, Buffer.alloc(0)),
   }
 }
 
-/** The exporter label from RFC 9266, section 2. */
+/** The exporter label and output length from RFC 9266, section 2. */
 const TLS_EXPORTER = 'EXPORTER-Channel-Binding'
+const CHANNEL_BINDING_BYTES = 32

@@ -18,15 +18,15 @@ export const SHARED_BYTES_MAX = 64 * 1_024
 export class Splitter {
   #chunks: Uint8Array[] = []
   /** Bytes already consumed from the first chunk. */
-  #start = 0
+  #firstChunkOffset = 0
   /** Buffered bytes that are not consumed yet. */
-  #bytes = 0
+  #bufferedBytes = 0
   /** Length of the next piece, once its prefix has been read. */
   #length: number | undefined
 
   /** Appends `chunk`, and takes ownership of it. */
   push(chunk: Uint8Array): void {
-    this.#bytes += chunk.length
+    this.#bufferedBytes += chunk.length
     const last = this.#chunks.at(-1)
     // Merge tiny chunks, because each array has more overhead than a few bytes of content.
     if (last === undefined || last.length + chunk.length > TINY_BYTES) this.#chunks.push(chunk)
@@ -38,26 +38,29 @@ export class Splitter {
    */
   take(bytesMax: number): Uint8Array | 'incomplete' | 'oversized' {
     if (this.#length === undefined) {
-      if (this.#bytes < LENGTH_BYTES) return 'incomplete'
-      const { buffer, byteOffset } = this.#moveTo(transientBytes(LENGTH_BYTES))
+      if (this.#bufferedBytes < LENGTH_BYTES) return 'incomplete'
+      const { buffer, byteOffset } = this.#readInto(transientBytes(LENGTH_BYTES))
       this.#length = new DataView(buffer, byteOffset).getUint32(0)
     }
     const length = this.#length
     if (length > bytesMax) return 'oversized'
-    if (this.#bytes < length) return 'incomplete'
+    if (this.#bufferedBytes < length) return 'incomplete'
     this.#length = undefined
-    return this.#moveTo(transientBytes(length))
+    return this.#readInto(transientBytes(length))
   }
 
   /**
    * Returns the length and the first `count` bytes of the incomplete piece, if they have arrived.
    */
   peek(count: number): { readonly length: number; readonly start: Uint8Array } | undefined {
-    if (this.#length === undefined || this.#bytes < count) return undefined
+    if (this.#length === undefined || this.#bufferedBytes < count) return undefined
     const start = new Uint8Array(count)
-    for (let index = 0, filled = 0; filled < count; index++) {
-      const from = index === 0 ? this.#start : 0
-      const part = (this.#chunks[index] as Uint8Array).subarray(from, from + count - filled)
+    let filled = 0
+    for (let index = 0; filled < count; index++) {
+      const chunk = this.#chunks[index] as Uint8Array
+      const offset = index === 0 ? this.#firstChunkOffset : 0
+      const missingBytes = count - filled
+      const part = chunk.subarray(offset, offset + missingBytes)
       start.set(part, filled)
       filled += part.length
     }
@@ -65,19 +68,20 @@ export class Splitter {
   }
 
   /** Fills `piece` with the next bytes, and frees the chunks that are fully consumed. */
-  #moveTo(piece: Uint8Array): Uint8Array {
+  #readInto(piece: Uint8Array): Uint8Array {
     for (let filled = 0; filled < piece.length; ) {
       const chunk = this.#chunks[0] as Uint8Array
-      const part = chunk.subarray(this.#start, this.#start + piece.length - filled)
+      const missingBytes = piece.length - filled
+      const part = chunk.subarray(this.#firstChunkOffset, this.#firstChunkOffset + missingBytes)
       piece.set(part, filled)
       filled += part.length
-      this.#start += part.length
-      if (this.#start < chunk.length) break
+      this.#firstChunkOffset += part.length
+      if (this.#firstChunkOffset < chunk.length) break
       this.#chunks.shift()
-      this.#start = 0
+      this.#firstChunkOffset = 0
       freeBuffer(chunk)
     }
-    this.#bytes -= piece.length
+    this.#bufferedBytes -= piece.length
     return piece
   }
 }

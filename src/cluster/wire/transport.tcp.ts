@@ -53,13 +53,13 @@ export class TcpTransport implements Transport {
   async close(): Promise<void> {
     clearInterval(this.#ticker)
     clearTimeout(this.#resumeTimer)
-    this.#setPeers([], 'this node is shutting down')
+    this.#applyPeers([], 'this node is shutting down')
     await this.#acceptor.close()
   }
 
   setPeers(peers: readonly Peer[]): void {
     this.#configuredPeers = peers
-    if (this.#resumeTimer === undefined) this.#setPeers(peers, 'it is no longer a member')
+    if (this.#resumeTimer === undefined) this.#applyPeers(peers, 'it is no longer a member')
   }
 
   /**
@@ -67,7 +67,7 @@ export class TcpTransport implements Transport {
    * id. If each process kept the peers that it reached first, both could vote as this node.
    */
   #suspendConnections(): void {
-    this.#setPeers([], 'another process claims to be this node')
+    this.#applyPeers([], 'another process claims to be this node')
     // The jitter keeps two processes that are suspended together from resuming together.
     const pauseMs = this.#limits.backOffMaxMs * (1 + Math.random())
     this.#resumeTimer = setTimeout(() => {
@@ -76,7 +76,7 @@ export class TcpTransport implements Transport {
     }, pauseMs)
   }
 
-  #setPeers(peers: readonly Peer[], reason: string): void {
+  #applyPeers(peers: readonly Peer[], reason: string): void {
     const self = this.#options.hello().node
     this.#peers = new Map(peers.filter(({ id }) => id !== self).map((peer) => [peer.id, peer]))
     for (const [id, dialer] of [...this.#dialers]) {
@@ -135,7 +135,7 @@ export class TcpTransport implements Transport {
 }
 
 export const TRANSPORT_LIMITS: TransportLimits = {
-  // A few hundred batches, and more than the largest frame.
+  // Room for a few hundred batches, and for more than the largest frame.
   consensusQueueBytes: 16 * 1_024 * 1_024,
   // Several of the largest replica frames (about 9 MiB each). A dropped frame must be fetched
   // again, which costs more than queueing it.

@@ -187,8 +187,7 @@ export type TransportTls = {
 }
 
 /**
- * Message category, 1 to 255. Consensus and heartbeats share the queue with the highest priority.
- * Replica and map messages share the second queue, and the remaining channels share a bulk queue.
+ * Message category, 1 to 255. It selects the message's listener, and its priority in `SendQueue`.
  */
 export type Channel = number
 

@@ -3,6 +3,7 @@ import type { Stalls } from '../../base/stalls.ts'
 import { FIRST_LEVEL } from '../feature.ts'
 import {
   type Field,
+  type Fields,
   flag,
   list,
   MalformedError,
@@ -131,7 +132,7 @@ const keys = record<KeyVitals>({
   hasPreviousSecret: flag,
 })
 
-const knownFields = record<Vitals>({
+const FIELDS: Fields<Vitals> = {
   boot: word(1, 64),
   startedMs: whole(0),
   isReady: flag,
@@ -162,13 +163,20 @@ const knownFields = record<Vitals>({
     record<Stalls>({ count: whole(0), totalMs: whole(0), longestMs: whole(0) }),
     undefined,
   ),
-})
+}
+
+const knownFields = record(FIELDS)
 
 /** Number of fields that nodes of the first release send. */
 const FIRST_FIELD_COUNT = 12
 
-/** Defaults for the fields added after the first release, used when a node does not send them. */
-const ADDED_DEFAULTS = [FIRST_LEVEL, ...new Array<null>(11).fill(null)]
+/**
+ * Defaults for the fields added after the first release, used when a node does not send them.
+ * `level` comes first, and all later fields are optional.
+ */
+const ADDED_DEFAULTS = Object.keys(FIELDS)
+  .slice(FIRST_FIELD_COUNT)
+  .map((name) => (name === 'level' ? FIRST_LEVEL : null))
 
 /**
  * Codec for the vitals in a heartbeat. It decodes absent or malformed vitals as undefined, because
