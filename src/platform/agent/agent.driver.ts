@@ -39,13 +39,13 @@ export class Agent {
   readonly #options: AgentOptions
   readonly #clock: MonotonicClock
   /** Pending and finished preparations, keyed by `launchKey`. */
-  readonly #launches = new Map<string, Preparation>()
+  readonly #preparations = new Map<string, Preparation>()
   /** The specs last sent to the runner, by instance id. */
   #specs: ReadonlyMap<string, InstanceSpec> = new Map()
   /** Time at which each draining instance stopped receiving new requests, by instance id. */
   readonly #drainStartMs = new Map<string, number>()
   #statuses: readonly InstanceStatus[] = []
-  #seen: Readonly<Record<string, number>> = {}
+  #seenRevisions: Readonly<Record<string, number>> = {}
   #isFirstUpdate = true
   #isClosed = false
   #timer: Timer | undefined
@@ -64,7 +64,7 @@ export class Agent {
 
   /** Revision of the assignment that this node has acted on, by blueprint. */
   get seen(): Readonly<Record<string, number>> {
-    return this.#seen
+    return this.#seenRevisions
   }
 
   /** Returns the state of all instances that this node runs or is about to run. */
@@ -72,18 +72,15 @@ export class Agent {
     const { workloads } = this.#plan()
     const running = new Map(this.#statuses.map((status) => [status.id, status]))
     const workloadsById = new Map(workloads.map((workload) => [workload.id, workload]))
+    const assigned = workloads.flatMap((workload) => {
+      const status = running.get(workload.id) ?? this.#pendingStatus(workload)
+      if (status === undefined) return []
+      return [reportOf(status, workload.blueprint, workload.slice.name)]
+    })
     const unassigned = this.#statuses
       .filter(({ id }) => !workloadsById.has(id))
       .map(reportOfUnknownInstance)
-    return [
-      ...workloads.flatMap((workload) => {
-        const status = running.get(workload.id) ?? this.#pendingStatus(workload)
-        return status === undefined
-          ? []
-          : [reportOf(status, workload.blueprint, workload.slice.name)]
-      }),
-      ...unassigned,
-    ]
+    return [...assigned, ...unassigned]
   }
 
   /**
@@ -95,18 +92,21 @@ export class Agent {
     if (this.#isClosed) return
     const { workloads, remnants, seen } = this.#plan()
     for (const workload of workloads) this.#prepare(workload)
-    const launches = new Set(workloads.map(launchKey))
-    for (const key of this.#launches.keys()) if (!launches.has(key)) this.#launches.delete(key)
+    const launchKeys = new Set(workloads.map(launchKey))
+    for (const key of this.#preparations.keys())
+      if (!launchKeys.has(key)) this.#preparations.delete(key)
     // The runner stops surviving instances that are missing from the first list, so that list has
     // to wait until all preparations have finished.
-    const isPreparing = [...this.#launches.values()].some(({ outcome }) => outcome === undefined)
+    const isPreparing = [...this.#preparations.values()].some(
+      ({ outcome }) => outcome === undefined,
+    )
     const isFirst = this.#isFirstUpdate
     if (isFirst && isPreparing) return
     this.#isFirstUpdate = false
-    this.#seen = seen
+    this.#seenRevisions = seen
     const specs = [
-      ...workloads.flatMap((workload) => this.#specOf(workload) ?? []),
-      ...remnants.flatMap((remnant) => this.#specOfRemnant(remnant) ?? []),
+      ...workloads.flatMap((workload) => this.#nextSpec(workload) ?? []),
+      ...remnants.flatMap((remnant) => this.#nextRemnantSpec(remnant) ?? []),
     ]
     for (const id of this.#drainStartMs.keys()) {
       if (!specs.some((spec) => spec.id === id)) this.#drainStartMs.delete(id)
@@ -136,21 +136,22 @@ export class Agent {
   }
 
   /**
-   * Returns the runner's spec for a workload, or undefined if the instance is not prepared yet or
-   * has finished draining.
+   * Returns the spec that the runner should have for a workload now, or undefined if the instance
+   * is not prepared yet or has finished draining. Starts the drain of an instance that has to stop.
    */
-  #specOf(workload: Workload): InstanceSpec | undefined {
+  #nextSpec(workload: Workload): InstanceSpec | undefined {
     const { id, slice, isLeaving } = workload
     const outlivesNodeMs = this.#options.outlivesNodeMs(workload)
-    const known = this.#specs.get(id)
+    const lastSpec = this.#specs.get(id)
     // The lease changes when a slice becomes a singleton, without a restart of its process.
-    const isOutdated = known !== undefined && known.outlivesNodeMs !== outlivesNodeMs
-    const current = isOutdated ? { ...known, outlivesNodeMs } : known
-    const isReplaced = current !== undefined && buildIn(current.revision) !== slice.build
+    const isOutdated = lastSpec !== undefined && lastSpec.outlivesNodeMs !== outlivesNodeMs
+    const current = isOutdated ? { ...lastSpec, outlivesNodeMs } : lastSpec
+    const isReplaced = current !== undefined && parseBuild(current.revision) !== slice.build
     const mustDrain = current !== undefined && (isLeaving || isReplaced)
     if (mustDrain && !this.#hasDrained(id)) return current
     if (isLeaving) return undefined
-    const launch = this.#launches.get(launchKey(workload))?.outcome
+    const launch = this.#preparations.get(launchKey(workload))?.outcome
+    // Each preparation creates its own `env` object, so its identity reveals a new preparation.
     const hasNewLaunch = launch?.ok && launch.value.env !== current?.env
     if (current !== undefined && !isReplaced && !hasNewLaunch) return current
     this.#drainStartMs.delete(id)
@@ -170,27 +171,28 @@ export class Agent {
     }
   }
 
-  #specOfRemnant({ id, isLeaving }: Plan['remnants'][number]): InstanceSpec | undefined {
+  #nextRemnantSpec({ id, isLeaving }: Plan['remnants'][number]): InstanceSpec | undefined {
     const current = this.#specs.get(id)
-    return current !== undefined && isLeaving && this.#hasDrained(id) ? undefined : current
+    if (current === undefined || !isLeaving) return current
+    return this.#hasDrained(id) ? undefined : current
   }
 
   /**
    * Reports whether an instance has finished its requests. The first call starts the drain timer.
    */
   #hasDrained(id: string): boolean {
-    const now = this.#clock.nowMs()
-    const since = this.#drainStartMs.get(id) ?? now
-    this.#drainStartMs.set(id, since)
-    if (now - since < DRAIN_MIN_MS) return false
-    return !this.#options.isBusy(id) || now - since >= DRAIN_MAX_MS
+    const nowMs = this.#clock.nowMs()
+    const sinceMs = this.#drainStartMs.get(id) ?? nowMs
+    this.#drainStartMs.set(id, sinceMs)
+    if (nowMs - sinceMs < DRAIN_MIN_MS) return false
+    return !this.#options.isBusy(id) || nowMs - sinceMs >= DRAIN_MAX_MS
   }
 
   #prepare(workload: Workload): void {
     const key = launchKey(workload)
-    if (this.#launches.has(key)) return
+    if (this.#preparations.has(key)) return
     const preparation: Preparation = { outcome: undefined }
-    this.#launches.set(key, preparation)
+    this.#preparations.set(key, preparation)
     // An error in one slice must not crash the node.
     const toFailure = (cause: Error) => err({ detail: cause.message })
     void this.#options
@@ -198,12 +200,12 @@ export class Agent {
       .catch(toFailure)
       .then((outcome) => {
         preparation.outcome = outcome
-        if (this.#launches.get(key) !== preparation) return
+        if (this.#preparations.get(key) !== preparation) return
         this.update()
         if (outcome.ok) return
         this.#clock.after(RETRY_MS, () => {
-          if (this.#launches.get(key) !== preparation) return
-          this.#launches.delete(key)
+          if (this.#preparations.get(key) !== preparation) return
+          this.#preparations.delete(key)
           this.update()
         })
       })
@@ -213,7 +215,7 @@ export class Agent {
   #pendingStatus(workload: Workload): InstanceStatus | undefined {
     const { id, slice } = workload
     if (workload.isLeaving) return undefined
-    const outcome = this.#launches.get(launchKey(workload))?.outcome
+    const outcome = this.#preparations.get(launchKey(workload))?.outcome
     const hasFailed = outcome?.ok === false
     const pendingReason = outcome === undefined ? PREPARING : undefined
     return {
@@ -252,7 +254,7 @@ function reportOfUnknownInstance(status: InstanceStatus): InstanceReport {
 
 function reportOf(status: InstanceStatus, blueprint: string, slice: string): InstanceReport {
   const { revision, ...rest } = status
-  return { ...rest, blueprint, slice, build: buildIn(revision) }
+  return { ...rest, blueprint, slice, build: parseBuild(revision) }
 }
 
 /**
@@ -260,15 +262,19 @@ function reportOf(status: InstanceStatus, blueprint: string, slice: string): Ins
  * build and the OS user, and for a service also its settings and its node's address.
  */
 function revisionOf({ blueprint, slice }: Workload, { user, env }: Launch): string {
-  const settings = ['AETHER_SLICE', 'AETHER_URL', 'AETHER_SERVICE'].flatMap((it) => env[it] ?? [])
-  const isService = blueprint === SERVICE_OWNER
-  const variant = isService
-    ? createHash('sha256').update(settings.join()).digest('hex').slice(0, 8)
-    : ''
-  return [slice.build, user?.uid ?? '', variant].join('/').replace(/\/+$/, '')
+  const settingsHash = blueprint === SERVICE_OWNER ? hashServiceSettings(env) : ''
+  const revision = [slice.build, user?.uid ?? '', settingsHash].join('/')
+  // Omit empty parts at the end.
+  return revision.replace(/\/+$/, '')
 }
 
-function buildIn(revision: string): string {
+/** Returns a short hash of the variables that hold a service's settings and its node's address. */
+function hashServiceSettings(env: Launch['env']): string {
+  const values = ['AETHER_SLICE', 'AETHER_URL', 'AETHER_SERVICE'].flatMap((name) => env[name] ?? [])
+  return createHash('sha256').update(values.join()).digest('hex').slice(0, 8)
+}
+
+function parseBuild(revision: string): string {
   return revision.split('/', 1)[0] ?? ''
 }
 

@@ -56,7 +56,8 @@ export class InstalledJavas {
       const slice = sliceOf(state.records.blueprints.get(blueprint)?.record, build)
       if (pid === undefined || slice === undefined || !hasUnrecordedJava(slice)) continue
       // If the process cannot be identified, its next start would use the newest version.
-      const version = (await javaOfProcess(pid, installations))?.version ?? javas[0]
+      const installation = await javaOfProcess(pid, installations)
+      const version = installation?.version ?? javas[0]
       if (version !== undefined && version >= (slice.javaLeast ?? 0)) running.set(build, version)
     }
     const runningJavas = running.size > 0 ? Object.fromEntries(running) : undefined
@@ -75,5 +76,8 @@ export class InstalledJavas {
   }
 }
 
-/** The longest time until the status shows a removed JDK. A detection reads a few directories. */
+/**
+ * Detection interval, and so the longest time until the status shows that a JDK was removed. A
+ * detection only reads a few directories.
+ */
 const DETECTION_INTERVAL_MS = 15_000

@@ -36,14 +36,16 @@ export class InstanceCredentials {
   requiresRepository(blueprint: string): boolean {
     const { blueprints, services } = this.#options.state.records
     const record = blueprints.get(blueprint)?.record
-    return (record === undefined ? [] : versionsIn(record)).some(({ requires }) =>
+    if (record === undefined) return false
+    return versionsIn(record).some(({ requires }) =>
       requires.some(({ service }) => services.get(service)?.record.isInside),
     )
   }
 
   /** Returns the token for the instances of a blueprint or service. */
   tokenOf(owner: string): string {
-    return makeInstanceToken(Buffer.from(this.#options.state.records.key ?? '', 'hex'), owner)
+    const { key = '' } = this.#options.state.records
+    return makeInstanceToken(Buffer.from(key, 'hex'), owner)
   }
 
   /**
@@ -66,6 +68,7 @@ export class InstanceCredentials {
     return owner === undefined ? undefined : mayBeInstance(owner)
   }
 
+  /** Reports the same as `isInstance`, but looks up the socket's owner if it is not cached. */
   async findIsInstance(socket: Socket): Promise<boolean> {
     return this.isInstance(socket) ?? mayBeInstance(await ownerOfSocket(socket))
   }
@@ -77,5 +80,6 @@ export class InstanceCredentials {
  * redirected port, or while the node is out of file descriptors.
  */
 function mayBeInstance(owner: SocketOwner): boolean {
-  return typeof owner === 'number' ? isSliceUser(owner) : owner !== 'elsewhere'
+  if (typeof owner === 'number') return isSliceUser(owner)
+  return owner !== 'elsewhere'
 }

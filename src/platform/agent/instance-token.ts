@@ -20,8 +20,9 @@ export function isInstanceToken(token: string): boolean {
 export function ownerOfToken(key: Uint8Array, token: string): string | undefined {
   const [, owner = '', mac = ''] = /^aether_run_([a-z0-9.-]+)_([0-9a-f]{64})$/.exec(token) ?? []
   const expected = utf8(deriveSecret(key, owner))
-  const given = utf8(mac)
-  return given.length === expected.length && timingSafeEqual(given, expected) ? owner : undefined
+  const actual = utf8(mac)
+  const isValid = actual.length === expected.length && timingSafeEqual(actual, expected)
+  return isValid ? owner : undefined
 }
 
 /**

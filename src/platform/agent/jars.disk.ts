@@ -79,13 +79,15 @@ export class JarFiles {
    * records yet.
    */
   async keep(digests: ReadonlySet<Digest>, lists: readonly Digest[] = []): Promise<void> {
-    const listed = await Promise.all(lists.map((list) => this.#readList(list)))
-    const dependencies = listed.flatMap((jars = []) => jars.map(({ digest }) => digest))
-    const now = performance.now()
-    for (const digest of [...digests, ...lists, ...dependencies]) this.#lastUsedMs.set(digest, now)
+    const jarLists = await Promise.all(lists.map((list) => this.#readList(list)))
+    const dependencies = jarLists.flatMap((jars = []) => jars.map(({ digest }) => digest))
+    const nowMs = performance.now()
+    for (const digest of [...digests, ...lists, ...dependencies])
+      this.#lastUsedMs.set(digest, nowMs)
     for (const name of await readdir(this.#directory).catch(() => [])) {
       const digest = name.slice(0, DIGEST_LENGTH)
-      if (now - (this.#lastUsedMs.get(digest) ?? 0) < RETENTION_MS) continue
+      const unusedMs = nowMs - (this.#lastUsedMs.get(digest) ?? 0)
+      if (unusedMs < RETENTION_MS) continue
       this.#verified.delete(digest)
       await rm(join(this.#directory, name), { recursive: true, force: true })
     }
@@ -98,7 +100,7 @@ export class JarFiles {
         await mkdir(this.#directory, { recursive: true })
         await this.#removeUnfinished(digest)
         // World-readable, because instances may run as other users.
-        await writeDurably(path, this.#read(digest), { mode: 0o644 })
+        await writeDurably(path, this.#streamVerified(digest), { mode: 0o644 })
       }
       this.#verified.add(digest)
       return ok(path)
@@ -115,7 +117,7 @@ export class JarFiles {
     }
   }
 
-  async *#read(digest: Digest): AsyncGenerator<Uint8Array> {
+  async *#streamVerified(digest: Digest): AsyncGenerator<Uint8Array> {
     const opened = await this.#blobs.get(digest)
     if (!opened.ok) throw new Error(reasonOf(opened.error))
     const reader = opened.value
@@ -147,7 +149,8 @@ const FETCHES_MAX = 4
 const RETENTION_MS = 10 * 60_000
 
 function reasonOf(error: { readonly kind: string; readonly reason?: string }): string {
-  return error.reason ?? (error.kind === 'missing' ? 'no node has it' : 'it is damaged')
+  if (error.reason !== undefined) return error.reason
+  return error.kind === 'missing' ? 'no node has it' : 'it is damaged'
 }
 
 function exists(path: string): Promise<boolean> {

@@ -7,7 +7,7 @@ const FRAME = /^\s+(at \S|\.\.\. \d+ (more|common frames omitted))/
 const EXCEPTION =
   /^(Exception in thread |Caused by: |\s*\[cause\]: |([\w$]+\.)*[\w$]*(Exception|Error|Throwable)( \[\w+\])?(:|$))/
 
-/** Share of an excerpt that exceptions may take from the last lines. */
+/** Maximum share of an excerpt's lines that is reserved for exceptions. */
 const EXCEPTION_SHARE = 0.5
 
 /**
@@ -16,19 +16,27 @@ const EXCEPTION_SHARE = 0.5
  * processes are left out if the latest has an exception, since they usually repeat it.
  */
 export function explainingLines(lines: readonly LogLine[], count: number): readonly LogLine[] {
-  const isFrame = (line: LogLine | undefined) => FRAME.test(line?.text ?? '')
-  const shortened = lines.filter((line, index) => !isFrame(line) || !isFrame(lines[index - 1]))
+  const shortened = withoutLaterFrames(lines)
   // The runner writes a line when it starts a process, and another when the process has exited.
-  const start = shortened.slice(0, -1).findLastIndex(({ stream }) => stream === 'aether')
-  const exceptions = shortened.slice(start + 1).filter(({ text }) => EXCEPTION.test(text))
-  const distinct = exceptions.filter(
-    (line) => line === exceptions.findLast(({ text }) => text === line.text),
-  )
-  const chosen = new Set(distinct.toReversed().slice(0, Math.floor(count * EXCEPTION_SHARE)))
-  const candidates = exceptions.length > 0 ? shortened.slice(Math.max(start, 0)) : shortened
+  // Skip the last line, which may be that of the exit. The index is -1 without a start line.
+  const startIndex = shortened.slice(0, -1).findLastIndex(({ stream }) => stream === 'aether')
+  const exceptions = shortened.slice(startIndex + 1).filter(({ text }) => EXCEPTION.test(text))
+  const isLastOccurrence = (line: LogLine) =>
+    line === exceptions.findLast(({ text }) => text === line.text)
+  const newestExceptions = exceptions.filter(isLastOccurrence).toReversed()
+  const exceptionsMax = Math.floor(count * EXCEPTION_SHARE)
+  const chosen = new Set(newestExceptions.slice(0, exceptionsMax))
+  const candidates = exceptions.length > 0 ? shortened.slice(Math.max(startIndex, 0)) : shortened
   for (const line of candidates.toReversed()) {
     if (chosen.size >= count) break
     chosen.add(line)
   }
   return shortened.filter((line) => chosen.has(line))
+}
+
+/** Removes each stack frame that directly follows another frame. */
+function withoutLaterFrames(lines: readonly LogLine[]): readonly LogLine[] {
+  const isFrame = (line: LogLine | undefined) => FRAME.test(line?.text ?? '')
+  const isLaterFrame = (index: number) => isFrame(lines[index]) && isFrame(lines[index - 1])
+  return lines.filter((_, index) => !isLaterFrame(index))
 }

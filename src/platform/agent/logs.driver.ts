@@ -42,16 +42,16 @@ export class InstanceLogs {
   ): Promise<readonly InstanceLine[]> {
     const { directory } = this.#options
     const untilMs = afterMs === undefined ? Number.POSITIVE_INFINITY : Date.now() - WRITE_DELAY_MS
-    const found = await Promise.all([directory, taskDirectory(directory)].map(logsIn))
-    const logs = found
+    const logsByRunner = await Promise.all([directory, taskDirectory(directory)].map(listLogs))
+    const logs = logsByRunner
       .flat()
       .filter(({ instance: id }) => id === owner || id.startsWith(`${owner}.`))
     let lines: readonly InstanceLine[] = []
     // Read the logs sequentially: together they may not fit in memory.
     for (const { instance, path } of logs) {
       const log = await readLog(path, count)
-      const wanted = log.filter(({ timeMs }) => timeMs > (afterMs ?? 0) && timeMs < untilMs)
-      const added = wanted.map((line) => ({ ...line, instance }))
+      const inRange = log.filter(({ timeMs }) => timeMs > (afterMs ?? 0) && timeMs < untilMs)
+      const added = inRange.map((line) => ({ ...line, instance }))
       if (added.length > 0) lines = newest(sortByTime([...lines, ...added]), count)
     }
     return lines
@@ -69,9 +69,11 @@ export class InstanceLogs {
   async gather(owner: string, count: number, sinceMs?: number) {
     const sources = this.#sources()
     const responses = await Promise.all(sources.map(({ read }) => read(owner, count)))
+    const lines = sortByTime(responses.flatMap((response) => response ?? []))
+    const silentSources = sources.filter((_, index) => responses[index] === undefined)
     return {
-      lines: newestSince(sortByTime(responses.flatMap((it) => it ?? [])), count, sinceMs),
-      silent: sources.flatMap(({ node }, at) => (node && responses[at] === undefined ? node : [])),
+      lines: newestSince(lines, count, sinceMs),
+      silent: silentSources.flatMap(({ node }) => node ?? []),
     }
   }
 
@@ -82,10 +84,14 @@ export class InstanceLogs {
    */
   async excerpt(instance: string, count: number, reason?: string): Promise<readonly string[]> {
     const lines = await this.last(instance, LINES_BEFORE_EXIT_MAX + LINES_AFTER_EXIT_MAX)
-    const end = lines.findLastIndex(({ stream, text }) => stream === 'aether' && text === reason)
-    const uncolored = lines
-      .slice(0, end < 0 ? lines.length : end + 1)
-      .map((line) => ({ ...line, text: stripVTControlCharacters(line.text) }))
+    const exitIndex = lines.findLastIndex(
+      ({ stream, text }) => stream === 'aether' && text === reason,
+    )
+    const untilExit = exitIndex < 0 ? lines : lines.slice(0, exitIndex + 1)
+    const uncolored = untilExit.map((line) => ({
+      ...line,
+      text: stripVTControlCharacters(line.text),
+    }))
     return explainingLines(uncolored, count).map(({ text }) =>
       text.replace(/\p{Cc}+/gu, ' ').slice(0, EXCERPT_LINE_CHARS_MAX),
     )
@@ -101,17 +107,18 @@ export class InstanceLogs {
     /** Timestamp of the last line read from each node. */
     const cursorsMs = new Map<NodeId | undefined, number>()
     while (!signal.aborted) {
-      const found = this.#sources().map(async ({ node, read }) => {
+      const isFirst = cursorsMs.size === 0
+      const reads = this.#sources().map(async ({ node, read }) => {
         const afterMs = cursorsMs.get(node)
         // Request at least one line, whose timestamp is the cursor for the next poll.
         const limit = afterMs === undefined ? Math.max(count, 1) : LINES_PER_POLL_MAX
         const lines = await read(owner, limit, afterMs ?? 0)
         if (lines === undefined) return []
-        cursorsMs.set(node, lines.at(-1)?.timeMs ?? afterMs ?? 0)
+        const previousCursorMs = afterMs ?? 0
+        cursorsMs.set(node, lines.at(-1)?.timeMs ?? previousCursorMs)
         return afterMs === undefined ? newest(lines, count) : lines
       })
-      const isFirst = cursorsMs.size === 0
-      const lines = sortByTime((await Promise.all(found)).flat())
+      const lines = sortByTime((await Promise.all(reads)).flat())
       yield* isFirst
         ? newestSince(lines, count, sinceMs)
         : lines.filter(({ timeMs }) => timeMs >= (sinceMs ?? 0))
@@ -147,7 +154,7 @@ type Source = {
 }
 
 /** Lists the logs that the runner of `directory` has written. */
-async function logsIn(directory: string) {
+async function listLogs(directory: string) {
   const ids = await readdir(join(directory, 'instances')).catch(() => [])
   return ids.map((instance) => ({ instance, path: logDirectory(directory, instance) }))
 }
@@ -158,12 +165,14 @@ function sortByTime(lines: readonly InstanceLine[]): readonly InstanceLine[] {
 
 /** Returns the last `count` lines, or fewer if they would not fit in one response. */
 function newest(lines: readonly InstanceLine[], count: number): readonly InstanceLine[] {
-  let first = lines.length
-  for (let chars = 0; first > 0 && lines.length - first < count; first--) {
-    chars += (lines[first - 1]?.text.length ?? 0) + LINE_OVERHEAD_CHARS
-    if (chars > RESPONSE_CHARS_MAX) break
+  const kept: InstanceLine[] = []
+  let chars = 0
+  for (const line of lines.toReversed()) {
+    chars += line.text.length + LINE_OVERHEAD_CHARS
+    if (kept.length >= count || chars > RESPONSE_CHARS_MAX) break
+    kept.push(line)
   }
-  return lines.slice(first)
+  return kept.reverse()
 }
 
 /**
@@ -196,8 +205,8 @@ const FULL_RESPONSE_CHARS = 0.9 * RESPONSE_CHARS_MAX
 const LINE_OVERHEAD_CHARS = 150
 
 /**
- * Extra lines to search for an exit message. More than a program logs until it has restarted or
- * failed again.
+ * Extra lines to search for an exit message. It is more than a program logs after an exit, until it
+ * has restarted or failed again.
  */
 const LINES_AFTER_EXIT_MAX = 500
 

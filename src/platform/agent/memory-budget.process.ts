@@ -6,9 +6,9 @@ import { cgroupMemoryLimitBytes } from '../runner/system/cgroup-tree.process.ts'
  * node's cache, its uploads and the OS page cache.
  */
 export function memoryForInstances(): number {
-  const total = machineMemoryBytes()
-  const reserved = Math.max(NODE_RESERVE_BYTES_MIN, total * NODE_RESERVE_FRACTION)
-  return Math.max(0, Math.floor(total - reserved))
+  const totalBytes = machineMemoryBytes()
+  const reservedBytes = Math.max(NODE_RESERVE_BYTES_MIN, totalBytes * NODE_RESERVE_FRACTION)
+  return Math.max(0, Math.floor(totalBytes - reservedBytes))
 }
 
 /** Returns the memory of this machine, or the limit of its container or systemd unit. */

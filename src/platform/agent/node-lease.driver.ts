@@ -60,11 +60,13 @@ export class NodeLease {
   get heardAgoMs(): number {
     const { self, members } = this.#options.members.status()
     const nowMs = this.#clock.nowMs()
-    const ages = members
+    const agesMs = members
       .filter(({ role }) => role === 'voter')
-      .map(({ id }) => (id === self ? 0 : nowMs - (this.#acknowledgedMs.get(id) ?? NEVER)))
+      .map(({ id }) => (id === self ? 0 : nowMs - this.#lastAcknowledgedMs(id)))
       .sort((a, b) => a - b)
-    return ages[Math.floor(ages.length / 2)] ?? Number.POSITIVE_INFINITY
+    // The ages up to and including this index belong to a majority.
+    const majorityIndex = Math.floor(agesMs.length / 2)
+    return agesMs[majorityIndex] ?? Number.POSITIVE_INFINITY
   }
 
   close(): void {
@@ -81,9 +83,9 @@ export class NodeLease {
     // The only voter of a new cluster gets no responses that would trigger the renewal.
     if (others.length === 0 && !this.#hasFreshRecords) void this.#renew()
     for (const { id } of others) {
-      void this.#options.sendHeartbeat(id, false).then((hasResponded) => {
+      void this.#options.sendHeartbeat(id, /* isBack */ false).then((hasResponded) => {
         if (!hasResponded) return
-        this.#acknowledgedMs.set(id, Math.max(sentMs, this.#acknowledgedMs.get(id) ?? NEVER))
+        this.#acknowledgedMs.set(id, Math.max(sentMs, this.#lastAcknowledgedMs(id)))
         if (!this.#hasFreshRecords) void this.#renew()
       })
     }
@@ -93,15 +95,20 @@ export class NodeLease {
     if (this.#isRenewing || !this.#hasRecentQuorum()) return
     this.#isRenewing = true
     const interruptionsAtStart = this.#interruptions
-    // During the interruption, one of the other voters was the leader.
+    // Notify the leader that took over during the interruption, which is one of the other voters.
     const leader = leaderAmong(this.#otherVoters())
     const isLeaderNotified =
-      leader === undefined || (await this.#options.sendHeartbeat(leader, true))
+      leader === undefined || (await this.#options.sendHeartbeat(leader, /* isBack */ true))
     const isRead = isLeaderNotified && (await this.#options.read())
     this.#isRenewing = false
-    if (!isRead || interruptionsAtStart !== this.#interruptions || !this.#hasRecentQuorum()) return
+    const wasInterrupted = interruptionsAtStart !== this.#interruptions
+    if (!isRead || wasInterrupted || !this.#hasRecentQuorum()) return
     this.#hasFreshRecords = true
     this.#options.renewed()
+  }
+
+  #lastAcknowledgedMs(id: NodeId): number {
+    return this.#acknowledgedMs.get(id) ?? Number.NEGATIVE_INFINITY
   }
 
   #hasRecentQuorum(): boolean {
@@ -115,7 +122,6 @@ export class NodeLease {
 }
 
 const HEARTBEAT_MS = 500
-const NEVER = Number.NEGATIVE_INFINITY
 
 /**
  * Maximum age of the majority's acknowledgment, which allows half a second for a heartbeat's round

@@ -11,13 +11,18 @@ export function reasonForNoUsers(paths: readonly string[]): string | undefined {
   if (process.getuid?.() !== 0) return 'the node was not started by root'
   const realPaths = paths.filter(existsSync).map((path) => realpathSync(path))
   for (const path of [...paths, ...realPaths]) {
-    for (let directory = dirname(path); ; directory = dirname(directory)) {
-      if ((statSync(directory).mode & OTHERS_EXECUTE_BIT) === 0)
-        return `other users cannot access ${directory}`
-      if (directory === dirname(directory)) break
-    }
+    const directory = findInaccessibleAncestor(path)
+    if (directory !== undefined) return `other users cannot access ${directory}`
   }
   return undefined
+}
+
+/** Returns the nearest directory above `path` that other users cannot enter, if any. */
+function findInaccessibleAncestor(path: string): string | undefined {
+  const parent = dirname(path)
+  if ((statSync(parent).mode & OTHERS_EXECUTE_BIT) === 0) return parent
+  const isRoot = parent === dirname(parent)
+  return isRoot ? undefined : findInaccessibleAncestor(parent)
 }
 
 const OTHERS_EXECUTE_BIT = 0o001

@@ -101,7 +101,7 @@ export class Preparation {
     const data = slice.hasData ? dataPath(directory, id) : undefined
     if (data !== undefined) {
       if (this.#hadDataDirectory(workload) && !existsSync(data))
-        return err(this.#reportMissingDirectory(id, data))
+        return err(this.#handleMissingDirectory(id, data))
       await makeDataDirectory(data, user)
     }
     const launch = await prepareLaunch({
@@ -153,7 +153,7 @@ export class Preparation {
     const { blueprints, services, clientKeys, key = '' } = state.records
     const record = blueprints.get(blueprint)?.record
     const versions = record === undefined ? [] : versionsIn(record)
-    const version = versions.find(({ slices }) => slices.some((it) => it.build === slice.build))
+    const version = versions.find(({ slices }) => slices.some(({ build }) => build === slice.build))
     const env = internalUrlVariable(blueprint, host.internalPort)
     for (const { service } of version?.requires ?? []) {
       const descriptor = descriptorOf(service, services.get(service)?.record.current ?? {})
@@ -174,7 +174,8 @@ export class Preparation {
     const setup = await host.setUp(name, descriptor)
     if (!setup.ok) return setup
     const { settings, environment, listen } = setup.value
-    const extraBytes = Number(settings[descriptor.memorySetting ?? ''] ?? 0)
+    const { memorySetting } = descriptor
+    const extraBytes = memorySetting === undefined ? 0 : Number(settings[memorySetting] ?? 0)
     if (!isDeclared) {
       return ok({ env: {}, config: releasedConfiguration(name, setup.value), listen, extraBytes })
     }
@@ -185,7 +186,7 @@ export class Preparation {
   #hadDataDirectory({ id, blueprint }: Workload): boolean {
     const { self, state } = this.#options
     return directoriesOf(blueprint, state.records).some(
-      (it) => isSamePlace(it, { id, node: self }) && it.onDisk !== undefined,
+      (directory) => isSamePlace(directory, { id, node: self }) && directory.onDisk !== undefined,
     )
   }
 
@@ -193,7 +194,7 @@ export class Preparation {
    * Creates the parent of a missing data directory, and returns an error that explains how to
    * restore or discard the data.
    */
-  #reportMissingDirectory(id: string, path: string): Refusal {
+  #handleMissingDirectory(id: string, path: string): Refusal {
     const { self } = this.#options
     mkdirSync(dirname(path), { recursive: true })
     const restore = `mv <old data directory>/instances/${id}/data ${shellWord(path)}`
@@ -208,7 +209,7 @@ export class Preparation {
     const task = tasks.get(id)?.record
     if (task !== undefined) return !isFinished(task)
     return [...assignments.values()].some(({ record }) =>
-      record.instances.some((it) => it.id === id),
+      record.instances.some((instance) => instance.id === id),
     )
   }
 }

@@ -87,8 +87,9 @@ export class RunnerConnection {
 
   #connect(): Promise<Runners> {
     const { directory, lease, onState } = this.#options
-    if (this.#connecting === undefined) lease.open()
-    this.#connecting ??= Runners.connect({
+    if (this.#connecting !== undefined) return this.#connecting
+    lease.open()
+    this.#connecting = Runners.connect({
       directory,
       onState,
       isCurrent: () => lease.holds,

@@ -30,7 +30,8 @@ export type NodeProcess = ProcessIdentity & {
  */
 export async function ownIdentity(): Promise<ProcessIdentity> {
   const table = await listProcesses().catch(() => [])
-  return { pid: process.pid, start: table.find(({ pid }) => pid === process.pid)?.start ?? '' }
+  const entry = table.find(({ pid }) => pid === process.pid)
+  return { pid: process.pid, start: entry?.start ?? '' }
 }
 
 /** Reports whether the process is running on this machine. */
@@ -53,7 +54,7 @@ export function recordNode(data: string, node: NodeProcess): void {
 
 /**
  * Returns the last recorded node process of `data`, whether or not it is running. Returns undefined
- * for a copy of a data directory.
+ * if the record cannot be read, and for a copy of a data directory.
  */
 export function readNode(data: string): NodeProcess | undefined {
   try {
@@ -83,8 +84,10 @@ export function releaseCgroup(): void {
 
 /** Stops the runners of `data` and their instances. Resolves with whether anything was running. */
 export async function stopRunner(data: string): Promise<boolean> {
-  const found = await Promise.all(allRunnerHomes(data).map((home) => stopRunnerIn(data, home)))
-  return found.includes(true)
+  const wereRunning = await Promise.all(
+    allRunnerHomes(data).map((home) => stopRunnerIn(data, home)),
+  )
+  return wereRunning.includes(true)
 }
 
 function allRunnerHomes(data: string): readonly string[] {
@@ -98,9 +101,9 @@ async function stopRunnerIn(data: string, home: string): Promise<boolean> {
   // runner is not affected.
   if (await stopThroughSocket(data, home)) return true
   if (await isRunning(runner)) return false
-  const leftovers = await Promise.all(instances.map(isRunning))
+  const areInstancesRunning = await Promise.all(instances.map(isRunning))
   await killRunner(home)
-  return leftovers.includes(true)
+  return areInstancesRunning.includes(true)
 }
 
 /**
@@ -108,7 +111,7 @@ async function stopRunnerIn(data: string, home: string): Promise<boolean> {
  * a quitting runner would shorten.
  */
 async function stopThroughSocket(data: string, home: string): Promise<boolean> {
-  const reported = new ChangeSignal(systemClock)
+  const reportSignal = new ChangeSignal(systemClock)
   let instanceCount = 0
   let reportCount = 0
   const client = await Runner.connect({
@@ -120,7 +123,7 @@ async function stopThroughSocket(data: string, home: string): Promise<boolean> {
     onState: (statuses) => {
       instanceCount = statuses.length
       reportCount++
-      reported.notify()
+      reportSignal.notify()
     },
     onFailure: () => {},
   })
@@ -128,15 +131,18 @@ async function stopThroughSocket(data: string, home: string): Promise<boolean> {
   client.stopAll()
   while (instanceCount > 0) {
     const previousCount = reportCount
-    const hasReported = await reported.until(() => reportCount > previousCount, REPORT_TIMEOUT_MS)
+    const hasReported = await reportSignal.until(
+      () => reportCount > previousCount,
+      REPORT_TIMEOUT_MS,
+    )
     if (!hasReported) break
   }
-  return (await client.quit()) || hadInstances
+  const wasRunning = await client.quit()
+  return wasRunning || hadInstances
 }
 
 /**
- * A runner reports at least every five seconds. A runner that is silent for this long is considered
- * hung.
+ * Silence after which a runner is considered hung. A runner reports at least every five seconds.
  */
 const REPORT_TIMEOUT_MS = 20_000
 

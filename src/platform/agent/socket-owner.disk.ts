@@ -14,7 +14,7 @@ export type SocketOwner = number | 'elsewhere' | 'closed' | 'unlisted' | 'unknow
 
 /**
  * Returns the owner if it is known without reading the socket table. For a local connection,
- * returns undefined until `ownerOfSocket` has found the owner.
+ * returns undefined until `findSocketOwner` has found the owner.
  */
 export function knownOwnerOfSocket(socket: Socket): SocketOwner | undefined {
   const owner = ownerCache.get(socket)
@@ -54,17 +54,22 @@ let addressCache = { addresses: new Set<string>(), untilMs: 0 }
 /** Reports whether the peer is on this machine. Returns true if that cannot be determined. */
 function isLocal({ localAddress, remoteAddress }: Socket): boolean {
   if (localAddress === undefined || remoteAddress === undefined) return true
-  const ends = [localAddress, remoteAddress].map(normalizeAddress)
-  if (ends[0] === ends[1] || ends.some((address) => /^(?:127\.|::1$)/.test(address))) return true
-  return ownAddresses()?.has(normalizeAddress(remoteAddress)) ?? true
+  const local = normalizeAddress(localAddress)
+  const remote = normalizeAddress(remoteAddress)
+  if (local === remote || isLoopback(local) || isLoopback(remote)) return true
+  return ownAddresses()?.has(remote) ?? true
+}
+
+function isLoopback(address: string): boolean {
+  return address.startsWith('127.') || address === '::1'
 }
 
 /** Returns this machine's IP addresses, or undefined if they cannot be listed. */
 function ownAddresses(): ReadonlySet<string> | undefined {
   if (performance.now() < addressCache.untilMs) return addressCache.addresses
   try {
-    const listed = Object.values(networkInterfaces()).flatMap((each) => each ?? [])
-    const addresses = new Set(listed.map(({ address }) => address))
+    const interfaces = Object.values(networkInterfaces()).flatMap((entries) => entries ?? [])
+    const addresses = new Set(interfaces.map(({ address }) => address))
     addressCache = { addresses, untilMs: performance.now() + ADDRESS_CACHE_MS }
     return addresses
   } catch {
@@ -85,21 +90,21 @@ async function readOwner(socket: Socket): Promise<SocketOwner> {
 }
 
 async function lookUpOwner(nodeEnd: Endpoint, peerEnd: Endpoint): Promise<SocketOwner> {
-  let isConnected = false
+  let isNodeEndListed = false
   for (const table of SOCKET_TABLES) {
     const text = await table.read()
     if (text === undefined) return 'unknown'
     for (const line of linesWithPort(text, peerEnd.port)) {
-      // sl local_address rem_address st tx:rx tr:when retrnsmt uid timeout inode …
+      // The columns are: sl local_address rem_address st tx:rx tr:when retrnsmt uid timeout inode …
       const [, local = '', remote = '', , , , , uid, , inode] = line.trim().split(/\s+/)
       // A socket that no process holds has inode 0, and may be listed as owned by root.
       if (matchesEndpoint(local, peerEnd) && matchesEndpoint(remote, nodeEnd))
         return inode === '0' ? 'closed' : Number(uid)
-      isConnected ||= matchesEndpoint(local, nodeEnd) && matchesEndpoint(remote, peerEnd)
+      isNodeEndListed ||= matchesEndpoint(local, nodeEnd) && matchesEndpoint(remote, peerEnd)
     }
   }
   // A TCP reset removes both ends from the table.
-  return isConnected ? 'unlisted' : 'closed'
+  return isNodeEndListed ? 'unlisted' : 'closed'
 }
 
 /**
@@ -108,8 +113,8 @@ async function lookUpOwner(nodeEnd: Endpoint, peerEnd: Endpoint): Promise<Socket
  */
 class SocketTable {
   readonly #path: string
-  #latest: Promise<unknown> = Promise.resolve()
-  #next: Promise<string | undefined> | undefined
+  #latestRead: Promise<unknown> = Promise.resolve()
+  #nextRead: Promise<string | undefined> | undefined
 
   constructor(path: string) {
     this.#path = path
@@ -120,14 +125,14 @@ class SocketTable {
    * Linux without IPv6, is empty.
    */
   read(): Promise<string | undefined> {
-    this.#next ??= this.#latest.then(() => {
-      this.#next = undefined
+    this.#nextRead ??= this.#latestRead.then(() => {
+      this.#nextRead = undefined
       return readFile(this.#path, 'latin1').catch(({ code }: NodeJS.ErrnoException) =>
         code === 'ENOENT' ? '' : undefined,
       )
     })
-    this.#latest = this.#next
-    return this.#next
+    this.#latestRead = this.#nextRead
+    return this.#nextRead
   }
 }
 
@@ -140,7 +145,9 @@ const SOCKET_TABLES = ['/proc/net/tcp', '/proc/net/tcp6'].map((path) => new Sock
 function* linesWithPort(table: string, port: number): Iterable<string> {
   const needle = `:${port.toString(16).toUpperCase().padStart(4, '0')} `
   for (let at = table.indexOf(needle); at >= 0; at = table.indexOf(needle, at + 1)) {
-    yield table.slice(table.lastIndexOf('\n', at) + 1, table.indexOf('\n', at))
+    const lineStart = table.lastIndexOf('\n', at) + 1
+    const lineEnd = table.indexOf('\n', at)
+    yield table.slice(lineStart, lineEnd)
   }
 }
 
@@ -148,16 +155,17 @@ function* linesWithPort(table: string, port: number): Iterable<string> {
  * Reports whether a table entry matches an endpoint. `listed` is `<address>:<port>` in hex, with
  * the address as 32-bit words in host byte order.
  */
-function matchesEndpoint(listed: string, { address, port }: Endpoint): boolean {
-  const colonAt = listed.indexOf(':')
-  if (Number.parseInt(listed.slice(colonAt + 1), 16) !== port) return false
-  return addressOf(listed.slice(0, colonAt)) === address
+function matchesEndpoint(entry: string, { address, port }: Endpoint): boolean {
+  const colonAt = entry.indexOf(':')
+  if (Number.parseInt(entry.slice(colonAt + 1), 16) !== port) return false
+  return parseHexAddress(entry.slice(0, colonAt)) === address
 }
 
-function addressOf(hex: string): string {
+function parseHexAddress(hex: string): string {
   const bytes = Buffer.from(hex, 'hex')
   if (endianness() === 'LE') bytes.swap32()
   if (bytes.length === 4) return bytes.join('.')
+  // Insert a colon after each group of four digits. `SocketAddress` then shortens the address.
   const address = bytes.toString('hex').replace(/.{4}(?!$)/g, '$&:')
   return normalizeAddress(new SocketAddress({ address, family: 'ipv6' }).address)
 }

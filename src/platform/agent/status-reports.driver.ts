@@ -34,13 +34,13 @@ export class StatusReports {
   readonly #clock: MonotonicClock
   readonly #reports = new Map<NodeId, NodeReport>()
   /** Time since which each member has been down, by this process's clock. */
-  readonly #downSince = new Map<NodeId, number>()
+  readonly #downSinceMs = new Map<NodeId, number>()
   /** Every node that has been a member or had instances since this process started. */
   readonly #knownNodes = new Set<NodeId>()
   /** Time at which this process first noticed that a node is not a member. */
-  readonly #removedSince = new Map<NodeId, number>()
-  #latest: readonly NodeReport[] | undefined
-  #published = ''
+  readonly #removedSinceMs = new Map<NodeId, number>()
+  #cachedReports: readonly NodeReport[] | undefined
+  #publishedJson = ''
   #restarting: () => string | undefined = () => undefined
 
   constructor(options: StatusReportsOptions) {
@@ -72,8 +72,8 @@ export class StatusReports {
     this.#store(report)
     const text = JSON.stringify(report)
     // No blueprint exists until all nodes support `instances`. The report stays unsent until then.
-    if (text === this.#published || !this.#options.isKnownByAll('instances')) return
-    this.#published = text
+    if (text === this.#publishedJson || !this.#options.isKnownByAll('instances')) return
+    this.#publishedJson = text
     for (const id of this.#otherLiveNodes())
       void this.#options.peers.ask(id, { kind: 'report', report })
     this.#options.changed()
@@ -81,7 +81,7 @@ export class StatusReports {
 
   /** Restarts the takeover timer of a node that is marked down but has sent a heartbeat. */
   noteHeartbeat(id: NodeId): void {
-    if (this.#downSince.has(id)) this.#downSince.set(id, this.#clock.nowMs())
+    if (this.#downSinceMs.has(id)) this.#downSinceMs.set(id, this.#clock.nowMs())
   }
 
   /**
@@ -117,8 +117,8 @@ export class StatusReports {
    * until a new report arrives.
    */
   get reports(): readonly NodeReport[] {
-    this.#latest ??= [...this.#reports.values()]
-    return this.#latest
+    this.#cachedReports ??= [...this.#reports.values()]
+    return this.#cachedReports
   }
 
   #store(report: NodeReport): void {
@@ -126,14 +126,15 @@ export class StatusReports {
     // router status.
     const router = report.host.router ?? this.hostReport(report.node)?.router
     this.#reports.set(report.node, { ...report, host: { ...report.host, router } })
-    this.#latest = undefined
+    this.#cachedReports = undefined
   }
 
   /** Returns all reported instances, each with its node and whether that node is up. */
   instances(): readonly (InstanceReport & { readonly node: NodeId; readonly isNodeUp: boolean })[] {
-    const up = new Set(this.hosts().flatMap(({ id, downMs }) => (downMs === 0 ? id : [])))
+    const upHosts = this.hosts().filter(({ downMs }) => downMs === 0)
+    const upNodes = new Set(upHosts.map(({ id }) => id))
     return [...this.#reports.values()].flatMap(({ node, instances }) =>
-      instances.map((instance) => ({ ...instance, node, isNodeUp: up.has(node) })),
+      instances.map((instance) => ({ ...instance, node, isNodeUp: upNodes.has(node) })),
     )
   }
 
@@ -150,7 +151,8 @@ export class StatusReports {
   /** Returns the latest status that a service has reported on the given node. */
   serviceStatus(id: NodeId, service: string): ServiceStatus | undefined {
     const host = this.hostReport(id)
-    if (host?.services === undefined) return host && releasedStatusOf(service, host)
+    if (host === undefined) return undefined
+    if (host.services === undefined) return releasedStatusOf(service, host)
     return Object.hasOwn(host.services, service) ? host.services[service] : undefined
   }
 
@@ -159,29 +161,30 @@ export class StatusReports {
    * host that has not reported has no memory available.
    */
   hosts(): readonly Host[] {
-    const now = this.#clock.nowMs()
+    const nowMs = this.#clock.nowMs()
     const { members } = this.#options.members.status()
     for (const { id } of members) {
       this.#knownNodes.add(id)
-      this.#removedSince.delete(id)
+      this.#removedSinceMs.delete(id)
     }
     const removed = [...this.#knownNodes]
       .filter((id) => !members.some((member) => member.id === id))
       .map((id) => ({ id, state: 'down' as const, vitals: undefined, isDraining: false }))
     return [...members, ...removed].map(({ id, state, vitals, isDraining = false }) => {
-      if (state !== 'down') this.#downSince.delete(id)
-      else this.#noteDown(id, now)
-      const published = this.#reports.get(id)?.host
-      const since = this.#downSince.get(id)
+      if (state !== 'down') this.#downSinceMs.delete(id)
+      else this.#noteDown(id, nowMs)
+      const hostReport = this.#reports.get(id)?.host
+      const downSinceMs = this.#downSinceMs.get(id)
       return {
         id,
-        zone: published?.zone,
-        downMs: since === undefined ? 0 : Math.max(1, now - since),
+        zone: hostReport?.zone,
+        // 0 means that the host is up, so a host that is down has at least 1.
+        downMs: downSinceMs === undefined ? 0 : Math.max(1, nowMs - downSinceMs),
         isReserved: state === 'leaving' || vitals?.isFull === true,
         isDraining,
-        memoryBytes: published?.memoryBytes ?? 0,
-        javas: published?.javas ?? [],
-        runningJavas: published?.runningJavas,
+        memoryBytes: hostReport?.memoryBytes ?? 0,
+        javas: hostReport?.javas ?? [],
+        runningJavas: hostReport?.runningJavas,
       }
     })
   }
@@ -193,12 +196,16 @@ export class StatusReports {
    */
   #noteDown(id: NodeId, nowMs: number): void {
     const observedMs = this.#options.members.downMs(id) ?? this.#removedMs(id, nowMs)
-    this.#downSince.set(id, Math.max(this.#downSince.get(id) ?? nowMs, nowMs - observedMs))
+    const recordedSinceMs = this.#downSinceMs.get(id) ?? nowMs
+    const observedSinceMs = nowMs - observedMs
+    this.#downSinceMs.set(id, Math.max(recordedSinceMs, observedSinceMs))
   }
 
+  /** Returns how long the node has not been a member. The first call starts the count. */
+
   #removedMs(id: NodeId, nowMs: number): number {
-    const sinceMs = this.#removedSince.get(id) ?? nowMs
-    this.#removedSince.set(id, sinceMs)
+    const sinceMs = this.#removedSinceMs.get(id) ?? nowMs
+    this.#removedSinceMs.set(id, sinceMs)
     return nowMs - sinceMs
   }
 
@@ -219,7 +226,7 @@ export class StatusReports {
         id,
         {
           seen: new Map(Object.entries(seen)),
-          statuses: new Map(instances.map((it) => [it.id, it])),
+          statuses: new Map(instances.map((instance) => [instance.id, instance])),
         },
       ]),
     )
@@ -227,6 +234,6 @@ export class StatusReports {
 
   #otherLiveNodes(): NodeId[] {
     const { self, members } = this.#options.members.status()
-    return members.flatMap(({ id, state }) => (id !== self && state !== 'down' ? id : []))
+    return members.filter(({ id, state }) => id !== self && state !== 'down').map(({ id }) => id)
   }
 }

@@ -35,13 +35,14 @@ export class SliceUsers {
       this.#uids ??= await this.#load()
       const existing = this.#uids.get(owner)
       if (existing !== undefined) return { uid: existing, gid: existing }
-      const next = Math.max(UID_MIN - 1, ...this.#uids.values()) + 1
-      if (next > UID_MAX)
+      const highestUid = Math.max(UID_MIN - 1, ...this.#uids.values())
+      const nextUid = highestUid + 1
+      if (nextUid > UID_MAX)
         throw new Error(
-          `this node has no user IDs left: all ${next - UID_MIN} are assigned to slices`,
+          `this node has no user IDs left: all ${nextUid - UID_MIN} are assigned to slices`,
         )
-      this.#uids = await this.#save(new Map(this.#uids).set(owner, next))
-      return { uid: next, gid: next }
+      this.#uids = await this.#save(new Map(this.#uids).set(owner, nextUid))
+      return { uid: nextUid, gid: nextUid }
     })
   }
 
@@ -52,8 +53,10 @@ export class SliceUsers {
   async #load(): Promise<ReadonlyMap<string, number>> {
     const uids = await readUids(this.#file)
     const savedCount = uids.size
-    for (const { path, instance } of await ownedDirectories(this.#root)) {
-      const { uid = 0 } = (await lstat(path).catch(ignoreMissing)) ?? {}
+    for (const { path, instance } of await listOwnedDirectories(this.#root)) {
+      const stats = await lstat(path).catch(ignoreMissing)
+      if (stats === undefined) continue
+      const { uid } = stats
       if (!isSliceUser(uid) || [...uids.values()].includes(uid)) continue
       const owner = instance === undefined ? undefined : ownerOf(instance)
       // An id that cannot be matched to a slice is reserved under a placeholder name.
@@ -93,18 +96,21 @@ type OwnedDirectory = { readonly path: string; readonly instance: string | undef
  * Lists the directories that slices own: first data directories, then working directories, then
  * shared directories.
  */
-async function ownedDirectories(root: string): Promise<OwnedDirectory[]> {
-  const ids = await namesIn(join(root, 'instances'))
-  const found: OwnedDirectory[] = ids.map((id) => ({ path: dataPath(root, id), instance: id }))
+async function listOwnedDirectories(root: string): Promise<OwnedDirectory[]> {
+  const ids = await listNames(join(root, 'instances'))
+  const ofInstances: OwnedDirectory[] = ids.map((id) => ({
+    path: dataPath(root, id),
+    instance: id,
+  }))
   const shared: OwnedDirectory[] = []
-  for (const jar of await namesIn(join(root, 'jars'))) {
-    for (const name of await namesIn(join(root, 'jars', jar))) {
+  for (const jar of await listNames(join(root, 'jars'))) {
+    for (const name of await listNames(join(root, 'jars', jar))) {
       const instance = instanceOfWorkingDirectory(name)
-      const list = instance === undefined ? shared : found
+      const list = instance === undefined ? shared : ofInstances
       list.push({ path: join(root, 'jars', jar, name), instance })
     }
   }
-  return [...found, ...shared]
+  return [...ofInstances, ...shared]
 }
 
 /**
@@ -118,6 +124,6 @@ function ownerOf(instance: string): string {
   return `${serviceOwner(service)}.${service}`
 }
 
-async function namesIn(directory: string): Promise<string[]> {
+async function listNames(directory: string): Promise<string[]> {
   return (await readdir(directory).catch(ignoreMissing)) ?? []
 }

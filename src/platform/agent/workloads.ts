@@ -33,6 +33,7 @@ export type Plan = {
    * continue until they are marked as leaving.
    */
   readonly remnants: readonly Pick<Workload, 'id' | 'isLeaving'>[]
+  /** Revision of the assignment on which this plan is based, by blueprint. */
   readonly seen: Readonly<Record<string, Revision>>
 }
 
@@ -42,7 +43,8 @@ export function workloadsOf(node: NodeId, records: Records): Plan {
   const remnants: Instance[] = []
   for (const [blueprint, { record }] of records.assignments) {
     const blueprintRecord = records.blueprints.get(blueprint)?.record
-    for (const instance of record.instances.filter((it) => it.node === node)) {
+    for (const instance of record.instances) {
+      if (instance.node !== node) continue
       const slice = sliceOf(blueprintRecord, instance.build)
       if (slice === undefined) remnants.push(instance)
       else workloads.push({ id: instance.id, blueprint, slice, isLeaving: instance.isLeaving })
@@ -79,6 +81,7 @@ function serviceWorkloads(node: NodeId, records: Records): Workload[] {
         serviceWorkload(node, name, version),
       )
       const overlaps = workloads.every(({ service }) => service?.descriptor.upgrade === 'overlap')
+      // Unless the versions may overlap, only the newest runs.
       return overlaps ? workloads : workloads.slice(-1)
     })
 }
