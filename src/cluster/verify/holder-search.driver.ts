@@ -40,11 +40,18 @@ export class HolderSearch {
     if (this.#latest?.query === cacheKey && performance.now() < this.#latest.expiresMs) {
       return this.#latest.result
     }
-    const result = this.#search(query, signal).finally(() => {
-      latest.expiresMs = performance.now() + CACHE_MS
-    })
+    const result = this.#search(query, signal)
     const latest = { query: cacheKey, result, expiresMs: Number.POSITIVE_INFINITY }
     this.#latest = latest
+    result.then(
+      () => {
+        latest.expiresMs = performance.now() + CACHE_MS
+      },
+      () => {
+        // The error may be transient, so do not cache it.
+        latest.expiresMs = 0
+      },
+    )
     return result
   }
 
