@@ -9,6 +9,7 @@ import type { BlobStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { SingleFlight } from '../../base/single-flight.ts'
 import { errorMessage } from '../../base/text.ts'
+import { ignoreMissing } from '../data/directories.disk.ts'
 import type { Library } from '../launch/index.ts'
 import { decodeClassPathList } from '../state/class-path-list.ts'
 import type { Jar } from '../state/records.ts'
@@ -49,7 +50,7 @@ export class JarFiles {
   async classPath(list: Digest): Promise<Result<readonly Library[], { readonly detail: string }>> {
     const file = await this.path(list)
     if (!file.ok) return file
-    const jars = await this.#readList(list)
+    const jars = await this.#readList(list).catch(() => undefined)
     if (jars === undefined) return err({ detail: 'its dependency list cannot be read' })
     let failure: { readonly detail: string } | undefined
     await concurrently(jars, FETCHES_MAX, async ({ artifact, digest }) => {
@@ -61,11 +62,18 @@ export class JarFiles {
     return ok(jars.map(({ artifact, digest }) => ({ artifact, path: this.#pathOf(digest) })))
   }
 
-  /** Reads a class path list. Resolves with undefined if its local file is missing or corrupt. */
-  #readList(list: Digest): Promise<readonly Jar[] | undefined> {
-    return readFile(this.#pathOf(list))
-      .then(decodeClassPathList)
-      .catch(() => undefined)
+  /**
+   * Reads a class path list. Resolves with undefined if its local file is missing or corrupt, and
+   * rejects on any other read error.
+   */
+  async #readList(list: Digest): Promise<readonly Jar[] | undefined> {
+    const bytes = await readFile(this.#pathOf(list)).catch(ignoreMissing)
+    if (bytes === undefined) return undefined
+    try {
+      return decodeClassPathList(bytes)
+    } catch {
+      return undefined
+    }
   }
 
   #pathOf(digest: Digest): string {
@@ -76,7 +84,7 @@ export class JarFiles {
    * Keeps `digests`, `lists` and the jars in those lists. Removes all other jars and their
    * extracted files once they have been unused for `RETENTION_MS`. The delay is needed because a
    * stopping version may still load classes, and a version that is being applied is not in the
-   * records yet.
+   * records yet. Rejects without removing anything if reading a list fails.
    */
   async keep(digests: ReadonlySet<Digest>, lists: readonly Digest[] = []): Promise<void> {
     const jarLists = await Promise.all(lists.map((list) => this.#readList(list)))

@@ -56,3 +56,18 @@ it.each([
   expect(readdirSync(directory)).toEqual([`${digest}.jar`])
   await close()
 })
+
+it('keeps the dependencies of a class path list that it fails to read', async () => {
+  vi.useFakeTimers({ toFake: ['performance'] })
+  const { store, close } = await openBlobs()
+  const directory = temporaryDirectory()
+  const list = '1'.repeat(64)
+  const dependency = join(directory, `${'2'.repeat(64)}.jar`)
+  writeFileSync(dependency, 'a jar')
+  // Reading a directory fails with another error than ENOENT, even for root.
+  mkdirSync(join(directory, `${list}.jar`))
+  vi.advanceTimersByTime(11 * MINUTE_MS)
+  await expect(new JarFiles(store, directory).keep(new Set(), [list])).rejects.toThrow('EISDIR')
+  expect(existsSync(dependency)).toBe(true)
+  await close()
+})
