@@ -71,8 +71,10 @@ export class LocalInstances {
     this.credentials = new InstanceCredentials({
       state,
       isKnown,
-      hasSliceUsers: () =>
-        (this.connection.mayHaveInstances || taskConnection().mayHaveInstances) && hasUsers,
+      hasSliceUsers: () => {
+        if (!hasUsers) return false
+        return this.connection.mayHaveInstances || taskConnection().mayHaveInstances
+      },
     })
     this.preparation = new Preparation({ self, directory, state, jars, hasUsers, host, url })
     this.agent = this.#createAgent()
@@ -124,10 +126,12 @@ export class LocalInstances {
     return new Agent({
       self,
       state,
-      prepare: (workload) =>
-        this.preparation
-          .prepare(workload, this.connection.runner?.isOutdated ?? false)
-          .finally(() => onPrepared(workload.id)),
+      prepare: (workload) => {
+        const isRunnerOutdated = this.connection.runner?.isOutdated ?? false
+        return this.preparation
+          .prepare(workload, isRunnerOutdated)
+          .finally(() => onPrepared(workload.id))
+      },
       run: (specs) => void this.connection.run(specs),
       isBusy: (id) => routes.isBusy(id),
       // In a single-node setup no other node takes over, so instances need no lease.

@@ -39,6 +39,6 @@ export async function askAll<Answer>(
   const answers = await Promise.all([local, ...remote])
   return {
     responses: answers.flatMap(({ node, answer }) => (answer === null ? [] : { node, answer })),
-    silent: answers.flatMap(({ node, answer }) => (answer === null ? node : [])),
+    silent: answers.filter(({ answer }) => answer === null).map(({ node }) => node),
   }
 }

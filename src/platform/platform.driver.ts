@@ -95,7 +95,7 @@ export class Platform {
       members,
       peers,
       isKnownByAll,
-      report: () => this.#report(),
+      report: () => this.#buildReport(),
       isResuming: () => this.#local.connection.isResuming,
       findJavas: () => this.#local.javas.detect(),
       changed: () => this.changes.notify(),
@@ -104,7 +104,7 @@ export class Platform {
     this.#peers = peers
     this.statusReports = statusReports
     this.jars = new JarFiles(blobs, join(directory, 'jars'))
-    this.logs = new InstanceLogs({ directory, peers, others: () => this.#others() })
+    this.logs = new InstanceLogs({ directory, peers, others: () => this.#otherUpNodes() })
     this.history = new PlatformHistory(map, newRequestId)
     this.maps = new SliceMaps(map, newRequestId)
     this.secrets = new Secrets({ control, state, newRequestId })
@@ -149,7 +149,9 @@ export class Platform {
     this.#reconciler = this.#createReconciler()
     this.changes.listen(() => this.#reconciler.reconcile())
     state.onChange(() => this.changes.notify())
-    state.onChange(() => this.isKnown && this.#local.javas.watchIfNeeded())
+    state.onChange(() => {
+      if (this.isKnown) this.#local.javas.watchIfNeeded()
+    })
     this.#autoscaler = this.#createAutoscaler()
     this.deployments = this.#createDeployments(services)
     const unknown = (name: string) => this.deployments.unknown(name)
@@ -306,14 +308,17 @@ export class Platform {
    * out has received the entry from its replica by then, or is partitioned.
    */
   async announceLocations(locations: ArtifactLocations): Promise<void> {
-    const { members, learnLocations } = this.#options
-    const { self, members: all } = members.status()
-    const others = all.filter(({ id, state }) => id !== self && state === 'up')
-    const sent = others.map(({ id }) => this.#peers.ask(id, { kind: 'locations', locations }))
+    const { learnLocations } = this.#options
+    const sent = this.#otherUpNodes().map((id) =>
+      this.#peers.ask(id, { kind: 'locations', locations }),
+    )
     await Promise.all([learnLocations(locations), ...sent])
   }
 
-  /** Describes what still has to leave a draining node. Returns undefined if nothing does. */
+  /**
+   * Describes the instances, tasks and data that are still on a draining node. Returns undefined if
+   * there are none.
+   */
   remainingOn(node: NodeId): string | undefined {
     return this.isKnown ? remainingOn(node, this.state.records) : 'an unknown number of instances'
   }
@@ -386,7 +391,7 @@ export class Platform {
         this.statusReports.noteHeartbeat(from)
         return request.isBack ? this.#reconciler.settled().then(() => null) : Promise.resolve(null)
       case 'tell':
-        return this.#local.javas.detect().then(() => this.#report())
+        return this.#local.javas.detect().then(() => this.#buildReport())
       case 'load':
         return Promise.resolve(this.load.read(this.#options.loadFigures()))
       case 'remotes':
@@ -412,7 +417,7 @@ export class Platform {
     }
   }
 
-  #report(): NodeReport {
+  #buildReport(): NodeReport {
     const { self, zone } = this.#options
     return {
       node: self,
@@ -430,9 +435,9 @@ export class Platform {
     }
   }
 
-  #others(): readonly NodeId[] {
+  #otherUpNodes(): readonly NodeId[] {
     const { self, members } = this.#options.members.status()
-    return members.flatMap(({ id, state }) => (id !== self && state === 'up' ? id : []))
+    return members.filter(({ id, state }) => id !== self && state === 'up').map(({ id }) => id)
   }
 }
 

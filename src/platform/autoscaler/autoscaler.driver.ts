@@ -97,7 +97,9 @@ export class Autoscaler {
     const loads = await this.#queryLoads()
     if (signal.aborted) return undefined
     const candidates = this.#candidates()
-    this.#samples = new Map(candidates.map((it) => [samplesKey(it), this.#samplesOf(it, loads)]))
+    this.#samples = new Map(
+      candidates.map((candidate) => [samplesKey(candidate), this.#nextSamples(candidate, loads)]),
+    )
     const hosts = statusReports.hosts()
     const placer = placerOf({ ...state.records, hosts, nodes: statusReports.nodes() })
     let failure: JobResult
@@ -128,7 +130,7 @@ export class Autoscaler {
    * Returns the candidate's samples with a new sample appended. If a metric is missing, discards
    * all samples so that no rule evaluates across the gap.
    */
-  #samplesOf(candidate: Candidate, loads: Loads): readonly Sample[] {
+  #nextSamples(candidate: Candidate, loads: Loads): readonly Sample[] {
     const { state, statusReports } = this.#options
     const { slice, autoscaling } = candidate
     const { record } = candidate.blueprint
@@ -137,9 +139,11 @@ export class Autoscaler {
     // or canceled.
     const names = namesOf(slice.name, record.desired, record.canary?.version)
     const serving = [slice, ...canarySlices(record).filter(({ name }) => names.includes(name))]
+    const builds = serving.map(({ build }) => build)
     const nodes = statusReports.nodes()
-    const instances = (state.records.assignments.get(blueprint)?.record.instances ?? [])
-      .filter((it) => serving.some(({ build }) => build === it.build) && !it.isLeaving)
+    const assigned = state.records.assignments.get(blueprint)?.record.instances ?? []
+    const instances = assigned
+      .filter(({ build, isLeaving }) => builds.includes(build) && !isLeaving)
       .map(({ id, node }) => ({ id, node, health: nodes.get(node)?.statuses.get(id) }))
     const desired = serving.reduce((sum, it) => sum + it.instances, 0)
     const observed = { blueprint, autoscaling, desired, instances }
@@ -206,7 +210,11 @@ function samplesKey({ blueprint, slice }: Candidate): string {
  */
 function reserve(placer: Placer, slice: DeployedSlice, count: number): number {
   let reserved = 0
-  while (reserved < count && placer.reserve(wantedOf(slice)) !== undefined) reserved++
+  while (reserved < count) {
+    const node = placer.reserve(wantedOf(slice))
+    if (node === undefined) break
+    reserved++
+  }
   return reserved
 }
 

@@ -9,14 +9,14 @@ export type AgedFigure = LoadFigure & { readonly ageMs: number }
 
 type CpuUsage = { readonly cpuMs: number; readonly cores: number }
 
-type RouterReport = { readonly atMs: number; readonly answered: readonly InstanceTraffic[] }
+type RouterReport = { readonly atMs: number; readonly traffic: readonly InstanceTraffic[] }
 
 /** Computes the current load of this node's instances from the reports of its runner and router. */
 export class LoadMeter {
   readonly #clock: Pick<MonotonicClock, 'nowMs'>
   /** CPU usage by instance id. */
   #cpuUsage = new Map<string, CpuUsage>()
-  #runnerReportMs: number | undefined
+  #runnerReportedAtMs: number | undefined
   /** Latest report by router instance id. Two routers run at the same time during an upgrade. */
   readonly #routers = new Map<string, RouterReport>()
 
@@ -30,8 +30,8 @@ export class LoadMeter {
    */
   noteStatuses(statuses: readonly InstanceStatus[]): void {
     const nowMs = this.#clock.nowMs()
-    const elapsedMs = nowMs - (this.#runnerReportMs ?? nowMs)
-    this.#runnerReportMs = nowMs
+    const elapsedMs = nowMs - (this.#runnerReportedAtMs ?? nowMs)
+    this.#runnerReportedAtMs = nowMs
     const decay = Math.exp(-elapsedMs / AVERAGING_MS)
     // As `elapsedMs` approaches 0, the weight approaches 1 / AVERAGING_MS.
     const weight = elapsedMs === 0 ? 1 / AVERAGING_MS : (1 - decay) / elapsedMs
@@ -42,11 +42,14 @@ export class LoadMeter {
       return [id, { cpuMs, cores: before.cores * decay + usedMs * weight }]
     })
     this.#cpuUsage = new Map(usage)
-    for (const id of this.#routers.keys()) if (!this.#cpuUsage.has(id)) this.#routers.delete(id)
+    for (const id of this.#routers.keys()) {
+      const isStillRunning = this.#cpuUsage.has(id)
+      if (!isStillRunning) this.#routers.delete(id)
+    }
   }
 
-  noteRequests(router: string, answered: readonly InstanceTraffic[]): void {
-    this.#routers.set(router, { atMs: this.#clock.nowMs(), answered })
+  noteRequests(router: string, traffic: readonly InstanceTraffic[]): void {
+    this.#routers.set(router, { atMs: this.#clock.nowMs(), traffic })
   }
 
   /**
@@ -56,11 +59,12 @@ export class LoadMeter {
   read(figures: readonly AgedFigure[]): NodeLoad {
     const nowMs = this.#clock.nowMs()
     const routers = [...this.#routers.values()]
-    const reportTimesMs = [this.#runnerReportMs ?? nowMs, ...routers.map(({ atMs }) => atMs)]
-    const answered = routers.flatMap((router) => router.answered)
+    const reportTimesMs = [this.#runnerReportedAtMs ?? nowMs, ...routers.map(({ atMs }) => atMs)]
+    const traffic = routers.flatMap((router) => router.traffic)
     const instances = [...this.#cpuUsage].map(([id, { cores }]) => {
-      const own = answered.filter(({ instance }) => instance === id)
-      const requests = own.reduce((sum, { underWay = 0 }) => sum + underWay, 0)
+      const requests = traffic
+        .filter(({ instance }) => instance === id)
+        .reduce((sum, { underWay = 0 }) => sum + underWay, 0)
       return { id, cpuCores: cores, requests }
     })
     const isFresh = reportTimesMs.every((atMs) => nowMs - atMs <= REPORT_AGE_MS_MAX)

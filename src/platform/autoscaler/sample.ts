@@ -67,22 +67,22 @@ export function sampleOf(
     .flatMap((it) => it?.figures ?? [])
     .filter((it) => it.blueprint === blueprint)
   const load: [string, number][] = []
-  const names: string[] = []
+  const missingNames: string[] = []
   for (const name of Object.keys(autoscaling.load ?? {})) {
     const parts = figures.filter((it) => it.name === name)
     // Any node may contribute to the metric, so all nodes must have responded.
     const isPartial = responses.includes(undefined) || parts.some((it) => it.value === undefined)
     if (isPartial) return undefined
-    if (parts.length === 0) names.push(name)
+    if (parts.length === 0) missingNames.push(name)
     load.push([name, parts.reduce((sum, { value = 0 }) => sum + value, 0)])
   }
-  const others = [...new Set(figures.map(({ name }) => name))].sort()
+  const reportedNames = [...new Set(figures.map(({ name }) => name))].sort()
   return {
     atMs,
     cpuCores,
     requests,
     load: Object.fromEntries(load),
     isSettled: warmCount === desired,
-    ...(names.length > 0 && { unreported: { names, others } }),
+    ...(missingNames.length > 0 && { unreported: { names: missingNames, others: reportedNames } }),
   }
 }

@@ -25,20 +25,24 @@ export function carryOverScaling(
   next: Deployment,
 ): Scaled | undefined {
   if (record === undefined) return undefined
-  const versions = [record.desired, next]
-  if (!versions.some(({ slices }) => slices.some((it) => it.autoscaling))) return undefined
+  if (!usesAutoscaling(record.desired) && !usesAutoscaling(next)) return undefined
   const current = scaledSlices(record.desired.slices, record.scaled)
   const counts = current.flatMap(({ name, instances }) =>
-    namesOf(name, record.desired, next).map((it) => ({ name: it, instances })),
+    namesOf(name, record.desired, next).map((alias) => ({ name: alias, instances })),
   )
   // Keep the counts of slices that only the last healthy version has, since the rollout may still
   // fail and return to that version.
-  const rollbackCounts = (record.scaled?.slices ?? []).filter(
-    ({ name }) =>
-      record.good?.slices.some((it) => it.name === name) && counts.every((it) => it.name !== name),
-  )
+  const rollbackCounts = (record.scaled?.slices ?? []).filter(({ name }) => {
+    const isInHealthyVersion = record.good?.slices.some((slice) => slice.name === name)
+    const hasCount = counts.some((count) => count.name === name)
+    return isInHealthyVersion && !hasCount
+  })
   const slices = [...counts, ...rollbackCounts]
   return { slices, decisions: record.scaled?.decisions ?? [] }
+}
+
+function usesAutoscaling({ slices }: Deployment): boolean {
+  return slices.some((slice) => slice.autoscaling !== undefined)
 }
 
 /** Returns the record with a scaling decision applied and appended to its history. */

@@ -56,33 +56,37 @@ const SCALE_DOWN_RATIO = 0.8
 export function decideScale(input: ScalingInput): Verdict | undefined {
   const latest = input.samples.at(-1)
   if (latest === undefined || input.nowMs - latest.atMs > STALE_MS) return undefined
-  return scaleUp(input) ?? scaleDown(input) ?? noteUnreported(input)
+  return scaleUp(input) ?? scaleDown(input) ?? explainUnreported(input)
 }
 
 /**
  * Returns a verdict once when a metric becomes unreported, and once when all metrics are reported
  * again.
  */
-function noteUnreported(input: ScalingInput): Verdict | undefined {
+function explainUnreported(input: ScalingInput): Verdict | undefined {
   const { current, last } = input
   if (!hasSamplesFor(input, PEAK_MS)) return undefined
-  const recent = recentSamples(input, PEAK_MS).map(({ unreported }) => unreported)
-  const latest = recent.at(-1)
-  const isFullyReported = latest === undefined
-  const isStable = recent.every((unreported) => (unreported === undefined) === isFullyReported)
-  if (!isStable) return undefined
+  const recent = recentSamples(input, PEAK_MS)
+  const isFlapping = recent.some(isFullyReported) && !recent.every(isFullyReported)
+  if (isFlapping) return undefined
+  const unreported = recent.at(-1)?.unreported
   const wasUnreported = last !== undefined && kindOf(last) === 'unreported'
-  if (latest === undefined) {
+  if (unreported === undefined) {
     const reason = 'all metrics listed in the load setting are now reported'
     return wasUnreported ? { to: current, kind: 'reported', reason } : undefined
   }
-  const summary = `no service reports ${latest.names.join(', ')}, so the autoscaler will not scale down`
+  const summary = `no service reports ${unreported.names.join(', ')}, so the autoscaler will not scale down`
   // Compare only the summary. The list of reported metrics varies with usage, which must not cause
   // writes to the control state.
-  if (wasUnreported && last.reason.startsWith(summary.slice(0, REASON_LENGTH_MAX))) return undefined
-  const text = `${summary}; reported metrics: ${latest.others.join(', ') || 'none'}`
+  const isDuplicate = wasUnreported && last.reason.startsWith(summary.slice(0, REASON_LENGTH_MAX))
+  if (isDuplicate) return undefined
+  const text = `${summary}; reported metrics: ${unreported.others.join(', ') || 'none'}`
   const reason = text.length > REASON_LENGTH_MAX ? `${text.slice(0, REASON_LENGTH_MAX)}…` : text
   return { to: current, kind: 'unreported', reason }
+}
+
+function isFullyReported(sample: Sample): boolean {
+  return sample.unreported === undefined
 }
 
 /** Keeps reasons short, since twenty decisions share one control state value. */
@@ -106,11 +110,11 @@ function scaleUp(input: ScalingInput): Verdict | undefined {
   if (current >= autoscaling.max) return undefined
   if (!hasSamplesFor(input, Math.max(PEAK_MS, autoscaling.warmUpMs))) return undefined
   const demands = recentSamples(input, PEAK_MS).map((sample) => demandOf(sample, autoscaling))
-  const least = demands.reduce((a, b) => (b.instances < a.instances ? b : a))
-  if (least.instances <= current * SCALE_UP_RATIO) return undefined
-  const wanted = Math.min(Math.ceil(least.instances), 2 * current, autoscaling.max)
+  const lowestDemand = demands.reduce((a, b) => (b.instances < a.instances ? b : a))
+  if (lowestDemand.instances <= current * SCALE_UP_RATIO) return undefined
+  const wanted = Math.min(Math.ceil(lowestDemand.instances), 2 * current, autoscaling.max)
   const to = current + roomFor(wanted - current)
-  const reason = `at least ${describe(least, PEAK_MS)}`
+  const reason = `at least ${describe(lowestDemand, PEAK_MS)}`
   if (to >= wanted) return { to, kind: 'up', reason }
   return { to, kind: 'lack-of-memory', reason: `${reason}; the nodes lack memory for ${wanted}` }
 }
@@ -123,17 +127,20 @@ function scaleDown(input: ScalingInput): Verdict | undefined {
   const { autoscaling, current, coolDownMs } = input
   if (current <= autoscaling.min || !hasSamplesFor(input, coolDownMs)) return undefined
   const samples = recentSamples(input, coolDownMs)
-  if (!samples.every((it) => it.isSettled && it.unreported === undefined)) return undefined
+  if (!samples.every((sample) => sample.isSettled && isFullyReported(sample))) return undefined
   const demands = samples.map((sample) => demandOf(sample, autoscaling))
-  const most = demands.reduce((a, b) => (b.instances > a.instances ? b : a))
-  const needed = Math.ceil(most.instances / SCALE_DOWN_RATIO)
+  const highestDemand = demands.reduce((a, b) => (b.instances > a.instances ? b : a))
+  const needed = Math.ceil(highestDemand.instances / SCALE_DOWN_RATIO)
   const to = Math.max(needed, Math.ceil(current / 2), autoscaling.min)
   if (to >= current) return undefined
-  return { to, kind: 'down', reason: `at most ${describe(most, coolDownMs)}` }
+  return { to, kind: 'down', reason: `at most ${describe(highestDemand, coolDownMs)}` }
 }
 
-/** The back-off doubles the cool-down at most three times. */
+/** Limit on the cool-down's back-off: it doubles at most three times. */
 const BACK_OFF_FACTOR_MAX = 8
+
+/** How long a reversed scale-down counts toward the back-off, in longest cool-downs. */
+const REVERSAL_EXPIRY_COOL_DOWNS = 4
 
 /**
  * Returns the slice's cool-down with back-off: doubled for each recent scale-down that was soon
@@ -150,9 +157,11 @@ export function coolDownMsOf(
   const reversals = changes.filter(({ atMs, from, to }, index) => {
     const before = changes[index - 1]
     const followsScaleDown = before !== undefined && before.to < before.from
-    if (!followsScaleDown || to <= from) return false
+    const isScaleUp = to > from
+    if (!followsScaleDown || !isScaleUp) return false
     const isSoon = atMs - before.atMs <= autoscaling.coolDownMs + autoscaling.warmUpMs
-    return isSoon && nowMs - atMs <= 4 * longestMs
+    const isRecent = nowMs - atMs <= REVERSAL_EXPIRY_COOL_DOWNS * longestMs
+    return isSoon && isRecent
   })
   return backOffMs({ firstMs: autoscaling.coolDownMs, maxMs: longestMs }, reversals.length + 1)
 }

@@ -16,16 +16,19 @@ export function parseSliceArtifact(text: string): SliceArtifact | undefined {
   const parts = notation.split(':')
   if (parts.length < 3 || parts.length > 5 || parts.includes('')) return undefined
   if (extraParts.length > 0 || explicitExtension === '') return undefined
-  const [groupId = '', artifactId = '', third = '', classifier] = parts
-  const isMavenNotation = parts.length === 5 || (parts.length === 4 && /^[jw]ar$/i.test(third))
+  const [groupId = '', artifactId = '', versionOrExtension = '', classifier] = parts
+  // Four parts fit both notations, so the third part decides.
+  const isExtension = /^[jw]ar$/i.test(versionOrExtension)
+  const isMavenNotation = parts.length === 5 || (parts.length === 4 && isExtension)
   if (isMavenNotation) {
     return explicitExtension === undefined ? { groupId, artifactId, candidates: [text] } : undefined
   }
+  const version = versionOrExtension
   const extensions = explicitExtension === undefined ? ['jar', 'war'] : [explicitExtension]
   const candidates = extensions.map((extension) => {
-    const isPlain = extension === 'jar' && classifier === undefined
-    const qualifiers = isPlain ? [] : [extension, classifier ?? []].flat()
-    return [groupId, artifactId, ...qualifiers, third].join(':')
+    const prefix = `${groupId}:${artifactId}`
+    if (classifier !== undefined) return `${prefix}:${extension}:${classifier}:${version}`
+    return extension === 'jar' ? `${prefix}:${version}` : `${prefix}:${extension}:${version}`
   })
   return { groupId, artifactId, candidates }
 }

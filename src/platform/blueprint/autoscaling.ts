@@ -19,11 +19,14 @@ export type Autoscaling = {
 /** Maximum instance count. Far more than a machine can run, and meant to catch typos. */
 export const INSTANCES_MAX = 100
 
-/** A JavaScript program uses one core, and its latency rises well before that core is saturated. */
+/**
+ * Default CPU target. A JavaScript program uses one core, and its latency rises well before that
+ * core is saturated.
+ */
 const DEFAULT_CPU_CORES = 0.7
-/** A quarter of Tomcat's default thread count. */
+/** Default target for requests in flight: a quarter of Tomcat's default thread count. */
 const DEFAULT_REQUESTS = 50
-/** A JVM under load spends about this long on JIT compilation. */
+/** Default warm-up. A JVM under load spends about this long on JIT compilation. */
 const DEFAULT_WARM_UP = '30s'
 const DEFAULT_COOL_DOWN = '5m'
 /** Maximum warm-up and cool-down. The leader keeps samples for several such periods in memory. */
@@ -64,11 +67,14 @@ const Range = z.strictObject({
  * Parses a range such as `instances = { min = 2, max = 10 }`. `path` is its location in the file.
  */
 export function readAutoscaling(table: object, path: readonly string[]): Autoscaling | Fault {
-  const read = readSettings(Range, table)
-  if (read.issues !== undefined) {
-    return { path, detail: `in instances, ${read.issues.map(({ message }) => message).join('; ')}` }
+  const parsed = readSettings(Range, table)
+  if (parsed.issues !== undefined) {
+    return {
+      path,
+      detail: `in instances, ${parsed.issues.map(({ message }) => message).join('; ')}`,
+    }
   }
-  const { min, max, cpu, requests, load, warmUp, coolDown } = read.value
+  const { min, max, cpu, requests, load, warmUp, coolDown } = parsed.value
   if (min > max)
     return { path, detail: `instances.min (${min}) is greater than instances.max (${max})` }
   return { min, max, cpuCores: cpu, requests, load, warmUpMs: warmUp, coolDownMs: coolDown }

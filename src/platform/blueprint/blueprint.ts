@@ -78,12 +78,16 @@ const RouteHost = z.string().transform((host, context) => {
 
 export const DEFAULT_ENVIRONMENT = 'default'
 
-/** Most programs that fail after opening their port do so within a second or two. */
+/**
+ * Default `min_healthy_time`. Most programs that fail after opening their port do so within a
+ * second or two.
+ */
 const DEFAULT_MIN_HEALTHY_MS = 5_000
 
 /**
- * A worker without a health check is healthy from its first moment, so this time has to cover its
- * whole start, including a database connection that times out after 30 seconds.
+ * Default `min_healthy_time` of a worker without a health check. Such a worker is healthy as soon
+ * as it runs, so this time has to cover its whole start, including a database connection that times
+ * out after 30 seconds.
  */
 const DEFAULT_WORKER_MIN_HEALTHY_MS = 60_000
 
@@ -118,20 +122,22 @@ export function readBlueprint(file: z.output<typeof File>): {
   readonly faults: readonly Fault[]
 } {
   const { name, environment, routeHost, requires, minHealthyTime } = file.blueprint
-  const slices = Object.entries(file.slices).map(([key, given]) => sliceOf(key, given, routeHost))
+  const slices = Object.entries(file.slices).map(([key, settings]) =>
+    sliceOf(key, settings, routeHost),
+  )
   const validSlices = slices.filter(isValid)
   const routes = Object.entries(file.routing).map(([key, target]) =>
-    routeTo(key, target, file, validSlices),
+    readRoute(key, target, file, validSlices),
   )
-  const requirements = requires.map((text, index) => requirementOf(text, index))
+  const requirements = requires.map((text, index) => parseRequirement(text, index))
   const hasCaching = requirements.some((it) => isValid(it) && it.service === 'caching')
   const { caches, faults: cacheFaults } = readCaches(file.caches, hasCaching)
-  // The task may refer to an invalid slice, which has its own error.
+  // Skip the task if a slice is invalid: the task may refer to that slice, which has its own error.
   const task =
-    file.beforeRollout && validSlices.length === slices.length
+    file.beforeRollout && slices.every(isValid)
       ? beforeRolloutOf(file.beforeRollout, validSlices)
       : undefined
-  const faults = [
+  const results = [
     ...cacheFaults,
     ...(task ? [task] : []),
     ...unrequiredServiceFaults(file.services, requirements),
@@ -141,7 +147,7 @@ export function readBlueprint(file: z.output<typeof File>): {
     ...requirements,
     ...duplicateSliceFaults(slices),
     ...duplicateRouteFaults(file.routing, routes),
-  ].filter(isFault)
+  ]
   const blueprint = {
     name,
     environment: environment === DEFAULT_ENVIRONMENT ? undefined : environment,
@@ -154,7 +160,7 @@ export function readBlueprint(file: z.output<typeof File>): {
     caches,
     services: file.services,
   }
-  return { blueprint, faults }
+  return { blueprint, faults: results.filter(isFault) }
 }
 
 function unrequiredServiceFaults(
@@ -170,7 +176,7 @@ function unrequiredServiceFaults(
 }
 
 /** Parses a line of `[routing]`, which may refer to its slice by name or by artifactId. */
-function routeTo(
+function readRoute(
   key: string,
   target: z.output<typeof RouteSettings>,
   file: z.output<typeof File>,
@@ -208,12 +214,15 @@ function duplicateSliceFaults(slices: readonly (SliceSpec | Fault)[]): Fault[] {
   const seen = new Map<string, string>()
   return slices.flatMap((slice) => {
     if (isFault(slice)) return []
-    const first = seen.get(slice.name)
+    const earlierKey = seen.get(slice.name)
     seen.set(slice.name, keyOf(slice))
-    if (first === undefined) return []
+    if (earlierKey === undefined) return []
     const fix = `rename one of the slices. For example, write [slices.worker] and set artifact = "${slice.artifact}"`
     return [
-      { path: ['slices', keyOf(slice)], detail: `${first} is also named ${slice.name}: ${fix}` },
+      {
+        path: ['slices', keyOf(slice)],
+        detail: `${earlierKey} is also named ${slice.name}: ${fix}`,
+      },
     ]
   })
 }
@@ -225,15 +234,15 @@ function duplicateRouteFaults(table: object, routes: readonly (Route | Fault)[])
     const route = routes[index]
     if (route === undefined || isFault(route)) return []
     const key = routeKey(route)
-    const first = seen.get(key)
+    const earlierKey = seen.get(key)
     seen.set(key, routingKey)
-    if (first === undefined) return []
-    return [{ path: ['routing', routingKey], detail: `"${first}" matches the same requests` }]
+    if (earlierKey === undefined) return []
+    return [{ path: ['routing', routingKey], detail: `"${earlierKey}" matches the same requests` }]
   })
 }
 
 /** Parses an entry of `requires`, such as `caching` or `caching@^1.2`. */
-function requirementOf(text: string, index: number): Requirement | Fault {
+function parseRequirement(text: string, index: number): Requirement | Fault {
   const [service = '', range] = text.split('@', 2)
   if (NAME.test(service)) return { service, range }
   return {

@@ -54,19 +54,26 @@ function readCacheTable(
 ): CacheConfig {
   // Nest the table under its path, so that error messages show each key's full name.
   const name = path.join('.')
-  const read = readSettings(z.object({ [name]: Table }), { [name]: table })
-  if (read.issues !== undefined) {
-    for (const { path: inner = [], message } of read.issues) {
-      faults.push({ path: [...path, ...inner.slice(1).map(String)], detail: message })
+  const parsed = readSettings(z.object({ [name]: Table }), { [name]: table })
+  if (parsed.issues !== undefined) {
+    for (const issue of parsed.issues) {
+      const [, ...pathInTable] = issue.path ?? []
+      faults.push({ path: [...path, ...pathInTable.map(String)], detail: issue.message })
     }
     return {}
   }
-  const { defaultTtl, maxBytes, maxEntries, ...unrenamed } = read.value[name] ?? {}
-  const all = { ...unrenamed, defaultTtlMs: defaultTtl, bytesMax: maxBytes, entriesMax: maxEntries }
+  const { defaultTtl, maxBytes, maxEntries, ...otherSettings } = parsed.value[name] ?? {}
+  const withUnset = {
+    ...otherSettings,
+    defaultTtlMs: defaultTtl,
+    bytesMax: maxBytes,
+    entriesMax: maxEntries,
+  }
   const config: CacheConfig = Object.fromEntries(
-    Object.entries(all).filter(([, value]) => value !== undefined),
+    Object.entries(withUnset).filter(([, value]) => value !== undefined),
   )
-  const isNamedCache = /^[a-z]/.test(path[1] ?? '')
+  const [, cacheName = ''] = path
+  const isNamedCache = /^[a-z]/.test(cacheName)
   if (config.partitioned && !isNamedCache) {
     faults.push({
       path: [...path, 'partitioned'],
@@ -86,9 +93,10 @@ function isTable(value: unknown): boolean {
 }
 
 const DEFAULT_REPLICAS = 2
-/** The limit of 5 is the number of replicas in a row of the caching service's partition table. */
-const REPLICAS_RULE = 'must be a whole number from 1 to 5'
-const ReplicaCount = z.int(REPLICAS_RULE).min(1, REPLICAS_RULE).max(5, REPLICAS_RULE)
+/** Maximum number of replicas in a row of the caching service's partition table. */
+const REPLICAS_MAX = 5
+const REPLICAS_RULE = `must be a whole number from 1 to ${REPLICAS_MAX}`
+const ReplicaCount = z.int(REPLICAS_RULE).min(1, REPLICAS_RULE).max(REPLICAS_MAX, REPLICAS_RULE)
 const ENTRIES_RULE = 'must be a whole number above 0'
 
 const Table = z.strictObject({

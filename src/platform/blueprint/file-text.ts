@@ -24,23 +24,29 @@ export function readLeniently(
     if (file.ok) return { errors, file: file.value }
     errors.push(file.error)
     const lines = new TextDecoder('utf-8').decode(rest).split(/\r\n?|\n/)
-    if (!isCompleteSetting(lines[file.error.line - 1] ?? '')) break
-    rest = utf8(lines.with(file.error.line - 1, '').join('\n'))
+    const lineIndex = file.error.line - 1
+    if (!isCompleteSetting(lines[lineIndex] ?? '')) break
+    rest = utf8(lines.with(lineIndex, '').join('\n'))
   }
   return { errors, file: undefined }
 }
 
-/** Each error costs another parse, and a file with more errors is unlikely to be a blueprint. */
+/**
+ * Maximum number of syntax errors to report. Each costs another parse, and a file with more errors
+ * is unlikely to be a blueprint.
+ */
 const ERRORS_MAX = 20
 
 /**
  * Reports whether a line is a complete setting, which can be removed without changing the meaning
- * of other lines. A NUL character suggests a UTF-16 file.
+ * of other lines. Rejects a line with a NUL character, which suggests a UTF-16 file.
  */
 function isCompleteSetting(line: string): boolean {
   const count = (pattern: RegExp) => line.match(pattern)?.length ?? 0
-  const spansLines = count(/[[{]/g) !== count(/[\]}]/g) || /"{3}|'{3}/.test(line)
-  return /^\s*[^\s[].*=/.test(line) && !spansLines && !line.includes('\0')
+  const isAssignment = /^\s*[^\s[].*=/.test(line)
+  const hasBalancedBrackets = count(/[[{]/g) === count(/[\]}]/g)
+  const hasMultilineString = /"{3}|'{3}/.test(line)
+  return isAssignment && hasBalancedBrackets && !hasMultilineString && !line.includes('\0')
 }
 
 /**
@@ -54,7 +60,16 @@ export function withDecimalsAsText({ text, table }: TomlFile): TomlFile['table']
   return file.ok ? file.value.table : table
 }
 
-/** Matches a string, a comment, or a bare word at the end of a value. */
-const TOKEN =
-  /"{3}(?:\\[\s\S]|[^\\])*?"{3,5}|'{3}[\s\S]*?'{3,5}|"(?:\\.|[^"\\\n])*"|'[^'\n]*'|#.*|(?<![\w.:+-])[\w.:+-]+(?=[ \t]*(?:[,\]}#]|$))/gm
+const MULTILINE_STRING = /"{3}(?:\\[\s\S]|[^\\])*?"{3,5}|'{3}[\s\S]*?'{3,5}/
+const STRING = /"(?:\\.|[^"\\\n])*"|'[^'\n]*'/
+const COMMENT = /#.*/
+/** A word without quotes that ends a value. */
+const BARE_VALUE = /(?<![\w.:+-])[\w.:+-]+(?=[ \t]*(?:[,\]}#]|$))/
+
+/** Any of the above. Strings and comments are matched whole, so that numbers in them are skipped. */
+const TOKEN = new RegExp(
+  [MULTILINE_STRING, STRING, COMMENT, BARE_VALUE].map(({ source }) => source).join('|'),
+  'gm',
+)
+
 const DECIMAL = /^[+-]?\d+(?:\.\d+|(?:\.\d+)?e[+-]?\d+)$/i

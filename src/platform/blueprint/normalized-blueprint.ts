@@ -29,7 +29,7 @@ export function normalizeBlueprint(blueprint: Blueprint): Readonly<Record<string
 function settingsOf(slice: SliceSpec): object {
   const { memoryBytes, health, healthPort, metrics, env, args, config } = slice
   return {
-    artifact: slice.isNamed && slice.artifact,
+    artifact: slice.isNamed ? slice.artifact : undefined,
     instances: slice.autoscaling === undefined ? slice.instances : rangeOf(slice.autoscaling),
     memory: sizeText(memoryBytes),
     health: healthPort === undefined ? health : `${healthPort}:${health}`,
@@ -92,11 +92,12 @@ function targetOf({ host, slice, call, keepsPrefix, skipsRewrite }: Route): stri
   const target = call ? `${slice}:${call.method}(${call.parameters.join(', ')})` : slice
   const options = {
     keep_prefix: keepsPrefix,
-    rewrite: skipsRewrite && false,
-    internal: isInternalHost(host) || undefined,
+    rewrite: skipsRewrite ? false : undefined,
+    internal: isInternalHost(host) ? true : undefined,
   }
-  const given = Object.entries(options).filter(([, value]) => value !== undefined)
-  return given.length === 0 ? target : { slice: target, ...Object.fromEntries(given) }
+  const nonDefaults = Object.entries(options).filter(([, value]) => value !== undefined)
+  if (nonDefaults.length === 0) return target
+  return { slice: target, ...Object.fromEntries(nonDefaults) }
 }
 
 function durationText(ms: number): string {

@@ -34,7 +34,7 @@ export function examineBlueprint(bytes: Uint8Array): {
   if (file === undefined) return { faults: errors }
   const lineOf = (path: readonly PropertyKey[]) => file.lineOf(path)
   const withLine = ({ path, detail }: Fault) => ({ line: lineOf(path), detail })
-  const { settings, invalid } = validSettings(tableOf(file))
+  const { settings, invalid } = readValidSettings(expandTables(file))
   if (errors.length > 0) {
     // A setting that seems to be missing may be on a line that could not be parsed.
     const others = invalid.filter(({ kind }) => kind !== 'missing')
@@ -42,17 +42,19 @@ export function examineBlueprint(bytes: Uint8Array): {
   }
   if (settings === undefined) return { faults: sortByLine(invalid.map(withLine)) }
   const { blueprint, faults } = readBlueprint(settings)
-  // A default that replaces an invalid value must not cause follow-up errors.
   const isInvalid = (...path: string[]) =>
-    invalid.some((fault) => path.every((part, at) => fault.path[at] === part))
-  const semanticFaults = faults.filter(({ path: [, artifact = ''], kind }) => {
-    const isFollowUp = kind === 'unknown-port' && isInvalid('slices', artifact, 'ports')
+    invalid.some((fault) => path.every((part, index) => fault.path[index] === part))
+
+  // Defaults have replaced the invalid values, and must not cause follow-up errors.
+  const semanticFaults = faults.filter(({ path: [, sliceKey = ''], kind }) => {
+    const isFollowUp = kind === 'unknown-port' && isInvalid('slices', sliceKey, 'ports')
     return !isFollowUp
   })
   const slices = blueprint.slices.map((slice) =>
     isInvalid('slices', keyOf(slice)) ? { ...slice, instances: 0 } : slice,
   )
-  const routes = blueprint.name === UNNAMED && invalid.length > 0 ? [] : blueprint.routes
+  const hasPlaceholderName = blueprint.name === UNNAMED && invalid.length > 0
+  const routes = hasPlaceholderName ? [] : blueprint.routes
   return {
     faults: sortByLine([...invalid, ...semanticFaults].map(withLine)),
     written: { text: file.text, blueprint: { ...blueprint, slices, routes }, lineOf },
@@ -65,13 +67,14 @@ export function sortByLine(faults: readonly FaultAt[]): readonly FaultAt[] {
 }
 
 /** Parses the valid settings. Invalid settings are removed from `table` and returned as errors. */
-function validSettings(table: Table) {
+function readValidSettings(table: Table) {
   let read = readSettings(BlueprintFile, table)
   const invalid = (read.issues ?? []).map(({ path = [], message, kind }): Fault => {
     return { path: path.map(String), detail: message, kind }
   })
   for (let round = 0; read.issues !== undefined && round < ROUNDS_MAX; round++) {
-    for (const { path = [] } of read.issues) remove(table, path.map(String), round > 0)
+    const removesTable = round > 0
+    for (const { path = [] } of read.issues) remove(table, path.map(String), { removesTable })
     table['blueprint'] = { name: UNNAMED, ...(table['blueprint'] as Table | undefined) }
     table['slices'] ??= {}
     read = readSettings(BlueprintFile, table)
@@ -79,6 +82,7 @@ function validSettings(table: Table) {
   return { invalid, settings: read.issues === undefined ? read.value : undefined }
 }
 
+/** Placeholder for a missing or invalid name, so that the rest of the file can be checked. */
 const UNNAMED = 'the-blueprint'
 
 /** Limit on removal rounds. An invalid value is removed first, then the table that required it. */
@@ -86,14 +90,15 @@ const ROUNDS_MAX = 3
 
 /**
  * Removes the value at `path`, or the whole array that contains it. If the value is missing and
- * `removeTable` is set, removes its enclosing table instead.
+ * `removesTable` is set, removes its enclosing table instead.
  */
-function remove(table: Table, [key = '', ...rest]: readonly string[], removeTable: boolean): void {
+function remove(table: Table, path: readonly string[], options: { removesTable: boolean }): void {
+  const [key = '', ...rest] = path
   const inner = table[key]
   const [next] = rest
   if (next === undefined || !isTable(inner)) delete table[key]
-  else if (Object.hasOwn(inner, next)) remove(inner, rest, removeTable)
-  else if (removeTable) delete table[key]
+  else if (Object.hasOwn(inner, next)) remove(inner, rest, options)
+  else if (options.removesTable) delete table[key]
 }
 
 /**
@@ -108,8 +113,16 @@ export function readBlueprintTable(file: Uint8Array): Result<TomlFile, TomlRefus
   return quoted === text ? read : TomlFile.read(utf8(quoted))
 }
 
-const ARROW_ROUTE =
-  /^[ \t]*"?((?:[A-Za-z]+:)?(?:[\w-]+\.|\*\.)*[\w-]*\/[^\s"]*)"?[ \t]*=>?[ \t]*"?([\w.-]+(?::[^"#\n]*?)?)"?(?=[ \t]*(?:#.*)?$)/gm
+/** `[method:][host]/path` */
+const ROUTE_KEY = /(?:[A-Za-z]+:)?(?:[\w-]+\.|\*\.)*[\w-]*\/[^\s"]*/.source
+/** `slice[:call]` */
+const ROUTE_TARGET = /[\w.-]+(?::[^"#\n]*?)?/.source
+
+/** A route line with `=` or `=>`, optional quotes and an optional comment. Captures both sides. */
+const ARROW_ROUTE = new RegExp(
+  String.raw`^[ \t]*"?(${ROUTE_KEY})"?[ \t]*=>?[ \t]*"?(${ROUTE_TARGET})"?(?=[ \t]*(?:#.*)?$)`,
+  'gm',
+)
 
 type Table = Record<string, unknown>
 
@@ -118,28 +131,29 @@ function isTable(value: unknown): value is Table {
 }
 
 /**
- * Returns a copy of the file's tables with the slice shorthand expanded: `"g:a:v" = 3` becomes `{
- * instances = 3 }`. Decimal numbers in `env` and `args` keep their source text.
+ * Returns a copy of the file's tables with the slice shorthand expanded, so that `"g:a:v" = 3` sets
+ * `instances`. Decimal numbers in `env` and `args` keep their source text.
  */
-function tableOf(file: TomlFile): Table {
-  const table: Table = copyOf(file.table)
+function expandTables(file: TomlFile): Table {
+  const table: Table = copyTable(file.table)
   const { slices } = table
   if (!isTable(slices)) return table
   const asText = withDecimalsAsText(file)['slices'] as Record<string, Table>
-  for (const [artifact, sliceSettings] of Object.entries(slices)) {
-    if (typeof sliceSettings !== 'object') slices[artifact] = { instances: sliceSettings }
+  for (const [sliceKey, sliceSettings] of Object.entries(slices)) {
+    if (typeof sliceSettings !== 'object') slices[sliceKey] = { instances: sliceSettings }
     if (!isTable(sliceSettings)) continue
     for (const key of Object.keys(sliceSettings).filter((name) => /^(env|args)$/i.test(name))) {
-      sliceSettings[key] = asText[artifact]?.[key] ?? sliceSettings[key]
+      sliceSettings[key] = asText[sliceKey]?.[key] ?? sliceSettings[key]
     }
   }
   return table
 }
 
 /** Copies nested tables, so that invalid settings can be removed without changing the original. */
-function copyOf(table: Readonly<Table>): Table {
+function copyTable(table: Readonly<Table>): Table {
   const entries = Object.entries(table).map(([key, value]) => {
-    return [key, isTable(value) && !(value instanceof Date) ? copyOf(value) : value]
+    const isNestedTable = isTable(value) && !(value instanceof Date)
+    return [key, isNestedTable ? copyTable(value) : value]
   })
   return Object.fromEntries(entries)
 }

@@ -10,7 +10,7 @@ const DURATION_RULE = 'must be a duration such as "30s"'
 export const Duration = quantity(parseDuration, DURATION_RULE)
 
 /** A duration that may also be `0`. */
-export const DurationOrZero = quantity(
-  (given) => (/^0\s*(m?s|m)?$/.test(String(given)) ? 0 : parseDuration(given)),
-  DURATION_RULE,
-)
+export const DurationOrZero = quantity((value) => {
+  const isZero = /^0\s*(ms|s|m)?$/.test(String(value))
+  return isZero ? 0 : parseDuration(value)
+}, DURATION_RULE)

@@ -49,12 +49,12 @@ export function patternOf({ method, host, path }: RoutePattern): Result<RoutePat
  */
 function normalizeHost(host: string): string {
   const name = host.toLowerCase().replace(/\.$/, '')
-  const [, star = '', rest = ''] = /^(\*\.)?(.*)$/s.exec(name) ?? []
-  const hasOnlyNameCharacters = /^[\p{L}\p{M}\p{N}.-]+$/u.test(rest)
-  const isAscii = /^[\x21-\x7e]+$/.test(rest)
+  const [, wildcard = '', domain = ''] = /^(\*\.)?(.*)$/s.exec(name) ?? []
+  const hasOnlyNameCharacters = /^[\p{L}\p{M}\p{N}.-]+$/u.test(domain)
+  const isAscii = /^[\x21-\x7e]+$/.test(domain)
   if (!hasOnlyNameCharacters || isAscii) return name
   try {
-    return star + new URL(`http://${rest}`).hostname
+    return wildcard + new URL(`http://${domain}`).hostname
   } catch {
     return name
   }

@@ -29,7 +29,7 @@ export const BUNDLED_ROUTER = 'http-routing'
 
 /** The value of a line of `[routing]`. `"shop"` is short for `{ slice = "shop" }`. */
 export const RouteSettings = z.preprocess(
-  (given) => (typeof given === 'string' ? { slice: given } : given),
+  (value) => (typeof value === 'string' ? { slice: value } : value),
   z.strictObject(
     {
       /** Required. The slice that handles the requests. */
@@ -47,6 +47,12 @@ export const RouteSettings = z.preprocess(
 
 const METHODS_WITHOUT_BODY = new Set(['GET', 'HEAD', 'OPTIONS'])
 
+/** A routing key, `[method:][host]path`. Captures the three parts. */
+const ROUTING_KEY = /^(?:([A-Za-z]+):)?([^/]+(?=\/))?(.*)$/s
+
+/** A target that calls a method, `slice:method(parameters)`. Captures the three parts. */
+const CALL_TARGET = /^([^:]*):([^(]*)\((.*)\)$/s
+
 /**
  * Parses a line such as `"GET:/api/orders/{orderId}" = "get-order-status:getOrderStatus(orderId)"`.
  */
@@ -59,14 +65,14 @@ export function routeOf(
   if (/^[A-Za-z]+:?\s+\S/.test(key)) {
     return reject(`"${key}" has a space: write "${key.replace(/:?\s+/, ':')}"`)
   }
-  const [, method, host, path = ''] = /^(?:([A-Za-z]+):)?([^/]+(?=\/))?(.*)$/s.exec(key) ?? []
+  const [, method, host, path = ''] = ROUTING_KEY.exec(key) ?? []
   const pattern = patternOf({ method, host, path })
   if (!pattern.ok) return reject(pattern.error)
   if (internal && host !== undefined) {
     return reject(`an internal route cannot have a host: write "${key.replace(host, '')}"`)
   }
-  const [, slice = target, name, list = ''] = /^([^:]*):([^(]*)\((.*)\)$/s.exec(target) ?? []
-  if (name === undefined && target.includes(':')) {
+  const [, slice = target, callMethod, parameterList = ''] = CALL_TARGET.exec(target) ?? []
+  if (callMethod === undefined && target.includes(':')) {
     return reject(
       `"${target}" is not a valid method call: write "${target.split(':')[0]}:method(body)"`,
     )
@@ -77,11 +83,15 @@ export function routeOf(
   const route = { ...pattern.value, slice, ...(!rewrite && { skipsRewrite: true as const }) }
   // Only a wildcard route below the root has a prefix to strip.
   const keepsPrefix = keepPrefix && path.endsWith('/*') && path !== '/*'
-  if (name === undefined) return keepsPrefix ? { ...route, keepsPrefix } : route
-  const call = { method: name.trim(), parameters: list.split(',').map((it) => it.trim()) }
-  if (list.trim() === '') call.parameters = []
-  const fault = validateCall(call, route)
-  return fault === undefined ? { ...route, call } : reject(fault)
+  if (callMethod === undefined) return keepsPrefix ? { ...route, keepsPrefix } : route
+  const call = { method: callMethod.trim(), parameters: splitParameters(parameterList) }
+  const error = validateCall(call, route)
+  return error === undefined ? { ...route, call } : reject(error)
+}
+
+function splitParameters(list: string): string[] {
+  if (list.trim() === '') return []
+  return list.split(',').map((parameter) => parameter.trim())
 }
 
 /** Returns the key of a route's line in `[routing]`. */
@@ -89,7 +99,8 @@ export function routingKeyOf(route: RoutePattern): string {
   return routeText(isInternalHost(route.host) ? { ...route, host: undefined } : route)
 }
 
-function validateCall(call: RoutedCall, { method, path }: Route) {
+/** Returns an error message if the call is invalid or does not fit its route. */
+function validateCall(call: RoutedCall, { method, path }: Route): string | undefined {
   const { parameters } = call
   const text = `${call.method}(${parameters.join(', ')})`
   const invalidName = [call.method, ...parameters].find((name) => !NAME.test(name))

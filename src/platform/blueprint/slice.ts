@@ -10,10 +10,16 @@ import { DEFAULT_STOP_TIMEOUT_MS, keyOf, type SliceSpec } from './slice-spec.ts'
 const PORTS_MAX = 8
 
 const DEFAULT_MEMORY = '512MB'
-/** A large Spring Boot service takes half a minute to start on a small machine. */
+/**
+ * Default start timeout. A large Spring Boot service takes half a minute to start on a small
+ * machine.
+ */
 const DEFAULT_START_TIMEOUT = '2m'
 
-/** A rollout waits for stopping instances, so a hanging instance must not block it for days. */
+/**
+ * Maximum stop timeout. A rollout waits for stopping instances, so a hanging instance must not
+ * block it for days.
+ */
 const STOP_TIMEOUT_MS_MAX = 3_600_000
 const StopTimeout = Duration.check(
   z.refine((ms) => ms <= STOP_TIMEOUT_MS_MAX, 'must be at most "1h"'),
@@ -35,10 +41,13 @@ const VariableName = z
 const PORT_NAME_RULE = 'must be a name of lowercase letters and digits, such as "admin"'
 const PortName = z.string(PORT_NAME_RULE).regex(/^[a-z][a-z0-9]{0,19}$/, PORT_NAME_RULE)
 
+/** A file or folder name other than `.` and `..`, without backslashes or control characters. */
+const PATH_SEGMENT = /^(?!\.\.?$)[^\\\p{Cc}]{1,200}$/u
+
 const FilePath = z
   .string()
   .refine(
-    (path) => path.split('/').every((part) => /^(?!\.\.?$)[^\\\p{Cc}]{1,200}$/u.test(part)),
+    (path) => path.split('/').every((segment) => PATH_SEGMENT.test(segment)),
     'must be a path inside the working directory, such as "config/application.yml"',
   )
 
@@ -125,7 +134,7 @@ const Settings = z.strictObject({
 
 /** An entry of `[slices]`. A bare number is the instance count. */
 export const SliceSettings = z.preprocess(
-  (given) => (typeof given === 'number' ? { instances: given } : given),
+  (value) => (typeof value === 'number' ? { instances: value } : value),
   Settings,
 )
 
@@ -164,11 +173,8 @@ export function sliceOf(
   const { artifact, instances, stopTimeout } = settings
   const name = nameOf(key, artifact)
   if (typeof name !== 'string') return name
-  const count =
-    typeof instances === 'number'
-      ? instances
-      : readAutoscaling(instances, ['slices', key, 'instances'])
-  if (typeof count === 'object' && 'detail' in count) return count
+  const scale = readScale(key, instances)
+  if ('detail' in scale) return scale
   const [, healthPort, health] = HEALTH.exec(settings.health ?? '') ?? []
   const [, metricsPort, metricsPath] = METRICS.exec(settings.metrics ?? '') ?? []
   // The build is a digest of this object's JSON. To keep existing builds stable, do not reorder the
@@ -176,13 +182,13 @@ export function sliceOf(
   return {
     name,
     artifact: artifact ?? key,
-    instances: typeof count === 'number' ? count : count.min,
-    autoscaling: typeof count === 'number' ? undefined : count,
+    instances: scale.instances,
+    autoscaling: scale.autoscaling,
     memoryBytes: settings.memory,
     startTimeoutMs: settings.startTimeout,
     isSingleton: settings.singleton,
     hasData: settings.data,
-    isSticky: settings.sticky || undefined,
+    isSticky: trueOrUndefined(settings.sticky),
     health,
     java: settings.java,
     env: settings.env,
@@ -191,14 +197,29 @@ export function sliceOf(
     files: Object.keys(settings.files).length > 0 ? settings.files : undefined,
     ports: settings.ports.length > 0 ? [...new Set(settings.ports)] : undefined,
     healthPort,
-    isWorker: !settings.port || undefined,
+    isWorker: trueOrUndefined(!settings.port),
     classpath: settings.classpath,
-    hasConfigSecrets: secretsBelow(settings.config, []).length > 0 || undefined,
-    isNamed: artifact !== undefined || undefined,
+    hasConfigSecrets: trueOrUndefined(secretsBelow(settings.config, []).length > 0),
+    isNamed: trueOrUndefined(artifact !== undefined),
     stopTimeoutMs: stopTimeout === DEFAULT_STOP_TIMEOUT_MS ? undefined : stopTimeout,
     routeHost,
     metrics: metricsPath === undefined ? undefined : { path: metricsPath, port: metricsPort },
   }
+}
+
+/** Parses a slice's `instances`, which is a fixed count or a range for autoscaling. */
+function readScale(
+  key: string,
+  instances: number | object,
+): Pick<SliceSpec, 'instances' | 'autoscaling'> | Fault {
+  if (typeof instances === 'number') return { instances }
+  const autoscaling = readAutoscaling(instances, ['slices', key, 'instances'])
+  if ('detail' in autoscaling) return autoscaling
+  return { instances: autoscaling.min, autoscaling }
+}
+
+function trueOrUndefined(flag: boolean): true | undefined {
+  return flag ? true : undefined
 }
 
 /** Returns an error for each contradiction between a slice's settings. */

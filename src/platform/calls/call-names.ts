@@ -77,10 +77,11 @@ export class CallNames {
     const instances = reports.flatMap(({ node, instances }) =>
       instances.filter(({ state }) => state === 'healthy').map((it) => ({ ...it, node })),
     )
-    const staying = new Set(
-      [...assignments.values()].flatMap(({ record }) =>
-        record.instances.flatMap(({ id, build, isLeaving }) => (isLeaving ? [] : `${id} ${build}`)),
-      ),
+    const notLeavingKeys = new Set(
+      [...assignments.values()]
+        .flatMap(({ record }) => record.instances)
+        .filter(({ isLeaving }) => !isLeaving)
+        .map(({ id, build }) => `${id} ${build}`),
     )
     const slices = [...blueprints].flatMap(([blueprint, { record }]) =>
       versionsIn(record)
@@ -92,11 +93,11 @@ export class CallNames {
       [...slices, ...serviceSlices].map(([blueprint, slice]) => {
         const healthy = instances.filter((it) => it.blueprint === blueprint && it.slice === slice)
         const notLeaving = healthy.filter(
-          ({ id, build }) => blueprint === SERVICE_OWNER || staying.has(`${id} ${build}`),
+          ({ id, build }) => blueprint === SERVICE_OWNER || notLeavingKeys.has(`${id} ${build}`),
         )
         // Draining instances keep serving calls until other instances are healthy.
         const serving = notLeaving.length > 0 ? notLeaving : healthy
-        const { record } = blueprints.get(blueprint) ?? {}
+        const record = blueprints.get(blueprint)?.record
         return [`${blueprint}/${slice}`, { blueprint, slice, ...splitByCanary(serving, record) }]
       }),
     )
@@ -108,7 +109,7 @@ export class CallNames {
   find(name: string, from: string | undefined): Result<Callee, CallFailure> {
     const found = this.#callees.get(name) ?? this.#resolve(name, from)
     return found === undefined
-      ? err({ kind: 'unknown', detail: this.#explain(name, from) })
+      ? err({ kind: 'unknown', detail: this.#explainUnknown(name, from) })
       : ok(found)
   }
 
@@ -117,7 +118,8 @@ export class CallNames {
     const slashAt = name.indexOf('/')
     const service = name.slice(slashAt + 1)
     const prefix = slashAt < 0 ? undefined : name.slice(0, slashAt)
-    if (this.#resolve(service, prefix ?? from)?.blueprint !== SERVICE_OWNER) return undefined
+    const callee = this.#resolve(service, prefix ?? from)
+    if (callee?.blueprint !== SERVICE_OWNER) return undefined
     return { service, named: prefix === SERVICE_OWNER ? undefined : prefix }
   }
 
@@ -132,7 +134,8 @@ export class CallNames {
   #resolve(name: string, from: string | undefined): Callee | undefined {
     const own = from === undefined ? undefined : this.#callees.get(`${from}/${name}`)
     const ownOrService = own ?? this.#callees.get(`${SERVICE_OWNER}/${name}`)
-    if (ownOrService !== undefined || this.#isDeletedCaller(from)) return ownOrService
+    if (ownOrService !== undefined) return ownOrService
+    if (this.#isDeletedCaller(from)) return undefined
     const owners = this.#ownersOf(name, from)
     return owners.length === 1 ? this.#callees.get(`${owners[0]}/${name}`) : undefined
   }
@@ -149,14 +152,17 @@ export class CallNames {
    * Reports whether the caller's blueprint was deleted before this node learned its environment.
    */
   #isDeletedCaller(from = ''): boolean {
-    return from !== '' && !from.startsWith(serviceOwner('')) && !this.#environments.has(from)
+    const isAdministrator = from === ''
+    const isService = from.startsWith(serviceOwner(''))
+    if (isAdministrator || isService) return false
+    return !this.#environments.has(from)
   }
 
-  #explain(name: string, from = ''): string {
+  #explainUnknown(name: string, from = ''): string {
     if (this.#isDeletedCaller(from)) return `the calling blueprint ${from} was deleted`
-    const matches = [...this.#callees].flatMap(([fullName, { slice }]) =>
-      slice === name ? fullName : [],
-    )
+    const matches = [...this.#callees]
+      .filter(([, { slice }]) => slice === name)
+      .map(([fullName]) => fullName)
     const choice = `specify ${matches.length > 1 ? 'one of ' : ''}${matches.join(', ')}`
     if (this.#ownersOf(name, from).length > 1) {
       return `several blueprints have a slice '${name}'; ${choice}`

@@ -22,13 +22,16 @@ export class CallPeers {
   readonly #serve: Serve
   readonly #peers = new Map<NodeId, Peer>()
 
-  /** `serve` handles incoming calls to this node's instances, named `<instance>/<method>`. */
+  /**
+   * Listens for calls from other nodes. `serve` handles them; their names are
+   * `<instance>/<method>`.
+   */
   constructor({ network, isKnownByAll }: CallPeersOptions, serve: Serve) {
     this.#network = network
     this.#isKnownByAll = isKnownByAll
     this.#serve = serve
     network.listen(CALL_CHANNEL, {
-      receive: (from, payload) => this.#peerOf(from).receive(payload),
+      receive: (from, payload) => this.#getOrCreatePeer(from).receive(payload),
       connected: (id) => this.#peers.get(id)?.flush(),
       disconnected: (id) => this.#peers.get(id)?.reset(),
       drained: (id) => this.#peers.get(id)?.flush(),
@@ -46,10 +49,10 @@ export class CallPeers {
       respond(unsent('no-instance', MIXED_CLUSTER))
     } else if (!this.#network.isConnected(to)) {
       respond(unsent('no-instance', `${to} cannot be reached`))
-    } else if (!this.#peerOf(to).link.isOpen) {
+    } else if (!this.#getOrCreatePeer(to).link.isOpen) {
       respond(unsent('no-instance', `${to} is stopping`))
     } else {
-      this.#peerOf(to).link.call(name, body, waitMs, respond)
+      this.#getOrCreatePeer(to).link.call(name, body, waitMs, respond)
     }
   }
 
@@ -63,7 +66,7 @@ export class CallPeers {
     for (const { link } of this.#peers.values()) link.leave()
   }
 
-  #peerOf(id: NodeId): Peer {
+  #getOrCreatePeer(id: NodeId): Peer {
     const existing = this.#peers.get(id)
     if (existing !== undefined) return existing
     const peer = new Peer((payload) => this.#network.send(id, CALL_CHANNEL, payload), this.#serve)

@@ -74,9 +74,9 @@ export class PlatformCalls {
   /** Ports of the local instances, by instance id. */
   #ports: ReadonlyMap<string, number> = new Map()
   /** Call targets for the local instances, by port. */
-  readonly #instances = new Map<number, Instance>()
+  readonly #localTargets = new Map<number, Instance>()
   /** Call targets for the remote instances, by `<node> <instance id>`. */
-  readonly #remote = new Map<string, RemoteInstance>()
+  readonly #remoteTargets = new Map<string, RemoteInstance>()
   #view: CallView = { records: EMPTY_RECORDS, reports: [] }
   #environments: Environments = new Map()
   #names = new CallNames(this.#view)
@@ -92,7 +92,7 @@ export class PlatformCalls {
     )
     options.changes.listen(() => {
       this.#environments = environmentsOf(options.view().records, this.#environments)
-      this.#announce()
+      this.#announcePorts()
     })
   }
 
@@ -109,7 +109,7 @@ export class PlatformCalls {
     waitMs: number,
     respond: OutcomeCallback,
   ): void {
-    const route = this.#routeOf(principal, name)
+    const route = this.#resolveRoute(principal, name)
     if ('ok' in route) {
       respond(route)
       return
@@ -159,10 +159,10 @@ export class PlatformCalls {
     this.#links.set(link, {
       socket,
       blueprint: principal.instanceOf,
-      announced: undefined,
-      text: '',
+      announcedNames: undefined,
+      announcedPortsJson: '',
     })
-    this.#announce()
+    this.#announcePorts()
   }
 
   /**
@@ -174,24 +174,23 @@ export class PlatformCalls {
     this.#peers.leave()
     for (const link of this.#links.keys()) link.leave()
     const endMs = performance.now() + DRAIN_TIMEOUT_MS
-    while ((this.#links.size > 0 || this.#peers.serving > 0) && performance.now() < endMs) {
-      await sleep(POLL_INTERVAL_MS)
-    }
+    const isBusy = () => this.#links.size > 0 || this.#peers.serving > 0
+    while (isBusy() && performance.now() < endMs) await sleep(DRAIN_POLL_MS)
     for (const { socket } of this.#links.values()) socket.destroy()
-    for (const instance of this.#instances.values()) instance.close()
+    for (const instance of this.#localTargets.values()) instance.close()
   }
 
   /** Serves another node's call to a local instance. The name is `<instance>/<method>`. */
   readonly #servePeerCall: Serve = (name, body, waitMs, respond) => {
-    this.#currentNames()
+    this.#refreshView()
     const slashAt = name.indexOf('/')
     const port = this.#ports.get(name.slice(0, slashAt))
     if (port === undefined) respond(unsent('no-instance', 'the instance has stopped'))
     else this.#localInstance(port).call(name.slice(slashAt + 1), body, waitMs, respond)
   }
 
-  #routeOf(principal: Principal, name: string): Route | CallOutcome {
-    this.#currentNames()
+  #resolveRoute(principal: Principal, name: string): Route | CallOutcome {
+    this.#refreshView()
     const { instanceOf = '' } = principal
     const cached = this.#routes.get(instanceOf)?.get(name)
     if (cached !== undefined) return cached
@@ -205,7 +204,10 @@ export class PlatformCalls {
     if ('ok' in route) return route
     const routes = this.#routes.get(instanceOf) ?? new Map()
     // Bound the cache, since callers can send arbitrary method names.
-    if (routes.size < ROUTES_MAX) this.#routes.set(instanceOf, routes.set(name, route))
+    if (routes.size < ROUTES_MAX) {
+      routes.set(name, route)
+      this.#routes.set(instanceOf, routes)
+    }
     return route
   }
 
@@ -215,8 +217,9 @@ export class PlatformCalls {
     { instanceOf: caller }: Principal,
   ): Route | CallOutcome | undefined {
     const found = this.#names.findService(name, caller)
-    const targetOf = found && this.#options.perBlueprint(found.service)
-    if (found === undefined || targetOf === undefined) return undefined
+    if (found === undefined) return undefined
+    const targetOf = this.#options.perBlueprint(found.service)
+    if (targetOf === undefined) return undefined
     const blueprint = blueprintOfCall({ ...found, caller }, this.#view.records)
     if (!blueprint.ok) return { ...blueprint, mayRepeat: true }
     return { method, groups: [[targetOf(blueprint.value)]] }
@@ -257,66 +260,69 @@ export class PlatformCalls {
     return unsent('no-instance', `no instance of ${slice} is healthy; see: ${command}`)
   }
 
-  #currentNames(): CallNames {
+  /** Rebuilds the names and drops outdated routes and targets, if the view has changed. */
+  #refreshView(): void {
     const view = this.#options.view()
     const isUnchanged = view.records === this.#view.records && view.reports === this.#view.reports
-    if (isUnchanged) return this.#names
+    if (isUnchanged) return
     this.#view = view
     this.#names = new CallNames(view, environmentsOf(view.records, this.#environments))
     this.#routes = new Map()
     const localReports =
       view.reports.find(({ node }) => node === this.#options.self)?.instances ?? []
-    this.#ports = new Map(localReports.flatMap(({ id, port }) => (port > 0 ? [[id, port]] : [])))
+    const listening = localReports.filter(({ port }) => port > 0)
+    this.#ports = new Map(listening.map(({ id, port }) => [id, port]))
     const ports = new Set(this.#ports.values())
-    for (const [port, instance] of this.#instances) {
+    for (const [port, instance] of this.#localTargets) {
       if (ports.has(port)) continue
       instance.close()
-      this.#instances.delete(port)
+      this.#localTargets.delete(port)
     }
     const ids = new Set(
       view.reports.flatMap(({ node, instances }) => instances.map(({ id }) => `${node} ${id}`)),
     )
-    for (const key of this.#remote.keys()) if (!ids.has(key)) this.#remote.delete(key)
-    return this.#names
+    for (const key of this.#remoteTargets.keys()) if (!ids.has(key)) this.#remoteTargets.delete(key)
   }
 
   #localInstance(port: number): Instance {
-    const cached = this.#instances.get(port)
+    const cached = this.#localTargets.get(port)
     if (cached !== undefined) return cached
     const instance = new Instance(port)
-    this.#instances.set(port, instance)
+    this.#localTargets.set(port, instance)
     return instance
   }
 
   #remoteInstance(node: NodeId, id: string): RemoteInstance {
     const key = `${node} ${id}`
-    const cached = this.#remote.get(key)
+    const cached = this.#remoteTargets.get(key)
     if (cached !== undefined) return cached
     const instance = new RemoteInstance(this.#peers, node, id)
-    this.#remote.set(key, instance)
+    this.#remoteTargets.set(key, instance)
     return instance
   }
 
   /** Sends each connected instance the ports of its local callees, if they have changed. */
-  #announce(): void {
+  #announcePorts(): void {
     if (this.#links.size === 0 || this.#isClosing) return
-    const names = this.#currentNames()
+    this.#refreshView()
+    const names = this.#names
     for (const [link, caller] of this.#links) {
-      if (caller.announced === names) continue
-      caller.announced = names
+      if (caller.announcedNames === names) continue
+      caller.announcedNames = names
       const localPorts = localPortsFor(names, caller.blueprint, this.#options)
-      const text = JSON.stringify(localPorts)
-      if (text !== caller.text) link.sendPorts(localPorts)
-      caller.text = text
+      const portsJson = JSON.stringify(localPorts)
+      if (portsJson !== caller.announcedPortsJson) link.sendPorts(localPorts)
+      caller.announcedPortsJson = portsJson
     }
   }
 }
 
+/** A connected instance, and what it was last sent. */
 type Caller = {
   readonly socket: Socket
   readonly blueprint: string | undefined
-  announced: CallNames | undefined
-  text: string
+  announcedNames: CallNames | undefined
+  announcedPortsJson: string
 }
 
 class RemoteInstance implements Target {
@@ -368,7 +374,7 @@ const ROUTES_MAX = 1_000
 /** Retry interval while the callee's node restarts, which takes about two seconds. */
 const RESTART_POLL_MS = 100
 
-const POLL_INTERVAL_MS = 10
+const DRAIN_POLL_MS = 10
 
 /** How long a stopping node waits for calls in flight before it aborts them. */
 const DRAIN_TIMEOUT_MS = 10_000

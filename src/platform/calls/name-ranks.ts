@@ -24,7 +24,9 @@ function rankOf(
   const version = versionsIn(record).find(
     (it) => it.environment === environment && it.slices.some((slice) => slice.name === name),
   )
-  return version && (version.nameRanks?.find((it) => it.name === name)?.rank ?? 0)
+  if (version === undefined) return undefined
+  // Rank 0 is not stored.
+  return version.nameRanks?.find((it) => it.name === name)?.rank ?? 0
 }
 
 /**
@@ -48,7 +50,8 @@ function rankNames(version: Deployment, blueprints: Blueprints): Deployment {
       ({ record }) => rankOf(record, name, environment) ?? [],
     )
     const existingRank = previous && rankOf(previous, name, environment)
-    const rank = existingRank ?? Math.max(-1, ...takenRanks) + 1
+    const nextRank = takenRanks.length === 0 ? 0 : Math.max(...takenRanks) + 1
+    const rank = existingRank ?? nextRank
     return rank === 0 ? [] : { name, rank }
   })
   return { ...version, nameRanks: nameRanks.length > 0 ? nameRanks : undefined }
@@ -69,5 +72,5 @@ export function ownersOf(
     return rank === undefined ? [] : { blueprint, rank }
   })
   const lowest = Math.min(...users.map(({ rank }) => rank))
-  return users.flatMap(({ blueprint, rank }) => (rank === lowest ? blueprint : []))
+  return users.filter(({ rank }) => rank === lowest).map(({ blueprint }) => blueprint)
 }

@@ -24,17 +24,18 @@ export function blueprintOfCall(
     const detail = `${caller} can use only its own data in ${service}: call '${service}' instead of '${named}/${service}'`
     return err({ kind: 'forbidden', detail })
   }
-  const clients = [...records.blueprints.keys()].flatMap((name) => {
+  const clients = [...records.blueprints.keys()].filter((name) => {
     const required = revisionsInUse(name, records).flatMap(({ requires }) => requires)
-    return required.some((it) => it.service === service) ? name : []
+    return required.some((requirement) => requirement.service === service)
   })
   const blueprint = caller ?? named
-  if (blueprint !== undefined && clients.includes(blueprint)) return ok(blueprint)
+
   if (blueprint === undefined) {
     const usage = `aether call <blueprint>/${shellWord(service)} <method>`
     const detail = `specify which blueprint this call is for: ${usage}. Blueprints that require ${service}: ${clients.join(', ') || 'none'}`
     return err({ kind: 'refused-input', detail })
   }
+  if (clients.includes(blueprint)) return ok(blueprint)
   if (!records.blueprints.has(blueprint)) {
     return err({ kind: 'unknown', detail: `there is no blueprint '${blueprint}'` })
   }

@@ -88,20 +88,20 @@ export class SliceMaps {
 
   /**
    * Reports whether the owner is within its size limit. Measures the size only after this node has
-   * written `UNCOUNTED_BYTES`, so small maps are never scanned. Since other nodes write too, the
-   * limit may be exceeded by a few times that amount.
+   * written `MEASURE_AFTER_BYTES`, so small maps are never scanned. Since other nodes write too,
+   * the limit may be exceeded by a few times that amount.
    */
   async #hasRoom(owner: string, bytes: number): Promise<boolean> {
-    const usage = this.#usages.get(owner) ?? { bytes: 0, uncounted: 0, countedMs: 0 }
+    const usage = this.#usages.get(owner) ?? { bytes: 0, unmeasuredBytes: 0, measuredAtMs: 0 }
     this.#usages.set(owner, usage)
-    usage.uncounted += bytes
+    usage.unmeasuredBytes += bytes
     const isFull = usage.bytes > BYTES_MAX
     const isDue = isFull
-      ? performance.now() - usage.countedMs > RECOUNT_MS
-      : usage.uncounted > UNCOUNTED_BYTES
+      ? performance.now() - usage.measuredAtMs > FULL_MEASURE_INTERVAL_MS
+      : usage.unmeasuredBytes > MEASURE_AFTER_BYTES
     if (isDue) {
-      usage.uncounted = 0
-      usage.countedMs = performance.now()
+      usage.unmeasuredBytes = 0
+      usage.measuredAtMs = performance.now()
       usage.bytes = await this.#measureBytes(owner)
     }
     return usage.bytes <= BYTES_MAX
@@ -118,7 +118,8 @@ export class SliceMaps {
   }
 }
 
-type Usage = { bytes: number; uncounted: number; countedMs: number }
+/** The last measured size of an owner's maps, and what this node was asked to write since. */
+type Usage = { bytes: number; unmeasuredBytes: number; measuredAtMs: number }
 
 const MB = 1_000_000
 
@@ -127,5 +128,6 @@ const MB = 1_000_000
  * copied again after a node outage.
  */
 const BYTES_MAX = 256 * MB
-const UNCOUNTED_BYTES = 16 * MB
-const RECOUNT_MS = 5_000
+const MEASURE_AFTER_BYTES = 16 * MB
+/** How often full maps are measured again, to notice that entries were deleted. */
+const FULL_MEASURE_INTERVAL_MS = 5_000

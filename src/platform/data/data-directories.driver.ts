@@ -118,9 +118,8 @@ export class DataDirectories {
       const chosen = all.filter((it) => isSamePlace(it, found.value))
       const change = this.deletion(blueprint, read.value, chosen)
       const written = await this.#write(blueprint, read.value, change)
-      return written.ok
-        ? ok({ ...found.value, state: 'deleting' as const })
-        : writeFailure(written.error)
+      if (!written.ok) return writeFailure(written.error)
+      return ok({ ...found.value, state: 'deleting' as const })
     })
   }
 
@@ -148,7 +147,8 @@ export class DataDirectories {
    */
   async #scan(): Promise<JobResult> {
     const { state, disk, members, isKnownByAll } = this.#options
-    // The key is created with the first blueprint, so without it there is nothing to scan.
+    // The platform's key is created with the first blueprint, so without it there is nothing to
+    // scan.
     if (state.records.key === undefined) return undefined
     if (!isKnownByAll('data-directories')) {
       this.#job?.wake(RETRY_MS)
@@ -159,15 +159,16 @@ export class DataDirectories {
     const records = read.value
     await this.#removeDeleted(records)
     const { self } = members.status()
-    const onDisk = Map.groupBy(await disk.list(), blueprintOf)
-    for (const blueprint of new Set([...onDisk.keys(), ...records.directories.keys()])) {
-      const known = directoriesOf(blueprint, records)
+    const idsByBlueprint = Map.groupBy(await disk.list(), blueprintOf)
+    for (const blueprint of new Set([...idsByBlueprint.keys(), ...records.directories.keys()])) {
+      const recorded = directoriesOf(blueprint, records)
       const instances = records.assignments.get(blueprint)?.record.instances ?? []
-      const ids = onDisk.get(blueprint) ?? []
-      for (const { id, node, onDisk: before } of known) {
-        if (node === self && before !== 'present' && ids.includes(id)) await disk.sync(id)
+      const ids = idsByBlueprint.get(blueprint) ?? []
+      for (const directory of recorded) {
+        const isOnThisDisk = directory.node === self && ids.includes(directory.id)
+        if (isOnThisDisk && directory.onDisk !== 'present') await disk.sync(directory.id)
       }
-      const next = withDiskContents(known, instances, self, ids)
+      const next = withDiskContents(recorded, instances, self, ids)
       const change = directoriesChange(blueprint, records, next)
       const written = await this.#write(blueprint, records, change)
       if (written.ok) continue
@@ -214,7 +215,7 @@ function findDeletable(name: string, records: Records): Result<ListedDirectory, 
   const [id = '', node] = name.split('@')
   const blueprint = blueprintOf(id)
   const [found, other] = listDirectories(blueprint, records).filter(
-    (it) => it.id === id && (node ?? it.node) === it.node,
+    (directory) => directory.id === id && (node === undefined || directory.node === node),
   )
   if (found === undefined) {
     const detail = `there is no data directory "${name}"`

@@ -51,10 +51,11 @@ export function directoriesFor(
   count: number,
   directories: readonly DataDirectory[],
 ): readonly DataDirectory[] {
-  const own = directories.filter((it) => it.slice === slice && !it.isDeleted)
-  const numbered = own.filter(({ ordinal }) => ordinal !== undefined && ordinal < count)
-  const adopted = own
-    .filter(({ id }) => own.every((other) => other.id !== id || other.ordinal === undefined))
+  const ofSlice = directories.filter((it) => it.slice === slice && !it.isDeleted)
+  const numbered = ofSlice.filter(({ ordinal }) => ordinal !== undefined && ordinal < count)
+  const idsWithOrdinal = ofSlice.filter(({ ordinal }) => ordinal !== undefined).map(({ id }) => id)
+  const adopted = ofSlice
+    .filter(({ id }) => !idsWithOrdinal.includes(id))
     .sort((a, b) => numberOf(b) - numberOf(a))
   // Before 0.6.0, a blueprint that was deleted and applied again could reuse an id on another node.
   const distinct = new Map(adopted.map((it) => [it.id, it]))
@@ -94,10 +95,11 @@ export function withDiskContents(
   const kept = directories.flatMap((it): DataDirectory[] => {
     if (it.node !== node) return [it]
     if (ids.includes(it.id)) return [{ ...it, onDisk: 'present' }]
-    if (it.onDisk !== undefined && !it.isDeleted) return [{ ...it, onDisk: 'missing' }]
+    const hasExisted = it.onDisk !== undefined
+    if (hasExisted && !it.isDeleted) return [{ ...it, onDisk: 'missing' }]
     return isAttached(it) ? [it] : []
   })
-  const found = ids
+  const unrecorded = ids
     .map((id) => ({
       id,
       slice: parseInstanceId(id)?.slice ?? '',
@@ -106,7 +108,8 @@ export function withDiskContents(
     }))
     .filter((place) => !isAttached(place) && !kept.some((it) => isSamePlace(it, place)))
     .sort((a, b) => numberOf(b) - numberOf(a))
-  return [...kept, ...found.slice(0, Math.max(0, ADOPTED_MAX - kept.length))]
+  const freeSlots = Math.max(0, ADOPTED_MAX - kept.length)
+  return [...kept, ...unrecorded.slice(0, freeSlots)]
 }
 
 /**

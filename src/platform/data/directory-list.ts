@@ -38,17 +38,18 @@ export function directoryNotes(
   records: DataRecords,
 ): readonly string[] {
   const record = records.blueprints.get(name)?.record
-  const instances = (records.assignments.get(name)?.record.instances ?? []).filter(
+  const assigned = records.assignments.get(name)?.record.instances ?? []
+  const instances = assigned.filter(
     ({ build, isLeaving }) => !isLeaving && sliceOf(record, build)?.hasData,
   )
   const directories = withAttached(directoriesOf(name, records), instances)
-  const next = slices.flatMap((it) =>
-    it.hasData ? directoriesFor(it.name, it.instances, directories) : [],
-  )
+  const neededDirectories = slices
+    .filter((slice) => slice.hasData)
+    .flatMap((slice) => directoriesFor(slice.name, slice.instances, directories))
   return directories.flatMap((directory) => {
     const subject = `the data directory ${directory.id} on ${directory.node}`
     const isAttached = instances.some((it) => isSamePlace(it, directory))
-    const willBeAttached = next.includes(directory)
+    const willBeAttached = neededDirectories.includes(directory)
     if (isAttached === willBeAttached) return []
     return isAttached
       ? `this change detaches ${subject} from its instance. The directory and its files are kept; see aether blueprint data`

@@ -31,12 +31,13 @@ export async function artifactsInUse(
     const record = decodeBlueprintRecord(value)
     if (record === undefined) return err(unreadable(key))
     for (const { jar, dependencies } of versionsIn(record).flatMap(({ slices }) => slices)) {
-      const listed = dependencies
-        ? await readClassPathList(blobs, dependencies.list.digest)
-        : ok([])
-      if (!listed.ok)
-        return err({ kind: 'unavailable', reason: `${jar.artifact}: ${listed.error}` })
-      jars.push(jar, ...listed.value)
+      jars.push(jar)
+      if (dependencies === undefined) continue
+      const classPath = await readClassPathList(blobs, dependencies.list.digest)
+      if (!classPath.ok) {
+        return err({ kind: 'unavailable', reason: `${jar.artifact}: ${classPath.error}` })
+      }
+      jars.push(...classPath.value)
     }
   }
   for (const { key, value } of services.value) {

@@ -77,9 +77,11 @@ export class BlueprintStore {
         operations.push({ kind: 'put', key: INSTANCE_KEY, value: randomBytes(32).toString('hex') })
         preconditions.push({ key: INSTANCE_KEY, revision: 'absent' })
       }
-      if (after !== undefined && claimsIn(after) !== claimsIn(found?.record)) {
-        const [taken] = takenRoutes(after.canary?.version ?? after.desired, read.value)
-        if (taken !== undefined) return err({ kind: 'conflict', detail: taken.detail })
+      if (after !== undefined && serializeClaims(after) !== serializeClaims(found?.record)) {
+        // Every such change rewrites `ROUTE_OWNERS`, so that concurrent changes conflict.
+        const [routeConflict] = takenRoutes(after.canary?.version ?? after.desired, read.value)
+        if (routeConflict !== undefined)
+          return err({ kind: 'conflict', detail: routeConflict.detail })
         operations.push({ kind: 'put', key: ROUTE_OWNERS, value: encodeRecord({}) })
         preconditions.push({ key: ROUTE_OWNERS, revision: read.value.routeOwners ?? 'absent' })
       }
@@ -112,8 +114,8 @@ function cleanupInProgress(name: string, { services }: CleanupRecord): PlatformR
  * Serializes the routes, environment and slice names. Blueprints compete for these, so two
  * blueprints must not change them concurrently.
  */
-function claimsIn(record: BlueprintRecord | undefined): string {
+function serializeClaims(record: BlueprintRecord | undefined): string {
   const { desired, canary } = record ?? {}
-  const names = [desired, canary?.version].map((it) => it?.slices.map(({ name }) => name))
+  const names = [desired, canary?.version].map((version) => version?.slices.map(({ name }) => name))
   return JSON.stringify([desired?.routes, canary?.version.routes, desired?.environment, names])
 }

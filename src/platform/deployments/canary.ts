@@ -26,7 +26,7 @@ export function withVersion(
   version: Deployment,
   percent: number | undefined,
 ): Result<BlueprintRecord, PlatformRefusal> {
-  const { failed } = record === undefined ? {} : withoutCanary(record, version)
+  const failed = record && withoutCanary(record, version).failed
   const scaled = carryOverScaling(record, version)
   if (percent === undefined) {
     const good = record?.state === 'healthy' ? record.desired : record?.good
@@ -47,17 +47,18 @@ export function withVersion(
     const replaced = desired.slices.filter((it) => successorOf(it.name, desired, version) === name)
     const bothVersions = [slice, ...replaced]
     const isSingleton = bothVersions.some((it) => it.isSingleton)
-    if (!isSingleton && !bothVersions.some(({ hasData }) => hasData)) continue
+    const hasData = bothVersions.some((it) => it.hasData)
+    if (!isSingleton && !hasData) continue
     const reason = isSingleton ? 'is a singleton' : 'has data'
     return err(refusal(`${name} ${reason}, so two versions of it cannot run side by side`))
   }
   // If the same canary is applied again, keep its version and change only its share.
-  const kept =
-    canary !== undefined && isEquivalent(canary.version, version) ? canary.version : version
+  const isSameCanary = canary !== undefined && isEquivalent(canary.version, version)
+  const canaryVersion = isSameCanary ? canary.version : version
   const next: BlueprintRecord = {
     desired,
     state: 'healthy',
-    canary: { version: kept, percent, hasStarted: false },
+    canary: { version: canaryVersion, percent, hasStarted: false },
     failed,
     scaled,
   }
@@ -70,26 +71,24 @@ export function withVersion(
  */
 export function withoutCanary(record: BlueprintRecord, next?: Deployment): BlueprintRecord {
   const { canary, ...rest } = record
-  if (canary === undefined || (next !== undefined && isEquivalent(canary.version, next)))
-    return rest
+  if (canary === undefined) return rest
+  if (next !== undefined && isEquivalent(canary.version, next)) return rest
   const failed = [...(record.failed ?? []), canary.version.revision].slice(-FAILED_MAX)
   return withOutgoing(record, { ...rest, failed })
 }
 
 /** Reports whether two deployments are interchangeable, ignoring restarts and manual scaling. */
 export function isEquivalent(a: Deployment, b: Deployment): boolean {
-  const fingerprint = ({ slices, routes, requires, environment, beforeRollout }: Deployment) =>
-    JSON.stringify([
-      slices.map((it) => [
-        (it.applied ?? it).build,
-        it.autoscaling ?? (it.applied ?? it).instances,
-      ]),
-      routes,
-      requires,
-      environment,
-      beforeRollout,
-    ])
-  return fingerprint(a) === fingerprint(b) && JSON.stringify(a.caches) === JSON.stringify(b.caches)
+  return fingerprintOf(a) === fingerprintOf(b)
+}
+
+function fingerprintOf(deployment: Deployment): string {
+  const { routes, requires, environment, beforeRollout, caches } = deployment
+  const slices = deployment.slices.map((slice) => {
+    const { build, instances } = slice.applied ?? slice
+    return [build, slice.autoscaling ?? instances]
+  })
+  return JSON.stringify({ slices, routes, requires, environment, beforeRollout, caches })
 }
 
 function changedSlices(current: Deployment, next: Deployment): readonly DeployedSlice[] {
@@ -101,5 +100,8 @@ function refusal(detail: string): PlatformRefusal {
   return { kind: 'conflict', detail, next: 'Apply it without --canary.' }
 }
 
-/** Maximum failed revisions in a record. More than the history keeps. */
+/**
+ * Maximum number of failed revisions in a record. It exceeds the number of revisions in the
+ * history.
+ */
 export const FAILED_MAX = 20

@@ -10,7 +10,7 @@ export function changesOf(
   const changes = next.slices.map((slice): SliceChange => {
     const { name, build, instances, artifact } = slice
     const old = before.get(name)
-    before.delete(name)
+
     const change = {
       slice: name,
       instances,
@@ -22,8 +22,11 @@ export function changesOf(
     if (old.build !== build) return { ...change, kind: 'replaced' }
     return { ...change, kind: old.instances === instances ? 'unchanged' : 'scaled' }
   })
-  const removed = [...before.values()].map(({ name, artifact }) => {
-    return { slice: name, kind: 'removed', instances: 0, from: artifact } as const
-  })
+  const nextNames = new Set(next.slices.map(({ name }) => name))
+  const removed = [...before.values()]
+    .filter(({ name }) => !nextNames.has(name))
+    .map(({ name, artifact }): SliceChange => {
+      return { slice: name, kind: 'removed', instances: 0, from: artifact }
+    })
   return [...changes, ...removed]
 }

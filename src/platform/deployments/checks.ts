@@ -35,10 +35,11 @@ export type Author = {
  */
 export function secretsIn(slice: SliceSpec) {
   const { env, files, config, hasConfigSecrets } = slice
-  return Object.entries({ env, files, config: hasConfigSecrets && config }).flatMap(
-    ([setting, values]) =>
-      secretsBelow(values, ['slices', keyOf(slice), setting]).map((use) => ({ ...use, setting })),
-  )
+  const settings = { env, files, config: hasConfigSecrets ? config : undefined }
+  return Object.entries(settings).flatMap(([setting, values]) => {
+    const uses = secretsBelow(values, ['slices', keyOf(slice), setting])
+    return uses.map((use) => ({ ...use, setting }))
+  })
 }
 
 /** Returns warnings for `secret:<name>` references in settings where secrets are not expanded. */
@@ -85,8 +86,9 @@ export function invalidServiceSettings(
 ): Fault[] {
   return Object.entries(services).flatMap(([service, table]) => {
     const declared = descriptors.get(service)?.blueprintSettings
-    const issues = declared && readSettings(schemaOfSettings(declared), table).issues
-    return (issues ?? []).map(({ path = [], message }) => ({
+    if (declared === undefined) return []
+    const { issues = [] } = readSettings(schemaOfSettings(declared), table)
+    return issues.map(({ path = [], message }) => ({
       path: ['services', service, ...path.map(String)],
       detail: `[services.${service}] ${message}`,
     }))
@@ -206,10 +208,13 @@ export function sizeLimitViolation(
   }
   const maxInstancesOf = (slice: DeployedSlice) => slice.autoscaling?.max ?? slice.instances
   const instances = running.reduce((sum, slice) => sum + maxInstancesOf(slice), 0)
-  const entrySizes = running.map(
-    (slice) => maxInstancesOf(slice) * (desired.name.length + 2 * slice.name.length + ENTRY_BYTES),
-  )
-  if (entrySizes.reduce((sum, size) => sum + size, 0) <= ENTRIES_BYTES_MAX) return undefined
+  let entriesBytes = 0
+  for (const slice of running) {
+    // An entry has the slice name twice: as its `slice`, and in its id with the blueprint name.
+    const namesBytes = desired.name.length + 2 * slice.name.length
+    entriesBytes += maxInstancesOf(slice) * (namesBytes + ENTRY_BYTES)
+  }
+  if (entriesBytes <= ENTRIES_BYTES_MAX) return undefined
   return `${instances} instances exceed the limit for one blueprint: split it into several blueprints`
 }
 
@@ -234,8 +239,8 @@ export function placementFaults(
   const others = [...assignments].filter(([other]) => other !== name)
   const occupants = others.flatMap(([other, { record }]) =>
     record.instances.map(({ slice, build, node }) => {
-      const known = blueprints.get(other)?.record.desired.slices.find((it) => it.name === slice)
-      return { slice, build, node, memoryBytes: known?.memoryBytes ?? 0 }
+      const deployed = blueprints.get(other)?.record.desired.slices.find((it) => it.name === slice)
+      return { slice, build, node, memoryBytes: deployed?.memoryBytes ?? 0 }
     }),
   )
   const placer = new Placer(hosts, occupants)

@@ -47,11 +47,12 @@ export async function pinClassPath(
   if (!isKnownByAll('class-paths')) return err(mixedCluster('class-paths').detail)
   const list = await findDependencyList(slice, path)
   if (!list.ok) return list
+  const installedJavas = hosts.flatMap(({ javas }) => javas)
   const resolved = await artifacts.classPath({
     artifact: coordinates,
     embeddedPom: await readEmbeddedPom(path),
     list: list.value,
-    java: slice.java ?? Math.max(program.javaLeast, ...hosts.flatMap(({ javas }) => javas)),
+    java: slice.java ?? Math.max(program.javaLeast, ...installedJavas),
     platform: process.platform,
     arch: process.arch,
     caller: reader,
@@ -59,7 +60,8 @@ export async function pinClassPath(
   if (!resolved.ok) return err(`its class path cannot be resolved: ${resolved.error.detail}`)
   const { jars, warnings } = resolved.value
   const names = jars.map(({ artifact }) => artifact)
-  if (program.lacksHost && !names.some((name) => name.startsWith(`${SLICE_LIBRARY}:`))) {
+  const hasSliceLibrary = names.some((name) => name.startsWith(`${SLICE_LIBRARY}:`))
+  if (program.lacksHost && !hasSliceLibrary) {
     const problem =
       list.value === undefined
         ? `its POM is missing the dependency ${SLICE_LIBRARY} with scope compile`

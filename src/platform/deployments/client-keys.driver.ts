@@ -67,8 +67,8 @@ export class ClientKeys {
       }
       const slices = versionsIn(record).flatMap((version) => version.slices)
       const builds = [...slices, ...instancesOf(records, blueprint)].map(({ build }) => build)
-      const next = randomBytes(8).toString('hex')
-      return ok({ salt: next, previous: { salt, builds: [...new Set(builds)] } })
+      const newSalt = randomBytes(8).toString('hex')
+      return ok({ salt: newSalt, previous: { salt, builds: [...new Set(builds)] } })
     })
   }
 
@@ -114,8 +114,9 @@ export class ClientKeys {
     })
     await state.read()
     if (written.ok) {
-      const withPrevious = before.previous === undefined ? after.value : before
-      return ok({ blueprint, instances: holdersOf(withPrevious, records, blueprint) })
+      // The record describes the old secret after `rotate`, and before `retire`.
+      const duringRotation = before.previous === undefined ? after.value : before
+      return ok({ blueprint, instances: holdersOf(duringRotation, records, blueprint) })
     }
     const { kind } = written.error
     const isConflict = kind === 'conflict'
@@ -126,11 +127,11 @@ export class ClientKeys {
   }
 }
 
+/** Returns the ids of the instances that may still have the old secret. */
 function holdersOf({ previous }: ClientKeyRecord, records: Records, blueprint: string): string[] {
-  const old = instancesOf(records, blueprint).filter(({ build }) =>
-    previous?.builds.includes(build),
-  )
-  return old.map(({ id }) => id)
+  return instancesOf(records, blueprint)
+    .filter(({ build }) => previous?.builds.includes(build))
+    .map(({ id }) => id)
 }
 
 function instancesOf({ assignments }: Records, blueprint: string) {

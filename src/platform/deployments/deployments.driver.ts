@@ -45,6 +45,8 @@ export type DeploymentsOptions = PreflightOptions & {
   readonly report: Report
 }
 
+type ApplyOptions = { readonly isDryRun?: boolean; readonly percent?: number | undefined }
+
 export type Applied = Deployment & DeploymentPlan
 
 export type RolledBack = Deployment & { readonly notes?: readonly string[] }
@@ -74,10 +76,7 @@ export class Deployments {
   async apply(
     file: Uint8Array,
     author: Author,
-    {
-      isDryRun = false,
-      percent,
-    }: { readonly isDryRun?: boolean; readonly percent?: number | undefined } = {},
+    { isDryRun = false, percent }: ApplyOptions = {},
   ): Promise<Result<Applied, PlatformRefusal>> {
     const { isKnownByAll, jars, blobs, artifacts } = this.#options
     const feature = percent === undefined ? 'instances' : 'canaries'
@@ -162,19 +161,22 @@ export class Deployments {
     if (!versionHistory.ok) return err(unavailable(versionHistory.error.reason))
     const failed = new Set(current.failed)
     const { tasks } = read.value
-    const earlier = versionHistory.value.filter(
-      (it) =>
-        !isEquivalent(it, current.desired) && !failed.has(it.revision) && !awaitedTask(it, tasks),
-    )
+    const isDefaultTarget = (version: PastVersion) => {
+      const isEarlier = version.revision < current.desired.revision
+      if (!isEarlier || failed.has(version.revision)) return false
+      const isWaitingForTask = awaitedTask(version, tasks) !== undefined
+      return !isWaitingForTask && !isEquivalent(version, current.desired)
+    }
     const past =
       revision === undefined
-        ? earlier.findLast((it) => it.revision < current.desired.revision)
-        : versionHistory.value.find((it) => it.revision === revision)
+        ? versionHistory.value.findLast(isDefaultTarget)
+        : versionHistory.value.find((version) => version.revision === revision)
     if (past === undefined) {
+      const available = versionHistory.value.map((version) => version.revision).join(', ')
       const detail =
         revision === undefined
           ? `${name} has no earlier version`
-          : `${name} has no revision ${revision}; available: ${versionHistory.value.map((it) => it.revision).join(', ')}`
+          : `${name} has no revision ${revision}; available: ${available}`
       return err({ kind: 'not-found', detail, next: `aether blueprint history ${shellWord(name)}` })
     }
     const task = awaitedTask(past, tasks)
@@ -252,9 +254,8 @@ export class Deployments {
     const versionHistory = await history.versions(name)
     const remove = (found: BlueprintRecord | undefined): Result<undefined, PlatformRefusal> => {
       if (found === undefined) {
-        return withData && hasDataLeft(name, state.records)
-          ? ok(undefined)
-          : err(this.unknown(name))
+        const deletesOnlyData = withData && hasDataLeft(name, state.records)
+        return deletesOnlyData ? ok(undefined) : err(this.unknown(name))
       }
       const stateful = found.desired.slices.find(({ hasData }) => hasData)
       if (stateful === undefined || withData) return ok(undefined)
@@ -262,8 +263,9 @@ export class Deployments {
       const next = `To delete the directories too, run: aether blueprint delete ${shellWord(name)} --data. To keep the directories on disk, remove every slice that has data = true from the blueprint file. Apply that file, then delete the blueprint.`
       return err({ kind: 'conflict', detail, next })
     }
+    const pastVersions = versionHistory.ok ? versionHistory.value : []
     const written = await this.#store.change(name, remove, (records) =>
-      this.#dataChange(name, records, versionHistory.ok ? versionHistory.value : [], withData),
+      this.#dataChange(name, records, pastVersions, withData),
     )
     if (!written.ok) return written
     const { before } = written.value
@@ -342,8 +344,9 @@ export class Deployments {
     ): Result<BlueprintRecord, PlatformRefusal> => {
       const violation = releaseTokenViolation(deployment, author, found?.desired)
       if (violation !== undefined) return err({ kind: 'forbidden', detail: violation })
-      const known = [...(found === undefined ? [] : versionsIn(found)), ...versionHistory.value]
-      const revision = 1 + Math.max(0, ...known.map((version) => version.revision))
+      const currentVersions = found === undefined ? [] : versionsIn(found)
+      const allVersions = [...currentVersions, ...versionHistory.value]
+      const revision = 1 + Math.max(0, ...allVersions.map((version) => version.revision))
       return withVersion(found, { ...deployment, revision }, percent)
     }
     const operations = task === undefined ? [] : [putTask(task)]
@@ -354,7 +357,8 @@ export class Deployments {
     if (!written.ok) return written
     const after = written.value.after as BlueprintRecord
     const version = after.canary?.version ?? after.desired
-    if (version.slices !== deployment.slices) return ok(version)
+    const hasOnlyCanaryShareChanged = version.slices !== deployment.slices
+    if (hasOnlyCanaryShareChanged) return ok(version)
     const isSaved = await history.keep({ ...version, text })
     if (!isSaved) report('warn', HISTORY_WRITE_FAILED, { blueprint: name })
     this.#inBackground(this.#pruneHistory(versionHistory.value, versionsIn(after)))
@@ -368,23 +372,27 @@ export class Deployments {
     })
   }
 
-  /** Removes the oldest versions beyond `VERSIONS_KEPT`, except versions that are in use. */
+  /**
+   * Removes the oldest versions beyond `VERSIONS_KEPT`, except versions that are in use.
+   * `versionHistory` does not yet include the version that was just added.
+   */
   async #pruneHistory(
     versionHistory: readonly PastVersion[],
     current: readonly Deployment[],
   ): Promise<void> {
-    const old = versionHistory.slice(0, Math.max(0, versionHistory.length + 1 - VERSIONS_KEPT))
+    const versionCount = versionHistory.length + 1
+    const oldest = versionHistory.slice(0, Math.max(0, versionCount - VERSIONS_KEPT))
     const used = new Set(current.flatMap(({ slices }) => slices.map(({ jar }) => jar.reference)))
-    await this.#removeVersions(
-      old.filter(({ slices }) => !slices.some((it) => used.has(it.jar.reference))),
-    )
+    const isInUse = ({ slices }: PastVersion) => slices.some(({ jar }) => used.has(jar.reference))
+    await this.#removeVersions(oldest.filter((version) => !isInUse(version)))
   }
 
   /** Removes versions from the history and releases their jars. */
   async #removeVersions(versions: readonly PastVersion[]): Promise<void> {
     for (const { name, revision, slices } of versions) {
       // If the removal fails, the version remains a rollback target and still needs its jars.
-      if (await this.#options.history.forget(name, revision)) await this.#keptJars.release(slices)
+      const isRemoved = await this.#options.history.forget(name, revision)
+      if (isRemoved) await this.#keptJars.release(slices)
     }
   }
 

@@ -40,11 +40,11 @@ function routeWarnings(next: Deployment, records: RouteRecords): string[] {
     (it) => it.source === 'registered' && it.blueprint !== next.name && it.host === next.routeHost,
   )
   return next.slices.flatMap(({ name, jar }) => {
-    const rival = competing.find(({ blueprint, builds = [] }) => {
+    const conflict = competing.find(({ blueprint, builds = [] }) => {
       const record = records.blueprints.get(blueprint)?.record
       return builds.some((build) => sliceOf(record, build)?.jar.digest === jar.digest)
     })
-    if (rival === undefined) return []
-    return `${describeRouteConflict(rival)}, which runs the same jar. ${name} will not start if it registers that route too. To avoid this, set another route_host in [blueprint]`
+    if (conflict === undefined) return []
+    return `${describeRouteConflict(conflict)}, which runs the same jar. ${name} will not start if it registers that route too. To avoid this, set another route_host in [blueprint]`
   })
 }

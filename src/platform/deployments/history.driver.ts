@@ -20,40 +20,45 @@ export class PlatformHistory {
     this.#newRequestId = newRequestId
   }
 
-  keep(past: PastVersion): Promise<boolean> {
-    return this.#put(`blueprint ${past.name}`, String(past.revision).padStart(9, '0'), past)
+  /** Stores a version. Resolves with true only if the write is confirmed. */
+  async keep(past: PastVersion): Promise<boolean> {
+    const value = Buffer.from(JSON.stringify({ format: FORMAT, ...past }))
+    const operation = { kind: 'put' as const, sortKey: sortKeyOf(past.revision), value }
+    const written = await this.#space.write(partitionKeyOf(past.name), [operation], {
+      requestId: this.#newRequestId(),
+    })
+    return written.ok
   }
 
   /** Returns the stored versions of a blueprint, oldest first. */
-  versions(name: string): Promise<Result<readonly PastVersion[], Unavailable>> {
-    return this.#all(`blueprint ${name}`)
+  async versions(name: string): Promise<Result<readonly PastVersion[], Unavailable>> {
+    const entries = await scanAll(this.#space, partitionKeyOf(name))
+    if (!entries.ok) return entries
+    const versions = entries.value.flatMap(({ value }) => {
+      const { format, ...version } = JSON.parse(Buffer.from(value).toString())
+      return format === FORMAT ? [version as PastVersion] : []
+    })
+    return ok(versions)
   }
 
   /** Deletes a version. Resolves with true only if the deletion is confirmed. */
   async forget(name: string, revision: number): Promise<boolean> {
-    const sortKey = String(revision).padStart(9, '0')
-    const written = await this.#space.write(`blueprint ${name}`, [{ kind: 'delete', sortKey }], {
+    const operation = { kind: 'delete' as const, sortKey: sortKeyOf(revision) }
+    const written = await this.#space.write(partitionKeyOf(name), [operation], {
       requestId: this.#newRequestId(),
     })
     return written.ok
   }
+}
 
-  async #put(partitionKey: string, sortKey: string, value: object): Promise<boolean> {
-    const bytes = Buffer.from(JSON.stringify({ format: 1, ...value }))
-    const operation = { kind: 'put' as const, sortKey, value: bytes }
-    const written = await this.#space.write(partitionKey, [operation], {
-      requestId: this.#newRequestId(),
-    })
-    return written.ok
-  }
+/** The format of stored versions. Versions in another format are skipped. */
+const FORMAT = 1
 
-  async #all<T>(partitionKey: string): Promise<Result<readonly T[], Unavailable>> {
-    const entries = await scanAll(this.#space, partitionKey)
-    if (!entries.ok) return entries
-    const found = entries.value.flatMap(({ value }) => {
-      const { format, ...entry } = JSON.parse(Buffer.from(value).toString())
-      return format === 1 ? [entry as T] : []
-    })
-    return ok(found)
-  }
+function partitionKeyOf(blueprint: string): string {
+  return `blueprint ${blueprint}`
+}
+
+/** Pads a revision number with zeros, so that the keys sort numerically. */
+function sortKeyOf(revision: number): string {
+  return String(revision).padStart(9, '0')
 }

@@ -25,7 +25,7 @@ export function settingsOf(
     if (setting !== 'files' && found.base64 !== undefined)
       return err({ detail: binarySecretMessage(secret) })
   }
-  const secretFor = (value: string) => secrets.get(secretOf(value) ?? '')?.record
+  const secretFor = (value: string) => referencedSecret(value, secrets)
   const ports = (slice.ports ?? []).map((name) => [`PORT_${name.toUpperCase()}`, `{port:${name}}`])
   const declared = Object.entries(slice.env)
   const variables = declared.map(([name, value]) => [name, secretFor(value)?.value ?? value])
@@ -37,7 +37,9 @@ export function settingsOf(
   })
   return ok({
     env: Object.fromEntries([...ports, ...variables]),
-    verbatimEnv: declared.flatMap(([name, value]) => (secretFor(value) === undefined ? [] : name)),
+    verbatimEnv: declared
+      .filter(([, value]) => secretFor(value) !== undefined)
+      .map(([name]) => name),
     files,
   })
 }
@@ -49,7 +51,16 @@ export function configOf(
 ): SliceSpec['config'] {
   if (!hasConfigSecrets) return config
   return JSON.parse(JSON.stringify(config), (_, value: unknown) => {
-    const name = typeof value === 'string' ? secretOf(value) : undefined
-    return secrets.get(name ?? '')?.record.value ?? value
+    if (typeof value !== 'string') return value
+    return referencedSecret(value, secrets)?.value ?? value
   })
+}
+
+/** Returns the secret that a `secret:<name>` reference names, or undefined for other text. */
+function referencedSecret(
+  text: string,
+  secrets: ReadonlyMap<string, Read<SecretRecord>>,
+): SecretRecord | undefined {
+  const name = secretOf(text)
+  return name === undefined ? undefined : secrets.get(name)?.record
 }

@@ -24,7 +24,8 @@ export async function recordRunningJavas(options: JavaRecorderOptions): Promise<
   if (!isKnownByAll('java-versions')) return
   const { blueprints, assignments } = state.records
   for (const [name, { record, revision }] of blueprints) {
-    if (!versionsIn(record).some(({ slices }) => slices.some(hasUnrecordedJava))) continue
+    const needsRecording = versionsIn(record).some(({ slices }) => slices.some(hasUnrecordedJava))
+    if (!needsRecording) continue
     const instances = assignments.get(name)?.record.instances ?? []
     const recorded = withRunningJavas(record, instances, statusReports.hosts())
     if (recorded === record) continue
@@ -43,13 +44,15 @@ async function recordInHistory(record: BlueprintRecord, history: PlatformHistory
   const slices = versionsIn(record).flatMap((revision) => revision.slices)
   const javas = new Map<string, number>()
   for (const { build, applied, javaVersion } of slices) {
-    if (javaVersion !== undefined)
-      javas.set(build, javaVersion).set(applied?.build ?? build, javaVersion)
+    if (javaVersion === undefined) continue
+    javas.set(build, javaVersion)
+    if (applied !== undefined) javas.set(applied.build, javaVersion)
   }
   // Revisions whose jars are in use are never pruned, so this cannot bring back a pruned revision.
   const inUse = new Set(slices.map(({ jar }) => jar.reference))
   const versions = await history.versions(record.desired.name)
-  for (const past of versions.ok ? versions.value : []) {
+  if (!versions.ok) return
+  for (const past of versions.value) {
     if (past.slices.some((it) => hasUnrecordedJava(it) && inUse.has(it.jar.reference))) {
       await history.keep(withJavasOfBuilds(past, javas))
     }

@@ -47,36 +47,49 @@ export function chooseJava(slice: JavaSlice, context: JavaContext): number | und
   const occupied = hostsOf(slice.name, context.instances, hosts)
   const earlier = [slice.javaVersion, ...earlierJavas(slice, context.record)]
   const candidates = [...up, ...occupied].flatMap(({ javas }) => javas)
-  const coverage = (all: readonly Host[]) => (version: number) =>
-    all.filter(({ javas }) => javas.includes(version)).length
-  return best(
+  const countWithJava = (among: readonly Host[], version: number) =>
+    among.filter(({ javas }) => javas.includes(version)).length
+  const earlierUseScore = (version: number) => {
+    const index = earlier.indexOf(version)
+    return index < 0 ? 0 : earlier.length - index
+  }
+  return bestVersion(
     candidates.filter((version) => version >= slice.javaLeast),
     [
-      coverage(occupied),
-      (version) => (earlier.includes(version) ? earlier.length - earlier.indexOf(version) : 0),
-      coverage(up),
-      coverage(hosts),
+      (version) => countWithJava(occupied, version),
+      earlierUseScore,
+      (version) => countWithJava(up, version),
+      (version) => countWithJava(hosts, version),
       (version) => (version === slice.buildJdk ? 1 : 0),
     ],
   )
 }
 
-/** Returns the version with the highest scores, in order of importance. The newest wins a tie. */
-function best(
+/**
+ * Returns the version with the highest scores. `scores` is in order of importance, and the newest
+ * version wins a tie.
+ */
+function bestVersion(
   versions: readonly number[],
   scores: readonly ((version: number) => number)[],
 ): number | undefined {
-  const compare = (a: number, b: number) =>
-    scores.map((score) => score(b) - score(a)).find((difference) => difference !== 0) ?? b - a
+  const compare = (a: number, b: number) => {
+    for (const score of scores) {
+      const difference = score(b) - score(a)
+      if (difference !== 0) return difference
+    }
+    return b - a
+  }
   return [...new Set(versions)].sort(compare)[0]
 }
 
-/** Returns the Java versions of a slice's current revisions, that of the stable revision first. */
+/** Returns the Java versions of a slice's current revisions, starting with the stable revision. */
 function earlierJavas(slice: JavaSlice, record: BlueprintRecord | undefined): readonly number[] {
   if (record === undefined) return []
   return [stableRevisionOf(record), ...versionsIn(record)].flatMap((revision) => {
     const predecessor = predecessorOf(slice, revision)
-    return (predecessor && javaOf(predecessor)) ?? []
+    if (predecessor === undefined) return []
+    return javaOf(predecessor) ?? []
   })
 }
 
@@ -99,8 +112,9 @@ function hostsOf(slice: string, instances: readonly Instance[], hosts: readonly 
 }
 
 /**
- * Returns the slice with its Java version, which replaces the end of its build. A build whose Java
- * was recorded afterwards stays as it is, so that applying it again restarts nothing.
+ * Returns the slice with its Java version. The version overwrites the end of the build digest, so
+ * that another Java gives another build. A build whose Java was recorded while it was running keeps
+ * its digest, so that applying it again restarts nothing.
  */
 export function withJava(
   slice: DeployedSlice,
@@ -109,7 +123,8 @@ export function withJava(
 ): DeployedSlice {
   if (javaVersion === undefined || javaVersion === slice.javaVersion) return slice
   const { build } = slice.applied ?? slice
-  const isRecorded = (record === undefined ? [] : versionsIn(record))
+  const revisions = record === undefined ? [] : versionsIn(record)
+  const isRecorded = revisions
     .flatMap(({ slices }) => slices)
     .some((it) => it.javaVersion === javaVersion && (it.applied ?? it).build === build)
   if (isRecorded) return { ...slice, javaVersion }
@@ -122,7 +137,10 @@ export function withJava(
   }
 }
 
-/** Returns a past revision's slice for a rollback: on its own Java, unless that is missing. */
+/**
+ * Returns a past revision's slice for a rollback. The slice keeps its Java version, unless that
+ * version is no longer installed.
+ */
 export function withAvailableJava(slice: DeployedSlice, context: JavaContext): DeployedSlice {
   const { java, javaLeast } = slice
   if (java !== undefined || javaLeast === undefined) return slice
@@ -135,8 +153,9 @@ export function hasUnrecordedJava(slice: DeployedSlice): boolean {
 }
 
 /**
- * Adds the Java that their instances run on to slices without a version. Builds stay the same. If
- * the nodes differ, takes a version that all of them have. Returns `record` if nothing changes.
+ * Returns the record with the running Java version set on each slice that has no version. Builds
+ * stay the same. If the nodes run different versions, takes one that all of them have installed.
+ * Returns `record` itself if nothing changes.
  */
 export function withRunningJavas(
   record: BlueprintRecord,
@@ -148,8 +167,9 @@ export function withRunningJavas(
   for (const { name, build } of slices.filter(hasUnrecordedJava)) {
     const occupied = hostsOf(name, instances, hosts)
     const running = occupied.flatMap(({ runningJavas }) => runningJavas?.[build] ?? [])
-    const common = running.filter((it) => occupied.every((host) => host.javas.includes(it)))
-    const version = best(common, [(it) => running.filter((other) => other === it).length])
+    const common = running.filter((java) => occupied.every((host) => host.javas.includes(java)))
+    const countRunning = (java: number) => running.filter((other) => other === java).length
+    const version = bestVersion(common, [countRunning])
     if (version !== undefined) javas.set(build, version)
   }
   if (javas.size === 0) return record
@@ -162,7 +182,7 @@ export function withRunningJavas(
   }
 }
 
-/** Sets the Java of the slices that have none, from the versions in `javas` by build. */
+/** Sets the Java version of each slice that has none. `javas` maps builds to versions. */
 export function withJavasOfBuilds<Revision extends Deployment>(
   revision: Revision,
   javas: ReadonlyMap<string, number>,
@@ -183,11 +203,12 @@ export function missingJavaOf(
 ): string | undefined {
   const version = javaOf(slice)
   if (version === undefined || slice.javaLeast === undefined) return undefined
-  // A node without memory has not reported yet.
-  const known = hosts.filter(({ downMs, memoryBytes }) => downMs === 0 && memoryBytes > 0)
-  const isOnNoNode = hosts.every((it) => known.includes(it) && !it.javas.includes(version))
-  const affected = isOnNoNode ? known : hostsOf(slice.name, instances, known)
-  const nodes = affected.flatMap(({ id, javas }) => (javas.includes(version) ? [] : id))
+  // A node's memory is 0 until it has sent its first report.
+  const reporting = hosts.filter(({ downMs, memoryBytes }) => downMs === 0 && memoryBytes > 0)
+  const withoutJava = reporting.filter(({ javas }) => !javas.includes(version))
+  const isOnNoNode = withoutJava.length === hosts.length
+  const affected = isOnNoNode ? withoutJava : hostsOf(slice.name, instances, withoutJava)
+  const nodes = affected.map(({ id }) => id)
   if (nodes.length === 0) return undefined
   const alternative =
     slice.java === undefined
@@ -218,7 +239,8 @@ export function javaWarnings(
     }
     const excluded = hosts
       .filter(({ downMs, javas }) => downMs === 0 && javas.some((it) => it >= javaLeast))
-      .flatMap(({ id, javas }) => (javas.includes(javaVersion) ? [] : id))
+      .filter(({ javas }) => !javas.includes(javaVersion))
+      .map(({ id }) => id)
     if (excluded.length > 0) {
       warnings.push(
         `${name} cannot run on ${excluded.join(', ')} until Java ${javaVersion} is installed there`,

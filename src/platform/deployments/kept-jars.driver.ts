@@ -69,13 +69,14 @@ export class KeptJars {
   async suggestClassifier(artifact: string): Promise<string | undefined> {
     const [coordinates = artifact] = parseSliceArtifact(artifact)?.candidates ?? []
     const parts = coordinates.split(':')
-    const given = parts.length === 5 ? parts[3] : undefined
+    // Maven notation is `group:artifact[:extension[:classifier]]:version`.
+    const [groupId, artifactId, _extension, ownClassifier] = parts.slice(0, -1)
     const classifiers = (await this.#artifacts.classifiers(coordinates))
-      .filter((it) => it !== given && !NOT_EXECUTABLE.test(it))
+      .filter((classifier) => classifier !== ownClassifier && !NOT_EXECUTABLE.test(classifier))
       .slice(0, ERRORS_SHOWN_MAX)
     if (classifiers.length === 0) return undefined
-    const version = [parts[0], parts[1], parts.at(-1)].join(':')
-    const choices = classifiers.map((it) => `"${version}:${it}"`).join(' or ')
+    const prefix = [groupId, artifactId, parts.at(-1)].join(':')
+    const choices = classifiers.map((classifier) => `"${prefix}:${classifier}"`).join(' or ')
     return `This version has a jar with the classifier ${classifiers.join(' or ')}. To run it, write ${choices}`
   }
 

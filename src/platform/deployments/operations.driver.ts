@@ -35,7 +35,7 @@ export class Operations {
     return this.#commit(name, (record) => {
       const context = javaContextOf(name, state.records, statusReports.hosts())
       const [missingJava] = record.desired.slices
-        .filter((it) => it.name === (slice ?? it.name))
+        .filter((it) => slice === undefined || it.name === slice)
         .flatMap((it) => missingJavaOf(it, context) ?? [])
       if (missingJava !== undefined) return err({ kind: 'conflict', detail: missingJava })
       return withRestart(record, slice)
@@ -49,7 +49,8 @@ export class Operations {
       const isScaleUp = record.desired.slices.some(
         (it) => it.name === slice && it.instances < instances,
       )
-      const problem = scaled.ok && isScaleUp ? this.#capacityProblem(scaled.value) : undefined
+      if (!scaled.ok || !isScaleUp) return scaled
+      const problem = this.#capacityProblem(scaled.value)
       if (problem === undefined) return scaled
       return err({
         kind: 'invalid',
@@ -78,6 +79,8 @@ export class Operations {
     const written = await this.#store.change(name, (record) =>
       record === undefined ? err(this.#options.unknown(name)) : change(record),
     )
-    return written.ok ? ok((written.value.after as BlueprintRecord).desired) : written
+    if (!written.ok) return written
+    const { desired } = written.value.after as BlueprintRecord
+    return ok(desired)
   }
 }

@@ -75,7 +75,8 @@ export function withScale(
   if (record.state === 'failed') {
     return withVersion(record, { ...desired, revision: nextRevisionOf(record) }, undefined)
   }
-  return ok({ ...record, desired, good: record.good && desired, failure: undefined })
+  const good = record.good === undefined ? undefined : desired
+  return ok({ ...record, desired, good, failure: undefined })
 }
 
 /**
@@ -96,7 +97,7 @@ function selectSlices(
   sliceName: string | undefined,
 ): Result<readonly DeployedSlice[], PlatformRefusal> {
   const { name, revision, slices } = desired
-  const selected = slices.filter((slice) => slice.name === (sliceName ?? slice.name))
+  const selected = slices.filter((slice) => sliceName === undefined || slice.name === sliceName)
   if (sliceName !== undefined && selected.length === 0) {
     const names = slices.map((slice) => slice.name).join(', ') || 'none'
     return err({

@@ -57,7 +57,7 @@ export function instancesOf(view: View): readonly Instance[] {
   const reports = new Map(view.reports.map((report) => [`${report.node} ${report.id}`, report]))
   const assignedKeys = new Set(assigned.map(({ node, id }) => `${node} ${id}`))
   const assignedInstances = assigned.map(
-    ({ id, node, blueprint, slice, build, isLeaving }): Reported => {
+    ({ id, node, blueprint, slice, build, isLeaving }): ReportedInstance => {
       const { build: _, ...reported } = reports.get(`${node} ${id}`) ?? UNREPORTED
       const stateIfReachable = isLeaving ? 'leaving' : reported.state
       const state = view.isLost(node) ? 'lost' : stateIfReachable
@@ -79,14 +79,18 @@ export function instancesOf(view: View): readonly Instance[] {
       ...reported,
       ...versionOf(view, reported.blueprint, build),
     }))
-  return [...assignedInstances, ...unassignedInstances].map(
-    ({ isNodeUp: _, ...it }: Reported & { isNodeUp?: boolean }) => {
-      return { ...it, lifecycle: lifecycleOf(it) }
-    },
-  )
+  return [...assignedInstances, ...unassignedInstances].map(toApiInstance)
 }
 
-type Reported = Omit<Instance, 'lifecycle'>
+/** Adds the lifecycle state, and drops the internal field `isNodeUp`. */
+function toApiInstance({
+  isNodeUp: _,
+  ...instance
+}: ReportedInstance & { isNodeUp?: boolean }): Instance {
+  return { ...instance, lifecycle: lifecycleOf(instance) }
+}
+
+type ReportedInstance = Omit<Instance, 'lifecycle'>
 
 /**
  * Maps an instance's state to a lifecycle state. An instance is ACTIVE while it serves requests.
@@ -94,13 +98,13 @@ type Reported = Omit<Instance, 'lifecycle'>
 export function lifecycleOf({
   state,
   startedMs,
-}: Pick<Reported, 'state' | 'startedMs'>): SliceState {
+}: Pick<ReportedInstance, 'state' | 'startedMs'>): SliceState {
   // The instance's jar is being prepared.
   if (state === 'starting' && startedMs === 0) return 'LOADING'
   return LIFECYCLE[state]
 }
 
-const LIFECYCLE: Readonly<Record<Reported['state'], SliceState>> = {
+const LIFECYCLE: Readonly<Record<ReportedInstance['state'], SliceState>> = {
   starting: 'ACTIVATING',
   waiting: 'ACTIVATING',
   healthy: 'ACTIVE',
@@ -129,7 +133,10 @@ function versionOf({ blueprints }: View, blueprint: string, build: string) {
   return isCanary ? { artifact, isCanary } : { artifact }
 }
 
-/** Returns how long a worker must run, if its build is new and has the longer default. */
+/**
+ * Returns how long a worker must run before it counts as healthy. Returns undefined unless its
+ * build is being rolled out for the first time and the blueprint sets no `min_healthy_time`.
+ */
 function workerWaitMsOf(
   { blueprints }: View,
   blueprint: string,
@@ -139,11 +146,12 @@ function workerWaitMsOf(
   if (record === undefined) return undefined
   const { desired, good, canary, state } = record
   const latest = canary?.version ?? desired
-  const proven = canary === undefined ? good : desired
+  const lastHealthy = canary === undefined ? good : desired
   const isRollingOut = canary === undefined ? state !== 'healthy' : !canary.hasStarted
-  const isIn = (slices: readonly DeployedSlice[] = []) => slices.some((it) => it.build === build)
-  const isNew = isRollingOut && isIn(latest.slices) && !isIn(proven?.slices)
-  return isNew && latest.minHealthyMs === undefined ? workerMinHealthyMsOf(latest) : undefined
+  if (!isRollingOut || latest.minHealthyMs !== undefined) return undefined
+  const hasBuild = (slice: DeployedSlice) => slice.build === build
+  const isNew = latest.slices.some(hasBuild) && !lastHealthy?.slices.some(hasBuild)
+  return isNew ? workerMinHealthyMsOf(latest) : undefined
 }
 
 /**
@@ -161,11 +169,11 @@ export function statusesOf(view: View): readonly BlueprintStatus[] {
     const { desired, state, failure, canary, scaled } = record
     const slices = summariesOf(
       scaledSlices(desired.slices, scaled),
-      ownInstances.filter(({ isCanary = false }) => !isCanary),
+      ownInstances.filter(({ isCanary }) => !isCanary),
     )
     const canarySummaries = summariesOf(
       canarySlices(record),
-      ownInstances.filter(({ isCanary = false }) => isCanary),
+      ownInstances.filter(({ isCanary }) => isCanary),
     )
     const latest = canary?.version ?? desired
     const isFullyHealthy = slices.every(
@@ -233,8 +241,10 @@ function countScalingUp(
   instances: readonly Instance[],
 ): number {
   if (autoscaling === undefined || healthy < autoscaling.min) return 0
-  return instances.filter((it) => it.slice === name && it.state === 'starting' && it.restarts === 0)
-    .length
+  const inFirstStart = instances.filter(
+    ({ slice, state, restarts }) => slice === name && state === 'starting' && restarts === 0,
+  )
+  return inFirstStart.length
 }
 
 function summariesOf(

@@ -61,8 +61,8 @@ export async function planDeployment(
     classPath === undefined ? [] : { name, ...classPath },
   )
   const classPaths = Object.fromEntries(thinSlices.map(({ name, artifacts }) => [name, artifacts]))
-  const warnings = thinSlices.flatMap(({ name, warnings }) =>
-    warnings.map((it) => `${name}: ${it}`),
+  const classPathWarnings = thinSlices.flatMap(({ name, warnings }) =>
+    warnings.map((warning) => `${name}: ${warning}`),
   )
   return {
     changes: changesOf(current, next),
@@ -75,7 +75,7 @@ export async function planDeployment(
       ...earlyStopWarnings(current, next, parts),
       ...workerNotes(current, next),
       ...javaWarnings(current, next, parts.hosts),
-      ...warnings,
+      ...classPathWarnings,
       ...environmentWarnings(next, records),
       ...exposureWarnings(next),
       ...unreplacedSecrets(next),
@@ -94,9 +94,10 @@ function earlyStopWarnings(
   { name, slices }: Deployment,
   { records, hosts }: PlanParts,
 ): readonly string[] {
-  const removed = (current?.slices ?? []).filter(
-    (old) => !old.isSingleton && !old.hasData && slices.every((it) => it.name !== old.name),
-  )
+  const nextNames = new Set(slices.map((slice) => slice.name))
+  const removed = (current?.slices ?? [])
+    .filter((slice) => !nextNames.has(slice.name))
+    .filter(({ isSingleton, hasData }) => !isSingleton && !hasData)
   if (removed.length === 0) return []
   if (placementFaults(name, [...removed, ...slices], records, hosts).length === 0) return []
   const names = removed.map((it) => it.name).join(', ')
@@ -138,7 +139,9 @@ async function missingMethodWarnings(
   jars: JarFiles,
 ): Promise<readonly string[]> {
   const notes = slices.map(async ({ name, jar }) => {
-    const calls = routes.flatMap((it) => (it.slice === name && it.call ? it.call.method : []))
+    const calls = routes
+      .filter((route) => route.slice === name)
+      .flatMap((route) => route.call?.method ?? [])
     if (calls.length === 0) return []
     const file = await jars.path(jar.digest)
     if (!file.ok) return []

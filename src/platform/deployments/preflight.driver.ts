@@ -63,11 +63,11 @@ export const CANNOT_BE_APPLIED = 'this blueprint cannot be applied'
  */
 export class Preflight {
   readonly #options: PreflightOptions
-  readonly #kept: KeptJars
+  readonly #keptJars: KeptJars
 
   constructor(options: PreflightOptions, kept: KeptJars) {
     this.#options = options
-    this.#kept = kept
+    this.#keptJars = kept
   }
 
   /**
@@ -79,18 +79,7 @@ export class Preflight {
     author: Author,
   ): Promise<Result<Deployment | undefined, PlatformRefusal>> {
     const { state, isKnownByAll } = this.#options
-    const features: PlatformFeature[] = [...routeFeaturesOf(blueprint)]
-    if (blueprint.slices.some(usesProgramSettings)) features.push('program-settings')
-    if (blueprint.slices.some(({ autoscaling }) => autoscaling)) features.push('autoscaling')
-    if (blueprint.slices.some(({ classpath }) => classpath)) features.push('class-paths')
-    if (blueprint.slices.some((it) => it.hasConfigSecrets)) features.push('config-secrets')
-    if (blueprint.caches !== undefined) features.push('cache-settings')
-    if (blueprint.services !== undefined) features.push('service-descriptors')
-    if (blueprint.environment ?? blueprint.routeHost) features.push('environments')
-    if (blueprint.slices.some((it) => it.isNamed ?? it.stopTimeoutMs))
-      features.push('slice-options')
-    if (blueprint.beforeRollout !== undefined) features.push('tasks')
-    const unsupported = features.find((needed) => !isKnownByAll(needed))
+    const unsupported = featuresUsedBy(blueprint).find((feature) => !isKnownByAll(feature))
     if (unsupported !== undefined) return err(mixedCluster(unsupported))
     const read = await state.read()
     if (!read.ok) return err(unavailable(read.error.reason))
@@ -110,8 +99,9 @@ export class Preflight {
     { isDryRun, percent }: { readonly isDryRun: boolean; readonly percent: number | undefined },
   ): Promise<Result<Checked, PlatformRefusal>> {
     const { services, statusReports, state, jars, artifacts, isKnownByAll } = this.#options
-    const required = await services.ensure(blueprint.requires, isDryRun || fileFaults.length > 0)
-    if (!required.ok && !['invalid', 'not-found'].includes(required.error.kind)) return required
+    const onlyChecksServices = isDryRun || fileFaults.length > 0
+    const required = await services.ensure(blueprint.requires, onlyChecksServices)
+    if (!required.ok && !isBlueprintError(required.error)) return required
     await statusReports.ask()
     const read = await state.read()
     if (!read.ok) return err(unavailable(read.error.reason))
@@ -121,7 +111,7 @@ export class Preflight {
     const running = statusReports.instances()
     const resolution = {
       blueprint,
-      kept: this.#kept,
+      kept: this.#keptJars,
       jars,
       secrets,
       clientKeys,
@@ -142,7 +132,7 @@ export class Preflight {
     const wanted = planned.ok
       ? [...planned.value.desired.slices, ...canarySlices(planned.value)]
       : []
-    const tooLarge = sizeLimitViolation(deployment, wanted)
+    const sizeError = sizeLimitViolation(deployment, wanted)
     const layout = { ...records, hosts: statusReports.hosts(), nodes: statusReports.nodes() }
     const task = planRolloutTask(deployment, layout, this.#options.newRequestId())
     const routers = { descriptors, services: records.services, reports: statusReports.reports }
@@ -154,7 +144,7 @@ export class Preflight {
       ...takenRoutes(deployment, records),
       ...(required.ok ? missingRouter(blueprint, descriptors) : []),
       ...unservedInternalRoutes(blueprint, routers),
-      ...(tooLarge === undefined ? [] : [{ path: ['slices'], detail: tooLarge }]),
+      ...(sizeError === undefined ? [] : [{ path: ['slices'], detail: sizeError }]),
       ...placementFaults(blueprint.name, wanted, records, statusReports.hosts()),
     ]
     const located = clusterFaults.map(({ path, ...fault }) => ({ line: lineOf(path), ...fault }))
@@ -163,13 +153,34 @@ export class Preflight {
       const { taskId, created } = task.value
       return ok({ deployment: { ...deployment, taskId }, resolved, records, task: created })
     }
-    await this.#kept.release(slices)
+    await this.#keptJars.release(slices)
     if (!required.ok) {
-      return err(faults.length > 0 ? { ...required.error, faults } : { ...required.error })
+      return faults.length > 0 ? err({ ...required.error, faults }) : required
     }
     if (!planned.ok && faults.length === 0) return planned
     const detail =
       fileFaults.length > 0 ? CANNOT_BE_APPLIED : `${blueprint.name} cannot run as configured`
     return err({ kind: 'invalid', detail, faults })
   }
+}
+
+/** Returns the features that every node must support to run the blueprint. */
+function featuresUsedBy(blueprint: Blueprint): readonly PlatformFeature[] {
+  const { slices, caches, services, environment, routeHost, beforeRollout } = blueprint
+  const features: PlatformFeature[] = [...routeFeaturesOf(blueprint)]
+  if (slices.some(usesProgramSettings)) features.push('program-settings')
+  if (slices.some((slice) => slice.autoscaling)) features.push('autoscaling')
+  if (slices.some((slice) => slice.classpath)) features.push('class-paths')
+  if (slices.some((slice) => slice.hasConfigSecrets)) features.push('config-secrets')
+  if (caches !== undefined) features.push('cache-settings')
+  if (services !== undefined) features.push('service-descriptors')
+  if (environment || routeHost) features.push('environments')
+  if (slices.some((slice) => slice.isNamed || slice.stopTimeoutMs)) features.push('slice-options')
+  if (beforeRollout !== undefined) features.push('tasks')
+  return features
+}
+
+/** Reports whether the blueprint caused an error. Such errors are reported with its other errors. */
+function isBlueprintError({ kind }: PlatformRefusal): boolean {
+  return kind === 'invalid' || kind === 'not-found'
 }

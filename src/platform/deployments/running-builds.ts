@@ -26,25 +26,25 @@ export async function runningBuilds(
   ])
   if (!blueprints.ok) return blueprints
   if (!assignments.ok) return assignments
-  const assigned = new Map(assignments.value.map(({ key, value }) => [key, value]))
+  const encodedAssignments = new Map(assignments.value.map(({ key, value }) => [key, value]))
   const builds: RunningBuild[] = []
   for (const { key, value } of blueprints.value) {
     const blueprint = key.slice(BLUEPRINTS.length)
     const record = decodeBlueprintRecord(value)
     if (record === undefined) return err(unreadable(key))
-    const assignment = assigned.get(ASSIGNMENTS + blueprint)
-    const decoded = assignment ? decodeRecord<Assignment>(assignment) : undefined
-    const allInstances = decoded?.instances ?? []
+    const encoded = encodedAssignments.get(ASSIGNMENTS + blueprint)
+    const assignment = encoded ? decodeRecord<Assignment>(encoded) : undefined
+    const allInstances = assignment?.instances ?? []
     for (const { role, slice } of slicesOf(record)) {
       const { name, build, jar, dependencies } = slice
       const buildInstances = allInstances.filter((it) => it.slice === name && it.build === build)
       if (role === 'previous' && buildInstances.length === 0) continue
-      const listed = dependencies && (await readClassPathList(blobs, dependencies.list.digest))
-      if (listed?.ok === false) {
-        return err({ kind: 'unavailable', reason: `${jar.artifact}: ${listed.error}` })
+      const classPath = dependencies && (await readClassPathList(blobs, dependencies.list.digest))
+      if (classPath?.ok === false) {
+        return err({ kind: 'unavailable', reason: `${jar.artifact}: ${classPath.error}` })
       }
       const instances = buildInstances.map(({ id, node }) => ({ id, node }))
-      builds.push({ blueprint, slice: name, role, jar, classPath: listed?.value, instances })
+      builds.push({ blueprint, slice: name, role, jar, classPath: classPath?.value, instances })
     }
   }
   return ok(builds)

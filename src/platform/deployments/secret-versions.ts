@@ -131,6 +131,7 @@ export function withCurrentSecrets(
   const secretVersions = currentVersions(slice, secrets)
   const changed = Object.entries(secretVersions ?? {}).flatMap(([name, version]) => {
     const pinned = ownValue(slice.secretVersions ?? {}, name)
+    // A version is the time of the secret's change, so it can be compared with `appliedMs`.
     const hasChanged = pinned === undefined ? version > appliedMs : version !== pinned
     return hasChanged ? name : []
   })

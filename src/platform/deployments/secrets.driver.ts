@@ -63,6 +63,7 @@ export class Secrets {
         return err({ kind: 'conflict', detail })
       }
       const previous = records.secrets.get(name)?.record
+      // The time is also the secret's version, so it must increase with every change.
       const changedMs = Math.max(Date.now(), (previous?.changedMs ?? 0) + 1)
       const value = encodeRecord({ ...content, changedMs })
       const operations: ControlOperation[] = [{ kind: 'put', key: SECRETS + name, value }]
@@ -125,13 +126,15 @@ export class Secrets {
    * those settings.
    */
   #findBlueprintUsing(name: string, settings?: readonly string[]): string | undefined {
-    const blueprintEntry = [...this.#options.state.records.blueprints.values()].find(({ record }) =>
-      versionsIn(record)
+    for (const { record } of this.#options.state.records.blueprints.values()) {
+      const isUsed = versionsIn(record)
         .flatMap(({ slices }) => slices)
         .flatMap(secretsIn)
-        .some(({ secret, setting }) => secret === name && (settings?.includes(setting) ?? true)),
-    )
-    return blueprintEntry?.record.desired.name
+        .filter(({ setting }) => settings === undefined || settings.includes(setting))
+        .some(({ secret }) => secret === name)
+      if (isUsed) return record.desired.name
+    }
+    return undefined
   }
 
   #change(
@@ -149,6 +152,7 @@ export class Secrets {
       const preconditions: ControlPrecondition[] = [
         { key: SECRETS + name, revision: secrets.get(name)?.revision ?? 'absent' },
       ]
+      // Revisions that pin no versions are pinned now, so that they keep the current value.
       for (const [blueprint, { record, revision }] of blueprints) {
         if (!usesUnpinned(record, name)) continue
         const key = BLUEPRINTS + blueprint

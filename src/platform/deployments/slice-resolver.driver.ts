@@ -48,22 +48,22 @@ export async function resolveSlice(
   const found = await kept.keep(slice.artifact)
   if (!found.ok) return err({ ...found.error, path })
   const { jar } = found.value
-  const examined = await examine(slice, found.value, resolution)
+  const examined = await examineJar(slice, found.value, resolution)
   if (!examined.ok) {
     await kept.release([{ jar }])
     return err({ path, detail: examined.error })
   }
-  const { javaLeast, javaVersion, classPath } = examined.value
+  const { javaLeast, javaVersion, hasSliceClass, classPath } = examined.value
   const dependencies = classPath?.kept
-  const isPortless = javaLeast !== undefined && !needsPort(slice, blueprint, running)
-  const providers = [...services].flatMap(([name, { variables }]) =>
-    Object.keys(variables).length > 0
-      ? name + clientKeyOf(clientKeys, name, blueprint.name).salt
-      : [],
-  )
-  const build = buildOf(slice, jar.digest + (dependencies?.fingerprint ?? ''), secrets, providers)
+  const providers = [...services]
+    .filter(([, { variables }]) => Object.keys(variables).length > 0)
+    .map(([name]) => name + clientKeyOf(clientKeys, name, blueprint.name).salt)
+  const jarsDigest = jar.digest + (dependencies?.fingerprint ?? '')
+  const build = buildOf(slice, jarsDigest, secrets, providers)
   const secretVersions = currentVersions(slice, secrets)
-  const mayBeWorker = (isPortless && !examined.value.hasSliceClass) || undefined
+  const isPlainJava = javaLeast !== undefined && !hasSliceClass
+  const isPortless = isPlainJava && !needsPort(slice, blueprint, running)
+  const mayBeWorker = isPortless || undefined
   const deployed = { ...slice, jar, dependencies, javaLeast, build, mayBeWorker, secretVersions }
   return ok({ slice: withJava(deployed, javaVersion, resolution.javaContext), classPath })
 }
@@ -79,7 +79,7 @@ type JarInfo = {
   readonly classPath?: PinnedClassPath
 }
 
-async function examine(
+async function examineJar(
   slice: SliceSpec,
   { jar, coordinates }: { readonly jar: Jar; readonly coordinates: string },
   resolution: ResolutionContext,
@@ -101,8 +101,8 @@ async function examine(
   const facts = { javaLeast, javaVersion, hasSliceClass: program.sliceClass !== undefined }
   if (!program.isThin) return ok(facts)
   // POM profiles can depend on the Java version.
-  const onJava = { ...slice, java: slice.java ?? javaVersion }
-  const thin = { slice: onJava, coordinates, path: file.value, program }
+  const sliceWithJava = { ...slice, java: slice.java ?? javaVersion }
+  const thin = { slice: sliceWithJava, coordinates, path: file.value, program }
   const pinned = await pinClassPath(thin, resolution)
   return pinned.ok ? ok({ ...facts, classPath: pinned.value }) : pinned
 }
@@ -140,11 +140,11 @@ export function buildOf(
   providers: readonly string[],
 ): string {
   const values = [...Object.values(slice.env), ...Object.values(slice.files ?? {})]
-  const configSecrets = secretsBelow(slice.hasConfigSecrets && slice.config, []).map(
-    (it) => it.secret,
-  )
-  const secretRevisions = [...values.map(secretOf), ...configSecrets].map(
-    (it) => secrets.get(it ?? '')?.revision,
+  const configSecrets = slice.hasConfigSecrets ? secretsBelow(slice.config, []) : []
+  const secretNames = [...values.map(secretOf), ...configSecrets.map(({ secret }) => secret)]
+  // Plain values give empty entries. They must stay, since existing builds include them.
+  const secretRevisions = secretNames.map((name) =>
+    name === undefined ? undefined : secrets.get(name)?.revision,
   )
   const text = JSON.stringify([digest, slice, secretRevisions, ...providers.toSorted()])
   return createHash('sha256').update(text).digest('hex').slice(0, 16)

@@ -72,7 +72,10 @@ export class HttpMap<Value> implements DurableMap<Value> {
 
 const KEY_BYTES_MAX = 1_024
 
-/** Error kind by HTTP status. Any other status means that the key or value is invalid. */
+/**
+ * Error kind by HTTP status. Any other status becomes `refused-input`, for example if the key is
+ * invalid or the maps are full.
+ */
 const ERROR_KINDS: Readonly<Record<number, CallErrorKind>> = {
   401: 'forbidden',
   500: 'failed',

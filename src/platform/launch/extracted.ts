@@ -13,13 +13,13 @@ export function manifestOfExtracted(
   mainClass: string,
   libraries: readonly string[],
 ): string[] {
-  const kept = [...attributes].filter(([name]) => !LAUNCHER_ATTRIBUTE.test(name))
+  const copied = [...attributes].filter(([name]) => !LAUNCHER_ATTRIBUTE.test(name))
   return [
     'Manifest-Version: 1.0',
     `Main-Class: ${mainClass}`,
     // Class-Path entries are URLs, so they must be encoded.
     ...(libraries.length > 0 ? [`Class-Path: ${libraries.map(encodePath).join(' ')}`] : []),
-    ...kept.map(([name, value]) => `${name}: ${value}`),
+    ...copied.map(([name, value]) => `${name}: ${value}`),
   ]
 }
 
@@ -28,9 +28,11 @@ export function manifestOfExtracted(
  * whether to scan a jar.
  */
 export function fileNameOf(artifact: string): string {
+  // Maven notation is `group:artifact[:extension[:classifier]]:version`.
   const parts = artifact.split(':')
-  const classifier = parts.length === 5 ? parts[3] : undefined
-  return `${[parts[1], parts.at(-1), classifier].filter(Boolean).join('-')}.jar`
+  const version = parts.pop()
+  const [_groupId, artifactId, _extension, classifier] = parts
+  return `${[artifactId, version, classifier].filter(Boolean).join('-')}.jar`
 }
 
 function encodePath(path: string): string {
@@ -47,12 +49,15 @@ export function nameInExtracted(
   names: { has(name: string): boolean },
 ): string | undefined {
   if (path.endsWith('/')) return undefined
-  const name = path.startsWith(classes) ? path.slice(classes.length) : path
+  const isInClasses = path.startsWith(classes)
+  const name = isInClasses ? path.slice(classes.length) : path
   if (name === MANIFEST_PATH || SIGNATURE.test(name)) return undefined
-  if (name !== path) return name
+  if (isInClasses) return name
   // This file names a class of Spring Boot's launcher, which is not extracted.
   if (path === 'META-INF/services/java.nio.file.spi.FileSystemProvider') return undefined
-  return path.startsWith('META-INF/') && !names.has(classes + path) ? path : undefined
+  if (!path.startsWith('META-INF/')) return undefined
+  const isOverriddenInClasses = names.has(classes + path)
+  return isOverriddenInClasses ? undefined : path
 }
 
 /** Signature files, which are valid only for the original jar. */

@@ -26,7 +26,7 @@ export async function extractNested(
   directory: string,
 ): Promise<string> {
   await createDirectory(directory, jar, (staging, zip, entries) =>
-    extract(zip, entries, nested, staging),
+    writeApplicationAndLibraries(zip, entries, nested, staging),
   )
   return join(directory, APPLICATION)
 }
@@ -42,12 +42,14 @@ export async function linkClassPath(
   { name, libraries }: ClassPath,
   directory: string,
 ): Promise<string> {
-  const named = libraries.map(({ artifact, path }) => ({ file: fileNameOf(artifact), path }))
+  const libraryFiles = libraries.map(({ artifact, path }) => ({ file: fileNameOf(artifact), path }))
   // One folder per jar, so that a Class-Path in its own manifest cannot change the order.
-  const links = [{ file: `${name}.jar`, path: jar }, ...named].map(({ file, path }, index) => ({
-    source: path,
-    target: `${index}/${file}`,
-  }))
+  const links = [{ file: `${name}.jar`, path: jar }, ...libraryFiles].map(
+    ({ file, path }, index) => ({
+      source: path,
+      target: `${index}/${file}`,
+    }),
+  )
   const isIntact = async () => {
     for (const { source, target } of links) {
       if (!(await hasSameContent(source, join(directory, target)))) return false
@@ -75,10 +77,12 @@ export function linkJar(jar: string, path: string): Promise<string> {
   return jarLinks.run(path, async () => {
     if (await hasSameContent(jar, path)) return path
     await rm(path, { force: true })
-    return link(jar, path).then(
-      () => path,
-      () => jar,
-    )
+    try {
+      await link(jar, path)
+      return path
+    } catch {
+      return jar
+    }
   })
 }
 
@@ -90,9 +94,12 @@ const jarLinks = new SingleFlight<string>()
  */
 async function hasSameContent(source: string, target: string): Promise<boolean> {
   if (!(await exists(target))) return false
-  const [a, b] = [await stat(source, { bigint: true }), await stat(target, { bigint: true })]
-  if (a.dev === b.dev && a.ino === b.ino) return true
-  return a.size === b.size && (await digestOfFile(source)) === (await digestOfFile(target))
+  const sourceStats = await stat(source, { bigint: true })
+  const targetStats = await stat(target, { bigint: true })
+  const isSameFile = sourceStats.dev === targetStats.dev && sourceStats.ino === targetStats.ino
+  if (isSameFile) return true
+  if (sourceStats.size !== targetStats.size) return false
+  return (await digestOfFile(source)) === (await digestOfFile(target))
 }
 
 /** Extracts all files of a jar into `directory`. Rejects like `extractNested`. */
@@ -107,7 +114,7 @@ export function extractAll(jar: string, directory: string): Promise<void> {
         if (!created.has(folder)) await makePublicDirectory(folder)
         created.add(folder)
       }
-      await writePublicFile(file, contentOf(zip, entry))
+      await writePublicFile(file, readVerified(zip, entry))
     }
   })
 }
@@ -164,7 +171,7 @@ function rejectZipBomb(zip: ZipFile, entries: ReadonlyMap<string, Entry>): void 
     throw new Error(`it is too large when unpacked (${sizeBytes} bytes)`)
 }
 
-async function extract(
+async function writeApplicationAndLibraries(
   zip: ZipFile,
   entries: ReadonlyMap<string, Entry>,
   nested: NestedClasses,
@@ -173,10 +180,11 @@ async function extract(
   await makePublicDirectory(join(directory, LIBRARIES))
   const libraries: string[] = []
   for (const [path, entry] of entries) {
-    const name = path.startsWith(nested.libraries) ? path.slice(nested.libraries.length) : ''
+    if (!path.startsWith(nested.libraries)) continue
+    const name = path.slice(nested.libraries.length)
     if (name === '' || name.includes('/')) continue
     libraries.push(`${LIBRARIES}/${name}`)
-    await writePublicFile(join(directory, LIBRARIES, name), contentOf(zip, entry))
+    await writePublicFile(join(directory, LIBRARIES, name), readVerified(zip, entry))
   }
   const attributes = parseAttributes(await readManifest(zip, entries))
   const application = newJar(manifestOfExtracted(attributes, nested.mainClass, libraries))
@@ -185,12 +193,13 @@ async function extract(
     const name = nameInExtracted(path, nested.classes, entries)
     if (name === undefined) continue
     // Java finds a package or a migrations folder only if the jar has a directory entry for it.
-    for (const folder of foldersOf('.', name).filter((each) => !folders.has(each))) {
+    for (const folder of foldersOf('.', name)) {
+      if (folders.has(folder)) continue
       application.addEmptyDirectory(`${folder}/`)
       folders.add(folder)
     }
     application.addReadStreamLazy(name, { mtime: entry.getLastModDate() }, (callback) =>
-      callback(null, Readable.from(contentOf(zip, entry))),
+      callback(null, Readable.from(readVerified(zip, entry))),
     )
   }
   application.end()
@@ -210,7 +219,7 @@ function newJar(lines: readonly string[]): NewZipFile {
 }
 
 /** Streams an entry's content and verifies its CRC-32, since yauzl checks only the length. */
-async function* contentOf(zip: ZipFile, entry: Entry): AsyncGenerator<Buffer> {
+async function* readVerified(zip: ZipFile, entry: Entry): AsyncGenerator<Buffer> {
   let sum = 0
   for await (const chunk of (await zip.openReadStreamPromise(entry)) as AsyncIterable<Buffer>) {
     sum = crc32(chunk, sum)

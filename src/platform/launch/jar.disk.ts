@@ -28,14 +28,17 @@ export async function inspectJar(
   const { size, mtimeNs } = await stat(path, { bigint: true })
   if (size === 0n) return err({ detail: 'it is empty: build it again' })
   const key = `${path} ${size} ${mtimeNs} ${isThin}`
-  const known = programs.get(key)
-  if (known !== undefined) return ok(known)
+  const cached = programs.get(key)
+  if (cached !== undefined) return ok(cached)
   const program = await inspections.run(key, () => readProgram(path, isThin))
   if (program.ok) programs.set(key, program.value)
   return program
 }
 
-/** Cached jar inspections, of about 500 bytes each. A node runs fewer jars concurrently. */
+/**
+ * Maximum number of cached inspections, of about 500 bytes each. It exceeds the number of jars that
+ * a node runs concurrently.
+ */
 const PROGRAMS_MAX = 256
 
 const programs = boundedMap<string, Program>(PROGRAMS_MAX)
@@ -49,7 +52,7 @@ async function readProgram(path: string, isThin: boolean): Promise<Result<Progra
       const manifest = await readManifest(zip, entries)
       const program = await inspect(zip, entries, manifest, isThin)
       if (!program.ok || program.value.kind !== 'java') return program
-      return ok({ ...program.value, buildJdk: buildJdkIn(parseAttributes(manifest)) })
+      return ok({ ...program.value, buildJdk: parseBuildJdk(parseAttributes(manifest)) })
     })
   } catch (cause) {
     const reason = errorMessage(cause)
@@ -60,7 +63,7 @@ async function readProgram(path: string, isThin: boolean): Promise<Result<Progra
 }
 
 /** Returns the JDK version that Maven, Spring Boot's plugins and others write to a manifest. */
-function buildJdkIn(attributes: ReadonlyMap<string, string>): number | undefined {
+function parseBuildJdk(attributes: ReadonlyMap<string, string>): number | undefined {
   const version = attributes.get('build-jdk-spec') ?? attributes.get('build-jdk') ?? ''
   const major = /^(?:1\.)?(\d+)/.exec(version)?.[1]
   return major === undefined ? undefined : Number(major)
@@ -107,25 +110,23 @@ async function inspect(
   const file = classFileOf(mainClass, entries)
   if (isThin) {
     // The main class may be in a dependency, like the launcher of Vert.x.
-    const ownClass =
-      file ?? [...entries.keys()].find((name) => /^(?!META-INF).*\/.*\.class$/.test(name))
-    const javaLeast = Math.max(
-      MIN_JAVA_VERSION,
-      await readJavaVersion(zip, ownClass && entries.get(ownClass)),
-    )
+    const ownClass = file ?? [...entries.keys()].find((name) => CLASS_IN_PACKAGE.test(name))
+    const classVersion = await readJavaVersion(zip, findEntry(entries, ownClass))
+    const javaLeast = Math.max(MIN_JAVA_VERSION, classVersion)
     return ok({ kind: 'java', mainClass, javaLeast, isWar: false, usesPlay: false, isThin })
   }
-  if (file === undefined) return err({ detail: describeMissing(mainClass, attributes) })
-  const nested = nestedIn(mainClass, attributes)
+  if (file === undefined) return err({ detail: describeMissingMainClass(mainClass, attributes) })
+  const nested = springBootLayout(mainClass, attributes)
   const nestedFile = nested && classFileOf(nested.mainClass, entries, nested.classes)
-  const versions = [file, nestedFile].map((name) => readJavaVersion(zip, name && entries.get(name)))
+  const versions = [file, nestedFile].map((name) => readJavaVersion(zip, findEntry(entries, name)))
   const javaLeast = Math.max(MIN_JAVA_VERSION, ...(await Promise.all(versions)))
   const names = [...entries.keys()]
+  const isUnpackable = nested && nestedFile !== undefined && canBeUnpacked(nested, names)
   return ok({
     kind: 'java',
     mainClass,
     javaLeast,
-    nested: nested && nestedFile && canBeUnpacked(nested, names) ? nested : undefined,
+    nested: isUnpackable ? nested : undefined,
     isWar: names.some((name) => name.startsWith('WEB-INF/')),
     usesPlay: entries.has('play/core/server/ProdServerStart.class'),
   })
@@ -194,13 +195,16 @@ export async function readManifest(
 ): Promise<string> {
   // Java looks up the manifest case-insensitively.
   const name = [...entries.keys()].find((it) => it.toUpperCase() === MANIFEST_PATH)
-  const bytes = await readStart(zip, name && entries.get(name), MANIFEST_BYTES_MAX)
+  const bytes = await readStart(zip, findEntry(entries, name), MANIFEST_BYTES_MAX)
   // Lines are folded after 72 bytes, even inside a UTF-8 character, so unfold before decoding.
   const unfolded = bytes.toString('latin1').replace(/(\r\n|\r|\n) /g, '')
   return Buffer.from(unfolded, 'latin1').toString()
 }
 
-function describeMissing(mainClass: string, attributes: ReadonlyMap<string, string>): string {
+function describeMissingMainClass(
+  mainClass: string,
+  attributes: ReadonlyMap<string, string>,
+): string {
   const missing = `Main-Class refers to ${mainClass}, which is not in the jar`
   const dependency = attributes.get('class-path')?.split(' ', 1)[0]
   if (dependency === undefined)
@@ -212,7 +216,7 @@ function describeMissing(mainClass: string, attributes: ReadonlyMap<string, stri
  * Returns the layout of a Spring Boot jar that uses `JarLauncher`. The class path of other
  * launchers cannot be derived from the jar.
  */
-function nestedIn(
+function springBootLayout(
   mainClass: string,
   attributes: ReadonlyMap<string, string>,
 ): NestedClasses | undefined {
@@ -229,16 +233,21 @@ function nestedIn(
   }
 }
 
-async function readJavaVersion(zip: ZipFile, entry: Entry | undefined | ''): Promise<number> {
+function findEntry(entries: ReadonlyMap<string, Entry>, name: string | undefined) {
+  return name === undefined ? undefined : entries.get(name)
+}
+
+/** Returns the Java version that a class file requires, or 0 if the file is missing or too short. */
+async function readJavaVersion(zip: ZipFile, entry: Entry | undefined): Promise<number> {
   const bytes = await readStart(zip, entry, CLASS_HEAD_BYTES)
-  // Bytes 6 and 7 hold the major version of the class file format, where 52 is Java 8.
-  return bytes.length < CLASS_HEAD_BYTES ? 0 : bytes.readUInt16BE(6) - 44
+  if (bytes.length < CLASS_HEAD_BYTES) return 0
+  return bytes.readUInt16BE(MAJOR_VERSION_POSITION) - MAJOR_VERSION_OFFSET
 }
 
 async function readStart(
   zip: ZipFile,
-  entry: Entry | undefined | '',
-  limit: number,
+  entry: Entry | undefined,
+  bytesMax: number,
 ): Promise<Buffer> {
   if (!entry) return Buffer.alloc(0)
   const parts: Buffer[] = []
@@ -246,14 +255,21 @@ async function readStart(
   for await (const part of (await zip.openReadStreamPromise(entry)) as Readable) {
     parts.push(part)
     length += part.length
-    if (length >= limit) break
+    if (length >= bytesMax) break
   }
-  return Buffer.concat(parts).subarray(0, limit)
+  return Buffer.concat(parts).subarray(0, bytesMax)
 }
 
 const MIN_JAVA_VERSION = 8
 const HOST_MIN_JAVA_VERSION = 17
+/** A class file that is neither in the default package nor below `META-INF`. */
+const CLASS_IN_PACKAGE = /^(?!META-INF).*\/.*\.class$/
+
+/** Size of a class file's header, whose last two bytes are the major version of the format. */
 const CLASS_HEAD_BYTES = 8
+const MAJOR_VERSION_POSITION = 6
+/** Difference between a class file's major version and its Java version: 52 is Java 8. */
+const MAJOR_VERSION_OFFSET = 44
 
 /** Read limit for a manifest. Even with a long Class-Path, the main section has tens of KB. */
 const MANIFEST_BYTES_MAX = 1_024 * 1_024

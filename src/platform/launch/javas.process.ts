@@ -17,9 +17,11 @@ export async function findJavas(
   isForOtherUsers = false,
 ): Promise<readonly Java[]> {
   const found = await findInstallations(env, isForOtherUsers)
-  return found
-    .filter(({ version }, i) => found.findIndex((other) => other.version === version) === i)
-    .sort((a, b) => b.version - a.version)
+  const firstByVersion = new Map<number, Java>()
+  for (const java of found) {
+    if (!firstByVersion.has(java.version)) firstByVersion.set(java.version, java)
+  }
+  return [...firstByVersion.values()].sort((a, b) => b.version - a.version)
 }
 
 /** Finds installations like `findJavas`, but returns all of each version, in lookup order. */
@@ -30,7 +32,7 @@ export async function findInstallations(
   const { JAVA_HOME, PATH = '', HOME } = env
   const userFolders =
     HOME === undefined ? [] : [join(HOME, '.sdkman/candidates/java'), join(HOME, '.jdks')]
-  const installed = await Promise.all([...FOLDERS, ...userFolders].map(homesIn))
+  const installed = await Promise.all([...FOLDERS, ...userFolders].map(listHomes))
   const candidates = [
     ...(JAVA_HOME ? [join(JAVA_HOME, 'bin/java')] : []),
     ...PATH.split(':').flatMap((folder) => (folder === '' ? [] : join(folder, 'java'))),
@@ -40,11 +42,13 @@ export async function findInstallations(
       join(home, 'Contents/Home/bin/java'),
     ]),
   ]
-  const real = await Promise.all(candidates.map((path) => realpath(path).catch(() => undefined)))
-  const paths = [...new Set(real)].flatMap((path) =>
-    path === undefined || (isForOtherUsers && !isAccessibleToOthers(path)) ? [] : path,
+  const realPaths = await Promise.all(
+    candidates.map((path) => realpath(path).catch(() => undefined)),
   )
-  return (await Promise.all(paths.map(inspect))).flatMap((java) => java ?? [])
+  const existing = [...new Set(realPaths)].filter((path) => path !== undefined)
+  const usable = isForOtherUsers ? existing.filter(isAccessibleToOthers) : existing
+  const javas = await Promise.all(usable.map(inspect))
+  return javas.filter((java) => java !== undefined)
 }
 
 /**
@@ -68,17 +72,17 @@ const FOLDERS = [
   '/Library/Java/JavaVirtualMachines',
 ]
 
-async function homesIn(folder: string): Promise<string[]> {
+async function listHomes(folder: string): Promise<string[]> {
   const names = await readdir(folder).catch(() => [])
   return names.map((name) => join(folder, name))
 }
 
+/** Reports whether all users may enter every folder above `path`. */
 function isAccessibleToOthers(path: string): boolean {
   const folder = dirname(path)
-  return (
-    (statSync(folder).mode & OTHERS_EXECUTE_BIT) !== 0 &&
-    (folder === '/' || isAccessibleToOthers(folder))
-  )
+  const canEnter = (statSync(folder).mode & OTHERS_EXECUTE_BIT) !== 0
+  if (!canEnter) return false
+  return folder === '/' || isAccessibleToOthers(folder)
 }
 
 const OTHERS_EXECUTE_BIT = 0o001
@@ -86,7 +90,7 @@ const OTHERS_EXECUTE_BIT = 0o001
 /** Determines the version of a Java executable. Returns undefined if that fails. */
 async function inspect(path: string): Promise<Java | undefined> {
   try {
-    const version = (await versionInReleaseFile(path)) ?? (await versionByRunning(path))
+    const version = (await readReleaseVersion(path)) ?? (await runVersionCommand(path))
     return version === undefined ? undefined : { path, version }
   } catch {
     return undefined
@@ -94,19 +98,19 @@ async function inspect(path: string): Promise<Java | undefined> {
 }
 
 /** Reads the version from the `release` file, which avoids starting Java (50 ms or more). */
-async function versionInReleaseFile(path: string): Promise<number | undefined> {
+async function readReleaseVersion(path: string): Promise<number | undefined> {
   const file = join(dirname(dirname(path)), 'release')
   const text = await readFile(file, 'utf8').catch(() => '')
-  return majorIn(/^JAVA_VERSION="(.*)"/m.exec(text)?.[1])
+  return parseMajorVersion(/^JAVA_VERSION="(.*)"/m.exec(text)?.[1])
 }
 
-async function versionByRunning(path: string): Promise<number | undefined> {
+async function runVersionCommand(path: string): Promise<number | undefined> {
   const { stderr } = await promisify(execFile)(path, ['-version'], { timeout: VERSION_TIMEOUT_MS })
-  return majorIn(/version "(.*?)"/.exec(stderr)?.[1])
+  return parseMajorVersion(/version "(.*?)"/.exec(stderr)?.[1])
 }
 
 /** Parses the major version from a version string. Java 8 reports itself as 1.8. */
-function majorIn(version = ''): number | undefined {
+function parseMajorVersion(version = ''): number | undefined {
   const major = /^(?:1\.)?(\d+)/.exec(version)?.[1]
   return major === undefined ? undefined : Number(major)
 }

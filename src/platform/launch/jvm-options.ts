@@ -15,22 +15,21 @@ export function jvmOptions(
   const memoryMb = Math.floor(memoryBytes / MB)
   const hasAgent = userOptions.some((option) => option.startsWith('-javaagent:'))
   const nonHeapMb = NON_HEAP_MB + (hasAgent ? AGENT_MB : 0)
-  const heapMb = Math.floor(
-    Math.max(memoryMb * 0.4, Math.min(memoryMb * 0.75, memoryMb - nonHeapMb)),
-  )
+  const leftoverMb = Math.min(memoryMb - nonHeapMb, memoryMb * HEAP_SHARE_MAX)
+  const heapMb = Math.floor(Math.max(leftoverMb, memoryMb * HEAP_SHARE_MIN))
   const options: string[] = []
-  const add = (candidate: string, samePurpose = sameName(candidate)) => {
+  const add = (candidate: string, samePurpose = sameOptionPattern(candidate)) => {
     if (!userOptions.some((option) => samePurpose.test(option))) options.push(candidate)
   }
   // Without a cgroup, Java would size itself from the machine's total memory.
   add(`-XX:MaxRAM=${memoryMb}m`)
   // Java rejects a maximum heap size below the initial size.
-  const maxMb = Math.max(heapMb, Math.ceil(megabytesOf(userOptions, INITIAL_HEAP) ?? 0))
+  const userInitialMb = parseLastSizeMb(userOptions, INITIAL_HEAP) ?? 0
+  const maxMb = Math.max(heapMb, Math.ceil(userInitialMb))
   add(`-Xmx${maxMb}m`, MAX_HEAP_CHOICE)
   // The heap starts small and grows as needed.
-  const initialMb = Math.floor(
-    Math.min(INITIAL_HEAP_MB, heapMb, megabytesOf(userOptions, MAX_HEAP) ?? heapMb),
-  )
+  const userMaxMb = parseLastSizeMb(userOptions, MAX_HEAP) ?? heapMb
+  const initialMb = Math.floor(Math.min(INITIAL_HEAP_MB, heapMb, userMaxMb))
   add(`-Xms${initialMb}m`, INITIAL_HEAP_CHOICE)
   // Other collectors pay off only with heaps of gigabytes, and need extra memory and threads.
   if (heapMb < 2_048) add('-XX:+UseSerialGC', COLLECTOR)
@@ -70,13 +69,17 @@ export function userJvmOptions(
   version: number,
   files: ReadonlyMap<string, string> = new Map(),
 ): readonly string[] {
-  const names = ['JAVA_TOOL_OPTIONS', ...(version > 8 ? ['JDK_JAVA_OPTIONS'] : []), '_JAVA_OPTIONS']
+  // `JDK_JAVA_OPTIONS` was added in Java 9.
+  const launcherVariables = version >= 9 ? ['JDK_JAVA_OPTIONS'] : []
+  const names = ['JAVA_TOOL_OPTIONS', ...launcherVariables, '_JAVA_OPTIONS']
   return names
     .flatMap((name) => splitOptions(env[name] ?? ''))
     .flatMap((option) => {
       const [, path = ''] = /^(?:@|-XX:VMOptionsFile=)(?:\.\/)?(.+)$/.exec(option) ?? []
       const text = files.get(path)
-      return text === undefined ? option : splitOptions(text.replace(/(^|\s)#.*/g, ''))
+      if (text === undefined) return option
+      const withoutComments = text.replace(/(^|\s)#.*/g, '')
+      return splitOptions(withoutComments)
     })
 }
 
@@ -94,12 +97,12 @@ export function configuresClassSharing(userOptions: readonly string[]): boolean 
 }
 
 /** Returns a pattern that matches the same `-XX:Name=…` option with any value. */
-function sameName(option: string): RegExp {
+function sameOptionPattern(option: string): RegExp {
   return new RegExp(`^${option.split('=')[0]}=`)
 }
 
 /** Returns the size given by the last matching option, in megabytes. */
-function megabytesOf(userOptions: readonly string[], option: RegExp): number | undefined {
+function parseLastSizeMb(userOptions: readonly string[], option: RegExp): number | undefined {
   const size = userOptions.flatMap((it) => option.exec(it)?.[1] ?? []).at(-1)
   const bytes = size === undefined ? undefined : parseBytes(size)
   return bytes === undefined ? undefined : bytes / MB
@@ -110,6 +113,10 @@ const NON_HEAP_MB = 192
 
 /** Additional non-heap memory with a Java agent, which loads and rewrites thousands of classes. */
 const AGENT_MB = 96
+
+/** Bounds on the heap's share of the memory limit. Within them it gets all but the non-heap memory. */
+const HEAP_SHARE_MIN = 0.4
+const HEAP_SHARE_MAX = 0.75
 
 const INITIAL_HEAP_MB = 32
 

@@ -98,6 +98,7 @@ export async function prepareLaunch(
 type LaunchPaths = {
   /** Directory for the extracted jar. */
   readonly files: string
+  /** The jar's own directory, which contains `files` and `work`. */
   readonly home: string
   /** Directory for compiled code and class data, shared by the instances of one user. */
   readonly work: string
@@ -133,14 +134,14 @@ async function prepareJavaCommand(
   if (java === undefined) {
     return err({ detail: describeMissingJava(javas, javaLeast, options.java) })
   }
-  const jar = await jarToRun(program, options, paths)
+  const jar = await prepareJarToRun(program, options, paths)
   const files = new Map(Object.entries(options.files ?? {}))
   const userOptions = userJvmOptions(env, java.version, files)
-  const hasPidFile =
-    usesPlay && !userOptions.some((option) => /^-D(play\.server\.)?pidfile\./.test(option))
+  const configuresPidFile = userOptions.some((option) => PID_FILE_OPTION.test(option))
+  const disablesPidFile = usesPlay && !configuresPidFile
   const defaults = [
     ...jvmOptions(memoryBytes, java.version, userOptions),
-    ...(hasPidFile ? NO_PID_FILE : []),
+    ...(disablesPidFile ? NO_PID_FILE : []),
     ...systemProperties(userPropertiesOf(options, paths), userOptions),
   ]
   const sharing = configuresClassSharing(userOptions)
@@ -170,8 +171,9 @@ type JavaProgram = Extract<Program, { kind: 'java' }>
 
 /** Disables Play's RUNNING_PID file. Play does not start if a crash has left one behind. */
 const NO_PID_FILE = ['-Dpidfile.path=/dev/null']
+const PID_FILE_OPTION = /^-D(play\.server\.)?pidfile\./
 
-async function jarToRun(
+async function prepareJarToRun(
   { mainClass, nested, isWar }: JavaProgram,
   { jar, classPath }: LaunchOptions,
   paths: LaunchPaths,
@@ -219,14 +221,16 @@ async function prepareModuleCommand(
 ): Promise<Result<StartCommand, JarRefusal>> {
   const { jar, digest, config, env, args, memoryBytes } = options
   await extractAll(jar, files)
-  const identity = { name: options.name ?? artifact.split(':')[1] ?? '', artifact, digest }
+  const [, artifactId = ''] = artifact.split(':')
+  const identity = { name: options.name ?? artifactId, artifact, digest }
   const hosted: HostedModule = {
     main: join(await realpath(files), main),
     identity,
     configuration: config,
   }
-  const userOptions = env['NODE_OPTIONS'] ?? ''
-  const writable = await withRealPaths([work, cwd, tmpdir(), options.temporary ?? []].flat())
+  const configuresHeap = /max.old.space/.test(env['NODE_OPTIONS'] ?? '')
+  const ownTemporary = options.temporary === undefined ? [] : [options.temporary]
+  const writable = await withRealPaths([work, cwd, tmpdir(), ...ownTemporary])
   const readable = [...(await withRealPaths([INSTALL_ROOT, files])), ...writable]
   const permissions = [
     '--permission',
@@ -240,12 +244,7 @@ async function prepareModuleCommand(
   const heap = `--max-old-space-size=${Math.floor((memoryBytes * HEAP_SHARE) / 1_024 ** 2)}`
   return ok({
     command: process.execPath,
-    args: [
-      ...permissions,
-      ...(/max.old.space/.test(userOptions) ? [] : [heap]),
-      MODULE_HOST,
-      ...args,
-    ],
+    args: [...permissions, ...(configuresHeap ? [] : [heap]), MODULE_HOST, ...args],
     env: {
       AETHER_SLICE: JSON.stringify(hosted),
       NODE_COMPILE_CACHE: join(work, 'compiled'),

@@ -1,7 +1,7 @@
 /**
  * Environment variables that tell common frameworks where to listen. The runner replaces `{port}`.
- * Only the node's router connects to the program, so the variables also enable proxy headers, and
- * graceful shutdown.
+ * The variables also enable graceful shutdown, and proxy headers, since only the node's router
+ * connects to the program.
  */
 export const LISTENING: Readonly<Record<string, string>> = {
   // Generic names, which Javalin, Ktor, Vert.x and http4k applications read by convention.

@@ -3,30 +3,33 @@ import type { NodeClient } from './node-client.http.ts'
 
 /** Collects this instance's metrics and sends them to the node, which serves them at `/metrics`. */
 export class MetricReports implements Metrics {
-  readonly #node: () => Promise<NodeClient>
+  readonly #loadClient: () => Promise<NodeClient>
   readonly #log: Log
   readonly #metrics = new Map<string, Metric>()
   #timer: NodeJS.Timeout | undefined
 
   constructor(node: () => Promise<NodeClient>, log: Log) {
-    this.#node = node
+    this.#loadClient = node
     this.#log = log
   }
 
   counter: Metrics['counter'] = (name, help) => {
-    const values = this.#valuesOf(name, help, 'counter')
-    return (labels = {} as never, by = 1) => {
+    const values = this.#register(name, help, 'counter')
+    return (labels = {} as never, amount = 1) => {
       const key = JSON.stringify(labels)
-      values.set(key, (values.get(key) ?? 0) + by)
+      values.set(key, (values.get(key) ?? 0) + amount)
     }
   }
 
   gauge: Metrics['gauge'] = (name, help) => {
-    const values = this.#valuesOf(name, help, 'gauge')
-    return (value, labels = {} as never) => void values.set(JSON.stringify(labels), value)
+    const values = this.#register(name, help, 'gauge')
+    return (value, labels = {} as never) => {
+      values.set(JSON.stringify(labels), value)
+    }
   }
 
-  #valuesOf(name: string, help: string, type: Metric['type']): Map<string, number> {
+  /** Registers a metric unless it exists, and returns its values. The first call starts the reports. */
+  #register(name: string, help: string, type: Metric['type']): Map<string, number> {
     const metric = this.#metrics.get(name) ?? { help, type, values: new Map() }
     this.#metrics.set(name, metric)
     // Unchanged values are sent too, since a node loses them when it restarts.
@@ -43,7 +46,7 @@ export class MetricReports implements Metrics {
     }))
     const path = `/api/v1/self/${process.env['PORT']}/metrics`
     const request = { method: 'PUT', path, body: JSON.stringify(metrics) }
-    const node = await this.#node()
+    const node = await this.#loadClient()
     // If the node is unreachable, the next report makes up for this one.
     const response = await node.ask(request).catch(() => undefined)
     if (response === undefined || response.status === 204) return

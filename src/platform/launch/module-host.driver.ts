@@ -51,13 +51,13 @@ const logAt = (level: string) => (fields: object, message: string) =>
   process.stdout.write(`${JSON.stringify({ level, message, ...fields })}\n`)
 const log = { info: logAt('info'), warn: logAt('warn'), error: logAt('error') }
 
-const MULTIPLEXER = 'aether-trunk/1'
+const MULTIPLEXER_PROTOCOL = 'aether-trunk/1'
 const offeredSockets = new WeakSet<Socket>()
 
-let listener: Promise<RequestListener> | undefined
-let calls: Promise<CallServer> | undefined
-let multiplexers: Promise<MultiplexerServer> | undefined
-let registering: Promise<RouteRegistry> | undefined
+let listenerPromise: Promise<RequestListener> | undefined
+let callServerPromise: Promise<CallServer> | undefined
+let multiplexerServerPromise: Promise<MultiplexerServer> | undefined
+let registryPromise: Promise<RouteRegistry> | undefined
 let hasStarted = false
 /** Routes registered by the slice. Undefined until the first registration. */
 let routes: RouteRegistry | undefined
@@ -101,11 +101,11 @@ releaseMemoryWhenIdle()
 process.once('SIGTERM', async () => {
   // Finish in-flight requests, but abort slow ones early enough to leave time for `stop`.
   const serverClosed = server && new Promise((resolve) => server?.close(resolve))
-  const upgraded = await Promise.all([calls, multiplexers])
-  for (const each of upgraded) each?.leave()
+  const upgradeServers = await Promise.all([callServerPromise, multiplexerServerPromise])
+  for (const upgradeServer of upgradeServers) upgradeServer?.leave()
   const abortTimer = setTimeout(() => {
     server?.closeAllConnections()
-    for (const each of upgraded) each?.destroy()
+    for (const upgradeServer of upgradeServers) upgradeServer?.destroy()
   }, DRAIN_TIMEOUT_MS)
   await serverClosed
   clearTimeout(abortTimer)
@@ -113,9 +113,9 @@ process.once('SIGTERM', async () => {
   process.exit(0)
 })
 
-function handlerIn({ default: main, fetch }: Exports): Fetch | undefined {
-  if (typeof main === 'function') return main
-  if (typeof main?.fetch === 'function') return (request) => main.fetch?.(request) as Response
+function handlerIn({ default: app, fetch }: Exports): Fetch | undefined {
+  if (typeof app === 'function') return app
+  if (typeof app?.fetch === 'function') return (request) => app.fetch?.(request) as Response
   return fetch
 }
 
@@ -135,7 +135,7 @@ async function serve(): Promise<void> {
   if (module.slice?.admin !== undefined) client?.serveAdmin(module.slice.admin)
   const { blueprintMethods } = module.slice ?? {}
   if (blueprintMethods !== undefined) client?.serveMethods(identity.name, blueprintMethods)
-  const registered = await registering
+  const registered = await registryPromise
   hasStarted = true
   if (listensItself) exitIfHostNeedsPort()
   await registered?.begin().catch(({ message }: Error) => {
@@ -156,9 +156,9 @@ async function serve(): Promise<void> {
   })
   hostServer.on('upgrade', ({ headers }, socket: Socket, head) => {
     socket.on('error', () => {})
-    if (headers.upgrade === MULTIPLEXER) multiplexers ??= openMultiplexerServer(hostServer)
-    const acceptor = headers.upgrade === MULTIPLEXER ? multiplexers : callServer()
-    void acceptor?.then((it) => it.accept(socket, head))
+    const opening =
+      headers.upgrade === MULTIPLEXER_PROTOCOL ? multiplexerServer(hostServer) : callServer()
+    void opening.then((upgradeServer) => upgradeServer.accept(socket, head))
   })
   await new Promise<void>((resolve) =>
     hostServer.listen(Number(process.env['PORT']), process.env['HOST'], resolve),
@@ -166,10 +166,8 @@ async function serve(): Promise<void> {
 }
 
 function isSupportedUpgrade({ headers }: IncomingMessage): boolean {
-  return (
-    headers.upgrade === MULTIPLEXER ||
-    (methods !== undefined && headers.upgrade === 'aether-call/1')
-  )
+  if (headers.upgrade === MULTIPLEXER_PROTOCOL) return true
+  return headers.upgrade === 'aether-call/1' && methods !== undefined
 }
 
 /** Offers the router a multiplexed connection, in the first response of each connection. */
@@ -177,7 +175,7 @@ function offerMultiplexer({ socket, headers }: IncomingMessage, response: Server
   if (offeredSockets.has(socket)) return
   offeredSockets.add(socket)
   if (headers['x-forwarded-port'] === undefined) return
-  response.setHeader('Connection', 'Upgrade').setHeader('Upgrade', MULTIPLEXER)
+  response.setHeader('Connection', 'Upgrade').setHeader('Upgrade', MULTIPLEXER_PROTOCOL)
 }
 
 /**
@@ -186,7 +184,8 @@ function offerMultiplexer({ socket, headers }: IncomingMessage, response: Server
  */
 function dispatch(...[request, response]: Parameters<RequestListener>): void {
   const hasHttp = handler !== undefined || routes !== undefined
-  if ((methods !== undefined || !hasHttp) && request.headers['aether-call'] !== undefined) {
+  const servesCalls = methods !== undefined || !hasHttp
+  if (servesCalls && request.headers['aether-call'] !== undefined) {
     callServer()
       .then((it) => it.handle(request, response))
       .catch(logFailure)
@@ -197,15 +196,15 @@ function dispatch(...[request, response]: Parameters<RequestListener>): void {
     return
   }
   request.url = publicUrlOf(request.url ?? '/', request.headers)
-  listener ??= import('@hono/node-server').then(({ getRequestListener }) =>
+  listenerPromise ??= import('@hono/node-server').then(({ getRequestListener }) =>
     getRequestListener(respond, { errorHandler: errorResponse }),
   )
-  void listener.then((listen) => listen(request, response))
+  void listenerPromise.then((listen) => listen(request, response))
 }
 
 function callServer(): Promise<CallServer> {
-  calls ??= openCallServer()
-  return calls
+  callServerPromise ??= openCallServer()
+  return callServerPromise
 }
 
 async function openCallServer(): Promise<CallServer> {
@@ -215,18 +214,23 @@ async function openCallServer(): Promise<CallServer> {
   return new CallServer(new Callee({ name: identity.name, methods: methods ?? {}, failed }))
 }
 
+function multiplexerServer(httpServer: Server): Promise<MultiplexerServer> {
+  multiplexerServerPromise ??= openMultiplexerServer(httpServer)
+  return multiplexerServerPromise
+}
+
 async function openMultiplexerServer(httpServer: Server): Promise<MultiplexerServer> {
   const { MultiplexerServer } = await import('../../slice/calls/multiplexer-server.http.ts')
   return new MultiplexerServer(httpServer)
 }
 
 function registry(): Promise<RouteRegistry> {
-  registering ??= import('./registered-routes.http.ts').then(({ registeredRoutes }) => {
+  registryPromise ??= import('./registered-routes.http.ts').then(({ registeredRoutes }) => {
     routes = registeredRoutes(log)
     if (hasStarted) void routes.begin()
     return routes
   })
-  return registering
+  return registryPromise
 }
 
 /** Runs the matching route or the fetch handler. Not async, so synchronous handlers stay fast. */
@@ -256,8 +260,8 @@ function logFailure(cause: unknown, message = 'a request failed'): void {
   log.error({ error: errorStack(cause) }, message)
 }
 
-/**
- * Time for in-flight requests after SIGTERM. The rest of the grace period, after which the runner
- * kills the instance, is for `stop`.
- */
-const DRAIN_TIMEOUT_MS = 0.7 * Number(process.env['AETHER_STOP_TIMEOUT_MS'] ?? 10_000)
+/** The grace period after SIGTERM, after which the runner kills the instance. */
+const STOP_TIMEOUT_MS = Number(process.env['AETHER_STOP_TIMEOUT_MS'] ?? 10_000)
+
+/** Time for in-flight requests after SIGTERM. The rest of the grace period is for `stop`. */
+const DRAIN_TIMEOUT_MS = 0.7 * STOP_TIMEOUT_MS

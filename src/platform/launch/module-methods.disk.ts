@@ -18,10 +18,12 @@ export async function missingMethods(
     if (entry === undefined || entry.uncompressedSize > SOURCE_BYTES_MAX) return undefined
     return text((await zip.openReadStreamPromise(entry)) as Readable)
   })
-  if (source === undefined || /\b(?:from|import|require)\s*\(?\s*['"`]\./.test(source)) return []
+  if (source === undefined || RELATIVE_IMPORT.test(source)) return []
   const words = new Set(source.match(/[\w$-]+/g))
   return methods.filter((method) => !words.has(method))
 }
+
+const RELATIVE_IMPORT = /\b(?:from|import|require)\s*\(?\s*['"`]\./
 
 /** Size limit for the source to scan. Enough for a bundle with many large packages. */
 const SOURCE_BYTES_MAX = 32 * 1_024 ** 2

@@ -28,20 +28,18 @@ export class NodeClient {
     const deadlineMs = startMs + Math.min(TIMEOUT_MS, currentCall()?.remainingMs ?? TIMEOUT_MS)
     for (;;) {
       const remainingMs = deadlineMs - performance.now()
-      const outcome = await this.send(request, remainingMs).catch((cause) => cause)
-      const isStarting = !(outcome instanceof Error) && outcome.status === 503
-      if (!(outcome instanceof Error) && !isStarting) return outcome
-      const wasSent = !isStarting && outcome.code !== 'ECONNREFUSED'
-      const isOutOfTime = performance.now() + RETRY_MS >= deadlineMs
-      if (wasSent && request.method !== 'GET') {
-        throw contextError(
-          'outcome-unknown',
-          `the connection to the node was lost: ${outcome.message}`,
-        )
-      }
-      if (isOutOfTime) {
-        if (isStarting) return outcome
-        throw contextError('timeout', `the node is not responding: ${outcome.message}`)
+      const isOutOfTime = () => performance.now() + RETRY_MS >= deadlineMs
+      try {
+        const response = await this.send(request, remainingMs)
+        const isStarting = response.status === 503
+        if (!isStarting || isOutOfTime()) return response
+      } catch (cause) {
+        const { code, message } = cause as NodeJS.ErrnoException
+        const mayRetry = code === 'ECONNREFUSED' || request.method === 'GET'
+        if (!mayRetry) {
+          throw contextError('outcome-unknown', `the connection to the node was lost: ${message}`)
+        }
+        if (isOutOfTime()) throw contextError('timeout', `the node is not responding: ${message}`)
       }
       await sleep(RETRY_MS)
     }
@@ -55,10 +53,8 @@ export class NodeClient {
 
 /** Returns the error message of a response. */
 export function detailIn({ status, body }: NodeResponse): string {
-  const { detail = `the node responded with ${status}` } = body.startsWith('{')
-    ? JSON.parse(body)
-    : {}
-  return detail
+  const problem = body.startsWith('{') ? JSON.parse(body) : {}
+  return problem.detail ?? `the node responded with ${status}`
 }
 
 /** Time limit for a request with its retries. A node restart takes a second or two. */

@@ -56,12 +56,14 @@ export type NestedClasses = {
 }
 
 /**
- * Reports whether the unpacked application would behave as it does under `java -jar`. Spring's
- * devtools would mistake an unpacked application for a development setup, and enable themselves.
+ * Reports whether the unpacked application would behave as it does under `java -jar`. It would not
+ * if the libraries have subfolders, which are not unpacked, or include Spring's devtools, which
+ * would take the unpacked application for a development setup and enable themselves.
  */
 export function canBeUnpacked({ libraries }: NestedClasses, names: readonly string[]): boolean {
   const files = names.filter((name) => name.startsWith(libraries) && !name.endsWith('/'))
-  return !files.some((name) => /spring-boot-devtools|\//.test(name.slice(libraries.length)))
+  const paths = files.map((name) => name.slice(libraries.length))
+  return !paths.some((path) => path.includes('/') || path.includes('spring-boot-devtools'))
 }
 
 /** Explanation of why a jar cannot be run, and how to fix it. */
@@ -69,8 +71,8 @@ export type JarRefusal = { readonly detail: string }
 
 /** Explains why a jar without a Main-Class cannot be run, based on its file names. */
 export function describeLibrary(names: Iterable<string>): string {
-  const found = [...names]
-  const has = (pattern: RegExp) => found.some((name) => pattern.test(name))
+  const allNames = [...names]
+  const has = (pattern: RegExp) => allNames.some((name) => pattern.test(name))
   if (has(/^WEB-INF\//)) {
     return 'it is a war without a Main-Class, so it needs a servlet container: make it executable, for instance with spring-boot-maven-plugin'
   }
@@ -96,9 +98,16 @@ export function classFileOf(
   folder = '',
 ): string | undefined {
   const file = `${mainClass.replaceAll('.', '/')}.class`
-  const versions = Array.from({ length: JAVA_MAX - 8 }, (_, i) => `META-INF/versions/${i + 9}/`)
-  return ['', ...versions].map((part) => folder + part + file).find((name) => names.has(name))
+  if (names.has(folder + file)) return folder + file
+  for (let version = MULTI_RELEASE_JAVA_MIN; version <= JAVA_MAX; version++) {
+    const path = `${folder}META-INF/versions/${version}/${file}`
+    if (names.has(path)) return path
+  }
+  return undefined
 }
+
+/** The first Java version that supports multi-release jars. */
+const MULTI_RELEASE_JAVA_MIN = 9
 
 /** Highest Java version to look for in a multi-release jar. Well above any existing version. */
 const JAVA_MAX = 99

@@ -10,7 +10,9 @@ export function publicUrlOf(target: string, headers: Headers): string {
   const port = headers['x-forwarded-port']
   if (scheme === undefined || typeof host !== 'string' || port === undefined) return target
   const name = host.replace(/:\d*$/, '')
-  const authority = port === '80' && scheme === 'http' ? name : `${name}:${port}`
-  if (name === '' || (scheme === 'http' && authority === headers['host'])) return target
+  if (name === '') return target
+  const isHttp = scheme === 'http'
+  const authority = isHttp && port === '80' ? name : `${name}:${port}`
+  if (isHttp && authority === headers['host']) return target
   return `${scheme}://${authority}${target}`
 }

@@ -39,20 +39,20 @@ const preparations = new SingleFlight<readonly string[]>()
 async function prepare(shared: SharedClasses): Promise<readonly string[]> {
   const { java, home, work } = shared
   if (java.version < MIN_JAVA_VERSION) return []
-  const key = await identityOf(java)
+  const key = await readInstallationKey(java)
   // One options file per user: it contains user-specific paths, and each blueprint has its own
   // user.
   const file = join(home, `${key}-${basename(work)}.options`)
   const archive = join(work, `${key}.jsa`)
-  const useArchive = `-XX:SharedArchiveFile="${escapePath(archive)}"\n${DISABLE_CDS_LOG}\n`
+  const archiveOptions = `-XX:SharedArchiveFile="${escapePath(archive)}"\n${DISABLE_CDS_LOG}\n`
   const currentOptions = await readFile(file, 'utf8').catch(() => '')
-  const hasArchive = currentOptions === useArchive && (await isNonEmptyFile(archive))
+  const hasArchive = currentOptions === archiveOptions && (await isNonEmptyFile(archive))
   if (!hasArchive && !inProgress.has(file)) {
     inProgress.add(file)
     const listPattern = join(work, `${key}-%p${LIST_SUFFIX}`)
     await writeOptions(file, `-XX:DumpLoadedClassList="${escapePath(listPattern)}"\n`)
     void makeArchive(shared, key, archive)
-      .then((isDone) => (isDone ? writeOptions(file, useArchive) : undefined))
+      .then((isDone) => (isDone ? writeOptions(file, archiveOptions) : undefined))
       // Without the archive the program just starts more slowly.
       .catch(() => undefined)
       .finally(() => inProgress.delete(file))
@@ -64,7 +64,7 @@ async function prepare(shared: SharedClasses): Promise<readonly string[]> {
 const inProgress = new Set<string>()
 
 /** Returns a key for a Java installation. The key changes with every update. */
-async function identityOf({ path }: Java): Promise<string> {
+async function readInstallationKey({ path }: Java): Promise<string> {
   const modules = join(dirname(dirname(path)), 'lib/modules')
   const { size, mtimeMs } = await stat(modules).catch(() => stat(path))
   return createHash('sha256').update(`${path} ${size} ${mtimeMs}`).digest('hex').slice(0, 12)
@@ -101,7 +101,8 @@ async function makeArchive(
     const [code] = await once(child, 'exit').finally(() => process.off('exit', kill))
     return code === 0
   })
-  await Promise.all((await listsIn(work, key)).map((name) => rm(join(work, name), { force: true })))
+  const lists = await findClassLists(work, key)
+  await Promise.all(lists.map((name) => rm(join(work, name), { force: true })))
   if (isDone !== true) return false
   // Java does not sync the archive. The program owns the directory, and could put a symbolic link
   // or a pipe at this path.
@@ -117,27 +118,30 @@ async function makeArchive(
 async function waitForClassList(work: string, key: string): Promise<string | undefined> {
   for (let i = 0; i < POLLS_MAX; i++) {
     await sleep(POLL_INTERVAL_MS, undefined, { ref: false })
-    for (const name of await listsIn(work, key)) {
+    for (const name of await findClassLists(work, key)) {
       const path = join(work, name)
       const { size, mtimeMs } = await stat(path)
-      if (size > 0 && Date.now() - mtimeMs > QUIET_MS && isRunning(name)) return path
+      const isQuiet = Date.now() - mtimeMs > QUIET_MS
+      if (size > 0 && isQuiet && isWriterRunning(name)) return path
     }
   }
   return undefined
 }
 
-async function listsIn(work: string, key: string): Promise<string[]> {
+async function findClassLists(work: string, key: string): Promise<string[]> {
   const names = await readdir(work)
   return names.filter((name) => name.startsWith(`${key}-pid`) && name.endsWith(LIST_SUFFIX))
 }
 
 /**
- * Reports whether the process that wrote a class list is running. A program that crashed during
- * startup leaves an incomplete list.
+ * Reports whether the process that wrote a class list is still running. A program that crashed
+ * during startup leaves an incomplete list.
  */
-function isRunning(list: string): boolean {
+function isWriterRunning(list: string): boolean {
+  const pid = Number(/-pid(\d+)/.exec(list)?.[1])
   try {
-    return process.kill(Number(/-pid(\d+)/.exec(list)?.[1]), 0)
+    // Signal 0 only checks that the process exists.
+    return process.kill(pid, 0)
   } catch {
     return false
   }

@@ -43,7 +43,7 @@ export function contextOf(
   base: CoreContext,
   client: ServiceClient | undefined,
 ): SliceContext & { readonly platform: Platform } {
-  const node = once(async () => {
+  const loadNodeClient = once(async () => {
     const { NodeClient } = await import('./node-client.http.ts')
     return new NodeClient(platform.url, platform.token)
   })
@@ -51,10 +51,10 @@ export function contextOf(
     lazyMap<Value>(
       once(async () => {
         const { HttpMap } = await import('./durable-map.http.ts')
-        return new HttpMap(await node(), name)
+        return new HttpMap(await loadNodeClient(), name)
       }),
     )
-  const serviceOnly = (member: string): ServiceClient => {
+  const requireServiceClient = (member: string): ServiceClient => {
     if (client !== undefined) return client
     throw contextError(
       'forbidden',
@@ -62,23 +62,24 @@ export function contextOf(
     )
   }
   const space: SliceContext['map']['space'] = (name, options) =>
-    serviceOnly('map.space').map.space(name, options)
+    requireServiceClient('map.space').map.space(name, options)
   const context = {
     ...base,
     platform,
-    metrics: new MetricReports(node, base.log),
-    service: servicesOf(platform),
+    metrics: new MetricReports(loadNodeClient, base.log),
+    service: createServiceLookup(platform),
     map: Object.assign(durableMap, { space }),
-    cache: cachesOf(base.identity),
+    cache: createCacheLookup(base.identity),
     clock: { nowMs: () => Date.now() },
     newRequestId: () => crypto.randomUUID() as ReturnType<SliceContext['newRequestId']>,
     auditPurge: (subject: string, detail: string) =>
-      serviceOnly('auditPurge').auditPurge(subject, detail),
-    reportLoad: (figures: readonly LoadFigure[]) => serviceOnly('reportLoad').reportLoad(figures),
+      requireServiceClient('auditPurge').auditPurge(subject, detail),
+    reportLoad: (figures: readonly LoadFigure[]) =>
+      requireServiceClient('reportLoad').reportLoad(figures),
   }
   // In an application these getters throw, so hide them from code that copies or logs the context.
   for (const member of SERVICE_MEMBERS) {
-    const get = () => serviceOnly(member)[member]
+    const get = () => requireServiceClient(member)[member]
     Object.defineProperty(context, member, { get, enumerable: client !== undefined })
   }
   return context as typeof context & Pick<ServiceClient, (typeof SERVICE_MEMBERS)[number]>
@@ -90,7 +91,7 @@ const SERVICE_MEMBERS = ['blobs', 'control', 'deletionClock', 'feed', 'environme
  * Returns `context.cache`. Caches are memoized, since each holds a connection and a slice may look
  * one up on every request.
  */
-function cachesOf(identity: CoreContext['identity']): SliceContext['cache'] {
+function createCacheLookup(identity: CoreContext['identity']): SliceContext['cache'] {
   const opened = new Map<string, Cache<unknown>>()
   return <Value>(name: string, options: CacheOptions = {}) => {
     const key = JSON.stringify([name, options])
@@ -111,7 +112,7 @@ function once<T>(make: () => Promise<T>): () => Promise<T> {
   }
 }
 
-function servicesOf({ url, token }: Platform): SliceContext['service'] {
+function createServiceLookup({ url, token }: Platform): SliceContext['service'] {
   let client: CallClient | undefined
   const load = once(async () => {
     const { CallClient } = await import('../../slice/calls/client.driver.ts')
