@@ -7,8 +7,6 @@ import {
   type Fault,
   type Host,
   keyOf,
-  type Route,
-  routeText,
   type SliceSpec,
   secretsBelow,
 } from '../blueprint/index.ts'
@@ -103,93 +101,6 @@ export function binarySecretMessage(secret: string): string {
 /** Reports whether the slice uses settings that older nodes and runners do not support. */
 export function usesProgramSettings({ files, ports, isWorker }: SliceSpec): boolean {
   return files !== undefined || ports !== undefined || isWorker === true
-}
-
-/**
- * Returns the reason why a `release` token may not make this change, or undefined if the change is
- * allowed.
- */
-export function releaseTokenViolation(
-  {
-    name,
-    environment,
-    routeHost,
-    slices,
-    requires,
-    routes,
-    caches,
-    services,
-    beforeRollout,
-  }: Blueprint,
-  { by, releases }: Author,
-  current: Deployment | undefined,
-): string | undefined {
-  if (releases === undefined) return undefined
-  if (releases !== name)
-    return `the token '${by}' can only update the blueprint ${releases}, not ${name}`
-  if (current === undefined)
-    return `${name} is a new blueprint: an administrator has to apply it first`
-  if (environment !== current.environment || routeHost !== current.routeHost) {
-    return `the token cannot change the environment or route_host of ${name}: an administrator must apply this change`
-  }
-  const textSecretsOf = (all: readonly SliceSpec[]) =>
-    all.flatMap(secretsIn).flatMap((it) => (it.setting === 'files' ? [] : `secret:${it.secret}`))
-  const currentSecrets = new Set(textSecretsOf(current.slices))
-  const currentSlices = new Set(current.slices.map(withoutVersion))
-  const newSecret = textSecretsOf(slices).find((value) => !currentSecrets.has(value))
-  const newSlice = slices.find((slice) => !currentSlices.has(withoutVersion(slice)))
-  // Services and routes affect other blueprints: a service runs on every node, and a route may
-  // overlap another blueprint's route.
-  const newService = requires.find(
-    (it) => !current.requires.some((old) => old.service === it.service),
-  )
-  const currentRoutes = new Set(current.routes.map(describeRoute))
-  const newRoute = routes.map(describeRoute).find((it) => !currentRoutes.has(it))
-  const newSliceText = newSlice && describeSlice(newSlice)
-  const added = newSecret ?? newSliceText ?? newService?.service ?? newRoute
-  if (added !== undefined) {
-    return `the token cannot add ${added} to ${name}: an administrator must apply this change`
-  }
-  if (JSON.stringify(caches) !== JSON.stringify(current.caches)) {
-    return `the token cannot change the [caches] section of ${name}: an administrator must apply this change`
-  }
-  if (JSON.stringify(services) !== JSON.stringify(current.services)) {
-    return `the token cannot change the [services] section of ${name}: an administrator must apply this change`
-  }
-  if (JSON.stringify(beforeRollout) !== JSON.stringify(current.beforeRollout)) {
-    return `the token cannot change the [before_rollout] section of ${name}: an administrator must apply this change`
-  }
-  // Every `read` token can fetch the metrics path.
-  const withNewMetrics = slices.find(({ name, metrics }) => {
-    const old = current.slices.find((it) => it.name === name)
-    return JSON.stringify(metrics) !== JSON.stringify(old?.metrics)
-  })
-  if (withNewMetrics !== undefined) {
-    return `the token cannot change the "metrics" setting of ${withNewMetrics.name}: an administrator must apply this change`
-  }
-  const accessOf = (slice: SliceSpec | undefined) => JSON.stringify([slice?.files, slice?.ports])
-  const changed = slices.find((slice) => {
-    return accessOf(slice) !== accessOf(current.slices.find((old) => old.name === slice.name))
-  })
-  if (changed === undefined) return undefined
-  return `the token cannot change the "files" or "ports" setting of ${changed.name}: an administrator must apply this change`
-}
-
-/**
- * Describes a route's host and path together with its options, which determine the public paths of
- * a program and the scope of its cookies.
- */
-function describeRoute({ host, path, keepsPrefix, skipsRewrite }: Route): string {
-  const options = [keepsPrefix && 'keep_prefix', skipsRewrite && 'rewrite = false'].filter(Boolean)
-  return [routeText({ host, path }), ...options].join(' with ')
-}
-
-function withoutVersion({ name, artifact }: SliceSpec): string {
-  return [name, ...artifact.split(':', 2)].join(':')
-}
-
-function describeSlice({ name, artifact, isNamed }: SliceSpec): string {
-  return isNamed ? `${artifact} as ${name}` : artifact
 }
 
 /**

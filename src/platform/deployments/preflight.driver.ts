@@ -27,7 +27,6 @@ import {
   type Author,
   invalidServiceSettings,
   placementFaults,
-  releaseTokenViolation,
   sizeLimitViolation,
   unknownSecrets,
   usesProgramSettings,
@@ -35,6 +34,7 @@ import {
 import { javaContextOf } from './java-versions.ts'
 import type { KeptJars } from './kept-jars.driver.ts'
 import { keepRestartedBuild } from './operations.ts'
+import { releaseTokenViolation } from './release-token.ts'
 import { type ResolvedSlice, resolveSlice } from './slice-resolver.driver.ts'
 
 export type PreflightOptions = {

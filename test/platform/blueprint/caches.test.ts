@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { parseBlueprint } from '../../../src/platform/blueprint/index.ts'
 import { normalizeBlueprint } from '../../../src/platform/blueprint/normalized-blueprint.ts'
 import { isEquivalent } from '../../../src/platform/deployments/canary.ts'
-import { releaseTokenViolation } from '../../../src/platform/deployments/checks.ts'
+import { releaseTokenViolation } from '../../../src/platform/deployments/release-token.ts'
 
 function parse(caches: string, requires = '"caching"') {
   const head = `[blueprint]\nname = "shop"\nrequires = [${requires}]\n[slices]\n`

@@ -1,7 +1,7 @@
 import { stringify } from 'smol-toml'
 import { expect, test } from 'vitest'
 import { normalizeBlueprint, parseBlueprint } from '../../../src/platform/blueprint/index.ts'
-import { releaseTokenViolation } from '../../../src/platform/deployments/checks.ts'
+import { releaseTokenViolation } from '../../../src/platform/deployments/release-token.ts'
 
 const FILE = `[blueprint]
 name = "shop"

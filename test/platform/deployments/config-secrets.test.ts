@@ -1,11 +1,8 @@
 import { expect, test } from 'vitest'
 import { parseBlueprint } from '../../../src/platform/blueprint/index.ts'
-import {
-  releaseTokenViolation,
-  unknownSecrets,
-  unreplacedSecrets,
-} from '../../../src/platform/deployments/checks.ts'
+import { unknownSecrets, unreplacedSecrets } from '../../../src/platform/deployments/checks.ts'
 import { configOf } from '../../../src/platform/deployments/instance-settings.ts'
+import { releaseTokenViolation } from '../../../src/platform/deployments/release-token.ts'
 import { buildOf } from '../../../src/platform/deployments/slice-resolver.driver.ts'
 
 function blueprintWith(settings) {

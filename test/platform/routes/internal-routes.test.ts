@@ -1,7 +1,7 @@
 import { stringify } from 'smol-toml'
 import { expect, test } from 'vitest'
 import { examineBlueprint, normalizeBlueprint } from '../../../src/platform/blueprint/index.ts'
-import { releaseTokenViolation } from '../../../src/platform/deployments/checks.ts'
+import { releaseTokenViolation } from '../../../src/platform/deployments/release-token.ts'
 import { buildOf } from '../../../src/platform/deployments/slice-resolver.driver.ts'
 import { exposureWarnings } from '../../../src/platform/routes/internal-routes.ts'
 import { metricsTargetsOf } from '../../../src/platform/routes/metrics-targets.ts'
