@@ -82,15 +82,15 @@ export class KeptJars {
 
   /**
    * Opens the first candidate file of `artifact` that exists. If none exists, returns the error for
-   * the first candidate.
+   * the first candidate. Any other error stops the search, since that file may exist.
    */
   async #open(artifact: string) {
     const [first = artifact, ...others] = parseSliceArtifact(artifact)?.candidates ?? []
     const found = await this.#artifacts.open(first)
-    if (found.ok) return { coordinates: first, found }
+    if (!isNotFound(found)) return { coordinates: first, found }
     for (const other of others) {
       const opened = await this.#artifacts.open(other)
-      if (opened.ok) return { coordinates: other, found: opened }
+      if (!isNotFound(opened)) return { coordinates: other, found: opened }
     }
     return { coordinates: first, found }
   }
@@ -200,4 +200,11 @@ export class KeptJars {
       await this.#blobs.release(digest, reference)
     })
   }
+}
+
+/** Reports whether a file was not found. An error without a kind may mean that too. */
+function isNotFound(opened: Result<Opened, { readonly kind?: string }>): boolean {
+  if (opened.ok) return false
+  const { kind } = opened.error
+  return kind === 'not-found' || kind === undefined
 }

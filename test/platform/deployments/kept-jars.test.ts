@@ -46,6 +46,21 @@ test('dependencies stay until the last version that has them is released', async
   expect((await blobs.stat(restored.dependencies.list.digest)).ok).toBe(false)
 })
 
+test.each([
+  ['the jar is missing', { 'g:app:1': 'not-found', 'g:app:war:1': 'unavailable' }],
+  ['a war exists', { 'g:app:1': 'unavailable' }],
+])('a file that cannot be read is not taken for missing if %s', async (_, errorKinds) => {
+  const { blobs } = await openKeptJars()
+  const kept = new KeptJars(blobs, {
+    open: async (artifact) => {
+      const kind = errorKinds[artifact]
+      return kind === undefined ? open(artifact) : err({ kind, detail: kind })
+    },
+    classifiers: async () => [],
+  })
+  expect(await kept.keep('g:app:1')).toEqual(err({ detail: 'unavailable' }))
+})
+
 test('another order is another class path', async () => {
   const { keepClassPath } = await openKeptJars()
   const kept = await Promise.all([DEPENDENCIES, DEPENDENCIES.toReversed()].map(keepClassPath))
