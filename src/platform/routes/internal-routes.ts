@@ -77,10 +77,10 @@ export function unservedInternalRoutes(
   const route = routes.find(isInternal)
   if (route === undefined) return []
   const path = ['routing', routingKeyOf(route)]
-  const router = requires.find(({ service }) => versionsOf(service, routers).some(isRouter))
+  const router = requires.find(({ service }) => descriptorsOf(service, routers).some(isRouter))
   if (router === undefined) return []
   const { service } = router
-  if (!versionsOf(service, routers).every(servesInternalRoutes)) {
+  if (!descriptorsOf(service, routers).every(servesInternalRoutes)) {
     const detail = `some nodes run a version of ${service} that does not support internal routes. Upgrade it: aether infra upgrade ${shellWord(service)}`
     return [{ path, detail }]
   }
@@ -91,7 +91,7 @@ export function unservedInternalRoutes(
 }
 
 /** Returns the descriptors of all versions of a service that nodes may run. */
-function versionsOf(service: string, { descriptors, services }: Routers): ServiceDescriptor[] {
+function descriptorsOf(service: string, { descriptors, services }: Routers): ServiceDescriptor[] {
   const record = services.get(service)?.record
   const versions = [record?.current, record?.next].filter((it) => it !== undefined)
   const selected = descriptors?.get(service)
@@ -104,7 +104,9 @@ function nodesWithoutListener(service: string, reports: readonly NodeReport[]): 
     // A node keeps the last status of a router that has stopped.
     const isRunning = processesOf(service, node, reports).some(({ state }) => state === 'healthy')
     const status = isRunning ? host.services?.[service] : undefined
-    return status === undefined || status.features?.includes(INTERNAL_ROUTES_FEATURE) ? [] : node
+    if (status === undefined) return []
+    const hasListener = status.features?.includes(INTERNAL_ROUTES_FEATURE)
+    return hasListener ? [] : [node]
   })
 }
 
@@ -141,9 +143,12 @@ export function exposureWarnings({ routes }: Pick<Blueprint, 'routes'>): string[
 function covers(outer: Route, inner: Route): boolean {
   if (outer.slice !== inner.slice) return false
   if (outer.method !== undefined && outer.method !== inner.method) return false
-  const [outerPath, innerPath] = [forwardedPathOf(outer), forwardedPathOf(inner)]
+  const outerPath = forwardedPathOf(outer)
+  const innerPath = forwardedPathOf(inner)
   if (!outerPath.endsWith('/*')) return outerPath === innerPath
-  return `${innerPath}/`.startsWith(outerPath.slice(0, -1))
+  const prefix = outerPath.slice(0, -'*'.length)
+  // The appended slash lets `/api/*` cover `/api` itself.
+  return `${innerPath}/`.startsWith(prefix)
 }
 
 /** Returns the pattern of the paths that a route's program receives. */

@@ -23,7 +23,8 @@ export function metricsTargetsOf(
   return instances.flatMap(({ id, blueprint, slice, build, state, port: mainPort, ports }) => {
     const record = blueprints.get(blueprint)?.record
     const metrics = sliceOf(record, build)?.metrics
-    if (metrics === undefined || (state !== 'healthy' && state !== 'unhealthy')) return []
+    const isRunning = state === 'healthy' || state === 'unhealthy'
+    if (metrics === undefined || !isRunning) return []
     const port = metrics.port === undefined ? mainPort : ports?.[metrics.port]
     if (port === undefined) return []
     const environment = record?.desired.environment ?? DEFAULT_ENVIRONMENT

@@ -68,30 +68,36 @@ function declaredRoutes(
   const stable = stableRevisionOf(record)
   const outgoing = outgoingInUse(record, instances)
   const revisions = [desired, stable, ...canaryOutline(record), ...outgoing]
-  const known = new Set(revisions.flatMap(({ slices }) => slices.map(({ build }) => build)))
-  // Builds may be unknown, since nodes before 0.6.0 store no outlines of outgoing revisions.
-  const unknown = instances.filter(({ build }) => !known.has(build))
-  // A rollback adds the routes that the failed revision had removed.
+  const revisionBuilds = new Set(
+    revisions.flatMap(({ slices }) => slices.map(({ build }) => build)),
+  )
+  // Nodes before 0.6.0 store no outlines of outgoing revisions, so an instance may belong to none
+  // of `revisions`. Such an instance serves all routes of its slice.
+  const orphans = instances.filter(({ build }) => !revisionBuilds.has(build))
+  // A route is being added if an earlier revision does not have it. Outgoing revisions count too,
+  // since a rollback adds the routes that the failed revision had removed.
   const earlierKeys = [stable, ...outgoing].map(({ routes }) => new Set(routes.map(routeKey)))
-  const found = new Map<string, OwnedRoute>()
+  const isBeingAdded = (route: Route) => earlierKeys.some((keys) => !keys.has(routeKey(route)))
+  const routesByLine = new Map<string, OwnedRoute>()
   for (const revision of new Set(revisions)) {
+    const isWanted = revision === desired
     for (const route of revision.routes) {
-      const isWanted = revision === desired
-      const isProvisional = !isWanted || earlierKeys.some((keys) => !keys.has(routeKey(route)))
       const line = JSON.stringify(route)
-      const first: OwnedRoute = found.get(line) ?? {
+      const owned: OwnedRoute = routesByLine.get(line) ?? {
         ...route,
         blueprint,
         source: 'blueprint',
-        builds: unknown.flatMap(({ slice, build }) => (slice === route.slice ? build : [])),
+        builds: orphans.filter(({ slice }) => slice === route.slice).map(({ build }) => build),
         isWanted,
-        isProvisional,
+        isProvisional: !isWanted || isBeingAdded(route),
       }
-      const own = revision.slices.flatMap(({ name, build }) => (name === route.slice ? build : []))
-      found.set(line, { ...first, builds: [...first.builds, ...own] })
+      const builds = revision.slices
+        .filter(({ name }) => name === route.slice)
+        .map(({ build }) => build)
+      routesByLine.set(line, { ...owned, builds: [...owned.builds, ...builds] })
     }
   }
-  return [...found.values()]
+  return [...routesByLine.values()]
 }
 
 /**
@@ -121,29 +127,38 @@ function canaryOutline(record: BlueprintRecord): readonly RevisionOutline[] {
  * one, with the settings of the desired version.
  */
 function mergeRegistered(records: RouteRecords): Iterable<OwnedRoute> {
-  const found = new Map<string, OwnedRoute>()
+  const merged = new Map<string, OwnedRoute>()
   for (const [name, { record }] of records.routes) {
     const [blueprint = '', slice = '', build = ''] = name.split('/')
     if (!mayRun(records, blueprint, build)) continue
     const owner = records.blueprints.get(blueprint)?.record
-    const { desired, canary } = owner ?? {}
-    const stable = owner && stableRevisionOf(owner)
-    const isUnstable = stable?.slices.every((it) => it.build !== build) ?? false
-    const wanted = [...(desired?.slices ?? []), ...(canary?.version.slices ?? [])]
-    const isWanted = wanted.some((it) => it.build === build)
+    const isUnstable = owner !== undefined && !hasBuild(stableRevisionOf(owner), build)
+    const isWanted = hasBuild(owner?.desired, build) || hasBuild(owner?.canary?.version, build)
     for (const route of record.routes) {
       const key = `${blueprint}/${slice} ${routeKey(route)}`
-      const known = found.get(key)
-      const builds = [...(known?.builds ?? []), build]
-      const settings = known?.isWanted === true ? known : { ...route, isWanted }
-      const isProvisional = isUnstable && (known?.isProvisional ?? true)
-      found.set(key, { ...settings, source: 'registered', blueprint, slice, builds, isProvisional })
+      const earlier = merged.get(key)
+      const builds = [...(earlier?.builds ?? []), build]
+      const settings = earlier?.isWanted === true ? earlier : { ...route, isWanted }
+      // The route is provisional only if none of its builds belongs to the stable revision.
+      const isProvisional = isUnstable && (earlier?.isProvisional ?? true)
+      merged.set(key, {
+        ...settings,
+        source: 'registered',
+        blueprint,
+        slice,
+        builds,
+        isProvisional,
+      })
     }
   }
-  return found.values()
+  return merged.values()
 }
 
-/** Reports whether a build has instances, or can get some without being applied again. */
+function hasBuild(revision: RevisionOutline | undefined, build: string): boolean {
+  return revision?.slices.some((slice) => slice.build === build) ?? false
+}
+
+/** Reports whether a build has instances, or can get instances without being applied again. */
 export function mayRun(
   { blueprints, assignments }: Omit<RouteRecords, 'routes'>,
   blueprint: string,
@@ -199,9 +214,9 @@ export function superfluousRoutes(
   owned: readonly OwnedRoute[],
 ): readonly string[] {
   const registered = new Set(
-    owned.flatMap((it) =>
-      it.blueprint === name && it.source === 'registered' && it.isWanted ? routeKey(it) : [],
-    ),
+    owned
+      .filter((it) => it.blueprint === name && it.source === 'registered' && it.isWanted)
+      .map(routeKey),
   )
   return routes.filter((route) => registered.has(routeKey(route))).map(routeText)
 }
@@ -214,8 +229,8 @@ export function urlsOf(
 ): readonly string[] {
   const port = /:\d+$/.exec(router)?.[0] ?? ''
   const urls = owned
-    .filter((it) => it.blueprint === blueprint && it.isWanted && !it.host?.startsWith('*'))
-    .filter(({ host }) => !isInternalHost(host))
+    .filter((route) => route.blueprint === blueprint && route.isWanted)
+    .filter(({ host }) => !host?.startsWith('*') && !isInternalHost(host))
     .map(({ host, path }) => {
       const origin = host === undefined ? router : `http://${host}${port}`
       return origin + path.replace(/\*$/, '')
@@ -225,8 +240,11 @@ export function urlsOf(
 
 /** Replaces the host name in a router's URL, if `host` is set. */
 export function withHost(router: string | undefined, host: string | undefined): string | undefined {
-  return host === undefined ? router : router?.replace(/(?<=\/\/).*(?=:\d+$)/, host)
+  return host === undefined ? router : router?.replace(URL_HOST, host)
 }
+
+/** The host in `<scheme>://<host>:<port>`. */
+const URL_HOST = /(?<=\/\/).*(?=:\d+$)/
 
 type RouteFeature = 'routes' | 'route-options' | 'internal-routes' | 'instance-metrics'
 

@@ -1,6 +1,6 @@
 import { isInternalHost } from '../../base/internal-host.ts'
 import { parseTarget, type Route, RouteFinder, type Target } from '../../slice/route-table/index.ts'
-import type { PlacedRoute } from './routes.ts'
+import { isLeavingTarget, type PlacedRoute } from './routes.ts'
 
 /** A route as shown to administrators. */
 export type ListedRoute = Omit<Route, 'targets' | 'canary'> & {
@@ -21,8 +21,8 @@ export type RouteQuery = {
 }
 
 /**
- * Builds a request from `target`, which is a path or an absolute URL. Returns undefined if it is
- * neither.
+ * Parses `target`, which is a path or an absolute URL, into a route query. Returns undefined if it
+ * is neither.
  */
 export function requestOf(
   method: string,
@@ -51,6 +51,7 @@ export function listedRoutes(placed: readonly PlacedRoute[]): readonly ListedRou
   return placed.map(toListedRoute).sort((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1))
 }
 
+/** Finds the route that the router would choose for a request, and the routes that it passes over. */
 export function testRoute(placed: readonly PlacedRoute[], request: RouteQuery): RouteTest {
   const { method, path, host } = request
   const used = placed.flatMap(({ route, isUsed }) => (isUsed ? route : []))
@@ -58,15 +59,15 @@ export function testRoute(placed: readonly PlacedRoute[], request: RouteQuery): 
     const finder = new RouteFinder(routes)
     return isInternalHost(host) ? finder.restrictedTo(host) : finder
   }
-  const found = finderOf(used).find(method, path, host)?.route
+  const matched = finderOf(used).find(method, path, host)?.route
   const others = placed.flatMap(({ route, isUsed }) => {
     const finder = finderOf([route])
-    if (route === found || finder.methodsOf(path, host).length === 0) return []
+    if (route === matched || finder.methodsOf(path, host).length === 0) return []
     const matchesMethod = finder.find(method, path, host) !== undefined
     const why = whyNotChosen(matchesMethod, isUsed)
     return [{ ...toListedRoute({ route, isUsed }), why }]
   })
-  const chosen = found && toListedRoute({ route: found, isUsed: true })
+  const chosen = matched && toListedRoute({ route: matched, isUsed: true })
   return { ...request, route: chosen, refusal: errorStatus(chosen, others), others }
 }
 
@@ -97,7 +98,5 @@ function toListedRoute({ route: { targets, canary, ...route }, isUsed }: PlacedR
 }
 
 function activeInstances(targets: readonly Target[]): readonly string[] {
-  return targets.flatMap((target) =>
-    'isLeaving' in target && target.isLeaving ? [] : target.instance,
-  )
+  return targets.filter((target) => !isLeavingTarget(target)).map(({ instance }) => instance)
 }

@@ -47,9 +47,10 @@ export class RouteRegistry {
    * `input` is not a valid route list, or if another slice owns one of the routes.
    */
   async register(registrar: Registrar, input: unknown): Promise<Result<void, PlatformRefusal>> {
-    if (!(await waitForFeature(() => this.#options.isKnownByAll('routes'))))
-      return err(MIXED_CLUSTER)
-    return (await this.#writeLock.run(() => this.#replace(registrar, input))) ?? err(BUSY)
+    const isSupported = await waitForFeature(() => this.#options.isKnownByAll('routes'))
+    if (!isSupported) return err(MIXED_CLUSTER)
+    const result = await this.#writeLock.run(() => this.#replace(registrar, input))
+    return result ?? err(BUSY)
   }
 
   /** Deletes the routes of builds that can no longer run. */
@@ -64,10 +65,8 @@ export class RouteRegistry {
         { key, revision },
         // The build may be applied again concurrently. Its instances would then find their routes
         // registered, so the routes must not be deleted.
-        ...[
-          { key: BLUEPRINTS + blueprint, read: records.blueprints.get(blueprint) },
-          { key: ASSIGNMENTS + blueprint, read: records.assignments.get(blueprint) },
-        ].map(({ key, read }) => ({ key, revision: read?.revision ?? ('absent' as const) })),
+        unchanged(BLUEPRINTS + blueprint, records.blueprints.get(blueprint)?.revision),
+        unchanged(ASSIGNMENTS + blueprint, records.assignments.get(blueprint)?.revision),
       ]
       const requestId = newRequestId()
       await control.write([{ kind: 'delete', key }], { preconditions, requestId })
@@ -90,11 +89,13 @@ export class RouteRegistry {
       const deployed = sliceOf(record, build)
       // A build without a revision has no known route host, so it keeps its existing routes.
       if (deployed === undefined && existing !== undefined) return ok(undefined)
-      const parsed = registeredRoutes(input, (deployed ?? record?.desired)?.routeHost)
+      const routeHost = deployed === undefined ? record?.desired.routeHost : deployed.routeHost
+      const parsed = registeredRoutes(input, routeHost)
       if (!parsed.ok) return err({ kind: 'invalid', detail: parsed.error })
       const routes = parsed.value
       const value = encodeRecord({ routes })
-      if (encodeRecord(existing?.record ?? { routes: [] }) === value) return ok(undefined)
+      const existingValue = encodeRecord(existing?.record ?? { routes: [] })
+      if (existingValue === value) return ok(undefined)
       const owned = reservedRoutes(blueprint, build, records)
       for (const route of routes) {
         const conflict = conflictingRoute(route, { blueprint, slice }, owned)
@@ -109,8 +110,8 @@ export class RouteRegistry {
         ],
         {
           preconditions: [
-            { key, revision: existing?.revision ?? 'absent' },
-            { key: ROUTE_OWNERS, revision: records.routeOwners ?? 'absent' },
+            unchanged(key, existing?.revision),
+            unchanged(ROUTE_OWNERS, records.routeOwners),
           ],
           requestId: newRequestId(),
         },
@@ -126,6 +127,11 @@ export class RouteRegistry {
       return 'conflict'
     })
   }
+}
+
+/** Returns the precondition that a key still has `revision`, or is still absent. */
+function unchanged(key: string, revision: number | undefined) {
+  return { key, revision: revision ?? 'absent' } as const
 }
 
 /** Limit on queued registrations. It exceeds the number of instances that fit on a machine. */

@@ -11,12 +11,14 @@ export function sharesOf(
   record: BlueprintRecord | undefined,
 ): Pick<Route, 'targets' | 'canary'> {
   const canaryBuilds = new Set(canarySlices(record).map(({ build }) => build))
-  const targetsOf = (isCanary: boolean) =>
-    candidates.flatMap(({ build, target }) => (canaryBuilds.has(build) === isCanary ? target : []))
-  const [targets, canaryTargets] = [targetsOf(false), targetsOf(true)]
-  const { percent = 0 } = record?.canary ?? {}
-  if (targets.length === 0) return { targets: canaryTargets }
-  return canaryTargets.length === 0
-    ? { targets }
-    : { targets, canary: { percent, targets: canaryTargets } }
+  const stableTargets: Target[] = []
+  const canaryTargets: Target[] = []
+  for (const { build, target } of candidates) {
+    if (canaryBuilds.has(build)) canaryTargets.push(target)
+    else stableTargets.push(target)
+  }
+  if (stableTargets.length === 0) return { targets: canaryTargets }
+  if (canaryTargets.length === 0) return { targets: stableTargets }
+  const percent = record?.canary?.percent ?? 0
+  return { targets: stableTargets, canary: { percent, targets: canaryTargets } }
 }

@@ -26,8 +26,8 @@ export class RouteTables {
   /** The router's URL. Undefined until its first report. */
   url: string | undefined
   readonly #options: RouteTablesOptions
-  readonly #reported = new ChangeSignal(systemClock)
-  #busy: ReadonlySet<string> = new Set()
+  readonly #reportSignal = new ChangeSignal(systemClock)
+  #busyInstances: ReadonlySet<string> = new Set()
   /** The table that the router last reported using. */
   #inUse: { readonly version: string; readonly capabilities: RouterCapabilities } | undefined
   #cached: { readonly inputs: readonly unknown[]; readonly table: RouteTable } | undefined
@@ -39,25 +39,27 @@ export class RouteTables {
   /** Returns the current route table. The same object is returned until its inputs change. */
   table(capabilities = ALL_CAPABILITIES): RouteTable {
     const { state, statusReports } = this.#options
-    const up = statusReports.hosts().flatMap(({ id, downMs }) => (downMs === 0 ? id : []))
-    const nodes = `${up} ${statusReports.restartingNode()}`
-    const inputs = [state.records, statusReports.reports, nodes, JSON.stringify(capabilities)]
+    const upNodes = statusReports.hosts().flatMap(({ id, downMs }) => (downMs === 0 ? id : []))
+    // The inputs are compared with `===`, so values without a stable identity become strings.
+    const nodesKey = `${upNodes} ${statusReports.restartingNode()}`
+    const inputs = [state.records, statusReports.reports, nodesKey, JSON.stringify(capabilities)]
     const cached = this.#cached
     if (cached?.inputs.every((input, index) => input === inputs[index])) return cached.table
     const routes = routesOf(this.#view(capabilities))
-    const hop = makeInstanceToken(Buffer.from(state.records.key ?? '', 'hex'), serviceOwner('hop'))
+    const tokenKey = Buffer.from(state.records.key ?? '', 'hex')
+    const hop = makeInstanceToken(tokenKey, serviceOwner('hop'))
     const internalHosts = internalHostsOf(state.records)
     const content = JSON.stringify([routes, internalHosts])
-    const version = createHash('sha256').update(content).digest('hex').slice(0, 16)
+    const version = createHash('sha256').update(content).digest('hex').slice(0, VERSION_DIGITS)
     this.#cached = { inputs, table: { version, routes, hop, internalHosts } }
     return this.#cached.table
   }
 
   /** Records a status report from the router. */
   report({ url, version, busy }: RoutingStatus, capabilities = ALL_CAPABILITIES): void {
-    this.#busy = new Set(busy)
+    this.#busyInstances = new Set(busy)
     this.#inUse = { version, capabilities }
-    this.#reported.notify()
+    this.#reportSignal.notify()
     if (url === this.url) return
     this.url = url
     this.#options.statusReports.publish()
@@ -65,12 +67,12 @@ export class RouteTables {
 
   /** Records that the router has exited, so none of its requests are still in flight. */
   noteRouterGone(): void {
-    this.#busy = new Set()
+    this.#busyInstances = new Set()
   }
 
   /** Reports whether the router has in-flight requests to the instance. */
   isBusy(instance: string): boolean {
-    return this.#busy.has(instance)
+    return this.#busyInstances.has(instance)
   }
 
   /** Waits until the router, if there is one, uses the current route table. */
@@ -78,7 +80,7 @@ export class RouteTables {
     const isApplied = () =>
       !this.#inUse || this.table(this.#inUse.capabilities).version === this.#inUse.version
     // On a timeout, assume that the router has exited. It reports again after a restart.
-    if (!(await this.#reported.until(isApplied, APPLY_TIMEOUT_MS))) this.#inUse = undefined
+    if (!(await this.#reportSignal.until(isApplied, APPLY_TIMEOUT_MS))) this.#inUse = undefined
   }
 
   /** Returns the routes of all blueprints. */
@@ -101,3 +103,6 @@ export class RouteTables {
 
 /** Time to wait for the router to apply a table. A running router needs milliseconds. */
 const APPLY_TIMEOUT_MS = 1_000
+
+/** Hex digits of the digest that identifies a table. */
+const VERSION_DIGITS = 16

@@ -53,13 +53,13 @@ export function placedRoutes(view: RoutingView): readonly PlacedRoute[] {
   const targets = targetsOf(view)
   const candidates = ownedRoutes(view.records).flatMap((owned): Candidate[] => {
     const sliceTargets = targets.get(`${owned.blueprint}/${owned.slice}`) ?? []
-    const own = sliceTargets.filter(({ build }) => owned.builds.includes(build))
-    const isServed = own.some(({ target }) => !('isLeaving' in target && target.isLeaving))
-    return isSupported(owned, view.capabilities) ? [{ owned, own, isServed }] : []
+    const ownTargets = sliceTargets.filter(({ build }) => owned.builds.includes(build))
+    const isServed = ownTargets.some(({ target }) => !isLeavingTarget(target))
+    return isSupported(owned, view.capabilities) ? [{ owned, ownTargets, isServed }] : []
   })
   const byKey = Map.groupBy(candidates, ({ owned }) => routeKey(owned))
-  const placed: { readonly route: Route; readonly key: string; readonly precedence: number }[] = []
-  const best = new Map<string, (typeof placed)[0]>()
+  const placed: RankedRoute[] = []
+  const winners = new Map<string, RankedRoute>()
   for (const candidate of candidates) {
     const { builds, isWanted, isProvisional, ...route } = candidate.owned
     if (isProvisional && !candidate.isServed) continue
@@ -70,17 +70,24 @@ export function placedRoutes(view: RoutingView): readonly PlacedRoute[] {
     const precedence = precedenceOf(candidate)
     const entry = { route: { ...route, ...shares, isSticky }, key, precedence }
     placed.push(entry)
-    if (precedence > (best.get(key)?.precedence ?? 0)) best.set(key, entry)
+    if (precedence > (winners.get(key)?.precedence ?? 0)) winners.set(key, entry)
   }
-  return placed.map((it) => ({ route: it.route, isUsed: best.get(it.key) === it }))
+  return placed.map((it) => ({ route: it.route, isUsed: winners.get(it.key) === it }))
 }
+
+/** Reports whether a target is a local instance that is about to be stopped. */
+export function isLeavingTarget(target: Target): boolean {
+  return 'isLeaving' in target && target.isLeaving === true
+}
+
+type RankedRoute = { readonly route: Route; readonly key: string; readonly precedence: number }
 
 type BuildTarget = { readonly build: string; readonly target: Target }
 
 /** A route with the healthy instances of its own builds. */
 type Candidate = {
   readonly owned: OwnedRoute
-  readonly own: readonly BuildTarget[]
+  readonly ownTargets: readonly BuildTarget[]
   readonly isServed: boolean
 }
 
@@ -93,16 +100,17 @@ function pooledTargets(
   withSameKey: readonly Candidate[],
   record: BlueprintRecord | undefined,
 ): readonly BuildTarget[] {
-  if (withSameKey.length === 1) return candidate.own
+  if (withSameKey.length === 1) return candidate.ownTargets
   const canaryBuilds = canarySlices(record).map(({ build }) => build)
-  const pooled = withSameKey.flatMap(({ owned, own }) => {
-    if (optionsOf(owned) === optionsOf(candidate.owned)) return own
+  const pooled = withSameKey.flatMap(({ owned, ownTargets }) => {
+    if (optionsOf(owned) === optionsOf(candidate.owned)) return ownTargets
     if (owned.source !== candidate.owned.source) return []
-    return own.filter(({ build }) => canaryBuilds.includes(build))
+    return ownTargets.filter(({ build }) => canaryBuilds.includes(build))
   })
   return [...new Set(pooled)]
 }
 
+/** Returns a key that is equal for routes that differ only in their slice and rollout state. */
 function optionsOf({ slice, builds, isWanted, isProvisional, ...options }: OwnedRoute): string {
   return JSON.stringify(options)
 }
@@ -113,17 +121,23 @@ function optionsOf({ slice, builds, isWanted, isProvisional, ...options }: Owned
  * instance.
  */
 function precedenceOf({ owned: { source, isWanted }, isServed }: Candidate): number {
-  const servedBonus = isServed ? 3 : 0
-  if (!isWanted) return 1 + servedBonus
-  return (source === 'blueprint' ? 2 : 3) + servedBonus
+  const rank = isWanted ? RANKS[source] : RANKS.outgoing
+  return isServed ? rank + SERVED_BONUS : rank
 }
+
+const RANKS = { outgoing: 1, blueprint: 2, registered: 3 }
+
+/** The highest rank, so that any route with an instance outranks all routes without instances. */
+const SERVED_BONUS = RANKS.registered
 
 function isSupported(route: OwnedRoute, capabilities: RouterCapabilities): boolean {
   const { source, host, path, call, keepsPrefix } = route
   if (keepsPrefix && !capabilities.prefixes) return false
   const isRegisteredPrefix = source === 'registered' && path.endsWith('/*')
-  if (!capabilities.hosts && (host !== undefined || isRegisteredPrefix)) return false
-  return capabilities.calls || (call === undefined && !path.includes('{'))
+  const needsHosts = host !== undefined || isRegisteredPrefix
+  if (needsHosts && !capabilities.hosts) return false
+  const needsCalls = call !== undefined || path.includes('{')
+  return !needsCalls || capabilities.calls
 }
 
 /** Returns the healthy instances of each slice, by `<blueprint>/<slice>`. */
@@ -138,10 +152,14 @@ function targetsOf({ records, instances, self, restarting, routerOf }: RoutingVi
     const isReachable = isNodeUp || node === restarting
     if (state !== 'healthy' || !isReachable) continue
     const isLeaving = !staying.has(`${id} ${build}`)
-    const router = node === self ? undefined : routerOf(node)
-    if (node !== self && (router === undefined || isLeaving)) continue
-    const target =
-      router === undefined ? { instance: id, port, isLeaving } : { instance: id, router }
+    let target: Target
+    if (node === self) {
+      target = { instance: id, port, isLeaving }
+    } else {
+      const router = routerOf(node)
+      if (router === undefined || isLeaving) continue
+      target = { instance: id, router }
+    }
     const key = `${blueprint}/${slice}`
     targets.set(key, [...(targets.get(key) ?? []), { build, target }])
   }

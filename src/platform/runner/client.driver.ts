@@ -34,7 +34,7 @@ export class Runner {
   readonly #healthyTimes = new HealthyTimes()
   readonly #renewal: LeaseRenewal
   #socket: Socket | undefined
-  #retry: NodeJS.Timeout | undefined
+  #retryTimer: NodeJS.Timeout | undefined
   readonly #watchdog: NodeJS.Timeout
   /** Whether a runner started by this process is running, or has only just failed. */
   #isStarting = false
@@ -110,7 +110,7 @@ export class Runner {
   /** Disconnects, and leaves the runner running for the node's next process. */
   close(): void {
     this.#isClosed = true
-    clearTimeout(this.#retry)
+    clearTimeout(this.#retryTimer)
     clearInterval(this.#watchdog)
     this.#renewal.close()
     this.#socket?.destroy()
@@ -120,14 +120,14 @@ export class Runner {
     return this.#options.home ?? this.#options.directory
   }
 
-  /** Whether a runner is expected to respond. A retired runner is expected until it exits. */
+  /** Whether a runner is expected to respond. A retired runner must respond until it exits. */
   get #hasWork(): boolean {
     return !this.#isClosed && (this.#options.isRetired || this.#renewal.hasInstances)
   }
 
   #connectSoon(waitMs: number): void {
-    clearTimeout(this.#retry)
-    this.#retry = setTimeout(() => void this.#connect(), waitMs)
+    clearTimeout(this.#retryTimer)
+    this.#retryTimer = setTimeout(() => void this.#connect(), waitMs)
   }
 
   /** Opens the socket. Resolves on the runner's first message, or when the socket closes. */
@@ -148,7 +148,8 @@ export class Runner {
       })
       socket.on('error', ({ code }: NodeJS.ErrnoException) => {
         // Other errors do not mean that the runner is gone. EAGAIN means that its backlog is full.
-        if (!this.#hasWork || (code !== 'ENOENT' && code !== 'ECONNREFUSED')) return
+        const isRunnerGone = code === 'ENOENT' || code === 'ECONNREFUSED'
+        if (!this.#hasWork || !isRunnerGone) return
         if (this.#options.isRetired) void this.#cleanUpRetired()
         else this.#start()
       })
@@ -165,8 +166,8 @@ export class Runner {
   }
 
   /**
-   * Kills a runner that has stopped responding. Silence is counted in calls, not by the clock, so
-   * that a pause of the node itself is not blamed on the runner.
+   * Kills a runner that has stopped responding. Silence is counted in watchdog ticks, not by the
+   * clock, so that a pause of the node itself is not blamed on the runner.
    */
   #replaceIfSilent(): void {
     this.#silentMs = this.#hasWork ? this.#silentMs + ALIVE_MS : 0
@@ -178,7 +179,10 @@ export class Runner {
     void killRunner(this.#home)
   }
 
-  /** Kills the processes left by a retired runner, since no new runner in its home will do that. */
+  /**
+   * Kills the processes left by a retired runner, since no new runner will start in its home
+   * directory to do that.
+   */
   async #cleanUpRetired(): Promise<void> {
     this.close()
     await killRunner(this.#home)
@@ -188,13 +192,13 @@ export class Runner {
   #start(): void {
     if (this.#isStarting) return
     this.#isStarting = true
-    const nextMs = performance.now() + RESTART_INTERVAL_MS
+    const earliestRestartMs = performance.now() + RESTART_INTERVAL_MS
     const onExit = (failure: string | undefined) => {
       if (failure !== undefined) this.#options.onFailure(failure)
       const allowRestart = () => {
         this.#isStarting = false
       }
-      setTimeout(allowRestart, Math.max(nextMs - performance.now(), 0)).unref()
+      setTimeout(allowRestart, Math.max(earliestRestartMs - performance.now(), 0)).unref()
     }
     try {
       startRunner(this.#options.directory, onExit, this.#home)
@@ -216,7 +220,10 @@ const RESTART_INTERVAL_MS = 1_000
  */
 const SILENCE_TIMEOUT_MS = 30_000
 
-/** Time after which a quitting runner counts as frozen and is killed. Its instances get 10 s. */
+/**
+ * Time after which a quitting runner counts as frozen and is killed. It exceeds the 10 s that its
+ * instances get to stop.
+ */
 const QUIT_TIMEOUT_MS = 15_000
 
 /** Maximum wait for a runner's first report, in case the runner is frozen. */

@@ -24,19 +24,21 @@ export class HealthCheck {
     this.#diagnosis = new PortDiagnosis(spec, ports)
   }
 
-  async run(activity: () => Activity): Promise<Health> {
+  /** Probes the process. If its port has not opened yet, returns the latest diagnosis instead. */
+  async run(readActivity: () => Activity): Promise<Health> {
     const { health, portName } = await this.#probe()
     this.#wasEverHealthy ||= health.isHealthy
-    if (health.isHealthy || !health.isClosed || this.#wasEverHealthy) return health
+    if (!isPortClosed(health) || this.#wasEverHealthy) return health
     const nowMs = performance.now()
-    if (nowMs - this.#diagnosedMs >= DIAGNOSIS_INTERVAL_MS && !this.#diagnosedHealth?.isHealthy) {
-      const { pids, cpuMs } = activity()
+    const isDiagnosisDue = nowMs - this.#diagnosedMs >= DIAGNOSIS_INTERVAL_MS
+    if (isDiagnosisDue && !this.#diagnosedHealth?.isHealthy) {
+      const { pids, cpuMs } = readActivity()
       const listening = await listeningPorts(pids)
       const ageMs = nowMs - this.#startMs
       this.#diagnosedMs = nowMs
       // The program may have opened the port since the probe.
       const retry = await this.#probe()
-      if (retry.health.isHealthy || !retry.health.isClosed) return retry.health
+      if (!isPortClosed(retry.health)) return retry.health
       this.#diagnosedHealth = this.#diagnosis.diagnose({ ageMs, cpuMs, listening }, portName)
     }
     return this.#diagnosedHealth ?? health
@@ -49,12 +51,17 @@ export class HealthCheck {
   async #probe(): Promise<{ readonly health: Health; readonly portName?: string }> {
     const { health: path, healthPort: portName, isWorker } = this.#spec
     const { port, named } = this.#ports
+    const mainPortPath = portName === undefined ? path : undefined
     const health: Health = isWorker
       ? { isHealthy: true, isWorker }
-      : await probe(port, portName === undefined ? path : undefined)
+      : await probe(port, mainPortPath)
     if (portName === undefined || !health.isHealthy) return { health }
     return { health: await probe(named[portName] ?? 0, path), portName }
   }
+}
+
+function isPortClosed(health: Health): boolean {
+  return !health.isHealthy && health.isClosed === true
 }
 
 /**

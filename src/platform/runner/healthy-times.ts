@@ -5,7 +5,7 @@ import type { InstanceStatus } from './protocol.ts'
  * healthy.
  */
 export class HealthyTimes {
-  #sinceMs: ReadonlyMap<string, number> = new Map()
+  #healthySinceMs: ReadonlyMap<string, number> = new Map()
   #isRunnerOutdated = false
 
   /**
@@ -16,14 +16,15 @@ export class HealthyTimes {
     return this.#isRunnerOutdated
   }
 
+  /** Returns the statuses with `healthyMs` added to each healthy instance that is missing it. */
   complete(statuses: readonly InstanceStatus[], nowMs: number): readonly InstanceStatus[] {
     this.#isRunnerOutdated = statuses.some(({ healthyMs }) => healthyMs === undefined)
     const healthy = statuses.filter((it) => it.state === 'healthy' && it.healthyMs === undefined)
-    this.#sinceMs = new Map(
-      healthy.map(processKey).map((key) => [key, this.#sinceMs.get(key) ?? nowMs]),
+    this.#healthySinceMs = new Map(
+      healthy.map(processKey).map((key) => [key, this.#healthySinceMs.get(key) ?? nowMs]),
     )
     return statuses.map((status) => {
-      const sinceMs = this.#sinceMs.get(processKey(status))
+      const sinceMs = this.#healthySinceMs.get(processKey(status))
       return sinceMs === undefined ? status : { ...status, healthyMs: Math.round(nowMs - sinceMs) }
     })
   }

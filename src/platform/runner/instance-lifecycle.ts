@@ -19,7 +19,7 @@ export class Instance {
   #spec: InstanceSpec
   #phase: Phase = { kind: 'away' }
   /** The spec to start when the current process has exited. */
-  #next: InstanceSpec | undefined
+  #nextSpec: InstanceSpec | undefined
   #port = 0
   #ports: InstanceStatus['ports']
   #isWorker: boolean | undefined
@@ -31,8 +31,8 @@ export class Instance {
   #reason: string | undefined
   #lastCrash: InstanceStatus['lastCrash']
   #usage: Usage = NO_USAGE
-  /** When a majority last heard from the node, according to its `late` messages. */
-  #heardMs = Number.NEGATIVE_INFINITY
+  /** When a majority last acknowledged the node's heartbeat, according to its `late` messages. */
+  #acknowledgedMs = Number.NEGATIVE_INFINITY
 
   constructor(spec: InstanceSpec, turn: Turn) {
     this.#spec = spec
@@ -84,7 +84,7 @@ export class Instance {
 
   /** Returns when the next `tick` is due, given the time of the node's last `alive` message. */
   dueMs(aliveMs: number): number {
-    const leaseMs = this.#hasLease ? this.#leaseEndMs(aliveMs) : NEVER
+    const leaseMs = this.#dependsOnLease ? this.#leaseEndMs(aliveMs) : NEVER
     const phase = this.#phase
     switch (phase.kind) {
       case 'starting':
@@ -109,7 +109,7 @@ export class Instance {
 
   tick(turn: Turn): void {
     const phase = this.#phase
-    if (this.#hasLease && this.#isLeaseExpired(turn)) {
+    if (this.#dependsOnLease && this.#isLeaseExpired(turn)) {
       this.#stopForExpiredLease(turn)
     } else if (phase.kind === 'stopping' && turn.nowMs >= phase.killMs) {
       this.#phase = { ...phase, killMs: turn.nowMs + KILL_RETRY_MS }
@@ -151,7 +151,7 @@ export class Instance {
 
   /** Renews the lease from `atMs`, the time given by a `late` message. */
   renewLease(atMs: number): void {
-    this.#heardMs = Math.max(this.#heardMs, atMs)
+    this.#acknowledgedMs = Math.max(this.#acknowledgedMs, atMs)
   }
 
   recordUsage(usage: Usage): void {
@@ -168,25 +168,28 @@ export class Instance {
       // A crashed instance must still wait for its back-off, unless the revision has changed.
       const mustBackOff = phase.after === 'pause' && isSameRevision
       if (!mustBackOff) {
-        this.#next = spec
+        this.#nextSpec = spec
         this.#phase = { ...phase, after: 'start' }
       }
     } else if (phase.kind === 'away' || (!isSameRevision && phase.kind === 'pausing')) {
       this.#replace(spec)
       this.#start(turn)
     } else if (!isSameRevision) {
-      this.#next = spec
+      this.#nextSpec = spec
       this.#stop('start', turn)
     }
   }
 
+  /** Stops the instance permanently. `graceMaxMs` caps its grace period. */
   remove(turn: Turn, graceMaxMs = NEVER): void {
     if (this.#phase.kind !== 'stopping' && this.#hasProcess) this.#stop('go', turn)
     const phase = this.#phase
     const killMaxMs = turn.nowMs + graceMaxMs
     if (phase.kind === 'stopping') {
       this.#phase = { ...phase, after: 'go', killMs: Math.min(phase.killMs, killMaxMs) }
-    } else this.#phase = { kind: 'gone' }
+    } else {
+      this.#phase = { kind: 'gone' }
+    }
     turn.effects.push({ kind: 'report' })
   }
 
@@ -199,7 +202,7 @@ export class Instance {
   }
 
   /** Whether the expiry of the lease would change the current phase. */
-  get #hasLease(): boolean {
+  get #dependsOnLease(): boolean {
     const phase = this.#phase
     if (phase.kind === 'stopping') return !phase.isHurried
     return !['away', 'finished', 'gone'].includes(phase.kind)
@@ -210,7 +213,7 @@ export class Instance {
   }
 
   #leaseEndMs(aliveMs: number): number {
-    return Math.max(aliveMs, this.#heardMs) + this.#leaseMs
+    return Math.max(aliveMs, this.#acknowledgedMs) + this.#leaseMs
   }
 
   #stopForExpiredLease(turn: Turn): void {
@@ -253,7 +256,7 @@ export class Instance {
       this.#lastCrash = undefined
     }
     this.#spec = spec
-    this.#next = undefined
+    this.#nextSpec = undefined
     this.#reason = undefined
   }
 
@@ -289,13 +292,25 @@ export class Instance {
       this.#recordCrash(exit.reason, turn)
       this.#backOff(turn)
     } else if (phase.kind === 'stopping') {
-      if (phase.after === 'pause') this.#backOff(turn)
-      else if (phase.after === 'away') this.#phase = { kind: 'away' }
-      else if (phase.after === 'go') this.#phase = { kind: 'gone' }
-      else {
-        this.#replace(this.#next ?? this.#spec)
+      this.#finishStop(phase.after, turn)
+    }
+  }
+
+  #finishStop(after: AfterExit, turn: Turn): void {
+    switch (after) {
+      case 'pause':
+        this.#backOff(turn)
+        break
+      case 'away':
+        this.#phase = { kind: 'away' }
+        break
+      case 'go':
+        this.#phase = { kind: 'gone' }
+        break
+      case 'start':
+        this.#replace(this.#nextSpec ?? this.#spec)
         this.#start(turn)
-      }
+        break
     }
   }
 
@@ -311,50 +326,58 @@ export class Instance {
     this.#phase = { kind: 'pausing', untilMs: nowMs + backOffMs(BACK_OFF, this.#crashes) }
   }
 
-  /** Handles a probe result, and reports whether the status has changed. */
+  /** Handles a probe result. Returns whether the caller must report the instance's status. */
   #handleProbe(health: Health, turn: Turn): boolean {
     const phase = this.#phase
     if (health.isHealthy) this.#isWorker = health.isWorker
-    if (phase.kind === 'starting') {
-      if (health.isHealthy) {
-        this.#reason = undefined
-        this.#phase = {
-          kind: 'up',
-          sinceMs: turn.nowMs,
-          answeredMs: turn.nowMs,
-          passed: { firstMs: turn.nowMs, lastMs: turn.nowMs },
-          misses: 0,
-          probeMs: turn.nowMs + PROBE_FAST_INTERVAL_MS,
-        }
-        return true
+    if (phase.kind === 'starting') return this.#handleStartupProbe(phase, health, turn)
+    if (phase.kind === 'up') return this.#handleLivenessProbe(phase, health, turn)
+    return false
+  }
+
+  #handleStartupProbe(phase: StartingPhase, health: Health, { nowMs }: Turn): boolean {
+    if (health.isHealthy) {
+      this.#reason = undefined
+      this.#phase = {
+        kind: 'up',
+        sinceMs: nowMs,
+        answeredMs: nowMs,
+        passed: { firstMs: nowMs, lastMs: nowMs },
+        misses: 0,
+        probeMs: nowMs + PROBE_FAST_INTERVAL_MS,
       }
-      const pauseMs = Math.min(
-        Math.max((turn.nowMs - this.#startedMs) / 10, PROBE_MIN_INTERVAL_MS),
-        PROBE_FAST_INTERVAL_MS,
-      )
-      this.#phase = { ...phase, lastFailure: health, probeMs: turn.nowMs + pauseMs }
-      if (health.advice === undefined) return false
-      this.#reason = withAdvice(health.reason, health.advice)
       return true
     }
-    if (phase.kind !== 'up') return false
-    const before = this.#state
-    const answeredMs = health.isHealthy || !health.isSilent ? turn.nowMs : phase.answeredMs
-    if (turn.nowMs - answeredMs >= Math.max(this.#spec.startTimeoutMs, HANG_TIMEOUT_MS)) {
-      this.#fail(`has not responded for ${seconds(turn.nowMs - answeredMs)}`, turn)
+    const probeMs = nowMs + startupProbeIntervalMs(nowMs - this.#startedMs)
+    this.#phase = { ...phase, lastFailure: health, probeMs }
+    if (health.advice === undefined) return false
+    this.#reason = withAdvice(health.reason, health.advice)
+    return true
+  }
+
+  #handleLivenessProbe(phase: UpPhase, health: Health, turn: Turn): boolean {
+    const previousState = this.#state
+    const hasResponded = health.isHealthy || !health.isSilent
+    const answeredMs = hasResponded ? turn.nowMs : phase.answeredMs
+    const silentMs = turn.nowMs - answeredMs
+    if (silentMs >= Math.max(this.#spec.startTimeoutMs, HANG_TIMEOUT_MS)) {
+      this.#fail(`has not responded for ${seconds(silentMs)}`, turn)
       return false
     }
     const misses = health.isHealthy ? 0 : phase.misses + 1
-    const firstMs = before === 'healthy' ? phase.passed.firstMs : turn.nowMs
+    const firstMs = previousState === 'healthy' ? phase.passed.firstMs : turn.nowMs
     const passed = health.isHealthy ? { firstMs, lastMs: turn.nowMs } : phase.passed
     const isNewlyHealthy = turn.nowMs - firstMs < NEWLY_HEALTHY_MS
     const isSteady = health.isHealthy && !isNewlyHealthy
     const probeMs = turn.nowMs + (isSteady ? PROBE_INTERVAL_MS : PROBE_FAST_INTERVAL_MS)
     this.#phase = { ...phase, answeredMs, passed, misses, probeMs }
     this.#reason = health.isHealthy || misses < MISSES_MAX ? undefined : health.reason
-    return isNewlyHealthy || this.#state !== before
+    return isNewlyHealthy || this.#state !== previousState
   }
 }
+
+type StartingPhase = Extract<Phase, { kind: 'starting' }>
+type UpPhase = Extract<Phase, { kind: 'up' }>
 
 const NEVER = Number.POSITIVE_INFINITY
 const NO_USAGE: Usage = { memoryBytes: 0, cpuMs: 0 }
@@ -372,14 +395,14 @@ const STABLE_MS = 5 * 60_000
 
 /**
  * Shortest probe interval at startup. A small module listens after 60 ms, and probing a closed port
- * is cheap. The interval grows to a tenth of the time since the start.
+ * is cheap.
  */
 const PROBE_MIN_INTERVAL_MS = 5
 const PROBE_FAST_INTERVAL_MS = 1_000
 const PROBE_INTERVAL_MS = 5_000
 
 /**
- * A newly healthy instance is probed every second for this long, since rollouts wait for its
+ * Period in which a newly healthy instance is probed every second, since rollouts wait for its
  * `healthyMs`.
  */
 const NEWLY_HEALTHY_MS = 10_000
@@ -400,6 +423,11 @@ const HANG_TIMEOUT_MS = 30_000
 const EXPIRED_LEASE_GRACE_MS = 1_500
 
 const KILL_RETRY_MS = 1_000
+
+/** Returns a tenth of the time since the start, within the limits for the probe interval. */
+function startupProbeIntervalMs(ageMs: number): number {
+  return Math.min(Math.max(ageMs / 10, PROBE_MIN_INTERVAL_MS), PROBE_FAST_INTERVAL_MS)
+}
 
 function withAdvice(reason: string, advice: string | undefined): string {
   return advice === undefined ? reason : `${reason}; ${advice}`

@@ -27,14 +27,17 @@ export type Phase =
       readonly after: AfterExit
       readonly isHurried: boolean
     }
+  /** The process has crashed, and restarts when its back-off ends at `untilMs`. */
   | { readonly kind: 'pausing'; readonly untilMs: number }
   /** The lease has expired. The instance is stopped until the node sends a list. */
   | { readonly kind: 'away' }
   /** A task has ended. It never starts again. */
   | { readonly kind: 'finished'; readonly exit: TaskExit }
+  /** The instance was removed, and has no process. */
   | { readonly kind: 'gone' }
 
 /**
- * What to do when a stopping process has exited: restart, back off, await the node, or remove it.
+ * What to do when a stopping process has exited: restart it (`start`), back off after a crash
+ * (`pause`), wait for the node (`away`), or remove the instance (`go`).
  */
 export type AfterExit = 'start' | 'pause' | 'away' | 'go'

@@ -51,50 +51,53 @@ export class InstanceProcess {
   }
 
   /**
-   * Runs the program on `previousPort` if that is free, otherwise on a port that is not in `taken`.
-   * Calls `started` when the process exists. Resolves with the exit reason when all its processes
-   * have exited.
+   * Runs the program on `previousPort` if that is free, otherwise on a port that is not in
+   * `takenPorts`. Calls `onStarted` when the process exists. Resolves with the exit reason when all
+   * its processes have exited.
    */
   async run(
     previousPort: number,
-    taken: ReadonlySet<number>,
-    started: (pid: number, ports: Ports) => void,
+    takenPorts: ReadonlySet<number>,
+    onStarted: (pid: number, ports: Ports) => void,
   ): Promise<string> {
     const { listen } = this.spec
-    if (listen === undefined) return this.#run(previousPort, taken, started)
+    if (listen === undefined) return this.#run(previousPort, takenPorts, onStarted)
     const sockets = await this.#listeners.join(listen)
-    return this.#run(previousPort, taken, started, sockets).finally(() =>
+    return this.#run(previousPort, takenPorts, onStarted, sockets).finally(() =>
       this.#listeners.leave(listen, sockets),
     )
   }
 
   async #run(
     previousPort: number,
-    taken: ReadonlySet<number>,
-    started: (pid: number, ports: Ports) => void,
+    takenPorts: ReadonlySet<number>,
+    onStarted: (pid: number, ports: Ports) => void,
     sockets: readonly number[] = [],
   ): Promise<string> {
     const { spec } = this
-    const ports = await this.#choosePorts(previousPort, taken)
+    const ports = await this.#choosePorts(previousPort, takenPorts)
     if (ports === undefined) return 'cannot start: all ports are in use'
     const reason = reasonNotToStart(spec)
     if (reason !== undefined) return reason
     try {
       await writeFiles(spec, ports)
       if (this.#isStopRequested) return 'was stopped before it started'
-      return await this.#supervise(launch(spec, ports, sockets), ports, started)
+      return await this.#supervise(launch(spec, ports, sockets), ports, onStarted)
     } finally {
       // If this fails, the files are removed later together with the working directory.
       await removeFiles(spec).catch(() => undefined)
     }
   }
 
-  async #choosePorts(previousPort: number, taken: ReadonlySet<number>): Promise<Ports | undefined> {
-    const port = await freePort(portsFor(this.#name, previousPort, taken))
+  async #choosePorts(
+    previousPort: number,
+    takenPorts: ReadonlySet<number>,
+  ): Promise<Ports | undefined> {
+    const port = await freePort(portsFor(this.#name, previousPort, takenPorts))
     if (port === undefined) return undefined
     const named: Record<string, number> = {}
     for (const name of this.spec.ports ?? []) {
-      const used = new Set([...taken, port, ...Object.values(named)])
+      const used = new Set([...takenPorts, port, ...Object.values(named)])
       const namedPort = await freePort(portsFor(`${name}:${this.#name}`, 0, used))
       if (namedPort === undefined) return undefined
       named[name] = namedPort
@@ -105,15 +108,15 @@ export class InstanceProcess {
   async #supervise(
     child: ChildProcess,
     ports: Ports,
-    started: (pid: number, ports: Ports) => void,
+    onStarted: (pid: number, ports: Ports) => void,
   ): Promise<string> {
     this.#healthCheck = new HealthCheck(this.spec, ports)
     this.#child = child
-    const exited = exitReasonOf(child)
+    const exited = waitForExit(child)
     const output = new LastOutput()
     if (child.pid !== undefined) {
       this.#applyLimits(child.pid)
-      started(child.pid, ports)
+      onStarted(child.pid, ports)
       for (const name of ['stdout', 'stderr'] as const) {
         child[name]?.on('data', (chunk: Buffer) => {
           this.#log.write(name, chunk)
@@ -123,7 +126,7 @@ export class InstanceProcess {
     }
     const reason = await exited
     await this.#waitForDescendants()
-    if (this.spec.task !== undefined) await outputOf(child)
+    if (this.spec.task !== undefined) await waitForOutput(child)
     return output.outOfMemory(child) ?? reason
   }
 
@@ -155,8 +158,8 @@ export class InstanceProcess {
   updateFamily(table: readonly ProcessEntry[]): readonly ProcessEntry[] {
     this.#cgroup?.restoreLimits()
     const pid = this.#pid
-    const first = table.filter((entry) => entry.pid === pid || entry.group === pid)
-    this.#family = familyOf([...this.#family, ...first], table)
+    const groupMembers = table.filter((entry) => entry.pid === pid || entry.group === pid)
+    this.#family = familyOf([...this.#family, ...groupMembers], table)
     return this.#family
   }
 
@@ -180,11 +183,11 @@ export class InstanceProcess {
   yield(isYielding: boolean): void {
     const pid = this.#pid
     // The pid of an exited process may have been reused.
-    const hasExited = this.#child?.exitCode !== null || this.#child.signalCode !== null
-    if (pid === undefined || hasExited || isYielding === this.#isYielding) return
-    if (this.#cgroup?.yield(isYielding) || setSessionPriority(pid, isYielding)) {
-      this.#isYielding = isYielding
-    }
+    const isRunning = this.#child?.exitCode === null && this.#child.signalCode === null
+    if (pid === undefined || !isRunning) return
+    if (isYielding === this.#isYielding) return
+    const isApplied = this.#cgroup?.yield(isYielding) || setSessionPriority(pid, isYielding)
+    if (isApplied) this.#isYielding = isYielding
   }
 
   get #pid(): number | undefined {
@@ -231,10 +234,11 @@ export class InstanceProcess {
   }
 }
 
-/** Kills the processes in `known` and their descendants, and waits until they have exited. */
-export async function killFamily(known: readonly Identity[]): Promise<void> {
-  while (known.length > 0) {
-    const family = familyOf(known, await listProcesses())
+/** Kills the processes in `roots` and their descendants, and waits until they have exited. */
+export async function killFamily(roots: readonly Identity[]): Promise<void> {
+  if (roots.length === 0) return
+  for (;;) {
+    const family = familyOf(roots, await listProcesses())
     if (family.length === 0) return
     for (const { pid } of family) signal(pid, 'SIGKILL')
     await sleep(EXIT_POLL_INTERVAL_MS)
@@ -269,7 +273,7 @@ function reasonNotToStart({ command, cwd }: InstanceSpec): string | undefined {
   return undefined
 }
 
-function exitReasonOf(child: ChildProcess): Promise<string> {
+function waitForExit(child: ChildProcess): Promise<string> {
   return new Promise((resolve) => {
     child.on('error', ({ message }) => {
       if (child.pid === undefined) resolve(`cannot start: ${message}`)
@@ -282,20 +286,23 @@ function exitReasonOf(child: ChildProcess): Promise<string> {
 }
 
 /** Waits until the output of an exited program has been read from its pipes. */
-async function outputOf({ stdout, stderr }: ChildProcess): Promise<void> {
+async function waitForOutput({ stdout, stderr }: ChildProcess): Promise<void> {
   const signal = AbortSignal.timeout(OUTPUT_TIMEOUT_MS)
   await Promise.allSettled([stdout, stderr].map((pipe) => pipe && finished(pipe, { signal })))
 }
 
-/** A descendant that has escaped its session may keep the pipes open. */
+/**
+ * Maximum wait for the remaining output. A descendant that has escaped its session may keep the
+ * pipes open.
+ */
 const OUTPUT_TIMEOUT_MS = 2_000
 
-/** Sends a signal, and reports whether any process received it. */
-function signal(pid: number, name: NodeJS.Signals | 0): boolean {
+/** Sends a signal to a process, or to a process group if `pid` is negative. */
+function signal(pid: number, name: NodeJS.Signals): void {
   try {
-    return process.kill(pid, name)
+    process.kill(pid, name)
   } catch {
-    return false
+    // The process has already exited, or belongs to another user.
   }
 }
 

@@ -23,18 +23,24 @@ export class LastOutput {
     const chunks = this.#chunks[stream]
     chunks.push(chunk)
     this.#sizes[stream] += chunk.length
+    // Drop the oldest chunk while the others still hold `KEPT_BYTES`.
     while (this.#sizes[stream] - (chunks[0]?.length ?? 0) >= KEPT_BYTES) {
       this.#sizes[stream] -= chunks.shift()?.length ?? 0
     }
   }
 
   /** Returns the exit reason if the program ran out of memory, and undefined otherwise. */
-  outOfMemory({ exitCode, signalCode }: ExitStatus): string | undefined {
+  outOfMemory(status: ExitStatus): string | undefined {
     const { stdout, stderr } = this.#chunks
     const text = new TextDecoder('utf-8').decode(concat([...stdout, ...stderr]))
-    const java = exitCode === JAVA_OOM_EXIT_CODE ? JAVA_OOM.exec(text)?.[1] : undefined
-    const isAborted = signalCode === 'SIGABRT' && V8_OOM.test(text)
-    const area = isAborted ? 'JavaScript heap' : java?.trim()
+    const area = exhaustedArea(status, text)
     return area && `ran out of memory (${area}): increase its memory setting`
   }
+}
+
+/** Returns the memory area that V8 or the JVM reported as exhausted before it exited. */
+function exhaustedArea({ exitCode, signalCode }: ExitStatus, output: string): string | undefined {
+  if (signalCode === 'SIGABRT' && V8_OOM.test(output)) return 'JavaScript heap'
+  if (exitCode === JAVA_OOM_EXIT_CODE) return JAVA_OOM.exec(output)?.[1]?.trim()
+  return undefined
 }

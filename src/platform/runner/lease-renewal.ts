@@ -67,7 +67,8 @@ export class LeaseRenewal {
   }
 
   #sendHeartbeat(): void {
-    // A node that has just started has no list yet, and renews the list of its previous process.
+    // A node that has just started has no list yet. Its heartbeats renew the instances that its
+    // previous process listed.
     const isUpToDate = this.#isListSent || this.#instances === undefined
     if (!this.#lease.isCurrent()) this.#sendLate()
     else if (isUpToDate) this.#send?.({ kind: 'alive' })

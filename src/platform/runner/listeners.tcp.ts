@@ -12,7 +12,7 @@ type Listener = { readonly socket: BoundSocket; users: number }
  * the backlog until a program accepts them.
  */
 export class Listeners {
-  readonly #open = new Map<string, Promise<Listener>>()
+  readonly #byAddress = new Map<string, Promise<Listener>>()
 
   /**
    * Opens or reuses the sockets for `spec`, and returns their file descriptors. Rejects if an
@@ -23,7 +23,7 @@ export class Listeners {
     const joined: ListenAddress[] = []
     const descriptors: number[] = []
     try {
-      for (const address of addressesIn(spec)) {
+      for (const address of publicAddressesOf(spec)) {
         descriptors.push(await this.#join(address))
         joined.push(address)
       }
@@ -31,7 +31,7 @@ export class Listeners {
       for (const address of joined) await this.#leave(address)
       throw cause
     }
-    for (const address of loopbackAddressesIn(spec)) {
+    for (const address of loopbackAddressesOf(spec)) {
       // The program reports the missing socket, and keeps serving on its other sockets.
       const descriptor = await this.#join(address).catch(() => undefined)
       if (descriptor !== undefined) descriptors.push(descriptor)
@@ -41,45 +41,52 @@ export class Listeners {
 
   /** Releases the sockets that `join` returned, and closes each socket that has no other user. */
   async leave(spec: ListenSpec, descriptors: readonly number[]): Promise<void> {
-    const addresses = [...addressesIn(spec), ...loopbackAddressesIn(spec)]
-    for (const address of addresses.slice(0, descriptors.length)) await this.#leave(address)
+    const addresses = [...publicAddressesOf(spec), ...loopbackAddressesOf(spec)]
+    // The loopback address comes last, and has no descriptor if it could not be opened.
+    const joined = addresses.slice(0, descriptors.length)
+    for (const address of joined) await this.#leave(address)
   }
 
   async #join(address: ListenAddress): Promise<number> {
     const key = JSON.stringify(address)
-    const opening = this.#open.get(key) ?? open(address)
-    this.#open.set(key, opening)
+    const opening = this.#byAddress.get(key) ?? open(address)
+    this.#byAddress.set(key, opening)
     try {
       const listener = await opening
       listener.users++
       return listener.socket.fd()
     } catch (cause) {
-      this.#open.delete(key)
+      this.#byAddress.delete(key)
       throw cause
     }
   }
 
   async #leave(address: ListenAddress): Promise<void> {
     const key = JSON.stringify(address)
-    const listener = await this.#open.get(key)
+    const listener = await this.#byAddress.get(key)
     if (listener === undefined) return
     listener.users--
     if (listener.users > 0) return
-    this.#open.delete(key)
+    this.#byAddress.delete(key)
     listener.socket.close()
   }
 }
 
 type ListenAddress = Pick<ListenSpec, 'host' | 'ports'> & {
-  /** Keeps the loopback socket apart from a public socket that is configured with the same port. */
+  /**
+   * Part of the socket's key, so that the loopback socket is never shared with a public socket that
+   * has the same port.
+   */
   readonly isInternal?: true
 }
 
-function addressesIn({ host, ports, tlsPorts }: ListenSpec): readonly ListenAddress[] {
-  return [{ host, ports }, ...(tlsPorts === undefined ? [] : [{ host, ports: tlsPorts }])]
+function publicAddressesOf({ host, ports, tlsPorts }: ListenSpec): readonly ListenAddress[] {
+  const addresses = [{ host, ports }]
+  if (tlsPorts !== undefined) addresses.push({ host, ports: tlsPorts })
+  return addresses
 }
 
-function loopbackAddressesIn({ loopbackPort }: ListenSpec): readonly ListenAddress[] {
+function loopbackAddressesOf({ loopbackPort }: ListenSpec): readonly ListenAddress[] {
   return loopbackPort === undefined
     ? []
     : [{ host: '127.0.0.1', ports: [loopbackPort], isInternal: true }]
@@ -99,6 +106,7 @@ async function open({ host, ports }: ListenAddress): Promise<Listener> {
   throw new Error(`${range} in use on ${host}`)
 }
 
+/** Binds a socket. Returns undefined if the port is in use. */
 function bind(host: string, port: number): BoundSocket | undefined {
   try {
     return new BoundSocket({ host, port })

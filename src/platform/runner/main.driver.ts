@@ -33,6 +33,8 @@ const REPORT_INTERVAL_MS = 5_000
 /** Value of O_CLOEXEC on Linux, on all architectures that Node supports. */
 const CLOSE_ON_EXEC = 0o2000000
 
+const STDERR_FD = 2
+
 const [data = '.', home = data] = process.argv.slice(2)
 process.title = 'aether-runner'
 process.umask(0o022)
@@ -51,12 +53,12 @@ await killFamily(readRecord(home).instances)
 const runner = (await listProcesses()).find(({ pid }) => pid === process.pid)
 writeRecord(home, { runner, instances: [] })
 
-let recorded = ''
+let recordedKey = ''
 const nodes = new Set<Socket>()
 const host = new InstanceHost({ data, home }, cgroups, {
-  found: saveProcesses,
-  changed: report,
-  ended: () => process.exit(0),
+  onScanned: saveProcesses,
+  onStatusChanged: report,
+  onShutDown: () => process.exit(0),
 })
 const server = createServer((node) => {
   nodes.add(node)
@@ -110,8 +112,10 @@ function isReachable(): boolean {
 
 /** Saves the list of processes if it has changed. After a failed write, the next call retries. */
 function saveProcesses(instances: readonly ProcessEntry[]): void {
-  const members = instances.map(({ pid, start }) => `${pid} ${start}`).join()
-  if (members !== recorded && writeRecord(home, { runner, instances })) recorded = members
+  const key = instances.map(({ pid, start }) => `${pid} ${start}`).join()
+  if (key === recordedKey) return
+  const isWritten = writeRecord(home, { runner, instances })
+  if (isWritten) recordedKey = key
 }
 
 function report(): void {
@@ -133,7 +137,7 @@ function closeInheritedFiles(): void {
   for (const name of readdirSync(process.platform === 'linux' ? '/proc/self/fd' : '/dev/fd')) {
     const file = Number(name)
     try {
-      if (file > 2 && isInherited(file)) closeSync(file)
+      if (file > STDERR_FD && isInherited(file)) closeSync(file)
     } catch {
       // The descriptor that listed the directory is already closed.
     }

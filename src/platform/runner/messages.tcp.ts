@@ -15,12 +15,19 @@ export function receiveMessages(socket: Socket, onMessage: (message: unknown) =>
     for (const [index, piece] of pieces.entries()) {
       parts.push(piece)
       length += piece.length
-      if (length > MESSAGE_BYTES_MAX) return void socket.destroy()
+      if (length > MESSAGE_BYTES_MAX) {
+        socket.destroy()
+        return
+      }
+      // No newline follows the last piece, so its message is incomplete.
       if (index === pieces.length - 1) return
       const message = parseJsonObject(parts.join(''))
       parts = []
       length = 0
-      if (message === undefined) return void socket.destroy()
+      if (message === undefined) {
+        socket.destroy()
+        return
+      }
       onMessage(message)
     }
   })

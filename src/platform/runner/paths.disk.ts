@@ -23,7 +23,7 @@ export function usedRunnerHomes(data: string): string[] {
   return homes
 }
 
-/** Returns the directory that the runner of tasks uses in place of the node's data directory. */
+/** Returns the directory that the task runner uses in place of the node's data directory. */
 export function taskDirectory(data: string): string {
   return join(runnerDirectory(data), 'tasks')
 }
@@ -50,11 +50,13 @@ export function socketPath(data: string): string {
       `the path is ${excessBytes} bytes too long; choose a data directory with a shorter path`,
     )
   }
-  const descriptor = descriptors.get(directory)
-  if (descriptor !== undefined) return `/proc/self/fd/${descriptor}/${SOCKET}`
-  makeDirectory(directory)
-  descriptors.set(directory, openSync(directory, 'r'))
-  return socketPath(data)
+  let descriptor = descriptors.get(directory)
+  if (descriptor === undefined) {
+    makeDirectory(directory)
+    descriptor = openSync(directory, 'r')
+    descriptors.set(directory, descriptor)
+  }
+  return `/proc/self/fd/${descriptor}/${SOCKET}`
 }
 
 const SOCKET = 'socket'
@@ -62,4 +64,5 @@ const SOCKET = 'socket'
 /** Size of `sun_path` (108 bytes on Linux, 104 on macOS), minus the terminating zero. */
 const PATH_BYTES_MAX = process.platform === 'linux' ? 107 : 103
 
+/** Open file descriptors of the directories whose socket path is too long, by directory. */
 const descriptors = new Map<string, number>()

@@ -15,7 +15,7 @@ export class PortDiagnosis {
   readonly #spec: InstanceSpec
   readonly #ports: Ports
   /** Age and CPU time of the process when it was last seen busy. */
-  #busy = { ageMs: 0, cpuMs: 0 }
+  #lastBusy = { ageMs: 0, cpuMs: 0 }
 
   constructor(spec: InstanceSpec, ports: Ports) {
     this.#spec = spec
@@ -23,16 +23,16 @@ export class PortDiagnosis {
   }
 
   /**
-   * Diagnoses a closed port. `name` is the port's name, unless it is the main port. Returns
-   * undefined if the program may still be starting.
+   * Diagnoses a closed port. `portName` is undefined for the main port. Returns undefined if the
+   * program may still be starting.
    */
-  diagnose({ ageMs, cpuMs, listening }: Observation, name?: string): Health | undefined {
+  diagnose({ ageMs, cpuMs, listening }: Observation, portName?: string): Health | undefined {
     const { startTimeoutMs, mayBeWorker } = this.#spec
     const { port, named } = this.#ports
-    if (cpuMs - this.#busy.cpuMs > IDLE_CPU_MS) this.#busy = { ageMs, cpuMs }
-    const idleMs = ageMs - this.#busy.ageMs
+    if (cpuMs - this.#lastBusy.cpuMs > IDLE_CPU_MS) this.#lastBusy = { ageMs, cpuMs }
+    const idleMs = ageMs - this.#lastBusy.ageMs
     const isIdle = idleMs >= Math.max(IDLE_MS, startTimeoutMs / IDLE_DIVISOR)
-    const expected = name === undefined ? port : (named[name] ?? 0)
+    const expected = portName === undefined ? port : (named[portName] ?? 0)
     const closed = { isHealthy: false, isSilent: true } as const
     if (listening.includes(expected)) {
       const reason = `its port ${expected} is not reachable on 127.0.0.1`
@@ -42,15 +42,16 @@ export class PortDiagnosis {
         advice: 'make it listen on the address in the HOST environment variable',
       }
     }
-    const unexpected = listening.filter((it) => it !== port && !Object.values(named).includes(it))
+    const assigned = [port, ...Object.values(named)]
+    const unexpected = listening.filter((it) => !assigned.includes(it))
     const hasAgent = hasJavaAgent(this.#spec)
     const looksLikeWorker = unexpected.length === 0 || hasAgent
     if (mayBeWorker && looksLikeWorker && ageMs >= startTimeoutMs / 2) {
       return { isHealthy: true, isWorker: true }
     }
     if (unexpected.length > 0) {
-      const variable = name === undefined ? 'PORT' : `PORT_${name.toUpperCase()}`
-      const placeholder = name === undefined ? '{port}' : `{port:${name}}`
+      const variable = portName === undefined ? 'PORT' : `PORT_${portName.toUpperCase()}`
+      const placeholder = portName === undefined ? '{port}' : `{port:${portName}}`
       return {
         ...closed,
         reason: `it listens on port ${unexpected.join(', ')} instead of its assigned port ${expected}`,
@@ -58,7 +59,7 @@ export class PortDiagnosis {
         isHopeless: isIdle && !hasAgent,
       }
     }
-    if (name !== undefined || idleMs < IDLE_MS) return undefined
+    if (portName !== undefined || idleMs < IDLE_MS) return undefined
     const advice = 'if it never opens a port, set port = false (aether run --no-port)'
     return { ...closed, reason: `nothing is listening on its port ${port}`, advice }
   }
@@ -79,6 +80,8 @@ function hasJavaAgent({ env }: InstanceSpec): boolean {
  * and a starting JVM uses all that it can get.
  */
 const IDLE_CPU_MS = 250
+
+/** Minimum time without CPU activity after which a process counts as idle. */
 const IDLE_MS = 10_000
 
 /** A program may idle for `start_timeout` divided by this value between opening two ports. */

@@ -11,11 +11,19 @@ export type RunnerHomes = {
   readonly retired: readonly string[]
 }
 
+/**
+ * Chooses the current home: that of a compatible runner, else a home without a runner, else a new
+ * home.
+ */
 export async function chooseHomes(data: string): Promise<RunnerHomes> {
   const homes = usedRunnerHomes(data)
   const pids = await runningPids(homes)
-  const own = inheritanceOf(process.pid)
-  const isCompatible = (pid: number) => (inheritanceOf(pid) ?? own) === own
+  const ownAttributes = inheritanceOf(process.pid)
+  const isCompatible = (pid: number) => {
+    const attributes = inheritanceOf(pid)
+    // A runner that cannot be inspected is assumed to be compatible.
+    return attributes === undefined || attributes === ownAttributes
+  }
   const compatible = [...pids].find(([, pid]) => isCompatible(pid))?.[0]
   const vacant = homes.find((home) => !pids.has(home))
   const current = compatible ?? vacant ?? runnerHome(data, homes.length)

@@ -33,9 +33,9 @@ export class InstanceHost {
     this.#cgroups = cgroups
     this.#events = events
     this.#watch = new Watch(this.#running, {
-      found: events.found,
-      measured: (usages) => this.step({ kind: 'measured', usages }),
-      overran: (id) => this.step({ kind: 'overran', id }),
+      onScanned: events.onScanned,
+      onMeasured: (usages) => this.step({ kind: 'measured', usages }),
+      onMemoryExceeded: (id) => this.step({ kind: 'overran', id }),
     })
     this.#schedule()
   }
@@ -47,7 +47,7 @@ export class InstanceHost {
   step(input: RunnerInput): void {
     const effects = this.#supervisor.step(input, nowMs())
     for (const effect of effects) this.#perform(effect)
-    if (effects.some(({ kind }) => kind === 'report')) this.#events.changed()
+    if (effects.some(({ kind }) => kind === 'report')) this.#events.onStatusChanged()
     this.#schedule()
   }
 
@@ -62,7 +62,7 @@ export class InstanceHost {
   #perform(effect: RunnerEffect): void {
     switch (effect.kind) {
       case 'start':
-        if (this.#mayStart(effect.spec)) void this.#start(effect.spec, effect.port)
+        if (this.#claimStart(effect.spec)) void this.#start(effect.spec, effect.port)
         break
       case 'terminate':
         this.#running.get(effect.id)?.terminate()
@@ -80,11 +80,16 @@ export class InstanceHost {
     }
   }
 
-  /** Reports whether an instance may start. A task that must not start ends immediately. */
-  #mayStart({ id, task }: InstanceSpec): boolean {
-    const exit = task && markTaskStarted(this.#data, id)
-    if (exit !== undefined) queueMicrotask(() => this.step({ kind: 'ended', id, ...exit }))
-    return exit === undefined
+  /**
+   * Reports whether an instance may start. For a task, records the start on disk first, and reports
+   * an exit instead if the task must not start.
+   */
+  #claimStart({ id, task }: InstanceSpec): boolean {
+    if (task === undefined) return true
+    const exit = markTaskStarted(this.#data, id)
+    if (exit === undefined) return true
+    queueMicrotask(() => this.step({ kind: 'ended', id, ...exit }))
+    return false
   }
 
   async #start(spec: InstanceSpec, previousPort: number): Promise<void> {
@@ -95,15 +100,17 @@ export class InstanceHost {
     const instance = new InstanceProcess(spec, log, name, this.#listeners, this.#cgroups)
     this.#running.set(id, instance)
     const others = this.statuses.filter((other) => other.id !== id)
-    const taken = new Set(others.flatMap(({ port, ports = {} }) => [port, ...Object.values(ports)]))
-    const started = (pid: number, { port, named }: Ports) => {
+    const takenPorts = new Set(
+      others.flatMap(({ port, ports = {} }) => [port, ...Object.values(ports)]),
+    )
+    const onStarted = (pid: number, { port, named }: Ports) => {
       if (spec.task === undefined) log.note(`started as process ${pid} on port ${port}`)
       this.step({ kind: 'started', id, pid, port, ports: spec.ports && named })
       this.#watch.changed()
     }
     // An error in one instance must not crash the runner and the other instances.
     const reason = await instance
-      .run(previousPort, taken, started)
+      .run(previousPort, takenPorts, onStarted)
       .catch((error: Error) => `cannot start: ${error.message}`)
     if (instance.hasOverrun) this.step({ kind: 'overran', id })
     log.flush()
@@ -128,21 +135,22 @@ export class InstanceHost {
     this.#logs.delete(id)
     await log?.close()
     const hasLog = (id: string) => this.#logs.has(id)
-    // With several runners, the instances of the others would look deleted.
+    // With several runners, the instances of the other runners would look deleted.
     if (await isOnlyRunner(this.#data, this.#home)) await removeOldLogs(this.#data, hasLog)
   }
 
   async #probe(id: string): Promise<void> {
-    const probed = this.#running.get(id)
-    const health = await probed?.checkHealth()
-    if (health && probed === this.#running.get(id)) this.step({ kind: 'probed', id, health })
+    const instance = this.#running.get(id)
+    const health = await instance?.checkHealth()
+    const isSameProcess = instance === this.#running.get(id)
+    if (health && isSameProcess) this.step({ kind: 'probed', id, health })
   }
 
   async #shutDown(): Promise<void> {
     clearTimeout(this.#timer)
     this.#watch.close()
     await Promise.all([...this.#logs.values()].map((log) => log.close()))
-    this.#events.ended()
+    this.#events.onShutDown()
   }
 }
 
@@ -150,11 +158,11 @@ type Directories = { readonly data: string; readonly home: string }
 
 export type HostEvents = {
   /** Called once a second with the processes of all instances. */
-  readonly found: (family: readonly ProcessEntry[]) => void
+  readonly onScanned: (family: readonly ProcessEntry[]) => void
   /** Called when an instance's status has changed. */
-  readonly changed: () => void
+  readonly onStatusChanged: () => void
   /** Called when nothing is left to run, so that the runner can exit. */
-  readonly ended: () => void
+  readonly onShutDown: () => void
 }
 
 /** Returns the name prefix for the cgroups of a runner's instances. */

@@ -25,7 +25,7 @@ export class Runners {
   readonly #options: RunnerOptions
   readonly #current = newSlot()
   readonly #retired: readonly RunnerSlot[]
-  readonly #reported = new ChangeSignal(systemClock)
+  readonly #reportSignal = new ChangeSignal(systemClock)
   #specs: readonly InstanceSpec[] | undefined
 
   /** Connects to all existing runners, and resolves when they have reported their instances. */
@@ -65,7 +65,7 @@ export class Runners {
   /** Waits until only the instances in `ids` have a process, or `graceMs` plus a margin is over. */
   async untilOnly(ids: readonly string[], graceMs: number): Promise<void> {
     const remains = ({ id, pid }: InstanceStatus) => pid !== undefined && !ids.includes(id)
-    await this.#reported.until(() => !this.#statuses.some(remains), graceMs + KILL_MARGIN_MS)
+    await this.#reportSignal.until(() => !this.#statuses.some(remains), graceMs + KILL_MARGIN_MS)
   }
 
   /** Stops all instances and runners, and resolves when they have exited. */
@@ -97,7 +97,7 @@ export class Runners {
         slot.statuses = statuses
         if (this.#retired.length > 0) this.#distribute()
         this.#options.onState(this.#statuses)
-        this.#reported.notify()
+        this.#reportSignal.notify()
       },
     })
   }
@@ -108,7 +108,8 @@ export class Runners {
     if (specs === undefined || this.#retired.some(({ statuses }) => statuses === undefined)) return
     for (const slot of this.#retired) {
       // Never add an instance back to a retired runner's list, or it would start there again.
-      const allowed = specs.filter(({ id }) => slot.list?.some((it) => it.id === id) ?? true)
+      const { list: previous = specs } = slot
+      const allowed = specs.filter(({ id }) => previous.some((spec) => spec.id === id))
       sendIfChanged(slot, keptByRetired(allowed, slot.statuses ?? []))
     }
     const retired = this.#retired.flatMap(({ statuses = [] }) => statuses)
@@ -121,8 +122,10 @@ function newSlot(): RunnerSlot {
 }
 
 function sendIfChanged(slot: RunnerSlot, list: readonly InstanceSpec[]): void {
-  const before = slot.list
-  if (before?.length === list.length && list.every((spec, index) => spec === before[index])) return
+  const previous = slot.list
+  const isUnchanged =
+    previous?.length === list.length && list.every((spec, index) => spec === previous[index])
+  if (isUnchanged) return
   slot.list = list
   slot.runner?.run(list)
 }

@@ -34,14 +34,16 @@ export function startRunner(
   child.on('error', ({ message }) => onExit(message))
   child.on('exit', (code, signal) => {
     if (code === 0) return onExit(undefined)
-    onExit(errorIn(path) ?? `exited with ${signal ?? `code ${code}`}`)
+    const status = signal ?? `code ${code}`
+    onExit(readFirstError(path) ?? `exited with ${status}`)
   })
 }
 
 /**
- * Returns the first error in the runner's stderr file, or undefined if it or the file is missing.
+ * Returns the first error in the runner's stderr file, or undefined if there is no error or no
+ * file.
  */
-function errorIn(stderrPath: string): string | undefined {
+function readFirstError(stderrPath: string): string | undefined {
   try {
     return readFileSync(stderrPath, 'utf8').match(/^\w*Error.*$/m)?.[0]
   } catch {

@@ -13,6 +13,7 @@ export type InstanceInput =
   /** The instance's process has exited, or failed to start. */
   | ({ readonly kind: 'ended'; readonly id: string } & TaskExit)
   | { readonly kind: 'probed'; readonly id: string; readonly health: Health }
+  /** The instance has exceeded its memory limit. */
   | { readonly kind: 'overran'; readonly id: string }
 
 /** The result of a health check. */

@@ -96,8 +96,8 @@ export class Supervisor {
   }
 
   #exitIfIdle(nowMs: number, effects: RunnerEffect[]): void {
-    // Stay while a node is connected, even if all leases have expired. A frozen node would send its
-    // stale list to the next runner.
+    // Keep running while a node is connected, even if all leases have expired. A frozen node would
+    // send its stale list to the next runner.
     const isNeeded = [...this.#instances.values()].some(({ isAway }) => this.#hasNode || !isAway)
     if (isNeeded) {
       this.#idleSinceMs = undefined

@@ -5,9 +5,10 @@ import { logDirectory } from './paths.disk.ts'
 import { TASK_INTERRUPTED } from './task-exit.ts'
 
 /**
- * Records that a task starts, or returns why it must not. The record is the task's log directory. It
- * protects against a node that resends its list after the runner has died. It needs no sync, since a
- * node process that starts after a power loss never allows the start.
+ * Records that a task is starting, by creating its log directory. Returns the exit to report
+ * instead if the task must not start. The record prevents a second start when a node resends its
+ * list after the runner has died. It needs no sync, since a node process that starts after a power
+ * loss never allows the start.
  */
 export function markTaskStarted(data: string, id: string) {
   const directory = logDirectory(data, id)

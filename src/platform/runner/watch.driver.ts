@@ -7,9 +7,9 @@ import { listProcesses } from './system/process-table.process.ts'
 
 export type WatchEvents = {
   /** Called with the processes of all instances. */
-  readonly found: (family: readonly ProcessEntry[]) => void
-  readonly measured: (usages: readonly ({ readonly id: string } & Usage)[]) => void
-  readonly overran: (id: string) => void
+  readonly onScanned: (family: readonly ProcessEntry[]) => void
+  readonly onMeasured: (usages: readonly ({ readonly id: string } & Usage)[]) => void
+  readonly onMemoryExceeded: (id: string) => void
 }
 
 /**
@@ -53,7 +53,7 @@ export class Watch {
 
   #enforceLimits(): void {
     for (const [id, instance] of this.#running) {
-      if (instance.hasOverrun) this.#events.overran(id)
+      if (instance.hasOverrun) this.#events.onMemoryExceeded(id)
       instance.yield(this.#pressure.isHigh)
     }
   }
@@ -65,16 +65,16 @@ export class Watch {
     const table = await listProcesses().catch(() => undefined)
     this.#isScanning = false
     if (table === undefined) return
-    this.#events.found(
-      [...this.#running.values()].flatMap((instance) => instance.updateFamily(table)),
-    )
+    const processes: ProcessEntry[] = []
+    for (const instance of this.#running.values()) processes.push(...instance.updateFamily(table))
+    this.#events.onScanned(processes)
     const usages = [...this.#running].map(([id, { usage }]) => ({ id, ...usage }))
     this.#pressure.recordSample(
       new Map(usages.map(({ id, cpuMs }) => [id, cpuMs])),
       performance.now(),
     )
     this.#enforceLimits()
-    this.#events.measured(usages)
+    this.#events.onMeasured(usages)
   }
 }
 

@@ -30,5 +30,6 @@ export function remainingOn(node: NodeId, records: Records): string | undefined 
   const tasks = unfinishedTasks(records.tasks).flatMap((task) =>
     task.node === node ? task.id : [],
   )
-  return [...instances, ...tasks, ...detached, ...services].join(', ') || undefined
+  const remaining = [...instances, ...tasks, ...detached, ...services]
+  return remaining.length === 0 ? undefined : remaining.join(', ')
 }

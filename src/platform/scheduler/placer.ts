@@ -56,14 +56,17 @@ export class Placer {
 
   /** Explains why no node has room for another instance. */
   explain(wanted: Wanted): string {
-    const open = this.#hosts.filter(acceptsInstances)
-    if (open.length === 0) return 'no node can currently run instances'
-    const withJava = open.filter((host) => hasJava(host, wanted))
+    const available = this.#hosts.filter(acceptsInstances)
+    if (available.length === 0) return 'no node can currently run instances'
+    const withJava = available.filter((host) => hasJava(host, wanted))
     if (withJava.length === 0) {
-      const found = [...new Set(open.flatMap(({ javas }) => javas))].sort((a, b) => a - b)
+      const versions = [...new Set(available.flatMap(({ javas }) => javas))].sort((a, b) => a - b)
       const installed =
-        found.length === 0 ? 'no node has Java installed' : `nodes have Java ${found.join(', ')}`
-      return `it needs Java ${wanted.java}${wanted.isJavaExact ? '' : ' or newer'}, but ${installed}`
+        versions.length === 0
+          ? 'no node has Java installed'
+          : `nodes have Java ${versions.join(', ')}`
+      const required = wanted.isJavaExact ? `Java ${wanted.java}` : `Java ${wanted.java} or newer`
+      return `it needs ${required}, but ${installed}`
     }
     const free = withJava.map((host) => `${host.id} ${inMegabytes(this.#freeBytesOf(host))}`)
     return `it needs ${inMegabytes(wanted.memoryBytes)} of memory, but the free memory per node is: ${free.join(', ')}`
@@ -77,6 +80,7 @@ export class Placer {
     )
   }
 
+  /** Returns a node's sort key for `reserve`. The lowest key wins. */
   #rankOf(host: Host, { slice, build }: Wanted): readonly number[] {
     const zoneOf = ({ id, zone }: Host) => zone ?? id
     const inZone = this.#hosts.filter((other) => zoneOf(other) === zoneOf(host))

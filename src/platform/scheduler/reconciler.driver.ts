@@ -9,7 +9,13 @@ import type { Report } from '../../cluster/index.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import type { StatusReports } from '../agent/status-reports.driver.ts'
 import { directoriesChange } from '../data/directories.ts'
-import { ASSIGNMENTS, BLUEPRINTS, encodeBlueprintRecord, encodeRecord } from '../state/records.ts'
+import {
+  ASSIGNMENTS,
+  BLUEPRINTS,
+  type BlueprintRecord,
+  encodeBlueprintRecord,
+  encodeRecord,
+} from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
 import { isLeader } from './leader.ts'
 import { nextRecord } from './rollback.ts'
@@ -39,8 +45,8 @@ export class Reconciler {
   readonly #options: ReconcilerOptions
   readonly #clock: MonotonicClock
   #lastStep = Promise.resolve()
-  /** Time since which each blueprint's rollout looks failed. A node's report may just be late. */
-  readonly #failingSince = new Map<string, number>()
+  /** Time since which each blueprint's rollout has looked failed. */
+  readonly #failingSinceMs = new Map<string, number>()
   #leaderSinceMs: number | undefined
   #isRequestingReports = false
   /** Last logged error by blueprint, to avoid logging it repeatedly. */
@@ -100,7 +106,8 @@ export class Reconciler {
     for (const decision of decide(world)) {
       const { name } = decision
       try {
-        failure = (await this.#apply(decision, world)) ?? failure
+        const result = await this.#apply(decision, world)
+        failure = result ?? failure
         this.#lastErrors.delete(name)
       } catch (cause) {
         const reason = errorMessage(cause)
@@ -129,8 +136,8 @@ export class Reconciler {
     }
     this.#leaderSinceMs ??= this.#clock.nowMs()
     if (this.#clock.nowMs() - this.#leaderSinceMs >= SETTLE_MS) return true
-    const known = this.#options.statusReports.nodes()
-    if (status.members.every(({ id }) => known.has(id))) return true
+    const reportedNodes = this.#options.statusReports.nodes()
+    if (status.members.every(({ id }) => reportedNodes.has(id))) return true
     this.#requestReports()
     return false
   }
@@ -162,14 +169,14 @@ export class Reconciler {
   }
 
   async #apply(decision: Decision, world: World): Promise<JobResult> {
-    const { control, state, newRequestId, lastLines, report } = this.#options
+    const { control, state, newRequestId, lastLines } = this.#options
     const { name, assignment, progress } = decision
     // Require the revisions that the decision was based on, so that a stale write is rejected.
     const assigned = world.assignments.get(name)
-    const read = world.blueprints.get(name)
+    const blueprint = world.blueprints.get(name)
     const operations: ControlOperation[] = []
     const preconditions: ControlPrecondition[] = [
-      { key: BLUEPRINTS + name, revision: read?.revision ?? 'absent' },
+      { key: BLUEPRINTS + name, revision: blueprint?.revision ?? 'absent' },
       { key: ASSIGNMENTS + name, revision: assigned?.revision ?? 'absent' },
     ]
     if (this.#options.isKnownByAll('data-directories')) {
@@ -182,53 +189,53 @@ export class Reconciler {
     else if (JSON.stringify(assignment) !== JSON.stringify(assigned?.record)) {
       operations.push({ kind: 'put', key, value: encodeRecord(assignment) })
     }
-    if (read !== undefined && this.#isConfirmed(decision)) {
-      const { canary, state: before } = read.record
-      const hasRolloutFailed =
-        progress.kind === 'failed' && (before === 'changing' || canary !== undefined)
-      const log =
-        hasRolloutFailed && progress.instance
-          ? await lastLines(progress.instance, progress.reason)
-          : []
-      const record = nextRecord(read.record, decision, log)
+    if (blueprint !== undefined && this.#confirmProgress(decision)) {
+      const hasRolloutFailed = progress.kind === 'failed' && isRollingOut(blueprint.record)
+      let log: readonly string[] = []
+      if (hasRolloutFailed && progress.instance) {
+        log = await lastLines(progress.instance, progress.reason)
+      }
+      const record = nextRecord(blueprint.record, decision, log)
       if (record !== undefined) {
-        operations.push({
-          kind: 'put',
-          key: BLUEPRINTS + name,
-          value: encodeBlueprintRecord(record),
-        })
-        const { failure, state: reached, desired } = record
-        if (hasRolloutFailed) {
-          report('warn', ROLLOUT_FAILED, { blueprint: name, ...failure, log: undefined })
-        } else {
-          report('info', ROLLOUT_FINISHED, {
-            blueprint: name,
-            revision: desired.revision,
-            state: reached,
-          })
-        }
+        const value = encodeBlueprintRecord(record)
+        operations.push({ kind: 'put', key: BLUEPRINTS + name, value })
+        if (hasRolloutFailed) this.#logRolloutFailed(name, record)
+        else this.#logRolloutFinished(name, record)
       }
     }
     if (operations.length === 0) return undefined
     const written = await control.write(operations, { preconditions, requestId: newRequestId() })
     // Reload the records, which also shows whether a write with an unknown outcome succeeded.
     await state.read()
-    return written.ok || written.error.kind === 'conflict' ? undefined : err(written.error)
+    if (written.ok || written.error.kind === 'conflict') return undefined
+    return err(written.error)
+  }
+
+  #logRolloutFailed(blueprint: string, { failure }: BlueprintRecord): void {
+    this.#options.report('warn', ROLLOUT_FAILED, { blueprint, ...failure, log: undefined })
+  }
+
+  #logRolloutFinished(blueprint: string, { desired, state }: BlueprintRecord): void {
+    this.#options.report('info', ROLLOUT_FINISHED, { blueprint, revision: desired.revision, state })
   }
 
   /**
    * Reports whether a decision's progress can be recorded. A failure must first persist for
    * `FAILURE_CONFIRM_MS`.
    */
-  #isConfirmed({ name, progress: { kind } }: Decision): boolean {
+  #confirmProgress({ name, progress: { kind } }: Decision): boolean {
     if (kind !== 'failed') {
-      this.#failingSince.delete(name)
+      this.#failingSinceMs.delete(name)
       return true
     }
-    const since = this.#failingSince.get(name) ?? this.#clock.nowMs()
-    this.#failingSince.set(name, since)
-    return this.#clock.nowMs() - since >= FAILURE_CONFIRM_MS
+    const sinceMs = this.#failingSinceMs.get(name) ?? this.#clock.nowMs()
+    this.#failingSinceMs.set(name, sinceMs)
+    return this.#clock.nowMs() - sinceMs >= FAILURE_CONFIRM_MS
   }
+}
+
+function isRollingOut({ state, canary }: BlueprintRecord): boolean {
+  return state === 'changing' || canary !== undefined
 }
 
 const ROLLOUT_FINISHED = 'a blueprint rollout finished'
@@ -243,4 +250,5 @@ const POLL_INTERVAL_MS = 500
  */
 const SETTLE_MS = 15_000
 
+/** Time for which a failure must persist, since a node's report may just be late. */
 const FAILURE_CONFIRM_MS = 1_500

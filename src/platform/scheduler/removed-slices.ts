@@ -21,20 +21,21 @@ export type Replacement = 'healthy' | 'starting' | 'needs-room'
 export function nextRemoved(
   removed: readonly Instance[],
   replacement: Replacement,
-  situation: SchedulingContext,
+  context: SchedulingContext,
 ): readonly Instance[] {
   const next = removed.map((instance) => {
-    const isUseless =
-      !situation.hasVersion(instance) &&
-      situation.healthOf(instance.id) !== undefined &&
-      !isHealthy(instance, situation)
-    const shouldStop = replacement === 'healthy' || isUseless || situation.mustStopFirst(instance)
+    const isUnhealthyOrphan =
+      !context.hasVersion(instance) &&
+      context.healthOf(instance.id) !== undefined &&
+      !isHealthy(instance, context)
+    const shouldStop =
+      replacement === 'healthy' || isUnhealthyOrphan || context.mustStopFirst(instance)
     return markLeavingIf(instance, shouldStop)
   })
   if (replacement !== 'needs-room' || next.some(({ isLeaving }) => isLeaving)) return next
   // Evict the last instance of a slice only if no slice has a spare.
   const spare = next.filter((it) => next.some((other) => other !== it && other.slice === it.slice))
-  const evicted = leastUseful(spare.length > 0 ? spare : next, 1, situation)
+  const evicted = leastUseful(spare.length > 0 ? spare : next, 1, context)
   return next.map((instance) => markLeavingIf(instance, evicted.has(instance)))
 }
 
@@ -42,16 +43,14 @@ export function nextRemoved(
 export function needsRoom(
   wanted: Wanted,
   current: readonly Instance[],
-  situation: SchedulingContext,
+  context: SchedulingContext,
 ): boolean {
   const updated = current.filter(({ build }) => build === wanted.build)
   const placed = wanted.isSingleton || wanted.hasData ? current : updated
-  const awaited = awaitedDirectories(wanted, current, situation)
-  if (awaited.some(situation.isLost)) return false
-  return (
-    placed.length < wanted.instances &&
-    current.every(({ isLeaving }) => !isLeaving) &&
-    updated.every((instance) => isStable(instance, wanted, situation)) &&
-    (awaited.length > 0 || !situation.placer.hasRoom(wanted))
-  )
+  const awaited = awaitedDirectories(wanted, current, context)
+  if (awaited.some(context.isLost)) return false
+  if (placed.length >= wanted.instances) return false
+  if (current.some(({ isLeaving }) => isLeaving)) return false
+  if (!updated.every((instance) => isStable(instance, wanted, context))) return false
+  return awaited.length > 0 || !context.placer.hasRoom(wanted)
 }

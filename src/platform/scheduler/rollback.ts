@@ -32,7 +32,9 @@ export function nextRecord(
   if (state === 'failed') return undefined
   const newFailure = failureOf(desired, progress, log)
   const failedRevisions = [...failed, desired.revision].slice(-FAILED_MAX)
-  if (good === undefined || failure?.revision === desired.revision - 1) {
+  // A rollback gets the revision number after the failed revision, and is never rolled back itself.
+  const isRollback = failure?.revision === desired.revision - 1
+  if (good === undefined || isRollback) {
     return { ...record, state: 'failed', failure: failure ?? newFailure, failed: failedRevisions }
   }
   const restored = { ...good, revision: desired.revision + 1 }

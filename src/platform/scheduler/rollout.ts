@@ -39,67 +39,72 @@ export type SchedulingContext = {
 export function nextInstances(
   wanted: Wanted,
   current: readonly Instance[],
-  situation: SchedulingContext,
+  context: SchedulingContext,
 ): readonly Instance[] {
-  const kept = current.filter((instance) => !isGone(instance, wanted, situation))
-  if (wanted.hasData) return nextWithData(wanted, kept, situation)
-  if (wanted.isSingleton) return nextSingleton(wanted, kept, situation)
-  return replaceRolling(wanted, kept, situation)
+  const kept = current.filter((instance) => !isGone(instance, wanted, context))
+  if (wanted.hasData) return nextWithData(wanted, kept, context)
+  if (wanted.isSingleton) return nextSingleton(wanted, kept, context)
+  return replaceRolling(wanted, kept, context)
 }
 
 /**
  * Reports whether an instance can be dropped from the assignment. An instance with data waits for
  * its lost node, since a replacement would start empty.
  */
-function isGone(instance: Instance, { hasData }: Wanted, situation: SchedulingContext): boolean {
-  if (instance.isLeaving) return situation.hasEnded(instance) || situation.isLost(instance)
-  return situation.isLost(instance) && !hasData
+function isGone(instance: Instance, { hasData }: Wanted, context: SchedulingContext): boolean {
+  if (instance.isLeaving) return context.hasEnded(instance) || context.isLost(instance)
+  return context.isLost(instance) && !hasData
 }
 
 function nextSingleton(
   wanted: Wanted,
   kept: readonly Instance[],
-  situation: SchedulingContext,
+  context: SchedulingContext,
 ): readonly Instance[] {
   // An instance that used to have data is stopped, so that its id stays with the directory.
-  const staying = kept.filter((it) => !it.isLeaving && !hasDirectory(it, situation))
-  const surplus = leastUseful(staying, staying.length - wanted.instances, situation)
+  const staying = kept.filter((it) => !it.isLeaving && !hasDirectory(it, context))
+  const surplus = leastUseful(staying, staying.length - wanted.instances, context)
   const remaining = kept.map((it) => markLeavingIf(it, surplus.has(it) || !staying.includes(it)))
   if (staying.length < wanted.instances) {
     if (mustWait(wanted, kept)) return remaining
-    return [...remaining, ...start(wanted, wanted.instances - staying.length, situation)]
+    return [...remaining, ...placeInstances(wanted, wanted.instances - staying.length, context)]
   }
-  if (situation.placer.hasRoom(wanted) && staying.some(situation.isDraining)) {
-    return remaining.map((instance) => markLeavingIf(instance, situation.isDraining(instance)))
+  if (context.placer.hasRoom(wanted) && staying.some(context.isDraining)) {
+    return remaining.map((instance) => markLeavingIf(instance, context.isDraining(instance)))
   }
-  return replaceInPlace(wanted, remaining, situation)
+  return replaceInPlace(wanted, remaining, context)
 }
 
 /** Runs one instance per ordinal, on the ordinal's existing directory or on a new directory. */
 function nextWithData(
   wanted: Wanted,
   kept: readonly Instance[],
-  situation: SchedulingContext,
+  context: SchedulingContext,
 ): readonly Instance[] {
   const { slice, build } = wanted
-  const existing = directoriesFor(slice, wanted.instances, situation.directories)
+  const existing = directoriesFor(slice, wanted.instances, context.directories)
   // Instances of a revision without data are upgraded in place, and get new directories there.
-  const stateless = kept.filter((it) => !it.isLeaving && !hasDirectory(it, situation))
-  const missing = wanted.instances - existing.length - stateless.length
-  const surplus = leastUseful(stateless, -missing, situation)
+  const stateless = kept.filter((it) => !it.isLeaving && !hasDirectory(it, context))
+  const missingCount = wanted.instances - existing.length - stateless.length
+  const surplusCount = Math.max(0, -missingCount)
+  const surplus = leastUseful(stateless, surplusCount, context)
   const remaining = kept.map((instance) => {
     const isNeeded = stateless.includes(instance)
       ? !surplus.has(instance)
       : existing.some((it) => isSamePlace(it, instance))
     return markLeavingIf(instance, !isNeeded)
   })
-  if (mustWait(wanted, kept)) return replaceInPlace(wanted, remaining, situation)
-  const reattached = awaitedDirectories(wanted, kept, situation)
-    .filter((it) => !situation.isLost(it) && situation.placer.reserveOn(it.node, wanted))
-    .map(({ id, node }) => ({ id, slice, build, node, isLeaving: false }))
-  const all = [...remaining, ...reattached, ...start(wanted, missing, situation)]
+  if (mustWait(wanted, kept)) return replaceInPlace(wanted, remaining, context)
+  const reattached: Instance[] = []
+  for (const directory of awaitedDirectories(wanted, kept, context)) {
+    if (context.isLost(directory)) continue
+    const { id, node } = directory
+    const isReserved = context.placer.reserveOn(node, wanted)
+    if (isReserved) reattached.push({ id, slice, build, node, isLeaving: false })
+  }
+  const all = [...remaining, ...reattached, ...placeInstances(wanted, missingCount, context)]
   const isIncomplete = all.filter(({ isLeaving }) => !isLeaving).length < wanted.instances
-  return isIncomplete && wanted.isNew ? all : replaceInPlace(wanted, all, situation)
+  return isIncomplete && wanted.isNew ? all : replaceInPlace(wanted, all, context)
 }
 
 /** Reports whether a singleton must wait for its predecessor, which may run even while leaving. */
@@ -125,14 +130,14 @@ export function awaitedDirectories(
 function replaceInPlace(
   wanted: Wanted,
   current: readonly Instance[],
-  situation: SchedulingContext,
+  context: SchedulingContext,
 ): readonly Instance[] {
   const staying = current.filter(({ isLeaving }) => !isLeaving)
-  const isServing = (instance: Instance) => isHealthy(instance, situation)
+  const isServing = (instance: Instance) => isHealthy(instance, context)
   const old = staying.filter(({ build }) => build !== wanted.build)
   const updated = staying.filter(({ build }) => build === wanted.build)
   const next = old.find((instance) => !isServing(instance)) ?? old[0]
-  const isDone = (instance: Instance) => isStable(instance, wanted, situation)
+  const isDone = (instance: Instance) => isStable(instance, wanted, context)
   if (next === undefined || !updated.every(isDone)) return current
   return current.map((it) => (it === next ? { ...it, build: wanted.build } : it))
 }
@@ -140,29 +145,31 @@ function replaceInPlace(
 function replaceRolling(
   wanted: Wanted,
   kept: readonly Instance[],
-  situation: SchedulingContext,
+  context: SchedulingContext,
 ): readonly Instance[] {
   const staying = kept.filter(({ isLeaving }) => !isLeaving)
-  const updated = staying.filter((it) => it.build === wanted.build && !situation.isDraining(it))
+  const updated = staying.filter((it) => it.build === wanted.build && !context.isDraining(it))
   const old = staying.filter((instance) => !updated.includes(instance))
   // Stopping an instance on a draining node frees no usable memory.
-  const occupying = old.filter((instance) => !situation.isDraining(instance))
-  const healthy = updated.filter((instance) => isStable(instance, wanted, situation)).length
-  const missing = wanted.instances - updated.length
-  const batchSize = Math.ceil(wanted.instances / BATCHES) - (updated.length - healthy)
-  const startCount = old.length === 0 ? missing : Math.min(missing, batchSize)
-  const started = start(wanted, startCount, situation)
+  const occupying = old.filter((instance) => !context.isDraining(instance))
+  const stableCount = updated.filter((instance) => isStable(instance, wanted, context)).length
+  const missingCount = wanted.instances - updated.length
+  const startingCount = updated.length - stableCount
+  const batchSlots = Math.ceil(wanted.instances / BATCHES) - startingCount
+  const startCount = old.length === 0 ? missingCount : Math.min(missingCount, batchSlots)
+  const started = placeInstances(wanted, startCount, context)
   // If a new instance does not fit, stop old instances one at a time to make room, but never the
   // only instance.
-  const isStuck = started.length === 0 && missing > 0 && batchSize > 0
-  const isOnlyInstance = old.length + healthy === 1
+  const isStuck = started.length === 0 && missingCount > 0 && batchSlots > 0
+  const isOnlyInstance = old.length + stableCount === 1
   const isAnyLeaving = kept.length !== staying.length
-  const makesRoom = isStuck && occupying.length > 0 && !isOnlyInstance && !isAnyLeaving
-  const needed = Math.max(0, wanted.instances - healthy)
-  const oldKept = makesRoom ? Math.min(needed, old.length - 1) : needed
+  const mustMakeRoom = isStuck && occupying.length > 0 && !isOnlyInstance && !isAnyLeaving
+  const neededCount = Math.max(0, wanted.instances - stableCount)
+  const oldKeptCount = mustMakeRoom ? Math.min(neededCount, old.length - 1) : neededCount
+  const stoppable = mustMakeRoom ? occupying : old
   const surplus = new Set([
-    ...leastUseful(makesRoom ? occupying : old, old.length - oldKept, situation),
-    ...leastUseful(updated, -missing, situation),
+    ...leastUseful(stoppable, old.length - oldKeptCount, context),
+    ...leastUseful(updated, updated.length - wanted.instances, context),
   ])
   return [...kept.map((instance) => markLeavingIf(instance, surplus.has(instance))), ...started]
 }
@@ -171,7 +178,11 @@ function replaceRolling(
 const BATCHES = 3
 
 /** Places up to `count` new instances, as long as there is room. */
-function start(wanted: Wanted, count: number, { placer, newId }: SchedulingContext): Instance[] {
+function placeInstances(
+  wanted: Wanted,
+  count: number,
+  { placer, newId }: SchedulingContext,
+): Instance[] {
   const started: Instance[] = []
   while (started.length < count) {
     const node = placer.reserve(wanted)
@@ -190,19 +201,26 @@ function start(wanted: Wanted, count: number, { placer, newId }: SchedulingConte
 export function leastUseful(
   candidates: readonly Instance[],
   count: number,
-  situation: SchedulingContext,
+  context: SchedulingContext,
 ): ReadonlySet<Instance> {
   const neighbours = ({ node }: Instance) =>
     candidates.filter((other) => other.node === node).length
-  const usefulness = (instance: Instance) =>
-    (isHealthy(instance, situation) ? 10_000 : 0) +
-    (situation.hasVersion(instance) ? 1_000 : 0) -
-    (situation.isDraining(instance) ? 500 : 0) -
-    neighbours(instance)
-  return new Set(
-    [...candidates].sort((a, b) => usefulness(a) - usefulness(b)).slice(0, Math.max(0, count)),
-  )
+  const usefulness = (instance: Instance) => {
+    let score = -neighbours(instance)
+    if (isHealthy(instance, context)) score += WEIGHTS.healthy
+    if (context.hasVersion(instance)) score += WEIGHTS.restartable
+    if (context.isDraining(instance)) score -= WEIGHTS.draining
+    return score
+  }
+  const sorted = candidates.toSorted((a, b) => usefulness(a) - usefulness(b))
+  return new Set(sorted.slice(0, Math.max(0, count)))
 }
+
+/**
+ * Weights of the criteria of `leastUseful`. Each outweighs all later criteria, as long as a node
+ * has fewer than 500 of the candidates.
+ */
+const WEIGHTS = { healthy: 10_000, restartable: 1_000, draining: 500 }
 
 export function markLeavingIf(instance: Instance, isLeaving: boolean): Instance {
   return isLeaving && !instance.isLeaving ? { ...instance, isLeaving } : instance
@@ -217,12 +235,13 @@ export function isHealthy(
   return health?.state === 'healthy' && health.build === build
 }
 
+/** Reports whether an instance runs its assigned build, and has stayed healthy for long enough. */
 export function isStable(
   instance: Instance,
   { minHealthyMs = 0, workerMinHealthyMs = minHealthyMs, isNew }: Wanted,
-  situation: SchedulingContext,
+  context: SchedulingContext,
 ): boolean {
-  const health = situation.healthOf(instance.id)
+  const health = context.healthOf(instance.id)
   const requiredMs = isNew && health?.isWorker ? workerMinHealthyMs : minHealthyMs
   return health?.build === instance.build && hasStayedHealthy(health, requiredMs)
 }
@@ -251,39 +270,41 @@ export type Progress =
 export function progressOf(
   wanted: Wanted,
   current: readonly Instance[],
-  situation: SchedulingContext,
+  context: SchedulingContext,
 ): Progress {
   const updated = current.filter(({ build, isLeaving }) => build === wanted.build && !isLeaving)
   for (const { id, build } of updated) {
-    const health = situation.healthOf(id)
+    const health = context.healthOf(id)
     if (health?.build !== build || health.state === 'healthy') continue
-    // A previously healthy build may be unhealthy only until this rollout completes.
+    // Only a new build fails by being unhealthy. A build that was healthy before may recover when
+    // this rollout completes.
     const hasRelapsed = health.state === 'unhealthy' && wanted.isNew
     const hasFailed = health.state === 'failed' || health.restarts >= CRASHES_MAX || hasRelapsed
-    if (hasFailed)
+    if (hasFailed) {
       return { kind: 'failed', instance: id, reason: health.reason ?? 'it has crashed' }
+    }
   }
-  const healthy = updated.filter((instance) => isStable(instance, wanted, situation)).length
-  if (healthy === wanted.instances && current.length === healthy) return { kind: 'done' }
-  const [awaited] = awaitedDirectories(wanted, current, situation)
+  const stableCount = updated.filter((instance) => isStable(instance, wanted, context)).length
+  if (stableCount === wanted.instances && current.length === stableCount) return { kind: 'done' }
+  const [awaited] = awaitedDirectories(wanted, current, context)
   if (awaited !== undefined && current.every(({ isLeaving }) => !isLeaving)) {
-    const reason = whyUnattached(awaited, wanted, situation)
+    const reason = whyUnattached(awaited, wanted, context)
     return { kind: 'failed', instance: undefined, reason }
   }
-  const isWaiting = current.length > updated.length || healthy < updated.length
+  const isWaiting = current.length > updated.length || stableCount < updated.length
   if (updated.length >= wanted.instances || isWaiting) return { kind: 'under-way' }
-  return { kind: 'failed', instance: undefined, reason: situation.placer.explain(wanted) }
+  return { kind: 'failed', instance: undefined, reason: context.placer.explain(wanted) }
 }
 
 function whyUnattached(
   directory: DataDirectory,
   wanted: Wanted,
-  situation: SchedulingContext,
+  context: SchedulingContext,
 ): string {
   const { id, node } = directory
-  const obstacle = situation.isLost(directory)
+  const obstacle = context.isLost(directory)
     ? `is down or was removed. To discard the data and start the instance with an empty data directory: aether blueprint delete-data ${shellWord(id)}`
-    : situation.placer.obstacleOn(node, wanted)
+    : context.placer.obstacleOn(node, wanted)
   return `the instance needs the data directory ${id} on ${node}, but ${node} ${obstacle}`
 }
 

@@ -95,7 +95,7 @@ function decideOn(name: string, world: World, placer: Placer): Decision {
   const hasData = ({ build }: Instance) => slices.some((it) => it.build === build && it.hasData)
   const directories = withAttached(directoriesOf(name, world), assigned.instances.filter(hasData))
   let nextNumber = Math.max(assigned.next, firstUnusedNumber(directories))
-  const situation: SchedulingContext = {
+  const context: SchedulingContext = {
     directories,
     healthOf: (id) => healthOf(world, assigned.instances, id),
     hasEnded: (instance) => hasEnded(instance, world, name),
@@ -113,63 +113,95 @@ function decideOn(name: string, world: World, placer: Placer): Decision {
   const regular = assigned.instances.filter(({ build }) =>
     canaries.every((it) => it.build !== build),
   )
-  // A missing service delays the start of slices that require it, but never stops any.
-  const isHeldBack = (version: Deployment | undefined) =>
-    version?.requires.some(({ service }) => !world.isActive(service)) ?? false
   const hasWork = regular.length > 0 || record?.desired.slices.length !== 0
   const task = awaitedTask(record?.canary?.version ?? record?.desired, world.tasks)
   // Until the desired version's task has succeeded, the last healthy version is kept running.
   const isAwaitingTask = task !== undefined && record?.canary === undefined
-  const active = isAwaitingTask ? record?.good && { ...record, desired: record.good } : record
-  const mustWait = (isAwaitingTask && !active) || (hasWork && isHeldBack(active?.desired))
-  const steps = mustWait ? [waiting(regular)] : desiredSteps(active, regular, situation)
+  const active = isAwaitingTask ? withLastHealthyVersion(record) : record
+  const waitsForTask = isAwaitingTask && active === undefined
+  const waitsForService = hasWork && isServiceMissing(active?.desired, world)
+  const mustWait = waitsForTask || waitsForService
+  const steps = mustWait ? [waiting(regular)] : desiredSteps(active, regular, context)
   const staying = steps.flatMap((step) => step.instances).filter(({ isLeaving }) => !isLeaving)
-  const canarySteps = canaries.map((it) => {
-    const current = assigned.instances.filter(({ build }) => build === it.build)
-    if (task !== undefined || isHeldBack(record?.canary?.version)) return waiting(current)
-    const canaryStep = stepOf(it, current, situation)
-    const stable = staying.filter(({ slice }) => slice === it.slice)
-    const isStableUnhealthy =
-      stable.length > 0 && !stable.some((instance) => isHealthy(instance, situation))
-    // Do not fail the canary while the stable version is unhealthy too: a database may be down.
-    return canaryStep.progress.kind === 'failed' && isStableUnhealthy
-      ? waiting(canaryStep.instances)
-      : canaryStep
+  const canarySteps = canaries.map((canary) => {
+    const current = assigned.instances.filter(({ build }) => build === canary.build)
+    const isHeldBack = task !== undefined || isServiceMissing(record?.canary?.version, world)
+    if (isHeldBack) return waiting(current)
+    const stable = staying.filter(({ slice }) => slice === canary.slice)
+    return stepCanary(canary, current, stable, context)
   })
   const instances = [...steps, ...canarySteps].flatMap((step) => step.instances)
   const isDeleted = record === undefined && instances.length === 0
+  const rolloutSteps = canaries.length > 0 ? canarySteps : steps
   return {
     name,
     assignment: isDeleted ? undefined : { next: nextNumber, instances },
     directories: withAttached(directories, instances.filter(hasData)),
-    progress: task
-      ? progressOfTask(task)
-      : progressOfAll(canaries.length > 0 ? canarySteps : steps),
+    progress: task ? progressOfTask(task) : progressOfAll(rolloutSteps),
   }
+}
+
+/** Returns the record with its last healthy version as the desired version, if there is one. */
+function withLastHealthyVersion(record: BlueprintRecord | undefined): BlueprintRecord | undefined {
+  if (record?.good === undefined) return undefined
+  return { ...record, desired: record.good }
+}
+
+/**
+ * Reports whether a version requires a service that is not running. A missing service delays the
+ * start of instances, but never stops any.
+ */
+function isServiceMissing(version: Deployment | undefined, world: World): boolean {
+  return version?.requires.some(({ service }) => !world.isActive(service)) ?? false
+}
+
+/**
+ * Takes one step for a canary slice. The canary does not fail while the slice's `stable` instances
+ * are all unhealthy too, since a database may be down.
+ */
+function stepCanary(
+  canary: Wanted,
+  current: readonly Instance[],
+  stable: readonly Instance[],
+  context: SchedulingContext,
+): Step {
+  const step = stepSlice(canary, current, context)
+  const isStableUnhealthy =
+    stable.length > 0 && !stable.some((instance) => isHealthy(instance, context))
+  if (step.progress.kind === 'failed' && isStableUnhealthy) return waiting(step.instances)
+  return step
 }
 
 /** Takes one step for each desired slice, and one for all removed slices. */
 function desiredSteps(
   record: BlueprintRecord | undefined,
   assigned: readonly Instance[],
-  situation: SchedulingContext,
+  context: SchedulingContext,
 ): readonly Step[] {
   const wanted = record === undefined ? [] : desiredSlices(record)
+  const hasStopped = (instance: Instance) => instance.isLeaving && context.hasEnded(instance)
   const removed = assigned
     .filter(({ slice }) => wanted.every((it) => it.slice !== slice))
-    .filter((it) => !situation.isLost(it) && !(it.isLeaving && situation.hasEnded(it)))
+    .filter((instance) => !context.isLost(instance) && !hasStopped(instance))
   let replacement: Replacement = 'starting'
-  const steps = wanted.map((it) => {
-    const current = assigned.filter(({ slice }) => slice === it.slice)
-    if (isAdded(it, current) && removed.some(situation.mustStopFirst)) return waiting(current)
-    const step = stepOf(it, current, situation)
-    if (removed.length === 0 || !needsRoom(it, step.instances, situation)) return step
-    replacement = 'needs-room'
-    return waiting(step.instances)
-  })
+  const steps: Step[] = []
+  for (const target of wanted) {
+    const current = assigned.filter(({ slice }) => slice === target.slice)
+    if (isAdded(target, current) && removed.some(context.mustStopFirst)) {
+      steps.push(waiting(current))
+      continue
+    }
+    const step = stepSlice(target, current, context)
+    if (removed.length > 0 && needsRoom(target, step.instances, context)) {
+      replacement = 'needs-room'
+      steps.push(waiting(step.instances))
+    } else {
+      steps.push(step)
+    }
+  }
   if (removed.length === 0) return steps
   if (record?.state === 'healthy' || progressOfAll(steps).kind === 'done') replacement = 'healthy'
-  return [...steps, waiting(nextRemoved(removed, replacement, situation))]
+  return [...steps, waiting(nextRemoved(removed, replacement, context))]
 }
 
 /**
@@ -183,9 +215,9 @@ function isAdded(wanted: Wanted, current: readonly Instance[]): boolean {
   return staying.every(({ build }) => build !== wanted.build)
 }
 
-function stepOf(wanted: Wanted, current: readonly Instance[], situation: SchedulingContext): Step {
-  const instances = nextInstances(wanted, current, situation)
-  const progress = { ...progressOf(wanted, instances, situation), slice: wanted.slice }
+function stepSlice(wanted: Wanted, current: readonly Instance[], context: SchedulingContext): Step {
+  const instances = nextInstances(wanted, current, context)
+  const progress = { ...progressOf(wanted, instances, context), slice: wanted.slice }
   return { instances, progress }
 }
 
@@ -223,11 +255,12 @@ type Step = {
   readonly progress: Decision['progress']
 }
 
+/** Returns the first failure, or else the first unfinished progress, or else `done`. */
 function progressOfAll(steps: readonly Step[]): Decision['progress'] {
-  return (
-    steps.find(({ progress: { kind } }) => kind === 'failed')?.progress ??
-    steps.find(({ progress: { kind } }) => kind === 'under-way')?.progress ?? { kind: 'done' }
-  )
+  const failed = steps.find(({ progress }) => progress.kind === 'failed')
+  if (failed !== undefined) return failed.progress
+  const unfinished = steps.find(({ progress }) => progress.kind === 'under-way')
+  return unfinished?.progress ?? { kind: 'done' }
 }
 
 export function wantedOf(slice: DeployedSlice): Wanted {
@@ -241,11 +274,12 @@ export function wantedOf(slice: DeployedSlice): Wanted {
 function occupants(world: Layout) {
   return [...world.assignments].flatMap(([name, { record }]) => {
     const { record: blueprint } = world.blueprints.get(name) ?? {}
-    const known = blueprint && versionsIn(blueprint).flatMap(({ slices }) => slices)
+    const deployed = blueprint ? versionsIn(blueprint).flatMap(({ slices }) => slices) : []
     const running = record.instances.filter((it) => !it.isLeaving || !hasEnded(it, world, name))
     return running.map(({ slice, build, node }) => {
+      // A build that the record no longer has is estimated from another build of its slice.
       const found =
-        known?.find((it) => it.build === build) ?? known?.find((it) => it.name === slice)
+        deployed.find((it) => it.build === build) ?? deployed.find((it) => it.name === slice)
       return { slice, build, node, memoryBytes: found?.memoryBytes ?? 0 }
     })
   })
@@ -265,9 +299,11 @@ function healthOf(
  * current assignment, since an older report may predate the instance.
  */
 function hasEnded({ id, node }: Instance, world: Layout, name: string): boolean {
-  const { seen, statuses } = world.nodes.get(node) ?? {}
-  const revision = world.assignments.get(name)?.revision ?? 0
-  return (seen?.get(name) ?? 0) >= revision && statuses?.has(id) === false
+  const report = world.nodes.get(node)
+  if (report === undefined) return false
+  const seenRevision = report.seen.get(name) ?? 0
+  const currentRevision = world.assignments.get(name)?.revision ?? 0
+  return seenRevision >= currentRevision && !report.statuses.has(id)
 }
 
 /**

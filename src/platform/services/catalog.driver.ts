@@ -107,7 +107,8 @@ export class ServiceCatalog {
     isDryRun = false,
   ): Promise<Result<ServiceVersion, PlatformRefusal>> {
     const bytes = await this.#open(name, version, isDryRun)
-    const jar = bytes.ok ? await this.keep(name, version, bytes.value) : bytes
+    if (!bytes.ok) return bytes
+    const jar = await this.keep(name, version, bytes.value)
     if (!jar.ok) return jar
     const path = await this.#jars.path(jar.value.digest)
     const read = path.ok ? await readServiceJar(path.value) : path
@@ -131,9 +132,9 @@ export class ServiceCatalog {
     bytes: AsyncIterable<Uint8Array>,
   ): Promise<Result<Jar, PlatformRefusal>> {
     const artifact = artifactOf(name, version)
-    const kept = await this.#blobs.put(bytes)
-    if (!kept.ok) return err(unavailable(`${artifact}: ${kept.error.kind}`))
-    const { digest, reference, sizeBytes } = kept.value
+    const blob = await this.#blobs.put(bytes)
+    if (!blob.ok) return err(unavailable(`${artifact}: ${blob.error.kind}`))
+    const { digest, reference, sizeBytes } = blob.value
     return ok({ artifact, digest, reference, sizeBytes })
   }
 
@@ -158,8 +159,8 @@ export class ServiceCatalog {
     const listed = await this.storedVersions()
     const inRepository = listed.ok ? (listed.value.get(name) ?? []) : []
     const versions = new Set([...inRepository, ...bundled.map((it) => it.version)])
-    const known = `there is no ${name} ${version}; available: ${[...versions].join(', ')}`
-    return err({ kind: 'not-found', detail: versions.size > 0 ? known : stored.error.detail })
+    const available = `there is no ${name} ${version}; available: ${[...versions].join(', ')}`
+    return err({ kind: 'not-found', detail: versions.size > 0 ? available : stored.error.detail })
   }
 }
 

@@ -41,7 +41,7 @@ export type DataDeletionOptions = {
 export class DataDeletion {
   readonly #options: DataDeletionOptions
   /** Blueprints deleted through this node whose instances may still be running. */
-  readonly #waiting = new Set<string>()
+  readonly #pendingBlueprints = new Set<string>()
   /** Last logged service error by blueprint, to avoid logging it repeatedly. */
   readonly #failures = new Map<string, string>()
   readonly #job: Job
@@ -51,15 +51,15 @@ export class DataDeletion {
     this.#options = options
     const backOff = { firstMs: RETRY_MS, maxMs: RETRY_MS }
     this.#job = options.jobs.start({ name: 'data-deletion', run: () => this.#cleanUp(), backOff })
-    options.state.onChange(() => this.#check())
+    options.state.onChange(() => this.#startDueDeletions())
   }
 
   /**
    * Schedules the deletion of a blueprint's maps, and of its directories on all nodes that are up.
    */
   start(blueprint: string): void {
-    this.#waiting.add(blueprint)
-    this.#check()
+    this.#pendingBlueprints.add(blueprint)
+    this.#startDueDeletions()
   }
 
   /** Removes the files that a blueprint's instances and the services keep for it on this node. */
@@ -89,12 +89,12 @@ export class DataDeletion {
     return template && fillTemplate(template, { blueprint, blueprint_sha256: sha256Hex(blueprint) })
   }
 
-  #check(): void {
+  #startDueDeletions(): void {
     const { blueprints, cleanups } = this.#options.state.records
     if (this.#isClosed) return
-    for (const blueprint of this.#waiting) {
+    for (const blueprint of this.#pendingBlueprints) {
       // Cancel the deletion if the blueprint has been applied again.
-      if (blueprints.has(blueprint)) this.#waiting.delete(blueprint)
+      if (blueprints.has(blueprint)) this.#pendingBlueprints.delete(blueprint)
       else if (this.#hasStopped(blueprint)) void this.#deleteEverywhere(blueprint)
     }
     if (cleanups.size > 0) this.#job.wake(WAKE_DELAY_MS)
@@ -109,7 +109,7 @@ export class DataDeletion {
 
   async #deleteEverywhere(blueprint: string): Promise<void> {
     const { maps, peers, report } = this.#options
-    this.#waiting.delete(blueprint)
+    this.#pendingBlueprints.delete(blueprint)
     const warn = (reason: string) => report('warn', DELETE_FAILED, { blueprint, reason })
     await this.deleteDirectories(blueprint).catch((cause: Error) => warn(cause.message))
     const cleared = await maps.clear(blueprint)
@@ -133,8 +133,10 @@ export class DataDeletion {
     }
     if (state.records.cleanups.size === 0) return ok(undefined)
     this.#job.wake(RETRY_MS)
-    const reason = [...this.#failures].find(([name]) => state.records.cleanups.has(name))?.[1]
-    return reason === undefined ? ok(undefined) : err({ reason })
+    for (const [blueprint, reason] of this.#failures) {
+      if (state.records.cleanups.has(blueprint)) return err({ reason })
+    }
+    return ok(undefined)
   }
 
   async #callServices(blueprint: string, cleanup: Read<CleanupRecord>): Promise<void> {
@@ -145,8 +147,9 @@ export class DataDeletion {
     for (const service of cleanup.record.services) {
       const record = read.value.services.get(service)?.record
       const method = record && descriptorOf(service, record.current).onDelete.method
-      const called = method ? await callService(service, method, { blueprint }) : undefined
-      if (called === undefined || called.ok) continue
+      if (!method) continue
+      const called = await callService(service, method, { blueprint })
+      if (called.ok) continue
       const reason = `${service}: ${called.error.detail}`
       if (this.#failures.get(blueprint) !== reason) {
         report('warn', SERVICE_CLEANUP_FAILED, { blueprint, reason })
@@ -169,8 +172,8 @@ const RECURSIVELY = { recursive: true, force: true }
 const RETRY_MS = 1_000
 
 /**
- * Delay between a record change and the next run. Each run rereads the records, which counts as a
- * change.
+ * Delay between a record change and the next run. It prevents a busy loop, since each run rereads
+ * the records, which counts as a change.
  */
 const WAKE_DELAY_MS = 100
 

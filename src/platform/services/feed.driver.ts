@@ -47,7 +47,7 @@ export class ServiceFeed {
   readonly #options: ServiceFeedOptions
   readonly #watchers = new Set<Watcher>()
   readonly #statuses = new Map<string, ServiceStatus>()
-  readonly #jobs = new Map<string, readonly JobStatus[]>()
+  readonly #jobsByService = new Map<string, readonly JobStatus[]>()
   readonly #job: Job
 
   constructor(options: ServiceFeedOptions) {
@@ -60,7 +60,9 @@ export class ServiceFeed {
       },
       failure: 'the services on this node could not be notified of a change',
     })
-    options.changes.listen(() => this.#watchers.size > 0 && this.#job.wake())
+    options.changes.listen(() => {
+      if (this.#watchers.size > 0) this.#job.wake()
+    })
   }
 
   close(): Promise<void> {
@@ -71,7 +73,10 @@ export class ServiceFeed {
   jobs(): JobStatus[] {
     const running = new Set([...this.#watchers].map(({ service }) => service))
     return [...running].flatMap((service) =>
-      (this.#jobs.get(service) ?? []).map((job) => ({ ...job, name: `${service}/${job.name}` })),
+      (this.#jobsByService.get(service) ?? []).map((job) => ({
+        ...job,
+        name: `${service}/${job.name}`,
+      })),
     )
   }
 
@@ -100,16 +105,16 @@ export class ServiceFeed {
     const report = readServiceReport(input)
     if (report === undefined) return false
     const { routing, jobs } = report
-    if (jobs !== undefined) this.#jobs.set(service, jobs)
+    if (jobs !== undefined) this.#jobsByService.set(service, jobs)
     if (routing !== undefined && this.descriptorOf(service)?.subscribe.includes('routes')) {
       this.#options.routes.report(routing)
     }
-    const before = this.#statuses.get(service)
+    const previous = this.#statuses.get(service)
     // A process that has links sends them with every status, so a bare status clears the links.
-    const status = report.links
-      ? { ...(report.status ?? before), links: report.links }
-      : report.status
-    if (status !== undefined && !isEqual(status, before)) {
+    // Links without a status are added to the previous status.
+    let status = report.status
+    if (report.links) status = { ...(status ?? previous), links: report.links }
+    if (status !== undefined && !isEqual(status, previous)) {
       this.#statuses.set(service, status)
       this.#options.statusReports.publish()
     }
@@ -165,10 +170,10 @@ export class ServiceFeed {
       this.#job.wake(INCOMPLETE_RETRY_MS)
       return
     }
-    const before: Readonly<Record<string, unknown>> = watcher.view ?? {}
-    const changed = Object.entries(next).filter(([part, value]) => !isEqual(value, before[part]))
+    const previous: Readonly<Record<string, unknown>> = watcher.view ?? {}
+    const changed = Object.entries(next).filter(([part, value]) => !isEqual(value, previous[part]))
     if (changed.length === 0) return
-    watcher.view = { ...before, ...Object.fromEntries(changed) } as ServiceView
+    watcher.view = { ...previous, ...Object.fromEntries(changed) } as ServiceView
     watcher.listener(watcher.view)
   }
 }

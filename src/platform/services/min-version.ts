@@ -25,8 +25,10 @@ export async function readMinVersion(
   control: ControlStore,
   service: string,
 ): Promise<Result<string | undefined, Unavailable>> {
-  const found = await control.get(MIN_VERSIONS + service)
-  return found.ok ? ok(found.value && (JSON.parse(found.value.value) as string)) : found
+  const entry = await control.get(MIN_VERSIONS + service)
+  if (!entry.ok) return entry
+  if (entry.value === undefined) return ok(undefined)
+  return ok(JSON.parse(entry.value.value) as string)
 }
 
 /**
@@ -43,11 +45,11 @@ export async function setMinVersion(
   return retryOnConflict(contended, async () => {
     const stored = await readMinVersion(control, service)
     if (!stored.ok) return err(unavailable(stored.error.reason))
-    const found = await control.get(SERVICES + service)
-    if (!found.ok) return err(unavailable(found.error.reason))
-    const record = found.value && decodeRecord<ServiceRecord>(found.value.value)
-    const { current, next } = record ?? {}
-    const older = [current, next].find((it) => it && version && compare(it.version, version) < 0)
+    const entry = await control.get(SERVICES + service)
+    if (!entry.ok) return err(unavailable(entry.error.reason))
+    const record = entry.value && decodeRecord<ServiceRecord>(entry.value.value)
+    const running = [record?.current, record?.next].filter((it) => it !== undefined)
+    const older = version ? running.find((it) => compare(it.version, version) < 0) : undefined
     if (older !== undefined) {
       const why = `${service} ${older.version} runs on some nodes, and would ignore this change`
       return err({
@@ -60,7 +62,7 @@ export async function setMinVersion(
     const written = await control.write(
       [version === undefined ? { kind: 'delete', key } : { kind: 'put', key, value }],
       {
-        preconditions: [{ key: SERVICES + service, revision: found.value?.revision ?? 'absent' }],
+        preconditions: [{ key: SERVICES + service, revision: entry.value?.revision ?? 'absent' }],
         requestId: newRequestId(),
       },
     )

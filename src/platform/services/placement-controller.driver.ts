@@ -9,7 +9,7 @@ import type { Placement } from '../../slice/service/index.ts'
 import type { StatusReports } from '../agent/status-reports.driver.ts'
 import { SERVICE_OWNER } from '../agent/workloads.ts'
 import { isLeader } from '../scheduler/leader.ts'
-import { encodeRecord, placementKey } from '../state/records.ts'
+import { encodeRecord, placementKey, type ServiceRecord } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
 import { descriptorOf } from './descriptors.ts'
 import { isRecoveringFromFullRestart, type LiveProcess, nextPlacement } from './placement.ts'
@@ -51,13 +51,14 @@ export class PlacementController {
   async #updateAll(): Promise<Result<void, WriteFailure>> {
     const { state, members } = this.#options
     const placed = [...state.records.services].filter(([name, { record }]) =>
-      [record.current, record.next].some(
-        (version) => version && descriptorOf(name, version).placement,
-      ),
+      usesPlacement(name, record),
     )
     if (placed.length === 0 || !isLeader(members.status())) return ok(undefined)
     let failure: WriteFailure | undefined
-    for (const [service] of placed) failure = (await this.#update(service)) ?? failure
+    for (const [service] of placed) {
+      const error = await this.#update(service)
+      if (error !== undefined) failure = error
+    }
     return failure === undefined ? ok(undefined) : err(failure)
   }
 
@@ -67,8 +68,8 @@ export class PlacementController {
     const read = state.records.placements.get(service)
     const current = read?.record
     const live = this.#liveProcesses(service, current)
-    if (this.#shouldWaitForOthers(service, isRecoveringFromFullRestart(current, live)))
-      return undefined
+    const isRecovering = isRecoveringFromFullRestart(current, live)
+    if (this.#shouldWaitForOthers(service, isRecovering)) return undefined
     const isSettled = live.every(({ node }) => {
       const { settled = 0 } = statusReports.serviceStatus(node as NodeId, service) ?? {}
       return settled >= (current?.epoch ?? 0)
@@ -84,14 +85,18 @@ export class PlacementController {
       },
     )
     await state.read()
-    return written.ok || written.error.kind === 'conflict' ? undefined : written.error
+    if (written.ok || written.error.kind === 'conflict') return undefined
+    return written.error
   }
 
   #shouldWaitForOthers(service: string, isRecovering: boolean): boolean {
+    if (!isRecovering) {
+      this.#recoveringSinceMs.delete(service)
+      return false
+    }
     const sinceMs = this.#recoveringSinceMs.get(service) ?? performance.now()
-    if (isRecovering) this.#recoveringSinceMs.set(service, sinceMs)
-    else this.#recoveringSinceMs.delete(service)
-    return isRecovering && performance.now() - sinceMs < RESTART_WAIT_MS
+    this.#recoveringSinceMs.set(service, sinceMs)
+    return performance.now() - sinceMs < RESTART_WAIT_MS
   }
 
   /**
@@ -124,9 +129,14 @@ export class PlacementController {
   }
 }
 
+/** Reports whether a service's current or next version needs a placement. */
+function usesPlacement(service: string, { current, next }: ServiceRecord): boolean {
+  return [current, next].some((version) => version && descriptorOf(service, version).placement)
+}
+
 /**
- * Time to wait for nodes to come back. Machines boot at different speeds after a power cut, and the
- * rows of later machines are taken over.
+ * Time to wait for nodes to come back, since machines boot at different speeds after a power cut.
+ * The rows of a node that takes longer are taken over.
  */
 const RESTART_WAIT_MS = 20_000
 

@@ -1,4 +1,7 @@
-/** Computes which processes of a service hold which rows of its placement. */
+/**
+ * Computes which processes of a service hold which rows of its placement. A row has one base-36
+ * digit per holder, which is an index into the placement's `members`.
+ */
 import type { NodeId } from '../../base/ids.ts'
 import { plan } from '../../cluster/partition/index.ts'
 import { HOLDERS_MAX, type PlacedProcess, type Placement } from '../../slice/service/index.ts'
@@ -24,7 +27,9 @@ export function nextPlacement(
     .sort()
   const next = nextRows(current, live, isSettled)
   if (next !== undefined) return { ...next, features }
-  if (current === undefined || (current.features ?? []).join() === features.join()) return undefined
+  if (current === undefined) return undefined
+  const hasSameFeatures = (current.features ?? []).join() === features.join()
+  if (hasSameFeatures) return undefined
   return { ...current, epoch: current.epoch + 1, features }
 }
 
@@ -42,14 +47,15 @@ function nextRows(
   }
   const planned = plannedRows(live)
   if (current === undefined) return { epoch, members, rows: planned }
-  const indexes = new Map(keysOf(members).map((key, index) => [key, index.toString(36)]))
-  const letters = keysOf(current.members).map((key) => indexes.get(key) ?? '')
-  const length = Math.min(live.length, HOLDERS_MAX)
-  const rows = planned.map((row, index) => {
-    const kept = [...(current.rows[index] ?? '')].map(
-      (letter) => letters[Number.parseInt(letter, 36)],
-    )
-    return [...new Set([...kept, ...row])].join('').slice(0, length)
+  const digitsByKey = new Map(keysOf(members).map((key, index) => [key, toDigit(index)]))
+  // The new digit of each current member, or '' if its process is gone.
+  const newDigits = keysOf(current.members).map((key) => digitsByKey.get(key) ?? '')
+  const holderCount = Math.min(live.length, HOLDERS_MAX)
+  const rows = planned.map((plannedRow, index) => {
+    const currentRow = current.rows[index] ?? ''
+    const survivors = [...currentRow].map((digit) => newDigits[fromDigit(digit)])
+    const holders = new Set([...survivors, ...plannedRow])
+    return [...holders].join('').slice(0, holderCount)
   })
   const target = rows.join() === planned.join() ? undefined : planned
   return { epoch, members, rows, target }
@@ -72,16 +78,17 @@ export function isRecoveringFromFullRestart(
 /** Reports whether the process on `node` holds any row. */
 export function holdsRows({ members, rows }: Placement, node: string): boolean {
   const index = members.findIndex((it) => it.node === node)
-  return index >= 0 && rows.some((row) => row.includes(index.toString(36)))
+  return index >= 0 && rows.some((row) => row.includes(toDigit(index)))
 }
 
 /**
  * Plans the rows with the replicated map's planner, and puts the second holder in another zone if
- * possible. A row has one base-36 digit per holder, which is an index into `live`.
+ * possible. The digits are indexes into `live`.
  */
 function plannedRows(live: readonly LiveProcess[]): readonly string[] {
+  // A node without a zone counts as a zone of its own.
   const zones = new Map(live.map(({ node, zone }) => [node, zone ?? `/${node}`]))
-  const letters = new Map(live.map(({ node }, index) => [node, index.toString(36)]))
+  const digits = new Map(live.map(({ node }, index) => [node, toDigit(index)]))
   const staying = live.filter(({ isDraining }) => !isDraining)
   const holders = staying.length > 0 ? staying : live
   const members = holders.map(({ node, zone }) => ({ id: node as NodeId, zone }))
@@ -91,9 +98,19 @@ function plannedRows(live: readonly LiveProcess[]): readonly string[] {
     const zone = zones.get(first ?? '')
     const elsewhere = others.filter((node) => zones.get(node) !== zone)
     return [...new Set([first, ...elsewhere, ...others])]
-      .map((node) => letters.get(node ?? ''))
+      .map((node) => digits.get(node ?? ''))
       .join('')
   })
+}
+
+const RADIX = 36
+
+function toDigit(memberIndex: number): string {
+  return memberIndex.toString(RADIX)
+}
+
+function fromDigit(digit: string): number {
+  return Number.parseInt(digit, RADIX)
 }
 
 function keysOf(members: readonly PlacedProcess[]): readonly string[] {

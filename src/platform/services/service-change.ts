@@ -58,8 +58,8 @@ export function withNodeRolledBack(
  */
 export function withRebuild(record: ServiceRecord, build: ServiceVersion): ServiceRecord {
   const [version, digest] = build.version.split('+')
-  const isBuild = digest !== undefined && record.current.version.startsWith(`${version}+`)
-  if (!isBuild || record.left?.includes(build.version)) return record
+  const isSameVersion = digest !== undefined && record.current.version.startsWith(`${version}+`)
+  if (!isSameVersion || record.left?.includes(build.version)) return record
   return completeUpgrade({ ...record, next: { ...build, nodes: [] } })
 }
 
@@ -94,24 +94,23 @@ export function nextUpgradeStep(
   { members, isRequired, healthOf }: UpgradeContext,
 ): ServiceRecord | undefined {
   const { next, failure, isInside } = record
-  // With no node up there is nobody to wait for, so an untested version would become current.
+  // If no node is up, no node would test the next version before it becomes current.
   if (next === undefined || !members.some(({ isUp }) => isUp)) return undefined
   const notUpgraded = members.filter(({ id }) => !next.nodes.includes(id))
   // A node that is down starts the current version when it returns. The in-process service is
   // upgraded by node restarts, and always waits for all nodes.
-  const waiting = isInside ? notUpgraded : notUpgraded.filter(({ isUp }) => isUp && isRequired)
-  if (waiting.length === 0) return completeUpgrade(record)
+  const pending = isInside ? notUpgraded : notUpgraded.filter(({ isUp }) => isUp && isRequired)
+  if (pending.length === 0) return completeUpgrade(record)
   if (isInside || failure !== undefined) return undefined
-  const trying = waiting.find(({ id }) => id === next.trying)?.id
-  if (trying === undefined) return { ...record, next: { ...next, trying: waiting[0]?.id } }
+  const trying = pending.find(({ id }) => id === next.trying)?.id
+  if (trying === undefined) return { ...record, next: { ...next, trying: pending[0]?.id } }
   const health = healthOf(trying, next.jar.digest)
   if (health === undefined) return undefined
   if (hasStayedHealthy(health, MIN_HEALTHY_MS)) return withNodeUpgraded(record, trying)
   if (health.state === 'healthy') return undefined
   const hasFailed = ['failed', 'unhealthy'].includes(health.state) || health.restarts >= CRASHES_MAX
-  return hasFailed
-    ? withNodeRolledBack(record, trying, health.reason ?? 'it has crashed')
-    : undefined
+  if (!hasFailed) return undefined
+  return withNodeRolledBack(record, trying, health.reason ?? 'it has crashed')
 }
 
 function completeUpgrade(record: ServiceRecord): ServiceRecord {
@@ -121,6 +120,7 @@ function completeUpgrade(record: ServiceRecord): ServiceRecord {
   return { isInside, current: { version, jar, descriptor }, left }
 }
 
+/** Returns the record's abandoned versions, with `version` as the most recent. */
 function abandonedWith({ left = [] }: ServiceRecord, version: string): readonly string[] {
   return [...left.filter((it) => it !== version), version].slice(-ABANDONED_MAX)
 }

@@ -62,11 +62,15 @@ export class ServiceChanges {
     if (this.#searched.has(digest) || !requiredServices(state.records).has(name)) return
     this.#searched.add(digest)
     const path = await jars.path(digest)
-    const read = path.ok ? await readServiceJar(path.value) : undefined
-    const descriptor = read?.ok ? read.value.descriptor : undefined
-    // The jar has no descriptor. It stays in `#searched`, so that it is not read again.
-    if (read?.ok && descriptor === undefined) return
-    if (descriptor) await store.change(name, (it) => it && withDescriptor(it, digest, descriptor))
+    const read = path.ok ? await readServiceJar(path.value) : path
+    if (!read.ok) {
+      this.#searched.delete(digest)
+      return
+    }
+    const { descriptor } = read.value
+    // If the jar has no descriptor, it stays in `#searched`, so that it is not read again.
+    if (descriptor === undefined) return
+    await store.change(name, (record) => record && withDescriptor(record, digest, descriptor))
     this.#searched.delete(digest)
   }
 
@@ -103,6 +107,7 @@ export class ServiceChanges {
   }
 }
 
+/** Interval between the steps of an upgrade. */
 const STEP_MS = 250
 
 /** Short back-off, so that an upgrade resumes soon after the cluster accepts writes again. */

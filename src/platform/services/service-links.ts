@@ -24,7 +24,7 @@ export type LinkFacts = {
 export class ServiceLinks {
   readonly #facts: LinkFacts
   /** The last result of `olderNodes`, by service. */
-  readonly #older = new Map<string, readonly NodeId[]>()
+  readonly #lastOlderNodes = new Map<string, readonly NodeId[]>()
 
   constructor(facts: LinkFacts) {
     this.#facts = facts
@@ -36,14 +36,14 @@ export class ServiceLinks {
    */
   olderNodes(service: string): readonly NodeId[] {
     const { members, reports, haveAllKeys } = this.#facts
-    const before = this.#older.get(service) ?? []
+    const previous = this.#lastOlderNodes.get(service) ?? []
     const older = members().flatMap(({ id, state }) => {
       const isOlder = !haveAllKeys() || this.#descriptorsOn(id, service).some((it) => !it.links)
-      const isDraining =
-        before.includes(id) && state !== 'down' && processesOf(service, id, reports()).length > 1
-      return isOlder || isDraining ? id : []
+      const isStillStopping =
+        previous.includes(id) && state !== 'down' && processesOf(service, id, reports()).length > 1
+      return isOlder || isStillStopping ? id : []
     })
-    this.#older.set(service, older)
+    this.#lastOlderNodes.set(service, older)
     return older
   }
 
@@ -74,7 +74,8 @@ export class ServiceLinks {
         const isEncrypted = from.canEncrypt && canEncrypt
         const link = { service, from: from.id, to, address, isEncrypted }
         const report = from.reported.find(({ node }) => node === to)
-        if (report?.failure === undefined) return [{ ...link, state: report ? 'up' : 'unchecked' }]
+        if (report === undefined) return [{ ...link, state: 'unchecked' }]
+        if (report.failure === undefined) return [{ ...link, state: 'up' }]
         return [{ ...link, state: 'failing', failure: report.failure, effect: from.effect }]
       }),
     )

@@ -32,7 +32,10 @@ export class ServiceStore {
     return readMinVersion(this.#options.control, name)
   }
 
-  /** Reports whether a record has a version with a build digest, such as `0.3.0+1a2b3c4d`. */
+  /**
+   * Reports whether a record may have a version with a build digest, such as `0.3.0+1a2b3c4d`. It
+   * only searches the stored text for a plus sign.
+   */
   async hasUnreleasedBuilds(): Promise<boolean> {
     const records = await this.#options.control.list(SERVICES)
     return records.ok && records.value.some(({ value }) => value.includes('+'))

@@ -35,10 +35,11 @@ export function clientsOf(
     const { salt, previous } = clientKeyOf(clientKeys, service, name)
     const { token, secret } = credentialsOf(key, service, name, salt)
     const previousSecret = previous && serviceSecretOf(key, service, name, previous.salt)
-    const { stable, trial } = revisionsOf(record, isClient)
+    const { stable, trial } = stableAndTrialOf(record, isClient)
     const summaries = { stable: summaryOf(stable), ...(trial && { trial: summaryOf(trial) }) }
+    const baseline = trial ? stable : version
     const settings = {
-      ...settingsOf(service, blueprintSettings, version, trial ? stable : version),
+      ...settingsOf(service, blueprintSettings, version, baseline),
       ...builtInSettingsFor(version, service, summaries),
     }
     return [[name, { tokenSha256: sha256Hex(token), secret, previousSecret, settings }] as const]
@@ -62,7 +63,7 @@ function settingsOf(
   const previous = validSettings(declared, stable.services?.[service] ?? {})
   const values = Object.entries(declared).map(([name, { type }]) => {
     const isLimit = type === 'bytes' || type === 'duration'
-    // False if either value is unset, since only the service knows what that means.
+    // The comparison is false if either value is unset, since only the service knows its default.
     const isRaised = Number(next[name]) > Number(previous[name])
     return [name, isLimit && !isRaised ? previous[name] : next[name]] as const
   })
@@ -73,7 +74,7 @@ function settingsOf(
  * Returns the revision whose cache options and limits apply, and the revision that is on trial. A
  * change without a new build applies immediately, since instances may need it to become healthy.
  */
-function revisionsOf(record: BlueprintRecord, isClient: (version: Deployment) => boolean) {
+function stableAndTrialOf(record: BlueprintRecord, isClient: (version: Deployment) => boolean) {
   const previous = stableRevisionOf(record)
   const latest = record.canary?.version ?? record.desired
   const hasNewBuild = latest.slices.some(({ build }) =>
@@ -126,7 +127,8 @@ export function serviceSecretOf(
   blueprint: string,
   salt = '',
 ): string {
-  return deriveSecret(bytesOfHex(key), `${service} for ${blueprint}${salt && ` ${salt}`}`)
+  const suffix = salt === '' ? '' : ` ${salt}`
+  return deriveSecret(bytesOfHex(key), `${service} for ${blueprint}${suffix}`)
 }
 
 /** Returns a blueprint's key record for a service. Until the first rotation, the salt is empty. */

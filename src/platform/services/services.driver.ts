@@ -65,11 +65,13 @@ export class Services {
    */
   lifecycleOf(name: string): SliceState | undefined {
     if (name === this.#options.inside) return 'ACTIVE'
-    const found = this.#options.statusReports
+    const states = this.#options.statusReports
       .instances()
       .filter((it) => it.blueprint === SERVICE_OWNER && it.slice === name && it.isNodeUp)
       .map(lifecycleOf)
-    return (['ACTIVE', 'FAILED'] as const).find((it) => found.includes(it)) ?? found[0]
+    if (states.includes('ACTIVE')) return 'ACTIVE'
+    if (states.includes('FAILED')) return 'FAILED'
+    return states[0]
   }
 
   /**
@@ -101,20 +103,22 @@ export class Services {
     const versions = found.ok ? found.value : new Map<string, readonly string[]>()
     const bundled = await catalog.bundled()
     const preinstalled = bundled.flatMap((it) => (this.#isPreinstalled(it) ? it.name : []))
-    const stored = [...versions].flatMap(([name, { length }]) => (length > 0 ? name : []))
+    const stored = [...versions].filter(([, list]) => list.length > 0).map(([name]) => name)
     const names = new Set([...preinstalled, ...stored, ...state.records.services.keys()])
     return ok(
       [...names].sort().map((name) => {
-        const own = bundled.filter((it) => it.name === name)
-        return this.#describe(name, versions.get(name) ?? [], own)
+        const bundledJars = bundled.filter((it) => it.name === name)
+        return this.#describe(name, versions.get(name) ?? [], bundledJars)
       }),
     )
   }
 
   /** Returns the names of the bundled services that are not installed yet. */
-  async installable(known: readonly Service[]): Promise<readonly string[]> {
+  async installable(installed: readonly Service[]): Promise<readonly string[]> {
     const bundled = await this.#options.catalog.bundled()
-    return bundled.map(({ name }) => name).filter((name) => known.every((it) => it.name !== name))
+    return bundled
+      .map(({ name }) => name)
+      .filter((name) => installed.every((it) => it.name !== name))
   }
 
   /**
@@ -139,11 +143,13 @@ export class Services {
       }
       if (service === inside) continue
       const current = state.records.services.get(service)?.record.current
-      const load = () =>
-        isDryRun
-          ? catalog.inspect(service, found.version)
-          : this.#selectVersion(service, found.version)
-      const version = current === undefined ? await load() : ok(current)
+      if (current !== undefined) {
+        descriptors.set(service, descriptorOf(service, current))
+        continue
+      }
+      const version = isDryRun
+        ? await catalog.inspect(service, found.version)
+        : await this.#selectVersion(service, found.version)
       if (!version.ok) return version
       descriptors.set(service, descriptorOf(service, version.value))
     }
@@ -203,9 +209,9 @@ export class Services {
    */
   async settle(version: string, bytes: AsyncIterable<Uint8Array>): Promise<Result<void, string>> {
     const { catalog, inside } = this.#options
-    const known = await this.store.read(inside)
-    if (!known.ok) return err(known.error.reason)
-    if (known.value === undefined) {
+    const record = await this.store.read(inside)
+    if (!record.ok) return err(record.error.reason)
+    if (record.value === undefined) {
       const jar = await catalog.keep(inside, version, bytes)
       if (!jar.ok) return err(jar.error.detail)
       const current = { version, jar: jar.value }
@@ -247,8 +253,8 @@ export class Services {
     return name === this.#options.inside || descriptor?.preinstalled === true
   }
 
-  #describe(name: string, stored: readonly string[], own: readonly Bundled[]): Service {
-    const bundled = own.map(({ version }) => version)
+  #describe(name: string, stored: readonly string[], bundledJars: readonly Bundled[]): Service {
+    const bundled = bundledJars.map(({ version }) => version)
     const record = this.#options.state.records.services.get(name)?.record
     const { next, failure } = record ?? {}
     const lifecycle = this.lifecycleOf(name)
@@ -258,16 +264,19 @@ export class Services {
     // If the newest version has several builds, prefer the build bundled with this program.
     const build = bundled.find((it) => compare(it, newest) === 0)
     const version = record?.current.version ?? build ?? newest
+    const descriptor = record?.current.descriptor ?? bundledJars[0]?.descriptor
     return {
       name,
-      description: (record?.current.descriptor ?? own[0]?.descriptor)?.description,
+      description: descriptor?.description,
       version,
       lifecycle,
       state: serviceStateOf(lifecycle),
       outages: outages.length > 0 ? [...outages] : undefined,
       isInside: name === this.#options.inside,
-      newer: record && this.#upgradeCandidate(record, [...stored, ...bundled], true),
-      deployed: record && this.#upgradeCandidate(record, stored, false),
+      newer:
+        record &&
+        this.#upgradeCandidate(record, [...stored, ...bundled], { includeAbandoned: true }),
+      deployed: record && this.#upgradeCandidate(record, stored, { includeAbandoned: false }),
       next: next && { version: next.version, nodes: next.nodes },
       failure,
     }
@@ -286,7 +295,7 @@ export class Services {
   #upgradeCandidate(
     { current, next, left = [] }: ServiceRecord,
     versions: readonly string[],
-    includeAbandoned: boolean,
+    { includeAbandoned }: { readonly includeAbandoned: boolean },
   ): string | undefined {
     const { compare } = this.#options.catalog
     const found = versions
@@ -301,9 +310,13 @@ export class Services {
     return [...found, ...inProgress].sort(compare).at(-1)
   }
 
-  async #missingServiceError(name: string, known: readonly Service[]): Promise<PlatformRefusal> {
-    const found = await this.#options.catalog.storedVersions()
-    return found.ok ? notFound(name, known) : unavailable(found.error.detail)
+  /** Returns `not-found`, or `unavailable` if the repository that may have the service is down. */
+  async #missingServiceError(
+    name: string,
+    available: readonly Service[],
+  ): Promise<PlatformRefusal> {
+    const stored = await this.#options.catalog.storedVersions()
+    return stored.ok ? notFound(name, available) : unavailable(stored.error.detail)
   }
 
   async #find(name: string): Promise<Result<Service, PlatformRefusal>> {
@@ -339,9 +352,12 @@ export class Services {
     }
     const isInside = name === inside
     const needsFeature = chosen.descriptor !== undefined && !isInside
-    if (needsFeature && !(await waitForFeature(() => isKnownByAll('service-descriptors')))) {
-      await catalog.release(chosen.jar)
-      return err(mixedCluster('service-descriptors'))
+    if (needsFeature) {
+      const isSupported = await waitForFeature(() => isKnownByAll('service-descriptors'))
+      if (!isSupported) {
+        await catalog.release(chosen.jar)
+        return err(mixedCluster('service-descriptors'))
+      }
     }
     const written = await this.#write(name, chosen, (record) =>
       record === undefined ? { isInside, current: chosen } : withNext(record, chosen),
@@ -358,8 +374,9 @@ export class Services {
   ): Promise<Result<void, PlatformRefusal>> {
     const written = await this.store.change(name, change)
     if (!written.ok) return err({ kind: written.error.kind, detail: written.error.reason })
-    const kept = written.value === undefined ? [] : jarsIn(written.value)
-    if (kept.every((it) => it.reference !== jar.reference)) await this.#options.catalog.release(jar)
+    const jars = written.value === undefined ? [] : jarsIn(written.value)
+    const isReferenced = jars.some(({ reference }) => reference === jar.reference)
+    if (!isReferenced) await this.#options.catalog.release(jar)
     return ok(undefined)
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Encodes the jar list of a class path. It is stored as a blob, being too large for the control
- * state.
+ * Encodes the jar list of a class path. The list is stored as a blob, since it is too large for the
+ * control state.
  */
 import { concat, utf8 } from '../../base/bytes.ts'
 import type { Digest } from '../../base/ids.ts'

@@ -7,7 +7,10 @@ import type { ArtifactLocations } from '../../slice/index.ts'
 import type { LogPosition } from '../runner/logs/log-page.disk.ts'
 import type { NodeReport } from './report.ts'
 
-/** A request from one node's platform to another's. Nodes do not respond to unknown requests. */
+/**
+ * A request from one node's platform to another node's platform. Nodes do not respond to unknown
+ * requests.
+ */
 export type PeerRequest =
   /** Delivers the status of the sender's instances. */
   | { readonly kind: 'report'; readonly report: NodeReport }

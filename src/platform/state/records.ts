@@ -61,7 +61,10 @@ export type DeployedSlice = SliceSpec & {
    * before 0.7.0, until the version that it runs on has been recorded.
    */
   readonly javaVersion?: number | undefined
-  /** Set if nothing is known to need the slice's port. It is a worker if it opens none. */
+  /**
+   * Set if nothing is known to need the slice's port. The slice then becomes a worker if it opens
+   * no port.
+   */
   readonly mayBeWorker?: true | undefined
 }
 
@@ -174,12 +177,15 @@ export type DataDirectory = {
   readonly node: NodeId
   /**
    * Position from 0 to n - 1 in a slice with n instances. A directory that was discovered on disk
-   * has none until it is used.
+   * has no ordinal until it is used.
    */
   readonly ordinal?: number | undefined
   /** Set while the node has yet to remove the directory. It is never attached again. */
   readonly isDeleted?: true | undefined
-  /** Result of the node's last scan. Absent until the directory is created, which happens once. */
+  /**
+   * Result of the node's last scan. Absent until the directory is created. A directory is created
+   * only once.
+   */
   readonly onDisk?: 'present' | 'missing' | undefined
 }
 

@@ -38,7 +38,10 @@ export type HostReport = ReleasedHostFields & {
   /** Total memory available to instances. */
   readonly memoryBytes: number
   readonly javas: readonly number[]
-  /** The Java version that this node's instances run on, by build, for builds that have none. */
+  /**
+   * The Java version that this node's instances run on, by build. Only builds without a recorded
+   * Java version are listed.
+   */
   readonly runningJavas?: Readonly<Record<string, number>> | undefined
   /**
    * Reason why slices cannot run as separate users on this node. If set, each slice can read the

@@ -51,7 +51,10 @@ export function outgoingInUse(
   })
 }
 
-/** Adds outlines to `after` for the revisions in `before` that have builds missing from `after`. */
+/**
+ * Returns `after` with an outline of each revision in `before` that has a build which `after` does
+ * not have. The oldest outlines are dropped to stay within `OUTGOING_BYTES_MAX`.
+ */
 export function withOutgoing(
   before: BlueprintRecord | undefined,
   after: BlueprintRecord,
@@ -86,8 +89,10 @@ export function successorOf(
   const added = namesOnlyIn(to, from)
   if (removed.length === 1 && added.length === 1) return added[0]
   const keys = from.routes.filter((route) => route.slice === slice).map(routeKey)
-  return to.routes.find((route) => added.includes(route.slice) && keys.includes(routeKey(route)))
-    ?.slice
+  const takenOver = to.routes.find(
+    (route) => added.includes(route.slice) && keys.includes(routeKey(route)),
+  )
+  return takenOver?.slice
 }
 
 function namesOnlyIn(revision: RevisionOutline, other: RevisionOutline): readonly string[] {

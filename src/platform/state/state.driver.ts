@@ -1,6 +1,6 @@
 import type { MonotonicClock } from '../../base/clock.ts'
 import { ControlFollower } from '../../base/control-follower.ts'
-import type { ControlStore, Unavailable } from '../../base/port.ts'
+import type { ControlEntry, ControlStore, Unavailable } from '../../base/port.ts'
 import { ok, type Result } from '../../base/result.ts'
 import { systemClock } from '../../base/system-clock.driver.ts'
 import { fromReleasedPlacement } from '../../compat/index.ts'
@@ -91,40 +91,7 @@ export class PlatformState {
     // Discard this result if a later read, which has newer state, has already finished.
     if (readNumber < this.#appliedReadNumber) return ok(this.#records)
     this.#appliedReadNumber = readNumber
-    const pick = <T extends object>(
-      prefix: string,
-      decode: (value: string) => T | undefined = decodeRecord,
-    ) =>
-      new Map(
-        listed.value.flatMap(({ key, value, revision }): [string, Read<T>][] => {
-          if (!key.startsWith(prefix)) return []
-          const record = decode(value)
-          return record === undefined ? [] : [[key.slice(prefix.length), { record, revision }]]
-        }),
-      )
-    const services = pick<ServiceRecord>(SERVICES)
-    const placements = [...services.keys()].flatMap((service) => {
-      const found = pick<Placement>(placementKey(service)).get('')
-      return found
-        ? [[service, { ...found, record: fromReleasedPlacement(found.record) }] as const]
-        : []
-    })
-    this.#records = {
-      blueprints: pick(BLUEPRINTS, decodeBlueprintRecord),
-      assignments: pick(ASSIGNMENTS),
-      directories: pick(DIRECTORIES),
-      retained: pick(RETAINED),
-      tasks: pick(TASKS),
-      services,
-      placements: new Map(placements),
-      cleanups: pick(CLEANUPS),
-      secrets: pick(SECRETS),
-      oldSecrets: pick(OLD_SECRETS),
-      clientKeys: pick(CLIENT_KEYS),
-      routes: pick(ROUTES),
-      routeOwners: listed.value.find(({ key }) => key === ROUTE_OWNERS)?.revision,
-      key: listed.value.find(({ key }) => key === INSTANCE_KEY)?.value,
-    }
+    this.#records = decodeRecords(listed.value)
     for (const listener of this.#listeners) listener()
     return ok(this.#records)
   }
@@ -132,4 +99,57 @@ export class PlatformState {
   close(): void {
     this.#follower?.close()
   }
+}
+
+type KeyedEntry = ControlEntry & { readonly key: string }
+
+function decodeRecords(entries: readonly KeyedEntry[]): Records {
+  const services = decodeUnder<ServiceRecord>(SERVICES, entries)
+  return {
+    blueprints: decodeUnder(BLUEPRINTS, entries, decodeBlueprintRecord),
+    assignments: decodeUnder(ASSIGNMENTS, entries),
+    directories: decodeUnder(DIRECTORIES, entries),
+    retained: decodeUnder(RETAINED, entries),
+    tasks: decodeUnder(TASKS, entries),
+    services,
+    placements: decodePlacements(services.keys(), entries),
+    cleanups: decodeUnder(CLEANUPS, entries),
+    secrets: decodeUnder(SECRETS, entries),
+    oldSecrets: decodeUnder(OLD_SECRETS, entries),
+    clientKeys: decodeUnder(CLIENT_KEYS, entries),
+    routes: decodeUnder(ROUTES, entries),
+    routeOwners: entries.find(({ key }) => key === ROUTE_OWNERS)?.revision,
+    key: entries.find(({ key }) => key === INSTANCE_KEY)?.value,
+  }
+}
+
+/** Decodes the records under `prefix`, by the rest of their key. Skips records in a newer format. */
+function decodeUnder<T extends object>(
+  prefix: string,
+  entries: readonly KeyedEntry[],
+  decode: (value: string) => T | undefined = decodeRecord,
+): Map<string, Read<T>> {
+  const records = new Map<string, Read<T>>()
+  for (const { key, value, revision } of entries) {
+    if (!key.startsWith(prefix)) continue
+    const record = decode(value)
+    if (record !== undefined) records.set(key.slice(prefix.length), { record, revision })
+  }
+  return records
+}
+
+function decodePlacements(
+  services: Iterable<string>,
+  entries: readonly KeyedEntry[],
+): Records['placements'] {
+  const placements = new Map<string, Read<Placement>>()
+  for (const service of services) {
+    const serviceKey = placementKey(service)
+    const entry = entries.find(({ key }) => key === serviceKey)
+    if (entry === undefined) continue
+    const stored = decodeRecord<Placement>(entry.value)
+    if (stored === undefined) continue
+    placements.set(service, { record: fromReleasedPlacement(stored), revision: entry.revision })
+  }
+  return placements
 }

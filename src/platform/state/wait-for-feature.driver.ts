@@ -5,9 +5,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
  * start, members have not exchanged their feature levels yet.
  */
 export async function waitForFeature(isKnownByAll: () => boolean): Promise<boolean> {
-  const deadline = performance.now() + REPORT_WAIT_MS
+  const deadlineMs = performance.now() + REPORT_WAIT_MS
   while (!isKnownByAll()) {
-    if (performance.now() > deadline) return false
+    if (performance.now() > deadlineMs) return false
     await sleep(POLL_INTERVAL_MS)
   }
   return true

@@ -13,7 +13,7 @@ import { awaitedTask } from './rollout-gate.ts'
 
 type TaskRequest = Pick<TaskRecord, 'blueprint' | 'args' | 'isBeforeRollout' | 'by' | 'createdMs'>
 
-/** Returns a pending task on a node that has room for it, or the reason why no node has. */
+/** Returns a pending task on a node that has room for it, or the reason why no node has room. */
 export function newTask(
   request: TaskRequest,
   slice: DeployedSlice,
@@ -40,13 +40,16 @@ export function newTask(
   })
 }
 
-/** Hex digits. An id must differ only from the few dozen tasks that the nodes remember. */
+/**
+ * Number of hex digits in an id's suffix. An id only has to differ from the few dozen tasks that
+ * the nodes remember.
+ */
 const ID_SUFFIX_LENGTH = 8
 
 export type RolloutTaskPlan = {
   /** The task that the revision waits for. */
   readonly taskId?: string | undefined
-  /** That task, unless it already exists. */
+  /** The record of the task `taskId`, if the task is new and must be written. */
   readonly created?: TaskRecord | undefined
 }
 
@@ -66,7 +69,8 @@ export function planRolloutTask(
   const equivalent = [record?.desired, record?.canary?.version].find((version) => {
     if (version === undefined || fingerprintOf(version) !== fingerprintOf(next)) return false
     const awaited = awaitedTask(version, layout.tasks)
-    return awaited === undefined || !isFinished(awaited)
+    const hasFailed = awaited !== undefined && isFinished(awaited)
+    return !hasFailed
   })
   if (equivalent !== undefined) return ok({ taskId: equivalent.taskId })
   const request = { blueprint, args: beforeRollout.args, isBeforeRollout: true, by, createdMs }
@@ -76,7 +80,9 @@ export function planRolloutTask(
 }
 
 function fingerprintOf({ beforeRollout, slices }: Deployment): string {
-  return JSON.stringify([beforeRollout, slices.map((it) => (it.applied ?? it).build).sort()])
+  // A restart changes `build`, but does not need a new task.
+  const builds = slices.map((slice) => slice.applied?.build ?? slice.build)
+  return JSON.stringify([beforeRollout, builds.sort()])
 }
 
 export function putTask(task: TaskRecord): ControlOperation {
@@ -92,7 +98,7 @@ export function auditEventOf(
   return { by, from, action, subject: `blueprint ${task.blueprint}`, detail }
 }
 
-/** Announces the task that an apply runs. */
+/** Returns the note that tells the user about the task of an apply, if there is a task. */
 export function taskNotes(created: TaskRecord | undefined): readonly string[] {
   return created === undefined ? [] : [`before the rollout, a task runs ${commandOf(created)}`]
 }

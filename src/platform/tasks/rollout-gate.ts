@@ -26,6 +26,7 @@ export function heldBack({ name, revision }: Deployment, task: TaskRecord): Plat
 
 /** Returns the progress of a rollout whose task has not succeeded. */
 export function progressOfTask({ id, slice, reason }: TaskRecord) {
+  // Only a finished task has a reason.
   if (reason === undefined) return { kind: 'under-way' } as const
   const failure = `the task before the rollout ${reason}`
   return { kind: 'failed', slice, instance: id, reason: failure } as const

@@ -61,7 +61,10 @@ export class TaskAgent {
   /** The ids in the list that was last sent to the runner. */
   #sentIds: string | undefined
   #isOpen = false
-  /** Created with the first task, so that other nodes have no timer. */
+  /**
+   * Background job. It is created with the first task, so that a cluster without tasks has no
+   * timer.
+   */
   #job: Job | undefined
 
   constructor(options: TaskAgentOptions) {
@@ -69,7 +72,7 @@ export class TaskAgent {
     options.state.onChange(() => this.#update())
   }
 
-  /** Starts working. Call it when the records are loaded and the runner has reported. */
+  /** Starts the agent. Call it when the records are loaded and the runner has reported. */
   open(): void {
     this.#isOpen = true
     this.#update()
@@ -89,11 +92,11 @@ export class TaskAgent {
     if (!this.#isOpen) return
     const { self, state, jobs, run } = this.#options
     const { records } = state
-    const own = unfinishedTasks(records.tasks).filter(({ node }) => node === self)
+    const localTasks = unfinishedTasks(records.tasks).filter(({ node }) => node === self)
     for (const id of this.#preparations.keys()) {
-      if (own.every((task) => task.id !== id)) this.#preparations.delete(id)
+      if (localTasks.every((task) => task.id !== id)) this.#preparations.delete(id)
     }
-    const running = own.filter((it) => it.state === 'running' && !stopResultOf(it, records))
+    const running = localTasks.filter((it) => it.state === 'running' && !stopResultOf(it, records))
     const ids = running.map(({ id }) => id).join()
     if (ids !== this.#sentIds) run(running.map((task) => this.#specOf(task, records)))
     this.#sentIds = ids
@@ -133,16 +136,19 @@ export class TaskAgent {
     if (unfinished.length > 0) this.#job?.wake(POLL_INTERVAL_MS)
     let failure: JobResult
     for (const task of unfinished) {
-      const isOwn = task.node === self
-      if (!isOwn && !isLeading) continue
-      const change = isOwn ? this.#nextStep(task, records) : this.#lostResult(task)
-      if (change !== undefined) failure = (await this.#record(task, change, records)) ?? failure
+      const isLocal = task.node === self
+      if (!isLocal && !isLeading) continue
+      const change = isLocal ? this.#nextChange(task, records) : this.#lostResult(task)
+      if (change === undefined) continue
+      const result = await this.#writeChange(task, change, records)
+      failure = result ?? failure
     }
-    return isLeading ? (failure ?? this.#deleteExpired()) : failure
+    if (failure !== undefined || !isLeading) return failure
+    return this.#deleteExpired()
   }
 
   /** Returns the next change to the record of one of this node's tasks, if a change is due. */
-  #nextStep(task: TaskRecord, records: Records): Partial<TaskRecord> | undefined {
+  #nextChange(task: TaskRecord, records: Records): Partial<TaskRecord> | undefined {
     if (task.state === 'running') {
       const status = this.#statuses.find(({ id }) => id === task.id)
       if (status === undefined) return stopResultOf(task, records)
@@ -182,7 +188,11 @@ export class TaskAgent {
   }
 
   /** Changes a task, unless it or its blueprint has changed since `records` were read. */
-  #record(task: TaskRecord, change: Partial<TaskRecord>, records: Records): Promise<JobResult> {
+  #writeChange(
+    task: TaskRecord,
+    change: Partial<TaskRecord>,
+    records: Records,
+  ): Promise<JobResult> {
     const unchanged = [
       { key: TASKS + task.id, revision: records.tasks.get(task.id)?.revision ?? 'absent' } as const,
       blueprintUnchanged(task.blueprint, records),
@@ -210,7 +220,8 @@ export class TaskAgent {
     const { control, state, newRequestId } = this.#options
     const written = await control.write(operations, { preconditions, requestId: newRequestId() })
     await state.read()
-    return written.ok || written.error.kind === 'conflict' ? undefined : err(written.error)
+    if (written.ok || written.error.kind === 'conflict') return undefined
+    return err(written.error)
   }
 }
 
@@ -218,7 +229,7 @@ function blueprintUnchanged(name: string, { blueprints }: Records): ControlPreco
   return { key: BLUEPRINTS + name, revision: blueprints.get(name)?.revision ?? 'absent' }
 }
 
-/** Stands in for the launch of a task that an earlier process of this node has claimed. */
+/** Placeholder launch for a task that an earlier process of this node has claimed. */
 const NO_LAUNCH: Launch = { command: '', args: [], env: {}, cwd: '/', memoryBytes: 0 }
 
 /** Time limit for spawning the process. A task has no health check, and may run for any time. */

@@ -1,3 +1,5 @@
+import { concat } from '../../../base/bytes.ts'
+
 /** Splits a program's output into lines. Lines longer than `LINE_BYTES_MAX` are split further. */
 export class LineSplitter {
   #pending: Uint8Array[] = []
@@ -13,12 +15,12 @@ export class LineSplitter {
       const newline = chunk.indexOf(NEWLINE, start)
       const limit = start + LINE_BYTES_MAX - this.#pendingBytes
       const hasLineEnd = newline !== -1 && newline <= limit
-      const stop = hasLineEnd ? newline : Math.min(chunk.length, limit)
-      this.#pending.push(chunk.subarray(start, stop))
-      this.#pendingBytes += stop - start
-      if (!hasLineEnd && stop === chunk.length) break
+      const end = hasLineEnd ? newline : Math.min(chunk.length, limit)
+      this.#pending.push(chunk.subarray(start, end))
+      this.#pendingBytes += end - start
+      if (!hasLineEnd && end === chunk.length) break
       lines.push(this.#takeLine())
-      start = hasLineEnd ? stop + 1 : stop
+      start = hasLineEnd ? end + 1 : end
     }
     return lines
   }
@@ -29,11 +31,12 @@ export class LineSplitter {
   }
 
   #takeLine(): Uint8Array {
-    const [first, ...others] = this.#pending
-    const line = others.length === 0 && first !== undefined ? first : joined(this.#pending)
+    // Avoid a copy if the line came in one chunk.
+    const onlyPart = this.#pending.length === 1 ? this.#pending[0] : undefined
+    const line = onlyPart ?? concat(this.#pending)
     this.#pending = []
     this.#pendingBytes = 0
-    return line.at(-1) === RETURN ? line.subarray(0, -1) : line
+    return line.at(-1) === CARRIAGE_RETURN ? line.subarray(0, -1) : line
   }
 }
 
@@ -41,14 +44,4 @@ export class LineSplitter {
 export const LINE_BYTES_MAX = 64 * 1_024
 
 const NEWLINE = 10
-const RETURN = 13
-
-function joined(parts: readonly Uint8Array[]): Uint8Array {
-  const all = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0))
-  let offset = 0
-  for (const part of parts) {
-    all.set(part, offset)
-    offset += part.length
-  }
-  return all
-}
+const CARRIAGE_RETURN = 13

@@ -9,7 +9,8 @@ export async function readLog(directory: string, count: number): Promise<readonl
   let lines: readonly LogLine[] = []
   for (const number of (await logNumbers(directory)).toReversed()) {
     if (lines.length >= count) break
-    lines = [...(await readTail(logPath(directory, number), count - lines.length)), ...lines]
+    const older = await readTail(logPath(directory, number), count - lines.length)
+    lines = [...older, ...lines]
   }
   return lines
 }

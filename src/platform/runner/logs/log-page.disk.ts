@@ -20,15 +20,16 @@ const NEWLINE = 10
 /** Reads a log forwards, so that a reader gets every line once. A missing log is empty. */
 export async function readLogPage(directory: string, from: LogPosition): Promise<LogPage> {
   // List the files first: a file that has a successor is complete.
-  const [first, successor] = (await logNumbers(directory)).filter((number) => number >= from.file)
-  if (first === undefined) return { lines: [], next: from, hasMore: false }
-  if (first > from.file) {
+  const numbers = await logNumbers(directory)
+  const [fileNumber, successor] = numbers.filter((number) => number >= from.file)
+  if (fileNumber === undefined) return { lines: [], next: from, hasMore: false }
+  if (fileNumber > from.file) {
     const text = 'some output is missing, because the log keeps only the newest 20 MB'
     const notice = { timeMs: Date.now(), stream: 'aether', text } as const
-    return { lines: [notice], next: { file: first, offset: 0 }, hasMore: true }
+    return { lines: [notice], next: { file: fileNumber, offset: 0 }, hasMore: true }
   }
   // Log rotation may have just deleted the file, which the next call reports.
-  await using file = await open(logPath(directory, first)).catch((error) => {
+  await using file = await open(logPath(directory, fileNumber)).catch((error) => {
     if (error.code !== 'ENOENT') throw error
     return undefined
   })
@@ -36,12 +37,22 @@ export async function readLogPage(directory: string, from: LogPosition): Promise
   const read = await file.read(Buffer.allocUnsafe(PAGE_BYTES), { position: from.offset })
   const bytes = read.buffer.subarray(0, read.bytesRead)
   const isFull = bytes.length === PAGE_BYTES
-  // The text after the last newline is still being written, or continues on the next page.
-  const length = bytes.lastIndexOf(NEWLINE) + 1 || (isFull ? PAGE_BYTES : 0)
+  const length = consumedBytes(bytes)
   const texts = bytes.toString('utf8', 0, length).split('\n')
   const lines = texts.flatMap((text) => parseLogLine(text) ?? [])
   if (!isFull && successor !== undefined) {
-    return { lines, next: { file: first + 1, offset: 0 }, hasMore: true }
+    return { lines, next: { file: fileNumber + 1, offset: 0 }, hasMore: true }
   }
-  return { lines, next: { file: first, offset: from.offset + length }, hasMore: isFull }
+  return { lines, next: { file: fileNumber, offset: from.offset + length }, hasMore: isFull }
+}
+
+/**
+ * Returns the length of a page's complete lines. The text after the last newline is still being
+ * written, or continues on the next page. A full page without a newline is consumed whole, so that
+ * the reader makes progress.
+ */
+function consumedBytes(page: Buffer): number {
+  const lastNewline = page.lastIndexOf(NEWLINE)
+  if (lastNewline !== -1) return lastNewline + 1
+  return page.length === PAGE_BYTES ? PAGE_BYTES : 0
 }

@@ -22,7 +22,7 @@ export class LogWriter {
   #dropped = { bytes: 0, reason: '', reportedMs: Number.NEGATIVE_INFINITY }
   /** Token bucket for the rate limit: the available bytes, and the time of the last refill. */
   #budgetBytes = BURST_BYTES
-  #budgetMs = performance.now()
+  #refilledMs = performance.now()
 
   constructor(directory: string) {
     this.#directory = directory
@@ -68,9 +68,9 @@ export class LogWriter {
 
   #spendBudget(bytes: number): boolean {
     const nowMs = performance.now()
-    const refill = ((nowMs - this.#budgetMs) / 1_000) * BYTES_PER_SECOND
+    const refill = ((nowMs - this.#refilledMs) / 1_000) * BYTES_PER_SECOND
     this.#budgetBytes = Math.min(this.#budgetBytes + refill, BURST_BYTES)
-    this.#budgetMs = nowMs
+    this.#refilledMs = nowMs
     if (bytes > this.#budgetBytes) return false
     this.#budgetBytes -= bytes
     return true
@@ -78,7 +78,7 @@ export class LogWriter {
 
   #drop(bytes: number, reason: string): void {
     this.#dropped = { ...this.#dropped, bytes: this.#dropped.bytes + bytes, reason }
-    this.#wake()
+    this.#startDraining()
   }
 
   #append(stream: LogStream, lines: readonly Uint8Array[]): void {
@@ -91,10 +91,10 @@ export class LogWriter {
     }
     this.#queue.push(bytes)
     this.#queuedBytes += bytes.length
-    this.#wake()
+    this.#startDraining()
   }
 
-  #wake(): void {
+  #startDraining(): void {
     this.#writing ??= this.#drain().finally(() => {
       this.#writing = undefined
     })
@@ -104,17 +104,17 @@ export class LogWriter {
     while (this.#queue.length > 0 || this.#dropped.bytes > 0) {
       // Wait, so that one notice covers many dropped chunks.
       if (this.#queue.length === 0) await sleep(DROP_NOTICE_INTERVAL_MS)
-      const { dropped, notice } = this.#takeDropNotice()
+      const { droppedBytes, notice } = this.#takeDropNotice()
       const bytes = Buffer.concat([...this.#queue, ...notice])
       this.#queue = []
       this.#queuedBytes = 0
       try {
-        this.#file = await fileFor(this.#directory, this.#file)
+        this.#file = await openForWrite(this.#directory, this.#file)
         await append(this.#file, bytes)
       } catch (error) {
         await this.#closeFile()
         if (this.#isClosing) return
-        this.#drop(dropped + bytes.length, describe(error))
+        this.#drop(droppedBytes + bytes.length, describe(error))
         await sleep(DROP_NOTICE_INTERVAL_MS)
       }
     }
@@ -124,15 +124,15 @@ export class LogWriter {
    * Returns a notice about dropped output, and resets the counter. Returns no notice if the
    * previous one was too recent.
    */
-  #takeDropNotice(): { readonly dropped: number; readonly notice: readonly Uint8Array[] } {
+  #takeDropNotice(): { readonly droppedBytes: number; readonly notice: readonly Uint8Array[] } {
     const { bytes, reason, reportedMs } = this.#dropped
     const nowMs = performance.now()
     const isTooSoon = nowMs - reportedMs < DROP_NOTICE_INTERVAL_MS
-    if (bytes === 0 || isTooSoon) return { dropped: 0, notice: [] }
+    if (bytes === 0 || isTooSoon) return { droppedBytes: 0, notice: [] }
     this.#dropped = { bytes: 0, reason, reportedMs: nowMs }
     const text = `${Math.ceil(bytes / 1_000)} KB of output were dropped: ${reason}`
     return {
-      dropped: bytes,
+      droppedBytes: bytes,
       notice: [Buffer.from(`${formatLogHead(Date.now(), 'aether')}${text}\n`)],
     }
   }
@@ -152,7 +152,7 @@ export function logPath(directory: string, number: number): string {
 type LogFile = { readonly number: number; readonly handle: FileHandle; sizeBytes: number }
 
 /** Returns the file for the next write, and rotates the log if `last` is full. */
-async function fileFor(directory: string, last: LogFile | undefined): Promise<LogFile> {
+async function openForWrite(directory: string, last: LogFile | undefined): Promise<LogFile> {
   if (last === undefined) {
     makeDirectory(directory)
     return openFile(directory, (await logNumbers(directory)).at(-1) ?? 1)
@@ -201,7 +201,10 @@ const NEWLINE = Buffer.from('\n')
 const LOG_FILES = 5
 const LOG_FILE_BYTES = 4 * 1_024 * 1_024
 
-/** Burst limit. A larger burst would rotate its own beginning out of the log. */
+/**
+ * Burst limit, which is the size of the whole log. The start of a larger burst would be deleted by
+ * log rotation anyway.
+ */
 const BURST_BYTES = LOG_FILES * LOG_FILE_BYTES
 
 /**

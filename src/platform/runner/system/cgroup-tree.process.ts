@@ -22,7 +22,7 @@ export class CgroupTree {
    */
   readonly #isRoot: boolean
 
-  private constructor(directory: string, isRoot: boolean) {
+  private constructor(directory: string, { isRoot }: { readonly isRoot: boolean }) {
     this.directory = directory
     this.#isRoot = isRoot
   }
@@ -32,16 +32,17 @@ export class CgroupTree {
    * cgroup is not delegated.
    */
   static find(host: CgroupHost = THIS_HOST): CgroupTree | undefined {
-    const own = host.ownGroup()
-    if (own === undefined || !existsSync(join(host.mount, 'cgroup.controllers'))) return undefined
+    const ownGroup = host.ownGroup()
+    if (ownGroup === undefined || !existsSync(join(host.mount, 'cgroup.controllers')))
+      return undefined
     // A container's cgroup looks like the root from inside, but the real root has no cgroup.type.
-    if (own === '/') {
+    if (ownGroup === '/') {
       const isContainer = existsSync(join(host.mount, 'cgroup.type'))
-      return isContainer ? undefined : new CgroupTree(host.mount, true)
+      return isContainer ? undefined : new CgroupTree(host.mount, { isRoot: true })
     }
-    const unit = unitOf(own)
+    const unit = unitOf(ownGroup)
     if (unit === undefined || !host.isDelegated(unit)) return undefined
-    return new CgroupTree(join(host.mount, unit.group), false)
+    return new CgroupTree(join(host.mount, unit.group), { isRoot: false })
   }
 
   /** Returns the tree that a runner has already set up for this unit, without querying systemd. */
@@ -49,7 +50,7 @@ export class CgroupTree {
     const unit = unitOf(host.ownGroup() ?? '/')
     const directory = unit && join(host.mount, unit.group)
     if (directory === undefined || !existsSync(join(directory, NODE_GROUP))) return undefined
-    return new CgroupTree(directory, false)
+    return new CgroupTree(directory, { isRoot: false })
   }
 
   /** Enables the available controllers, so that the instances' cgroups can have limits. */
@@ -90,6 +91,7 @@ export function cgroupMemoryLimitBytes(host: CgroupHost = THIS_HOST): number {
     const directory = join(host.mount, ...names.slice(0, index + 1))
     return ['memory.max', 'memory.high'].map((file) => Number(readControl(directory, file)))
   })
+  // The filter drops missing files, which parse as 0, and the value `max`, which parses as NaN.
   return Math.min(...limits.filter((bytes) => bytes > 0))
 }
 
@@ -128,14 +130,15 @@ type Unit = {
 }
 
 /**
- * Returns the systemd unit that owns the cgroup `own`. That is the unit's cgroup or a direct child,
- * such as `NODE_GROUP` or a `DelegateSubgroup=`.
+ * Returns the systemd unit that owns the cgroup `ownGroup`. That cgroup must be the unit's cgroup
+ * or a direct child, such as `NODE_GROUP` or a `DelegateSubgroup=`.
  */
-function unitOf(own: string): Unit | undefined {
-  const names = own.split('/')
+function unitOf(ownGroup: string): Unit | undefined {
+  const names = ownGroup.split('/')
   const index = names.findLastIndex((name) => /\.(service|scope)$/.test(name))
   const name = names[index]
-  if (name === undefined || index < names.length - 2) return undefined
+  const depthBelowUnit = names.length - 1 - index
+  if (name === undefined || depthBelowUnit > 1) return undefined
   const uid = /\/user@(\d+)\.service(\/|$)/.exec(names.slice(0, index).join('/'))?.[1]
   // systemd puts an underscore before names that could clash with the kernel's files.
   return { name: name.replace(/^_/, ''), group: names.slice(0, index + 1).join('/'), uid }

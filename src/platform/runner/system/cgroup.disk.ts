@@ -7,7 +7,10 @@ import { type CgroupTree, readControl, writeControl } from './cgroup-tree.proces
 export class Cgroup {
   readonly #path: string
   readonly #memoryBytes: number
-  /** OOM kills counted before this process, if an earlier process's cgroup had to be reused. */
+  /**
+   * The OOM kill count at creation. It is above 0 only if an earlier process's cgroup had to be
+   * reused.
+   */
   #initialOomKills: number
   #weight = DEFAULT_WEIGHT
   #countsAllMemory: boolean
@@ -56,7 +59,8 @@ export class Cgroup {
    * tree disables the controllers.
    */
   restoreLimits(): void {
-    if (/^\d/.test(this.#read('memory.max'))) return
+    const hasMemoryLimit = /^\d/.test(this.#read('memory.max'))
+    if (hasMemoryLimit) return
     this.#countsAllMemory = false
     this.#initialOomKills = 0
     this.#writeLimits()
@@ -68,7 +72,7 @@ export class Cgroup {
    */
   get memoryBytes(): number | undefined {
     if (!this.#countsAllMemory) return undefined
-    const cached = numberIn(this.#read('memory.stat'), 'inactive_file')
+    const cached = parseCounter(this.#read('memory.stat'), 'inactive_file')
     return Math.max(Number(this.#read('memory.current')) - cached, 0)
   }
 
@@ -77,7 +81,7 @@ export class Cgroup {
   }
 
   get cpuMs(): number {
-    return Math.round(numberIn(this.#read('cpu.stat'), 'usage_usec') / 1_000)
+    return Math.round(parseCounter(this.#read('cpu.stat'), 'usage_usec') / 1_000)
   }
 
   /** Whether the kernel has killed a process for exceeding the memory limit. */
@@ -101,7 +105,7 @@ export class Cgroup {
   }
 
   get #oomKills(): number {
-    return numberIn(this.#read('memory.events'), 'oom_kill')
+    return parseCounter(this.#read('memory.events'), 'oom_kill')
   }
 
   /** Writes all limits, and reports whether the kernel accepted the memory limit. */
@@ -129,7 +133,8 @@ function removeIfEmpty(path: string): void {
   }
 }
 
-function numberIn(text: string, name: string): number {
+/** Parses the line `<name> <number>` of a cgroup file. Returns 0 if the line is missing. */
+function parseCounter(text: string, name: string): number {
   return Number(new RegExp(`^${name} (\\d+)$`, 'm').exec(text)?.[1] ?? 0)
 }
 

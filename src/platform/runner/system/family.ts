@@ -6,24 +6,25 @@ export type ProcessEntry = {
   readonly start: string
   /** CPU time, including that of exited children. */
   readonly cpuMs: number
-  /** Resident memory, if the process table includes it. See `memoryOf`. */
+  /** Resident memory, if the process table includes it. See `measureMemory`. */
   readonly memoryBytes?: number
 }
 
 export type Identity = Pick<ProcessEntry, 'pid' | 'start'>
 
 /**
- * Returns the processes in `known` that are still running, plus all processes in `table` that
+ * Returns the processes in `roots` that are still running, plus all processes in `table` that
  * descend from them or share their process group. Each instance leads its own process group.
  */
 export function familyOf(
-  known: readonly Identity[],
+  roots: readonly Identity[],
   table: readonly ProcessEntry[],
 ): readonly ProcessEntry[] {
-  const starts = new Map(known.map(({ pid, start }) => [pid, start]))
+  const starts = new Map(roots.map(({ pid, start }) => [pid, start]))
   const family = new Set(table.filter(({ pid, start }) => starts.get(pid) === start))
   const pids = new Set([...family].map(({ pid }) => pid))
   const groups = new Set([...family].map(({ group }) => group))
+  // Repeat until nothing is added, since a child may come before its parent in the table.
   let previousSize = -1
   while (previousSize !== family.size) {
     previousSize = family.size

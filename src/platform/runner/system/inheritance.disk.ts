@@ -1,5 +1,6 @@
 /** Reads the process attributes that a systemd unit can set and children inherit. See proc(5). */
 import { readFileSync } from 'node:fs'
+import { statFields } from './process-table.process.ts'
 
 const STATUS_FIELD =
   /^(Uid|Gid|Groups|Cap(Inh|Prm|Bnd|Amb)|NoNewPrivs|Seccomp(_filters)?|Cpus_allowed_list):/
@@ -21,9 +22,9 @@ export function inheritanceOf(pid: number): string | undefined {
         .split('\n')
         .filter((line) => STATUS_FIELD.test(line)),
       limits: read('limits'),
-      nice: stat.slice(stat.lastIndexOf(')') + 2).split(' ')[NICE_FIELD],
+      nice: statFields(stat)[NICE_FIELD],
       oomScore: read('oom_score_adj'),
-      mounts: mountsIn(read('mountinfo')),
+      mounts: parseMounts(read('mountinfo')),
     })
   } catch {
     return undefined
@@ -31,10 +32,14 @@ export function inheritanceOf(pid: number): string | undefined {
 }
 
 /** Lists mount points with their options. Skips systemd's mounts in /run, which vary per start. */
-function mountsIn(mountInfo: string): string[] {
+function parseMounts(mountInfo: string): string[] {
   const mounts = mountInfo
+    .trim()
     .split('\n')
-    .map((line) => line.split(' ').slice(4, 6).join(' '))
+    .map((line) => {
+      const [_id, _parent, _device, _root, mountPoint, options] = line.split(' ')
+      return `${mountPoint} ${options}`
+    })
     .filter((mount) => !mount.startsWith('/run/'))
   return [...new Set(mounts)].sort()
 }

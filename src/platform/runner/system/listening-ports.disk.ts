@@ -2,7 +2,7 @@ import { readdir, readFile, readlink } from 'node:fs/promises'
 
 /** Returns the TCP ports that the processes listen on, ascending. Empty except on Linux. */
 export async function listeningPorts(pids: readonly number[]): Promise<readonly number[]> {
-  const sockets = new Set((await Promise.all(pids.map(openFilesOf))).flat())
+  const sockets = new Set((await Promise.all(pids.map(listOpenFiles))).flat())
   const tables = ['tcp', 'tcp6'].map((name) =>
     readFile(`/proc/net/${name}`, 'latin1').catch(() => ''),
   )
@@ -10,16 +10,22 @@ export async function listeningPorts(pids: readonly number[]): Promise<readonly 
     .flatMap((table) => table.split('\n'))
     .flatMap((line) => {
       // See proc_net(5): the local address ends with the port in hex.
-      const [, local = '', , state, , , , , , inode] = line.trim().split(/\s+/)
+      const columns = line.trim().split(/\s+/)
+      const local = columns[COLUMNS.localAddress] ?? ''
+      const state = columns[COLUMNS.state]
+      const inode = columns[COLUMNS.inode]
       if (state !== TCP_STATE_LISTEN || !sockets.has(`socket:[${inode}]`)) return []
       return Number.parseInt(local.slice(local.indexOf(':') + 1), 16)
     })
   return [...new Set(ports)].sort((a, b) => a - b)
 }
 
+/** Column indexes in /proc/net/tcp and /proc/net/tcp6. */
+const COLUMNS = { localAddress: 1, state: 3, inode: 9 }
+
 const TCP_STATE_LISTEN = '0A'
 
-async function openFilesOf(pid: number): Promise<readonly string[]> {
+async function listOpenFiles(pid: number): Promise<readonly string[]> {
   const names = await readdir(`/proc/${pid}/fd`).catch(() => [])
   return Promise.all(names.map((name) => readlink(`/proc/${pid}/fd/${name}`).catch(() => '')))
 }

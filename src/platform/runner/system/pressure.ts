@@ -34,7 +34,12 @@ export class Pressure {
       // The total can drop when an orphaned process exits.
       usedMs += Math.max(0, totalMs - (last?.cpuMs.get(id) ?? 0))
     }
-    const isLow = last !== undefined && usedMs <= (atMs - last.atMs) * this.#cores * LOW_USAGE_SHARE
+    if (last === undefined) {
+      this.#lowSinceMs = atMs
+      return
+    }
+    const capacityMs = (atMs - last.atMs) * this.#cores
+    const isLow = usedMs <= capacityMs * LOW_USAGE_SHARE
     if (!isLow) this.#lowSinceMs = atMs
   }
 }
@@ -48,7 +53,8 @@ type Sample = { readonly cpuMs: ReadonlyMap<string, number>; readonly atMs: numb
 const LOW_USAGE_SHARE = 0.25
 
 /**
- * How long usage must stay low before instances stop yielding. A busy loop that is starved by the
- * node also looks idle. It is detected within a second, and then yields for this long again.
+ * How long usage must stay low before instances stop yielding. An instance in a busy loop also
+ * shows low usage while the node starves it. Its load is detected within a second after it stops
+ * yielding, and it then yields for this long again.
  */
 const COOLDOWN_MS = 5_000

@@ -6,8 +6,9 @@ import { writeFileSync } from 'node:fs'
 import { setPriority } from 'node:os'
 
 /**
- * Makes a process nice, and the OOM killer's first choice. This is permanent, since only root could
- * undo it. Niceness matters only where the kernel does not schedule by session or cgroup.
+ * Raises a process's niceness, and makes it the OOM killer's first choice. This is permanent, since
+ * only root could undo it. Niceness matters only where the kernel does not schedule by session or
+ * cgroup.
  */
 export function deprioritize(pid: number): void {
   attempt(() => setPriority(pid, NICENESS))
@@ -20,7 +21,8 @@ export function deprioritize(pid: number): void {
  */
 export function setSessionPriority(pid: number, isYielding: boolean): boolean {
   const niceness = isYielding ? NICENESS : 0
-  return attempt(() => writeFileSync(`/proc/${pid}/autogroup`, `${niceness}`)) !== 'EAGAIN'
+  const errorCode = attempt(() => writeFileSync(`/proc/${pid}/autogroup`, `${niceness}`))
+  return errorCode !== 'EAGAIN'
 }
 
 /**

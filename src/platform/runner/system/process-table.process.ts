@@ -33,19 +33,31 @@ export function memoryOf(family: readonly ProcessEntry[]): number {
 }
 
 /**
- * Parses /proc/<pid>/stat; see proc(5). The program name is in parentheses and may contain more.
+ * Splits /proc/<pid>/stat into the fields after the program name; see proc(5). The name is in
+ * parentheses, and may itself contain parentheses and spaces.
  */
+export function statFields(stat: string): readonly string[] {
+  return stat.slice(stat.lastIndexOf(')') + ') '.length).split(' ')
+}
+
+/** Indexes of `utime`, `stime`, `cutime` and `cstime` in the result of `statFields`. */
+const CPU_TIME_FIELDS = [11, 12, 13, 14]
+
+/** Index of `starttime` in the result of `statFields`. */
+const START_TIME_FIELD = 19
+
+/** Parses /proc/<pid>/stat. Returns no entry for a zombie. */
 function parseStat(stat: string): readonly ProcessEntry[] {
-  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
+  const fields = statFields(stat)
   const [state, parent, group] = fields
   if (state === 'Z') return []
-  const ticks = fields.slice(11, 15).reduce((sum, field) => sum + Number(field), 0)
+  const ticks = CPU_TIME_FIELDS.reduce((sum, index) => sum + Number(fields[index] ?? 0), 0)
   return [
     {
       pid: Number.parseInt(stat, 10),
       parent: Number(parent),
       group: Number(group),
-      start: `${BOOT_ID}/${fields[19]}`,
+      start: `${BOOT_ID}/${fields[START_TIME_FIELD]}`,
       cpuMs: ticks * TICK_MS,
     },
   ]
@@ -82,9 +94,13 @@ function parseTime(time: string): number {
   return Math.round((((days * 24 + hours) * 60 + minutes) * 60 + seconds) * 1_000)
 }
 
+/** Parses a line such as `RssAnon: 120 kB` of /proc/<pid>/status. Returns 0 if it is missing. */
 function statusBytes(status: string, field: string): number {
-  const start = status.indexOf(`${field}:`)
-  return start === -1 ? 0 : Number.parseInt(status.slice(start + field.length + 1), 10) * 1_024
+  const label = `${field}:`
+  const start = status.indexOf(label)
+  if (start === -1) return 0
+  const kilobytes = Number.parseInt(status.slice(start + label.length), 10)
+  return kilobytes * 1_024
 }
 
 /**
@@ -95,7 +111,7 @@ function readProc(path: string): string | undefined {
   let file: number | undefined
   try {
     file = openSync(`/proc/${path}`, 'r')
-    return page.toString('latin1', 0, readSync(file, page))
+    return readBuffer.toString('latin1', 0, readSync(file, readBuffer))
   } catch {
     return undefined
   } finally {
@@ -104,7 +120,7 @@ function readProc(path: string): string | undefined {
 }
 
 /** Buffer for `readProc`. The files read here have at most 2 KB. */
-const page = Buffer.alloc(4_096)
+const readBuffer = Buffer.alloc(4_096)
 
 const HAS_PROC = process.platform === 'linux'
 
