@@ -156,6 +156,7 @@ export class ServiceCatalog {
       if (!isDryRun) await this.store(found)
       return ok(found.read())
     }
+    if (stored.error.kind === 'unavailable') return err(unavailable(stored.error.detail))
     const listed = await this.storedVersions()
     const inRepository = listed.ok ? (listed.value.get(name) ?? []) : []
     const versions = new Set([...inRepository, ...bundled.map((it) => it.version)])

@@ -1,6 +1,8 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { Jobs } from '../../../src/base/jobs.ts'
 import { ok } from '../../../src/base/result.ts'
+import { artifactsOf } from '../../../src/node/artifacts.ts'
+import { ServiceCatalog } from '../../../src/platform/services/catalog.driver.ts'
 import { ServiceChanges } from '../../../src/platform/services/service-changes.driver.ts'
 import { ServiceStore } from '../../../src/platform/services/service-store.driver.ts'
 import { CLEANUPS, encodeRecord, SERVICES } from '../../../src/platform/state/records.ts'
@@ -43,4 +45,12 @@ test('a descriptor is added to the record although the first read of the jar fai
     const { descriptor } = state.records.services.get('queue').record.current
     expect(descriptor).toMatchObject({ section: 'queues' })
   }, 4_000)
+})
+
+test('a version is unavailable, not missing, while the repository is down', async () => {
+  const artifacts = artifactsOf({ call: () => Promise.reject(new Error('it is not active')) })
+  const bundled = async () => [{ name: 'queue', version: '1.0.0' }]
+  const catalog = new ServiceCatalog({ artifacts, bundled })
+  const { error } = await catalog.load('queue', '2.0.0')
+  expect(error).toEqual({ kind: 'unavailable', detail: 'it is not active' })
 })
