@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
@@ -57,4 +57,13 @@ test('a log is read across its files, with a notice for files that were rotated 
     texts.push(...page.lines.map(({ text }) => text))
   }
   expect(texts).toEqual([expect.stringContaining('some output is missing'), ...many, 'last'])
+})
+
+test('a log that cannot be listed is an error, and only a missing log is empty', async () => {
+  const directory = join(mkdtempSync(join(tmpdir(), 'aether-log-')), 'log')
+  onTestFinished(() => rmSync(join(directory, '..'), { recursive: true }))
+  const start = { file: 1, offset: 0 }
+  expect(await readLogPage(directory, start)).toEqual({ lines: [], next: start, hasMore: false })
+  symlinkSync(directory, directory)
+  await expect(readLogPage(directory, start)).rejects.toMatchObject({ code: 'ELOOP' })
 })

@@ -3,11 +3,13 @@ import { type LogLine, parseLogLine } from './log-line.ts'
 import { logNumbers, logPath } from './log-writer.disk.ts'
 
 /**
- * Returns the last `count` lines of the log in `directory`, oldest first. A missing log is empty.
+ * Returns the last `count` lines of the log in `directory`, oldest first. A log that is missing or
+ * cannot be opened counts as empty, so that it does not block the rollback that quotes it.
  */
 export async function readLog(directory: string, count: number): Promise<readonly LogLine[]> {
   let lines: readonly LogLine[] = []
-  for (const number of (await logNumbers(directory)).toReversed()) {
+  const numbers = await logNumbers(directory).catch(() => [])
+  for (const number of numbers.toReversed()) {
     if (lines.length >= count) break
     const older = await readTail(logPath(directory, number), count - lines.length)
     lines = [...older, ...lines]

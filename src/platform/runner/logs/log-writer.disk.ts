@@ -140,7 +140,10 @@ export class LogWriter {
 
 /** Returns the numbers of the log files in `directory`, ascending. A missing directory has none. */
 export async function logNumbers(directory: string): Promise<readonly number[]> {
-  const names = await readdir(directory).catch((): string[] => [])
+  const names = await readdir(directory).catch((error: NodeJS.ErrnoException): string[] => {
+    if (error.code === 'ENOENT' || error.code === 'ENOTDIR') return []
+    throw error
+  })
   const numbers = names.flatMap((name) => /^(\d+)\.log$/.exec(name)?.[1] ?? [])
   return numbers.map(Number).sort((a, b) => a - b)
 }
@@ -168,7 +171,9 @@ async function openFile(directory: string, number: number): Promise<LogFile> {
 async function rotate(directory: string, last: LogFile): Promise<LogFile> {
   const next = await openFile(directory, last.number + 1)
   await last.handle.close().catch(ignore)
-  for (const number of await logNumbers(directory)) {
+  // If the files cannot be listed, the next rotation deletes them.
+  const numbers = await logNumbers(directory).catch(() => [])
+  for (const number of numbers) {
     if (number <= next.number - LOG_FILES) await rm(logPath(directory, number), { force: true })
   }
   return next
