@@ -47,6 +47,7 @@ export class InstanceHost {
   step(input: RunnerInput): void {
     const effects = this.#supervisor.step(input, nowMs())
     for (const effect of effects) this.#perform(effect)
+    if (input.kind === 'run') this.#releaseUnusedLogs()
     if (effects.some(({ kind }) => kind === 'report')) this.#events.onStatusChanged()
     this.#schedule()
   }
@@ -128,6 +129,14 @@ export class InstanceHost {
     log.note(status?.reason ?? reason)
     if (status !== undefined) return
     await this.#releaseLog(id)
+  }
+
+  /** Releases the logs of instances that were removed while they had no process. */
+  #releaseUnusedLogs(): void {
+    const ids = new Set(this.statuses.map(({ id }) => id))
+    for (const id of this.#logs.keys()) {
+      if (!ids.has(id)) void this.#releaseLog(id)
+    }
   }
 
   async #releaseLog(id: string): Promise<void> {

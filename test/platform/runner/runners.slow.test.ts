@@ -1,12 +1,14 @@
+import { readdirSync, readlinkSync } from 'node:fs'
 import { getPriority, setPriority } from 'node:os'
 import { aroundEach, describe, expect, test } from 'vitest'
 import { hasRunningInstances, stopRunner } from '../../../src/platform/agent/shutdown.process.ts'
-import { runnerHome } from '../../../src/platform/runner/paths.disk.ts'
+import { logDirectory, runnerHome } from '../../../src/platform/runner/paths.disk.ts'
 import { readRecord } from '../../../src/platform/runner/record.disk.ts'
 import { Runners } from '../../../src/platform/runner/runners.driver.ts'
 import { killRunner } from '../../../src/platform/runner/start.process.ts'
 import {
   afterThisTest,
+  connectNode,
   dataDirectory,
   eventually,
   isRunning,
@@ -99,3 +101,20 @@ describe.runIf(process.platform === 'linux').concurrent('a restarted node', () =
     expect([pid, newPid].filter(isRunning)).toEqual([])
   })
 })
+
+test.runIf(process.platform === 'linux')(
+  'a runner closes the log of an instance that is removed during its back-off',
+  async () => {
+    const node = await connectNode()
+    node.runner.run([OLD, script('shop.crash.1', 'process.exit(1)')])
+    await node.until('shop.crash.1', { state: 'waiting' })
+    const descriptors = `/proc/${readRecord(node.directory).runner.pid}/fd`
+    const openFiles = () =>
+      readdirSync(descriptors).map((fd) => readlinkSync(`${descriptors}/${fd}`))
+    const log = `${logDirectory(node.directory, 'shop.crash.1')}/1.log`
+    await eventually(() => expect(openFiles()).toContain(log))
+
+    node.runner.run([OLD])
+    await eventually(() => expect(openFiles()).not.toContain(log))
+  },
+)
