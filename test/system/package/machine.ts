@@ -13,10 +13,10 @@ import {
   readFileSync,
   writeFileSync,
 } from 'node:fs'
-import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { promisify } from 'node:util'
+import { removeInBackground } from '../../support/fixture/cleanup.ts'
 import { type Run, run } from '../clients/maven.ts'
 import { until } from '../hosts/bed.ts'
 import { missingForMachines } from '../hosts/network.ts'
@@ -137,7 +137,7 @@ export class SystemdMachine {
 
   async close(): Promise<void> {
     await this.#powerOff()
-    await rm(this.#directory, { recursive: true, force: true })
+    removeInBackground(this.#directory)
   }
 
   async #boot(): Promise<void> {

@@ -1,5 +1,6 @@
-import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { Admin } from '../../../backup/fixture.ts'
+import { removeInBackground } from '../../../support/fixture/cleanup.ts'
 import { ClusterFixture } from '../../../support/fixture/cluster.ts'
 import { temporaryDirectory } from '../../../support/fixture/server.ts'
 
@@ -91,7 +92,7 @@ export class Server {
 
   async close(): Promise<void> {
     await this.#cluster.close()
-    rmSync(this.#directory, { recursive: true, force: true })
+    removeInBackground(this.#directory)
   }
 
   get #nodes() {
