@@ -10,6 +10,12 @@ const report = process.env['AETHER_TEST_REPORT']
 /** `npm test` prints only its failures and sums, which fit on one screen. */
 const reporter = process.env['npm_lifecycle_event'] === 'test' ? 'minimal' : 'default'
 
+/**
+ * Long tests often wait for a deadline or a disk, so CI runs one more than it has cores. The other
+ * long tests include those that need an idle machine.
+ */
+const extraWorkers = process.env['npm_lifecycle_event'] === 'test:tagged' ? 1 : 0
+
 /** Workers and nodes share what one of them has compiled. */
 process.env['NODE_COMPILE_CACHE'] ??= join(import.meta.dirname, 'node_modules/.cache/compiled')
 
@@ -54,7 +60,7 @@ export default defineConfig({
     // Node runs the source as it is, which takes a third less time than through Vite.
     experimental: { viteModuleRunner: false, nodeLoader: false },
     setupFiles: ['test/support/fixture/setup.ts'],
-    maxWorkers: '100%',
+    maxWorkers: availableParallelism() + extraWorkers,
     // Time limits only end tests that hang: they are far above what a busy machine needs.
     expect: { poll: { timeout: 20_000 } },
     hookTimeout: 2 * MINUTE,

@@ -133,15 +133,20 @@ test('one that crashes starts again, and its log tells of it', async () => {
   expect(stdout).toMatch(/hello is up[\s\S]*exited with code 3[\s\S]*hello is up/)
 })
 
-test('it has no rights in the repository, though the node is open on loopback', async () => {
+test('it has no rights in the repository, though the node is open on loopback', {
+  tags: ['ci'],
+}, async () => {
   const ask = await runHello()
   expect(await ask('/deploy')).toBe(hasUsers ? '401' : '201')
 })
 
-test.runIf(hasUsers)('it gets no rights by closing its connection before the answer', async () => {
-  const file = '/repository/releases/a/kept/1/kept-1.jar'
-  await fetch(server.url + file, { method: 'PUT', body: 'kept' })
-  const code = `
+test.runIf(hasUsers)(
+  'it gets no rights by closing its connection before the answer',
+  { tags: ['ci'] },
+  async () => {
+    const file = '/repository/releases/a/kept/1/kept-1.jar'
+    await fetch(server.url + file, { method: 'PUT', body: 'kept' })
+    const code = `
     import { connect } from 'node:net'
     const { port, host } = new URL(process.env.AETHER_URL)
     for (const close of Array(20).fill(['destroy', 'resetAndDestroy']).flat()) {
@@ -151,11 +156,12 @@ test.runIf(hasUsers)('it gets no rights by closing its connection before the ans
         socket.write(request, () => socket[close]())
       })
     }`
-  onTestFinished(deleteHello)
-  expect((await run('run', await slice('hasty', code), ...AT_ONCE)).exitCode).toBe(0)
-  expect((await fetch(server.url + file)).status).toBe(200)
-  expect((await fetch(server.url + file, { method: 'DELETE' })).status).toBe(204)
-})
+    onTestFinished(deleteHello)
+    expect((await run('run', await slice('hasty', code), ...AT_ONCE)).exitCode).toBe(0)
+    expect((await fetch(server.url + file)).status).toBe(200)
+    expect((await fetch(server.url + file, { method: 'DELETE' })).status).toBe(204)
+  },
+)
 
 test.runIf(hasUsers)('it has no rights while the node starts again', async () => {
   const file = '/repository/releases/a/early/1/early-1.jar'
