@@ -27,7 +27,10 @@ export declare const ECHO_HELLO: Buffer<ArrayBuffer>;
 export declare const HANDSHAKE_TIMEOUT_MS = 10000;
 /** Idle time before TCP keep-alive probes, which keep firewalls from dropping the connection. */
 export declare const KEEP_ALIVE_MS = 10000;
-/** @param {NonNullable<NodeTls['cluster']>} cluster */
+/**
+ * Returns the cached TLS context for the cluster's certificate.
+ * @param {NonNullable<NodeTls['cluster']>} cluster
+ */
 export declare function clusterContextOf(cluster: NonNullable<NodeTls['cluster']>): SecureContext | undefined;
 /**
  * Reports whether the cluster may have a process without keys, which cannot encrypt.
@@ -93,6 +96,7 @@ export declare function challengeCaller(socket: Socket, { secret, boot, isBound 
     isBound: boolean;
 }): Promise<boolean>;
 /**
+ * Sends an error and closes the socket. Returns false, as the result of the failed handshake.
  * @param {Socket} socket
  * @param {string} reason
  */

@@ -74,7 +74,10 @@ const contexts = new WeakMap()
 /** The listener did not respond to `KEY_HELLO` with its keys. */
 class NoKeysError extends Error {}
 
-/** @param {NonNullable<NodeTls['cluster']>} cluster */
+/**
+ * Returns the cached TLS context for the cluster's certificate.
+ * @param {NonNullable<NodeTls['cluster']>} cluster
+ */
 export function clusterContextOf(cluster) {
   if (!contexts.has(cluster)) {
     const { certificate: cert, key, authority: ca } = cluster
@@ -119,7 +122,7 @@ export async function connectWithFallback(view, peer, options) {
   const { withoutTls, connectToOlder } = options
   const connectUnencrypted = () =>
     connectToOlder?.(peer, options) ?? connectOnce({ peerSecret }, peer, options)
-  const canEncrypt = (tls?.cluster ?? links) !== undefined
+  const canEncrypt = tls?.cluster !== undefined || links !== undefined
   if (withoutTls || !canEncrypt) return connectUnencrypted()
   try {
     return await connectOnce(view, peer, options)
@@ -145,10 +148,11 @@ export async function connectOnce({ peerSecret, tls, links }, peer, options) {
   /** @param {string} reason */
   const fail = (reason) => socket.destroy(new Error(reason))
   const abort = () => fail('the connection attempt was aborted')
-  const timers = [
-    setTimeout(() => socket.connecting && fail('it is not responding'), connectTimeoutMs).unref(),
-    setTimeout(fail, HANDSHAKE_TIMEOUT_MS, 'it is not responding').unref(),
-  ]
+  const timeOut = () => fail('it is not responding')
+  const connectTimer = setTimeout(() => {
+    if (socket.connecting) timeOut()
+  }, connectTimeoutMs).unref()
+  const handshakeTimer = setTimeout(timeOut, HANDSHAKE_TIMEOUT_MS).unref()
   signal?.addEventListener('abort', abort)
   try {
     if (tls?.cluster === undefined && links !== undefined) {
@@ -163,7 +167,8 @@ export async function connectOnce({ peerSecret, tls, links }, peer, options) {
     socket.destroy()
     throw new Error(`the peer at ${peer.address} cannot be reached: ${reasonOf(cause)}`, { cause })
   } finally {
-    for (const timer of timers) clearTimeout(timer)
+    clearTimeout(connectTimer)
+    clearTimeout(handshakeTimer)
     signal?.removeEventListener('abort', abort)
   }
 }
@@ -240,28 +245,43 @@ async function proveToListener(socket, hello, secret, expectedBoot = '') {
   const binding = socket.authorized ? channelBindingOf(socket) : ''
   const response = await exchange(socket, proofRequest(secret, challenge + binding))
   const [boot = '', proof] = response.split(' ')
-  if (socket.encrypted && proof !== hmac(secret, `server ${binding}`)) {
+  if (socket.encrypted && proof !== listenerProof(secret, binding)) {
     throw new Error('peer authentication failed: shared secret mismatch')
   }
   return boot
 }
 
 /**
+ * Sends a request, and resolves with the text of the reply. Rejects if the reply is an error.
  * @param {Socket} socket
  * @param {Buffer | string} request
  */
 async function exchange(socket, request) {
   socket.write(request)
-  /** @param {Buffer} bytes */
-  const replyIn = (bytes) => REPLY.exec(bytes.toString('latin1', 0, REPLY_BYTES_MAX))
-  const received = await readStart(socket, (bytes) => {
-    const mayBeReply = bytes.length < REPLY_BYTES_MAX && /[$-]/.test(bytes.toString('latin1', 0, 1))
-    return replyIn(bytes)?.[0].length ?? (mayBeReply ? undefined : 0)
-  })
+  const received = await readStart(socket, replyLength)
   if (received === undefined) throw new Error('the peer closed the connection')
-  const [, text, refusal = 'the peer uses a different protocol'] = replyIn(received) ?? []
-  if (text === undefined) throw new Error(refusal)
+  const reply = parseReply(received)
+  if (reply === null) throw new Error('the peer uses a different protocol')
+  const [, text, errorText] = reply
+  if (text === undefined) throw new Error(errorText)
   return text
+}
+
+/**
+ * Returns the length of the reply at the start of `bytes`: undefined if it is incomplete, and 0 if
+ * the bytes cannot be a reply.
+ * @param {Buffer} bytes
+ */
+function replyLength(bytes) {
+  const reply = parseReply(bytes)
+  if (reply !== null) return reply[0].length
+  const startsLikeReply = /[$-]/.test(bytes.toString('latin1', 0, 1))
+  return startsLikeReply && bytes.length < REPLY_BYTES_MAX ? undefined : 0
+}
+
+/** @param {Buffer} bytes */
+function parseReply(bytes) {
+  return REPLY.exec(bytes.toString('latin1', 0, REPLY_BYTES_MAX))
 }
 
 /**
@@ -281,12 +301,13 @@ export async function challengeCaller(socket, { secret, boot, isBound }) {
   if (received === undefined || !timingSafeEqual(received.subarray(0, length), expected)) {
     return refuse(socket, 'WRONGPASS invalid service secret')
   }
-  const proof = binding === '' ? '' : ` ${hmac(secret, `server ${binding}`)}`
-  socket.write(bulk(boot + proof))
+  const response = binding === '' ? boot : `${boot} ${listenerProof(secret, binding)}`
+  socket.write(bulk(response))
   return true
 }
 
 /**
+ * Sends an error and closes the socket. Returns false, as the result of the failed handshake.
  * @param {Socket} socket
  * @param {string} reason
  */
@@ -316,13 +337,24 @@ function proofRequest(secret, text) {
 
 /**
  * @param {string} secret
+ * @param {string} binding
+ */
+function listenerProof(secret, binding) {
+  return hmac(secret, `server ${binding}`)
+}
+
+/**
+ * @param {string} secret
  * @param {string} text
  */
 function hmac(secret, text) {
   return createHmac('sha256', secret).update(text).digest('hex')
 }
 
-/** @param {string} text */
+/**
+ * Encodes ASCII text as a RESP bulk string.
+ * @param {string} text
+ */
 function bulk(text) {
   return `$${text.length}\r\n${text}\r\n`
 }

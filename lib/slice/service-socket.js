@@ -18,7 +18,8 @@ export function readStart(socket, lengthOf) {
       received = received.length === 0 ? chunk : Buffer.concat([received, chunk])
       const length = lengthOf(received)
       if (length === undefined) return
-      socket.off('data', onData).off('close', onClose).pause().unshift(received.subarray(length))
+      socket.off('data', onData).off('close', onClose).pause()
+      socket.unshift(received.subarray(length))
       // Reset to the state of a new socket, in which data flows once a listener is added.
       socket.readableFlowing = null
       resolve(received)

@@ -25,9 +25,12 @@ export class MemoryCache {
    */
   async get(key) {
     const json = this.#find(key)
-    if (json === undefined) this.#misses++
-    else this.#hits++
-    return json === undefined ? undefined : JSON.parse(json)
+    if (json === undefined) {
+      this.#misses++
+      return undefined
+    }
+    this.#hits++
+    return JSON.parse(json)
   }
 
   /**
@@ -68,7 +71,8 @@ export class MemoryCache {
 
   /** @param {string} key */
   async delete(key) {
-    return this.#find(key) !== undefined && this.#entries.delete(key)
+    if (this.#find(key) === undefined) return false
+    return this.#entries.delete(key)
   }
 
   async clear() {
@@ -101,7 +105,7 @@ export class MemoryCache {
   async increment(key, by = 1) {
     const sum = Number(this.#find(key) ?? 0) + by
     if (!Number.isFinite(sum)) throw refusal('the value is not a number')
-    const { endMs = this.#expiryAfter() } = this.#entries.get(key) ?? {}
+    const endMs = this.#entries.get(key)?.endMs ?? this.#expiryAfter()
     this.#entries.set(key, { json: `${sum}`, endMs })
     return sum
   }
@@ -160,13 +164,19 @@ export class MemoryCache {
     return ttl === undefined ? Number.POSITIVE_INFINITY : Date.now() + ttlMs(ttl)
   }
 
-  /** @param {string} key */
+  /**
+   * Returns the JSON of an entry. Removes the entry and notifies the listeners if it has expired.
+   * @param {string} key
+   */
   #find(key) {
     const entry = this.#entries.get(key)
-    if (entry === undefined || entry.endMs > Date.now()) return entry?.json
+    if (entry === undefined) return undefined
+    if (entry.endMs > Date.now()) return entry.json
     this.#entries.delete(key)
     this.#expirations++
-    for (const { event, listener } of this.#listeners) if (event === 'expire') listener(key)
+    for (const { event, listener } of this.#listeners) {
+      if (event === 'expire') listener(key)
+    }
     return undefined
   }
 }

@@ -20,9 +20,19 @@ import { messagingError } from './messaging-transport.js'
  * @typedef {{ message: StoredMessage, attempt: number, dueMs: number, receipt?: string }} Delivery
  */
 
+/** Matches `/<kind>/<name>[/<consumer kind>/<consumer>]/<operation>`. */
 const PATH = /^\/(\w+)\/([^/]+)(?:\/\w+\/([^/]+))?\/([^/]+)$/
 const NAME = /^[\w.-]{1,249}$/
 const MESSAGE_BYTES_MAX = 1_024 ** 2
+
+/** Limit on how often the backoff doubles. It caps the default backoff at about four minutes. */
+const BACKOFF_DOUBLINGS_MAX = 8
+
+/** The longest sleep of a waiting consumer. A timer needs a finite delay even if nothing is due. */
+const SLEEP_MS_MAX = 60_000
+
+/** Number of consecutive event loop turns without a busy reader after which `idle` resolves. */
+const QUIET_TURNS_MIN = 2
 
 export class MemoryMessaging {
   /** @type {Set<Consumer>} */
@@ -38,11 +48,12 @@ export class MemoryMessaging {
   #wakers = new Set()
 
   /**
+   * Handles a request to the messaging API.
    * @param {string} path
-   * @param {object} given
+   * @param {object} request
    * @param {AbortSignal} [signal]
    */
-  async post(path, given, signal) {
+  async post(path, request, signal) {
     const [, kind = '', name = '', consumer = '', operation] = /** @type {string[]} */ (
       PATH.exec(path)
     )
@@ -51,9 +62,11 @@ export class MemoryMessaging {
     if (!this.#logs.has(key)) this.#logs.set(key, { kind, messages: [], readers: new Map() })
     const log = /** @type {MessageLog} */ (this.#logs.get(key))
     /** @type {RequestFields} */
-    const body = JSON.parse(JSON.stringify(given))
-    if (operation === 'receive')
-      return this.#receive(readerOf(log, consumer, body), body, /** @type {AbortSignal} */ (signal))
+    const body = JSON.parse(JSON.stringify(request))
+    if (operation === 'receive') {
+      const reader = getOrCreateReader(log, consumer, body)
+      return this.#receive(reader, body, /** @type {AbortSignal} */ (signal))
+    }
     const response = this.#run(log, consumer, operation, body)
     this.#wake()
     return response
@@ -61,11 +74,13 @@ export class MemoryMessaging {
 
   /** Resolves when the running consumers have handled or dead-lettered all messages. */
   async idle() {
-    for (let quietTurns = 0; quietTurns < 2; await turn()) {
+    let quietTurns = 0
+    while (quietTurns < QUIET_TURNS_MIN) {
       const readers = [...this.#logs.values()].flatMap(({ readers }) => [...readers.values()])
       for (const reader of readers) reader.skipBackoff()
       this.#wake()
       quietTurns = readers.some((reader) => reader.isBusy) ? 0 : quietTurns + 1
+      await turn()
     }
   }
 
@@ -99,7 +114,7 @@ export class MemoryMessaging {
         return { messages: messages.slice(from), nextOffset: messages.length }
       }
       case 'seek':
-        return readerOf(log, consumer, body).seek(offsetOf(log, body.to))
+        return getOrCreateReader(log, consumer, body).seek(offsetOf(log, body.to))
       case 'delete':
         return readers.delete(consumer)
       case 'dead-letters':
@@ -107,8 +122,9 @@ export class MemoryMessaging {
       case 'redrive':
         return { count: readers.get(consumer)?.redrive() ?? 0 }
       case 'ack':
+        return readers.get(consumer)?.ack(body.receipts)
       case 'nack':
-        return readers.get(consumer)?.settle(body.receipts, operation === 'ack', body.error)
+        return readers.get(consumer)?.nack(body.receipts, body.error)
       // Nothing times out here, because a consumer in the same process cannot die.
       case 'extend':
         return {}
@@ -150,9 +166,10 @@ export class MemoryMessaging {
     const { promise, resolve, reject } = Promise.withResolvers()
     const timeoutError = refusal('timeout', `No consumer replied in ${timeoutMs} ms.`)
     const timer = setTimeout(reject, timeoutMs, timeoutError)
-    this.#replies.set(replyTo, ({ message, error }) =>
-      message === undefined ? reject(refusal('failed', error)) : resolve({ message }),
-    )
+    this.#replies.set(replyTo, (reply) => {
+      if (reply.message === undefined) reject(refusal('failed', reply.error))
+      else resolve({ message: reply.message })
+    })
     return promise.finally(() => {
       clearTimeout(timer)
       this.#replies.delete(replyTo)
@@ -171,14 +188,14 @@ class Reader {
   /** @type {DeadMessage[]} */
   dead = []
   #log
-  #next
+  #nextOffset
   /**
    * Messages that are being delivered (with an infinite `dueMs`) or are waiting for redelivery.
    * @type {Delivery[]}
    */
   #unacked = []
   #policy = { maxAttempts: 0, backoffMs: 0 }
-  /** True while messages are taken strictly one at a time. A retry then keeps its position. */
+  /** Whether messages are being taken one at a time. If so, no later message overtakes a retry. */
   #isInOrder = false
 
   /**
@@ -187,19 +204,20 @@ class Reader {
    */
   constructor(log, next) {
     this.#log = log
-    this.#next = next
+    this.#nextOffset = next
   }
 
   get isBusy() {
-    const hasWork = this.#unacked.length > 0 || this.#next < this.#log.messages.length
+    const hasWork = this.#unacked.length > 0 || this.#nextOffset < this.#log.messages.length
     return this.#unacked.some(isDelivered) || (hasWork && this.waiting > 0)
   }
 
   get nextDueInMs() {
-    return Math.min(60_000, ...this.#unacked.map(({ dueMs }) => dueMs - Date.now()))
+    return Math.min(SLEEP_MS_MAX, ...this.#unacked.map(({ dueMs }) => dueMs - Date.now()))
   }
 
   /**
+   * Returns up to `max` messages for a consumer: due retries first, then new messages.
    * @param {RequestFields} request
    * @param {ReadonlyMap<string, unknown>} replies
    * @returns {DeliveredMessage[]}
@@ -207,17 +225,15 @@ class Reader {
   take({ max, delivery, maxAttempts = 5, backoffMs = 1_000 }, replies) {
     const isOrdered = this.#log.kind === 'streams'
     this.#policy = { maxAttempts: isOrdered ? Number.POSITIVE_INFINITY : maxAttempts, backoffMs }
-    /** @param {Delivery} delivery */
-    const isDue = ({ dueMs }) => dueMs <= Date.now()
     if (isOrdered && !this.#unacked.every(isDue)) return []
-    this.#isInOrder &&= max === 1
-    /** @param {Delivery} delivery */
-    const isBackingOff = (delivery) => !isDelivered(delivery) && !isDue(delivery)
+    if (max !== 1) this.#isInOrder = false
     if (this.#isInOrder && this.#unacked.some(isBackingOff)) return []
     const taken = this.#unacked.filter(isDue).slice(0, max)
-    while (taken.length < max && this.#next < this.#log.messages.length) {
-      const message = /** @type {StoredMessage} */ (this.#log.messages[this.#next++])
-      if (message.replyTo !== undefined && !replies.has(message.replyTo)) continue
+    while (taken.length < max && this.#nextOffset < this.#log.messages.length) {
+      const message = /** @type {StoredMessage} */ (this.#log.messages[this.#nextOffset])
+      this.#nextOffset++
+      const isAbandonedRequest = message.replyTo !== undefined && !replies.has(message.replyTo)
+      if (isAbandonedRequest) continue
       const entry = { message, attempt: 0, dueMs: 0 }
       taken.push(entry)
       if (delivery !== 'at-most-once') this.#unacked.push(entry)
@@ -230,26 +246,31 @@ class Reader {
     })
   }
 
+  /** @param {string[]} receipts */
+  ack(receipts) {
+    for (const receipt of receipts) {
+      const index = this.#unacked.findIndex((entry) => entry.receipt === receipt)
+      if (index < 0) continue
+      // In a stream, an acknowledgement also covers all earlier messages.
+      if (this.#log.kind === 'streams') this.#unacked.splice(0, index + 1)
+      else this.#unacked.splice(index, 1)
+    }
+  }
+
   /**
    * @param {string[]} receipts
-   * @param {boolean} isAck
    * @param {string} error
    */
-  settle(receipts, isAck, error) {
+  nack(receipts, error) {
     for (const receipt of receipts) {
-      const at = this.#unacked.findIndex((entry) => entry.receipt === receipt)
-      if (at < 0) continue
-      // In a stream, an acknowledgement also covers all earlier messages.
-      const isCumulative = this.#log.kind === 'streams'
-      if (!isAck) this.#fail(at, error)
-      else if (isCumulative) this.#unacked.splice(0, at + 1)
-      else this.#unacked.splice(at, 1)
+      const index = this.#unacked.findIndex((entry) => entry.receipt === receipt)
+      if (index >= 0) this.#fail(index, error)
     }
   }
 
   /** @param {number} offset */
   seek(offset) {
-    this.#next = offset
+    this.#nextOffset = offset
     this.#unacked = []
   }
 
@@ -264,18 +285,20 @@ class Reader {
   }
 
   /**
-   * @param {number} at
+   * Schedules a retry of a delivery, or dead-letters its message after the last attempt.
+   * @param {number} index
    * @param {string} error
    */
-  #fail(at, error) {
-    const entry = /** @type {Delivery} */ (this.#unacked[at])
+  #fail(index, error) {
+    const entry = /** @type {Delivery} */ (this.#unacked[index])
     const { message, attempt } = entry
-    entry.dueMs = Date.now() + this.#policy.backoffMs * 2 ** Math.min(attempt - 1, 8)
+    const doublings = Math.min(attempt - 1, BACKOFF_DOUBLINGS_MAX)
+    entry.dueMs = Date.now() + this.#policy.backoffMs * 2 ** doublings
     if (this.#log.kind === 'streams') {
-      this.#next = message.offset + 1
+      this.#nextOffset = message.offset + 1
       this.#unacked = [entry]
     } else if (attempt >= this.#policy.maxAttempts) {
-      this.#unacked.splice(at, 1)
+      this.#unacked.splice(index, 1)
       this.dead.push({ ...message, error, attempts: attempt })
     }
   }
@@ -286,15 +309,29 @@ function isDelivered({ dueMs }) {
   return dueMs === Number.POSITIVE_INFINITY
 }
 
+/** @param {Delivery} delivery */
+function isDue({ dueMs }) {
+  return dueMs <= Date.now()
+}
+
+/** @param {Delivery} delivery */
+function isBackingOff(delivery) {
+  return !isDelivered(delivery) && !isDue(delivery)
+}
+
 /**
+ * Returns the reader with this name, and creates it if necessary.
  * @param {MessageLog} log
  * @param {string} name
  * @param {RequestFields} request
  */
-function readerOf(log, name, { from = 'earliest' }) {
-  const next = () => (log.kind === 'topics' ? log.messages.length : offsetOf(log, from))
-  if (!log.readers.has(name)) log.readers.set(name, new Reader(log, next()))
-  return /** @type {Reader} */ (log.readers.get(name))
+function getOrCreateReader(log, name, { from = 'earliest' }) {
+  const existing = log.readers.get(name)
+  if (existing !== undefined) return existing
+  const startOffset = log.kind === 'topics' ? log.messages.length : offsetOf(log, from)
+  const reader = new Reader(log, startOffset)
+  log.readers.set(name, reader)
+  return reader
 }
 
 /**

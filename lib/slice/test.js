@@ -80,7 +80,10 @@ function needsNode(member) {
   throw refusal(`context.${member} is only available to services; test them on a node`)
 }
 
+/** The default timeout of a call. */
 const TIMEOUT_MS = 10_000
+
+/** The longest delay that a timer supports. */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1
 const VALUE_BYTES_MAX = 256 * 1_024
 const KEY_BYTES_MAX = 1_024
@@ -143,9 +146,11 @@ class Platform {
   /** @param {string} name */
   http(name) {
     return new RouteRegistry(async (routes) => {
-      for (const [owner, known] of this.#routes) {
-        const conflict = routes.find((it) => known.some((other) => keyOf(it) === keyOf(other)))
-        if (owner === name || conflict === undefined) continue
+      for (const [owner, ownedRoutes] of this.#routes) {
+        if (owner === name) continue
+        const takenKeys = new Set(ownedRoutes.map((route) => keyOf(route)))
+        const conflict = routes.find((route) => takenKeys.has(keyOf(route)))
+        if (conflict === undefined) continue
         throw refusal(`${routeName(conflict)} is already registered by '${owner}'`)
       }
       this.#routes.set(name, routes)
@@ -162,8 +167,8 @@ class Platform {
     const matcher = new RouteMatcher([...this.#routes.values()].flat())
     /** @type {(cause: unknown, message: string) => void} */
     // biome-ignore lint/suspicious/noConsole: on a node it is in the log.
-    const failed = (cause, message) => console.error(`${message}:`, cause)
-    return matcher.answer(request, failed) ?? matcher.refuse(request)
+    const logFailure = (cause, message) => console.error(`${message}:`, cause)
+    return matcher.answer(request, logFailure) ?? matcher.refuse(request)
   }
 
   /**
@@ -174,34 +179,35 @@ class Platform {
    */
   async #call(name, methodName, input, { timeoutMs = TIMEOUT_MS } = {}) {
     const method = `${name}.${methodName}`
-    const run = this.#find(name, methodName)
+    const run = this.#findMethod(name, methodName)
     const outer = this.#calls.getStore()?.call
     const waitMs = Math.min(timeoutMs, outer?.remainingMs ?? TIMEOUT_MS_MAX)
     // Share the outer call's signal if its deadline applies, so the outer caller times out first.
-    const isShared = outer?.signal.aborted === false && waitMs < timeoutMs
-    const expired = isShared ? outer.signal : AbortSignal.timeout(Math.max(0, Math.round(waitMs)))
+    const sharesSignal = outer?.signal.aborted === false && waitMs < timeoutMs
+    const wholeWaitMs = Math.max(0, Math.round(waitMs))
+    const signal = sharesSignal ? outer.signal : AbortSignal.timeout(wholeWaitMs)
     const endMs = performance.now() + waitMs
     const call = {
-      signal: expired,
+      signal,
       get remainingMs() {
         return Math.max(0, endMs - performance.now())
       },
     }
     const timeout = new Promise((_, reject) => {
       const text = `${method}: the call timed out`
-      expired.addEventListener('abort', () => reject(new CallError('timeout', text, { method })))
+      signal.addEventListener('abort', () => reject(new CallError('timeout', text, { method })))
     })
-    const sent = toJson(input)
+    const inputCopy = copyThroughJson(input)
     /** @type {{ call: Call | undefined }} */
     const current = { call }
     const result = this.#calls
-      .run(current, async () => run(sent, call))
+      .run(current, async () => run(inputCopy, call))
       // Work that continues after the response has no deadline.
       .finally(() => {
         current.call = undefined
       })
     return Promise.race([
-      result.then(toJson, (cause) => {
+      result.then(copyThroughJson, (cause) => {
         // Only the method's own `CallError` goes to the caller, not the error of a nested call.
         const isOwnError = cause instanceof CallError && cause.method === undefined
         const kind = isOwnError ? cause.kind : 'failed'
@@ -219,7 +225,7 @@ class Platform {
    * @param {string} method
    * @returns {(input: unknown, call: Call) => unknown}
    */
-  #find(name, method) {
+  #findMethod(name, method) {
     const slice = Object.hasOwn(this.#slices, name) ? this.#slices[name] : undefined
     if (slice === undefined) {
       const names = Object.keys(this.#slices).join(', ')
@@ -258,7 +264,7 @@ class MemoryMap {
     if (json === undefined || Buffer.byteLength(json) > VALUE_BYTES_MAX) {
       throw refusal(`the value must be JSON of at most ${VALUE_BYTES_MAX} bytes`)
     }
-    if (!this.#holds(checkedKey(key), condition)) return undefined
+    if (!this.#meetsCondition(checkedKey(key), condition)) return undefined
     const version = `${++this.#version}`
     this.#entries.set(key, { json, version })
     return version
@@ -269,7 +275,7 @@ class MemoryMap {
    * @param {Condition} [condition]
    */
   async delete(key, condition) {
-    if (!this.#holds(checkedKey(key), condition)) return false
+    if (!this.#meetsCondition(checkedKey(key), condition)) return false
     this.#entries.delete(key)
     return true
   }
@@ -287,7 +293,7 @@ class MemoryMap {
    * @param {string} key
    * @param {{ ifAbsent?: boolean, ifVersion?: string }} [condition]
    */
-  #holds(key, { ifAbsent, ifVersion } = {}) {
+  #meetsCondition(key, { ifAbsent, ifVersion } = {}) {
     const current = this.#entries.get(key)?.version
     if (ifAbsent) return current === undefined
     return ifVersion === undefined || current === ifVersion
@@ -312,7 +318,7 @@ function copyOf(entry) {
  * @param {unknown} value
  * @returns {unknown}
  */
-function toJson(value) {
+function copyThroughJson(value) {
   const json = JSON.stringify(value)
   return json === undefined ? undefined : JSON.parse(json)
 }
