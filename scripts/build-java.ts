@@ -31,24 +31,22 @@ export async function buildJava(
 ): Promise<readonly JarEntry[] | undefined> {
   const folder = join(root, 'lib/java/src/main/java')
   const sources = readFileTree(folder)
-  const pom = readFileSync(join(root, 'lib/java/pom.xml'), 'utf8').replace(
-    /(?<=<version>)[^<]+/,
-    version,
-  )
+  const sourcePom = readFileSync(join(root, 'lib/java/pom.xml'), 'utf8')
+  const pom = sourcePom.replace(/(?<=<version>)[^<]+/, version)
   const hash = createHash('sha256')
     .update(pom)
     .update(readFileSync(fileURLToPath(import.meta.url)))
   for (const { name, contents } of sources) hash.update(name).update(contents)
-  const digest = { name: DIGEST_FILE, contents: Buffer.from(hash.digest('hex')) }
+  const digestFile = { name: DIGEST_FILE, contents: Buffer.from(hash.digest('hex')) }
   const names = libraryFileNames(version)
-  const cached = readCachedFiles(join(root, JAVA_OUTPUT), Object.values(names), digest.contents)
-  if (cached !== undefined) return [...cached, digest]
+  const cached = readCachedFiles(join(root, JAVA_OUTPUT), Object.values(names), digestFile.contents)
+  if (cached !== undefined) return [...cached, digestFile]
 
   const bin = await findJdk()
   if (bin === undefined) return undefined
   const { classes, pages } = await compile(bin, folder, sources, version)
   const licence = { name: 'META-INF/LICENSE', contents: readFileSync(join(root, 'LICENSE')) }
-  const jarOf = (files: readonly JarEntry[], ...attributes: readonly string[]) => {
+  const buildJar = (files: readonly JarEntry[], ...attributes: readonly string[]) => {
     const manifest = ['Manifest-Version: 1.0', ...attributes, '', ''].join('\r\n')
     return packJar([{ name: MANIFEST_PATH, contents: Buffer.from(manifest) }, licence, ...files])
   }
@@ -57,11 +55,11 @@ export async function buildJava(
     `Implementation-Version: ${version}`,
   ]
   return [
-    { name: names.jar, contents: await jarOf(classes, ...manifestAttributes) },
-    { name: names.sources, contents: await jarOf(sources) },
-    { name: names.javadoc, contents: await jarOf(pages) },
+    { name: names.jar, contents: await buildJar(classes, ...manifestAttributes) },
+    { name: names.sources, contents: await buildJar(sources) },
+    { name: names.javadoc, contents: await buildJar(pages) },
     { name: names.pom, contents: Buffer.from(pom) },
-    digest,
+    digestFile,
   ]
 }
 

@@ -32,7 +32,7 @@ import { buildManual } from './manual/build.ts'
 import { describeProgram, SBOM } from './sbom.ts'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
-const quiet = process.argv.includes('--quiet')
+const isQuiet = process.argv.includes('--quiet')
 /**
  * Whether services get the plain package version. Other builds append a digest, so that two builds
  * of the same version can be distinguished.
@@ -68,36 +68,37 @@ type File = { readonly name: string; readonly contents: Uint8Array }
 const bundledPackages = new Set<string>()
 
 const { version } = JSON.parse(await readFile(`${root}package.json`, 'utf8')) as { version: string }
-if (quiet) showBuildProgress()
+if (isQuiet) showBuildProgress()
 await replaceDirectory('lib/infra', await Promise.all(SERVICES.map(buildServiceJar)))
 
 const java = await buildJava(root, version)
 await replaceDirectory(JAVA_OUTPUT, java ?? [])
-if (java === undefined && (isRelease || !quiet)) process.stderr.write(`${NO_JDK}\n`)
+if (java === undefined && (isRelease || !isQuiet)) process.stderr.write(`${NO_JDK}\n`)
 
 // The runner is a separate bundle, because its process outlives the node and must stay small.
 const runner = await bundle('src/platform/runner/main.driver.ts')
-await replaceDirectory('dist/runner', runner.slice(-1))
+const runnerEntryPoint = runner.slice(-1)
+await replaceDirectory('dist/runner', runnerEntryPoint)
 
 // Code splitting defers loading the request code, because most instances are idle most of the time.
 const host = await bundle('src/platform/launch/module-host.driver.ts', { splitting: true })
-await replaceDirectory('dist/launch', [retainedCopyOf(host), ...host])
+await replaceDirectory('dist/launch', [packRetainedModules(host), ...host])
 
 const web = await buildConsole(root)
-await replaceDirectory('dist/console', [await licencesOf(web.inputs), ...web.files])
+await replaceDirectory('dist/console', [await collectLicences(web.inputs), ...web.files])
 
 const manual = await buildManual(root, version)
-await replaceDirectory('dist/manual', [await licencesOf(manual.inputs), ...manual.files])
+await replaceDirectory('dist/manual', [await collectLicences(manual.inputs), ...manual.files])
 
 // The bundle must be at the same depth as its sources, which locate package.json and lib/infra by
 // relative path. Code splitting loads each command on demand, so a node does not load the client.
 const program = await bundle('src/cli/main.ts', { splitting: true, external: [...UNBUNDLED] })
 const sbom = JSON.stringify(describeProgram(root, bundledPackages), null, 2)
 await replaceDirectory(SBOM.directory, [{ name: SBOM.name, contents: Buffer.from(sbom) }])
-await replaceDirectory('dist/cli', [retainedCopyOf(program), ...program])
+await replaceDirectory('dist/cli', [packRetainedModules(program), ...program])
 
 /** Packs the modules that a running process may still need after an upgrade has deleted them. */
-function retainedCopyOf(files: readonly File[]): File {
+function packRetainedModules(files: readonly File[]): File {
   const modules = files.filter(({ name }) => name.endsWith('.js'))
   const sources = modules.map(({ name, contents }) => [name, Buffer.from(contents).toString()])
   return { name: RETAINED_MODULES, contents: packModules(Object.fromEntries(sources)) }
@@ -136,14 +137,17 @@ async function bundle(entry: string, options: BuildOptions = {}): Promise<File[]
   }))
   const isEntry = ({ name }: File) => name === `${basename(entry, '.ts')}.js`
   files.sort((a, b) => Number(isEntry(a)) - Number(isEntry(b)))
-  return [await licencesOf(Object.keys(metafile?.inputs ?? {})), ...files]
+  return [await collectLicences(Object.keys(metafile?.inputs ?? {})), ...files]
 }
 
-/** Returns a file with the licences of the bundled packages, which redistribution requires. */
-async function licencesOf(inputs: readonly string[]): Promise<File> {
-  // esbuild prefixes some paths with a namespace and a colon. When Aether is installed as a
-  // package, its dependencies are outside its root.
+/**
+ * Returns a file with the licences of the bundled packages, which redistribution requires. Also
+ * adds the packages to `bundledPackages`, for the SBOM.
+ */
+async function collectLicences(inputs: readonly string[]): Promise<File> {
+  // esbuild prefixes some paths with a namespace and a colon.
   const paths = inputs.map((path) => resolve(root, path.replace(/^.*:/, '')))
+  // When Aether is installed as a package, its own root also matches `PACKAGE_DIRECTORY`.
   const directories = paths
     .flatMap((path) => PACKAGE_DIRECTORY.exec(path) ?? [])
     .filter((directory) => directory !== resolve(root))
@@ -159,22 +163,26 @@ async function licencesOf(inputs: readonly string[]): Promise<File> {
 }
 
 /** Returns the `service.toml` next to the entry point, extended by the service's admin methods. */
-async function descriptorOf(entry: string, isolation: Service['isolation']): Promise<Buffer> {
+async function buildDescriptor(entry: string, isolation: Service['isolation']): Promise<Buffer> {
   const text = await readFile(`${root}${dirname(entry)}/service.toml`, 'utf8')
-  const url = pathToFileURL(`${root}${entry}`).href
-  const { slice } = isolation === 'inline' ? { slice: {} } : await import(url)
-  const admin = (slice.admin ?? []).map((method: AdminMethod) => method.describe())
+  const admin = isolation === 'inline' ? [] : await describeAdminMethods(entry)
   const bytes = Buffer.from(admin.length === 0 ? text : `${text}\n${stringify({ admin })}\n`)
   const parsed = parseDescriptor(bytes)
   if (!parsed.ok) throw new Error(`${dirname(entry)}/${parsed.error.detail}`)
   return bytes
 }
 
+async function describeAdminMethods(entry: string): Promise<object[]> {
+  const { slice } = await import(pathToFileURL(`${root}${entry}`).href)
+  const methods: readonly AdminMethod[] = slice.admin ?? []
+  return methods.map((method) => method.describe())
+}
+
 async function buildServiceJar({ name: artifactId, entry, isolation }: Service): Promise<File> {
   const [licences, module] = await bundle(entry)
   if (licences === undefined || module === undefined) throw new Error(`${entry} gave no output`)
   const main = `${artifactId}.mjs`
-  const descriptor = await descriptorOf(entry, isolation)
+  const descriptor = await buildDescriptor(entry, isolation)
   const digest = createHash('sha256').update(module.contents).update(descriptor).digest('hex')
   const manifest = formatManifest({
     groupId: SERVICE_GROUP,
@@ -208,7 +216,7 @@ async function replaceDirectory(directory: string, files: readonly File[]): Prom
     const isStale = !name.endsWith('.part') && files.every((file) => file.name !== name)
     if (isStale) await rm(`${target}/${name}`, { force: true })
   }
-  if (!quiet) process.stdout.write(`${directory}: ${describe(files)}\n`)
+  if (!isQuiet) process.stdout.write(`${directory}: ${describe(files)}\n`)
 }
 
 function describe(files: readonly File[]): string {

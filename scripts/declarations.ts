@@ -46,7 +46,9 @@ function compile(sources: Files): Files | undefined {
     const result = spawnSync(process.execPath, [tsc], { cwd: directory, encoding: 'utf8' })
     if (result.error !== undefined) throw result.error
     if (result.status === 0) return readFiles(join(directory, 'out'))
-    console.error(result.stdout.replace(/^(?=[\w.-]+\(\d)/gm, 'lib/slice/') + result.stderr)
+    // Each error starts with `file(line,column)`. The prefix makes it a path in the checkout.
+    const errors = result.stdout.replace(/^(?=[\w.-]+\(\d)/gm, 'lib/slice/')
+    console.error(errors + result.stderr)
     return undefined
   } finally {
     rmSync(directory, { recursive: true })
@@ -58,6 +60,7 @@ function publicDeclarations(emitted: Files, sources: Files): Files {
   const entryPoints = Object.values({ ...manifest.exports, ...manifest.imports })
   const modules = new Set(entryPoints.map((path) => basename(path, '.js')))
   const declarations = new Map<string, string>()
+  // The loop also visits the imported modules that it adds to the set.
   for (const name of modules) {
     const text = emitted.get(`${name}.d.ts`)?.replace(/^\/\*\* @import .*\n/gm, '')
     if (text === undefined) continue
@@ -76,7 +79,8 @@ const { check } = parseArgs({ options: { check: { type: 'boolean' } } }).values
 const files = [...readFiles(LIBRARY)]
 const committed = new Map(files.filter(([, text]) => text.includes(MARKER)))
 const sources = new Map(files.filter(([name]) => !committed.has(name)))
-const emitted = compile(sources) ?? process.exit(1)
+const emitted = compile(sources)
+if (emitted === undefined) process.exit(1)
 const generated = publicDeclarations(emitted, sources)
 
 for (const name of new Set([...committed.keys(), ...generated.keys()])) {
@@ -85,6 +89,9 @@ for (const name of new Set([...committed.keys(), ...generated.keys()])) {
   if (check) {
     console.error(`lib/slice/${name} is stale. Run: npm run declarations`)
     process.exitCode = 1
-  } else if (text === undefined) rmSync(join(LIBRARY, name))
-  else writeFileSync(join(LIBRARY, name), text)
+  } else if (text === undefined) {
+    rmSync(join(LIBRARY, name))
+  } else {
+    writeFileSync(join(LIBRARY, name), text)
+  }
 }

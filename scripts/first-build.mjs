@@ -31,7 +31,10 @@ const ENTRY = 'dist/cli/main.js'
 export function builtEntry() {
   const home = isWritable(ROOT) ? ROOT : cacheDirectory()
   const entry = join(home, ENTRY)
-  if (!existsSync(entry) && !build(home)) return undefined
+  if (!existsSync(entry)) {
+    const isBuilt = build(home)
+    if (!isBuilt) return undefined
+  }
   return pathToFileURL(entry).href
 }
 
@@ -44,18 +47,16 @@ function build(home) {
   try {
     if (home !== ROOT) prepareCache(home)
   } catch (cause) {
-    return reportFailure(`neither ${ROOT} nor the cache can be written to: ${cause.message}`)
+    reportFailure(`neither ${ROOT} nor the cache can be written to: ${cause.message}`)
+    return false
   }
-  const script = (name) => fileURLToPath(new URL(name, import.meta.url))
-  const args = [
-    '--import',
-    new URL('typescript.mjs', import.meta.url).href,
-    script('build.ts'),
-    '--quiet',
-    home,
-  ]
+  const loader = new URL('typescript.mjs', import.meta.url).href
+  const script = fileURLToPath(new URL('build.ts', import.meta.url))
+  const args = ['--import', loader, script, '--quiet', home]
   const { status, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' })
-  return status === 0 || reportFailure(`the build failed:\n${stderr.trim()}`)
+  if (status === 0) return true
+  reportFailure(`the build failed:\n${stderr.trim()}`)
+  return false
 }
 
 function reportFailure(reason) {
@@ -65,7 +66,6 @@ function reportFailure(reason) {
       '  XDG_CACHE_HOME. When packages are missing, install Aether again, without --omit=optional.\n',
   )
   process.exitCode = 1
-  return false
 }
 
 /** Returns the cache directory. It changes with each installation, since npm replaces the files. */
@@ -83,6 +83,7 @@ function cacheDirectory() {
 function prepareCache(home) {
   mkdirSync(join(home, 'node_modules'), { recursive: true, mode: 0o700 })
   copyFileSync(MANIFEST, join(home, 'package.json'))
+  // Node searches the same folders for every package, so any package name works here.
   const folders = createRequire(MANIFEST).resolve.paths('level') ?? []
   for (const name of Object.keys(JSON.parse(readFileSync(MANIFEST, 'utf8')).dependencies)) {
     const found = folders.map((folder) => join(folder, name)).find(existsSync)

@@ -107,7 +107,7 @@ function labelFlags(): string[] {
 /** Adds the system libraries to the program's SBOM, and removes esbuild, which the image omits. */
 function writeSbom(to: string, libraries: readonly string[]): void {
   const { components, records } = describeSystemLibraries(libraries)
-  for (const [path, text] of records) write(join(to, path), text)
+  for (const [path, text] of records) writeFileWithMode(join(to, path), text)
   const sbom = JSON.parse(readFileSync(join(ROOT, SBOM.directory, SBOM.name), 'utf8'))
   const packages = sbom.components.filter(
     ({ name }: { name: string }) => !/^@?esbuild\b/.test(name),
@@ -115,8 +115,8 @@ function writeSbom(to: string, libraries: readonly string[]): void {
   const all = [...packages, ...components]
   const serialNumber = cycloneDxSerialNumber([sbom.serialNumber, all])
   const text = JSON.stringify({ ...sbom, serialNumber, components: all }, null, 2)
-  write(join(to, HOME, SBOM.directory, SBOM.name), text)
-  if (sbomCopy !== undefined) write(sbomCopy, text)
+  writeFileWithMode(join(to, HOME, SBOM.directory, SBOM.name), text)
+  if (sbomCopy !== undefined) writeFileWithMode(sbomCopy, text)
 }
 
 /** Copies the packages that are not bundled, and returns the paths of their native modules. */
@@ -145,21 +145,21 @@ function isForThisPlatform(path: string): boolean {
  */
 function copyRuntime(to: string, nativeModules: readonly string[]): string[] {
   copyIntoImage(process.execPath, join(to, 'usr/bin/node'))
-  const loaded = [process.execPath, ...nativeModules].flatMap(librariesOf)
+  const loaded = [process.execPath, ...nativeModules].flatMap(listSharedLibraries)
   const libc = loaded.find((path) => path.endsWith('/libc.so.6'))
   const onDemand = RESOLVER_LIBRARIES.map((name) => join(dirname(libc ?? '/'), name))
   const libraries = [...new Set([...loaded, ...onDemand.filter(existsSync)])]
   for (const path of libraries) copyIntoImage(path, join(to, path))
-  write(join(to, 'etc/passwd'), `aether:x:${USER_ID}:${USER_ID}::/var/lib/aether:\n`)
-  write(join(to, 'etc/group'), `aether:x:${USER_ID}:\n`)
-  write(join(to, 'etc/nsswitch.conf'), 'hosts: files dns\n')
+  writeFileWithMode(join(to, 'etc/passwd'), `aether:x:${USER_ID}:${USER_ID}::/var/lib/aether:\n`)
+  writeFileWithMode(join(to, 'etc/group'), `aether:x:${USER_ID}:\n`)
+  writeFileWithMode(join(to, 'etc/nsswitch.conf'), 'hosts: files dns\n')
   mkdirSync(join(to, 'tmp'))
   chmodSync(join(to, 'tmp'), 0o1777)
   return libraries
 }
 
 /** Returns the paths of a binary's shared libraries, including the dynamic loader. */
-function librariesOf(binary: string): string[] {
+function listSharedLibraries(binary: string): string[] {
   const output = execFileSync('ldd', [binary], { encoding: 'utf8' })
   if (output.includes('not found')) throw new Error(`${binary} lacks libraries:\n${output}`)
   return [...output.matchAll(/(\/\S+) \(0x/g)].map(([, path = '']) => path)
@@ -179,7 +179,11 @@ function copyProgram(to: string): void {
   const files = ['package.json', 'LICENSE', ...globSync(patterns, { cwd: ROOT })]
   for (const path of files) copyIntoImage(join(ROOT, path), join(home, path))
   const launcher = readFileSync(join(ROOT, 'bin/aether.mjs'), 'utf8')
-  write(join(home, 'bin/aether.mjs'), launcher.replace(/^#!.*/, '#!/usr/bin/node'), 0o755)
+  writeFileWithMode(
+    join(home, 'bin/aether.mjs'),
+    launcher.replace(/^#!.*/, '#!/usr/bin/node'),
+    0o755,
+  )
   mkdirSync(join(to, 'usr/bin'), { recursive: true })
   symlinkSync(`/${HOME}/bin/aether.mjs`, join(to, 'usr/bin/aether'))
 }
@@ -192,7 +196,7 @@ function copyIntoImage(from: string, to: string): void {
   chmodSync(to, isExecutable ? 0o755 : 0o644)
 }
 
-function write(to: string, text: string, mode = 0o644): void {
+function writeFileWithMode(to: string, text: string, mode = 0o644): void {
   mkdirSync(dirname(to), { recursive: true })
   writeFileSync(to, text)
   chmodSync(to, mode)

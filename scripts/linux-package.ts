@@ -48,7 +48,7 @@ export function buildLinuxPackage(request: PackageRequest): string {
     cpSync(join(ROOT, 'deploy/package'), work, { recursive: true })
     if (isQuick) appendFileSync(join(work, 'nfpm.yaml'), 'deb: { compression: none }\n')
     for (const shell of SHELLS)
-      writeFileSync(join(work, `completion.${shell}`), completionFor(shell))
+      writeFileSync(join(work, `completion.${shell}`), generateCompletion(shell))
     const env = { ...process.env, PROGRAM: home, VERSION: version, ARCH: architectures.deb }
     const args = ['package', '--packager', format, '--target', join(directory, name)]
     execFileSync('nfpm', args, { cwd: work, env, stdio: 'pipe' })
@@ -62,6 +62,6 @@ export function buildLinuxPackage(request: PackageRequest): string {
  * Generates a shell completion script. It runs the checkout, because the packaged Node may be for
  * another CPU.
  */
-function completionFor(shell: string): Buffer {
+function generateCompletion(shell: string): Buffer {
   return execFileSync(process.execPath, [join(ROOT, 'bin/aether.mjs'), 'completion', shell])
 }

@@ -66,14 +66,14 @@ export async function withOfflinePrograms(
   }
 }
 
-/** Returns the platforms named in a script's arguments, or all `known` platforms by default. */
-export function selectPlatforms(args: readonly string[], known: readonly string[]): string[] {
+/** Returns the platforms named in a script's arguments, or all `supported` platforms by default. */
+export function selectPlatforms(args: readonly string[], supported: readonly string[]): string[] {
   const named = args.filter((arg) => !arg.startsWith('--'))
-  const unknown = named.find((platform) => !known.includes(platform))
+  const unknown = named.find((platform) => !supported.includes(platform))
   if (unknown !== undefined) {
-    throw new Error(`unknown platform ${unknown}; choose from ${known.join(', ')}`)
+    throw new Error(`unknown platform ${unknown}; choose from ${supported.join(', ')}`)
   }
-  return named.length > 0 ? named : [...known]
+  return named.length > 0 ? named : [...supported]
 }
 
 function assemble(platform: string, program: string, home: string): void {
@@ -107,17 +107,23 @@ function copyPackage(path: string, locked: LockedPackage, home: string, platform
   const files = globSync('**', { cwd: from, exclude: ['node_modules'], withFileTypes: true })
   for (const file of files) {
     const relativePath = join(file.parentPath, file.name).slice(from.length + 1)
-    const [, prebuildPlatform = platform] = /^prebuilds\/([^/]+)/.exec(relativePath) ?? []
-    const isForOtherPlatform = !supportsPlatform(platform, {
-      version: '',
-      os: prebuildPlatform,
-      cpu: prebuildPlatform,
-    })
-    if (!file.isFile() || isForOtherPlatform || UNUSED_FILE.test(`${path}/${relativePath}`))
-      continue
-    mkdirSync(dirname(join(home, path, relativePath)), { recursive: true })
-    cpSync(join(from, relativePath), join(home, path, relativePath))
+    if (!file.isFile() || isForeignPrebuild(relativePath, platform)) continue
+    if (UNUSED_FILE.test(`${path}/${relativePath}`)) continue
+    const target = join(home, path, relativePath)
+    mkdirSync(dirname(target), { recursive: true })
+    cpSync(join(from, relativePath), target)
   }
+}
+
+/**
+ * Reports whether a package file is a prebuilt binary for another platform. The folder name can
+ * list several CPUs, as in `prebuilds/darwin-x64+arm64`.
+ */
+function isForeignPrebuild(relativePath: string, platform: string): boolean {
+  const folder = /^prebuilds\/([^/]+)/.exec(relativePath)?.[1]
+  if (folder === undefined) return false
+  const [os = '', cpu = ''] = platform.split('-')
+  return !folder.includes(os) || !folder.includes(cpu)
 }
 
 /** Downloads a package with npm, verifies it against the lockfile, and returns its directory. */

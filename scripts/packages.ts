@@ -48,11 +48,9 @@ export function pinnedNodes(): ReadonlyMap<string, LockedPackage & { readonly na
     .filter((name) => name.startsWith('node-') && !name.startsWith('node-win'))
     .flatMap((name) => {
       const locked = lockfile.packages[`node_modules/${name}`]
-      return locked === undefined
-        ? []
-        : [[`${locked.os}-${locked.cpu}`, { ...locked, name }] as const]
+      return locked === undefined ? [] : [{ ...locked, name }]
     })
-  return new Map(nodes)
+  return new Map(nodes.map((node) => [`${node.os}-${node.cpu}`, node]))
 }
 
 /**
@@ -62,10 +60,13 @@ export function pinnedNodes(): ReadonlyMap<string, LockedPackage & { readonly na
 function addWithDependencies(name: string, from: string, found: Map<string, LockedPackage>): void {
   const path = join(from, 'node_modules', name)
   const locked = lockfile.packages[path]
-  if (locked === undefined && from !== '') {
-    addWithDependencies(name, from.replace(/\/?node_modules\/(@[^/]+\/)?[^/]+$/, ''), found)
+  if (locked === undefined) {
+    if (from === '') return
+    const enclosingPackage = from.replace(/\/?node_modules\/(@[^/]+\/)?[^/]+$/, '')
+    addWithDependencies(name, enclosingPackage, found)
+    return
   }
-  if (locked === undefined || found.has(path)) return
+  if (found.has(path)) return
   found.set(path, locked)
   const { dependencies, optionalDependencies } = locked
   for (const next of Object.keys({ ...dependencies, ...optionalDependencies })) {

@@ -47,7 +47,9 @@ async function release(): Promise<void> {
   runScript('pack.ts', '--silent', '--pack-destination', OUTPUT)
   runScript('pack-offline.ts')
   runScript('pack-linux.ts')
-  for (const name of readdirSync(join(ROOT, JAVA_OUTPUT)).filter((it) => it.includes(VERSION))) {
+  for (const name of readdirSync(join(ROOT, JAVA_OUTPUT)).filter((file) =>
+    file.includes(VERSION),
+  )) {
     cpSync(join(ROOT, JAVA_OUTPUT, name), join(OUTPUT, name))
   }
   cpSync(join(ROOT, SBOM.directory, SBOM.name), join(OUTPUT, `aether-${VERSION}.cdx.json`))

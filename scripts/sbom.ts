@@ -90,7 +90,8 @@ function withDependencies(name: string, version: string, dependent: string): Man
 }
 
 function describePackage({ name, version, license }: Manifest) {
-  const [unscoped = name, scope] = name.split('/').reverse()
+  const scope = /^(@[^/]+)\//.exec(name)?.[1]
+  const unscoped = name.replace(/^@[^/]+\//, '')
   return {
     type: 'library',
     name,

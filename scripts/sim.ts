@@ -5,6 +5,7 @@
  * also simulates whole nodes, and the storage stack with its drivers. `--nodes` or `--stack` runs
  * only that simulation, for all seeds. `--trace` prints every event of one seed.
  */
+import { once } from 'node:events'
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
 import { isMainThread, parentPort, Worker } from 'node:worker_threads'
@@ -23,8 +24,11 @@ import { type Trial, tryTwice } from '../test/system/sim/trial.ts'
 
 const DEFAULT_SEED_COUNT = 1_000
 
-/** Interval, in seeds, at which the node and stack simulations run in addition to the log. */
-const NODES_EVERY = 10
+/**
+ * Interval, in seeds, at which the node and stack simulations run in addition to the log
+ * simulation.
+ */
+const SAMPLE_INTERVAL_SEEDS = 10
 
 /**
  * Worker limits. The young generation fits a whole history, so the garbage collector copies little.
@@ -65,15 +69,17 @@ async function main(): Promise<void> {
       trace: { type: 'boolean', default: false },
     },
   })
-  const first = Number(values.seed ?? 1)
+  const firstSeed = Number(values.seed ?? 1)
   const isSingleSeed = values.seed !== undefined && values.seeds === undefined
-  const count = Number(values.seeds ?? (isSingleSeed ? 1 : DEFAULT_SEED_COUNT))
+  const count = isSingleSeed ? 1 : Number(values.seeds ?? DEFAULT_SEED_COUNT)
   const kept = values.faults === undefined ? undefined : parseFaultIndexes(values.faults)
   const kind = selectedKind(values)
-  if (values.trace) await trace({ seed: first, kept, kind })
-  const seeds = Array.from({ length: count }, (_, i) => first + i)
-  const sampledSeeds =
-    kind === 'log' && !isSingleSeed ? seeds.filter((seed) => seed % NODES_EVERY === 0) : []
+  if (values.trace) await trace({ seed: firstSeed, kept, kind })
+  const seeds = Array.from({ length: count }, (_, i) => firstSeed + i)
+  const addsOtherKinds = kind === 'log' && !isSingleSeed
+  const sampledSeeds = addsOtherKinds
+    ? seeds.filter((seed) => seed % SAMPLE_INTERVAL_SEEDS === 0)
+    : []
   const tasksOf = (kind: Task['kind'], seeds: readonly number[]) =>
     seeds.map((seed) => ({ seed, kept, kind }))
   await runAndReport([
@@ -89,7 +95,7 @@ function selectedKind(flags: { stack: boolean; nodes: boolean }): Task['kind'] {
 }
 
 async function runAndReport(tasks: Task[]): Promise<void> {
-  const started = performance.now()
+  const startMs = performance.now()
   const log = new Summary()
   const nodes = new PlatformSummary()
   const stack: StackTrial[] = []
@@ -105,8 +111,9 @@ async function runAndReport(tasks: Task[]): Promise<void> {
   const { user, system } = process.cpuUsage()
   if (stack.length > 0) console.log(describeStackTrials(stack))
   if (nodes.seeds > 0) console.log(nodes.text())
-  const seconds = (performance.now() - started) / 1_000
-  if (log.seeds > 0) console.log(log.text(seconds, (user + system) / 1e6))
+  const seconds = (performance.now() - startMs) / 1_000
+  const cpuSeconds = (user + system) / 1_000_000
+  if (log.seeds > 0) console.log(log.text(seconds, cpuSeconds))
 }
 
 async function trace({ seed, kept, kind }: Task): Promise<void> {
@@ -123,26 +130,17 @@ function parseFaultIndexes(text: string): readonly number[] {
 
 /** Runs the tasks on one worker thread per core. Each worker runs one task at a time. */
 async function runInWorkers(tasks: Task[], onResult: (result: TaskResult) => void): Promise<void> {
-  const workers = Math.min(availableParallelism(), tasks.length)
-  await Promise.all(
-    Array.from({ length: workers }, () => {
-      const worker = new Worker(new URL(import.meta.url), {
-        argv: [],
-        resourceLimits: RESOURCE_LIMITS,
-      })
-      const { promise, resolve, reject } = Promise.withResolvers<void>()
-      function next(): void {
-        const task = tasks.shift()
-        if (task === undefined) worker.terminate().then(() => resolve(), reject)
-        else worker.postMessage(task)
-      }
-      worker.on('error', reject)
-      worker.on('message', (result: TaskResult) => {
-        onResult(result)
-        next()
-      })
-      next()
-      return promise
-    }),
-  )
+  const workerCount = Math.min(availableParallelism(), tasks.length)
+  await Promise.all(Array.from({ length: workerCount }, () => runWorker(tasks, onResult)))
+}
+
+/** Starts a worker thread that takes tasks from the shared queue until the queue is empty. */
+async function runWorker(queue: Task[], onResult: (result: TaskResult) => void): Promise<void> {
+  const worker = new Worker(new URL(import.meta.url), { argv: [], resourceLimits: RESOURCE_LIMITS })
+  while (queue.length > 0) {
+    worker.postMessage(queue.shift())
+    const [result] = await once(worker, 'message')
+    onResult(result)
+  }
+  await worker.terminate()
 }

@@ -7,6 +7,8 @@ const INTRODUCTION = `Commands exit with 0 (done), 1 (refused or failed), 2 (bad
 \`config plan\` with 4 when it finds drift. An option that has no effect gets a warning. These options are
 common to all commands:`
 
+const FENCE = '```'
+
 /** Returns the page that lists every command with the arguments and options from its `--help`. */
 export function commandsPage(program: Command): string {
   const sections = visibleCommands(program).flatMap((command) => section(command, 'aether', '##'))
@@ -15,14 +17,16 @@ export function commandsPage(program: Command): string {
 
 function section(command: Command, parent: string, heading: string): string[] {
   const name = `${parent} ${command.name()}`
-  const topic = command.parent?.parent ? undefined : TOPICS[command.name()]
-  if (topic !== undefined)
-    return [`${heading} aether help ${command.name()}`, `\`\`\`\n${topic}\`\`\``]
+  const isTopLevel = !command.parent?.parent
+  const topic = isTopLevel ? TOPICS[command.name()] : undefined
+  if (topic !== undefined) {
+    return [`${heading} aether help ${command.name()}`, `${FENCE}\n${topic}${FENCE}`]
+  }
   return [
     `${heading} ${name}`,
     sentence(command.description()),
     ...command.aliases().map((alias) => `Also spelt ${code(`${parent} ${alias}`)}.`),
-    `\`\`\`\n${name} ${command.usage()}\n\`\`\``,
+    `${FENCE}\n${name} ${command.usage()}\n${FENCE}`,
     ...parameters(command),
     ...examples(command),
     ...visibleCommands(command).flatMap((child) => section(child, name, '###')),
@@ -34,7 +38,7 @@ function section(command: Command, parent: string, heading: string): string[] {
  */
 function examples(command: Command): string[] {
   const lines = command.commands.length > 0 ? [] : examplesOf(command)
-  return lines.length === 0 ? [] : [['```sh', ...lines, '```'].join('\n')]
+  return lines.length === 0 ? [] : [`${FENCE}sh\n${lines.join('\n')}\n${FENCE}`]
 }
 
 function visibleCommands(command: Command): Command[] {
@@ -46,12 +50,10 @@ function parameters(command: Command): string[] {
   const help = command.createHelp()
   const isNotHelp = (option: Option) => option.long !== '--help'
   const args = command.registeredArguments.filter(({ description }) => description !== '')
+  const options = help.visibleOptions(command).filter(isNotHelp)
   const rows = [
-    ...args.map((it) => [code(it.name()), sentence(help.argumentDescription(it))]),
-    ...help
-      .visibleOptions(command)
-      .filter(isNotHelp)
-      .map((it) => [code(it.flags), sentence(help.optionDescription(it))]),
+    ...args.map((arg) => [code(arg.name()), sentence(help.argumentDescription(arg))]),
+    ...options.map((option) => [code(option.flags), sentence(help.optionDescription(option))]),
   ]
   return rows.length === 0 ? [] : [table(['Argument or option', 'Meaning'], rows)]
 }

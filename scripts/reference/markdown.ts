@@ -20,7 +20,11 @@ export function code(text: string): string {
  * read them as a tag or as emphasis.
  */
 export function sentence(help: string): string {
-  const escaped = help.replace(/`[^`]*`|[<*]/g, (it) => (it.length === 1 ? `\\${it}` : it))
+  const escaped = help.replace(/`[^`]*`|[<*]/g, (match) => {
+    const isCodeSpan = match.startsWith('`')
+    return isCodeSpan ? match : `\\${match}`
+  })
+  // Capitalize only a plain first word, not a name such as `groupId` or `aether.toml`.
   const capitalized = escaped.replace(/^[a-z](?=[a-z-]*(?:[ ,]|: ))/, (letter) =>
     letter.toUpperCase(),
   )

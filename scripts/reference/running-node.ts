@@ -66,11 +66,11 @@ async function queryTemporaryNode(directory: string, port: number): Promise<Node
   try {
     const { freshToken = '' } = await node.ready
     const env = { AETHER_SERVER: node.url, AETHER_TOKEN: freshToken }
-    for (const service of SERVICES) await aether(['infra', 'install', service], env)
+    for (const service of SERVICES) await runCommand(['infra', 'install', service], env)
     const blueprint = join(directory, 'all.toml')
     const requires = JSON.stringify(['http-routing', ...SERVICES])
     writeFileSync(blueprint, `[blueprint]\nname = "all"\nrequires = ${requires}\n[slices]\n`)
-    await aether(['blueprint', 'apply', blueprint], env)
+    await runCommand(['blueprint', 'apply', blueprint], env)
     const headers = { Authorization: `Bearer ${freshToken}` }
     const get = async (path: string) => (await fetch(node.url + path, { headers })).text()
     for (let second = 0; second < REPORT_SECONDS_MAX; second++) {
@@ -83,11 +83,12 @@ async function queryTemporaryNode(directory: string, port: number): Promise<Node
     }
     throw new Error('the services have not reported their metrics')
   } finally {
-    await node.close(true)
+    const stopsInstances = true
+    await node.close(stopsInstances)
   }
 }
 
-async function aether(args: readonly string[], env: Record<string, string>): Promise<void> {
+async function runCommand(args: readonly string[], env: Record<string, string>): Promise<void> {
   let output = ''
   const stdout = new Writable({
     write(text, _, done) {
@@ -120,7 +121,8 @@ function httpPage({ paths }: OpenApi): string {
     Object.entries(methods).map(([method, operation]) => ({ path, method, operation })),
   )
   const areas = Map.groupBy(operations, ({ path, operation }) => {
-    return /^\/api\/v1\/(services\/[\w-]+)\/./.exec(path)?.[1] ?? operation.tags.join()
+    const servicePrefix = /^\/api\/v1\/(services\/[\w-]+)\/./.exec(path)?.[1]
+    return servicePrefix ?? operation.tags.join()
   })
   const sections = [...areas]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))

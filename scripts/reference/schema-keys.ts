@@ -7,20 +7,21 @@ import { code, sentence, table } from './markdown.ts'
  */
 export function keysTable(file: string, start: string): string {
   const source = readFileSync(new URL(`../../src/${file}`, import.meta.url), 'utf8')
-  const at = source.indexOf(start)
-  const [, indent = '', body = ''] = /\{\n( +)(.*)/s.exec(source.slice(at)) ?? []
-  if (at < 0 || body === '') throw new Error(`src/${file} has no object after "${start}"`)
-  const [members = ''] = `${indent}${body}`.split(new RegExp(`^(?!${indent})`, 'm'))
-  // Matches a member: its comment, its key, and the lines up to the next member at this depth.
-  const member = new RegExp(
-    `^(?:${indent}/\\*\\*(.*?)\\*/\\n)?${indent}(\\w+): (.*?)(?=^${indent}[\\w/.]|(?![^]))`,
-    'gms',
-  )
+  const startIndex = source.indexOf(start)
+  const [, indent = '', body = ''] = /\{\n( +)(.*)/s.exec(source.slice(startIndex)) ?? []
+  if (startIndex < 0 || body === '') throw new Error(`src/${file} has no object after "${start}"`)
+  // The object ends at the first line that is indented less than its first member.
+  const objectEnd = new RegExp(`^(?!${indent})`, 'm')
+  const [members = ''] = `${indent}${body}`.split(objectEnd)
+  const optionalComment = `(?:${indent}/\\*\\*(.*?)\\*/\\n)?`
+  const keyAndSchema = `${indent}(\\w+): (.*?)`
+  const nextMemberOrEnd = `(?=^${indent}[\\w/.]|(?![^]))`
+  const member = new RegExp(`^${optionalComment}${keyAndSchema}${nextMemberOrEnd}`, 'gms')
   const rows = [...members.matchAll(member)].map(([, comment, key = '', schema = '']) => {
     if (comment === undefined) throw new Error(`src/${file}: the key ${key} needs a comment`)
     const name = key.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
     const help = comment.replace(/\s*\n\s*\*?\s*/g, ' ').trim()
-    return [code(name), code(defaultIn(schema, source)), sentence(help)]
+    return [code(name), code(parseDefault(schema, source)), sentence(help)]
   })
   return table(['Key', 'Default', 'Meaning'], rows)
 }
@@ -28,7 +29,7 @@ export function keysTable(file: string, start: string): string {
 /**
  * Returns a key's default in TOML syntax, or '' if there is none or it is an empty list or table.
  */
-function defaultIn(schema: string, source: string): string {
+function parseDefault(schema: string, source: string): string {
   // Matches `.default(value)`, `z._default(schema, value)` and `z.prefault(schema, value)`.
   const defaultCall =
     /\.default\(('[^']*'|[^()]*)\)|^z\.(?:_default|prefault)\(.*,\s*([^,]+?),?\s*\),\s*$/s
@@ -38,5 +39,7 @@ function defaultIn(schema: string, source: string): string {
   const declaration = isConstant ? new RegExp(`const ${expression} = (.*)`).exec(source) : null
   const value = declaration?.[1] ?? expression
   if (value === '[]' || value === '{}') return ''
-  return value.startsWith("'") ? value.replaceAll("'", '"') : value.replace(' * ', ' ')
+  if (value.startsWith("'")) return value.replaceAll("'", '"')
+  // A product of a number and a unit, such as `20 * GiB`, is shown as `20 GiB`.
+  return value.replace(' * ', ' ')
 }

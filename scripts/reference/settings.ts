@@ -44,13 +44,13 @@ warning.`,
     '## [mirror]',
     keysTable('node/config/config.ts', '  mirror: z'),
     '## [routing]',
-    declaredTable(descriptor('routing').settings),
+    declaredTable(readDescriptor('routing').settings),
     '## [caching]',
-    declaredTable(descriptor('cache').settings),
+    declaredTable(readDescriptor('cache').settings),
     '## [services.messaging]',
-    declaredTable(descriptor('messaging').settings),
+    declaredTable(readDescriptor('messaging').settings),
     '## [services.files]',
-    declaredTable(descriptor('files').settings),
+    declaredTable(readDescriptor('files').settings),
   ])
 }
 
@@ -77,9 +77,9 @@ cache of a slice.`,
     keysTable('platform/blueprint/caches.ts', 'const Table'),
     '## Services',
     'A service takes settings from `[services.<name>]`, and gives variables to the instances.',
-    ...serviceSection('caching', descriptor('cache')),
-    ...serviceSection('messaging', descriptor('messaging')),
-    ...serviceSection('files', descriptor('files')),
+    ...serviceSection('caching', readDescriptor('cache')),
+    ...serviceSection('messaging', readDescriptor('messaging')),
+    ...serviceSection('files', readDescriptor('files')),
   ])
 }
 
@@ -114,15 +114,15 @@ type Descriptor = {
   variables: Record<string, string>
 }
 
-function descriptor(folder: string): Descriptor {
+function readDescriptor(folder: string): Descriptor {
   const file = new URL(`../../src/${folder}/service.toml`, import.meta.url)
   return parse(readFileSync(file, 'utf8')) as Descriptor
 }
 
 function declaredTable(settings: SettingDeclarations): string {
   const rows = Object.entries(settings).map(([name, setting]) => {
-    const fallback = code(JSON.stringify(setting.default) ?? '')
-    return [code(name), setting.type, fallback, sentence(setting.description)]
+    const defaultValue = code(JSON.stringify(setting.default) ?? '')
+    return [code(name), setting.type, defaultValue, sentence(setting.description)]
   })
   return table(['Key', 'Type', 'Default', 'Meaning'], rows)
 }
