@@ -43,9 +43,9 @@ export function inputFromText(
   schema: JsonSchema,
   pairs: Iterable<readonly [string, string]>,
 ): Record<string, unknown> {
-  const fields = [...Map.groupBy(pairs, ([name]) => name)].map(([name, given]) => {
+  const fields = [...Map.groupBy(pairs, ([name]) => name)].map(([name, namedPairs]) => {
     const field = ownValue(propertiesOf(schema), name) ?? {}
-    const texts = given.map(([, text]) => text)
+    const texts = namedPairs.map(([, text]) => text)
     if (field['type'] !== 'array') return [name, valueFromText(field, texts.at(-1) ?? '')]
     const itemSchema = (field['items'] ?? {}) as JsonSchema
     return [name, texts.map((text) => valueFromText(itemSchema, text))]

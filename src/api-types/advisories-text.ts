@@ -18,11 +18,11 @@ export function isAtLeast(severity: Severity, threshold: Severity): boolean {
 }
 
 /** Returns the confirmed and probable findings of a check, worst first. */
-export function allFindings<T extends RatedFinding>(checked: {
+export function allFindings<T extends RatedFinding>(report: {
   readonly findings: readonly T[]
   readonly probable?: readonly T[] | undefined
 }): T[] {
-  const { findings, probable = [] } = checked
+  const { findings, probable = [] } = report
   return [...findings, ...probable].sort((a, b) =>
     compareSeverities(a.advisory.severity, b.advisory.severity),
   )
@@ -66,22 +66,29 @@ type Freshness = {
 /** Age at which the advisories count as stale. OSV changes some Maven record nearly every day. */
 const STALE_DAYS = 14
 
+const DAY_MS = 86_400_000
+
 /** Returns a warning if the loaded advisories may be out of date. */
 export function stalenessWarning(
   { failure, newestMs }: Freshness,
   nowMs: number,
 ): string | undefined {
   if (failure !== undefined) return `The last download failed. ${failure.detail}`
-  const days = Math.floor((nowMs - newestMs) / 86_400_000)
-  return days < STALE_DAYS
-    ? undefined
-    : `Vulnerabilities published in the last ${days} days are not included.`
+  const days = Math.floor((nowMs - newestMs) / DAY_MS)
+  if (days < STALE_DAYS) return undefined
+  return `Vulnerabilities published in the last ${days} days are not included.`
 }
 
 /** Abbreviates a list of `total` names, as in `a, b and 3 more`. */
-export function abbreviateList(names: readonly string[], shown = 3, total = names.length): string {
-  const first = names.slice(0, shown)
-  return first.join(', ') + (total > first.length ? ` and ${total - first.length} more` : '')
+export function abbreviateList(
+  names: readonly string[],
+  shownMax = 3,
+  total = names.length,
+): string {
+  const first = names.slice(0, shownMax)
+  const list = first.join(', ')
+  const omitted = total - first.length
+  return omitted > 0 ? `${list} and ${omitted} more` : list
 }
 
 type Hosted = {

@@ -32,6 +32,7 @@ export const AuditEntry = z.object({
 })
 export type AuditEntry = Infer<typeof AuditEntry>
 
+/** Reports whether an entry is about an artifact in the repository `name`, or mentions that name. */
 export function concernsRepository(
   { artifact, subject, detail }: Pick<AuditEntry, 'artifact' | 'subject' | 'detail'>,
   name: string,

@@ -27,7 +27,10 @@ const Count = z.pipe(z.string().check(z.regex(/^\d{1,15}$/)), z.transform(Number
 const RestoreQuery = z.object({ backup: z.string().check(z.regex(BACKUP_ID)) })
 const EmptyObject = z.object({})
 
-/** Options for the intermediate steps of a backup or restore. Only the start is audited. */
+/**
+ * Options shared by the steps of a backup or restore that are not audited. `readControl` and
+ * `beginRestore` write the audit entries.
+ */
 const STEP = { right: 'administer', audit: false } as const
 
 export const beginBackup = endpoint({

@@ -9,7 +9,10 @@ const Text = z.optional(z.string())
 /** Coordinates or a path. A path has at most 1,024 bytes. */
 const Name = z.string().check(z.minLength(1), z.maxLength(1_024))
 
-/** A filter for one repository of any type. The default is all that the caller may read. */
+/**
+ * A filter for one repository of any type. The default is every repository that the caller may
+ * read.
+ */
 const InRepository = { repository: Text }
 
 const Ids = { groupId: z.string(), artifactId: z.string() }
@@ -22,10 +25,10 @@ const Blocked = z.optional(z.object({ target: z.string(), reason: z.string() }))
  * Returns the paging fields of a request. To get the next page, pass a response's `next` as
  * `after`.
  */
-function paging(limit: number, limitMax: number) {
+function paging(defaultLimit: number, limitMax: number) {
   return {
     after: Text,
-    limit: z._default(z.int().check(z.minimum(1), z.maximum(limitMax)), limit),
+    limit: z._default(z.int().check(z.minimum(1), z.maximum(limitMax)), defaultLimit),
   }
 }
 

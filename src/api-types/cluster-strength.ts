@@ -16,8 +16,9 @@ const VOTERS_MAX = 5
 
 /** The degradations that a caller accepts when it checks readiness. */
 export type Tolerance = {
-  /** Reports whether the member may still be checking, fetching or missing chunks. */
+  /** Reports whether it is accepted that the member is still checking or fetching chunks. */
   readonly allowsMissingChunks: (member: Member) => boolean
+  /** The accepted number of under-replicated partitions. */
   readonly underReplicated: number
   /** Whether under-replicated chunks are accepted. */
   readonly allowsUnderReplicatedChunks: boolean
@@ -58,7 +59,7 @@ export function describeWeakness(status: ClusterStatus): string | undefined {
   const { copies, members, partitions } = status
   if (copies?.damagedRecords)
     return `${showCount(copies.damagedRecords, 'record is', 'records are')} damaged`
-  const learner = awaitedVoter(members)
+  const learner = findLearnerToPromote(members)
   if (learner !== undefined) return `${learner.id} is not a voter yet`
   // Without chunk references, only a node that holds every partition can detect missing chunks.
   const holdsSomePartitions = ({ replicas }: Member) =>
@@ -71,7 +72,7 @@ export function describeWeakness(status: ClusterStatus): string | undefined {
  * Returns a learner that is yet to be promoted. Until then, the quorum tolerates fewer failures
  * than the member count suggests.
  */
-function awaitedVoter(members: readonly Member[]): Member | undefined {
+function findLearnerToPromote(members: readonly Member[]): Member | undefined {
   const voters = members.filter(({ role }) => role === 'voter')
   if (voters.length >= VOTERS_MAX) return undefined
   return members.find(({ role, isDraining }) => role === 'learner' && !isDraining)
@@ -85,7 +86,7 @@ export function describeUnreadiness(
   status: ClusterStatus,
   tolerance: Tolerance,
 ): string | undefined {
-  const { members, hasQuorum, partitions, self } = status
+  const { members, hasQuorum, self } = status
   if (members.length === 0) return `${self} does not have the member list yet`
   const stalled = members.find(({ isDiskStalled }) => isDiskStalled)
   if (stalled !== undefined) return `the disk of ${stalled.id} has stalled`
@@ -95,26 +96,32 @@ export function describeUnreadiness(
   const unavailable = describeUnavailable(status)
   if (unavailable !== undefined) return unavailable
   const notUp = members.find(({ state }) => state !== 'up')
-  const failing = status.links?.find((link) => link.state === 'failing' && !tolerance.link(link))
+  if (notUp !== undefined) return `${notUp.id} is ${notUp.state}`
   // Report a failing link before lagging members, because it causes the lag.
-  if (notUp === undefined && failing !== undefined) return describeFailingLink(failing)
-  const membersToCheck = notUp === undefined ? members : [notUp]
-  for (const { id } of membersToCheck) {
+  const failing = status.links?.find((link) => link.state === 'failing' && !tolerance.link(link))
+  if (failing !== undefined) return describeFailingLink(failing)
+  for (const { id } of members) {
     const reason = describeMemberUnreadiness(status, id, tolerance)
     if (reason !== undefined) return reason
   }
+  const underReplication = describeUnderReplication(status, tolerance)
+  if (underReplication !== undefined) return underReplication
+  const outage = status.serviceOutages?.find((each) => !tolerance.outage(each))
+  return outage && describeOutage(outage)
+}
+
+function describeUnderReplication(status: ClusterStatus, tolerance: Tolerance): string | undefined {
+  const { partitions, copies } = status
   if (partitions === undefined) return 'the partitions are not assigned to members yet'
   const { underReplicated, total } = partitions
   if (underReplicated > tolerance.underReplicated) {
     return `${underReplicated} of ${total} partitions are under-replicated`
   }
-  const underReplicatedChunks =
-    status.copies?.chunks.reduce((sum, { count }) => sum + count, 0) ?? 0
+  const underReplicatedChunks = copies?.chunks.reduce((sum, { count }) => sum + count, 0) ?? 0
   if (underReplicatedChunks > 0 && !tolerance.allowsUnderReplicatedChunks) {
     return `${showCount(underReplicatedChunks, 'chunk is', 'chunks are')} under-replicated${describeCountAge(status)}`
   }
-  const outage = status.serviceOutages?.find((each) => !tolerance.outage(each))
-  return outage && describeOutage(outage)
+  return undefined
 }
 
 function describeUnavailable({ partitions, members }: ClusterStatus): string | undefined {

@@ -20,19 +20,19 @@ export const RECENT_DAYS = 35
  */
 export function describeChain({ groupId, evidence, chain, neededBy }: Match): string {
   const steps = chain.join(' → ')
-  const through = neededBy?.length ? `; required via ${neededBy.join(' → ')}` : ''
+  const requiredVia = neededBy?.length ? `; required via ${neededBy.join(' → ')}` : ''
   if (groupId === undefined) return `possibly in ${steps} (only the file name matches)`
   switch (evidence) {
     case 'itself':
       return 'is the library itself'
     case 'class-path':
-      return `on the class path${through}`
+      return `on the class path${requiredVia}`
     case 'dependency':
       return steps === '' ? 'direct dependency' : `required via ${steps}`
     case 'sbom':
-      return `listed in ${steps}${through}`
+      return `listed in ${steps}${requiredVia}`
     default:
-      return `in ${steps} (by ${evidence.replace('-', ' ')})${through}`
+      return `in ${steps} (by ${evidence.replace('-', ' ')})${requiredVia}`
   }
 }
 
@@ -50,11 +50,11 @@ export function describeCoverage(
 ): string[] {
   const { coverage, runningIncomplete, isIndexing, isLimited } = affected
   const { versions, notIndexed, incomplete } = coverage
-  const all = showCount(versions, 'hosted version')
+  const total = showCount(versions, 'hosted version')
   const sentences = [
-    notIndexed > 0 && `Not indexed yet: ${notIndexed.toLocaleString('en')} of ${all}.`,
+    notIndexed > 0 && `Not indexed yet: ${notIndexed.toLocaleString('en')} of ${total}.`,
     isIndexing && notIndexed === 0 && 'Artifacts are being indexed, so some may be missing.',
-    incomplete > 0 && describeIncomplete(coverage, all),
+    incomplete > 0 && describeIncomplete(coverage, total),
     runningIncomplete.length > 0 &&
       `Running applications that were only partly analysed: ${runningIncomplete.join(', ')}.`,
     isLimited &&
@@ -80,9 +80,9 @@ export function describeAnalysed(
   { versions, notIndexed, incomplete }: Coverage,
   isIndexing: boolean,
 ): string {
-  const known = Math.max(0, versions - notIndexed - incomplete).toLocaleString('en')
+  const analysedCount = Math.max(0, versions - notIndexed - incomplete).toLocaleString('en')
   const sentences = [
-    `Fully analysed: ${known} of ${showCount(versions, 'hosted version')}.`,
+    `Fully analysed: ${analysedCount} of ${showCount(versions, 'hosted version')}.`,
     notIndexed > 0 && `Not indexed yet: ${notIndexed.toLocaleString('en')}.`,
     isIndexing && 'Artifacts are being indexed, so some may be missing.',
   ]
@@ -95,7 +95,7 @@ export function describeWorstDoubt({ doubt, totalDoubts }: PartlyAnalysedVersion
 
 /** Returns text such as `1.4 (latest), 1.3, 1.2 and 37 more`. */
 export function describeVersions({ versions, totalVersions, latest }: AffectedVersions): string {
-  const names = versions.map((it) => (it === latest ? `${it} (latest)` : it))
+  const names = versions.map((version) => (version === latest ? `${version} (latest)` : version))
   return abbreviateList(names, undefined, totalVersions)
 }
 

@@ -27,7 +27,7 @@ export function nodeRemovalWarning(
   node: string,
   directories: readonly Pick<ListedDirectory, 'id' | 'node'>[],
 ): string | undefined {
-  const ids = directories.filter((it) => it.node === node).map(({ id }) => id)
+  const ids = directories.filter((directory) => directory.node === node).map(({ id }) => id)
   if (ids.length === 0) return undefined
   return `the old disk of ${node} has the only copy of these application data directories: ${ids.join(', ')}. Keep its folder "instances". Their instances do not start until you move the directories back or give them up; see aether blueprint status`
 }

@@ -7,7 +7,10 @@ import { shellWord } from '../base/shell-word.ts'
 export const WITHOUT_EXCLUSIVE =
   'exclusive is not set, so an artifact that this proxy has supplied with its credentials is not requested from other upstreams'
 
-/** How to set an empty list on the command line. The console shows its own form's way instead. */
+/**
+ * A hint on how to set an empty list on the command line. The console replaces it with its own
+ * hint.
+ */
 export const EMPTY_EXCLUSIVE_HINT = "(or '' for none)"
 
 export function proposeExclusive(proxy: string, groupIds: readonly string[]): string {

@@ -65,13 +65,11 @@ export type ExplainedPermission = Infer<typeof ExplainedPermission>
  * separately, because 0.3.0 clients reject a response that has an artifact in place of a groupId.
  */
 export function splitByArtifact<P extends Infer<typeof Permission>>(
-  all: readonly P[],
+  permissions: readonly P[],
 ): [onGroups: P[], onArtifacts: P[] | undefined] {
-  const onArtifacts = all.filter(isForArtifact)
-  return [
-    all.filter((each) => !isForArtifact(each)),
-    onArtifacts.length > 0 ? onArtifacts : undefined,
-  ]
+  const onGroups = permissions.filter((permission) => !isForArtifact(permission))
+  const onArtifacts = permissions.filter(isForArtifact)
+  return [onGroups, onArtifacts.length > 0 ? onArtifacts : undefined]
 }
 
 export const listGrants = endpoint({

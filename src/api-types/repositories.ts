@@ -24,9 +24,14 @@ const SETTING_SCHEMAS: Readonly<Record<string, z.ZodMiniType>> = {
   statuses: z.array(z.number()),
 }
 
+type SettingsShape = {
+  [Name in keyof SettingValues]-?: z.ZodMiniOptional<z.ZodMiniType<SettingValues[Name]>>
+}
+
+/** An optional field for each setting. Types that `SETTING_SCHEMAS` does not list are strings. */
 const listedSettings = Object.fromEntries(
   ALL_SETTINGS.map(({ name, type }) => [name, z.optional(SETTING_SCHEMAS[type] ?? z.string())]),
-) as { [Name in keyof SettingValues]-?: z.ZodMiniOptional<z.ZodMiniType<SettingValues[Name]>> }
+) as SettingsShape
 
 /**
  * A repository with its settings in camelCase. Passwords and certificates are shown as `stored`.
@@ -35,15 +40,16 @@ export const Repository = z.looseObject({
   name: z.string(),
   type: z.enum(Object.keys(REPOSITORY_TYPES) as RepositoryType[]),
   /**
-   * The repository was added with a command, for the whole cluster, and can be removed with one.
+   * Whether the repository was added with a command. It then applies to the whole cluster, and a
+   * command can remove it.
    */
   isAdded: z.optional(z.boolean()),
-  /** The repository is declared in aether.toml, and can be changed only there. */
+  /** Whether the repository is declared in aether.toml, and can be changed only there. */
   isDeclared: z.optional(z.boolean()),
   ...listedSettings,
   /** The stored certificates of `certificateAuthority`, in PEM format. */
   certificates: z.optional(z.string()),
-  /** The proxy is offline only because all proxies were set offline. */
+  /** Whether the proxy is offline only because all proxies were set offline. */
   isOfflineWithAll: z.optional(z.boolean()),
   /**
    * Suggested groupIds for `exclusive`. Present for a proxy that has credentials but no such list.
@@ -313,7 +319,10 @@ export const UpstreamStatus = z.object({
   ),
   /** The HTTP status that the upstream recently returned for missing files. */
   missingStatus: z.optional(z.number()),
-  /** The latest request failed or was denied. The state `ok` only means that requests are sent. */
+  /**
+   * Whether the latest request failed or was denied. The state `ok` only means that requests are
+   * sent.
+   */
   isFailing: z.optional(z.boolean()),
 })
 export type UpstreamStatus = Infer<typeof UpstreamStatus>

@@ -344,12 +344,14 @@ export type SettingValues = { readonly [Name in SettingName]?: ValueOf<Declared[
 
 /** Names of the settings that a repository type supports (`of`) or requires (`requiredOf`). */
 type NamesWhere<Type, Key extends 'of' | 'requiredOf'> = {
-  [Name in SettingName]: Declared[Name] extends Record<Key, infer Types>
-    ? Type extends (Types extends readonly (infer Each)[] ? Each : Types)
-      ? Name
-      : never
-    : never
+  [Name in SettingName]: Type extends TypesUnder<Declared[Name], Key> ? Name : never
 }[SettingName]
+
+/** The repository types that a declaration lists under `Key`, as a union. */
+type TypesUnder<Declaration, Key extends string> =
+  Declaration extends Record<Key, infer Types> ? ElementOrSelf<Types> : never
+
+type ElementOrSelf<T> = T extends readonly (infer Element)[] ? Element : T
 
 /** The validated settings of one repository type, without defaults. */
 export type SettingsOf<Type extends RepositoryType> = { readonly type: Type } & Pick<
@@ -389,6 +391,7 @@ export function customSettings(
   return settingsOfType(repository.type).filter(({ name, keepsEmpty }) => {
     const value = repository[name]
     if (name in defaults) return value !== undefined && value !== defaults[name]
-    return Array.isArray(value) ? keepsEmpty || value.length > 0 : Boolean(value)
+    if (Array.isArray(value)) return keepsEmpty || value.length > 0
+    return Boolean(value)
   })
 }

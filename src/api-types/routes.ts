@@ -20,7 +20,7 @@ const ListedRoute = z.object({
   /** The healthy instances that receive the route's requests. */
   instances: Instances,
   canary: z.optional(z.object({ percent: z.number(), instances: Instances })),
-  /** Another route for the same requests takes precedence. */
+  /** Whether another route for the same requests takes precedence. */
   isSuperseded: z.boolean(),
 })
 export type ListedRoute = Infer<typeof ListedRoute>

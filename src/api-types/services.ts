@@ -24,7 +24,7 @@ export const Service = z.object({
    * the process log.
    */
   outages: z.optional(z.array(z.extend(Outage, { error: z.optional(z.string()) }))),
-  /** The service runs inside the node, and changes its version when nodes restart. */
+  /** Whether the service runs inside the node, and so changes its version when nodes restart. */
   isInside: z.boolean(),
   /** The version that `aether infra upgrade` would install. */
   newer: z.optional(z.string()),

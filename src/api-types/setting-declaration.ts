@@ -45,9 +45,11 @@ export type SettingDeclaration = {
   readonly range?: readonly [least: number, most: number]
   /** The pattern that a text or each list item must match. `rule` is shown if it does not. */
   readonly format?: { readonly pattern: RegExp; readonly rule: string; readonly example?: string }
-  /** An empty list differs from a list that is not set. */
+  /** Whether an empty list differs from a list that is not set. */
   readonly keepsEmpty?: true
-  /** An invalid value may contain a secret, so the error message must not include it. */
+  /**
+   * Whether an invalid value may contain a secret, so that the error message must not include it.
+   */
   readonly mayBeSecret?: true
   /**
    * The setting's console field. `form` is `add` if the field appears when creating a repository,

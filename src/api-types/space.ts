@@ -66,7 +66,10 @@ export const getSpace = adminSpec({
   input: z.strictObject({}),
   output: z.object({
     measuredMs: z.number(),
-    /** The search index is being updated, so sizes may be outdated, and growth is not reported. */
+    /**
+     * Whether the search index is being updated. If so, sizes may be outdated, and growth is not
+     * reported.
+     */
     isIndexing: z.boolean(),
     /** Space consumers, largest first. */
     consumers: z.array(Consumer),

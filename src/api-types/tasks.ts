@@ -42,6 +42,7 @@ export const TaskOutput = z.object({
 })
 export type TaskOutput = Infer<typeof TaskOutput>
 
+/** The `file` or `offset` of a position in a task's output. */
 const Position = z.optional(z.coerce.number().check(z.multipleOf(1), z.gte(0), z.lte(2 ** 31)))
 
 export const runTask = endpoint({

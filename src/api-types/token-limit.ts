@@ -16,6 +16,7 @@ export const ROLE_ACTIONS: Readonly<Record<Role, Action>> = {
 /** Returns one permission for each combination of the role's repositories and groupIds. */
 export function permissionsOfRole({ role, repositories, groupIds }: ScopedRole): Permission[] {
   const action = ROLE_ACTIONS[role]
+  // An absent list means no limit, which a permission expresses with an undefined field.
   return (repositories ?? [undefined]).flatMap((repository) =>
     (groupIds ?? [undefined]).map((groupId) => ({ action, repository, groupId })),
   )
@@ -32,6 +33,7 @@ export function describeTokenLimit(token: ScopedRole, needed: Permission): strin
   if (!allows({ role })) return `has only the role ${role}`
   if (allows(token)) return undefined
   const isGroupExcluded = needed.groupId !== undefined && !allows({ role, groupIds })
-  const isAboutGroups = isGroupExcluded || allows({ role, repositories })
-  return `is limited to other ${isAboutGroups ? 'groupIds' : 'repositories'}`
+  const isRepositoryExcluded = !allows({ role, repositories })
+  if (isRepositoryExcluded && !isGroupExcluded) return 'is limited to other repositories'
+  return 'is limited to other groupIds'
 }

@@ -5,7 +5,8 @@ export const Role = z.enum(['read', 'deploy', 'release', 'admin'])
 export type Role = Infer<typeof Role>
 
 /**
- * Token names appear in the log and in file records, where `anonymous` is reserved for "no token".
+ * A token name. `anonymous` is reserved, because it means "no token" in the log and in file
+ * records.
  */
 export const TokenName = z
   .string()
@@ -60,7 +61,7 @@ export const Token = z.extend(ScopedRole, {
   lastUsedMs: z.optional(z.number()),
   /** Air-gapped site for which this token's downloads are recorded. */
   records: z.optional(z.string()),
-  /** The token was issued by a sign-in, and may manage its user's other tokens. */
+  /** Whether the token was issued by a sign-in, and so may manage its user's other tokens. */
   isLogin: z.optional(z.boolean()),
   /** Set if the token is an imported password, which is valid only with this user name. */
   userName: z.optional(z.string()),
@@ -78,8 +79,12 @@ export function looksLikeToken(text: string): boolean {
 /** A newly created token. This is the only response that contains the secret value. */
 export const NewToken = z.extend(Token, { token: Word, warning: z.optional(z.string()) })
 
-/** One hundred years, which keeps the expiry time within the range of valid dates. */
-const LIFETIME_MS_MAX = 36_500 * 86_400_000
+const DAY_MS = 86_400_000
+
+/**
+ * Limit on a token's lifetime: 100 years, which keeps the expiry within the range of valid dates.
+ */
+const LIFETIME_MS_MAX = 100 * 365 * DAY_MS
 
 export const TokenRequest = z.strictObject({
   ...ScopedRole.shape,
@@ -88,8 +93,11 @@ export const TokenRequest = z.strictObject({
 })
 export type TokenRequest = Infer<typeof TokenRequest>
 
-/** One year. An imported password is only a stopgap until the CI jobs use tokens. */
-const PASSWORD_LIFETIME_MS_MAX = 366 * 86_400_000
+/**
+ * Limit on an imported password's lifetime: one year. It is needed only until the CI jobs use
+ * tokens.
+ */
+const PASSWORD_LIFETIME_MS_MAX = 366 * DAY_MS
 
 export const PasswordRequest = z.strictObject({
   ...ScopedRole.shape,

@@ -9,6 +9,11 @@ export function libraryOf(component: string): string {
   return component.split(':', 2).join(':')
 }
 
+/** Returns the `v` of `g:a:v`. */
+function versionOf(component: string): string {
+  return component.split(':').slice(2).join(':')
+}
+
 /**
  * Returns a grouping key that separates a library's probable findings from its certain findings.
  */
@@ -28,12 +33,12 @@ export type UpgradeStep = {
 export function upgradeSteps(upgrades: readonly Upgrade[]): UpgradeStep[] {
   const byTarget = Map.groupBy(upgrades, ({ to }) => to)
   return Array.from(byTarget, ([to, group]) => {
-    const versions = group.map(({ component }) => component.split(':').slice(2).join(':'))
-    const from = abbreviateList(versions)
-    const unfixed = group[0]?.unfixed ?? 0
+    const from = abbreviateList(group.map(({ component }) => versionOf(component)))
     if (to === undefined) return { from, to, caveat: 'no fix is known' }
-    const caveat = `${showCount(unfixed, 'advisory', 'advisories')} without a fix`
-    return { from, to, caveat: unfixed === 0 ? undefined : caveat }
+    // The count depends only on the target version, so it is the same for the whole group.
+    const unfixed = group[0]?.unfixed ?? 0
+    if (unfixed === 0) return { from, to, caveat: undefined }
+    return { from, to, caveat: `${showCount(unfixed, 'advisory', 'advisories')} without a fix` }
   })
 }
 

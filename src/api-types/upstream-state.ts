@@ -10,6 +10,7 @@ export function shownState({ state, isFailing, requests, stored }: UpstreamSumma
   if (state !== 'ok') return state
   if (isFailing) return 'failing'
   if (Object.values(requests).every((count) => count === 0)) return 'not asked'
-  const hasSuppliedFiles = requests['taken'] || requests['unchanged'] || stored.files > 0
+  const { taken = 0, unchanged = 0 } = requests
+  const hasSuppliedFiles = taken > 0 || unchanged > 0 || stored.files > 0
   return hasSuppliedFiles ? 'ok' : 'nothing found'
 }

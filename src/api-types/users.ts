@@ -53,7 +53,7 @@ export const signInMethod = endpoint({
   response: z.object({
     /** The type of identity provider. */
     method: z.enum(['oidc', 'ldap', 'none']),
-    /** Local users exist. They sign in with a password regardless of `method`. */
+    /** Whether local users exist. They sign in with a password regardless of `method`. */
     hasLocalUsers: z.optional(z.boolean()),
     /** The realm that Ivy and sbt credentials must specify. Nodes before 0.5.0 use `aether`. */
     realm: z.optional(z.string()),
