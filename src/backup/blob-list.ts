@@ -37,11 +37,11 @@ const decoder = new TextDecoder('utf-8')
  */
 export function listBlobs(entries: readonly Entry[]): ListedBlob[] | undefined {
   const blobs = byPartitionKey(entries).map(parseBlob)
-  return blobs.every((blob) => blob !== undefined)
-    ? blobs.flatMap(withoutDisposableReferences)
-    : undefined
+  if (!blobs.every((blob) => blob !== undefined)) return undefined
+  return blobs.flatMap(withoutDisposableReferences)
 }
 
+/** Removes the references of build caches. Returns no blob if it had only such references. */
 function withoutDisposableReferences(blob: ListedBlob): ListedBlob[] {
   const references = blob.references.filter((reference) => !isDisposable(reference))
   const areAllDisposable = references.length === 0 && blob.references.length > 0

@@ -38,10 +38,13 @@ export type Section = z.output<typeof Section>
 
 const Sections = z.array(Section).readonly()
 
+/** The latest time that a `Date` can represent. */
+const TIME_MS_MAX = 8.64e15
+
 const Contents = z.object({
   format: z.literal(Object.values(FORMATS)),
   /** Start time of the backup. It contains every write that was acknowledged before this time. */
-  createdMs: z.int().nonnegative().max(8.64e15),
+  createdMs: z.int().nonnegative().max(TIME_MS_MAX),
   aetherVersion: z.string(),
   /** Id of the installation. A restored server inherits it. */
   origin: z.string(),
@@ -88,7 +91,8 @@ export function encodeContents(
   lastId?: string,
 ): { readonly id: string; readonly text: string } {
   const text = `${JSON.stringify(contents)}\n`
-  const timeMs = Math.max(contents.createdMs, lastId === undefined ? 0 : timeOf(lastId) + 1)
+  const earliestMs = lastId === undefined ? 0 : parseIdTimeMs(lastId) + 1
+  const timeMs = Math.max(contents.createdMs, earliestMs)
   const time = new Date(timeMs).toISOString().replace(/[-:.]/g, '')
   return { id: `${time}-${checksumOf(text)}`, text }
 }
@@ -112,7 +116,8 @@ export function authenticatedText({ sections }: Pick<Contents, 'sections'>): str
   return JSON.stringify(GROUPS.map(pagesOf))
 }
 
-function timeOf(id: string): number {
+/** Returns the timestamp in a backup id, or 0 if it is not a valid date. */
+function parseIdTimeMs(id: string): number {
   const parts = /^(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\d)(\d{3})Z.*/
   return Date.parse(id.replace(parts, '$1-$2-$3:$4:$5.$6Z')) || 0
 }
