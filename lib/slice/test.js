@@ -9,10 +9,11 @@ import { RouteMatcher } from './route-matcher.js'
 import { keyOf, RouteRegistry, routeName } from './route-registry.js'
 import { MemoryCache } from './test-cache.js'
 import { refusal } from './test-error.js'
+import { MemoryMap } from './test-map.js'
 import { MemoryMessaging } from './test-messaging.js'
 
-/** @import { Cache, CacheOptions, Call, CallOptions, Condition } from './index-types.js' */
-/** @import { DurableMap, Entry, Method, Slice, SliceContext } from './index-types.js' */
+/** @import { Cache, CacheOptions, Call, CallOptions } from './index-types.js' */
+/** @import { DurableMap, Method, Slice, SliceContext } from './index-types.js' */
 /** @import { RequestId } from './ports.js' */
 /** @import { Route } from './route-types.js' */
 /** @import { StandIn, StartedSlices } from './test-types.js' */
@@ -85,8 +86,6 @@ const TIMEOUT_MS = 10_000
 
 /** The longest delay that a timer supports. */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1
-const VALUE_BYTES_MAX = 256 * 1_024
-const KEY_BYTES_MAX = 1_024
 
 const NO_OP_LOG = { info() {}, warn() {}, error() {} }
 const NO_OP_METRICS = { counter: () => () => {}, gauge: () => () => {} }
@@ -241,77 +240,6 @@ class Platform {
     const text = `${name}.${method}: there is no such method; '${name}' has ${names}`
     throw new CallError('unknown', text, { method: `${name}.${method}` })
   }
-}
-
-class MemoryMap {
-  /** @type {Map<string, { json: string, version: string }>} */
-  #entries = new Map()
-  #version = 0
-
-  /** @param {string} key */
-  async get(key) {
-    const entry = this.#entries.get(checkedKey(key))
-    return entry && copyOf(entry)
-  }
-
-  /**
-   * @param {string} key
-   * @param {unknown} value
-   * @param {Condition} [condition]
-   */
-  async set(key, value, condition) {
-    const json = JSON.stringify(value)
-    if (json === undefined || Buffer.byteLength(json) > VALUE_BYTES_MAX) {
-      throw refusal(`the value must be JSON of at most ${VALUE_BYTES_MAX} bytes`)
-    }
-    if (!this.#meetsCondition(checkedKey(key), condition)) return undefined
-    const version = `${++this.#version}`
-    this.#entries.set(key, { json, version })
-    return version
-  }
-
-  /**
-   * @param {string} key
-   * @param {Condition} [condition]
-   */
-  async delete(key, condition) {
-    if (!this.#meetsCondition(checkedKey(key), condition)) return false
-    this.#entries.delete(key)
-    return true
-  }
-
-  async *list(prefix = '') {
-    const keys = [...this.#entries.keys()].filter((key) => key.startsWith(prefix))
-    keys.sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)))
-    for (const key of keys) {
-      const entry = this.#entries.get(key)
-      if (entry !== undefined) yield { key, ...copyOf(entry) }
-    }
-  }
-
-  /**
-   * @param {string} key
-   * @param {{ ifAbsent?: boolean, ifVersion?: string }} [condition]
-   */
-  #meetsCondition(key, { ifAbsent, ifVersion } = {}) {
-    const current = this.#entries.get(key)?.version
-    if (ifAbsent) return current === undefined
-    return ifVersion === undefined || current === ifVersion
-  }
-}
-
-/** @param {string} key */
-function checkedKey(key) {
-  if (typeof key === 'string' && key !== '' && Buffer.byteLength(key) <= KEY_BYTES_MAX) return key
-  throw refusal(`the key must be a string of 1 to ${KEY_BYTES_MAX} bytes`)
-}
-
-/**
- * @param {{ json: string, version: string }} entry
- * @returns {Entry<unknown>}
- */
-function copyOf(entry) {
-  return { value: JSON.parse(entry.json), version: entry.version }
 }
 
 /**
