@@ -15,16 +15,17 @@ export const TLS_FEATURE = 'tls'
 /** Feature flag of processes that accept `connectToPeer`. */
 export const HANDSHAKE_FEATURE = 'peer-handshake'
 
+/** Reports whether a process may only support the peer protocol of 0.3.0. */
 export function isOlder(status: ServiceStatus | undefined): boolean {
   return !status?.features?.includes(HANDSHAKE_FEATURE)
 }
 
 export async function connectToOlderPeer(view: ServiceView, peer: Peer, signal: AbortSignal) {
   const { hostname, port } = new URL(`tcp://${peer.address}`)
-  const to = { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port) }
+  const target = { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port) }
   const ca = peer.features?.includes(TLS_FEATURE) ? view.tls?.cluster?.authority : undefined
   const trust = { ca, servername: 'peer.aether.invalid', checkServerIdentity: () => undefined }
-  const socket: Socket = ca ? connectTls({ ...to, ...trust }) : connect(to)
+  const socket: Socket = ca ? connectTls({ ...target, ...trust }) : connect(target)
   await once(socket, ca ? 'secureConnect' : 'connect', { signal }).catch((cause) => {
     socket.destroy()
     throw cause
@@ -43,9 +44,13 @@ export function olderAuthorization(view: ServiceView, boot: string, blueprint: s
  */
 export function blueprintOfOlderPeer(view: ServiceView, boot: string, authorization = '') {
   const blueprint = /^Peer (\S+) [0-9a-f]{64}$/.exec(authorization)?.[1]
-  const hasOlder =
-    view.links?.olderNodes.length !== 0 && view.members.some(({ status }) => isOlder(status))
-  if (blueprint === undefined || !hasOlder) return undefined
+  if (blueprint === undefined || !hasOlderMember(view)) return undefined
   const expected = Buffer.from(olderAuthorization(view, boot, blueprint))
   return timingSafeEqual(Buffer.from(authorization), expected) ? blueprint : undefined
+}
+
+function hasOlderMember({ links, members }: ServiceView): boolean {
+  const allNodesHaveLinkKeys = links?.olderNodes.length === 0
+  if (allNodesHaveLinkKeys) return false
+  return members.some(({ status }) => isOlder(status))
 }

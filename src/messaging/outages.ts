@@ -35,7 +35,8 @@ export class Outages {
   /** Updates the outages from all current disruptions, and logs when an outage begins or ends. */
   observe(disruptions: ReadonlyMap<string, Disruption>): void {
     const nowMs = this.#timers.nowMs()
-    const outages = new Map([...disruptions].filter(([, it]) => nowMs - it.sinceMs >= TOLERATED_MS))
+    const isOutage = ({ sinceMs }: Disruption) => nowMs - sinceMs >= TOLERATED_MS
+    const outages = new Map([...disruptions].filter(([, disruption]) => isOutage(disruption)))
     for (const [blueprint, { reason }] of outages) {
       if (this.#outages.has(blueprint)) continue
       this.#log.warn(

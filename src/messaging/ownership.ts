@@ -10,7 +10,7 @@ export class Ownership {
   readonly shares: readonly Share[]
   readonly malformedShares: ReturnType<typeof sharesOf>['malformed']
   readonly #boot: string
-  readonly #holders = new Map<string, readonly ('here' | Peer | undefined)[]>()
+  readonly #holdersByBlueprint = new Map<string, readonly ('here' | Peer | undefined)[]>()
 
   /** `boot` is the boot id of this process. */
   constructor(view: ServiceView, boot: string) {
@@ -18,7 +18,7 @@ export class Ownership {
     this.#boot = boot
     const blueprints = Object.entries(view.blueprints)
     this.settings = new Map(
-      blueprints.map(([name, it]) => [name, it.settings as BlueprintSettings]),
+      blueprints.map(([name, { settings }]) => [name, settings as BlueprintSettings]),
     )
     const { shares, malformed } = sharesOf(this.settings)
     this.shares = shares
@@ -26,14 +26,15 @@ export class Ownership {
   }
 
   /**
-   * Returns a blueprint's owner, or undefined if it has none. While its node is unreachable, this
-   * process gets no placement updates, and assumes that the row's next holder takes over from it.
+   * Returns a blueprint's owner, or undefined if it has none. While this process is disconnected
+   * from its node, it gets no placement updates, and assumes that the row's next holder has taken
+   * over.
    */
-  ownerOf(blueprint: string, isNodeAway: boolean): 'here' | Peer | undefined {
+  ownerOf(blueprint: string, isNodeDisconnected: boolean): 'here' | Peer | undefined {
     if (this.view.isAlone) return 'here'
-    const holders = this.#holders.get(blueprint) ?? this.#holdersOf(blueprint)
-    this.#holders.set(blueprint, holders)
-    return isNodeAway && holders[0] === 'here' ? holders[1] : holders[0]
+    const holders = this.#holdersByBlueprint.get(blueprint) ?? this.#holdersOf(blueprint)
+    this.#holdersByBlueprint.set(blueprint, holders)
+    return isNodeDisconnected && holders[0] === 'here' ? holders[1] : holders[0]
   }
 
   #holdersOf(blueprint: string): ('here' | Peer | undefined)[] {

@@ -23,6 +23,9 @@ const BLUEPRINT_HEADER = 'aether-blueprint'
 /** Connect timeout, needed because a dead host does not refuse connections. */
 const CONNECT_TIMEOUT_MS = 2_000
 
+/** Idle timeout of pooled connections. It is shorter than the server's keep-alive timeout. */
+const IDLE_TIMEOUT_MS = 30_000
+
 /** An HTTP status and a JSON body. */
 export type Reply = { readonly status: number; readonly body: Uint8Array | string }
 
@@ -31,16 +34,16 @@ export class Peers {
   readonly accepted = new WeakSet<Duplex>()
   readonly #boot: string
   readonly #links: PeerLinks
-  /** The agent's timeout is shorter than the server's keep-alive timeout. */
-  readonly #agent = new Agent({ keepAlive: true, timeout: 30_000 })
+  readonly #agent = new Agent({ keepAlive: true, timeout: IDLE_TIMEOUT_MS })
   #view: ServiceView | undefined
 
   /** `boot` is the boot id of this process. */
   constructor(boot: string, links: PeerLinks) {
     this.#boot = boot
     this.#links = links
-    this.#agent.createConnection = (options, done: (cause: Error | null, to: Duplex) => void) => {
-      callbackify((options as PeerRequestArgs).connect)(done)
+    this.#agent.createConnection = (options, done: ConnectCallback) => {
+      const { connect } = options as PeerRequestArgs
+      callbackify(connect)(done)
       return undefined
     }
   }
@@ -59,15 +62,15 @@ export class Peers {
   /** Sends a request to a peer. Fails with `unavailable` only if the peer did not receive it. */
   post(peer: Peer, call: PeerCall, signal: AbortSignal): Promise<BrokerResult<Reply>> {
     return new Promise((resolve) => {
-      const sent = this.#request(peer, call, {}, signal)
-      const fail = () => resolve(sent.socket ? CONNECTION_LOST : UNREACHABLE)
-      sent.on('error', fail).on('response', (response) => {
+      const outgoing = this.#request(peer, call, {}, signal)
+      const fail = () => resolve(outgoing.socket ? CONNECTION_LOST : UNREACHABLE)
+      outgoing.on('error', fail).on('response', (response) => {
         const status = response.statusCode ?? 0
         // A different process now listens at the peer's address.
         if (status === 401) resolve(NOT_OWNER)
         buffer(response).then((body) => resolve(ok({ status, body })), fail)
       })
-      sent.end(call.body)
+      outgoing.end(call.body)
     })
   }
 
@@ -79,14 +82,18 @@ export class Peers {
       [NOTE_HEADER]: encodeURIComponent(note),
     }
     return new Promise<BrokerResult<Duplex>>((resolve) => {
-      const sent = this.#request(peer, { blueprint, path: '/kafka' }, headers, signal)
-      sent.on('error', () => resolve(UNREACHABLE))
-      sent.on('response', (response) => {
+      const outgoing = this.#request(peer, { blueprint, path: '/kafka' }, headers, signal)
+      outgoing.on('error', () => resolve(UNREACHABLE))
+      outgoing.on('response', (response) => {
         response.destroy()
         resolve(NOT_OWNER)
       })
-      sent.on('upgrade', (_response, socket) => resolve(ok(socket.setTimeout(0).on('error', noop))))
-      sent.end()
+      outgoing.on('upgrade', (_response, socket) => {
+        socket.setTimeout(0)
+        socket.on('error', noop)
+        resolve(ok(socket))
+      })
+      outgoing.end()
     })
   }
 
@@ -112,6 +119,8 @@ export class Peers {
 
 /** Request options. The agent calls `connect` when it has no idle connection to the peer. */
 type PeerRequestArgs = ClientRequestArgs & { readonly connect: () => Promise<Duplex> }
+
+type ConnectCallback = (cause: Error | null, socket: Duplex) => void
 
 export type PeerCall = {
   readonly blueprint: string

@@ -16,8 +16,8 @@ export type Protocols = {
 
 /** Returns a handler that routes a connection to Kafka or HTTP by its first bytes. */
 export function byProtocol(protocols: Protocols) {
-  return (socket: Socket, first: Uint8Array): void => {
-    const start = String.fromCharCode(...first.subarray(0, 16))
+  return (socket: Socket, firstBytes: Uint8Array): void => {
+    const start = String.fromCharCode(...firstBytes.subarray(0, 16))
     const [unsupportedName] = UNSUPPORTED.find(([, pattern]) => pattern.test(start)) ?? []
     if (unsupportedName !== undefined) {
       protocols.unsupported(unsupportedName)

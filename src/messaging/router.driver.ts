@@ -39,8 +39,8 @@ const NODE_DISCONNECTED_MS = 500
 export const MISDIRECTED = 421
 
 /**
- * Period in which one process owns a blueprint. `ended` aborts the pending requests when another
- * process takes over.
+ * Period in which one process owns a blueprint. `ended` is aborted when another process takes over,
+ * which cancels the pending requests.
  */
 type Tenure = { readonly owner: string; readonly ended: AbortController }
 
@@ -87,15 +87,16 @@ export class Router {
 
   /** Runs an HTTP API operation on the blueprint's owner, locally or by forwarding it. */
   async call(call: PeerCall, clientGone: AbortSignal): Promise<Reply> {
-    const replied = await this.#withOwner(call.blueprint, async (owner, ended) => {
+    const outcome = await this.#withOwner(call.blueprint, async (owner, ended) => {
       if (clientGone.aborted) return ok(replyOf(NOT_OWNER))
-      const replied =
+      const reply =
         owner === 'here'
           ? ok(await this.callHere(call, clientGone))
           : await this.#peers.post(owner, call, AbortSignal.any([clientGone, ended]))
-      return replied.ok && replied.value.status === MISDIRECTED ? NOT_OWNER : replied
+      const isMisdirected = reply.ok && reply.value.status === MISDIRECTED
+      return isMisdirected ? NOT_OWNER : reply
     })
-    return replied.ok ? replied.value : replyOf(replied)
+    return outcome.ok ? outcome.value : replyOf(outcome)
   }
 
   /**
@@ -105,7 +106,7 @@ export class Router {
     const misdirected = { ...replyOf(NOT_OWNER), status: MISDIRECTED }
     if (this.#ownerOf(blueprint) !== 'here') return misdirected
     if (path === PURGE_PATH) return replyOf(withEmptyBody(await this.#brokers.purge(blueprint)))
-    const ended = this.#tenureOf(blueprint)
+    const ended = this.#tenureSignal(blueprint)
     const broker = await raceAbort(ended, this.#brokers.get(blueprint), NOT_OWNER)
     if (!broker.ok) return misdirected
     const input = parseBody(body)
@@ -139,7 +140,7 @@ export class Router {
     const deadlineMs = performance.now() + OWNER_WAIT_MS
     for (let failures = 1; ; failures++) {
       const owner = this.#ownerOf(blueprint)
-      const outcome = owner ? await attempt(owner, this.#tenureOf(blueprint)) : NOT_OWNER
+      const outcome = owner ? await attempt(owner, this.#tenureSignal(blueprint)) : NOT_OWNER
       if (outcome.ok || outcome.error.kind !== 'unavailable') return outcome
       if (this.#ownership === undefined || performance.now() > deadlineMs) return outcome
       await this.#changes.next(backOffMs(BACK_OFF, failures))
@@ -150,9 +151,10 @@ export class Router {
     return this.#ownership?.ownerOf(blueprint, this.#isNodeDisconnected)
   }
 
-  #tenureOf(blueprint: string): AbortSignal {
-    const known = this.#tenures.get(blueprint)
-    if (known !== undefined) return known.ended.signal
+  /** Returns a signal that aborts when the blueprint's current owner is replaced. */
+  #tenureSignal(blueprint: string): AbortSignal {
+    const tenure = this.#tenures.get(blueprint)
+    if (tenure !== undefined) return tenure.ended.signal
     const ended = new AbortController()
     setMaxListeners(0, ended.signal)
     this.#tenures.set(blueprint, { owner: ownerName(this.#ownerOf(blueprint)), ended })

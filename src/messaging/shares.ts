@@ -10,7 +10,7 @@ export function sharesOf(settings: ReadonlyMap<string, { readonly share?: string
   const shares: Share[] = []
   const malformed: { readonly blueprint: string; readonly entry: string }[] = []
   for (const [owner, { share = '' }] of settings) {
-    for (const entry of share.split(',').filter((it) => it.trim() !== '')) {
+    for (const entry of share.split(',').filter((text) => text.trim() !== '')) {
       const [, name, user] = /^\s*([\w.-]+)\s*:\s*([\w.-]+)\s*$/.exec(entry) ?? []
       if (name === undefined || user === undefined) malformed.push({ blueprint: owner, entry })
       else if (user !== owner && settings.has(user)) shares.push({ owner, name, user })

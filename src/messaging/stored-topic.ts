@@ -124,8 +124,9 @@ export class StoredTopic implements LogOwner {
     const names = logNamesOf(record).slice(this.logs.length)
     const opened: BrokerResult<Log>[] = []
     await concurrently(names.entries(), OPEN_CONCURRENCY, async ([at, name]) => {
-      opened[at] = this.isClosed ? NOT_OWNER : await Log.open(this.#stores, this, name)
-      if (!opened[at].ok) this.close(opened[at].error.detail)
+      const log = this.isClosed ? NOT_OWNER : await Log.open(this.#stores, this, name)
+      opened[at] = log
+      if (!log.ok) this.close(log.error.detail)
     })
     const logs = opened.flatMap((log) => (log.ok ? log.value : []))
     if (this.isClosed) {
@@ -150,7 +151,8 @@ export class StoredTopic implements LogOwner {
       await log.deleteBefore(offset)
       this.#expiredCount += log.startOffset - before
     }
-    // Audit at most hourly: a busy topic expires messages constantly, and would flood the log.
+    // Audit at most hourly: a busy topic expires messages constantly, and would flood the audit
+    // log.
     if (this.#stores.timers.nowMs() - this.#auditedMs >= HOURLY_MS) this.#auditExpired()
   }
 
@@ -178,7 +180,8 @@ export class StoredTopic implements LogOwner {
    */
   #warnOfDefaultSize(): void {
     const { blueprint, settings } = this.#owner
-    if ((this.record.config['retention.bytes'] ?? settings.retentionBytes) !== undefined) return
+    const explicitLimit = this.record.config['retention.bytes'] ?? settings.retentionBytes
+    if (explicitLimit !== undefined) return
     const problem =
       'deleting the oldest messages, because a partition has reached the default limit of 1 GB'
     const remedy =

@@ -31,6 +31,9 @@ export type TopicSettings = Retention &
 /** Default size limit per partition, so that a forgotten topic cannot use up the whole quota. */
 const RETENTION_BYTES_DEFAULT = 1_024 ** 3
 
+const MIN_LAG = 'min.compaction.lag.ms'
+const MAX_LAG = 'max.compaction.lag.ms'
+
 /**
  * Validates and applies `changes`, where null resets a setting. Resetting an unknown setting
  * succeeds, because MirrorMaker resets every setting that its source cluster has.
@@ -41,15 +44,19 @@ export function changeConfig(
 ): BrokerResult<TopicConfig> {
   const changed = new Map(Object.entries(config))
   for (const [name, value] of Object.entries(changes)) {
-    const checked = value === null ? undefined : checkValue(name, value.trim())
-    if (checked === undefined) changed.delete(name)
-    else if (checked.ok) changed.set(name, checked.value)
-    else return checked
+    if (value === null) {
+      changed.delete(name)
+      continue
+    }
+    const checked = checkValue(name, value.trim())
+    if (!checked.ok) return checked
+    changed.set(name, checked.value)
   }
-  const lags = ['min.compaction.lag.ms', 'max.compaction.lag.ms']
-  const [minMs = 0, maxMs = Infinity] = lags.map((name) => changed.get(name))
-  if (lags.some((name) => name in changes) && Number(minMs) > Number(maxMs)) {
-    return refuse('invalid-config', `${lags[0]} must not be above ${lags[1]}.`)
+  const changesLag = MIN_LAG in changes || MAX_LAG in changes
+  const minLagMs = Number(changed.get(MIN_LAG) ?? 0)
+  const maxLagMs = Number(changed.get(MAX_LAG) ?? Infinity)
+  if (changesLag && minLagMs > maxLagMs) {
+    return refuse('invalid-config', `${MIN_LAG} must not be above ${MAX_LAG}.`)
   }
   return ok(Object.fromEntries(changed))
 }
@@ -93,8 +100,8 @@ export function settingsOf(config: TopicConfig, blueprint: BlueprintSettings): T
     timestampAfterMs: limit('message.timestamp.after.max.ms', differenceMs),
     isCompacted: policy.includes('compact'),
     segmentMs: Number(all['segment.ms']),
-    compactionLagMs: Number(all['min.compaction.lag.ms']),
-    compactionLagMaxMs: limit('max.compaction.lag.ms'),
+    compactionLagMs: Number(all[MIN_LAG]),
+    compactionLagMaxMs: limit(MAX_LAG),
     dirtyRatio: Number(all['min.cleanable.dirty.ratio']),
     tombstoneMs: Number(all['delete.retention.ms']),
   }
@@ -124,14 +131,15 @@ function withDefaults(config: TopicConfig, blueprint: BlueprintSettings): TopicC
   const retentionMs = Number(config['retention.ms'] ?? blueprint.retention)
   // Applications also use Java's Long.MAX_VALUE to mean "forever".
   const isKeptForever = retentionMs < 0 || retentionMs >= Number.MAX_SAFE_INTEGER
-  const { retentionBytes = isKeptForever ? -1 : RETENTION_BYTES_DEFAULT } = blueprint
+  const defaultBytes = isKeptForever ? -1 : RETENTION_BYTES_DEFAULT
+  const { retentionBytes = defaultBytes } = blueprint
   return {
     'cleanup.policy': 'delete',
     'retention.ms': `${blueprint.retention}`,
     'retention.bytes': `${retentionBytes}`,
     'max.message.bytes': `${BATCH_BYTES_DEFAULT}`,
     'segment.ms': '3600000',
-    'min.compaction.lag.ms': '0',
+    [MIN_LAG]: '0',
     'delete.retention.ms': '86400000',
     'min.cleanable.dirty.ratio': '0.5',
     'message.timestamp.type': 'CreateTime',

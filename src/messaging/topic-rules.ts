@@ -9,6 +9,7 @@ export type Rule = {
 
 const INT_MAX = 2n ** 31n - 1n
 const LONG_MAX = 2n ** 63n - 1n
+const LONG_MIN = -LONG_MAX - 1n
 
 /**
  * Length limit of text values. It exceeds any Kafka keyword, and leaves room for replica lists,
@@ -36,7 +37,7 @@ export const SUPPORTED: Readonly<Record<string, Rule>> = {
     isValid: (value) => /^((compact|delete)( ?, ?(compact|delete))?)?$/.test(value),
   },
   'retention.ms': long(-1n),
-  'retention.bytes': long(-LONG_MAX - 1n),
+  'retention.bytes': long(LONG_MIN),
   'max.message.bytes': int(0n),
   'max.decompressed.message.bytes': int(1n),
   'segment.ms': long(1n),
@@ -106,8 +107,9 @@ function int(min: bigint, max = INT_MAX): Rule {
 }
 
 function long(min: bigint, max = LONG_MAX): Rule {
-  const from = min < -INT_MAX ? '' : ` from ${min}`
-  const expected = `a whole number${from}${max === LONG_MAX ? '' : ` to ${max}`}`
+  const from = min === LONG_MIN ? '' : ` from ${min}`
+  const to = max === LONG_MAX ? '' : ` to ${max}`
+  const expected = `a whole number${from}${to}`
   const isValid = (value: string) =>
     /^[+-]?\d{1,19}$/.test(value) && BigInt(value) >= min && BigInt(value) <= max
   return { type: 'long', expected, isValid }

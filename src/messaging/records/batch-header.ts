@@ -52,26 +52,31 @@ export const MAGIC = 2
 export function batchHeader(bytes: Uint8Array, at = 0): BatchHeader {
   const view = headerView(bytes, at)
   const baseOffset = getInt64(view, FIELD_OFFSET.baseOffset)
+  const compressionId = view.getInt16(FIELD_OFFSET.attributes) & ATTRIBUTE.compression
   return {
     baseOffset,
     lastOffset: baseOffset + view.getInt32(FIELD_OFFSET.lastOffsetDelta),
     recordCount: view.getInt32(FIELD_OFFSET.recordCount),
-    sizeBytes: FIELD_OFFSET.leaderEpoch + view.getInt32(FIELD_OFFSET.length),
+    sizeBytes: batchSizeBytes(view),
     maxTimestampMs: getInt64(view, FIELD_OFFSET.maxTimestamp),
     producerId: getInt64(view, FIELD_OFFSET.producerId),
     producerEpoch: view.getInt16(FIELD_OFFSET.producerEpoch),
     baseSequence: view.getInt32(FIELD_OFFSET.baseSequence),
-    compression:
-      COMPRESSIONS[view.getInt16(FIELD_OFFSET.attributes) & ATTRIBUTE.compression] ?? 'none',
+    compression: COMPRESSIONS[compressionId] ?? 'none',
   }
+}
+
+function batchSizeBytes(header: DataView): number {
+  return FIELD_OFFSET.leaderEpoch + header.getInt32(FIELD_OFFSET.length)
 }
 
 /** Splits `bytes` into consecutive batches, without copying. Omits a truncated last batch. */
 export function splitBatches(bytes: Uint8Array): Uint8Array[] {
   const batches: Uint8Array[] = []
   for (let at = 0; at + BATCH_HEADER_BYTES <= bytes.length; ) {
-    const end = at + FIELD_OFFSET.leaderEpoch + headerView(bytes, at).getInt32(FIELD_OFFSET.length)
-    if (end < at + BATCH_HEADER_BYTES || end > bytes.length) break
+    const sizeBytes = batchSizeBytes(headerView(bytes, at))
+    const end = at + sizeBytes
+    if (sizeBytes < BATCH_HEADER_BYTES || end > bytes.length) break
     batches.push(bytes.subarray(at, end))
     at = end
   }

@@ -117,6 +117,7 @@ function checkHeader(bytes: Uint8Array, bytesMax: number): BatchRefusal | undefi
   }
   if (attributes & ~ATTRIBUTE.compression)
     return invalid('the batch has attributes that only a broker may set')
+  // No other bits are set at this point, so `attributes` is the compression id.
   if (attributes >= COMPRESSIONS.length) return invalid(`the compression ${attributes} is unknown`)
   if (header.recordCount < 1) return invalid('the batch has no records')
   if (view.getInt32(FIELD_OFFSET.lastOffsetDelta) !== header.recordCount - 1) {
@@ -146,18 +147,22 @@ function checkRecords(
       throw new MalformedError(`record ${index} is larger than max.decompressed.message.bytes`)
     }
     const end = sizeBytes + reader.position
+    // Skip the record's unused attributes.
     reader.int8()
     const deltaMs = reader.varint()
     deltas.earliestMs = Math.min(deltas.earliestMs, deltaMs)
     deltas.latestMs = Math.max(deltas.latestMs, deltaMs)
-    if (reader.varint() !== index) throw new MalformedError(`record ${index} has a wrong offset`)
+    const offsetDelta = reader.varint()
+    if (offsetDelta !== index) throw new MalformedError(`record ${index} has a wrong offset`)
     const hasKey = skipNullable(reader)
     if (requireKeys && !hasKey)
       throw new MalformedError('records in a compacted topic must have a key')
+    // Skip the value, and then the key and value of each header.
     skipNullable(reader)
     const headerCount = reader.varint()
     for (let header = 0; header < headerCount; header++) {
-      reader.skip(reader.varint())
+      const keyBytes = reader.varint()
+      reader.skip(keyBytes)
       skipNullable(reader)
     }
     if (headerCount < 0 || reader.position !== end) {
@@ -171,8 +176,9 @@ function checkRecords(
 /** Skips a nullable field, and reports whether it was non-null. */
 function skipNullable(reader: WireReader): boolean {
   const size = reader.varint()
-  if (size !== -1) reader.skip(size)
-  return size !== -1
+  if (size === -1) return false
+  reader.skip(size)
+  return true
 }
 
 function invalid(message: string): BatchRefusal {

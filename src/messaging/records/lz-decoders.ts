@@ -15,11 +15,13 @@ export function decodeLz4(bytes: Uint8Array, bytesMax: number): Uint8Array {
   const flags = input.int8()
   if (flags & LZ4_FLAG.dictionary)
     throw new MalformedError('LZ4 frames with a dictionary are not supported')
-  input.skip(flags & LZ4_FLAG.contentSize ? 10 : 2)
+  const contentSizeBytes = flags & LZ4_FLAG.contentSize ? LZ4_CONTENT_SIZE_BYTES : 0
+  // Skip the rest of the header: the block size byte, the content size, and the checksum byte.
+  input.skip(1 + contentSizeBytes + 1)
   for (let size = readLittleEndian(input, 4); size !== 0; size = readLittleEndian(input, 4)) {
     if (size >= LZ4_UNCOMPRESSED) output.literal(input.bytes(size - LZ4_UNCOMPRESSED))
     else decodeLz4Block(new WireReader(input.bytes(size)), output)
-    if (flags & LZ4_FLAG.blockChecksum) input.skip(4)
+    if (flags & LZ4_FLAG.blockChecksum) input.skip(LZ4_BLOCK_CHECKSUM_BYTES)
   }
   return output.toBytes()
 }
@@ -41,8 +43,15 @@ export function decodeSnappy(bytes: Uint8Array, bytesMax: number): Uint8Array {
 
 const LZ4_MAGIC = 0x184d2204
 const LZ4_FLAG = { dictionary: 1, contentSize: 8, blockChecksum: 16 }
-const LZ4_UNCOMPRESSED = 2 ** 31
+const LZ4_CONTENT_SIZE_BYTES = 8
+const LZ4_BLOCK_CHECKSUM_BYTES = 4
 const LZ4_MATCH_MIN = 4
+
+/** Highest bit of an LZ4 block's size field, which marks the block as uncompressed. */
+const LZ4_UNCOMPRESSED = 2 ** 31
+
+/** Compression ratio that is assumed for the initial size of the output buffer. */
+const ASSUMED_RATIO = 4
 
 const SNAPPY_JAVA_MAGIC = [0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0]
 const SNAPPY_JAVA_HEADER_BYTES = 16
@@ -52,14 +61,18 @@ const SNAPPY_ELEMENT = { literal: 0, copy1: 1, copy2: 2 }
 
 function decodeLz4Block(input: WireReader, output: OutputBuffer): void {
   while (true) {
+    // The token's high nibble starts the literal length, and its low nibble the match length.
     const token = readLittleEndian(input, 1)
-    output.literal(input.bytes(readLz4Length(input, token >> 4)))
+    const literalLength = readLz4Length(input, token >> 4)
+    output.literal(input.bytes(literalLength))
     if (input.remaining === 0) return
     const distance = readLittleEndian(input, 2)
-    output.repeat(distance, readLz4Length(input, token & 15) + LZ4_MATCH_MIN)
+    const matchLength = LZ4_MATCH_MIN + readLz4Length(input, token & 15)
+    output.repeat(distance, matchLength)
   }
 }
 
+/** Reads a length that starts as `nibble`. If that is 15, adds bytes until one is below 255. */
 function readLz4Length(input: WireReader, nibble: number): number {
   let length = nibble
   for (let hasMore = nibble === 15; hasMore; ) {
@@ -75,21 +88,30 @@ function decodeSnappyBlock(input: WireReader, output: OutputBuffer): void {
   while (input.remaining > 0) {
     const tag = readLittleEndian(input, 1)
     const kind = tag & 3
-    const upper = tag >> 2
+    const upperBits = tag >> 2
     if (kind === SNAPPY_ELEMENT.literal) {
-      // Values from 60 to 63 mean that the length follows in 1 to 4 bytes.
-      const length = 1 + (upper < 60 ? upper : readLittleEndian(input, upper - 59))
-      output.literal(input.bytes(length))
+      output.literal(input.bytes(readSnappyLiteralLength(input, upperBits)))
     } else if (kind === SNAPPY_ELEMENT.copy1) {
-      const distance = (upper >> 3) * 256 + readLittleEndian(input, 1)
-      output.repeat(distance, 4 + (upper & 7))
+      // The high three bits extend the distance, and the low three bits are the length minus 4.
+      const distance = (upperBits >> 3) * 256 + readLittleEndian(input, 1)
+      output.repeat(distance, 4 + (upperBits & 7))
     } else {
       const distance = readLittleEndian(input, kind === SNAPPY_ELEMENT.copy2 ? 2 : 4)
-      output.repeat(distance, 1 + upper)
+      output.repeat(distance, 1 + upperBits)
     }
   }
   if (output.size !== end)
     throw new MalformedError('a Snappy block does not match its declared size')
+}
+
+/**
+ * Reads the length of a Snappy literal, which is stored minus one. `tagBits` from 60 to 63 mean
+ * that it follows in 1 to 4 bytes. Smaller values are the stored length itself.
+ */
+function readSnappyLiteralLength(input: WireReader, tagBits: number): number {
+  if (tagBits < 60) return tagBits + 1
+  const lengthBytes = tagBits - 59
+  return readLittleEndian(input, lengthBytes) + 1
 }
 
 function readLittleEndian(input: WireReader, size: number): number {
@@ -106,7 +128,7 @@ class OutputBuffer {
   readonly #bytesMax: number
 
   constructor(inputBytes: number, bytesMax: number) {
-    this.#bytes = new Uint8Array(Math.min(4 * inputBytes, bytesMax))
+    this.#bytes = new Uint8Array(Math.min(ASSUMED_RATIO * inputBytes, bytesMax))
     this.#bytesMax = bytesMax
   }
 

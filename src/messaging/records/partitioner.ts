@@ -4,12 +4,13 @@
  */
 export function partitionOfKey(key: Uint8Array, partitionCount: number): number {
   const view = new DataView(key.buffer, key.byteOffset, key.length)
-  const wholeWordsEnd = key.length & ~3
+  const wholeWordsEnd = key.length - (key.length % 4)
   let hash = SEED ^ key.length
   for (let at = 0; at < wholeWordsEnd; at += 4) {
     const word = Math.imul(view.getInt32(at, true), MULTIPLIER)
     hash = Math.imul(hash, MULTIPLIER) ^ Math.imul(word ^ (word >>> 24), MULTIPLIER)
   }
+  // Mix in the last one to three bytes as a little-endian number.
   for (let at = wholeWordsEnd; at < key.length; at++) {
     hash ^= view.getUint8(at) << (8 * (at - wholeWordsEnd))
   }

@@ -59,14 +59,16 @@ export class ProducerTable {
   record(header: BatchHeader): void {
     const { producerId, producerEpoch: epoch, baseSequence: sequence, baseOffset } = header
     if (producerId < 0) return
-    const known = this.#producers.get(producerId)
-    const producer = known?.epoch === epoch ? known : { epoch, batches: [] }
+    const existing = this.#producers.get(producerId)
+    const producer = existing?.epoch === epoch ? existing : { epoch, batches: [] }
     producer.batches.push({ sequence, count: offsetCount(header), baseOffset })
     if (producer.batches.length > RECENT_BATCHES_MAX) producer.batches.shift()
+    // Reinsert the producer, so that it becomes the most recently active.
     this.#producers.delete(producerId)
     this.#producers.set(producerId, producer)
     if (this.#producers.size > PRODUCERS_MAX) {
-      this.#producers.delete(this.#producers.keys().next().value as number)
+      const leastRecentId = this.#producers.keys().next().value as number
+      this.#producers.delete(leastRecentId)
     }
   }
 

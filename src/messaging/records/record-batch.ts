@@ -58,7 +58,7 @@ export function encodeBatch(records: readonly NewRecord[], options: BatchOptions
 
 /** Decodes the records of a valid batch. Keys and values may share memory with `batch`. */
 export function decodeRecords(batch: Uint8Array): StoredRecord[] {
-  return Array.from(recordsOf(batch), ({ record }) => record)
+  return Array.from(readRecords(batch), ({ record }) => record)
 }
 
 /**
@@ -71,7 +71,7 @@ export function filterBatch(
 ): Uint8Array {
   const { recordCount, compression } = batchHeader(batch)
   const kept: Uint8Array[] = []
-  for (const { record, bytes } of recordsOf(batch)) if (keep(record)) kept.push(bytes)
+  for (const { record, bytes } of readRecords(batch)) if (keep(record)) kept.push(bytes)
   if (kept.length === recordCount) return batch
   const header = batch.subarray(0, BATCH_HEADER_BYTES)
   return assemble(header, kept, kept.length, kept.length === 0 ? 'none' : compression)
@@ -99,7 +99,7 @@ function assemble(
   return batch
 }
 
-function* recordsOf(batch: Uint8Array): Generator<{ record: StoredRecord; bytes: Uint8Array }> {
+function* readRecords(batch: Uint8Array): Generator<{ record: StoredRecord; bytes: Uint8Array }> {
   const { baseOffset, compression, sizeBytes } = batchHeader(batch)
   const baseTimestampMs = getInt64(headerView(batch), FIELD_OFFSET.baseTimestamp)
   const body = decompress(compression, batch.subarray(BATCH_HEADER_BYTES, sizeBytes))
@@ -134,7 +134,8 @@ function writeRecord(
   timestampDeltaMs: number,
 ): void {
   const headerFields = headers.flatMap((header) => [utf8(header.key), header.value])
-  let size = 1 + varintBytes(timestampDeltaMs) + varintBytes(offsetDelta)
+  const attributesBytes = 1
+  let size = attributesBytes + varintBytes(timestampDeltaMs) + varintBytes(offsetDelta)
   size += nullableBytes(key) + nullableBytes(value) + varintBytes(headers.length)
   for (const field of headerFields) size += nullableBytes(field)
   writer.varint(size).int8(0).varint(timestampDeltaMs).varint(offsetDelta)

@@ -3,6 +3,9 @@ export class MalformedError extends Error {}
 
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 
+/** Place value after ten groups of seven bits, the most that a 64-bit varint needs. */
+const VARINT_FACTOR_LIMIT = 2 ** 70
+
 /**
  * Reads the primitive types of Kafka's protocol. Throws a `MalformedError` if the input is
  * truncated. 64-bit integers are exact up to 2^53, which no offset or timestamp reaches.
@@ -42,7 +45,7 @@ export class WireReader {
   /** Reads an unsigned varint: seven bits per byte, least significant group first. */
   unsignedVarint(): number {
     let value = 0
-    for (let factor = 1; factor < 2 ** 70; factor *= 128) {
+    for (let factor = 1; factor < VARINT_FACTOR_LIMIT; factor *= 128) {
       const byte = this.#view.getUint8(this.skip(1))
       value += (byte & 0x7f) * factor
       if (byte < 0x80) return value
@@ -58,7 +61,8 @@ export class WireReader {
 
   /** Returns the next `size` bytes as a view, not a copy. */
   bytes(size: number): Uint8Array {
-    return this.#bytes.subarray(this.skip(size), this.position)
+    const start = this.skip(size)
+    return this.#bytes.subarray(start, this.position)
   }
 
   /** Reads `size` bytes as UTF-8. Invalid sequences become U+FFFD, as in Kafka. */
