@@ -38,7 +38,7 @@ export function adminMethods(current: () => RunningService | undefined): AdminMe
     defineAdminMethod(listBuckets, async () => {
       const service = current()?.service
       if (service === undefined) return STARTING
-      const all = await usageByBlueprint(service)
+      const all = await readUsageByBlueprint(service)
       if (!all.ok) return all
       const published = await service.publicNames.list()
       if (!published.ok) return unavailable(published.error)
@@ -54,7 +54,7 @@ export function adminMethods(current: () => RunningService | undefined): AdminMe
 
     defineAdminMethod(getFileStats, async ({ blueprint: requested }) => {
       const service = current()?.service
-      const all = await usageByBlueprint(service)
+      const all = await readUsageByBlueprint(service)
       if (!all.ok) return all
       if (requested !== undefined && !all.value.has(requested))
         return unknownBlueprint(requested, all.value.keys())
@@ -109,14 +109,14 @@ export function adminMethods(current: () => RunningService | undefined): AdminMe
       return err({ kind: 'conflict', detail: added.error.detail, next })
     }),
 
-    defineAdminMethod(unpublishBucket, async (owned) => {
+    defineAdminMethod(unpublishBucket, async (ownedBucket) => {
       const service = current()?.service
       if (service === undefined) return STARTING
-      const found = await requireBucket(service, owned)
+      const found = await requireBucket(service, ownedBucket)
       if (!found.ok) return found
       const published = await service.publicNames.list()
       if (!published.ok) return unavailable(published.error)
-      const names = publicNamesOf(published.value, owned)
+      const names = publicNamesOf(published.value, ownedBucket)
       for (const name of names) {
         const removed = await service.publicNames.remove(name)
         if (!removed.ok) return unavailable(removed.error)
@@ -129,7 +129,8 @@ export function adminMethods(current: () => RunningService | undefined): AdminMe
       if (service === undefined) return STARTING
       const isRequired = () => service.secretOf(blueprint) !== undefined
       if (isRequired()) return stillRequired(blueprint)
-      const mayDelete = () => (isRequired() || signal.aborted ? STOPPED : ok(undefined))
+      const mustStop = () => isRequired() || signal.aborted
+      const mayDelete = () => (mustStop() ? STOPPED : ok(undefined))
       const purged = await service.storeOf(blueprint).purge(mayDelete)
       if (purged.ok) return ok({})
       return isRequired() ? stillRequired(blueprint) : unavailable(purged.error)
@@ -137,7 +138,7 @@ export function adminMethods(current: () => RunningService | undefined): AdminMe
   ]
 }
 
-async function usageByBlueprint(service: FileService | undefined) {
+async function readUsageByBlueprint(service: FileService | undefined) {
   if (service === undefined) return STARTING
   const blueprints = await service.blueprints()
   if (!blueprints.ok) return unavailable(blueprints.error)
@@ -170,10 +171,10 @@ function publicNamesOf(
     .map(({ name }) => name)
 }
 
-function unknownBlueprint(blueprint: string, known: Iterable<string>) {
+function unknownBlueprint(blueprint: string, existingNames: Iterable<string>) {
   return err({
     kind: 'not-found',
-    detail: `No blueprint named '${blueprint}' uses the files service; blueprints that do: ${[...known].join(', ')}.`,
+    detail: `No blueprint named '${blueprint}' uses the files service; blueprints that do: ${[...existingNames].join(', ')}.`,
     next: 'Add requires = ["files"] to the blueprint, and apply it.',
   })
 }

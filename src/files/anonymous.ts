@@ -86,10 +86,10 @@ export async function preflight(
       'A CORS preflight request needs the headers Origin and Access-Control-Request-Method.',
     )
   }
-  const named = blueprint === undefined ? await directory.publicNames.find(bucket) : ok(undefined)
-  if (!named.ok) return named
+  const found = blueprint === undefined ? await directory.publicNames.find(bucket) : ok(undefined)
+  if (!found.ok) return found
   const served = directory.served()
-  const published = named.value === undefined ? [] : [named.value]
+  const published = found.value === undefined ? [] : [found.value]
   const sameName = served.map((each) => ({ blueprint: each, bucket }))
   const candidates = [...published, ...sameName]
     .filter((each) => served.includes(each.blueprint))

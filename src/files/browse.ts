@@ -35,8 +35,10 @@ export async function browse(store: BlueprintStore, position: Position) {
     modifiedAt: new Date(value.modifiedMs).toISOString(),
     isPublic: isPublic(value),
   }))
-  const parents = [...prefix.matchAll(/([^/]*)\//g)].map(({ 0: whole, 1: name, index }) => {
-    return { label: name || '/', opens: positionOf(prefix.slice(0, index + whole.length)) }
+  const parents = [...prefix.matchAll(/([^/]*)\//g)].map((match) => {
+    const [nameWithSlash, name] = match
+    const folder = prefix.slice(0, match.index + nameWithSlash.length)
+    return { label: name || '/', opens: positionOf(folder) }
   })
   return ok({
     entries: [...folders, ...objects],

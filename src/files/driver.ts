@@ -21,7 +21,8 @@ export const slice: Slice = {
     const { configuration, environment, feed, log, metrics } = context
     const { bind = [], port = 0 } = environment.listeners['s3'] ?? {}
     const { publicHost } = environment
-    const domains = ['localhost', environment.host.toLowerCase(), publicHost ?? []].flat()
+    const domains = ['localhost', environment.host.toLowerCase()]
+    if (publicHost !== undefined) domains.push(publicHost)
     const service = new FileService(hostOf(context), domains)
     server = new S3Server(service, log, metrics)
     let isCleaner = false
@@ -32,7 +33,8 @@ export const slice: Slice = {
       hasCertificate = tls?.http !== undefined
       // The live node with the lowest id that runs this service does the cleanup. It is harmless if
       // two nodes both take that role.
-      isCleaner = members.every(({ node, isUp, status }) => node >= self || !isUp || !status)
+      const serving = members.filter(({ isUp, status }) => isUp && status)
+      isCleaner = serving.every(({ node }) => node >= self)
     })
     await server.listener.listen(bind)
     feed.report({ status: { features: [] } })
@@ -40,11 +42,12 @@ export const slice: Slice = {
     const isPublic = configuration['port'] !== undefined && !environment.isLocal
     const nodeHost = environment.host.includes(':') ? `[${environment.host}]` : environment.host
     const host = publicHost ?? nodeHost
-    const origin = () => (hasCertificate ? `https://${host}` : `http://${host}`)
-    running = {
-      service,
-      endpoint: () => `${isPublic ? origin() : 'http://127.0.0.1'}:${port}`,
+    const endpoint = () => {
+      if (!isPublic) return `http://127.0.0.1:${port}`
+      const scheme = hasCertificate ? 'https' : 'http'
+      return `${scheme}://${host}:${port}`
     }
+    running = { service, endpoint }
 
     jobs = serviceJobs(context)
     const run = async (signal: AbortSignal) =>

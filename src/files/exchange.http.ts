@@ -98,8 +98,8 @@ export class Exchange {
     const { kind, headers, body } = outcome.value
     if (typeof body === 'function') return this.#download(outcome.value, body)
     const needsLength = !BODILESS.includes(kind) && headers?.['content-length'] === undefined
-    const length = needsLength && { 'content-length': `${body?.length ?? 0}` }
-    this.#writeHead(REPLY_STATUS[kind], { ...headers, ...length })
+    const lengthHeader = needsLength && { 'content-length': `${body?.length ?? 0}` }
+    this.#writeHead(REPLY_STATUS[kind], { ...headers, ...lengthHeader })
     this.#response.end(body)
     return undefined
   }
@@ -177,12 +177,17 @@ export class Exchange {
   }
 
   #writeHead(status: number, headers: Reply['headers']): void {
-    const request = this.#request
     this.#response.writeHead(status, {
       'x-amz-request-id': this.id,
       ...this.#extraHeaders,
       ...headers,
     })
+    this.#discardBody()
+  }
+
+  /** Discards the unread request body. Closes the connection if that exceeds `DISCARD_MS`. */
+  #discardBody(): void {
+    const request = this.#request
     if (request.readableEnded) return
     request.resume()
     if (request.complete) return

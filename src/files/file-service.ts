@@ -74,9 +74,9 @@ export class FileService {
     if (method === 'OPTIONS') {
       return { operation: 'Preflight', outcome: await preflight(this, request, blueprint) }
     }
-    if (method === 'POST' && bucket !== '' && key === '' && query.size === 0) {
-      return this.#handleForm(request, body)
-    }
+    const targetsBucket = bucket !== '' && key === ''
+    const isFormUpload = method === 'POST' && targetsBucket && query.size === 0
+    if (isFormUpload) return this.#handleForm(request, body)
     if (blueprint === undefined) return this.#handleAnonymous(request)
     const corsHeaders = await this.#corsHeaders(request, { blueprint, bucket })
     return { ...(await this.#handleSigned(request, body)), corsHeaders }
@@ -120,7 +120,8 @@ export class FileService {
     let failure: JobResult
     for (const blueprint of blueprints.value) {
       if (signal?.aborted) break
-      // A removed blueprint has no key to continue its uploads, but it may be applied again.
+      // A removed blueprint has no settings. Its uploads are kept for a while, because the
+      // blueprint may be applied again.
       const expiryMs = this.settingsOf(blueprint)?.abortUploadsAfter ?? ORPHANED_UPLOAD_MS
       const store = this.storeOf(blueprint)
       const report = (expired: Expired) => {
@@ -175,10 +176,11 @@ export class FileService {
     const { route: matched, request } = routed.value
     const operation = matched.name
     if (request.bucket === '') return { operation, outcome: MUST_BE_SIGNED }
-    const owned = await publicBucket(this, request.bucket)
-    if (!owned.ok) return { operation, outcome: matched.isDownload ? owned : MUST_BE_SIGNED }
-    const corsHeaders = await this.#corsHeaders(request, owned.value)
-    const { blueprint, bucket } = owned.value
+    const ownedBucket = await publicBucket(this, request.bucket)
+    if (!ownedBucket.ok)
+      return { operation, outcome: matched.isDownload ? ownedBucket : MUST_BE_SIGNED }
+    const corsHeaders = await this.#corsHeaders(request, ownedBucket.value)
+    const { blueprint, bucket } = ownedBucket.value
     const outcome = matched.isDownload
       ? await publicDownload(request, bucket, this.storeOf(blueprint))
       : MUST_BE_SIGNED
@@ -200,11 +202,14 @@ export class FileService {
    * Returns the CORS headers for a request. They are sent even if the signature is wrong or
    * expired, so that the web page can read the error.
    */
-  async #corsHeaders(request: Request, owned: OwnedBucket): Promise<ReplyHeaders | undefined> {
-    if (!request.headers.has('origin') || this.secretOf(owned.blueprint) === undefined) {
+  async #corsHeaders(
+    request: Request,
+    ownedBucket: OwnedBucket,
+  ): Promise<ReplyHeaders | undefined> {
+    if (!request.headers.has('origin') || this.secretOf(ownedBucket.blueprint) === undefined) {
       return undefined
     }
-    const allowed = await crossOriginHeaders(this, request, owned)
+    const allowed = await crossOriginHeaders(this, request, ownedBucket)
     return allowed.ok ? allowed.value : undefined
   }
 }

@@ -7,6 +7,8 @@ import { refuse, type S3Result } from './refusal.ts'
 
 /** Size limit for form fields, which are read before authentication. S3 allows 20 KB. */
 const FIELDS_BYTES_MAX = 32 * 1_024
+
+/** Maximum number of parts that are read, including the file. */
 const PARTS_MAX = 128
 
 const NO_FORM = refuse('InvalidArgument', 'A POST to a bucket must be multipart/form-data.')
@@ -55,6 +57,7 @@ async function drain(pieces: AsyncIterable<Uint8Array>): Promise<void> {
 
 function parserFor(contentType: string): busboy.Busboy | undefined {
   if (!/^multipart\/form-data\b/i.test(contentType)) return undefined
+  // The parser silently skips excess parts, so `readUpToFile` must reach its own limit first.
   const limits = { parts: PARTS_MAX + 1, fieldSize: FIELDS_BYTES_MAX }
   try {
     return busboy({ headers: { 'content-type': contentType }, limits, defParamCharset: 'utf8' })
@@ -69,7 +72,7 @@ async function readUpToFile(parts: AsyncIterator<FormPart>): Promise<S3Result<Fo
   for (let count = 0; count < PARTS_MAX; count++) {
     const { done, value: part } = await parts.next()
     if (done) return NO_FILE
-    if ('isTruncated' in part && part.isTruncated) break
+    if ('isTruncated' in part && part.isTruncated) return FIELDS_TOO_LARGE
     const name = part.name?.toLowerCase() ?? ''
     if (name === 'file') return ok({ fields, file: fileOf(part) })
     // Some libraries give every field a file name, so a field may arrive as a stream.
@@ -87,9 +90,10 @@ async function readUpToFile(parts: AsyncIterator<FormPart>): Promise<S3Result<Fo
 }
 
 function fileOf(part: FormPart): FormFile {
+  const fileName = 'fileName' in part ? part.fileName : undefined
   let isComplete = false
   return {
-    name: ('fileName' in part && part.fileName) || '',
+    name: fileName ?? '',
     async *pieces() {
       try {
         yield* streamOf(part)

@@ -23,7 +23,8 @@ export function hostOf(context: HostContext): Host {
     newId() {
       // Keep the first and last groups of the UUID, which are fully random.
       const random = randomUUID().replace(/-.*-/, '')
-      return Math.floor(clock.nowMs()).toString(16).padStart(12, '0') + random
+      const time = Math.floor(clock.nowMs()).toString(16).padStart(12, '0')
+      return time + random
     },
     newRequestId,
     backOff: (maxMs) => sleep(Math.random() * maxMs),

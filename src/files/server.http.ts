@@ -43,12 +43,13 @@ export class S3Server {
     this.#log = log
     const help = 'S3 requests, by operation and result (ok or an error code)'
     this.#countRequest = metrics.counter('files_requests_total', help, ['operation', 'result'])
-    this.#http.on('request', (request, response) => this.#onRequest(request, response, false))
-    this.#http.on('checkContinue', (request, response) => this.#onRequest(request, response, true))
+    const listener = ({ awaitsContinue }: { awaitsContinue: boolean }): http.RequestListener => {
+      return (request, response) => this.#onRequest(new Exchange(request, response, awaitsContinue))
+    }
+    this.#http.on('request', listener({ awaitsContinue: false }))
+    this.#http.on('checkContinue', listener({ awaitsContinue: true }))
     // S3 ignores unknown `Expect` values, whereas Node would respond with 417.
-    this.#http.on('checkExpectation', (request, response) =>
-      this.#onRequest(request, response, false),
-    )
+    this.#http.on('checkExpectation', listener({ awaitsContinue: false }))
     // This event starts Node's timeout check for request headers.
     this.#http.emit('listening')
   }
@@ -58,12 +59,8 @@ export class S3Server {
     return this.listener.close(CLOSE_MS, Promise.all(this.#inFlight))
   }
 
-  #onRequest(
-    request: http.IncomingMessage,
-    response: http.ServerResponse,
-    awaitsContinue: boolean,
-  ) {
-    const handling = this.#respond(new Exchange(request, response, awaitsContinue))
+  #onRequest(exchange: Exchange): void {
+    const handling = this.#respond(exchange)
     this.#inFlight.add(handling)
     void handling.then(() => this.#inFlight.delete(handling))
   }

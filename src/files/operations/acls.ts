@@ -13,7 +13,7 @@ const ROOT = 'AccessControlPolicy'
 
 export const getBucketAcl: Operation = async (call) => {
   const found = await call.store.buckets.get(call.request.bucket)
-  return found.ok ? xmlReply(ROOT, aclFields(ownerOf(call), false)) : found
+  return found.ok ? xmlReply(ROOT, aclFields(ownerOf(call), { isPublic: false })) : found
 }
 
 /** Validates a bucket ACL. Buckets are always private, so there is nothing to store. */
@@ -26,7 +26,8 @@ export const putBucketAcl: Operation = async (call) => {
 
 export const getObjectAcl: Operation = async (call) => {
   const found = await call.store.objects.head(call.request)
-  return found.ok ? xmlReply(ROOT, aclFields(ownerOf(call), isPublic(found.value))) : found
+  if (!found.ok) return found
+  return xmlReply(ROOT, aclFields(ownerOf(call), { isPublic: isPublic(found.value) }))
 }
 
 export const putObjectAcl: Operation = async (call) => {
@@ -38,6 +39,7 @@ export const putObjectAcl: Operation = async (call) => {
   return changed.ok ? ok({ kind: 'ok' }) : changed
 }
 
+/** Reads the requested ACL from the header or the body, and reports whether it is public. */
 async function requestsPublicAcl(call: Call): Promise<S3Result<boolean>> {
   const { headers } = call.request
   const document = await readXml(call, ROOT)

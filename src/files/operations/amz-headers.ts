@@ -6,7 +6,7 @@
 import { ok } from '../../base/result.ts'
 import { ALGORITHMS, checksumHeader } from '../protocol/checksum.ts'
 import { USER_METADATA_PREFIX } from '../protocol/metadata.ts'
-import { type Headers, headerValueOf, type Request } from '../protocol/request.ts'
+import { HEADER_NAME, type Headers, headerValueOf, type Request } from '../protocol/request.ts'
 import { SIGNATURE_PARAMETERS } from '../protocol/signature.ts'
 import { V2_HEADERS, V2_PARAMETERS } from '../protocol/signature-v2.ts'
 import { notImplemented, refuse, type S3Result } from '../refusal.ts'
@@ -82,7 +82,10 @@ const SIGNIFICANT_NAMES = [
 /** CRC-32 of an empty body. The JavaScript SDK adds it to every presigned upload URL. */
 const EMPTY_CRC32 = 'AAAAAA=='
 
-/** Rejects unsupported headers that matter, and returns the names of unknown, ignored headers. */
+/**
+ * Rejects unsupported headers that could change the result, and returns the names of the unknown
+ * headers that are ignored.
+ */
 export function checkHeaders(rules: HeaderRules, headers: Headers): S3Result<readonly string[]> {
   const unknown: string[] = []
   for (const [name, value] of headers) {
@@ -103,15 +106,15 @@ export function checkHeaders(rules: HeaderRules, headers: Headers): S3Result<rea
  */
 export function withQueryHeaders(request: Request): S3Result<Request> {
   const isV2 = request.query.has('AWSAccessKeyId')
-  const isMoved = (name: string) => {
+  const leavesQuery = (name: string) => {
     if (/^x-amz-/i.test(name)) return true
     return isV2 && (V2_PARAMETERS.includes(name) || V2_HEADERS.includes(name))
   }
-  if (!request.parameters.some(([name]) => isMoved(name))) return ok(request)
+  if (!request.parameters.some(([name]) => leavesQuery(name))) return ok(request)
   const query = new Map(request.query)
   const headers = new Map(request.headers)
   for (const [name, text] of request.query) {
-    if (!isMoved(name)) continue
+    if (!leavesQuery(name)) continue
     query.delete(name)
     if (SIGNATURE_PARAMETERS.includes(name) || V2_PARAMETERS.includes(name)) continue
     if (name === checksumHeader('CRC32') && text === EMPTY_CRC32) continue
@@ -124,7 +127,7 @@ export function withQueryHeaders(request: Request): S3Result<Request> {
 /** Validates a query parameter or form field that stands for a header, and adds it to `headers`. */
 export function addHeader(headers: Map<string, string>, name: string, text: string): S3Result {
   const value = headerValueOf(text)
-  if (value === undefined || !/^[\w!#$%&'*+.^`|~-]+$/.test(name)) {
+  if (value === undefined || !HEADER_NAME.test(name)) {
     return refuse('InvalidArgument', `${name} is not a valid header.`)
   }
   headers.set(name.toLowerCase(), value)

@@ -36,13 +36,14 @@ export function assemble(
     return refuse('EntityTooSmall', detail)
   }
   const sizeBytes = parts.reduce((sum, part) => sum + part.sizeBytes, 0)
-  if (Number(headers.get('x-amz-mp-object-size') ?? sizeBytes) !== sizeBytes) {
+  const declaredSize = headers.get('x-amz-mp-object-size')
+  if (declaredSize !== undefined && Number(declaredSize) !== sizeBytes) {
     return refuse(
       'InvalidRequest',
       `The parts total ${sizeBytes} bytes, which does not match x-amz-mp-object-size.`,
     )
   }
-  const checksum = checksumOf(headers, upload, parts)
+  const checksum = computeChecksum(headers, upload, parts)
   if (!checksum.ok) return checksum
   return ok({ parts, etag: multipartEtag(parts.map(({ etag }) => etag)), checksum: checksum.value })
 }
@@ -65,7 +66,8 @@ function listedParts(document: XmlElement, stored: readonly PartRecord[]): S3Res
     if (!Number.isInteger(number) || etag === undefined) {
       return malformedXml('a <Part> needs <PartNumber> and <ETag>')
     }
-    if (parts.length > 0 && number <= (parts.at(-1)?.number ?? 0)) {
+    const previous = parts.at(-1)
+    if (previous !== undefined && number <= previous.number) {
       return refuse('InvalidPartOrder', 'The parts must be listed in ascending order.')
     }
     const part = byNumber.get(number)
@@ -82,15 +84,16 @@ function listedParts(document: XmlElement, stored: readonly PartRecord[]): S3Res
 
 /** Reports whether the listed checksum matches the stored part. A missing checksum matches. */
 function checksumMatches(element: XmlElement, { checksum }: PartRecord): boolean {
-  const listed = checksum && childText(element, `Checksum${checksum.algorithm}`)?.trim()
-  return !listed || listed === checksum?.value
+  if (checksum === undefined) return true
+  const listed = childText(element, `Checksum${checksum.algorithm}`)?.trim()
+  return !listed || listed === checksum.value
 }
 
 /**
  * Computes the object's checksum with the upload's method, and verifies any checksum that the
  * client sent. If the upload has no method, the client's checksum header selects the algorithm.
  */
-function checksumOf(
+function computeChecksum(
   headers: Headers,
   { checksumMethod }: UploadRecord,
   parts: readonly PartRecord[],
@@ -112,7 +115,9 @@ function checksumOf(
     sizeBytes,
   }))
   const checksum = combineChecksums(method, values)
-  const expected = headers.get(checksumHeader(algorithm)) ?? checksum.value
+  const expected = headers.get(checksumHeader(algorithm))
+  if (expected === undefined) return ok(checksum)
+  // A composite checksum is accepted with or without its part count.
   const isSame = expected === checksum.value || `${expected}-${parts.length}` === checksum.value
   if (isSame) return ok(checksum)
   return refuse('BadDigest', `The parts do not match ${checksumHeader(algorithm)}.`)

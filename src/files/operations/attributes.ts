@@ -22,7 +22,9 @@ export const getObjectAttributes: Operation = async (call) => {
   if (condition === 'failed') return PRECONDITION_FAILED
   if (condition === 'not-modified') return ok({ kind: 'not-modified', headers })
   const includesParts = layout !== undefined && requested.includes('ObjectParts')
-  const parts = includesParts ? await partFields(call, record.content.id, layout) : ok(undefined)
+  const parts = includesParts
+    ? await readPartFields(call, record.content.id, layout)
+    : ok(undefined)
   if (!parts.ok) return parts
   const all: XmlFields = {
     ETag: record.etag,
@@ -42,7 +44,7 @@ export const getObjectAttributes: Operation = async (call) => {
  * Builds the `ObjectParts` element. Parts are numbered from 1 without gaps, like the `partNumber`
  * of a download.
  */
-async function partFields(
+async function readPartFields(
   { request, store }: Call,
   uploadId: string,
   layout: Layout,

@@ -22,7 +22,7 @@ type Setting<Name extends keyof BucketSettings> = {
 
 export type SettingOperations = Readonly<Record<'put' | 'get' | 'delete', Operation>>
 
-export const bucketCors = operationsOf({
+export const bucketCors = defineOperations({
   name: 'cors',
   root: 'CORSConfiguration',
   missingCode: 'NoSuchCORSConfiguration',
@@ -31,7 +31,7 @@ export const bucketCors = operationsOf({
   fields: corsFields,
 })
 
-export const bucketLifecycle = operationsOf({
+export const bucketLifecycle = defineOperations({
   name: 'lifecycle',
   root: 'LifecycleConfiguration',
   missingCode: 'NoSuchLifecycleConfiguration',
@@ -40,7 +40,7 @@ export const bucketLifecycle = operationsOf({
   fields: lifecycleFields,
 })
 
-export const bucketTagging = operationsOf({
+export const bucketTagging = defineOperations({
   name: 'tags',
   root: 'Tagging',
   missingCode: 'NoSuchTagSet',
@@ -49,7 +49,7 @@ export const bucketTagging = operationsOf({
   fields: tagFields,
 })
 
-function operationsOf<Name extends keyof BucketSettings>(
+function defineOperations<Name extends keyof BucketSettings>(
   setting: Setting<Name>,
 ): SettingOperations {
   const { name, root } = setting

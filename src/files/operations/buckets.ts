@@ -18,7 +18,8 @@ export const listBuckets: Operation = async (call) => {
   const prefix = request.query.get('prefix')
   const after = request.query.get('continuation-token') ?? ''
   const matching = all.value.filter(({ key }) => key.startsWith(prefix ?? '') && key > after)
-  const shown = matching.slice(0, countMax.value || undefined)
+  const isUnlimited = countMax.value === 0
+  const shown = isUnlimited ? matching : matching.slice(0, countMax.value)
   const Bucket = shown.map(({ key, value }) => ({
     Name: key,
     CreationDate: isoTime(value.createdMs),

@@ -57,7 +57,7 @@ export function xmlReply(
 export async function readXml(
   call: Call,
   root: string,
-  ignoresChecksum = false,
+  { ignoresChecksum = false } = {},
 ): Promise<S3Result<XmlElement | undefined>> {
   const payload = call.payload({ bytesMax: XML_BYTES_MAX, needsSize: false, ignoresChecksum })
   if (!payload.ok) return payload

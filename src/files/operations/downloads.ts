@@ -17,10 +17,10 @@ export const getObject: Operation = async ({ request, store }) => {
 export const headObject: Operation = async ({ request, store }) => {
   if (request.query.has('partNumber')) {
     const object = await store.objects.open(request)
-    return object.ok ? headOf(request, object.value) : object
+    return object.ok ? buildHead(request, object.value) : object
   }
   const record = await store.objects.head(request)
-  return record.ok ? headOf(request, { record: record.value }) : record
+  return record.ok ? buildHead(request, { record: record.value }) : record
 }
 
 /** Builds the response to a GET or HEAD request for an existing object. */
@@ -29,7 +29,7 @@ export function downloadReply(
   store: BlueprintStore,
   object: OpenObject,
 ): S3Result<Reply> {
-  const head = headOf(request, object)
+  const head = buildHead(request, object)
   if (!head.ok) return head
   const { range, ...reply } = head.value
   if (range === undefined || request.method === 'HEAD') return ok(reply)
@@ -43,7 +43,7 @@ export function checksumHeaders(checksum: Checksum | undefined): ReplyHeaders {
 }
 
 /** Builds the response without its body, and determines the byte range to send. */
-function headOf(request: Request, object: OpenObject): S3Result<Reply & { range?: ByteRange }> {
+function buildHead(request: Request, object: OpenObject): S3Result<Reply & { range?: ByteRange }> {
   const { record } = object
   const overrides = overridesOf(request)
   if (!overrides.ok) return overrides

@@ -26,6 +26,9 @@ const POST_OBJECT: HeaderRules = { name: 'PostObject', headers: ['x-amz-acl'] }
 
 const FILE_NAME_VARIABLE = /\$\{filename\}/g
 
+/** Pattern that splits an HTTP or HTTPS URL of printable ASCII into its page and its fragment. */
+const REDIRECT_URL = /^(https?:\/\/[!"$-~]+)(#[!-~]*)?$/
+
 /** Stores the form's file. `store` belongs to the blueprint that signed the form's policy. */
 export async function postObject(
   request: Request,
@@ -39,11 +42,11 @@ export async function postObject(
   const fields = new Map([...form.fields, ['key', key], ['bucket', bucket]])
   const sizes = checkPolicy(fields, store.partition.host.nowMs())
   if (!sizes.ok) return sizes
-  const headers = headersOf(fields)
+  const headers = toHeaders(fields)
   if (!headers.ok) return headers
-  const description = descriptionOfForm(fields, headers.value)
+  const description = parseFormDescription(fields, headers.value)
   if (!description.ok) return description
-  const source = sourceOf(request, form, headers.value, sizes.value)
+  const source = openSource(request, form, headers.value, sizes.value)
   if (!source.ok) return source
   const options = { ...description.value, precondition: () => ok(undefined) }
   const stored = await store.objects.put({ bucket, key }, source.value, options)
@@ -51,12 +54,14 @@ export async function postObject(
 }
 
 /** Converts form fields into the headers of an equivalent PutObject request. */
-function headersOf(fields: FormFields): S3Result<ReadonlyMap<string, string>> {
+function toHeaders(fields: FormFields): S3Result<ReadonlyMap<string, string>> {
   const headers = new Map<string, string>()
   for (const [field, text] of fields) {
     const name = field === 'acl' ? 'x-amz-acl' : field
     const isHeader = isMetadata(name) || name === 'content-md5' || name.startsWith('x-amz-')
-    if (!isHeader || SIGNATURE_PARAMETERS.some((each) => each.toLowerCase() === name)) continue
+    if (!isHeader) continue
+    const isSignatureField = SIGNATURE_PARAMETERS.some((each) => each.toLowerCase() === name)
+    if (isSignatureField) continue
     const added = addHeader(headers, name, text)
     if (!added.ok) return added
   }
@@ -64,7 +69,7 @@ function headersOf(fields: FormFields): S3Result<ReadonlyMap<string, string>> {
   return checked.ok ? ok(headers) : checked
 }
 
-function descriptionOfForm(
+function parseFormDescription(
   fields: FormFields,
   headers: ReadonlyMap<string, string>,
 ): S3Result<ObjectDescription> {
@@ -72,7 +77,8 @@ function descriptionOfForm(
   const tagging = fields.get('tagging')
   if (!description.ok || !tagging) return description
   const document = parseXml(utf8(tagging), 'Tagging')
-  const tags = document.ok ? parseTags(document.value, OBJECT_TAGS_MAX) : document
+  if (!document.ok) return document
+  const tags = parseTags(document.value, OBJECT_TAGS_MAX)
   return tags.ok ? ok({ ...description.value, tags: tags.value }) : tags
 }
 
@@ -80,7 +86,7 @@ function descriptionOfForm(
  * Wraps the form's file as a `Source`. A form does not declare its file size, so the request size
  * serves as an upper bound.
  */
-function sourceOf(
+function openSource(
   request: Request,
   { file }: Form,
   headers: ReadonlyMap<string, string>,
@@ -119,16 +125,18 @@ function replyTo(
   stored: ReturnType<typeof storedHeaders>,
 ): S3Result<Reply> {
   const redirect = fields.get('success_action_redirect') ?? fields.get('redirect') ?? ''
-  const [, page, fragment = ''] = /^(https?:\/\/[!"$-~]+)(#[!-~]*)?$/.exec(redirect) ?? []
+  const [, page, fragment = ''] = REDIRECT_URL.exec(redirect) ?? []
   if (page !== undefined) {
     const query = `bucket=${bucket}&key=${percentEncode(key)}&etag=${percentEncode(stored.etag)}`
-    const location = `${page}${page.includes('?') ? '&' : '?'}${query}${fragment}`
+    const separator = page.includes('?') ? '&' : '?'
+    const location = `${page}${separator}${query}${fragment}`
     return ok({ kind: 'see-other', headers: { ...stored, location } })
   }
   const location = `${path.replace(/\/$/, '')}/${percentEncodePath(key)}`
   const headers = { ...stored, location }
   const status = fields.get('success_action_status')
-  if (status !== '201') return ok({ kind: status === '200' ? 'ok' : 'no-content', headers })
+  if (status === '200') return ok({ kind: 'ok', headers })
+  if (status !== '201') return ok({ kind: 'no-content', headers })
   const result = { Location: location, Bucket: bucket, Key: key, ETag: stored.etag }
   const reply = xmlReply('PostResponse', result, headers)
   return reply.ok ? ok({ ...reply.value, kind: 'created' }) : reply

@@ -1,5 +1,6 @@
 import { SCAN_LIMIT_MAX } from '../../base/port.ts'
 import { ok } from '../../base/result.ts'
+import { truncateToSecond } from '../protocol/conditions.ts'
 import {
   isKeyTooLong,
   KEY_TOO_LONG,
@@ -17,6 +18,9 @@ import { type Call, isoTime, type Operation, ownerOf, xmlReply } from './call.ts
 
 /** Maximum number of entries per page, as in S3. */
 export const PAGE_SIZE_MAX = SCAN_LIMIT_MAX
+
+/** Length at which an upload id marker is truncated. A valid id has 32 characters. */
+const ID_MARKER_LENGTH_MAX = 64
 
 type ListingParameters = {
   readonly query: ListingQuery
@@ -90,13 +94,13 @@ export const listMultipartUploads: Operation = async (call) => {
   const { request, store } = call
   const marker = request.query.get('key-marker') ?? ''
   const idMarker = request.query.get('upload-id-marker') ?? ''
-  const parameters = await parametersOf(call, marker, 'max-uploads')
+  const parameters = await readParameters(call, marker, 'max-uploads')
   if (!parameters.ok) return parameters
   const { query, encode } = parameters.value
-  // Upload ids are hex digits, so `~` sorts after every upload of the key.
-  const afterId = idMarker.slice(0, 64) || '~'
+  // Upload ids are hex digits, so without an id marker, `~` skips every upload of the key.
+  const afterId = idMarker.slice(0, ID_MARKER_LENGTH_MAX) || '~'
   const after = marker === '' ? '' : `${marker}\0${afterId}`
-  const listing = await list(store.partition, UPLOADS, { ...query, after }, (it) => it.value.key)
+  const listing = await list(store.partition, UPLOADS, { ...query, after }, (row) => row.value.key)
   if (!listing.ok) return listing
   const { rows, last } = listing.value
   return xmlReply('ListMultipartUploadsResult', {
@@ -122,14 +126,14 @@ export const listMultipartUploads: Operation = async (call) => {
 }
 
 async function findObjects(call: Call, after: string) {
-  const parameters = await parametersOf(call, after, 'max-keys')
+  const parameters = await readParameters(call, after, 'max-keys')
   if (!parameters.ok) return parameters
   const listing = await list(call.store.partition, OBJECTS, parameters.value.query)
   return listing.ok ? ok({ ...parameters.value, listing: listing.value }) : listing
 }
 
 /** Parses the parameters that all listings share. Fails if the bucket does not exist. */
-async function parametersOf(
+async function readParameters(
   { request, store }: Call,
   after: string,
   countName: string,
@@ -172,7 +176,7 @@ function objectFields(
 ): XmlFields {
   return {
     Key: encode(key),
-    LastModified: isoTime(value.modifiedMs - (value.modifiedMs % 1_000)),
+    LastModified: isoTime(truncateToSecond(value.modifiedMs)),
     ETag: `"${value.etag}"`,
     Size: value.sizeBytes,
     StorageClass: 'STANDARD',

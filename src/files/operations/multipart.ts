@@ -31,7 +31,7 @@ const PARTS_MAX = 10_000
 export const createMultipartUpload: Operation = async ({ request, store }) => {
   const description = descriptionOf(request.headers)
   if (!description.ok) return description
-  const method = checksumMethodOf(request.headers)
+  const method = parseChecksumMethod(request.headers)
   if (!method.ok) return method
   const id = await store.uploads.create(request, description.value, method.value)
   if (!id.ok) return id
@@ -81,11 +81,10 @@ export const uploadPartCopy: Operation = async (call) => {
 
 export const completeMultipartUpload: Operation = async (call) => {
   const { request, store } = call
-  const name = uploadNameOf(request)
+  const name = parseUploadName(request)
   if (!name.ok) return name
   // The checksum headers of this request describe the whole object, not the XML body.
-  const ignoresChecksum = true
-  const read = await readXml(call, 'CompleteMultipartUpload', ignoresChecksum)
+  const read = await readXml(call, 'CompleteMultipartUpload', { ignoresChecksum: true })
   if (!read.ok) return read
   const document = read.value
   if (document === undefined) return malformedXml('it is empty')
@@ -124,6 +123,7 @@ export const listParts: Operation = async (call) => {
   const { id, checksumMethod } = found.value.upload
   const countMax = Math.min(count.value, PAGE_SIZE_MAX)
   const after = partKey(id, Math.min(marker.value, PARTS_MAX))
+  // A client may request zero parts, but a scan needs a positive limit.
   const page = await store.partition.page(PARTS, `${id}/`, { after, limit: Math.max(1, countMax) })
   if (!page.ok) return page
   const parts = page.value.rows.slice(0, countMax).map(({ value }) => value)
@@ -150,13 +150,13 @@ export const listParts: Operation = async (call) => {
   })
 }
 
-function uploadNameOf({ bucket, key, query }: Request): S3Result<UploadName> {
+function parseUploadName({ bucket, key, query }: Request): S3Result<UploadName> {
   const id = query.get('uploadId') ?? ''
   return /^[0-9a-f]{32}$/.test(id) ? ok({ bucket, key, id }) : NO_SUCH_UPLOAD
 }
 
 async function findUpload({ request, store }: Call) {
-  const name = uploadNameOf(request)
+  const name = parseUploadName(request)
   if (!name.ok) return name
   const upload = await store.uploads.get(name.value)
   return upload.ok ? ok({ name: name.value, upload: upload.value }) : upload
@@ -172,7 +172,7 @@ async function findPart(call: Call) {
   return ok({ name: { ...found.value.name, number: number.value }, upload: found.value.upload })
 }
 
-function checksumMethodOf(headers: Headers): S3Result<ChecksumMethod | undefined> {
+function parseChecksumMethod(headers: Headers): S3Result<ChecksumMethod | undefined> {
   const name = headers.get('x-amz-checksum-algorithm')?.toUpperCase()
   if (name === undefined) return ok(undefined)
   const algorithm = ALGORITHMS.find((each) => each === name)

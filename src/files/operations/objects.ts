@@ -123,8 +123,9 @@ export const deleteObjects: Operation = async (call) => {
     })),
   )
   const isQuiet = document.value && childText(document.value, 'Quiet')?.trim() === 'true'
+  const deletedNames = results.filter(({ outcome }) => outcome.ok).map(({ name }) => name)
   return xmlReply('DeleteResult', {
-    Deleted: results.flatMap(({ name, outcome }) => (outcome.ok && !isQuiet ? name : [])),
+    Deleted: isQuiet ? [] : deletedNames,
     Error: results.flatMap(({ name, outcome }) =>
       outcome.ok ? [] : { ...name, Code: outcome.error.kind, Message: outcome.error.detail },
     ),
@@ -153,9 +154,8 @@ export function checkCopySource(headers: Headers, source: ObjectRecord): S3Resul
 async function deleteListed({ request, store }: Call, object: XmlElement): Promise<S3Result> {
   const key = childText(object, 'Key') ?? ''
   if (isKeyTooLong(key)) return KEY_TOO_LONG
-  if ((childText(object, 'VersionId') || 'null') !== 'null') {
-    return notImplemented('object versioning')
-  }
+  const versionId = childText(object, 'VersionId')
+  if (versionId && versionId !== 'null') return notImplemented('object versioning')
   const unsupported = object.children.find(
     ({ name }) => !['Key', 'VersionId', 'ETag'].includes(name),
   )

@@ -173,25 +173,32 @@ export type Routed = {
 }
 
 export function route(original: Request): S3Result<Routed> {
-  const hoisted = withQueryHeaders(original)
-  if (!hoisted.ok) return hoisted
-  const request = hoisted.value
+  const normalized = withQueryHeaders(original)
+  if (!normalized.ok) return normalized
+  const request = normalized.value
   const { method, query, headers } = request
   const target = targetOf(request)
   const found = ROUTES[`${method} ${target}`]?.find(({ selector, isCopy }) => {
     if (selector && !query.has(selector)) return false
     return !isCopy || headers.has('x-amz-copy-source')
   })
-  const unsupported = [...query.keys()].find((name) => {
-    return name !== 'x-id' && name !== found?.selector && !found?.parameters?.includes(name)
-  })
+  const unsupported = [...query.keys()].find((name) => !acceptsParameter(found, name))
   if (found === undefined || unsupported !== undefined) {
     const parameter = unsupported === undefined ? '' : ` ?${unsupported}`
     return notImplemented(`${method}${parameter} on the ${target}`)
   }
-  if ((query.get('versionId') ?? 'null') !== 'null') return notImplemented('object versioning')
+  const versionId = query.get('versionId')
+  if (versionId !== undefined && versionId !== 'null') return notImplemented('object versioning')
   const unknown = checkHeaders(found, headers)
   return unknown.ok ? ok({ route: found, request, unknownHeaders: unknown.value }) : unknown
+}
+
+function acceptsParameter(candidate: Route | undefined, name: string): boolean {
+  // The SDKs add `x-id`, which only repeats the operation name.
+  if (name === 'x-id') return true
+  if (candidate === undefined) return false
+  const { selector, parameters = [] } = candidate
+  return name === selector || parameters.includes(name)
 }
 
 function targetOf({ bucket, key }: Request): 'service' | 'bucket' | 'object' {

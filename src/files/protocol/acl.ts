@@ -19,7 +19,8 @@ const ALL_USERS = 'http://acs.amazonaws.com/groups/global/AllUsers'
 /** Reports whether `x-amz-acl` is `public-read`. Rejects any other ACL that is not private. */
 export function isPublicByHeader(headers: Headers): S3Result<boolean> {
   const acl = headers.get('x-amz-acl') ?? ''
-  if (acl === 'public-read' || PRIVATE_ACLS.includes(acl)) return ok(acl === 'public-read')
+  if (acl === 'public-read') return ok(true)
+  if (PRIVATE_ACLS.includes(acl)) return ok(false)
   return notImplemented(`the ACL ${acl}. Only private and public-read are supported`)
 }
 
@@ -57,7 +58,7 @@ export function requirePrivateBucket(isPublic: S3Result<boolean>): S3Result {
   )
 }
 
-export function aclFields(owner: XmlFields, isPublic: boolean): XmlFields {
+export function aclFields(owner: XmlFields, { isPublic }: { isPublic: boolean }): XmlFields {
   const ownerGrant = { Grantee: new XmlTyped('CanonicalUser', owner), Permission: 'FULL_CONTROL' }
   const publicGrant = { Grantee: new XmlTyped('Group', { URI: ALL_USERS }), Permission: 'READ' }
   return {

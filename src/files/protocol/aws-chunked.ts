@@ -98,8 +98,13 @@ export class AwsChunkedDecoder {
     if (size === undefined) return MALFORMED
     this.#signature = signature
     this.#remainingBytes = Number.parseInt(size, 16)
-    this.#state = this.#remainingBytes === 0 ? 'trailer' : 'data'
-    return this.#remainingBytes === 0 ? this.#checkChunk() : ok(undefined)
+    if (this.#remainingBytes > 0) {
+      this.#state = 'data'
+      return ok(undefined)
+    }
+    // The empty chunk ends the data, and has a signature too.
+    this.#state = 'trailer'
+    return this.#checkChunk()
   }
 
   #checkChunk(): S3Result {

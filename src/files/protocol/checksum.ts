@@ -44,7 +44,7 @@ export class Digester {
 
   constructor(algorithm: Algorithm | undefined) {
     this.#algorithm = algorithm
-    this.#checksum = algorithm && hashOf(algorithm)
+    this.#checksum = algorithm && createRunningHash(algorithm)
   }
 
   /** Adds `bytes` to the digests, and returns `bytes`. */
@@ -95,12 +95,12 @@ export function combineChecksums(
     const value = bytesOfCrc(algorithm, CRCS[algorithm].combine(crcs)).toBase64()
     return { algorithm, type, value }
   }
-  const hash = hashOf(algorithm)
+  const hash = createRunningHash(algorithm)
   hash.update(concat(parts.map(({ value }) => Uint8Array.fromBase64(value))))
   return { algorithm, type, value: `${hash.digest().toBase64()}-${parts.length}` }
 }
 
-function hashOf(algorithm: Algorithm): RunningHash {
+function createRunningHash(algorithm: Algorithm): RunningHash {
   if (!isCrc(algorithm)) return createHash(HASHES[algorithm])
   let crc = 0n
   return {

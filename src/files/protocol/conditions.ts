@@ -24,7 +24,7 @@ export function checkRead(
   const noneMatch = headers.get(`${prefix}if-none-match`)
   // A missing or invalid date parses as NaN, which makes every comparison false.
   const dateOf = (name: string) => Date.parse(headers.get(prefix + name) ?? '')
-  const lastModifiedMs = modifiedMs - (modifiedMs % 1_000)
+  const lastModifiedMs = truncateToSecond(modifiedMs)
   const hasFailed =
     match === undefined ? lastModifiedMs > dateOf('if-unmodified-since') : !matchesEtag(match, etag)
   if (hasFailed) return 'failed'
@@ -69,9 +69,15 @@ export function rangeOf(
     ifRange === undefined || ifRange === `"${etag}"` || ifRange === httpDate(modifiedMs)
   const hasRange = first !== '' || last !== ''
   if (!hasRange || isBackwards || !isCurrent) return ok(undefined)
-  const start = first === '' ? Math.max(0, sizeBytes - Number(last)) : Number(first)
-  const end = first === '' || last === '' ? sizeBytes : Math.min(sizeBytes, Number(last) + 1)
-  return start < end ? ok({ start, end }) : invalidRange(sizeBytes)
+  const range = resolveRange(first, last, sizeBytes)
+  return range.start < range.end ? ok(range) : invalidRange(sizeBytes)
+}
+
+/** Resolves `bytes=<first>-<last>`. If `first` is empty, `last` is a byte count from the end. */
+function resolveRange(first: string, last: string, sizeBytes: number): ByteRange {
+  if (first === '') return { start: Math.max(0, sizeBytes - Number(last)), end: sizeBytes }
+  if (last === '') return { start: Number(first), end: sizeBytes }
+  return { start: Number(first), end: Math.min(sizeBytes, Number(last) + 1) }
 }
 
 /** Parses `x-amz-copy-source-range`, which must specify both ends and lie within the source. */
@@ -80,8 +86,17 @@ export function copyRangeOf(headers: Headers, sizeBytes: number): S3Result<ByteR
   if (header === undefined) return ok({ start: 0, end: sizeBytes })
   const [, first, last] = /^bytes=(\d+)-(\d+)$/.exec(header) ?? []
   const range = { start: Number(first), end: Number(last) + 1 }
-  if (range.start < range.end) return range.end <= sizeBytes ? ok(range) : invalidRange(sizeBytes)
-  return refuse('InvalidArgument', 'x-amz-copy-source-range must be bytes=<first>-<last>.')
+  // If the header is malformed, both ends are NaN and the comparison is false.
+  const isWellFormed = range.start < range.end
+  if (!isWellFormed) {
+    return refuse('InvalidArgument', 'x-amz-copy-source-range must be bytes=<first>-<last>.')
+  }
+  return range.end <= sizeBytes ? ok(range) : invalidRange(sizeBytes)
+}
+
+/** Rounds a time down to a whole second, which is the resolution of HTTP dates. */
+export function truncateToSecond(ms: number): number {
+  return ms - (ms % 1_000)
 }
 
 export function httpDate(ms: number): string {

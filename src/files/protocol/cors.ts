@@ -1,7 +1,7 @@
 /** Bucket CORS rules: their XML form, and the response headers that they produce. */
 import { ok } from '../../base/result.ts'
 import { refuse, type S3Result } from '../refusal.ts'
-import type { Headers } from './request.ts'
+import { HEADER_NAME, type Headers } from './request.ts'
 import { childrenOf, childText, malformedXml, type XmlElement, type XmlFields } from './xml.ts'
 
 /** A CORS rule. Each origin and allowed header may contain one `*` wildcard. */
@@ -17,8 +17,6 @@ export type CorsRule = {
 /** Maximum number of rules per bucket, as in S3. */
 const RULES_MAX = 100
 const METHODS = ['GET', 'PUT', 'POST', 'DELETE', 'HEAD']
-
-const HEADER_NAME = /^[\w!#$%&'*+.^`|~-]+$/
 
 /** Value of `Vary`, which keeps caches from serving one origin's response to another origin. */
 export const VARY = 'Origin, Access-Control-Request-Headers, Access-Control-Request-Method'
@@ -65,13 +63,13 @@ export function corsHeaders(
     .toLowerCase()
     .split(/[\s,]+/)
     .filter((name) => name !== '')
-  const allows = (rule: CorsRule, name: string) =>
+  const allowsHeader = (rule: CorsRule, name: string) =>
     rule.headers.some((pattern) => matchesWildcard(pattern.toLowerCase(), name))
   const rule = rules.find(
     (each) =>
       each.origins.some((pattern) => matchesWildcard(pattern, origin)) &&
       each.methods.includes(requestedMethod) &&
-      requestedHeaders.every((name) => allows(each, name)),
+      requestedHeaders.every((name) => allowsHeader(each, name)),
   )
   if (rule === undefined) return undefined
   const { origins, methods, exposedHeaders, maxAgeSeconds } = rule

@@ -46,15 +46,18 @@ export function checkPolicy(fields: FormFields, nowMs: number): S3Result<SizeRan
     const shown = [failed.isPrefix ? 'starts-with' : 'eq', `$${failed.field}`, failed.value]
     return denied(`Policy Condition failed: ${JSON.stringify(shown)}`)
   }
-  const named = new Set(conditions.map(({ field }) => field))
-  const extra = [...fields.keys()].filter((name) => !named.has(name) && !EXEMPT_FIELD.test(name))
+  const fieldsWithCondition = new Set(conditions.map(({ field }) => field))
+  const extra = [...fields.keys()].filter(
+    (name) => !fieldsWithCondition.has(name) && !EXEMPT_FIELD.test(name),
+  )
   if (extra.length > 0) return denied(`Extra input fields: ${extra.join(', ')}`)
   return ok({ bytesMin, bytesMax })
 }
 
 function isMet({ field, value, isPrefix }: FieldCondition, actual: string): boolean {
   if (!isPrefix) return actual === value
-  // Check every listed type. A browser uses the last, so `image/png, text/html` is not an image.
+  // Check every listed type. A browser uses the last type, so `image/png, text/html` is not an
+  // image.
   const values = field === 'content-type' ? actual.split(/\s*,\s*/) : [actual]
   return values.every((each) => each.startsWith(value))
 }

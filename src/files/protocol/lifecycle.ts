@@ -94,25 +94,30 @@ function parseRule(rule: XmlElement, defaultId: string): S3Result<LifecycleRule>
     return element && childText(element, name)
   }
   const plainPrefix = childText(rule, 'Prefix')
+  const hasPlainPrefix = plainPrefix !== undefined
   const hasFilter = childrenOf(rule, 'Filter').length > 0
   // Require exactly one of the two, so that a forgotten filter cannot empty the bucket.
-  if (hasFilter === (plainPrefix !== undefined)) {
+  if (hasFilter === hasPlainPrefix) {
     return malformedXml('a <Rule> needs either <Filter> or <Prefix>')
   }
   const prefix = plainPrefix ?? nestedText('Filter', 'Prefix') ?? ''
   if (isKeyTooLong(prefix)) return KEY_TOO_LONG
 
-  const days = numberOf(nestedText('Expiration', 'Days'))
-  const uploadDays = numberOf(nestedText('AbortIncompleteMultipartUpload', 'DaysAfterInitiation'))
+  const days = parseWholeNumber(nestedText('Expiration', 'Days'))
+  const uploadDays = parseWholeNumber(
+    nestedText('AbortIncompleteMultipartUpload', 'DaysAfterInitiation'),
+  )
   if (isInvalidDayCount(days) || isInvalidDayCount(uploadDays)) {
     return invalid('Days must be a whole number, 1 or more.')
   }
   const date = nestedText('Expiration', 'Date')?.trim()
   const dateMs = date === undefined ? undefined : parseTimestamp(date)
-  if (dateMs !== undefined && (dateMs % DAY_MS !== 0 || days !== undefined)) {
+  const hasDaysAndDate = days !== undefined && dateMs !== undefined
+  if (hasDaysAndDate || isInvalidDate(dateMs)) {
     return invalid('<Expiration> needs either <Days>, or a <Date> at midnight in UTC.')
   }
-  if ((days ?? dateMs ?? uploadDays) === undefined) {
+  const hasAction = days !== undefined || dateMs !== undefined || uploadDays !== undefined
+  if (!hasAction) {
     return refuse(
       'InvalidRequest',
       'A rule needs <Expiration> or <AbortIncompleteMultipartUpload>.',
@@ -145,13 +150,18 @@ function checkChildren(element: XmlElement): S3Result {
 }
 
 /** Parses an optional whole number. Returns NaN if the text is invalid. */
-function numberOf(text: string | undefined): number | undefined {
+function parseWholeNumber(text: string | undefined): number | undefined {
   if (text === undefined) return undefined
   return /^\d{1,9}$/.test(text.trim()) ? Number(text) : Number.NaN
 }
 
 function isInvalidDayCount(days: number | undefined): boolean {
   return days !== undefined && (Number.isNaN(days) || days < 1)
+}
+
+/** Reports whether a date is set, but is NaN or not at midnight UTC. */
+function isInvalidDate(dateMs: number | undefined): boolean {
+  return dateMs !== undefined && dateMs % DAY_MS !== 0
 }
 
 function invalid(detail: string): S3Result<never> {

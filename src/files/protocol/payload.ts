@@ -47,6 +47,7 @@ export class Payload {
   readonly #raw: AsyncIterable<Uint8Array>
   readonly #decoder: AwsChunkedDecoder | undefined
   readonly #expected: Expected
+  /** Result of `verify`. It stays `WRONG_SIZE` if the body is shorter or longer than declared. */
   #verdict: S3Result<Digests> = WRONG_SIZE
 
   /** Validates the headers, without reading the body. `raw` may end early, but must not throw. */
@@ -56,10 +57,10 @@ export class Payload {
     raw: AsyncIterable<Uint8Array>,
     options: PayloadOptions,
   ): S3Result<Payload> {
-    const expected = expectationOf(headers, payloadHash, options)
+    const expected = parseExpected(headers, payloadHash, options)
     if (!expected.ok) return expected
+    if (!STREAMING.has(payloadHash)) return ok(new Payload(raw, undefined, expected.value))
     const isSigned = STREAMING.get(payloadHash)
-    if (isSigned === undefined) return ok(new Payload(raw, undefined, expected.value))
     const decoder = new AwsChunkedDecoder(isSigned ? chain : undefined)
     return ok(new Payload(raw, decoder, expected.value))
   }
@@ -99,13 +100,10 @@ export class Payload {
       }
       for (const piece of decoded.value) {
         receivedBytes += piece.length
-        if (sizeBytes === undefined && receivedBytes > bytesMax) {
-          this.#verdict = refuse(
-            'EntityTooLarge',
-            `The body exceeds the limit of ${bytesMax} bytes.`,
-          )
+        if (receivedBytes > this.bytesMax) {
+          if (sizeBytes === undefined) this.#verdict = tooLarge(bytesMax)
+          return
         }
-        if (receivedBytes > (sizeBytes ?? bytesMax)) return
         yield digester.update(piece)
       }
     }
@@ -129,6 +127,7 @@ export class Payload {
     }
     if (algorithm === undefined) return ok(digests)
     const name = checksumHeader(algorithm)
+    // A checksum that was announced for the trailer but not sent counts as a mismatch.
     const checksum = hasTrailer ? (trailer?.value.get(name) ?? '') : this.#expected.checksum
     if (checksum === undefined || checksum === digests.checksum?.value) return ok(digests)
     return refuse('BadDigest', `The body does not match ${name}.`)
@@ -139,7 +138,7 @@ export class Payload {
  * Reads the expected size and digests from the headers. The body encoding is determined by
  * `x-amz-content-sha256`, not by `Content-Encoding`.
  */
-function expectationOf(
+function parseExpected(
   headers: Headers,
   payloadHash: string,
   options: PayloadOptions,
@@ -165,18 +164,19 @@ function expectationOf(
     )
   }
   const sizeBytes = size === undefined ? undefined : Number(size)
-  if ((sizeBytes ?? 0) > bytesMax) {
+  if (sizeBytes !== undefined && sizeBytes > bytesMax) {
     return refuse('EntityTooLarge', `The body has ${size} bytes; the limit is ${bytesMax}.`)
   }
   const md5 = headers.get('content-md5')
   if (md5 !== undefined && !/^[A-Za-z0-9+/]{22}==$/.test(md5)) {
     return refuse('InvalidDigest', 'Content-MD5 must be 16 bytes, base64-encoded.')
   }
-  const checksum = checksumOf(options.ignoresChecksum ? new Map() : headers, options.algorithm)
+  const checksumHeaders: Headers = options.ignoresChecksum ? new Map() : headers
+  const checksum = parseChecksumHeaders(checksumHeaders, options.algorithm)
   return checksum.ok ? ok({ sizeBytes, bytesMax, sha256, md5, ...checksum.value }) : checksum
 }
 
-function checksumOf(
+function parseChecksumHeaders(
   headers: Headers,
   required: Algorithm | undefined,
 ): S3Result<Pick<Expected, 'algorithm' | 'checksum' | 'hasTrailer'>> {
@@ -195,4 +195,8 @@ function checksumOf(
   }
   const checksum = algorithm && headers.get(checksumHeader(algorithm))
   return ok({ algorithm, checksum, hasTrailer: inTrailer !== undefined })
+}
+
+function tooLarge(bytesMax: number): S3Result<never> {
+  return refuse('EntityTooLarge', `The body exceeds the limit of ${bytesMax} bytes.`)
 }

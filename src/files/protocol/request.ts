@@ -36,6 +36,9 @@ export type Request = {
 export const KEY_BYTES_MAX = 1_024
 const BUCKET_LENGTH_MAX = 63
 
+/** Pattern for a valid HTTP header name. */
+export const HEADER_NAME = /^[\w!#$%&'*+.^`|~-]+$/
+
 const INVALID_URI = refuse('InvalidURI', 'The URL is not percent-encoded UTF-8.')
 
 /**
@@ -135,8 +138,14 @@ export function percentDecode(text: string): string | undefined {
  */
 export function headerValueOf(text: string): string | undefined {
   const bytes = utf8(text)
-  if (bytes.some((byte) => (byte < 0x20 && byte !== 0x09) || byte === 0x7f)) return undefined
+  if (bytes.some(isForbiddenInHeader)) return undefined
   return Array.from(bytes, (byte) => String.fromCharCode(byte)).join('')
+}
+
+function isForbiddenInHeader(byte: number): boolean {
+  const isControl = byte < 0x20 || byte === 0x7f
+  const isTab = byte === 0x09
+  return isControl && !isTab
 }
 
 /** Converts a header value, which has one character per byte, to bytes. */
@@ -153,5 +162,7 @@ export function splitOnce(text: string, separator: string): [string, string] {
 function bucketOfHost(host: string, domains: readonly string[]): string | undefined {
   const name = host.replace(/:\d+$/, '').toLowerCase()
   const domain = domains.find((each) => name.endsWith(`.${each}`))
-  return domain === undefined ? undefined : name.slice(0, -domain.length - 1)
+  if (domain === undefined) return undefined
+  const suffix = `.${domain}`
+  return name.slice(0, -suffix.length)
 }

@@ -62,13 +62,14 @@ export function checkPresignedV2(request: Request, secret: string, nowMs: number
     return query.get(name) === '' ? name : `${name}=${query.get(name)}`
   })
   const search = headerValueOf(selectors.length === 0 ? '' : `?${selectors.join('&')}`)
+  if (search === undefined) return WRONG_SIGNATURE
   // Clients differ in whether a bucket path ends with a slash.
   const paths = bucket !== '' && key === '' ? [`/${bucket}`, `/${bucket}/`] : [request.fullPath]
   const isSignedWith = (path: string) => {
     const signed = bytesOfHeader([...lines, path + search].join('\n'))
     return isValidSignatureV2(query.get('Signature') ?? '', secret, signed)
   }
-  return search !== undefined && paths.some(isSignedWith) ? ok(undefined) : WRONG_SIGNATURE
+  return paths.some(isSignedWith) ? ok(undefined) : WRONG_SIGNATURE
 }
 
 export function isValidSignatureV2(signature: string, secret: string, signed: Uint8Array): boolean {

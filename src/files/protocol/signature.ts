@@ -126,11 +126,12 @@ export function verifySignature(
 
 function verifyV4(request: Request, secretOf: SecretOf, nowMs: number): S3Result<Signed> {
   const isPresigned = request.query.has('X-Amz-Algorithm')
-  const claim = isPresigned ? claimOfQuery(request, nowMs) : claimOfHeader(request, nowMs)
+  const claim = isPresigned ? parseQueryClaim(request, nowMs) : parseHeaderClaim(request, nowMs)
   if (!claim.ok) return claim
   const { credential, signedHeaders, signature, time, payloadHash } = claim.value
   const [accessKeyId, scope] = splitOnce(credential, '/')
-  if (!SCOPE.test(scope) || !time.startsWith(scope.slice(0, 8))) {
+  const [scopeDay] = splitOnce(scope, '/')
+  if (!SCOPE.test(scope) || !time.startsWith(scopeDay)) {
     return refuse(
       isPresigned ? 'AuthorizationQueryParametersError' : 'AuthorizationHeaderMalformed',
       CREDENTIAL_FORMAT,
@@ -183,6 +184,9 @@ export class SignatureChain {
 
 const EMPTY_SHA256 = sha256Hex('')
 
+/** Maximum number of cached signing keys, since clients choose the scope of each key. */
+const CACHED_KEYS_MAX = 1_024
+
 const UNKNOWN_KEY = refuse(
   'InvalidAccessKeyId',
   'The access key must be the name of a blueprint that requires the files service. See aether files key.',
@@ -208,7 +212,7 @@ export const MUST_BE_SIGNED = refuse(
   'This request must be signed. To see the S3 access keys, run aether files key.',
 )
 
-function claimOfHeader({ headers }: Request, nowMs: number): S3Result<Claim> {
+function parseHeaderClaim({ headers }: Request, nowMs: number): S3Result<Claim> {
   const authorization = headers.get('authorization')
   if (authorization === undefined) return MUST_BE_SIGNED
   const [algorithm, rest] = splitOnce(authorization, ' ')
@@ -236,7 +240,7 @@ function claimOfHeader({ headers }: Request, nowMs: number): S3Result<Claim> {
   return ok({ credential, signedHeaders, signature, time, payloadHash })
 }
 
-function claimOfQuery({ query, headers }: Request, nowMs: number): S3Result<Claim> {
+function parseQueryClaim({ query, headers }: Request, nowMs: number): S3Result<Claim> {
   const [algorithm, credential, time = '', expires = '', signedHeaders, signature] =
     SIGNATURE_PARAMETERS.map((name) => query.get(name))
   if (algorithm !== ALGORITHM) return UNSUPPORTED_VERSION
@@ -282,12 +286,14 @@ function hashCanonicalRequest(
   const lines = names.map((name) => `${name}:${headers.get(name)?.replace(/[ \t]+/g, ' ') ?? ''}`)
   const fields = [method, path, query.join('&'), ...lines, '', names.join(';'), payloadHash]
   const text = fields.join('\n')
-  if (!/[\x80-\xff]/.test(text)) return sha256Hex(text)
+  const isAscii = !/[\x80-\xff]/.test(text)
+  if (isAscii) return sha256Hex(text)
+  // Header values have one character per byte, so they must not be encoded as UTF-8 again.
   return hash('sha256', bytesOfHeader(text), 'hex')
 }
 
 /** Derives and caches a signing key, which is valid for one day. Takes `<scope> <secret>`. */
-const signingKeyOf = memoize(1_024, (scopeAndSecret) => {
+const signingKeyOf = memoize(CACHED_KEYS_MAX, (scopeAndSecret) => {
   const [scope, secret] = splitOnce(scopeAndSecret, ' ')
   return scope.split('/').reduce((key, part) => hmacSha256(key, utf8(part)), utf8(`AWS4${secret}`))
 })

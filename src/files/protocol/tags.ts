@@ -21,7 +21,8 @@ export function tagsOfHeader(headers: Headers): S3Result<Tags | undefined> {
   for (const pair of headers.get('x-amz-tagging')?.split('&') ?? []) {
     if (pair === '') continue
     const [key, value] = splitOnce(pair.replaceAll('+', ' '), '=').map(percentDecode)
-    if (key === undefined || value === undefined || /[^ -~]/.test(pair)) {
+    const isPrintableAscii = /^[ -~]*$/.test(pair)
+    if (key === undefined || value === undefined || !isPrintableAscii) {
       return refuse('InvalidArgument', 'x-amz-tagging must be percent-encoded: a=1&b=2.')
     }
     tags.push([key, value])
@@ -44,12 +45,13 @@ export function tagFields(tags: Tags = []): XmlFields {
 }
 
 function checkTags(tags: Tags, countMax: number): S3Result<Tags | undefined> {
+  if (tags.length === 0) return ok(undefined)
   if (tags.length > countMax) return refuse('InvalidTag', `At most ${countMax} tags are allowed.`)
   if (new Map(tags).size < tags.length) return refuse('InvalidTag', 'Two tags have the same key.')
   const isValid = tags.every(([key, value]) => {
     return key !== '' && key.length <= KEY_LENGTH_MAX && value.length <= VALUE_LENGTH_MAX
   })
-  if (isValid) return ok(tags.length === 0 ? undefined : tags.toSorted(byKey))
+  if (isValid) return ok(tags.toSorted(byKey))
   const detail = `A tag key must have 1 to ${KEY_LENGTH_MAX} characters, and a tag value at most ${VALUE_LENGTH_MAX}.`
   return refuse('InvalidTag', detail)
 }

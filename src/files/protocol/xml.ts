@@ -37,19 +37,20 @@ export function formatXml(root: string, content: XmlFields | string): Uint8Array
 /** Parses a document whose root element must be `root`. Rejects document type declarations. */
 export function parseXml(bytes: Uint8Array, root: string): S3Result<XmlElement> {
   const document: XmlElement = { name: '', text: '', children: [] }
-  const open = [document]
+  const openElements = [document]
   let count = 0
   const parser = sax.parser(true)
   parser.onopentag = ({ name }) => {
     count++
     if (count > ELEMENTS_MAX) throw new Error(`it has more than ${ELEMENTS_MAX} elements`)
-    const element = { name: name.slice(name.indexOf(':') + 1), text: '', children: [] }
-    open.at(-1)?.children.push(element)
-    open.push(element)
+    const localName = name.slice(name.indexOf(':') + 1)
+    const element = { name: localName, text: '', children: [] }
+    openElements.at(-1)?.children.push(element)
+    openElements.push(element)
   }
-  parser.onclosetag = () => open.pop()
+  parser.onclosetag = () => openElements.pop()
   const appendText = (characters: string) => {
-    const element = open.at(-1)
+    const element = openElements.at(-1)
     if (element !== undefined) element.text += characters
   }
   parser.ontext = appendText

@@ -85,6 +85,7 @@ export class BlueprintStore {
 
   async #recordOwner(kind: 'put' | 'delete'): Promise<S3Result> {
     const { host, blueprint: sortKey } = this.partition
+    // Only the entry's existence matters, so its value is a placeholder.
     const operation =
       kind === 'put' ? { kind, sortKey, value: Uint8Array.of(1) } : { kind, sortKey }
     const options = { requestId: host.newRequestId() }

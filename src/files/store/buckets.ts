@@ -15,7 +15,10 @@ import {
 } from './records.ts'
 import type { Uploads } from './uploads.ts'
 
-/** Bucket limit per blueprint. The usage of all its buckets is read every second during writes. */
+/**
+ * Bucket limit per blueprint, since the usage of all its buckets is read every second during
+ * writes.
+ */
 const BUCKETS_MAX = 1_000
 
 /**
@@ -88,9 +91,9 @@ export class Buckets {
 
   /** Deletes a bucket that has no objects, and aborts its uploads. */
   async delete(name: string, mayDelete = ALWAYS_ALLOWED): Promise<S3Result> {
-    const deletion = this.#partition.host.newId()
-    const hasNoObjects = await this.#requireNoRows(OBJECTS, name)
-    if (!hasNoObjects.ok) return hasNoObjects
+    const newMark = this.#partition.host.newId()
+    const objectCheck = await this.#requireNoRows(OBJECTS, name)
+    if (!objectCheck.ok) return objectCheck
     const aborted = await this.#abortUploads(name, mayDelete)
     if (!aborted.ok) return aborted
 
@@ -99,15 +102,16 @@ export class Buckets {
     const marked = await this.#partition.transact([], async (transaction) => {
       const bucket = await transaction.get(BUCKETS, name)
       if (bucket === undefined) return noSuchBucket(name)
-      transaction.put(BUCKETS, name, { ...bucket, deletion: bucket.deletion ?? deletion })
-      return ok({ id: bucket.id, deletion: bucket.deletion ?? deletion })
+      const deletion = bucket.deletion ?? newMark
+      transaction.put(BUCKETS, name, { ...bucket, deletion })
+      return ok({ id: bucket.id, deletion })
     })
     if (!marked.ok) return marked
-    const isEmpty = await allDone([
+    const emptinessCheck = await allDone([
       this.#requireNoRows(OBJECTS, name),
       this.#requireNoRows(UPLOADS, name),
     ])
-    if (!isEmpty.ok) return isEmpty
+    if (!emptinessCheck.ok) return emptinessCheck
     const counters = await this.#partition.page(USAGE, marked.value.id, { limit: COUNTERS_MAX })
     if (!counters.ok) return counters
 

@@ -99,7 +99,8 @@ export async function forEachRow<Value>(
 ): Promise<S3Result> {
   let failure: S3Result | undefined
   await concurrently(rows, CONCURRENCY, async (row) => {
-    const outcome = failure ?? (await work(row))
+    if (failure !== undefined) return
+    const outcome = await work(row)
     if (!outcome.ok) failure = outcome
   })
   return failure ?? ok(undefined)

@@ -17,8 +17,8 @@ import type { Source } from './source.ts'
 import type { Transaction } from './transaction.ts'
 
 /**
- * Time allowed for claiming a pending blob. It is far more than the last megabyte and one
- * transaction take, even with a failover.
+ * Time allowed for claiming a pending blob. Storing its last megabyte and running one transaction
+ * takes far less, even with a failover.
  */
 export const PENDING_MS = 10 * 60_000
 
@@ -40,6 +40,7 @@ export async function putBlob(
     yield* source.pieces()
     const verified = source.verify()
     recorded = verified.ok ? await recordPending(verified.value.sha256) : verified
+    // Throwing makes the blob store discard the upload. The caller gets `recorded` as the error.
     if (!recorded.ok) throw new Error(recorded.error.detail)
   }
   const recordPending = (digest: Digest) =>

@@ -16,7 +16,7 @@ import type { Uploads } from './uploads.ts'
 
 export type Expired = { readonly bucket: string; objects: number; uploads: number }
 
-type ExpiryParts = {
+type ExpiryDependencies = {
   readonly partition: Partition
   readonly buckets: Buckets
   readonly objects: Objects
@@ -28,12 +28,12 @@ type ExpiryParts = {
  * midnight, so each bucket is scanned once a day, and again when its rules change.
  */
 export class Expiry {
-  readonly #parts: ExpiryParts
+  readonly #dependencies: ExpiryDependencies
   /** Fingerprint (day and rules) of the last complete run, by bucket id. */
-  #applied = new Map<string, string>()
+  #appliedFingerprints = new Map<string, string>()
 
-  constructor(parts: ExpiryParts) {
-    this.#parts = parts
+  constructor(dependencies: ExpiryDependencies) {
+    this.#dependencies = dependencies
   }
 
   /**
@@ -41,7 +41,7 @@ export class Expiry {
    * removed, even if an error follows.
    */
   async run(report: (expired: Expired) => void): Promise<S3Result> {
-    const { partition } = this.#parts
+    const { partition } = this.#dependencies
     const reachedMs = partition.host.deletionClock.reachedMs()
     const fingerprints = new Map<string, string>()
     const read = await partition.forEachPage(SETTINGS, '', (rows) => {
@@ -53,14 +53,16 @@ export class Expiry {
       return ok(undefined)
     })
     if (!read.ok) return read
-    const unchanged = [...this.#applied].filter(([id, applied]) => fingerprints.get(id) === applied)
-    this.#applied = new Map(unchanged)
-    if (this.#applied.size === fingerprints.size) return ok(undefined)
+    const unchanged = [...this.#appliedFingerprints].filter(
+      ([id, applied]) => fingerprints.get(id) === applied,
+    )
+    this.#appliedFingerprints = new Map(unchanged)
+    if (this.#appliedFingerprints.size === fingerprints.size) return ok(undefined)
 
     const buckets = await partition.all(BUCKETS)
     if (!buckets.ok) return buckets
     for (const { key: bucket, value } of buckets.value) {
-      if (!fingerprints.has(value.id) || this.#applied.has(value.id)) continue
+      if (!fingerprints.has(value.id) || this.#appliedFingerprints.has(value.id)) continue
       const expired = { bucket, objects: 0, uploads: 0 }
       const done = await this.#expire(expired, reachedMs)
       if (expired.objects + expired.uploads > 0) report(expired)
@@ -68,14 +70,14 @@ export class Expiry {
     }
     // This also marks orphaned settings as done. Version 0.3.0 leaves them behind when it deletes a
     // bucket.
-    this.#applied = fingerprints
+    this.#appliedFingerprints = fingerprints
     return ok(undefined)
   }
 
   async #expire(expired: Expired, reachedMs: number): Promise<S3Result> {
-    const rules = await this.#rulesOf(expired.bucket)
+    const rules = await this.#readEnabledRules(expired.bucket)
     if (!rules.ok) return rules
-    const objectRules = rules.value.filter(({ days, dateMs }) => (days ?? dateMs) !== undefined)
+    const objectRules = rules.value.filter(expiresObjects)
     for (const prefix of outermostPrefixes(objectRules)) {
       const deleted = await this.#deleteObjects(expired, prefix, reachedMs)
       if (!deleted.ok) return deleted
@@ -88,10 +90,10 @@ export class Expiry {
    * wrong rule stops the deletion.
    */
   #deleteObjects(expired: Expired, prefix: string, reachedMs: number): Promise<S3Result> {
-    const { partition, objects } = this.#parts
+    const { partition, objects } = this.#dependencies
     const { bucket } = expired
     return partition.forEachPage(OBJECTS, `${bucket}/${prefix}`, async (rows) => {
-      const rules = await this.#rulesOf(bucket)
+      const rules = await this.#readEnabledRules(bucket)
       if (!rules.ok) return rules
       return forEachRow(rows, async (row) => {
         const key = row.key.slice(bucket.length + 1)
@@ -111,10 +113,10 @@ export class Expiry {
   }
 
   #abortUploads(expired: Expired, reachedMs: number): Promise<S3Result> {
-    const { partition, uploads } = this.#parts
+    const { partition, uploads } = this.#dependencies
     const { bucket } = expired
     return partition.forEachPage(UPLOADS, `${bucket}/`, async (rows) => {
-      const rules = await this.#rulesOf(bucket)
+      const rules = await this.#readEnabledRules(bucket)
       if (!rules.ok) return rules
       return forEachRow(rows, async ({ value: { key, id, createdMs } }) => {
         const isDue = rules.value.some((rule) => {
@@ -129,11 +131,15 @@ export class Expiry {
     })
   }
 
-  async #rulesOf(bucket: string): Promise<S3Result<readonly LifecycleRule[]>> {
-    const settings = await this.#parts.buckets.settings(bucket)
+  async #readEnabledRules(bucket: string): Promise<S3Result<readonly LifecycleRule[]>> {
+    const settings = await this.#dependencies.buckets.settings(bucket)
     if (!settings.ok) return settings
     return ok(settings.value.lifecycle?.filter(({ isEnabled }) => isEnabled) ?? [])
   }
+}
+
+function expiresObjects({ days, dateMs }: LifecycleRule): boolean {
+  return days !== undefined || dateMs !== undefined
 }
 
 /** Returns the rules' prefixes, except for prefixes that a shorter one already covers. */

@@ -10,7 +10,7 @@ import { Transaction } from './transaction.ts'
 /** Body of a transaction. It may run several times, so it must have no other side effects. */
 export type Work<Value> = (transaction: Transaction) => Promise<S3Result<Value>>
 
-type Queued = {
+type QueuedTransaction = {
   readonly expectedReads: readonly string[]
   readonly work: Work<unknown>
   resolve(outcome: S3Result<unknown>): void
@@ -45,7 +45,7 @@ export class GroupCommit {
   readonly #space: MapSpace
   readonly #partitionKey: string
   readonly #host: Host
-  readonly #queue: Queued[] = []
+  readonly #queue: QueuedTransaction[] = []
   #isRunning = false
 
   constructor(space: MapSpace, partitionKey: string, host: Host) {
@@ -62,7 +62,12 @@ export class GroupCommit {
   run<Value>(expectedReads: readonly string[], work: Work<Value>): Promise<S3Result<Value>> {
     if (this.#queue.length >= QUEUE_LENGTH_MAX) return Promise.resolve(BUSY)
     return new Promise((resolve, reject) => {
-      this.#queue.push({ expectedReads, work, resolve: resolve as Queued['resolve'], reject })
+      this.#queue.push({
+        expectedReads,
+        work,
+        resolve: resolve as QueuedTransaction['resolve'],
+        reject,
+      })
       if (!this.#isRunning) void this.#drain()
     })
   }
@@ -75,6 +80,7 @@ export class GroupCommit {
         const committed = await this.#commit(group)
         if (committed.ok) {
           for (const outcome of committed.value) group.shift()?.resolve(outcome)
+          // Requeue the transactions that did not fit into the write.
           this.#queue.unshift(...group)
           continue
         }
@@ -89,7 +95,7 @@ export class GroupCommit {
   }
 
   /** Commits as many leading transactions as fit into one write, and returns their outcomes. */
-  async #commit(group: readonly Queued[]): Promise<S3Result<S3Result<unknown>[]>> {
+  async #commit(group: readonly QueuedTransaction[]): Promise<S3Result<S3Result<unknown>[]>> {
     return retryOnConflict(BUSY, async (conflicts) => {
       const prepared = await this.#prepare(group)
       if (!prepared.ok) return prepared
@@ -102,7 +108,8 @@ export class GroupCommit {
     })
   }
 
-  async #prepare(group: readonly Queued[]) {
+  /** Runs the transactions in order while they fit into one write, and returns its operations. */
+  async #prepare(group: readonly QueuedTransaction[]) {
     const reads = new Map<string, ReturnType<MapSpace['get']>>()
     const readOnce = (sortKey: string) => {
       const reading = reads.get(sortKey) ?? this.#space.get(this.#partitionKey, sortKey)
@@ -140,7 +147,8 @@ export class GroupCommit {
     if (first.ok) return ok(undefined)
     const { error } = first
     if (error.kind === 'conflict') return 'conflict'
-    for (let retry = 0; error.kind === 'outcome-unknown' && retry < RETRIES_MAX; retry++) {
+    if (error.kind !== 'outcome-unknown') return storeFailure(error)
+    for (let retry = 0; retry < RETRIES_MAX; retry++) {
       const retried = await write()
       if (retried.ok) return ok(undefined)
       // The conflict may be with the first attempt, so the transactions must not be rerun.

@@ -28,10 +28,11 @@ export type Listing<Value> = {
 const LAST_CHARACTER = '\u{10ffff}'
 
 /**
- * Rows to request in a scan, per name that the previous scan produced. If one common prefix filled
- * a whole scan, the next prefix is probably large too, so a short scan wastes less.
+ * Rows to request in a scan for each entry that the previous scan added to the listing. If one
+ * common prefix filled a whole scan, the next prefix is probably large too, so a short scan wastes
+ * less.
  */
-const ROWS_PER_NAME = 2
+const ROWS_PER_ENTRY = 2
 
 /**
  * Lists one page of a bucket's objects or uploads. Skips over the keys in a common prefix, so the
@@ -47,15 +48,18 @@ export async function list<Value>(
   const { bucket, prefix, countMax } = query
   const rows: Row<Value>[] = []
   const commonPrefixes: string[] = []
+  const listedCount = () => rows.length + commonPrefixes.length
   let last: Listing<Value>['last']
   let prefixToSkip = commonPrefixOf(query.after, query)
   let after = prefixToSkip === undefined ? query.after : prefixToSkip + LAST_CHARACTER
   let limit = SCAN_LIMIT_MAX
 
-  for (let hasMore = countMax > 0; hasMore; ) {
-    const countBefore = rows.length + commonPrefixes.length
+  let hasMore = countMax > 0
+  while (hasMore) {
+    const countBefore = listedCount()
     const page = await partition.page(table, `${bucket}/${prefix}`, {
       after: `${bucket}/${after}`,
+      // One extra row shows whether the listing is truncated.
       limit: Math.min(limit, countMax - countBefore + 1),
     })
     if (!page.ok) return page
@@ -67,7 +71,7 @@ export async function list<Value>(
       commonPrefix = commonPrefixOf(name, query)
       if (!name.startsWith(prefix)) continue
       if (commonPrefix !== undefined && commonPrefix === prefixToSkip) continue
-      if (last !== undefined && rows.length + commonPrefixes.length === countMax) {
+      if (last !== undefined && listedCount() === countMax) {
         return ok({ rows, commonPrefixes, last })
       }
       if (commonPrefix === undefined) {
@@ -80,13 +84,20 @@ export async function list<Value>(
       prefixToSkip = commonPrefix
     }
     hasMore = page.value.hasMore
-    if (commonPrefix !== undefined && !after.startsWith(commonPrefix + LAST_CHARACTER)) {
-      after = commonPrefix + LAST_CHARACTER
-    }
-    const foundCount = rows.length + commonPrefixes.length - countBefore
-    limit = Math.min(SCAN_LIMIT_MAX, ROWS_PER_NAME * Math.max(1, foundCount))
+    if (commonPrefix !== undefined) after = skipPrefix(after, commonPrefix)
+    const foundCount = listedCount() - countBefore
+    limit = Math.min(SCAN_LIMIT_MAX, ROWS_PER_ENTRY * Math.max(1, foundCount))
   }
   return ok({ rows, commonPrefixes })
+}
+
+/**
+ * Returns the scan position that skips the remaining keys of `commonPrefix`. Never moves backwards
+ * from `position`, which may itself continue with `LAST_CHARACTER`.
+ */
+function skipPrefix(position: string, commonPrefix: string): string {
+  const prefixEnd = commonPrefix + LAST_CHARACTER
+  return position.startsWith(prefixEnd) ? position : prefixEnd
 }
 
 function commonPrefixOf(key: string, { prefix, delimiter }: ListingQuery): string | undefined {

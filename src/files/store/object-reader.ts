@@ -14,6 +14,9 @@ export type OpenObject = {
   readonly layout?: Layout
 }
 
+/** Interval at which the grace period is extended. It leaves time to retry a failed extension. */
+const GRACE_RENEWAL_MS = GRACE_MS / 3
+
 export const GONE = refuse(
   'ServiceUnavailable',
   'The object was replaced while it was being read. Try again.',
@@ -25,7 +28,7 @@ export async function withGrace<Value>(
   { record }: OpenObject,
   work: () => Promise<Value>,
 ): Promise<Value> {
-  const timer = partition.host.every(GRACE_MS / 3, () => {
+  const timer = partition.host.every(GRACE_RENEWAL_MS, () => {
     extendGrace(partition, record.content.id).catch(() => {
       // The next tick retries before the grace period expires.
     })
@@ -79,6 +82,7 @@ export async function* segmentsOf(
     if (!part.ok) return yield part
     if (part.value === undefined) return yield GONE
     for (const segment of part.value.segments) {
+      // Clip the segment to the range. `offset` is the segment's position in the object.
       const start = segment.start + Math.max(0, range.start - offset)
       const end = Math.min(segment.end, segment.start + range.end - offset)
       offset += segment.end - segment.start

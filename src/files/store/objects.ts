@@ -22,7 +22,10 @@ import type { Transaction } from './transaction.ts'
 import type { Transfers } from './transfers.ts'
 import { countChange } from './usage.ts'
 
-/** Check, atomic with a write, that decides whether it may replace or delete the current object. */
+/**
+ * Check that decides whether a write may replace or delete the current object. It is atomic with
+ * the write.
+ */
 export type Precondition = (current: ObjectRecord | undefined) => S3Result
 
 export type PutOptions = ObjectDescription & { readonly precondition: Precondition }
@@ -84,14 +87,11 @@ export class Objects {
 
   /** Stores an object. Does not read a large source if the write is already known to fail. */
   put(name: ObjectName, source: Source, options: PutOptions): Promise<S3Result<ObjectRecord>> {
-    return this.#quota.withReservation(
-      source.sizeBytes,
-      () => this.#sizeOf(name),
-      () =>
-        source.sizeBytes <= INLINE_BYTES_MAX
-          ? this.#putInline(name, source, options)
-          : this.#putBlob(name, source, options),
-    )
+    const store = () => {
+      if (source.sizeBytes <= INLINE_BYTES_MAX) return this.#putInline(name, source, options)
+      return this.#putBlob(name, source, options)
+    }
+    return this.#quota.withReservation(source.sizeBytes, () => this.#readSizeBytes(name), store)
   }
 
   /** Copies an object. The copy shares the source's content. */
@@ -120,14 +120,14 @@ export class Objects {
     }
     return this.#quota.withReservation(
       found.value.sizeBytes,
-      () => this.#sizeOf(to),
-      () => this.#partition.transact([...readsOf(from), ...readsOf(to)], work),
+      () => this.#readSizeBytes(to),
+      () => this.#partition.transact([...expectedReadsOf(from), ...expectedReadsOf(to)], work),
     )
   }
 
   /** Updates an object's tags or ACL, which leaves its content and modification time unchanged. */
   update(name: ObjectName, change: (current: ObjectRecord) => ObjectRecord): Promise<S3Result> {
-    return this.#partition.transact(readsOf(name), async (transaction) => {
+    return this.#partition.transact(expectedReadsOf(name), async (transaction) => {
       const current = await transaction.get(OBJECTS, objectKey(name))
       if (current !== undefined) {
         transaction.put(OBJECTS, objectKey(name), change(current))
@@ -141,7 +141,7 @@ export class Objects {
   /** Deletes an object. Succeeds if the object does not exist. */
   delete(name: ObjectName, precondition?: Precondition): Promise<S3Result> {
     const { host } = this.#partition
-    return this.#partition.transact(readsOf(name), async (transaction) => {
+    return this.#partition.transact(expectedReadsOf(name), async (transaction) => {
       const current = await transaction.get(OBJECTS, objectKey(name))
       if (current === undefined) {
         const bucket = await transaction.get(BUCKETS, name.bucket)
@@ -185,7 +185,7 @@ export class Objects {
     const bytes = await readWhole(source)
     if (!bytes.ok) return bytes
     const content = { kind: 'inline', id: this.#partition.host.newId() } as const
-    return this.#partition.transact(readsOf(name), async (transaction) => {
+    return this.#partition.transact(expectedReadsOf(name), async (transaction) => {
       transaction.put(INLINE, content.id, bytes.value)
       return this.#store(transaction, name, source, content, options)
     })
@@ -199,7 +199,7 @@ export class Objects {
     const blob = await this.#transfers.upload(() => putBlob(this.#partition, source))
     if (!blob.ok) return blob
     const content = { kind: 'blob', ...blob.value } as const
-    const stored = await this.#partition.transact(readsOf(name), async (transaction) => {
+    const stored = await this.#partition.transact(expectedReadsOf(name), async (transaction) => {
       const claimed = await claimBlob(transaction, content.id)
       return claimed.ok ? this.#store(transaction, name, source, content, options) : claimed
     })
@@ -231,13 +231,13 @@ export class Objects {
     return bucket.value === undefined ? noSuchBucket(name.bucket) : found
   }
 
-  async #sizeOf(name: ObjectName): Promise<S3Result<number | undefined>> {
+  async #readSizeBytes(name: ObjectName): Promise<S3Result<number | undefined>> {
     const found = await this.#find(name)
     return found.ok ? ok(found.value?.sizeBytes) : found
   }
 }
 
-function readsOf(name: ObjectName): string[] {
+function expectedReadsOf(name: ObjectName): string[] {
   return [BUCKETS.prefix + name.bucket, OBJECTS.prefix + objectKey(name)]
 }
 

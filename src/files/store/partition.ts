@@ -59,7 +59,8 @@ export class Partition {
     prefix: string,
     visit: (rows: readonly Row<Value>[]) => Promise<S3Result<unknown>> | S3Result<unknown>,
   ): Promise<S3Result> {
-    for (let options: ScanOptions = {}; ; ) {
+    let options: ScanOptions = {}
+    while (true) {
       const page = await this.page(table, prefix, options)
       if (!page.ok) return page
       const visited = await visit(page.value.rows)

@@ -32,7 +32,7 @@ export class PublicNames {
 
   async find(name: string): Promise<S3Result<OwnedBucket | undefined>> {
     const found = await this.#host.map.space(NAMES).get(NAMES, name)
-    return found.ok ? this.#bucketOf(found.value) : storeFailure(found.error)
+    return found.ok ? this.#resolve(found.value) : storeFailure(found.error)
   }
 
   /** Returns all public names in ascending order. */
@@ -41,9 +41,9 @@ export class PublicNames {
     if (!entries.ok) return storeFailure(entries.error)
     const names: PublicName[] = []
     for (const entry of entries.value) {
-      const owned = await this.#bucketOf(entry)
-      if (!owned.ok) return owned
-      if (owned.value !== undefined) names.push({ name: entry.sortKey, ...owned.value })
+      const target = await this.#resolve(entry)
+      if (!target.ok) return target
+      if (target.value !== undefined) names.push({ name: entry.sortKey, ...target.value })
     }
     return ok(names)
   }
@@ -54,7 +54,7 @@ export class PublicNames {
     if (!found.ok) return found
     const entry = await this.#host.map.space(NAMES).get(NAMES, name)
     if (!entry.ok) return storeFailure(entry.error)
-    const holder = await this.#bucketOf(entry.value)
+    const holder = await this.#resolve(entry.value)
     if (!holder.ok) return holder
     if (holder.value !== undefined) {
       const other = holder.value
@@ -76,7 +76,8 @@ export class PublicNames {
     return this.#write({ kind: 'delete', sortKey: name })
   }
 
-  async #bucketOf(entry: Versioned | undefined): Promise<S3Result<OwnedBucket | undefined>> {
+  /** Returns the bucket that an entry refers to, or undefined if that bucket no longer exists. */
+  async #resolve(entry: Versioned | undefined): Promise<S3Result<OwnedBucket | undefined>> {
     if (entry === undefined) return ok(undefined)
     const { blueprint, bucket, bucketId }: NameRecord = JSON.parse(text(entry.value))
     const found = await this.#storeOf(blueprint).partition.get(BUCKETS, bucket)

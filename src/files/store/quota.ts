@@ -39,8 +39,8 @@ export class Quota {
   }
 
   /**
-   * Runs `store` if the quota has room for `sizeBytes`. If it has not, calls `replacedBytes` and
-   * checks only the growth, so that objects in a full bucket can still be overwritten.
+   * Runs `store` if the quota has room for `sizeBytes`. Otherwise calls `replacedBytes` and checks
+   * only the growth, so that objects can still be overwritten when the quota is used up.
    */
   async withReservation<Value>(
     sizeBytes: number,
@@ -59,8 +59,8 @@ export class Quota {
       const replaced = await replacedBytes()
       if (!replaced.ok) return replaced
       const growthBytes = sizeBytes - (replaced.value ?? 0)
-      const isNoLarger = replaced.value !== undefined && growthBytes <= 0
-      if (!isNoLarger && !this.#hasRoom(growthBytes)) return this.#exceeded(sizeBytes)
+      const needsRoom = replaced.value === undefined || growthBytes > 0
+      if (needsRoom && !this.#hasRoom(growthBytes)) return this.#exceeded(sizeBytes)
     }
     this.#reservedBytes += sizeBytes
     try {

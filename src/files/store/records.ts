@@ -88,7 +88,7 @@ export function objectRecord(
   { metadata, tags, isPublic }: ObjectDescription,
   modifiedMs: number,
 ): ObjectRecord {
-  const publicMs = isPublic && modifiedMs
+  const publicMs = isPublic ? modifiedMs : undefined
   return { sizeBytes, etag, modifiedMs, metadata, tags, publicMs, checksum, content }
 }
 
@@ -186,6 +186,7 @@ export function uploadKey({ bucket, key, id }: UploadName): string {
   return `${bucket}/${key}\0${id}`
 }
 
+/** Returns a part's key. Part numbers have up to five digits, and are padded to sort in order. */
 export function partKey(upload: string, number: number): string {
   return `${upload}/${String(number).padStart(5, '0')}`
 }

@@ -12,26 +12,33 @@ import type { Table } from './records.ts'
  * refers to may be missing.
  */
 export class Transaction {
-  readonly #read: (sortKey: string) => Promise<Versioned | undefined>
-  readonly #seen: Map<string, Versioned | undefined>
+  readonly #readEntry: (sortKey: string) => Promise<Versioned | undefined>
+  /** Entries that were read, by sort key. An undefined value means that the entry was absent. */
+  readonly #reads: Map<string, Versioned | undefined>
   /** Pending changes by sort key. An undefined value is a deletion. */
   #changes: Map<string, Uint8Array | undefined>
   readonly #changesBefore: ReadonlyMap<string, Uint8Array | undefined>
 
   /** Starts with the reads and changes of `before`, which is not modified. */
   constructor(read: (sortKey: string) => Promise<Versioned | undefined>, before?: Transaction) {
-    this.#read = read
+    this.#readEntry = read
     this.#changesBefore = before === undefined ? new Map() : before.#changes
-    this.#seen = new Map(before === undefined ? [] : before.#seen)
+    this.#reads = new Map(before === undefined ? [] : before.#reads)
     this.#changes = new Map(this.#changesBefore)
   }
 
   /** Reads an entry, including this transaction's own pending changes. */
   async get<Value>(table: Table<Value>, key: string): Promise<Value | undefined> {
     const sortKey = table.prefix + key
-    const isChanged = this.#changes.has(sortKey)
-    if (!isChanged && !this.#seen.has(sortKey)) this.#seen.set(sortKey, await this.#read(sortKey))
-    const bytes = isChanged ? this.#changes.get(sortKey) : this.#seen.get(sortKey)?.value
+    if (this.#changes.has(sortKey)) {
+      const pending = this.#changes.get(sortKey)
+      return pending && table.decode(pending)
+    }
+    if (!this.#reads.has(sortKey)) {
+      const entry = await this.#readEntry(sortKey)
+      this.#reads.set(sortKey, entry)
+    }
+    const bytes = this.#reads.get(sortKey)?.value
     return bytes && table.decode(bytes)
   }
 
@@ -53,10 +60,10 @@ export class Transaction {
 
   /** Whether the transaction fits into one map write. */
   get fitsInOneWrite(): boolean {
-    let count = this.#seen.size
+    let count = this.#reads.size
     let sizeBytes = 0
     for (const [sortKey, value] of this.#changes) {
-      if (!this.#seen.has(sortKey)) count++
+      if (!this.#reads.has(sortKey)) count++
       sizeBytes += value?.length ?? 0
     }
     // Half of the size limit is reserved for keys, which is far more than they need.
@@ -65,15 +72,15 @@ export class Transaction {
 
   operations(): MapOperation[] {
     const operations: MapOperation[] = []
-    for (const [sortKey, seen] of this.#seen) {
+    for (const [sortKey, entry] of this.#reads) {
       if (this.#changes.has(sortKey)) continue
-      operations.push({ kind: 'check', sortKey, condition: seen?.version ?? 'absent' })
+      operations.push({ kind: 'check', sortKey, condition: entry?.version ?? 'absent' })
     }
     for (const [sortKey, value] of this.#changes) {
       const change: MapOperation =
         value === undefined ? { kind: 'delete', sortKey } : { kind: 'put', sortKey, value }
-      const condition = this.#seen.get(sortKey)?.version ?? 'absent'
-      operations.push(this.#seen.has(sortKey) ? { ...change, condition } : change)
+      const condition = this.#reads.get(sortKey)?.version ?? 'absent'
+      operations.push(this.#reads.has(sortKey) ? { ...change, condition } : change)
     }
     return operations
   }

@@ -13,6 +13,7 @@ const DOWNLOADS_MAX = 128
  */
 const DOCUMENTS_MAX = 16
 
+/** Queue limit for each kind of transfer. */
 const WAITING_MAX = 1_024
 
 const BUSY = refuse(

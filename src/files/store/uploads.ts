@@ -108,8 +108,8 @@ export class Uploads {
     const pieces = readObject(this.#partition, object, range)
     const source = sourceOf(pieces, range.end - range.start, checksumMethod)
     const copy = async () => {
-      const isShared = segments.length > 0 && segments.length <= SEGMENTS_MAX
-      if (!isShared) return this.#putBlob(name, source)
+      const canShare = segments.length > 0 && segments.length <= SEGMENTS_MAX
+      if (!canShare) return this.#putBlob(name, source)
       await drain(source)
       return this.#store(name, source, segments, shareSegment)
     }
@@ -215,13 +215,13 @@ export class Uploads {
   }
 
   /**
-   * Stores the part record. `use` is called for each segment to increment its content's use count.
+   * Stores the part record. Calls `acquire` for each segment, to increment its content's use count.
    */
   async #store(
     name: PartName,
     source: Source,
     segments: readonly Segment[],
-    use: (transaction: Transaction, id: string) => Promise<S3Result>,
+    acquire: (transaction: Transaction, id: string) => Promise<S3Result>,
   ): Promise<S3Result<PartRecord>> {
     const digests = source.verify()
     if (!digests.ok) return digests
@@ -234,8 +234,8 @@ export class Uploads {
       const upload = await transaction.get(UPLOADS, uploadKey(name))
       if (upload === undefined) return NO_SUCH_UPLOAD
       for (const { id } of segments) {
-        const used = await use(transaction, id)
-        if (!used.ok) return used
+        const acquired = await acquire(transaction, id)
+        if (!acquired.ok) return acquired
       }
       const nowMs = host.deletionClock.stampMs()
       const replaced = await transaction.get(PARTS, key)
