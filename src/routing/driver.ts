@@ -48,7 +48,10 @@ const LISTENERS = ['http', 'https', 'internal']
 /** The first file descriptor after standard error. */
 const FIRST_FD = 3
 
-/** Reports whether the runner has passed the socket. Older runners pass only the first sockets. */
+/**
+ * Reports whether the runner has passed the socket to this process. An older runner passes fewer
+ * sockets, and `LISTEN_FDS` has their number.
+ */
 function isPassed(socket: { readonly fd: number } | undefined): socket is { readonly fd: number } {
   return socket !== undefined && socket.fd < FIRST_FD + Number(process.env['LISTEN_FDS'])
 }

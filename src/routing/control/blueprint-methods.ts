@@ -48,6 +48,6 @@ function defineListMethod<Item extends { readonly blueprint: string }>(
 
 function describeRoute({ method, host, path, slice, targets, canary }: Route): object {
   const all = [...targets, ...(canary?.targets ?? [])]
-  const instances = all.filter((target) => !('isLeaving' in target && target.isLeaving)).length
-  return { method, host, path, slice, instances }
+  const leaving = all.filter((target) => 'isLeaving' in target && target.isLeaving)
+  return { method, host, path, slice, instances: all.length - leaving.length }
 }

@@ -54,7 +54,7 @@ export class NodeLink {
     })
   }
 
-  /** Stops reporting, which the replacement router takes over. */
+  /** Stops reporting to the node. The router that replaces this process reports instead. */
   close(): Promise<void> {
     this.#isClosed = true
     return this.#options.jobs.close()
@@ -79,8 +79,8 @@ export class NodeLink {
 
   /**
    * Reports the busy instances if they have changed. Polls only while an instance is leaving or was
-   * last reported busy: only leaving instances wait for requests to drain, and a new route table
-   * announces them.
+   * last reported busy. Only a leaving instance waits for its requests to drain, and the route
+   * table that marks it as leaving restarts the polling.
    */
   #reportIfChanged(): void {
     if (this.#options.router.busy.join() !== this.#reportedBusy) this.#report()
@@ -93,8 +93,10 @@ export class NodeLink {
     const hasInternalRoutes = this.routes.some(({ host }) => isInternalHost(host))
     const { version, busy } = router
     this.#reportedBusy = busy.join()
+    // The router's keys have the form `<instance>:<port>`, but the node expects only the instance.
+    const busyInstances = busy.map((key) => key.replace(/:\d+$/, ''))
     feed.report({
-      routing: { url, version, busy: busy.map((it) => it.replace(/:\d+$/, '')) },
+      routing: { url, version, busy: busyInstances },
       status: {
         address: routerAddressOf(url),
         features: internalProblem === undefined ? [INTERNAL_ROUTES_FEATURE] : undefined,

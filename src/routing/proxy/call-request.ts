@@ -48,19 +48,19 @@ export function callRequest(
 ): Result<CallRequest, CallRefusal> {
   const { method, parameters } = call
   const takesBody = parameters.includes('body') && client.framing !== undefined
-  const refusal = takesBody ? refusalOf(client) : undefined
+  const refusal = takesBody ? checkBody(client) : undefined
   if (refusal !== undefined) return err(refusal)
   const headers = ['Content-Type', 'application/json', CALL_HEADER, method]
   headers.push(DEADLINE_HEADER, `${timeoutMs}`)
   const target = `/${method}`
   if (parameters.length === 1 && parameters[0] === 'body') {
     const { framing, contentLength = '0' } = client
-    const length =
+    const framingHeader =
       framing === 'chunked' ? ['Transfer-Encoding', 'chunked'] : ['Content-Length', contentLength]
     const body: CallBody | undefined = framing && { framing, isEmbedded: false }
-    return ok({ target, headers: [...headers, ...length], start: '', body })
+    return ok({ target, headers: [...headers, ...framingHeader], start: '', body })
   }
-  const pathValues = pathParametersOf(pattern, path)
+  const pathValues = parsePathParameters(pattern, path)
   if (pathValues === undefined) return err('path')
   const members = parameters.flatMap((name) => {
     if (name === 'body') return []
@@ -76,24 +76,34 @@ export function callRequest(
       body: undefined,
     })
   }
+  // The object stays open: the client's body follows as the value of its last member.
   const start = `{${[...members, '"body":'].join()}`
   return ok({
     target,
     headers: [...headers, 'Transfer-Encoding', 'chunked'],
-    start: `${start.length.toString(16)}\r\n${start}\r\n`,
+    start: asChunk(start),
     body: { framing: 'chunked', isEmbedded: true },
   })
 }
 
-function refusalOf({ contentType, contentLength, isEncoded }: ClientBody): CallRefusal | undefined {
-  // This also blocks cross-site calls, since browsers send a CORS preflight before JSON.
+/** Frames ASCII text as one chunk of HTTP's chunked encoding. */
+function asChunk(text: string): string {
+  return `${text.length.toString(16)}\r\n${text}\r\n`
+}
+
+function checkBody({ contentType, contentLength, isEncoded }: ClientBody): CallRefusal | undefined {
+  // Requiring JSON also blocks cross-site calls, since browsers send a CORS preflight before a JSON
+  // request.
   if (!/^application\/(?:[\w.+-]+\+)?json\s*(?:;|$)/i.test(contentType ?? '')) return 'content-type'
   if (isEncoded) return 'encoding'
   return Number(contentLength ?? 0) > CALL_BYTES_MAX ? 'too-large' : undefined
 }
 
 /** Extracts the path parameters that `pattern` names. Returns undefined for invalid encoding. */
-function pathParametersOf(pattern: string, path: string): ReadonlyMap<string, string> | undefined {
+function parsePathParameters(
+  pattern: string,
+  path: string,
+): ReadonlyMap<string, string> | undefined {
   const values = new Map<string, string>()
   const parts = path.split('/')
   for (const [at, name] of pattern.split('/').entries()) {

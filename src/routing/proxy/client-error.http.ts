@@ -31,8 +31,8 @@ export function unparsableRequestOf(error: ClientError): UnparsableRequest | und
   const { code = '', reason = 'it cannot be parsed', rawPacket } = error
   if (!code.startsWith('HPE_') && !REFUSALS.has(code)) return undefined
   const [status, detail] = REFUSALS.get(code) ?? [400, `The request is not valid HTTP: ${reason}.`]
-  const [, method, path] =
-    REQUEST_LINE.exec(rawPacket?.toString('latin1', 0, LINE_BYTES) ?? '') ?? []
+  const packetStart = rawPacket?.toString('latin1', 0, LINE_BYTES) ?? ''
+  const [, method, path] = REQUEST_LINE.exec(packetStart) ?? []
   const requestId = randomUUID()
   const body = problemOf(status, detail)
   const response = [

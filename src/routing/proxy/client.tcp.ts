@@ -44,16 +44,16 @@ export class TrustedProxies {
 }
 
 /**
- * Identifies the client of a request. `hop` is the shared secret by which the cluster's routers
- * recognise each other.
+ * Identifies the client of a request. `hopSecret` is the shared secret by which the cluster's
+ * routers recognise each other.
  */
 export function clientOf(
   { headers, socket }: IncomingMessage,
-  hop: string,
+  hopSecret: string,
   proxies: TrustedProxies,
 ): Client {
   const peer = addressOf(socket.remoteAddress ?? '')
-  const isRouter = hop !== '' && headers['aether-hop'] === hop
+  const isRouter = hopSecret !== '' && headers['aether-hop'] === hopSecret
   const ownScheme = 'encrypted' in socket ? 'https' : 'http'
   // HTTP/1.0 does not require a `Host` header.
   const host = headers.host ?? 'localhost'

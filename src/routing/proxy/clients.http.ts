@@ -16,6 +16,8 @@ const LINGER_MS = 30_000
 
 /** Idle timeout. It exceeds the idle timeouts of front load balancers, which can be 600 s. */
 const IDLE_TIMEOUT_MS = 620_000
+
+/** Interval at which connections are checked against the idle timeout. */
 const SWEEP_MS = 10_000
 
 /** Interval at which connections are checked for idleness during shutdown. */
@@ -54,10 +56,11 @@ export class ClientConnections {
       this.#connections.set(socket, { idleTimer, response: undefined, pipelined: 0 })
       socket.once('close', () => this.#connections.delete(socket))
     })
-    // Node calls this method when the server closes, which would cut off requests in transit.
+    // Disable this method. Node calls it when the server closes, which would cut off requests in
+    // transit.
     server.closeIdleConnections = () => {}
     // A connection was dropped at the connection limit, so make room for the next one.
-    server.on('drop', () => this.#closeIdle(0))
+    server.on('drop', () => this.#closeIdle())
   }
 
   /** Stops tracking a socket that is upgraded to TLS. The TLS socket is tracked separately. */
@@ -119,16 +122,17 @@ export class ClientConnections {
     this.#isClosing = true
     clearInterval(this.#sweeper)
     while (this.#connections.size > 0) {
-      this.#closeIdle(SHUTDOWN_IDLE_MS)
+      this.#closeIdle(({ idleTimer }) => idleTimer.tick(SHUTDOWN_POLL_MS) >= SHUTDOWN_IDLE_MS)
       await new Promise((resolve) => setTimeout(resolve, SHUTDOWN_POLL_MS))
     }
   }
 
-  #closeIdle(idleMs: number): void {
-    for (const [socket, { response, idleTimer }] of this.#connections) {
+  /** Closes the connections that are between requests, and for which `isDue` returns true. */
+  #closeIdle(isDue: (connection: Connection) => boolean = () => true): void {
+    for (const [socket, connection] of this.#connections) {
+      const { response } = connection
       const isIdle = response === undefined || response.writableFinished
-      if (!isIdle) continue
-      if (idleMs === 0 || idleTimer.tick(SHUTDOWN_POLL_MS) >= idleMs) socket.destroy()
+      if (isIdle && isDue(connection)) socket.destroy()
     }
   }
 }
