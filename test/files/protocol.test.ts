@@ -87,6 +87,14 @@ test('takes the presigned URL of the reference, and none with a changed characte
   fc.assert(property, { numRuns: 500 })
 })
 
+test('rejects a signing time that is not in the calendar', () => {
+  const headers = {
+    authorization: `AWS4-HMAC-SHA256 Credential=${SCOPE},SignedHeaders=host,Signature=0`,
+    'x-amz-date': '20130230T000000Z',
+  }
+  expect(verify('GET', '/', headers).error.kind).toBe('AccessDenied')
+})
+
 test('refuses random targets and authorizations without throwing', () => {
   const words = ['/', '?', '&', '=', '%', '%ff', '%00', 'AWS4-HMAC-SHA256 ', 'Credential=', SCOPE]
   words.push(',', 'SignedHeaders=', 'host', 'Signature=', 'X-Amz-Algorithm=', '20130524T000000Z')

@@ -7,6 +7,7 @@ import { utf8 } from '../../base/bytes.ts'
 import { hmacSha256, sha256Hex } from '../../base/hash.ts'
 import { memoize } from '../../base/memoize.ts'
 import { ok } from '../../base/result.ts'
+import { parseTimestamp } from '../../base/timestamp.ts'
 import { refuse, type S3Result } from '../refusal.ts'
 import type { FormFields } from './form.ts'
 import {
@@ -307,7 +308,8 @@ function isValidSignature(actual: string, key: Uint8Array, lines: readonly strin
 /** Parses a SigV4 timestamp. Returns NaN if it is invalid. */
 function parseTime(time: string): number {
   const pattern = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/
-  return pattern.test(time) ? Date.parse(time.replace(pattern, '$1-$2-$3T$4:$5:$6Z')) : Number.NaN
+  if (!pattern.test(time)) return Number.NaN
+  return parseTimestamp(time.replace(pattern, '$1-$2-$3T$4:$5:$6Z'))
 }
 
 function formatTime(ms: number): string {
