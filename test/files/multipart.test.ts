@@ -1,5 +1,6 @@
 import type { S3 } from '@aws-sdk/client-s3'
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
+import { abortAbandoned } from '../../src/files/store/collector.ts'
 import { bytesOf, download, MIB, md5, outcomeOf, uploadParts } from './client.ts'
 import { FilesFixture } from './fixture.ts'
 
@@ -97,6 +98,27 @@ test('the audit log names an upload that was removed for its age', async () => {
       subject: expect.stringMatching(`^bucket \\w+/${Bucket}$`),
       detail: `the incomplete upload of ${Key}, which was idle for longer than abort_uploads_after`,
     })
+})
+
+test('the audit log omits an upload that receives a part just before its removal', async () => {
+  const upload = await uploadParts(s3, Bucket, Key, ['one'])
+  const purged = []
+  const { map, blobs } = files.node.client('files')
+  const auditPurge = (subject) => purged.push(subject)
+  const { partition, uploads } = files.serviceOn('n2', { map, blobs, auditPurge }).storeOf('shop')
+  const racingUploads = {
+    async abort(name, idleSinceMs) {
+      if (name.bucket === Bucket) {
+        files.aheadMs = 60_000
+        await s3.uploadPart({ ...upload, PartNumber: 2, Body: 'two' })
+        files.aheadMs = 0
+      }
+      return uploads.abort(name, idleSinceMs)
+    },
+  }
+  expect(await abortAbandoned(partition, racingUploads, Date.now())).toMatchObject({ ok: true })
+  expect(purged).not.toContain(`bucket shop/${Bucket}`)
+  expect((await s3.listParts(upload)).Parts).toHaveLength(2)
 })
 
 test('refuses lists of parts that are wrong, and keeps the upload', async () => {

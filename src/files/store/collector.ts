@@ -39,12 +39,14 @@ export function abortAbandoned(
     return forEachRow(idle, async ({ key, value }) => {
       const name = { bucket: key.slice(0, key.indexOf('/')), key: value.key, id: value.id }
       const aborted = await uploads.abort(name, idleSinceMs)
-      if (aborted.ok) {
-        const detail = `the incomplete upload of ${name.key}, which was idle for longer than abort_uploads_after`
-        partition.host.auditPurge(`bucket ${partition.blueprint}/${name.bucket}`, detail)
+      if (!aborted.ok) {
+        const { kind } = aborted.error
+        const hasChangedSinceScan = kind === 'NoSuchUpload' || kind === 'PreconditionFailed'
+        return hasChangedSinceScan ? ok(undefined) : aborted
       }
-      if (!aborted.ok && aborted.error.kind === 'NoSuchUpload') return ok(undefined)
-      return aborted
+      const detail = `the incomplete upload of ${name.key}, which was idle for longer than abort_uploads_after`
+      partition.host.auditPurge(`bucket ${partition.blueprint}/${name.bucket}`, detail)
+      return ok(undefined)
     })
   })
 }

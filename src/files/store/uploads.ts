@@ -41,6 +41,8 @@ export type Assemble = (upload: UploadRecord, stored: readonly PartRecord[]) => 
 /** Segment limit per part. Replacing a part takes three write operations per segment. */
 const SEGMENTS_MAX = 16
 
+const NOT_IDLE = refuse('PreconditionFailed', 'The upload has received another part.')
+
 /** The multipart uploads of a blueprint. */
 export class Uploads {
   readonly #partition: Partition
@@ -136,12 +138,12 @@ export class Uploads {
     return content.id === name.id && etag === listedEtag ? object : completed
   }
 
-  /** Aborts an upload. Does nothing if a part was stored after `idleSinceMs`. */
+  /** Aborts an upload. Fails with `PreconditionFailed` if a part was stored after `idleSinceMs`. */
   abort(name: UploadName, idleSinceMs = Number.POSITIVE_INFINITY): Promise<S3Result> {
     return this.#partition.transact([UPLOADS.prefix + uploadKey(name)], async (transaction) => {
       const upload = await transaction.get(UPLOADS, uploadKey(name))
       if (upload === undefined) return NO_SUCH_UPLOAD
-      if (upload.activeMs > idleSinceMs) return ok(undefined)
+      if (upload.activeMs > idleSinceMs) return NOT_IDLE
       transaction.put(GARBAGE, name.id, { kind: 'parts', upload: name.id, dueMs: 0 })
       return this.#removeUpload(transaction, name, upload)
     })
