@@ -52,8 +52,9 @@ export class Forwarder {
     return this.#balancer.ejected
   }
 
-  get answered(): readonly InstanceTraffic[] {
-    return this.#balancer.answered
+  /** Request statistics of each instance on this node. */
+  get instanceTraffic(): readonly InstanceTraffic[] {
+    return this.#balancer.instanceTraffic
   }
 
   /** Replaces the routes. Requests in flight are not affected. */
@@ -106,16 +107,17 @@ export class Forwarder {
       const { upstream, isRouter, isCanary } = program
       tried.push(upstream)
       incoming.programs.push(upstream.name)
-      const upstreamRequest =
-        call === undefined || isRouter
-          ? upstreamRequestOf(incoming, target, isRouter ? { hop, isCanary } : match)
-          : upstreamRequestOfCall(incoming, call.value)
-      // Another instance would not have the session, so one failure does not move a sticky client.
+      let upstreamRequest: UpstreamRequest
+      if (isRouter) upstreamRequest = upstreamRequestOf(incoming, target, { hop, isCanary })
+      else if (call === undefined) upstreamRequest = upstreamRequestOf(incoming, target, match)
+      else upstreamRequest = upstreamRequestOfCall(incoming, call.value)
+      // A sticky client is not moved after one failure, since other instances do not have its
+      // session.
       const isSticky = program.instances.includes(hints.stickyInstance ?? '')
       const retryElsewhere = () => !isSticky && nextProgram() !== undefined && acquireRetry()
       const editHeaders = isRouter
         ? undefined
-        : this.#headerEditor(incoming, target, match, program, isSticky)
+        : this.#createHeaderEditor(incoming, target, match, program, isSticky)
       const outcome = await upstream.forward({
         ...upstreamRequest,
         bodyBytesMax,
@@ -143,22 +145,26 @@ export class Forwarder {
    * whether it goes to the canary.
    */
   #hintsOf({ request, client }: Incoming, route: Route): RoutingHints {
-    const { canary, isSticky } = route
     const isForCanary = client.isRouter
       ? request.headers[CANARY_HEADER] !== undefined
-      : canary !== undefined && this.#random() * 100 < canary.percent
+      : this.#picksCanary(route)
     return {
       isFromRouter: client.isRouter,
       isForCanary,
-      stickyInstance: isSticky && stickyInstanceOf(request.headers.cookie, route),
+      stickyInstance: route.isSticky ? stickyInstanceOf(request.headers.cookie, route) : undefined,
     }
+  }
+
+  /** Decides at random whether a request goes to the route's canary, if it has one. */
+  #picksCanary({ canary }: Route): boolean {
+    return canary !== undefined && this.#random() * 100 < canary.percent
   }
 
   /**
    * Returns a function that rewrites an instance's response headers. `hasCookie` is true if the
    * client's sticky cookie already names that instance.
    */
-  #headerEditor(
+  #createHeaderEditor(
     { client, internalHost }: Incoming,
     { path }: RequestTarget,
     { route, prefix }: Match,
@@ -169,7 +175,7 @@ export class Forwarder {
       if (!route.skipsRewrite) {
         const finder =
           internalHost === undefined ? this.#finder : this.#finder.restrictedTo(internalHost)
-        const routeOf = (other: string) => finder.find('GET', other, client.host)?.route
+        const routeOf = (otherPath: string) => finder.find('GET', otherPath, client.host)?.route
         rewriteHeaders(headers, { client, route, prefix, path, port: upstream.port, routeOf })
       }
       const isFinal = status >= 200 || status === 101
@@ -185,10 +191,10 @@ export class Forwarder {
  * §9.2.2), and a streamed body cannot be sent twice.
  */
 function isRetryable({ request, body }: Incoming): boolean {
-  return body === undefined && IDEMPOTENT.has(request.method ?? '')
+  return body === undefined && IDEMPOTENT_METHODS.has(request.method ?? '')
 }
 
-const IDEMPOTENT = new Set(['GET', 'HEAD', 'OPTIONS', 'PUT', 'DELETE'])
+const IDEMPOTENT_METHODS = new Set(['GET', 'HEAD', 'OPTIONS', 'PUT', 'DELETE'])
 
 function bodyBytesMaxOf({ call, bodyBytesMax = Number.POSITIVE_INFINITY }: Route): number {
   return call === undefined ? bodyBytesMax : Math.min(bodyBytesMax, CALL_BYTES_MAX)

@@ -22,10 +22,8 @@ export class JsonInput {
     this.#remainingBytes -= bytes.length
     if (this.#remainingBytes < 0) return 'too-large'
     if (!this.isEmbedded) return bytes
-    const hasByteOrderMark =
-      !this.#hasStarted && BYTE_ORDER_MARK.every((byte, at) => bytes[at] === byte)
-    const text = hasByteOrderMark ? (bytes.subarray(BYTE_ORDER_MARK.length) as Bytes) : bytes
-    this.#hasStarted ||= bytes.length > 0
+    const text = this.#hasStarted ? bytes : withoutByteOrderMark(bytes)
+    if (bytes.length > 0) this.#hasStarted = true
     return this.#scan(text) ? text : 'no-json'
   }
 
@@ -34,6 +32,7 @@ export class JsonInput {
     return !this.isEmbedded || (this.#hasStarted && this.#depth === 0 && !this.#isInString)
   }
 
+  /** Tracks strings and nesting. Returns false if `text` could escape from the embedded value. */
   #scan(text: Uint8Array): boolean {
     for (let at = 0; at < text.length; at++) {
       const byte = text[at] as number
@@ -45,14 +44,21 @@ export class JsonInput {
       }
       const role = ROLES[byte]
       if (role === PLAIN) continue
+      // Unknown characters are rejected, because some parsers accept comments.
+      if (role === undefined) return false
+      const needsEnclosingValue = role === CLOSE || role === SEPARATOR
+      if (needsEnclosingValue && this.#depth === 0) return false
       if (role === STRING) this.#isInString = true
       else if (role === OPEN) this.#depth++
-      // Reject unknown characters too, because some parsers accept comments.
-      else if (role === undefined || this.#depth === 0) return false
       else if (role === CLOSE) this.#depth--
     }
     return true
   }
+}
+
+function withoutByteOrderMark<Bytes extends Uint8Array>(bytes: Bytes): Bytes {
+  const hasMark = BYTE_ORDER_MARK.every((byte, at) => bytes[at] === byte)
+  return hasMark ? (bytes.subarray(BYTE_ORDER_MARK.length) as Bytes) : bytes
 }
 
 const BYTE_ORDER_MARK = [0xef, 0xbb, 0xbf]

@@ -20,31 +20,31 @@ type Headers = Readonly<Record<string, string | string[] | undefined>>
 
 /**
  * Reads the `X-Forwarded-…` headers, or `Forwarded` (RFC 7239) if they are missing. The two formats
- * are never mixed, because a proxy passes on the one that it does not set exactly as the client
- * sent it.
+ * are never mixed: a proxy sets only one format, and passes on the client's headers in the other
+ * format unchecked.
  */
 export function readProxyHeaders(headers: Headers): ProxyHeaders {
   const addresses = headers['x-forwarded-for'] || headers['x-real-ip']
   const scheme = headers['x-forwarded-proto']
-  const prefix = prefixOf(headers['x-forwarded-prefix'])
+  const prefix = parsePrefix(headers['x-forwarded-prefix'])
   if (headers['forwarded'] !== undefined && !addresses && !scheme) {
     return readForwarded(headers['forwarded'], prefix)
   }
   return {
-    addresses: listOf(addresses).map(addressOf),
-    scheme: schemeOf(listOf(scheme)[0]),
-    host: hostOf(listOf(headers['x-forwarded-host'])[0]),
-    port: portOf(listOf(headers['x-forwarded-port'])[0]),
+    addresses: parseList(addresses).map(addressOf),
+    scheme: parseScheme(parseList(scheme)[0]),
+    host: parseHost(parseList(headers['x-forwarded-host'])[0]),
+    port: parsePort(parseList(headers['x-forwarded-port'])[0]),
     prefix,
   }
 }
 
 function readForwarded(value: string | string[], prefix: string): ProxyHeaders {
-  const elements = listOf(value).map(parametersOf)
+  const elements = parseList(value).map(parseParameters)
   return {
     addresses: elements.map((element) => addressOf(element.get('for') ?? '')),
-    scheme: schemeOf(elements.findLast((element) => element.has('proto'))?.get('proto')),
-    host: hostOf(elements.findLast((element) => element.has('host'))?.get('host')),
+    scheme: parseScheme(elements.findLast((element) => element.has('proto'))?.get('proto')),
+    host: parseHost(elements.findLast((element) => element.has('host'))?.get('host')),
     port: undefined,
     prefix,
   }
@@ -54,7 +54,7 @@ function readForwarded(value: string | string[], prefix: string): ProxyHeaders {
  * Parses a `Forwarded` element, such as `for="[2001:db8::7]:4711";proto=https`. No valid value
  * contains a comma or a semicolon.
  */
-function parametersOf(element: string): ReadonlyMap<string, string> {
+function parseParameters(element: string): ReadonlyMap<string, string> {
   const parameters = new Map<string, string>()
   for (const pair of element.split(';')) {
     const [name = '', value = ''] = pair.trim().split('=')
@@ -63,10 +63,10 @@ function parametersOf(element: string): ReadonlyMap<string, string> {
   return parameters
 }
 
-const NONE: readonly string[] = []
+const EMPTY_LIST: readonly string[] = []
 
-function listOf(value: string | string[] | undefined): readonly string[] {
-  if (value === undefined) return NONE
+function parseList(value: string | string[] | undefined): readonly string[] {
+  if (value === undefined) return EMPTY_LIST
   return String(value)
     .split(',')
     .map((item) => item.trim())
@@ -84,19 +84,22 @@ export function addressOf(node: string): string {
 }
 
 /** Parses a forwarded scheme. Traefik sends `ws` or `wss` for WebSockets. */
-function schemeOf(value: string | undefined): ProxyHeaders['scheme'] {
+function parseScheme(value: string | undefined): ProxyHeaders['scheme'] {
   if (value === undefined) return undefined
   if (/^(?:https|wss)$/i.test(value)) return 'https'
   return /^(?:http|ws)$/i.test(value) ? 'http' : undefined
 }
 
-function hostOf(value: string | undefined): string | undefined {
+function parseHost(value: string | undefined): string | undefined {
   return value && isHost(value) ? value : undefined
 }
 
-function portOf(value: string | undefined): string | undefined {
-  return value && /^[1-9]\d{0,4}$/.test(value) && Number(value) <= 65_535 ? value : undefined
+function parsePort(value: string | undefined): string | undefined {
+  if (value === undefined || !/^[1-9]\d{0,4}$/.test(value)) return undefined
+  return Number(value) <= PORT_MAX ? value : undefined
 }
+
+const PORT_MAX = 65_535
 
 /**
  * Pattern for a safe prefix. Prefixes end up in redirects and cookies, so they must not contain
@@ -105,9 +108,9 @@ function portOf(value: string | undefined): string | undefined {
 const PREFIX = /^(?:\/(?!(?:\.|%2e){1,2}(?:\/|$))[\w.~%!$&'()*+=:@-]+)*$/i
 
 /** Joins the listed prefixes, since each proxy in a chain may have stripped one. */
-function prefixOf(value: string | string[] | undefined): string {
+function parsePrefix(value: string | string[] | undefined): string {
   if (value === undefined) return ''
-  const prefix = listOf(value)
+  const prefix = parseList(value)
     .map((part) => part.replace(/\/$/, ''))
     .join('')
   return PREFIX.test(prefix) ? prefix : ''

@@ -58,7 +58,9 @@ function publicUrl(url: string, mount: Mount): string {
   if (path.startsWith('/')) return publicPath(path, mount) + rest
   // A client at `/shop` would resolve a relative URL against `/`, outside the program's prefix.
   const isAtPrefix = mount.path === mount.prefix
-  return isAtPrefix ? `${mount.client.prefix}${mount.prefix}/${url.replace(/^\.\//, '')}` : url
+  if (!isAtPrefix) return url
+  const relativeUrl = url.replace(/^\.\//, '')
+  return `${mount.client.prefix}${mount.prefix}/${relativeUrl}`
 }
 
 /**
@@ -72,15 +74,15 @@ function publicOrigin(
   if (scheme !== undefined && scheme !== 'http' && scheme !== 'https') return undefined
   const publicAuthority = publicAuthorityOf(client)
   const ownAuthorities = [publicAuthority, client.publicHost, client.host]
-  for (const name of LOOPBACK) ownAuthorities.push(`${name}:${port}`)
-  if (!ownAuthorities.map(normalizeAuthority).includes(normalizeAuthority(authority)))
-    return undefined
+  for (const name of LOOPBACK_HOSTS) ownAuthorities.push(`${name}:${port}`)
+  const isOwn = ownAuthorities.map(normalizeAuthority).includes(normalizeAuthority(authority))
+  if (!isOwn) return undefined
   // The program redirects a plain HTTP client to HTTPS, so keep that scheme.
   if (scheme === 'https' && client.scheme === 'http') return `https://${authority}`
   return `${client.scheme}://${publicAuthority}`
 }
 
-const LOOPBACK = ['127.0.0.1', 'localhost', '0.0.0.0', '[::1]']
+const LOOPBACK_HOSTS = ['127.0.0.1', 'localhost', '0.0.0.0', '[::1]']
 
 /**
  * Normalizes an authority. Drops ports 80 and 443, since programs add the default port of whichever
@@ -97,7 +99,8 @@ export function publicAuthorityOf({
   publicPort,
 }: Pick<Mount['client'], 'scheme' | 'publicHost' | 'publicPort'>): string {
   const name = publicHost.replace(/:\d*$/, '')
-  return publicPort === (scheme === 'https' ? '443' : '80') ? name : `${name}:${publicPort}`
+  const defaultPort = scheme === 'https' ? '443' : '80'
+  return publicPort === defaultPort ? name : `${name}:${publicPort}`
 }
 
 /**
@@ -117,12 +120,15 @@ function publicPath(path: string, mount: Mount): string {
  */
 function matchesRoute(path: string, { route, routeOf }: Mount): boolean {
   const other = routeOf(path)
-  return other !== undefined && (other.path !== '/*' || other.blueprint === route.blueprint)
+  if (other === undefined) return false
+  return other.path !== '/*' || other.blueprint === route.blueprint
 }
 
 function isWithin(path: string, prefix: string): boolean {
+  if (!path.startsWith(prefix)) return false
+  const nextCharacter = path[prefix.length]
   // Servlet containers append `;jsessionid=…`.
-  return path.startsWith(prefix) && '/;'.includes(path[prefix.length] ?? '/')
+  return nextCharacter === undefined || nextCharacter === '/' || nextCharacter === ';'
 }
 
 /** Rewrites the URL in a `Refresh` value, such as `5; url=/login`. */
@@ -154,7 +160,8 @@ function publicCookie(cookie: string, mount: Mount): string {
   return cookie.replace(COOKIE_PATH, (_, attribute: string, cookiePath: string) => {
     const path = publicPath(cookiePath, mount)
     // Drop the trailing slash: the cookie path `/shop/` would not match `/shop` itself.
-    return attribute + (cookiePath === '/' && path !== '/' ? path.slice(0, -1) : path)
+    const isPrefixedRoot = cookiePath === '/' && path !== '/'
+    return attribute + (isPrefixedRoot ? path.slice(0, -1) : path)
   })
 }
 

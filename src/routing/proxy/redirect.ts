@@ -36,7 +36,8 @@ export function needsTrailingSlash(
   prefix: string,
   accept = '',
 ): boolean {
-  if (path !== prefix || (method !== 'GET' && method !== 'HEAD')) return false
+  if (path !== prefix) return false
+  if (method !== 'GET' && method !== 'HEAD') return false
   return /\btext\/html\b/i.test(accept) && !accept.startsWith(JAVA_ACCEPT)
 }
 

@@ -5,7 +5,8 @@ const HEADERS_MAX = 100
 const HOP_HEADERS_MAX = 16
 
 /**
- * Maximum size of a request head. It equals HAProxy's limit and Node's default, which slices use.
+ * Maximum size of a request head. It equals HAProxy's limit, and Node's default limit, which slices
+ * use.
  */
 export const HEAD_BYTES_MAX = 16 * 1_024
 
@@ -36,13 +37,9 @@ export function findRequestFault(
     return [400, 'HTTP/1.0 does not support chunked encoding.']
   }
   const headersMax = isFromRouter ? HEADERS_MAX + HOP_HEADERS_MAX : HEADERS_MAX
-  if (rawHeaders.length > 2 * headersMax)
-    return [431, `There are more than ${HEADERS_MAX} headers.`]
-  let hostCount = 0
-  for (let at = 0; at < rawHeaders.length; at += 2) {
-    const name = rawHeaders[at] as string
-    if (name.length === 4 && name.toLowerCase() === 'host') hostCount++
-  }
+  const headerCount = rawHeaders.length / 2
+  if (headerCount > headersMax) return [431, `There are more than ${HEADERS_MAX} headers.`]
+  const hostCount = countHostHeaders(rawHeaders)
   if (hostCount > 1) return [400, 'The request has more than one Host header.']
   if (httpVersion === '1.1') {
     if (hostCount === 0) return [400, 'The request has no Host header.']
@@ -50,5 +47,16 @@ export function findRequestFault(
       return [417, 'The only supported Expect value is 100-continue.']
     }
   }
-  return isHost(headers.host ?? '') ? undefined : [400, 'The host is not valid.']
+  if (!isHost(headers.host ?? '')) return [400, 'The host is not valid.']
+  return undefined
+}
+
+/** Counts the `Host` headers. `rawHeaders` has alternating names and values. */
+function countHostHeaders(rawHeaders: readonly string[]): number {
+  let count = 0
+  for (let at = 0; at < rawHeaders.length; at += 2) {
+    const name = rawHeaders[at] as string
+    if (name.length === 'host'.length && name.toLowerCase() === 'host') count++
+  }
+  return count
 }

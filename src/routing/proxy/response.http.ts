@@ -52,14 +52,14 @@ export type ResponseProgress = 'more' | 'whole' | 'surplus' | 'nonsense' | 'refu
 const HEAD_BYTES_MAX = 64 * 1_024
 
 /** Size up to which pieces are written as strings, which Node sends in one write with the head. */
-const SMALL_BYTES = 4 * 1_024
+const STRING_WRITE_BYTES_MAX = 4 * 1_024
 
 const BLANK_LINE = Buffer.from('\r\n\r\n')
 
 /** Streams a program's response to the client. */
 export class ProxyResponse {
   readonly #upstreamRequest: UpstreamRequest
-  readonly #program: Duplex
+  readonly #programSocket: Duplex
   /** Bytes received so far of an incomplete head. */
   #partialHead: Buffer | undefined
   #head: ResponseHead | undefined
@@ -71,7 +71,7 @@ export class ProxyResponse {
 
   constructor(upstreamRequest: UpstreamRequest, program: Duplex) {
     this.#upstreamRequest = upstreamRequest
-    this.#program = program
+    this.#programSocket = program
   }
 
   /** The response head. Undefined until it has been sent to the client. */
@@ -119,13 +119,15 @@ export class ProxyResponse {
       if (expects !== 'upgrade') return 'nonsense'
       this.#head = head
       const clientHead = upgradeHead(this.#upstreamRequest, head)
-      this.#writeToTunnel = tunnel(response, this.#program, clientHead)
+      this.#writeToTunnel = tunnel(response, this.#programSocket, clientHead)
       this.#writeToTunnel(rest)
       return 'more'
     }
     if (head.status === 503 && this.#upstreamRequest.retryElsewhere?.()) return 'refused'
-    if (!sendHead(this.#upstreamRequest, head)) return 'nonsense'
-    if (head.status < 200) return rest.length > 0 ? this.#processHead(rest) : 'more'
+    const isSent = sendHead(this.#upstreamRequest, head)
+    if (!isSent) return 'nonsense'
+    const isInterim = head.status < 200
+    if (isInterim) return rest.length > 0 ? this.#processHead(rest) : 'more'
     this.#head = head
     if (head.body === 'chunked') this.#chunks = new ChunkedBody()
     else if (head.body !== 'until-close') this.#remainingBytes = head.body
@@ -140,12 +142,12 @@ export class ProxyResponse {
       return 'more'
     }
     if (this.#chunks !== undefined) {
-      const part = this.#chunks.take(bytes)
-      if (part === undefined) return 'nonsense'
-      for (const data of part.data) this.#writeBody(data)
+      const decoded = this.#chunks.take(bytes)
+      if (decoded === undefined) return 'nonsense'
+      for (const data of decoded.data) this.#writeBody(data)
       if (!this.#chunks.isDone) return 'more'
       this.end()
-      return part.taken === bytes.length ? 'whole' : 'surplus'
+      return decoded.taken === bytes.length ? 'whole' : 'surplus'
     }
     if (bytes.length < this.#remainingBytes) {
       this.#remainingBytes -= bytes.length
@@ -161,15 +163,15 @@ export class ProxyResponse {
     const { response } = this.#upstreamRequest
     if (bytes.length === 0) return
     const hasRoom = response.write(copyForWrite(bytes), 'latin1')
-    if (hasRoom || this.#program.isPaused()) return
-    this.#program.pause()
-    response.once('drain', () => this.#program.resume())
+    if (hasRoom || this.#programSocket.isPaused()) return
+    this.#programSocket.pause()
+    response.once('drain', () => this.#programSocket.resume())
   }
 }
 
 /** Copies `bytes`, so that they stay valid until they have been written to the client. */
 function copyForWrite(bytes: Buffer): string | Buffer {
-  return bytes.length <= SMALL_BYTES ? bytes.toString('latin1') : Buffer.from(bytes)
+  return bytes.length <= STRING_WRITE_BYTES_MAX ? bytes.toString('latin1') : Buffer.from(bytes)
 }
 
 /** Formats the head of a 101 response for the client, including the terminating blank line. */
@@ -198,7 +200,8 @@ function sendHead(upstreamRequest: UpstreamRequest, head: ResponseHead): boolean
     }
     return true
   } catch {
-    // Node may already have marked the response as having no body.
+    // Close the connection after the error response, since Node may already have marked the
+    // response as having no body.
     response.shouldKeepAlive = false
     return false
   }

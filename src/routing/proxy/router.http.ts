@@ -38,13 +38,13 @@ const HANDSHAKE_TIMEOUT_MS = 10_000
  */
 const CONNECTIONS_MAX = 10_000
 
-const OPTIONS = {
+const SERVER_OPTIONS = {
   noDelay: true,
   maxHeaderSize: HEAD_BYTES_MAX,
   headersTimeout: HEADERS_TIMEOUT_MS,
   requestTimeout: 0,
-  // Node would reject a missing `Host` without a reason or a log line. `findRequestFault` provides
-  // both.
+  // Node would reject a request without `Host` silently. `findRequestFault` rejects it with an
+  // explanation and a log line.
   requireHostHeader: false,
   optimizeEmptyRequests: true,
   // Node would set and clear this timer for each request. `ClientConnections` closes idle
@@ -54,7 +54,7 @@ const OPTIONS = {
     isWebSocketUpgrade(request) || isLinkUpgrade(request),
 }
 
-/** The internal host of a caller that is not a blueprint. No route has this host. */
+/** Internal host for callers that are not a blueprint. No route has this host. */
 const UNKNOWN_CALLER = ':'
 
 /** A request as it is matched against the routes. */
@@ -71,7 +71,7 @@ export class HttpRouter {
   readonly #routerSockets = new WeakSet<Socket>()
   readonly #clients = new ClientConnections()
   readonly #forwarder: Forwarder
-  readonly #server = this.#configure(createServer(OPTIONS))
+  readonly #server = this.#configure(createServer(SERVER_OPTIONS))
   #secureServer: SecureServer | undefined
   #internalServer: Server | undefined
   /** Connections to the internal listener. */
@@ -82,7 +82,7 @@ export class HttpRouter {
   #table: RouteTable = { version: '', routes: [], hop: '' }
   #finder = new RouteFinder([])
   #edge: Edge = DEFAULT_EDGE
-  #challenge: Match | undefined
+  #acmeMatch: Match | undefined
   #certificates = new HostCertificates([])
   #proxies = new TrustedProxies()
   /** Requests that are queued until the first routes arrive. */
@@ -112,8 +112,8 @@ export class HttpRouter {
 
   /** Traffic counters. The caller adds the `run` id. */
   get traffic(): Omit<TrafficReport, 'run'> {
-    const { ejected, answered } = this.#forwarder
-    return { ejected, answered, traffic: this.#stats.traffic }
+    const { ejected, instanceTraffic } = this.#forwarder
+    return { ejected, answered: instanceTraffic, traffic: this.#stats.traffic }
   }
 
   /** Starts listening, and resolves with the port. Rejects with the system error on failure. */
@@ -138,7 +138,7 @@ export class HttpRouter {
   async listenWithTls(address: ListenOptions & { readonly fd?: number }): Promise<number> {
     const find = (host: string, socket: TLSSocket) => this.#certificates.find(host, socket)
     const server = createSecureServer({
-      ...OPTIONS,
+      ...SERVER_OPTIONS,
       handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
       SNICallback(this: TLSSocket, host, done) {
         done(null, find(host, this))
@@ -152,7 +152,7 @@ export class HttpRouter {
 
   /** Starts the loopback listener for internal routes, and resolves with its port. */
   listenInternally(address: ListenOptions & { readonly fd?: number }): Promise<number> {
-    const server = this.#configure(createServer(OPTIONS))
+    const server = this.#configure(createServer(SERVER_OPTIONS))
     server.on('connection', (socket) => this.#internalSockets.add(socket))
     this.#internalServer = server
     return listen(server, address)
@@ -163,7 +163,8 @@ export class HttpRouter {
     this.#table = table
     this.#finder = new RouteFinder(table.routes)
     this.#useEdge(table.edge ?? DEFAULT_EDGE)
-    const routes = [...table.routes, ...(this.#challenge ? [this.#challenge.route] : [])]
+    const routes = [...table.routes]
+    if (this.#acmeMatch !== undefined) routes.push(this.#acmeMatch.route)
     this.#forwarder.use({ ...table, routes }, this.#finder)
     this.#stats.use(routes)
     const queued = this.#queued
@@ -186,7 +187,7 @@ export class HttpRouter {
   #useEdge(edge: Edge): void {
     if (edge.version === this.#edge.version) return
     this.#edge = edge
-    this.#challenge = edge.acmePort === undefined ? undefined : challengeMatch(edge.acmePort)
+    this.#acmeMatch = edge.acmePort === undefined ? undefined : challengeMatch(edge.acmePort)
     this.#stats.log = edge.logsRequests ? this.#accessLog : undefined
     this.#proxies = new TrustedProxies(edge.trustedProxies)
     this.#certificates = new HostCertificates(edge.certificates)
@@ -203,9 +204,9 @@ export class HttpRouter {
     server.on('checkContinue', (request, response) => this.#enqueue(request, response, 'continue'))
     server.on('checkExpectation', (request, response) => this.#enqueue(request, response))
     server.on('clientError', (error, socket) => this.#refuseUnparsable(error, socket as Socket))
-    server.on('upgrade', (request, socket: Socket, first) => {
+    server.on('upgrade', (request, socket: Socket, bytesAfterHead) => {
       socket.on('error', () => {})
-      socket.unshift(first)
+      socket.unshift(bytesAfterHead)
       if (isLinkUpgrade(request)) return this.#acceptLink(socket)
       const response = new ServerResponse(request)
       response.shouldKeepAlive = false
@@ -237,15 +238,16 @@ export class HttpRouter {
       })
       return
     }
-    const given = parseTarget(request.url ?? '')
-    if (given?.host !== undefined) request.headers.host = given.host
+    const requestedTarget = parseTarget(request.url ?? '')
+    if (requestedTarget?.host !== undefined) request.headers.host = requestedTarget.host
     const mayBeRouter = this.links.allowsUnencrypted || this.#routerSockets.has(request.socket)
-    const sender = clientOf(request, mayBeRouter ? this.#table.hop : '', this.#proxies)
+    const acceptedHop = mayBeRouter ? this.#table.hop : ''
+    const sender = clientOf(request, acceptedHop, this.#proxies)
     // Store the id on the request, so that the router's own error responses include it too.
     request.headers['x-request-id'] = sender.requestId
-    const { client, target, internalHost } = this.#scopeOf(request, sender, given)
+    const { client, target, internalHost } = this.#scopeOf(request, sender, requestedTarget)
     const { method = '', headers } = request
-    const match = target && this.#find(method, target.path, headers.host, internalHost)
+    const match = target && this.#findMatch(method, target.path, headers.host, internalHost)
     const body = bodyFramingOf(request)
     const incoming = { request, response, client, body, expects, programs: [], internalHost }
     this.#stats.begin(incoming, match?.route)
@@ -255,8 +257,8 @@ export class HttpRouter {
       headers,
       client.isRouter,
     )
-    const httpsUrl =
-      target && internalHost === undefined ? this.#httpsUrlOf(client, target) : undefined
+    const isPublic = internalHost === undefined
+    const httpsUrl = target && isPublic ? this.#httpsUrlOf(client, target) : undefined
     if (target === undefined) {
       refuse(response, 400, 'The target of the request is not a valid path.')
     } else if (fault !== undefined) {
@@ -299,14 +301,17 @@ export class HttpRouter {
     if (socket.writableEnded && error.code?.startsWith('HPE_')) return
     const unparsable = unparsableRequestOf(error)
     // Browsers open connections that they never use.
-    if (unparsable === undefined || socket.bytesRead === 0) socket.destroy()
-    else if (this.#clients.refuse(socket, unparsable.response)) {
-      this.#stats.recordUnparsable(unparsable, socket)
+    const isUnused = socket.bytesRead === 0
+    if (unparsable === undefined || isUnused) {
+      socket.destroy()
+      return
     }
+    const isRefused = this.#clients.refuse(socket, unparsable.response)
+    if (isRefused) this.#stats.recordUnparsable(unparsable, socket)
   }
 
   /** Finds the route for a request. ACME challenges take precedence over the host's routes. */
-  #find(
+  #findMatch(
     method: string,
     path: string,
     host: string | undefined,
@@ -314,8 +319,8 @@ export class HttpRouter {
   ): Match | undefined {
     if (internalHost !== undefined)
       return this.#finder.restrictedTo(internalHost).find(method, path)
-    if (this.#challenge !== undefined && path.startsWith(ACME_CHALLENGE_PREFIX))
-      return this.#challenge
+    if (this.#acmeMatch !== undefined && path.startsWith(ACME_CHALLENGE_PREFIX))
+      return this.#acmeMatch
     return this.#finder.find(method, path, host)
   }
 

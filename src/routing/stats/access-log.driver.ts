@@ -7,7 +7,7 @@ const LINES_PER_SECOND = 1_000
 /** Flush interval. A separate write for each line would take longer than the request. */
 const FLUSH_MS = 200
 
-/** Most output that is buffered while the runner is slow to read it. */
+/** Maximum output that is buffered while the runner is slow to read it. */
 const BUFFERED_BYTES_MAX = 1_024 * 1_024
 
 /**
@@ -17,15 +17,15 @@ const BUFFERED_BYTES_MAX = 1_024 * 1_024
 export class AccessLog {
   #text = ''
   #lineBudget = LINES_PER_SECOND
-  #flushedMs = performance.now()
-  #omitted = 0
+  #lastFlushMs = performance.now()
+  #droppedLines = 0
   #timer: NodeJS.Timeout | undefined
 
   /** Appends the line that `format` returns, unless the rate limit is reached. Adds the newline. */
   write(format: () => string): void {
     this.#timer ??= setTimeout(() => this.#flush(), FLUSH_MS).unref()
     if (this.#lineBudget < 1) {
-      this.#omitted++
+      this.#droppedLines++
       return
     }
     this.#lineBudget--
@@ -42,13 +42,14 @@ export class AccessLog {
     // While stdout is backed up, the line budget is not refilled, so `#text` stays bounded.
     if (process.stdout.writableLength > BUFFERED_BYTES_MAX) return
     const nowMs = performance.now()
-    const refill = ((nowMs - this.#flushedMs) / 1_000) * LINES_PER_SECOND
+    const refill = ((nowMs - this.#lastFlushMs) / 1_000) * LINES_PER_SECOND
     this.#lineBudget = Math.min(this.#lineBudget + refill, LINES_PER_SECOND)
-    this.#flushedMs = nowMs
-    const omitted = this.#omitted
-    const summary = omitted === 0 ? '' : `{"level":"info","message":"${omitted} more requests"}\n`
-    if (this.#text + summary !== '') process.stdout.write(this.#text + summary)
+    this.#lastFlushMs = nowMs
+    const dropped = this.#droppedLines
+    const summary = dropped === 0 ? '' : `{"level":"info","message":"${dropped} more requests"}\n`
+    const output = this.#text + summary
+    if (output !== '') process.stdout.write(output)
     this.#text = ''
-    this.#omitted = 0
+    this.#droppedLines = 0
   }
 }

@@ -35,13 +35,13 @@ export class RequestStats {
 
   /** Replaces the routes. Routes that remain keep their counters. */
   use(routes: readonly Route[]): void {
-    const known = new Map(this.traffic.map((each) => [trafficKey(each), each]))
+    const previous = new Map(this.traffic.map((traffic) => [trafficKey(traffic), traffic]))
     this.#byRoute = new Map(
       routes.map((route) => {
         const { method, host = '', path, blueprint, slice } = route
         const methodPrefix = method === undefined ? '' : `${method}:`
-        const fresh = newTraffic(`${methodPrefix}${host}${path}`, blueprint, slice)
-        return [route, known.get(trafficKey(fresh)) ?? fresh]
+        const empty = newTraffic(`${methodPrefix}${host}${path}`, blueprint, slice)
+        return [route, previous.get(trafficKey(empty)) ?? empty]
       }),
     )
   }
@@ -54,7 +54,8 @@ export class RequestStats {
     const { request, response, client, expects } = tracked
     // A request from another router was already counted there.
     if (client.isRouter) return
-    const traffic = (route && this.#byRoute.get(route)) ?? this.#unrouted
+    const routeTraffic = route === undefined ? undefined : this.#byRoute.get(route)
+    const traffic = routeTraffic ?? this.#unrouted
     const { socket } = request
     const startMs = performance.now()
     const sentBefore = socket.bytesWritten
@@ -67,7 +68,7 @@ export class RequestStats {
       const completion = { status: statusOf(response, expects), seconds, sentBytes }
       traffic.underWay--
       traffic.retries += Math.max(0, tracked.programs.length - 1)
-      count(traffic, completion)
+      recordCompletion(traffic, completion)
       this.log?.write(() => formatLine(traffic, tracked, completion))
     }
     // An upgraded socket is detached from its response, so wait for the socket to close.
@@ -80,27 +81,33 @@ export class RequestStats {
     const { requestId, method, path, status, detail } = request
     const sentBytes = request.response.length
     const remote = addressOf(socket.remoteAddress ?? '')
-    count(this.#unrouted, { status, seconds: 0, sentBytes })
+    recordCompletion(this.#unrouted, { status, seconds: 0, sentBytes })
     const fields = { requestId, method, path, status, sentBytes, remote, detail }
     this.log?.write(() => JSON.stringify({ level: 'info', message: 'request', ...fields }))
   }
 }
 
-function count(traffic: RouteTraffic, { status, seconds, sentBytes }: Completion): void {
+function recordCompletion(traffic: RouteTraffic, { status, seconds, sentBytes }: Completion): void {
   const { requests, durations } = traffic
   traffic.seconds += seconds
   traffic.sentBytes += sentBytes
   const statusClass = Math.floor(status / 100)
   requests[statusClass] = (requests[statusClass] ?? 0) + 1
-  const found = DURATIONS_S.findIndex((limit) => seconds <= limit)
-  const bucket = found < 0 ? DURATIONS_S.length : found
+  const bucket = durationBucketOf(seconds)
   durations[bucket] = (durations[bucket] ?? 0) + 1
+}
+
+/** Returns the index of a duration's histogram bucket. The last bucket has no upper limit. */
+function durationBucketOf(seconds: number): number {
+  const index = DURATIONS_S.findIndex((limit) => seconds <= limit)
+  return index < 0 ? DURATIONS_S.length : index
 }
 
 /** Returns the status to log. A client that disconnected early gets 499, as in nginx. */
 function statusOf(response: ServerResponse, expects: Expectation | undefined): number {
   if (response.headersSent) return response.statusCode
-  return expects === 'upgrade' && response.socket === null ? 101 : 499
+  const isUpgraded = expects === 'upgrade' && response.socket === null
+  return isUpgraded ? 101 : 499
 }
 
 /**
@@ -122,10 +129,15 @@ function formatLine(
     host: headers.host,
     path: url.replace(/\?.*$/s, ''),
     status,
-    durationMs: Math.round(seconds * 1e5) / 100,
+    durationMs: toRoundedMs(seconds),
     sentBytes,
     remote: address,
     ...(route !== '' && { route, slice: `${blueprint}.${slice}`, program: programs.at(-1) }),
     ...(programs.length > 1 && { tried: programs.slice(0, -1) }),
   })
+}
+
+/** Converts seconds to milliseconds with two decimal places. */
+function toRoundedMs(seconds: number): number {
+  return Math.round(seconds * 100_000) / 100
 }

@@ -15,7 +15,7 @@ export class HostCertificates {
 
   constructor(certificates: readonly Certificate[]) {
     const contexts = new Map<Certificate, SecureContext>()
-    const contextOf = (certificate: Certificate) => {
+    const getOrCreateContext = (certificate: Certificate) => {
       const { chain: cert, key } = certificate
       const context = contexts.get(certificate) ?? createSecureContext({ cert, key })
       contexts.set(certificate, context)
@@ -23,9 +23,12 @@ export class HostCertificates {
     }
     for (const [name, best] of bestByName(certificates)) {
       const ecdsa = best.find(isEcdsa)
-      const other = best.find((each) => each !== ecdsa) ?? ecdsa
+      const other = best.find((certificate) => certificate !== ecdsa) ?? ecdsa
       if (other === undefined) continue
-      this.#contextsByHost.set(name, { ecdsa: ecdsa && contextOf(ecdsa), other: contextOf(other) })
+      this.#contextsByHost.set(name, {
+        ecdsa: ecdsa && getOrCreateContext(ecdsa),
+        other: getOrCreateContext(other),
+      })
     }
     const [first] = certificates
     if (first === undefined) return
@@ -37,11 +40,14 @@ export class HostCertificates {
     return this.#contextsFor(host) !== undefined
   }
 
-  /** Returns the TLS context for a handshake in progress, preferring ECDSA if the client has it. */
+  /**
+   * Returns the TLS context for a handshake in progress. Prefers ECDSA if the client supports it.
+   */
   find(host: string, socket: TLSSocket): SecureContext | undefined {
     const hostContexts = this.#contextsFor(host)
     const supportsEcdsa = socket.getSharedSigalgs().some((name) => name.startsWith('ECDSA'))
-    return supportsEcdsa ? (hostContexts?.ecdsa ?? hostContexts?.other) : hostContexts?.other
+    if (supportsEcdsa && hostContexts?.ecdsa !== undefined) return hostContexts.ecdsa
+    return hostContexts?.other
   }
 
   /** Looks up the exact name, then its wildcard. A wildcard matches one DNS label. */
@@ -62,10 +68,11 @@ function bestByName(certificates: readonly Certificate[]): ReadonlyMap<string, C
   const sorted = [...certificates].sort(
     (a, b) => b.untilMs - a.untilMs || b.chain.length - a.chain.length,
   )
-  for (const each of sorted) {
-    for (const name of each.names) {
-      const known = byName.get(name) ?? []
-      if (known.every(({ kind }) => kind !== each.kind)) byName.set(name, [...known, each])
+  for (const certificate of sorted) {
+    for (const name of certificate.names) {
+      const chosen = byName.get(name) ?? []
+      const hasKeyType = chosen.some(({ kind }) => kind === certificate.kind)
+      if (!hasKeyType) byName.set(name, [...chosen, certificate])
     }
   }
   return byName

@@ -1,5 +1,6 @@
 import type { InstanceTraffic, Route, Target } from '../../slice/route-table/index.ts'
 import { type Candidate, choose } from './choice.ts'
+import type { Address } from './connection.tcp.ts'
 import { mayEject } from './ejection.ts'
 import { RetryBudget } from './retry-budget.ts'
 import type { RouterLinks } from './router-links.tcp.ts'
@@ -32,8 +33,9 @@ export type RoutingHints = {
 }
 
 /** The local and remote programs that run one version of a slice. */
-type Version = { readonly here: readonly Program[]; readonly elsewhere: readonly Program[] }
+type Version = { readonly local: readonly Program[]; readonly remote: readonly Program[] }
 
+/** The programs of a route. `local` and `remote` belong to the stable version. */
 type Programs = Version & {
   readonly canary: Version
   readonly leaving: readonly Program[]
@@ -41,7 +43,7 @@ type Programs = Version & {
   readonly budget: RetryBudget
 }
 
-const POLL_INTERVAL_MS = 250
+const TICK_MS = 250
 
 /** Tracks the programs and connections of each route, and chooses a program for each request. */
 export class Balancer {
@@ -51,10 +53,10 @@ export class Balancer {
   readonly #upstreams = new Map<string, Upstream>()
   readonly #budgets = new Map<string, RetryBudget>()
   #programs = new Map<Route, Programs>()
-  readonly #sweeper = setInterval(() => {
-    for (const upstream of this.#upstreams.values()) upstream.tick(POLL_INTERVAL_MS)
-    for (const budget of this.#budgets.values()) budget.tick(POLL_INTERVAL_MS)
-  }, POLL_INTERVAL_MS).unref()
+  readonly #tickTimer = setInterval(() => {
+    for (const upstream of this.#upstreams.values()) upstream.tick(TICK_MS)
+    for (const budget of this.#budgets.values()) budget.tick(TICK_MS)
+  }, TICK_MS).unref()
 
   constructor(log: Log | undefined, random: () => number, links: RouterLinks) {
     this.#links = links
@@ -71,18 +73,18 @@ export class Balancer {
     return [...this.#upstreams.values()].filter(({ isEjected }) => isEjected).length
   }
 
-  get answered(): readonly InstanceTraffic[] {
-    return [...this.#upstreams.values()].flatMap(({ isRouter, name, answered }) =>
-      isRouter ? [] : { instance: instanceIn(name), ...answered },
+  get instanceTraffic(): readonly InstanceTraffic[] {
+    return [...this.#upstreams.values()].flatMap(({ isRouter, name, stats }) =>
+      isRouter ? [] : { instance: instanceOfKey(name), ...stats },
     )
   }
 
   /** Replaces the routes. Requests in flight are not affected. */
   use(routes: readonly Route[]): void {
     this.#programs = new Map(routes.map((route) => [route, this.#buildPrograms(route)]))
-    const known = new Set(routes.flatMap(targetsOf).map(upstreamKey))
+    const routedKeys = new Set(routes.flatMap(targetsOf).map(upstreamKey))
     for (const [name, upstream] of this.#upstreams) {
-      if (known.has(name)) continue
+      if (routedKeys.has(name)) continue
       upstream.close()
       if (upstream.inFlight === 0) this.#upstreams.delete(name)
     }
@@ -103,8 +105,8 @@ export class Balancer {
     if (programs === undefined) return undefined
     const { canary, leaving } = programs
     const versions = hints.isForCanary ? [canary, programs] : [programs, canary]
-    const groups = versions.flatMap(({ here, elsewhere }) =>
-      hints.isFromRouter ? [here] : [here, elsewhere],
+    const groups = versions.flatMap(({ local, remote }) =>
+      hints.isFromRouter ? [local] : [local, remote],
     )
     const { stickyInstance } = hints
     if (stickyInstance !== undefined) {
@@ -120,73 +122,69 @@ export class Balancer {
   }
 
   close(): void {
-    clearInterval(this.#sweeper)
+    clearInterval(this.#tickTimer)
     for (const upstream of this.#upstreams.values()) upstream.close()
   }
 
   /** Returns the programs of a route. A retried request may hold a route from an older table. */
   #findPrograms(route: Route): Programs | undefined {
-    const isSame = ([it]: readonly [Route, Programs]) =>
-      it.path === route.path &&
-      it.host === route.host &&
-      it.method === route.method &&
-      sliceOf(it) === sliceOf(route)
-    return this.#programs.get(route) ?? [...this.#programs].find(isSame)?.[1]
+    const programs = this.#programs.get(route)
+    if (programs !== undefined) return programs
+    const currentRoute = [...this.#programs.keys()].find((other) => isSameRoute(other, route))
+    return currentRoute && this.#programs.get(currentRoute)
   }
 
   #buildPrograms(route: Route): Programs {
     const { targets, canary } = route
     return {
-      ...this.#buildVersion(targets, false),
-      canary: this.#buildVersion(canary?.targets ?? [], true),
-      leaving: this.#programsAt(targets.filter(isLeaving), false),
-      budget: this.#budgetOf(sliceOf(route)),
+      ...this.#buildVersion(targets, { isCanary: false }),
+      canary: this.#buildVersion(canary?.targets ?? [], { isCanary: true }),
+      leaving: this.#groupIntoPrograms(targets.filter(isLeaving), { isCanary: false }),
+      budget: this.#getOrCreateBudget(sliceOf(route)),
     }
   }
 
-  #buildVersion(targets: readonly Target[], isCanary: boolean): Version {
+  #buildVersion(targets: readonly Target[], { isCanary }: Pick<Program, 'isCanary'>): Version {
     const active = targets.filter((target) => !isLeaving(target))
+    const localTargets = active.filter((target) => 'port' in target)
+    const remoteTargets = active.filter((target) => 'router' in target)
     return {
-      here: this.#programsAt(
-        active.filter((target) => 'port' in target),
-        isCanary,
-      ),
-      elsewhere: this.#programsAt(
-        active.filter((target) => 'router' in target),
-        isCanary,
-      ),
+      local: this.#groupIntoPrograms(localTargets, { isCanary }),
+      remote: this.#groupIntoPrograms(remoteTargets, { isCanary }),
     }
   }
 
-  #programsAt(targets: readonly Target[], isCanary: boolean): readonly Program[] {
-    const byUpstream = Map.groupBy(targets, (target) => this.#upstreamOf(target))
+  /** Builds one program for each upstream of `targets`. */
+  #groupIntoPrograms(
+    targets: readonly Target[],
+    { isCanary }: Pick<Program, 'isCanary'>,
+  ): readonly Program[] {
+    const byUpstream = Map.groupBy(targets, (target) => this.#getOrCreateUpstream(target))
     return [...byUpstream].map(([upstream, group]) => programOf(upstream, group, isCanary))
   }
 
-  #budgetOf(slice: string): RetryBudget {
+  #getOrCreateBudget(slice: string): RetryBudget {
     const budget = this.#budgets.get(slice) ?? new RetryBudget()
     this.#budgets.set(slice, budget)
     return budget
   }
 
-  #upstreamOf(target: Target): Upstream {
+  #getOrCreateUpstream(target: Target): Upstream {
     const name = upstreamKey(target)
-    const known = this.#upstreams.get(name)
-    if (known !== undefined) return known
-    const { hostname, port } =
-      'port' in target ? { hostname: '127.0.0.1', port: target.port } : new URL(target.router)
-    const address = { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port || 80) }
-    const onFailing = () => this.#eject(name)
+    const existing = this.#upstreams.get(name)
+    if (existing !== undefined) return existing
+    const address = addressOf(target)
+    const onFailing = () => this.#ejectIfAllowed(name)
     const links = 'router' in target ? this.#links : undefined
     const upstream = new Upstream({ name, address, links, onFailing })
     this.#upstreams.set(name, upstream)
     return upstream
   }
 
-  #eject(name: string): void {
+  #ejectIfAllowed(name: string): void {
     const upstream = this.#upstreams.get(name)
-    const isAllowed = [...this.#programs.values()].some(({ here, elsewhere, canary }) => {
-      const programs = [...here, ...elsewhere, ...canary.here, ...canary.elsewhere]
+    const isAllowed = [...this.#programs.values()].some(({ local, remote, canary }) => {
+      const programs = [...local, ...remote, ...canary.local, ...canary.remote]
       const ejected = programs.filter(({ isEjected }) => isEjected).length
       const hasUpstream = programs.some((program) => program.upstream === upstream)
       return hasUpstream && mayEject(programs.length, ejected)
@@ -200,6 +198,19 @@ export class Balancer {
 
 function targetsOf({ targets, canary }: Route): readonly Target[] {
   return [...targets, ...(canary?.targets ?? [])]
+}
+
+function isSameRoute(a: Route, b: Route): boolean {
+  return (
+    a.path === b.path && a.host === b.host && a.method === b.method && sliceOf(a) === sliceOf(b)
+  )
+}
+
+function addressOf(target: Target): Address {
+  const { hostname, port } =
+    'port' in target ? { hostname: '127.0.0.1', port: target.port } : new URL(target.router)
+  // A URL puts an IPv6 address in brackets, and omits the default port.
+  return { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port || 80) }
 }
 
 function isLeaving(target: Target): boolean {
@@ -226,8 +237,9 @@ function sliceOf({ blueprint, slice }: Route): string {
   return `${blueprint}.${slice}`
 }
 
-function instanceIn(name: string): string {
-  return name.replace(/:\d+$/, '')
+/** Returns the instance id from the `upstreamKey` of a local target. */
+function instanceOfKey(key: string): string {
+  return key.replace(/:\d+$/, '')
 }
 
 /**

@@ -18,23 +18,25 @@ export function choose<Program extends Candidate>(
   tried: readonly object[],
   random: () => number,
 ): Program | undefined {
+  // The first pass considers healthy programs, and the second pass ejected programs.
   for (const isEjected of [false, true]) {
     for (const group of groups) {
       const eligible = group.filter(
-        (it) => it.isEjected === isEjected && !tried.includes(it.upstream),
+        (program) => program.isEjected === isEjected && !tried.includes(program.upstream),
       )
-      if (eligible.length > 0) return lessLoaded(eligible, random)
+      if (eligible.length > 0) return pickLessLoaded(eligible, random)
     }
   }
   return undefined
 }
 
-function lessLoaded<Program extends Candidate>(
+function pickLessLoaded<Program extends Candidate>(
   eligible: readonly Program[],
   random: () => number,
 ): Program | undefined {
   if (eligible.length === 1) return eligible[0]
   const index = Math.floor(random() * eligible.length)
+  // The step is between 1 and `length - 1`, so that the two candidates differ.
   const step = 1 + Math.floor(random() * (eligible.length - 1))
   const first = eligible[index]
   const second = eligible[(index + step) % eligible.length]

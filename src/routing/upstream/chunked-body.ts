@@ -28,13 +28,16 @@ export class ChunkedBody {
         if (this.#remainingBytes === 0) this.#state = 'data-end'
         continue
       }
-      const end = bytes.indexOf(LINE_FEED, at)
-      const until = end < 0 ? bytes.length : end + 1
-      if (until - at > LINE_LENGTH_MAX) return undefined
-      this.#line += String.fromCharCode(...bytes.subarray(at, until))
-      at = until
+      const lineFeedAt = bytes.indexOf(LINE_FEED, at)
+      const isLineComplete = lineFeedAt >= 0
+      const end = isLineComplete ? lineFeedAt + 1 : bytes.length
+      if (end - at > LINE_LENGTH_MAX) return undefined
+      this.#line += String.fromCharCode(...bytes.subarray(at, end))
+      at = end
       if (this.#line.length > LINE_LENGTH_MAX) return undefined
-      if (end >= 0 && !this.#processLine()) return undefined
+      if (!isLineComplete) break
+      const isValid = this.#processLine()
+      if (!isValid) return undefined
     }
     return { data, taken: at }
   }
@@ -45,7 +48,7 @@ export class ChunkedBody {
     const line = this.#line.slice(0, -2)
     this.#line = ''
     if (this.#state === 'size') {
-      const digits = SIZE.exec(line)?.[1]
+      const digits = SIZE_LINE.exec(line)?.[1]
       if (digits === undefined) return false
       this.#remainingBytes = Number.parseInt(digits, 16)
       this.#state = this.#remainingBytes === 0 ? 'trailer' : 'data'
@@ -55,7 +58,7 @@ export class ChunkedBody {
       this.#state = 'size'
       return line === ''
     }
-    if (line !== '') return TRAILER.test(line)
+    if (line !== '') return TRAILER_LINE.test(line)
     this.#state = 'done'
     return true
   }
@@ -64,9 +67,9 @@ export class ChunkedBody {
 /**
  * A chunk size line. Twelve hex digits fit a safe integer. Some servers pad the size with spaces.
  */
-const SIZE = /^0*([0-9a-f]{1,12})[ \t]*(?:;[\t -~\x80-\xff]*)?$/i
+const SIZE_LINE = /^0*([0-9a-f]{1,12})[ \t]*(?:;[\t -~\x80-\xff]*)?$/i
 
-const TRAILER = /^[\w!#$%&'*+.^`|~-]+:[\t -~\x80-\xff]*$/
+const TRAILER_LINE = /^[\w!#$%&'*+.^`|~-]+:[\t -~\x80-\xff]*$/
 
 /** Length limit of a chunk size line or a trailer line. Extensions and trailers are discarded. */
 const LINE_LENGTH_MAX = 16 * 1_024

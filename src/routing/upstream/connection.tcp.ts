@@ -20,7 +20,7 @@ export type ForwardOutcome =
   | 'nonsense'
   /** The program sent nothing for `SILENCE_MS`, or the route's deadline passed. */
   | 'silence'
-  /** The program is overloaded, and the request may be retried on another program. */
+  /** The program responded with 503, and the request is to be retried on another program. */
   | 'refused'
   /**
    * The request body is not valid input for the method (`no-json`), or exceeds the route's limit
@@ -32,7 +32,10 @@ export type ForwardOutcome =
 /** Connect timeout. A powered-off node does not refuse connections, so they would hang. */
 export const CONNECT_MS = 2_000
 
-/** Idle timeout. Most programs keep connections longer, and others say so in `Keep-Alive`. */
+/**
+ * Idle timeout. Most programs keep idle connections open longer, and the others announce their
+ * timeout in `Keep-Alive`.
+ */
 const IDLE_MS = 4_000
 
 /** Idle timeout between routers. It is longer because a new connection costs a TLS handshake. */
@@ -44,6 +47,12 @@ const SILENCE_MS = 300_000
 /** Read buffer shared by all sockets. Data is copied out of it before the next socket is read. */
 const READ_BUFFER = Buffer.allocUnsafeSlow(64 * 1_024)
 
+/** End of a chunked body: the empty chunk, without trailers. */
+const LAST_CHUNK = '0\r\n\r\n'
+
+/** End of an embedded body: a chunk with the enclosing object's `}`, then the last chunk. */
+const EMBEDDED_BODY_END = `1\r\n}\r\n${LAST_CHUNK}`
+
 /** A connection to a program that carries one request at a time. */
 export class Connection {
   /** True if the connection is a stream of a multiplexer. */
@@ -51,28 +60,31 @@ export class Connection {
   readonly isEncrypted: boolean
   readonly #socket: SocketLike
   readonly #idleTimer: IdleTimer
-  readonly #finished: (connection: Connection, outcome: ForwardOutcome) => void
+  readonly #onFinished: (connection: Connection, outcome: ForwardOutcome) => void
   #isOpen = true
   #hasConnected = false
   #hasFailed = false
   #upstreamRequest: UpstreamRequest | undefined
   #proxyResponse: ProxyResponse | undefined
-  #settle: (outcome: ForwardOutcome) => void = () => {}
+  #resolveOutcome: (outcome: ForwardOutcome) => void = () => {}
 
   /**
    * Connects to an address, or wraps a multiplexed stream or an open socket to another router.
-   * `finished` is called after each request.
+   * `onFinished` is called after each request.
    */
   constructor(
     destination: Address | MultiplexedStream | Socket,
-    finished: (connection: Connection, outcome: ForwardOutcome) => void,
+    onFinished: (connection: Connection, outcome: ForwardOutcome) => void,
   ) {
-    this.#finished = finished
+    this.#onFinished = onFinished
     this.isMultiplexed = 'receive' in destination
     this.isEncrypted = 'encrypted' in destination
-    const isOpen = 'receive' in destination || destination instanceof Socket
-    this.#socket = isOpen ? destination : this.#connect(destination)
-    if (isOpen) this.#socket.on('data', (bytes) => this.#onData(bytes))
+    if ('receive' in destination || destination instanceof Socket) {
+      this.#socket = destination
+      this.#socket.on('data', (bytes) => this.#onData(bytes))
+    } else {
+      this.#socket = this.#connect(destination)
+    }
     this.#hasConnected = !this.#socket.connecting
     this.#socket
       .on('connect', () => {
@@ -139,7 +151,7 @@ export class Connection {
       else this.#socket.once('connect', () => this.#sendBody(upstreamRequest))
     }
     return new Promise((resolve) => {
-      this.#settle = resolve
+      this.#resolveOutcome = resolve
     })
   }
 
@@ -160,14 +172,14 @@ export class Connection {
   #sendBody(upstreamRequest: UpstreamRequest): void {
     const { request, body, input, bodyBytesMax = Number.POSITIVE_INFINITY } = upstreamRequest
     const socket = this.#socket
-    let received = 0
+    let receivedBytes = 0
     // After the request has finished, the rest of the body is read and discarded.
     const isCurrent = () => this.#upstreamRequest === upstreamRequest
     if (!isCurrent()) return
     request.on('data', (chunk: Buffer) => {
       if (!isCurrent()) return
-      received += chunk.length
-      if (received > bodyBytesMax) {
+      receivedBytes += chunk.length
+      if (receivedBytes > bodyBytesMax) {
         this.#finish('too-large')
         return
       }
@@ -187,18 +199,25 @@ export class Connection {
     request.on('end', () => {
       if (!isCurrent()) return
       if (input?.isComplete === false) this.#finish('no-json')
-      else if (input?.isEmbedded) socket.write('1\r\n}\r\n0\r\n\r\n', 'latin1')
-      else if (body === 'chunked') socket.write('0\r\n\r\n', 'latin1')
+      else if (input?.isEmbedded) socket.write(EMBEDDED_BODY_END, 'latin1')
+      else if (body === 'chunked') socket.write(LAST_CHUNK, 'latin1')
     })
   }
 
   #onData(bytes: Buffer): void {
-    const progress = this.#upstreamRequest && this.#proxyResponse?.push(bytes)
+    if (this.#upstreamRequest === undefined || this.#proxyResponse === undefined) {
+      // The program sent data although no request is in flight.
+      this.close()
+      return
+    }
+    const progress = this.#proxyResponse.push(bytes)
     if (progress === 'more') return
-    // The program sent data although no request is in flight.
-    if (progress === undefined) this.close()
-    else if (progress === 'nonsense' || progress === 'refused') this.#finish(progress)
-    else this.#finish('answered', progress === 'whole')
+    if (progress === 'nonsense' || progress === 'refused') {
+      this.#finish(progress)
+      return
+    }
+    const isResponseComplete = progress === 'whole'
+    this.#finish('answered', isResponseComplete)
   }
 
   #onEnd(): void {
@@ -224,7 +243,10 @@ export class Connection {
     return !this.#hasFailed && !wasReset
   }
 
-  /** Ends the current request. `isResponseComplete` means that the whole response was received. */
+  /**
+   * Ends the current request. `isResponseComplete` means that the whole response, and nothing after
+   * it, was received.
+   */
   #finish(outcome: ForwardOutcome, isResponseComplete = false): void {
     const { request, response, body } = this.#upstreamRequest as UpstreamRequest
     this.#upstreamRequest = undefined
@@ -235,13 +257,12 @@ export class Connection {
     else this.close()
     // Closing the client's connection is the only way to report a failure in mid-response. That is
     // unnecessary if the router has sent a complete response of its own.
-    if (response.headersSent && !response.writableEnded && !this.#proxyResponse?.isEnded) {
-      response.destroy()
-    }
-    // Drain the request, which may be paused. A body that was not taken is kept for the next
+    const hasResponseEnded = response.writableEnded || this.#proxyResponse?.isEnded
+    if (response.headersSent && !hasResponseEnded) response.destroy()
+    // Drain the request, which may be paused. After `not-taken`, the body is kept for the next
     // program.
     if (!hasSentAll && outcome !== 'not-taken') request.resume()
-    this.#finished(this, outcome)
-    this.#settle(outcome)
+    this.#onFinished(this, outcome)
+    this.#resolveOutcome(outcome)
   }
 }

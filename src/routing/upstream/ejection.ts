@@ -4,7 +4,7 @@ const FAILURE_THRESHOLD = 5
 const EJECTED_MS = 30_000
 const EJECTED_MS_MAX = 300_000
 /** Fraction of the programs that may be ejected at the same time. One is always allowed. */
-const EJECTED_RATIO = 0.1
+const EJECTED_RATIO_MAX = 0.1
 
 /** The ejection state of one program. Each ejection lasts longer than the previous one. */
 export class Ejection {
@@ -46,6 +46,6 @@ export class Ejection {
  * all programs fail, the cause is elsewhere.
  */
 export function mayEject(programs: number, ejected: number): boolean {
-  const quota = Math.max(1, Math.floor(programs * EJECTED_RATIO))
+  const quota = Math.max(1, Math.floor(programs * EJECTED_RATIO_MAX))
   return ejected < Math.min(programs - 1, quota)
 }

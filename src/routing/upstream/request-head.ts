@@ -27,15 +27,17 @@ export type RequestHead = {
  * be forged. Names are compared with `_` read as `-`, as many programs do.
  */
 export function requestHead({ method, target, rawHeaders, client, added }: RequestHead): string {
-  const hopByHop = namedByConnection(rawHeaders)
+  const hopByHop = findHopByHopHeaders(rawHeaders)
   let head = `${method} ${target} HTTP/1.1\r\nHost: ${client.host}\r\n`
   for (let at = 0; at < rawHeaders.length; at += 2) {
     const name = rawHeaders[at] as string
     const key = name.toLowerCase().replaceAll('_', '-')
-    if (DROPPED.has(key) || key.startsWith('aether-') || hopByHop?.has(key)) continue
+    if (DROPPED_HEADERS.has(key) || key.startsWith('aether-') || hopByHop?.has(key)) continue
+    // A proxy does not recognize `Content_Length` or `X_Forwarded_User`, but a program may.
     const hasUnderscore = name.includes('_')
-    if (hasUnderscore && FRAMING.has(key)) continue
-    if ((hasUnderscore || !client.isProxied) && isProxyOnly(key)) continue
+    if (hasUnderscore && FRAMING_HEADERS.has(key)) continue
+    const isTrusted = client.isProxied && !hasUnderscore
+    if (!isTrusted && isProxyOnly(key)) continue
     head += `${name}: ${rawHeaders[at + 1]}\r\n`
   }
   head += `X-Forwarded-For: ${client.forwardedFor}\r\nX-Forwarded-Proto: ${client.scheme}\r\n`
@@ -51,7 +53,7 @@ function isProxyOnly(key: string): boolean {
 }
 
 /** Returns the additional hop-by-hop headers that the `Connection` header lists. */
-function namedByConnection(rawHeaders: readonly string[]): ReadonlySet<string> | undefined {
+function findHopByHopHeaders(rawHeaders: readonly string[]): ReadonlySet<string> | undefined {
   let hopByHop: Set<string> | undefined
   for (let at = 0; at < rawHeaders.length; at += 2) {
     const name = rawHeaders[at] as string
@@ -59,23 +61,28 @@ function namedByConnection(rawHeaders: readonly string[]): ReadonlySet<string> |
     const value = (rawHeaders[at + 1] as string).toLowerCase()
     if (value === 'keep-alive' || value === 'close') continue
     hopByHop ??= new Set()
-    for (const each of value.split(',')) hopByHop.add(each.trim())
+    for (const listedName of value.split(',')) hopByHop.add(listedName.trim())
   }
   // A client must not be able to remove the framing headers, which would allow request smuggling.
-  for (const framing of FRAMING) hopByHop?.delete(framing)
+  for (const framing of FRAMING_HEADERS) hopByHop?.delete(framing)
   return hopByHop
 }
 
 /** Returns the headers without those that describe the request body. */
 export function withoutBody(rawHeaders: readonly string[]): readonly string[] {
-  return rawHeaders.filter((_, at) => !BODY_HEADER.test(rawHeaders[at - (at % 2)] as string))
+  const kept: string[] = []
+  for (let at = 0; at < rawHeaders.length; at += 2) {
+    const name = rawHeaders[at] as string
+    if (!BODY_HEADER.test(name)) kept.push(name, rawHeaders[at + 1] as string)
+  }
+  return kept
 }
 
 const BODY_HEADER = /^(?:content-.*|transfer-encoding)$/i
 
-const FRAMING = new Set(['content-length', 'transfer-encoding'])
+const FRAMING_HEADERS = new Set(['content-length', 'transfer-encoding'])
 
-const DROPPED = new Set([
+const DROPPED_HEADERS = new Set([
   'connection',
   'keep-alive',
   'proxy-connection',

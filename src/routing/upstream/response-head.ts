@@ -17,10 +17,10 @@ export type ResponseHead = {
 export type BodyFraming = number | 'chunked' | 'until-close'
 
 /**
- * Headers that are not copied to the client: hop-by-hop headers (RFC 9110 §7.6.1), their obsolete
- * variants, the framing headers, and the request id, which the router sets itself.
+ * Headers that are not copied verbatim to the client: hop-by-hop headers (RFC 9110 §7.6.1), their
+ * obsolete variants, the framing headers, and the request id, which the router sets itself.
  */
-const SPECIAL = new Set([
+const SPECIAL_HEADERS = new Set([
   'connection',
   'keep-alive',
   'proxy-connection',
@@ -31,8 +31,11 @@ const SPECIAL = new Set([
   'content-length',
   'x-request-id',
 ])
-/** Name lengths of `SPECIAL`. A length check rules out most headers without lowercasing them. */
-const SPECIAL_LENGTHS = new Set([...SPECIAL].map(({ length }) => length))
+/**
+ * Name lengths of `SPECIAL_HEADERS`. A length check rules out most headers without lowercasing
+ * them.
+ */
+const SPECIAL_LENGTHS = new Set([...SPECIAL_HEADERS].map(({ length }) => length))
 
 /** A status line and header fields, limited to the characters that RFC 9112 §4 and §5 allow. */
 const HEAD =
@@ -43,54 +46,70 @@ const HEAD =
  * blank line.
  */
 export function mayBeginHead(text: string): boolean {
-  return 'HTTP/1.'.startsWith(text.slice(0, 7)) && !/[^\r]\n|\r[^\n]/.test(text)
+  const start = text.slice(0, VERSION_PREFIX.length)
+  return VERSION_PREFIX.startsWith(start) && !BARE_LINE_BREAK.test(text)
 }
+
+const VERSION_PREFIX = 'HTTP/1.'
+
+/** A CR or LF that is not part of a CRLF. */
+const BARE_LINE_BREAK = /[^\r]\n|\r[^\n]/
 
 /**
  * Parses a response head without its final blank line. Returns undefined unless it is valid HTTP/1.
  */
 export function parseResponseHead(text: string, method: string): ResponseHead | undefined {
-  const start = HEAD.exec(text)
-  if (start === null) return undefined
+  const match = HEAD.exec(text)
+  if (match === null) return undefined
+  const [, minorVersion, statusCode, reason = ''] = match
   let at = endOfLine(text, 0)
-  const status = Number(start[2])
+  const status = Number(statusCode)
   const headers: string[] = []
   let length: string | undefined
   let isChunked = false
   let keepAliveMs: number | undefined
   let upgrade: string | undefined
-  /** All `Connection` values, joined by commas. The headers that they list are hop-by-hop too. */
+  /**
+   * All `Connection` values, each preceded by a comma. The headers that they list are hop-by-hop
+   * too.
+   */
   let connection = ''
   while (at < text.length) {
-    const begin = at + 2
+    const begin = at + '\r\n'.length
     at = endOfLine(text, begin)
     const colon = text.indexOf(':', begin)
     const name = text.slice(begin, colon)
-    const value = valueIn(text, colon + 1, at)
+    const value = trimmedValue(text, colon + 1, at)
     const key = SPECIAL_LENGTHS.has(name.length) ? name.toLowerCase() : ''
-    if (!SPECIAL.has(key)) headers.push(name, value)
-    else if (key === 'content-length') {
-      if (!LENGTH.test(value) || (length !== undefined && length !== value)) return undefined
+    if (!SPECIAL_HEADERS.has(key)) {
+      headers.push(name, value)
+    } else if (key === 'content-length') {
+      const isConflicting = length !== undefined && length !== value
+      if (isConflicting || !CONTENT_LENGTH.test(value)) return undefined
       length = value
     } else if (key === 'transfer-encoding') {
       // The router does not offer any other transfer coding.
       if (value.toLowerCase() !== 'chunked') return undefined
       isChunked = true
-    } else if (key === 'connection') connection += `,${value.toLowerCase()}`
-    else if (key === 'keep-alive') keepAliveMs = keepAliveTimeoutMs(value)
-    else if (key === 'upgrade') upgrade = value
+    } else if (key === 'connection') {
+      connection += `,${value.toLowerCase()}`
+    } else if (key === 'keep-alive') {
+      keepAliveMs = keepAliveTimeoutMs(value)
+    } else if (key === 'upgrade') {
+      upgrade = value
+    }
   }
-  const hasNoLength = status === 204 || status < 200
-  const isEmpty = method === 'HEAD' || status === 304 || hasNoLength
+  const forbidsLength = status === 204 || status < 200
+  const isEmpty = method === 'HEAD' || status === 304 || forbidsLength
   // RFC 9112 §6.3: if both are present, the length is ignored and the connection is not reused.
   const isAmbiguous = length !== undefined && isChunked
-  if (length !== undefined && !isAmbiguous && !hasNoLength) headers.push('Content-Length', length)
+  if (length !== undefined && !isAmbiguous && !forbidsLength) headers.push('Content-Length', length)
   const body = isEmpty ? 0 : framingOf(isChunked, length)
-  const isHttp10 = start[1] === '0'
+  const isHttp10 = minorVersion === '0'
   const willClose = connection.includes('close') || (isHttp10 && !connection.includes('keep-alive'))
   return {
     status,
-    reason: start[3] ?? '',
+    reason,
     headers: withoutHopByHop(headers, connection),
     body,
     isKeepAlive: !willClose && !isAmbiguous && body !== 'until-close',
@@ -100,13 +119,13 @@ export function parseResponseHead(text: string, method: string): ResponseHead | 
 }
 
 /** A `Content-Length` value. Fifteen digits fit a safe integer. */
-const LENGTH = /^0*\d{1,15}$/
+const CONTENT_LENGTH = /^0*\d{1,15}$/
 
 /**
  * Returns a header value without surrounding spaces and tabs. `trim` would also strip the byte
  * 0xA0, which can be part of a UTF-8 character.
  */
-function valueIn(text: string, from: number, to: number): string {
+function trimmedValue(text: string, from: number, to: number): string {
   let [begin, end] = [from, to]
   while (begin < end && text.charCodeAt(begin) <= SPACE) begin++
   while (end > begin && text.charCodeAt(end - 1) <= SPACE) end--
@@ -130,14 +149,15 @@ function keepAliveTimeoutMs(value: string): number | undefined {
   return seconds === undefined ? undefined : Number(seconds) * 1_000
 }
 
+/** Removes the headers that are listed in `connection`, except for `Content-Length`. */
 function withoutHopByHop(headers: string[], connection: string): string[] {
   if (connection === '' || connection === ',keep-alive' || connection === ',close') return headers
-  const named = new Set(connection.split(',').map((name) => name.trim()))
-  named.delete('content-length')
+  const hopByHop = new Set(connection.split(',').map((name) => name.trim()))
+  hopByHop.delete('content-length')
   const kept: string[] = []
   for (let at = 0; at < headers.length; at += 2) {
     const [name = '', value = ''] = headers.slice(at, at + 2)
-    if (!named.has(name.toLowerCase())) kept.push(name, value)
+    if (!hopByHop.has(name.toLowerCase())) kept.push(name, value)
   }
   return kept
 }

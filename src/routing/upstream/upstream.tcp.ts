@@ -32,7 +32,7 @@ export class Upstream {
   readonly #stats = { requests: 0, failures: 0, underWay: 0 }
   /** Undefined if the program does not offer multiplexing, or is shutting down. */
   #multiplexer: Multiplexer | undefined
-  #isOpening = false
+  #isOpeningMultiplexer = false
 
   constructor(options: UpstreamOptions) {
     this.#options = options
@@ -50,13 +50,13 @@ export class Upstream {
     return this.#options.links !== undefined
   }
 
-  /** Returns the number of requests that are waiting for a response. */
+  /** Returns the number of requests that have not finished yet. */
   get inFlight(): number {
     return this.#inFlight
   }
 
   /** Returns the request statistics since this upstream was created. */
-  get answered(): Omit<InstanceTraffic, 'instance'> {
+  get stats(): Omit<InstanceTraffic, 'instance'> {
     return this.#stats
   }
 
@@ -83,7 +83,8 @@ export class Upstream {
 
   /** Updates the load average and the timers. Call it every `periodMs`. */
   tick(periodMs: number): void {
-    this.#stats.underWay += ((this.#inFlight - this.#stats.underWay) * periodMs) / AVERAGE_MS
+    const deviation = this.#inFlight - this.#stats.underWay
+    this.#stats.underWay += (deviation * periodMs) / AVERAGE_MS
     this.#ejection.tick(periodMs)
     for (const connection of this.#connections) connection.tick(periodMs)
     this.#connections = this.#connections.filter(({ isOpen }) => isOpen)
@@ -110,13 +111,13 @@ export class Upstream {
     const isPending = !request.response.destroyed && !request.response.writableEnded
     if (socket !== undefined && isPending) return this.#connect(socket).forward(request)
     this.#inFlight--
-    if (socket === undefined) this.#count('not-taken', undefined)
+    if (socket === undefined) this.#recordOutcome('not-taken', undefined)
     else socket.destroy()
     return isPending ? 'not-taken' : 'answered'
   }
 
-  #connect(to: Address | MultiplexedStream | Socket = this.#options.address): Connection {
-    const connection = new Connection(to, this.#release)
+  #connect(destination: Address | MultiplexedStream | Socket = this.#options.address): Connection {
+    const connection = new Connection(destination, this.#release)
     this.#connections.push(connection)
     return connection
   }
@@ -131,14 +132,17 @@ export class Upstream {
     this.#inFlight--
     // If the program closed one connection, its idle connections are probably closed too.
     if (outcome === 'no-answer') this.closeIdle()
-    const isReusable = connection.isMultiplexed === (this.#multiplexer !== undefined)
-    if (connection.isIdle && isReusable) this.#idle.push(connection)
-    else if (connection.isIdle) connection.close()
+    if (connection.isIdle) {
+      // The pool holds multiplexed streams while there is a multiplexer, and sockets otherwise.
+      const hasMultiplexer = this.#multiplexer !== undefined
+      if (connection.isMultiplexed === hasMultiplexer) this.#idle.push(connection)
+      else connection.close()
+    }
     if (connection.head?.upgrade === MULTIPLEXER_PROTOCOL) void this.#openMultiplexer()
-    this.#count(outcome, connection.head?.status)
+    this.#recordOutcome(outcome, connection.head?.status)
   }
 
-  #count(outcome: ForwardOutcome, status: number | undefined): void {
+  #recordOutcome(outcome: ForwardOutcome, status: number | undefined): void {
     const hasFailed = this.#isFailure(outcome, status)
     if (hasFailed === undefined) return
     this.#stats.requests++
@@ -148,14 +152,14 @@ export class Upstream {
 
   /** Opens a multiplexer after the program has offered one in a response. */
   async #openMultiplexer(): Promise<void> {
-    if (this.isRouter || this.#isOpening || this.#multiplexer !== undefined) return
-    this.#isOpening = true
+    if (this.isRouter || this.#isOpeningMultiplexer || this.#multiplexer !== undefined) return
+    this.#isOpeningMultiplexer = true
     const onLeave = () => {
       this.#multiplexer = undefined
       this.closeIdle()
     }
     const multiplexer = await connectMultiplexer(this.#options.address, onLeave)
-    this.#isOpening = false
+    this.#isOpeningMultiplexer = false
     if (!multiplexer?.isOpen) return
     this.#multiplexer = multiplexer
     this.closeIdle()
@@ -174,11 +178,14 @@ export class Upstream {
     }
     if (outcome === 'not-taken') return true
     const isClientError = outcome === 'no-json' || outcome === 'too-large'
-    return isRouter || isClientError ? undefined : true
+    if (isRouter || isClientError) return undefined
+    return true
   }
 }
 
-/** Time constant of the moving average of requests in flight, which the node gets every 5 s. */
+/**
+ * Time constant of the moving average of requests in flight. The node reads the average every 5 s.
+ */
 const AVERAGE_MS = 4_000
 
 /**
@@ -188,5 +195,6 @@ const MULTIPLEXED_BODY_BYTES_MAX = 64 * 1_024
 
 function canMultiplex({ request, body, expects }: UpstreamRequest): boolean {
   if (body === undefined) return expects !== 'upgrade'
-  return Number(request.headers['content-length'] ?? Number.NaN) <= MULTIPLEXED_BODY_BYTES_MAX
+  const length = request.headers['content-length']
+  return length !== undefined && Number(length) <= MULTIPLEXED_BODY_BYTES_MAX
 }
