@@ -3,8 +3,8 @@
  * snapshot's range first changes, its value is copied. This copy is the before-image. A scan reads
  * the current entries, and replaces the changed entries with their before-images.
  */
-import { bytesOfHex, compareBytes, concat, hex } from '../base/bytes.ts'
-import type { EngineBounds, EngineEntry, EngineOperation } from './engine.ts'
+import { bytesOfHex, compareBytes, hex } from '../base/bytes.ts'
+import { type EngineBounds, type EngineEntry, type EngineOperation, keyAfter } from './engine.ts'
 import type { LevelStore } from './level-store.ts'
 
 /**
@@ -70,8 +70,9 @@ export class BeforeImages {
     while (entries.length < limit && compareBytes(from, lt) < 0) {
       const current = await this.#store.scan({ gte: from, lt, limit })
       if (!this.#openSets.has(set)) return undefined
-      const last = current[limit - 1]
-      const end = last === undefined ? lt : concat([last.key, Uint8Array.of(0)])
+      // A full page covers the range only up to its last key.
+      const lastOfFullPage = current[limit - 1]
+      const end = lastOfFullPage === undefined ? lt : keyAfter(lastOfFullPage.key)
       entries = entries.concat(withImages(current, set, { gte: from, lt: end }))
       from = end
     }

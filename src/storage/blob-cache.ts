@@ -12,6 +12,9 @@ const CACHED_BLOB_SHARE_MAX = 1 / 64
 /** Overhead charged to each entry for its key and its index slot. */
 const ENTRY_OVERHEAD_BYTES = 256
 
+/** Factor by which a blob's read count must exceed that of the blob that it would evict. */
+const ADMISSION_FACTOR = 2
+
 type Entry = { readonly bytes: Uint8Array; pinCount: number }
 
 /**
@@ -59,12 +62,12 @@ export class BlobCache {
   pin(digest: Digest): () => void {
     const entry = this.#entries.get(digest)
     assert(entry !== undefined, 'cannot pin a blob that is not in the cache')
-    const charge = entry.bytes.length + ENTRY_OVERHEAD_BYTES
-    if (entry.pinCount === 0) this.#pinnedBytes += charge
+    const chargedBytes = entry.bytes.length + ENTRY_OVERHEAD_BYTES
+    if (entry.pinCount === 0) this.#pinnedBytes += chargedBytes
     entry.pinCount++
     return () => {
       entry.pinCount--
-      if (entry.pinCount === 0) this.#pinnedBytes -= charge
+      if (entry.pinCount === 0) this.#pinnedBytes -= chargedBytes
     }
   }
 
@@ -72,9 +75,11 @@ export class BlobCache {
   shouldCache(digest: Digest, sizeBytes: number): boolean {
     if (!this.#fits(sizeBytes)) return false
     const isFull = this.#usedBytes + sizeBytes + ENTRY_OVERHEAD_BYTES > this.#capacityBytes
-    const victim = isFull ? this.#victim() : undefined
+    const victim = isFull ? this.#findVictim() : undefined
     const victimReads = victim === undefined ? 0 : this.#reads.of(victim[0])
-    return this.#reads.add(digest) >= 2 * (victimReads + 1)
+    const reads = this.#reads.add(digest)
+    // The added 1 keeps a blob out on its first read, even if nothing has to be evicted.
+    return reads >= ADMISSION_FACTOR * (victimReads + 1)
   }
 
   /**
@@ -83,16 +88,17 @@ export class BlobCache {
    * `cancelReservation`.
    */
   reserve(sizeBytes: number): Uint8Array | undefined {
-    const charge = sizeBytes + ENTRY_OVERHEAD_BYTES
+    const chargedBytes = sizeBytes + ENTRY_OVERHEAD_BYTES
     // Reservations get at most half of the cache: reads that may still fail must not evict
     // everything.
-    if (!this.#fits(sizeBytes) || this.#reservedBytes + charge > this.#capacityBytes / 2) {
+    if (!this.#fits(sizeBytes) || this.#reservedBytes + chargedBytes > this.#capacityBytes / 2) {
       return undefined
     }
-    if (this.#pinnedBytes + this.#reservedBytes + charge > this.#capacityBytes) return undefined
-    while (this.#usedBytes + charge > this.#capacityBytes) this.#evict()
-    this.#usedBytes += charge
-    this.#reservedBytes += charge
+    if (this.#pinnedBytes + this.#reservedBytes + chargedBytes > this.#capacityBytes)
+      return undefined
+    while (this.#usedBytes + chargedBytes > this.#capacityBytes) this.#evict()
+    this.#usedBytes += chargedBytes
+    this.#reservedBytes += chargedBytes
     return new Uint8Array(sizeBytes)
   }
 
@@ -101,16 +107,16 @@ export class BlobCache {
    * read may have admitted the blob first, so continue with the bytes that `get` returns.
    */
   admit(digest: Digest, reserved: Uint8Array): void {
-    const charge = reserved.length + ENTRY_OVERHEAD_BYTES
-    this.#reservedBytes -= charge
-    if (this.#entries.has(digest)) this.#usedBytes -= charge
+    const chargedBytes = reserved.length + ENTRY_OVERHEAD_BYTES
+    this.#reservedBytes -= chargedBytes
+    if (this.#entries.has(digest)) this.#usedBytes -= chargedBytes
     else this.#entries.set(digest, { bytes: reserved, pinCount: 0 })
   }
 
   cancelReservation(reserved: Uint8Array): void {
-    const charge = reserved.length + ENTRY_OVERHEAD_BYTES
-    this.#reservedBytes -= charge
-    this.#usedBytes -= charge
+    const chargedBytes = reserved.length + ENTRY_OVERHEAD_BYTES
+    this.#reservedBytes -= chargedBytes
+    this.#usedBytes -= chargedBytes
   }
 
   #fits(sizeBytes: number): boolean {
@@ -119,7 +125,7 @@ export class BlobCache {
   }
 
   /** Returns the least recently used entry that is not pinned. */
-  #victim(): [Digest, Entry] | undefined {
+  #findVictim(): [Digest, Entry] | undefined {
     for (const [digest, entry] of this.#entries) {
       if (entry.pinCount === 0) return [digest, entry]
     }
@@ -127,7 +133,7 @@ export class BlobCache {
   }
 
   #evict(): void {
-    const victim = this.#victim()
+    const victim = this.#findVictim()
     assert(victim !== undefined, 'the blob cache needs to free memory, but has no entry to evict')
     const [digest, { bytes }] = victim
     this.#entries.delete(digest)

@@ -28,7 +28,7 @@ export class ChunkCache {
   /** Chunk sizes in LRU order, least recently used first. */
   readonly #sizes = new Map<Digest, number>()
   readonly #writing = new Set<Digest>()
-  #bytes = 0
+  #usedBytes = 0
 
   private constructor(options: ChunkCacheOptions) {
     this.#options = options
@@ -44,14 +44,14 @@ export class ChunkCache {
       const [, digest = '', size] = /^(\w+)-(\d+)$/.exec(name) ?? []
       if (!isDigest(digest)) continue
       cache.#sizes.set(digest, Number(size))
-      cache.#bytes += Number(size)
+      cache.#usedBytes += Number(size)
     }
     await cache.#shrinkTo(options.bytesMax)
     return cache
   }
 
   get bytes(): number {
-    return this.#bytes
+    return this.#usedBytes
   }
 
   has(digest: Digest): boolean {
@@ -66,9 +66,9 @@ export class ChunkCache {
     if (sizeBytes === undefined) return false
     this.#sizes.delete(digest)
     this.#sizes.set(digest, sizeBytes)
-    return this.#handles
-      .use(this.#path(digest, sizeBytes), (file) => file.read(into, position))
-      .then((count) => count === into.length, treatAsMiss)
+    const path = this.#path(digest, sizeBytes)
+    const reading = this.#handles.use(path, (file) => file.read(into, position))
+    return reading.then((bytesRead) => bytesRead === into.length, treatAsMiss)
   }
 
   /** Stores the chunk if there is room. Replaces an existing copy, which may be damaged. */
@@ -76,12 +76,12 @@ export class ChunkCache {
     const { bytesMax } = this.#options
     if (bytes.length > bytesMax || this.#writing.has(digest)) return
     this.#writing.add(digest)
-    this.#bytes += bytes.length
+    this.#usedBytes += bytes.length
     await this.#remove(digest)
     await this.#shrinkTo(bytesMax)
     const isWritten = await this.#write(this.#path(digest, bytes.length), bytes).catch(treatAsMiss)
     if (isWritten) this.#sizes.set(digest, bytes.length)
-    else this.#bytes -= bytes.length
+    else this.#usedBytes -= bytes.length
     this.#writing.delete(digest)
   }
 
@@ -93,7 +93,7 @@ export class ChunkCache {
     const { disk, space } = this.#options
     while (!(await space.admit(bytes.length + UPLOAD_ROOM_BYTES, 'chunks'))) {
       if (this.#sizes.size === 0) return false
-      await this.#shrinkTo(this.#bytes - bytes.length)
+      await this.#shrinkTo(this.#usedBytes - bytes.length)
     }
     const file = await disk.open(path, 'create')
     try {
@@ -109,7 +109,7 @@ export class ChunkCache {
 
   async #shrinkTo(bytesMax: number): Promise<void> {
     for (const digest of this.#sizes.keys()) {
-      if (this.#bytes <= bytesMax) return
+      if (this.#usedBytes <= bytesMax) return
       await this.#remove(digest)
     }
   }
@@ -118,7 +118,7 @@ export class ChunkCache {
     const sizeBytes = this.#sizes.get(digest)
     if (sizeBytes === undefined) return
     this.#sizes.delete(digest)
-    this.#bytes -= sizeBytes
+    this.#usedBytes -= sizeBytes
     const path = this.#path(digest, sizeBytes)
     this.#handles.drop(path)
     await this.#options.disk.unlink(path).catch(treatAsMiss)

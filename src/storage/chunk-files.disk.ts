@@ -58,10 +58,10 @@ export type ChunkFilesOptions = {
 
 export async function openChunkFiles(options: ChunkFilesOptions): Promise<ChunkStore> {
   const { disk, directory } = options
-  const present = new Set(await disk.list(directory))
-  const missing = ['tmp', ...shardNames()].filter((name) => !present.has(name))
+  const names = new Set(await disk.list(directory))
+  const missing = ['tmp', ...shardNames()].filter((name) => !names.has(name))
   await Promise.all(missing.map((name) => disk.makeDirectory(`${directory}/${name}`)))
-  const isUnclean = present.has('unclean')
+  const isUnclean = names.has('unclean')
   if (!isUnclean) {
     const marker = await disk.open(`${directory}/unclean`, 'create')
     await marker.close()
@@ -75,8 +75,8 @@ export async function openChunkFiles(options: ChunkFilesOptions): Promise<ChunkS
 }
 
 /**
- * Tracks the unfinished uploads that have published a chunk. While one of them may still succeed,
- * dropping another upload does not remove the file.
+ * The unfinished uploads that have published a chunk. The file is removed when the last of them is
+ * dropped, unless it `isKept` for another user or `wasPresent` before the first upload.
  */
 type Pin = { holders: number; isKept: boolean; readonly wasPresent: Promise<boolean> }
 
@@ -91,7 +91,7 @@ class ChunkFiles implements ChunkStore, StagingTarget {
   readonly #unlinking = new Map<Digest, Promise<void>>()
   readonly #holds = new Set<() => Iterable<Digest>>()
   readonly #damage: ChunkDamage
-  readonly #listeners: ((digest: Digest) => void)[] = []
+  readonly #publishListeners: ((digest: Digest) => void)[] = []
   /** Chunks used since the current sweep began. Undefined when no sweep is running. */
   #inUse: DigestFilter | undefined
   #sweeping: Promise<number> | undefined
@@ -158,7 +158,7 @@ class ChunkFiles implements ChunkStore, StagingTarget {
   }
 
   onPublished(listener: (digest: Digest) => void): void {
-    this.#listeners.push(listener)
+    this.#publishListeners.push(listener)
   }
 
   /**
@@ -240,7 +240,7 @@ class ChunkFiles implements ChunkStore, StagingTarget {
     this.#handles.drop(path)
     this.#handles.drop(temporaryPath)
     await this.#damage.forget(digest)
-    for (const listener of this.#listeners) listener(digest)
+    for (const listener of this.#publishListeners) listener(digest)
   }
 
   async readStaged(
@@ -306,12 +306,13 @@ class ChunkFiles implements ChunkStore, StagingTarget {
         if (this.#isClosed) return 0
         needed.add(digest)
       }
-      // Holds taken after this point belong to blobs that still exist.
+      // Holds that are taken after this point need no check: their blobs still exist, so their
+      // chunks are referenced.
       for (const digests of this.#holds) {
         for (const digest of digests()) inUse.add(digest)
       }
       let count = 0
-      const shards = only ? new Set(Array.from(only, (digest) => digest.slice(0, 2))) : shardNames()
+      const shards = only === undefined ? shardNames() : new Set(Array.from(only, shardOf))
       await concurrently(shards, SHARD_CONCURRENCY, async (shard) => {
         const removed = await this.#sweepShard(shard, { needed, inUse, mayRemove, only })
         count += removed
@@ -359,7 +360,7 @@ class ChunkFiles implements ChunkStore, StagingTarget {
   }
 
   #path(digest: Digest): string {
-    return `${this.#directory}/${digest.slice(0, 2)}/${digest}`
+    return `${this.#directory}/${shardOf(digest)}/${digest}`
   }
 }
 
@@ -372,6 +373,12 @@ type Sweep = {
 
 const alwaysRemove: MayRemove = async () => true
 
+/** Returns the name of the subdirectory that holds a chunk. */
+function shardOf(digest: Digest): string {
+  return digest.slice(0, 2)
+}
+
+/** Returns the names of all subdirectories, from `00` to `ff`. */
 function shardNames(): string[] {
   return Array.from({ length: 256 }, (_, i) => i.toString(16).padStart(2, '0'))
 }

@@ -49,7 +49,7 @@ export class FileStage implements ChunkStage {
   /** The pending sync of the most recently sealed chunk. */
   #flushing: Promise<Result<void, NoSpace>> = Promise.resolve(ok(undefined))
   #isEnded = false
-  readonly #end = Promise.withResolvers<void>()
+  readonly #ended = Promise.withResolvers<void>()
 
   constructor(store: StagingTarget, mode: 'create' | 'create-uncached') {
     this.#store = store
@@ -58,7 +58,7 @@ export class FileStage implements ChunkStage {
 
   /** Resolves when the upload has finished. */
   get ended(): Promise<void> {
-    return this.#end.promise
+    return this.#ended.promise
   }
 
   async append(bytes: Uint8Array): Promise<Result<void, NoSpace>> {
@@ -133,7 +133,7 @@ export class FileStage implements ChunkStage {
       throw this.#store.failStop.fail(error)
     } finally {
       this.#store.stageEnded(this)
-      this.#end.resolve()
+      this.#ended.resolve()
     }
   }
 

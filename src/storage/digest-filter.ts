@@ -4,10 +4,14 @@ import type { Digest } from '../base/ids.ts'
 const FILTER_BITS_LOG2 = 26
 
 /**
- * Bits set per digest. Each position comes from 8 hex digits of the digest, which are uniformly
- * distributed.
+ * Bits set per digest. Each bit position comes from a different part of the digest, which is
+ * uniformly distributed.
  */
 const BITS_PER_DIGEST = 4
+
+/** Size of each part of a digest, as an integer and in hex digits. */
+const PART_BITS = 32
+const PART_HEX_DIGITS = PART_BITS / 4
 
 /**
  * A Bloom filter of digests (Bloom 1970): a fixed-size set with false positives, but no false
@@ -18,26 +22,34 @@ export class DigestFilter {
 
   add(digest: Digest): void {
     for (let i = 0; i < BITS_PER_DIGEST; i++) {
-      const position = positionOf(digest, i)
-      const byte = this.#bits[position >>> 3] as number
-      this.#bits[position >>> 3] = byte | bitMask(position)
+      const position = bitPosition(digest, i)
+      const index = byteIndex(position)
+      const byte = this.#bits[index] as number
+      this.#bits[index] = byte | bitMask(position)
     }
   }
 
   mayHave(digest: Digest): boolean {
     for (let i = 0; i < BITS_PER_DIGEST; i++) {
-      const position = positionOf(digest, i)
-      const byte = this.#bits[position >>> 3] as number
+      const position = bitPosition(digest, i)
+      const byte = this.#bits[byteIndex(position)] as number
       if ((byte & bitMask(position)) === 0) return false
     }
     return true
   }
 }
 
+function byteIndex(position: number): number {
+  return position >>> 3
+}
+
 function bitMask(position: number): number {
   return 1 << (position & 7)
 }
 
-function positionOf(digest: Digest, i: number): number {
-  return Number.parseInt(digest.slice(8 * i, 8 * i + 8), 16) >>> (32 - FILTER_BITS_LOG2)
+/** Returns a bit position in the filter, from the high bits of one part of the digest. */
+function bitPosition(digest: Digest, partIndex: number): number {
+  const start = partIndex * PART_HEX_DIGITS
+  const part = Number.parseInt(digest.slice(start, start + PART_HEX_DIGITS), 16)
+  return part >>> (PART_BITS - FILTER_BITS_LOG2)
 }

@@ -17,7 +17,8 @@ export class DirectorySync {
   sync(directory: string): Promise<void> {
     const syncs = this.#syncs.get(directory)
     if (syncs === undefined) return this.#start(directory)
-    // No sync follows a failed sync, because it could report success for changes that were lost.
+    // If the running sync fails, the waiting callers fail too: another sync could report success
+    // for changes that were lost.
     syncs.next ??= syncs.running.then(() => this.#start(directory))
     return syncs.next
   }

@@ -33,8 +33,10 @@ export class DiskProgress {
 
   /** Longest duration of a sync that is still pending, or that completed within `RECENT_MS`. */
   get waitMs(): number {
-    const [oldestMs = this.#nowMs] = this.#pending.values()
-    return Math.max(this.#nowMs - oldestMs, this.#longest[0]?.durationMs ?? 0)
+    const [oldestStartMs = this.#nowMs] = this.#pending.values()
+    const longestPendingMs = this.#nowMs - oldestStartMs
+    const longestRecentMs = this.#longest[0]?.durationMs ?? 0
+    return Math.max(longestPendingMs, longestRecentMs)
   }
 }
 
@@ -47,7 +49,7 @@ type CompletedSync = { readonly durationMs: number; readonly endedMs: number }
 export const STALLED_MS = 7_000
 
 /**
- * How long a completed sync counts. Longer than the probe interval, so that a slow disk never looks
- * fast between two probes.
+ * How long a completed sync still affects `waitMs`. It is longer than the probe interval, so that a
+ * slow disk never looks fast between two probes.
  */
 const RECENT_MS = 5_000

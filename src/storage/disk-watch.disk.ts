@@ -68,7 +68,7 @@ export class DiskWatch {
    * report them.
    */
   async #probe(): Promise<void> {
-    await this.time(overwrite(`${this.#options.directory}/disk-probe`)).catch(() => {})
+    await this.time(writeProbe(`${this.#options.directory}/disk-probe`)).catch(() => {})
     this.#probing = undefined
   }
 }
@@ -88,13 +88,13 @@ const STALLED_MESSAGE = `the disk has stalled: an fsync call is taking more than
 const TICK_MS = 250
 
 /**
- * Idle time before a probe. Together with `STALLED_MS` and a failover, it stays well below 15
- * seconds.
+ * Idle time before a probe. The sum of this time, `STALLED_MS` and the duration of a failover stays
+ * well below 15 seconds.
  */
 const PROBE_AFTER_MS = 2_000
 
 /** Writes and syncs one byte. It bypasses `Disk`, whose small writes would hang the main thread. */
-async function overwrite(path: string): Promise<void> {
+async function writeProbe(path: string): Promise<void> {
   const file = await open(path, constants.O_WRONLY | constants.O_CREAT, 0o600)
   try {
     await file.write('.', 0)

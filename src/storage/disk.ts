@@ -65,7 +65,8 @@ async function openFile(
   mode: Parameters<Disk['open']>[1],
   time: TimeSync,
 ): Promise<DiskFile> {
-  const descriptor = await openDescriptor(path, mode === 'read' ? 'r' : 'wx+')
+  const flags = mode === 'read' ? 'r' : 'wx+'
+  const descriptor = await openDescriptor(path, flags)
   const directDescriptor = mode === 'create-uncached' ? openDirect(path) : undefined
   return new LocalFile(descriptor, time, directDescriptor)
 }
@@ -128,9 +129,10 @@ class LocalFile implements DiskFile {
   async write(bytes: Uint8Array, position: number): Promise<void> {
     const isDirect = this.#directDescriptor !== undefined && position % PAGE_BYTES === 0
     let written = isDirect ? await this.#writePages(bytes, position) : 0
-    // Synchronous: a small copy into the page cache is faster than a round trip to the thread pool.
     const restBytes = bytes.length - written
-    if (restBytes <= SYNCHRONOUS_WRITE_BYTES_MAX && restBytes > 0) {
+    if (restBytes > 0 && restBytes <= SYNCHRONOUS_WRITE_BYTES_MAX) {
+      // Synchronous: a small copy into the page cache is faster than a round trip to the thread
+      // pool.
       written += fs.writeSync(this.#descriptor, bytes, written, restBytes, position + written)
     }
     while (written < bytes.length) {

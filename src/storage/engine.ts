@@ -1,3 +1,4 @@
+import { concat } from '../base/bytes.ts'
 import type { NoSpace } from '../base/port.ts'
 import type { Result } from '../base/result.ts'
 
@@ -19,9 +20,7 @@ export type EngineRange = EngineBounds & {
   /** Total size of keys and values above which the scan stops. Unlimited if absent. */
   readonly bytesMax?: number
   readonly reverse?: boolean
-  /**
-   * Whether to skip the values and return them empty, so damaged entries can be found and deleted.
-   */
+  /** Whether to return every value as empty, so that damaged entries can be found and deleted. */
   readonly keysOnly?: boolean
   /** Whether to return a damaged value as empty instead of failing the scan. */
   readonly includesDamaged?: boolean
@@ -30,9 +29,15 @@ export type EngineRange = EngineBounds & {
 /** Reports whether a scan has reached a limit, so that its range may have more entries. */
 export function isTruncated(
   { limit, bytesMax }: EngineRange,
-  found: readonly EngineEntry[],
+  entries: readonly EngineEntry[],
 ): boolean {
-  return found.length >= limit || (bytesMax !== undefined && entriesBytes(found) > bytesMax)
+  if (entries.length >= limit) return true
+  return bytesMax !== undefined && entriesBytes(entries) > bytesMax
+}
+
+/** Returns the smallest key that is greater than `key`, at which the next page of a scan starts. */
+export function keyAfter(key: Uint8Array): Uint8Array {
+  return concat([key, Uint8Array.of(0)])
 }
 
 /** Returns the total size of the keys and values. */

@@ -59,8 +59,8 @@ export class SpaceGuard {
    * - `records` must leave the reserve free.
    * - `chunks` must leave twice the reserve, so that metadata can still be changed on a disk full
    *   of artifacts.
-   * - `notes` (small records, such as a delete writes) and `moves` (values copied out of a file
-   *   that is then removed) may use part of the reserve, because they free space.
+   * - `notes` (small records, such as those written by a delete) and `moves` (values copied out of
+   *   a file that is then removed) may use part of the reserve, because they free space.
    *
    * Each call queries the file system, since other programs fill the disk too. That takes about two
    * microseconds.

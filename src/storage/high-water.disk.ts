@@ -59,7 +59,8 @@ export async function readMarks(disk: Disk, path: string): Promise<Marks> {
   const file = await disk.open(path, 'read')
   try {
     const bytes = new Uint8Array(FILE_BYTES_MAX)
-    return decodeMarks(bytes.subarray(0, await file.read(bytes, 0)))
+    const bytesRead = await file.read(bytes, 0)
+    return decodeMarks(bytes.subarray(0, bytesRead))
   } finally {
     await file.close()
   }
@@ -73,8 +74,13 @@ const SEAL_KEY = utf8('high-water')
 
 /** Size of a mark: partition (2 bytes), epoch and sequence number (8 bytes each), big-endian. */
 const MARK_BYTES = 18
+const EPOCH_OFFSET = 2
+const SEQ_OFFSET = 10
 
-/** One mark for each strongly consistent and each eventually consistent partition. */
+/**
+ * Maximum number of marks: one for each strongly consistent and each eventually consistent
+ * partition.
+ */
 const MARKS_MAX = 2_048
 const FILE_BYTES_MAX = SEAL_BYTES + MARKS_MAX * MARK_BYTES
 
@@ -84,8 +90,8 @@ function encodeMarks(marks: Marks): Uint8Array {
   let offset = 0
   for (const [partition, { epoch, seq }] of marks) {
     view.setUint16(offset, partition)
-    view.setBigUint64(offset + 2, BigInt(epoch))
-    view.setBigUint64(offset + 10, BigInt(seq))
+    view.setBigUint64(offset + EPOCH_OFFSET, BigInt(epoch))
+    view.setBigUint64(offset + SEQ_OFFSET, BigInt(seq))
     offset += MARK_BYTES
   }
   return sealValue(SEAL_KEY, body)
@@ -103,8 +109,8 @@ function decodeMarks(sealed: Uint8Array): Marks {
   const view = new DataView(body.buffer, body.byteOffset)
   const marks = new Map<PartitionId, Version>()
   for (let offset = 0; offset < body.length; offset += MARK_BYTES) {
-    const epoch = Number(view.getBigUint64(offset + 2))
-    const seq = Number(view.getBigUint64(offset + 10))
+    const epoch = Number(view.getBigUint64(offset + EPOCH_OFFSET))
+    const seq = Number(view.getBigUint64(offset + SEQ_OFFSET))
     marks.set(view.getUint16(offset) as PartitionId, { epoch, seq })
   }
   return marks

@@ -6,9 +6,9 @@ import { errorCode } from './file-system.ts'
 const CURRENT = 'CURRENT'
 
 /**
- * Copy of `CURRENT` from the last start that ensured that no key is misplaced
- * (`level-repair.disk.ts`). The two files differ once an older release has opened the directory.
- * The copy is not synced, since losing it only repeats the check.
+ * Copy of `CURRENT`, written by the last start that checked for misplaced keys (see
+ * `level-repair.disk.ts`). The two files differ once an older release has opened the directory. The
+ * copy is not synced, since losing it only repeats the check.
  */
 const CHECKED = 'CHECKED'
 
@@ -26,12 +26,12 @@ export type LevelDirectoryState = {
 
 /** Reads the state of the directory. Call it before LevelDB opens the directory. */
 export async function inspectDirectory(directory: string): Promise<LevelDirectoryState> {
-  const manifest = await readName(`${directory}/${CURRENT}`)
+  const manifest = await readManifestName(`${directory}/${CURRENT}`)
   const names = (await readdir(directory).catch(ignoreMissing)) ?? []
   const hasTables = names.some((name) => name.endsWith('.ldb'))
   const requiredFile = manifest?.startsWith('MANIFEST-') ? manifest : CURRENT
   return {
-    isChecked: !hasTables || manifest === (await readName(`${directory}/${CHECKED}`)),
+    isChecked: !hasTables || manifest === (await readManifestName(`${directory}/${CHECKED}`)),
     isUnfinished: !hasTables && manifest === FIRST_MANIFEST,
     missingFile: hasTables && !names.includes(requiredFile) ? requiredFile : undefined,
   }
@@ -52,7 +52,7 @@ export async function newestLog(directory: string): Promise<number> {
   return Math.max(...logs.map((name) => Number.parseInt(name, 10)))
 }
 
-async function readName(path: string): Promise<string | undefined> {
+async function readManifestName(path: string): Promise<string | undefined> {
   return (await readFile(path, 'utf8').catch(ignoreMissing))?.trim()
 }
 

@@ -60,7 +60,7 @@ export type LevelEngineOptions = {
 /** Minimum size of a value that is stored outside LevelDB: well above a record, below most POMs. */
 const LARGE_VALUE_BYTES = 1_024
 
-/** Maximum that a LevelDB compaction writes before it frees any space: 25 table files. */
+/** Maximum size that a LevelDB compaction writes before it frees any space: 25 table files. */
 const COMPACTION_BYTES = 50 * 1_024 * 1_024
 
 /** Number of large values that one scan reads concurrently: half of the file I/O threads. */
@@ -93,10 +93,10 @@ class LevelEngine implements Engine {
     this.#write(operations, sizeBytes),
   )
   /**
-   * Scans in progress. Files with moved or replaced values are kept until these scans have
-   * finished.
+   * Scans, snapshots and compactions in progress. Files with moved or replaced values are kept
+   * until these have finished.
    */
-  readonly #scans = new Set<Promise<unknown>>()
+  readonly #readers = new Set<Promise<unknown>>()
   readonly #images: BeforeImages
   readonly #collector: ValueCollector
   readonly #idleTimer: Timer | undefined
@@ -115,7 +115,7 @@ class LevelEngine implements Engine {
       failStop,
       scan: (range) => store.scan(range),
       move: (moves) => this.#queue.commit(moves),
-      scansEnded: () => Promise.allSettled(this.#scans),
+      scansEnded: () => Promise.allSettled(this.#readers),
     })
     space.onNoSpace(() => this.#collector.onWriteRejected())
     this.#idleTimer = clock?.every(IDLE_CHECK_MS, () => this.#collector.collectIfIdle())
@@ -138,6 +138,7 @@ class LevelEngine implements Engine {
     this.#assertOpen()
     const images = this.#images.open(bounds)
     const scans: Promise<unknown>[] = []
+    // Resolves once the snapshot has been released and its scans have finished.
     const released = Promise.withResolvers<unknown>()
     void this.#track(released.promise.then(() => this.#images.close(images)))
     return {
@@ -170,15 +171,15 @@ class LevelEngine implements Engine {
     this.#idleTimer?.cancel()
     await this.#collector.close()
     await this.#queue.drained()
-    await Promise.allSettled(this.#scans)
+    await Promise.allSettled(this.#readers)
     await this.#values.close()
     await this.#store.close()
   }
 
   #track<T>(reading: Promise<T>): Promise<T> {
-    const scan = reading.finally(() => this.#scans.delete(scan))
-    this.#scans.add(scan)
-    return scan
+    const tracked = reading.finally(() => this.#readers.delete(tracked))
+    this.#readers.add(tracked)
+    return tracked
   }
 
   async #scan(range: EngineRange): Promise<readonly EngineEntry[]> {
@@ -186,25 +187,32 @@ class LevelEngine implements Engine {
   }
 
   async #scanSnapshot(images: ImageSet, range: EngineRange): Promise<EngineEntry[] | undefined> {
-    const found = await this.#images.scan(images, range)
-    return found && this.#unsealEntries(found, range)
+    const sealedEntries = await this.#images.scan(images, range)
+    return sealedEntries && this.#unsealEntries(sealedEntries, range)
   }
 
   /**
    * Verifies sealed entries and loads their values. Stops after the entry that exceeds `bytesMax`.
    */
-  async #unsealEntries(found: readonly EngineEntry[], range: EngineRange): Promise<EngineEntry[]> {
+  async #unsealEntries(
+    sealedEntries: readonly EngineEntry[],
+    range: EngineRange,
+  ): Promise<EngineEntry[]> {
     const { bytesMax = Number.POSITIVE_INFINITY, keysOnly = false } = range
     const entries: EngineEntry[] = []
     const large: PendingLoad[] = []
     let sizeBytes = 0
     // Small values are inline. Large values are pointers, and are loaded below.
-    for (const { key, value: sealed } of found) {
+    for (const { key, value: sealed } of sealedEntries) {
       const value = keysOnly ? EMPTY_VALUE : unsealForScan(range, key, sealed)
-      const isSmall = value instanceof Uint8Array
-      if (!isSmall) large.push({ index: entries.length, key, pointer: value })
-      entries.push({ key, value: isSmall ? value : EMPTY_VALUE })
-      sizeBytes += key.length + (isSmall ? value.length : value.sizeBytes)
+      if (value instanceof Uint8Array) {
+        entries.push({ key, value })
+        sizeBytes += key.length + value.length
+      } else {
+        large.push({ index: entries.length, key, pointer: value })
+        entries.push({ key, value: EMPTY_VALUE })
+        sizeBytes += key.length + value.sizeBytes
+      }
       if (sizeBytes > bytesMax) break
     }
     if (large.length === 0) return entries
@@ -215,8 +223,8 @@ class LevelEngine implements Engine {
     // A damaged value is returned empty. Use its share of `bytesMax` for further entries, or
     // `isTruncated` would report the range as complete.
     const remainingBytes = bytesMax - entriesBytes(entries)
-    if (entries.length === found.length || remainingBytes < 0) return entries
-    const rest = await this.#unsealEntries(found.slice(entries.length), {
+    if (entries.length === sealedEntries.length || remainingBytes < 0) return entries
+    const rest = await this.#unsealEntries(sealedEntries.slice(entries.length), {
       ...range,
       bytesMax: remainingBytes,
     })
@@ -256,12 +264,14 @@ class LevelEngine implements Engine {
       if (isNoSpace(error)) return NO_SPACE
       throw error
     }
-    let next = 0
+    let pointerIndex = 0
     const sealed = operations.map((operation) => {
       if (operation.kind === 'delete') return operation
       const { kind, key, value } = operation
-      const pointer = isLarge(operation) ? pointers[next++] : undefined
-      return { kind, key, value: sealValue(key, pointer ?? value) }
+      if (!isLarge(operation)) return { kind, key, value: sealValue(key, value) }
+      const pointer = pointers[pointerIndex] as ValuePointer
+      pointerIndex++
+      return { kind, key, value: sealValue(key, pointer) }
     })
     return ok(sealed)
   }
@@ -314,6 +324,7 @@ function emptyIfDamaged({ includesDamaged }: EngineRange, error: unknown): Uint8
 
 function ignore(): void {}
 
+/** Returns the free space limit that applies to a group. See `SpaceGuard.admit`. */
 function spaceKindOf(operations: readonly WriteOperation[]): 'records' | 'moves' | 'notes' {
   if (operations.some(isLarge)) return 'records'
   return operations.some(({ kind }) => kind === 'move') ? 'moves' : 'notes'

@@ -19,11 +19,14 @@ type Level = readonly string[]
  * levels.
  */
 export function parseLevels(directory: string, sstables: string): Level[] {
-  return sstables
-    .split(/^--- level \d+ ---$/m)
-    .slice(2)
-    .map((level) => Array.from(level.matchAll(/^ (\d+):/gm), ([, number = '']) => number))
-    .map((numbers) => numbers.map((number) => `${directory}/${number.padStart(6, '0')}.ldb`))
+  const [_beforeFirstHeading, _levelZero, ...sections] = sstables.split(/^--- level \d+ ---$/m)
+  return sections.map((section) => {
+    const tableLines = section.matchAll(/^ (\d+):/gm)
+    return Array.from(
+      tableLines,
+      ([, number = '']) => `${directory}/${number.padStart(6, '0')}.ldb`,
+    )
+  })
 }
 
 /**
@@ -34,7 +37,7 @@ export async function findMisplacedKeys(levels: readonly Level[]): Promise<Uint8
   const misplaced: Uint8Array[] = []
   const cursors = levels.map((tables) => new LevelCursor(tables))
   for (const cursor of cursors) await cursor.openNextTable()
-  for (let key = leastKey(cursors); key !== undefined; key = leastKey(cursors)) {
+  for (let key = smallestKey(cursors); key !== undefined; key = smallestKey(cursors)) {
     let isMisplaced = false
     let previousSequence = Number.POSITIVE_INFINITY
     for (const cursor of cursors) {
@@ -42,7 +45,8 @@ export async function findMisplacedKeys(levels: readonly Level[]): Promise<Uint8
         const { sequence } = cursor.current as LevelWrite
         if (sequence > previousSequence) isMisplaced = true
         previousSequence = sequence
-        if (cursor.advance()) continue
+        const isInSameTable = cursor.advance()
+        if (isInSameTable) continue
         await cursor.openNextTable()
         if (cursor.isAt(key)) isMisplaced = true
       }
@@ -52,13 +56,13 @@ export async function findMisplacedKeys(levels: readonly Level[]): Promise<Uint8
   return misplaced
 }
 
-function leastKey(cursors: readonly LevelCursor[]): Uint8Array | undefined {
-  let least: Uint8Array | undefined
+function smallestKey(cursors: readonly LevelCursor[]): Uint8Array | undefined {
+  let smallest: Uint8Array | undefined
   for (const { current } of cursors) {
     if (current === undefined) continue
-    if (least === undefined || compareBytes(current.key, least) < 0) least = current.key
+    if (smallest === undefined || compareBytes(current.key, smallest) < 0) smallest = current.key
   }
-  return least
+  return smallest
 }
 
 /** Iterates over one level in key order, and from the newest version of each key to the oldest. */

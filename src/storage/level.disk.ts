@@ -39,9 +39,9 @@ const BLOCK_CACHE_BYTES = 16 * 1_024 * 1_024
 const SCAN_STEP_BYTES = 256 * 1_024
 
 /**
- * Entry limits for the first step of a scan and for later steps. The step size doubles from one
- * limit to the other. The binding allocates memory for all requested entries up front, and most
- * scans find few: requesting 1,000 each time wastes hundreds of megabytes on fragmentation.
+ * Entry limits for the first step of a scan and for later steps. The step size doubles until it
+ * reaches the second limit. The binding allocates memory for all requested entries up front, and
+ * most scans find few: requesting 1,000 each time wastes hundreds of megabytes on fragmentation.
  */
 const FIRST_STEP_ENTRIES = 32
 const STEP_ENTRIES_MAX = 256
@@ -56,7 +56,8 @@ const RETAINED_ENTRIES_MAX = 4
 const ENTRY_OVERHEAD_BYTES = 400
 
 /**
- * Poll interval while writes wait for a compaction to start, which usually takes less than this.
+ * Poll interval while writes wait for a compaction to start. The wait is usually shorter than one
+ * interval.
  */
 const FLUSH_POLL_MS = 1
 
@@ -73,7 +74,8 @@ export async function openLevelStore(directory: string, time = UNTIMED): Promise
     if (missingFile !== undefined) throw damageError(`${directory}/${missingFile} is missing`)
     database = await openDatabase(directory).catch(async (error) => {
       // LevelDB 1.20 does not sync its first manifest, which a power loss can leave empty.
-      if (!isUnfinished || errorCode(causeOf(error)) === 'LEVEL_LOCKED') throw error
+      const mayRecreate = isUnfinished && errorCode(causeOf(error)) !== 'LEVEL_LOCKED'
+      if (!mayRecreate) throw error
       await discardUnfinished(directory)
       return openDatabase(directory)
     })
@@ -121,7 +123,8 @@ async function openDatabase(directory: string): Promise<Database> {
  * write.
  */
 async function repairMisplacedKeys(database: Database): Promise<void> {
-  // LevelDB may already be compacting. An open iterator keeps its tables from being deleted.
+  // LevelDB may already be compacting. An open iterator keeps its tables from being deleted. Start
+  // again if the tables changed before the iterator was open.
   const sstables = database.getProperty('leveldb.sstables')
   const iterator = database.iterator()
   const operations: EngineOperation[] = []
@@ -133,9 +136,9 @@ async function repairMisplacedKeys(database: Database): Promise<void> {
     const { findMisplacedKeys, parseLevels } = await import('./level-repair.disk.ts')
     for (const key of await findMisplacedKeys(parseLevels(database.location, sstables))) {
       iterator.seek(key)
-      const [found, value] = (await iterator.next()) ?? []
-      const exists = found !== undefined && value !== undefined && compareBytes(found, key) === 0
-      operations.push(exists ? { kind: 'put', key, value } : { kind: 'delete', key })
+      const entry = await iterator.next()
+      const exists = entry !== undefined && compareBytes(entry[0], key) === 0
+      operations.push(exists ? { kind: 'put', key, value: entry[1] } : { kind: 'delete', key })
     }
   } finally {
     await iterator.close()
@@ -239,6 +242,7 @@ class ClassicLevelStore implements LevelStore {
         const isFinished = await Promise.race([finished, sleep(FLUSH_POLL_MS, false)])
         if (isFinished) break
       }
+      // The promise is wrapped, so that the mutex is released before the compaction ends.
       return { compacting }
     })
     await compacting
@@ -259,21 +263,21 @@ function ignore(): void {}
 
 async function readEntries(cursor: Cursor, limit: number): Promise<EngineEntry[]> {
   const entries: EngineEntry[] = []
-  let lastCount = 0
+  let lastStepEntries = 0
   let sizeBytes = 0
-  let size = FIRST_STEP_ENTRIES
+  let stepEntries = FIRST_STEP_ENTRIES
   while (entries.length < limit) {
-    const found = await cursor.nextv(Math.min(size, limit - entries.length))
-    if (found.length === 0) break
-    for (const [key, value] of found) {
+    const step = await cursor.nextv(Math.min(stepEntries, limit - entries.length))
+    if (step.length === 0) break
+    for (const [key, value] of step) {
       entries.push({ key, value })
       sizeBytes += key.length + value.length + ENTRY_OVERHEAD_BYTES
     }
-    lastCount = found.length
-    size = Math.min(2 * size, STEP_ENTRIES_MAX)
+    lastStepEntries = step.length
+    stepEntries = Math.min(2 * stepEntries, STEP_ENTRIES_MAX)
   }
   const [first] = entries
-  if (first && lastCount > RETAINED_ENTRIES_MAX) await dropLastStep(cursor, first.key)
+  if (first && lastStepEntries > RETAINED_ENTRIES_MAX) await dropLastStep(cursor, first.key)
   noteDiscardedBuffer(sizeBytes)
   return entries
 }

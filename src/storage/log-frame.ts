@@ -24,7 +24,10 @@ export type FramePosition = {
   readonly identity: Uint8Array
   readonly segment: number
   readonly offset: number
-  /** The oldest segment that must still exist. A missing segment from this number on is damage. */
+  /**
+   * The oldest segment that must still exist. If it or a later segment is missing, the log is
+   * damaged.
+   */
   readonly floor: number
   /** Number of earlier frames since the log was created. */
   readonly sequence: number
@@ -51,11 +54,29 @@ export const FRAME_PAYLOAD_BYTES_MAX = 8 * 1_024 * 1_024
 
 export const HEADER_BYTES = 88
 
+/** Byte offsets of the header's fields. `headerCrc` covers all fields after it. */
+const OFFSETS = {
+  magic: 0,
+  headerCrc: 4,
+  format: 8,
+  segment: 12,
+  offset: 16,
+  floor: 20,
+  sequence: 24,
+  payloadBytes: 32,
+  payloadCrc: 36,
+  identity: 40,
+  previous: 56,
+} as const
+
 /** The unit in which disks and file systems write. */
 export const SECTOR_BYTES = 4_096
 
 /** Size of the slot and length fields that precede an entry's bytes. */
 export const ENTRY_OVERHEAD_BYTES = 12
+
+/** Size of an entry's slot field, which its length field follows. */
+const SLOT_BYTES = 8
 
 /** The `previous` hash of a log's first frame. */
 export const GENESIS_HASH = new Uint8Array(32)
@@ -72,21 +93,22 @@ export function encodeFrame(position: FramePosition, entries: readonly LogEntry[
   let cursor = HEADER_BYTES
   for (const { slot, bytes } of entries) {
     view.setBigUint64(cursor, BigInt(slot))
-    view.setUint32(cursor + 8, bytes.length)
+    view.setUint32(cursor + SLOT_BYTES, bytes.length)
     frame.set(bytes, cursor + ENTRY_OVERHEAD_BYTES)
     cursor += ENTRY_OVERHEAD_BYTES + bytes.length
   }
-  view.setUint32(0, MAGIC)
-  view.setUint32(8, LOG_FORMAT)
-  view.setUint32(12, position.segment)
-  view.setUint32(16, position.offset)
-  view.setUint32(20, position.floor)
-  view.setBigUint64(24, BigInt(position.sequence))
-  view.setUint32(32, payloadBytes)
-  view.setUint32(36, crc32(frame.subarray(HEADER_BYTES, HEADER_BYTES + payloadBytes)))
-  frame.set(position.identity, 40)
-  frame.set(position.previous, 56)
-  view.setUint32(4, crc32(frame.subarray(8, HEADER_BYTES)))
+  const payload = frame.subarray(HEADER_BYTES, HEADER_BYTES + payloadBytes)
+  view.setUint32(OFFSETS.magic, MAGIC)
+  view.setUint32(OFFSETS.format, LOG_FORMAT)
+  view.setUint32(OFFSETS.segment, position.segment)
+  view.setUint32(OFFSETS.offset, position.offset)
+  view.setUint32(OFFSETS.floor, position.floor)
+  view.setBigUint64(OFFSETS.sequence, BigInt(position.sequence))
+  view.setUint32(OFFSETS.payloadBytes, payloadBytes)
+  view.setUint32(OFFSETS.payloadCrc, crc32(payload))
+  frame.set(position.identity, OFFSETS.identity)
+  frame.set(position.previous, OFFSETS.previous)
+  view.setUint32(OFFSETS.headerCrc, computeHeaderCrc(frame))
   return frame
 }
 
@@ -94,19 +116,23 @@ export function encodeFrame(position: FramePosition, entries: readonly LogEntry[
 export function decodeHeader(bytes: Uint8Array): FrameHeader | undefined {
   if (bytes.length < HEADER_BYTES) return undefined
   const view = new DataView(bytes.buffer, bytes.byteOffset, HEADER_BYTES)
-  if (view.getUint32(0) !== MAGIC) return undefined
-  if (view.getUint32(4) !== crc32(bytes.subarray(8, HEADER_BYTES))) return undefined
+  if (view.getUint32(OFFSETS.magic) !== MAGIC) return undefined
+  if (view.getUint32(OFFSETS.headerCrc) !== computeHeaderCrc(bytes)) return undefined
   return {
-    format: view.getUint32(8),
-    segment: view.getUint32(12),
-    offset: view.getUint32(16),
-    floor: view.getUint32(20),
-    sequence: Number(view.getBigUint64(24)),
-    payloadBytes: view.getUint32(32),
-    payloadCrc: view.getUint32(36),
-    identity: bytes.slice(40, 40 + IDENTITY_BYTES),
-    previous: bytes.slice(56, HEADER_BYTES),
+    format: view.getUint32(OFFSETS.format),
+    segment: view.getUint32(OFFSETS.segment),
+    offset: view.getUint32(OFFSETS.offset),
+    floor: view.getUint32(OFFSETS.floor),
+    sequence: Number(view.getBigUint64(OFFSETS.sequence)),
+    payloadBytes: view.getUint32(OFFSETS.payloadBytes),
+    payloadCrc: view.getUint32(OFFSETS.payloadCrc),
+    identity: bytes.slice(OFFSETS.identity, OFFSETS.identity + IDENTITY_BYTES),
+    previous: bytes.slice(OFFSETS.previous, HEADER_BYTES),
   }
+}
+
+function computeHeaderCrc(frame: Uint8Array): number {
+  return crc32(frame.subarray(OFFSETS.format, HEADER_BYTES))
 }
 
 /** Decodes a payload whose CRC has been checked. The entries' bytes are views into the payload. */
@@ -116,7 +142,7 @@ export function decodeEntries(payload: Uint8Array): readonly LogEntry[] {
   let cursor = 0
   while (cursor < payload.length) {
     const start = cursor + ENTRY_OVERHEAD_BYTES
-    const end = start + view.getUint32(cursor + 8)
+    const end = start + view.getUint32(cursor + SLOT_BYTES)
     entries.push({ slot: Number(view.getBigUint64(cursor)), bytes: payload.subarray(start, end) })
     cursor = end
   }
@@ -131,7 +157,8 @@ export function frameBytes(payloadBytes: number): number {
 /** Returns the hash of a frame without its padding. The next frame stores it as `previous`. */
 export function frameHash(frame: Uint8Array): Uint8Array {
   const view = new DataView(frame.buffer, frame.byteOffset, HEADER_BYTES)
-  return sha256(frame.subarray(0, HEADER_BYTES + view.getUint32(32)))
+  const payloadBytes = view.getUint32(OFFSETS.payloadBytes)
+  return sha256(frame.subarray(0, HEADER_BYTES + payloadBytes))
 }
 
 /** "ALog" in ASCII. */

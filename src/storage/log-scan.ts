@@ -34,8 +34,8 @@ import {
 export class LogScan {
   readonly #segments: readonly number[]
   readonly #onEntry: (entry: LogEntry) => void
-  readonly #slotMax = new Map<number, number>()
-  readonly #slotMin = new Map<number, number>()
+  readonly #slotMaxBySegment = new Map<number, number>()
+  readonly #slotMinBySegment = new Map<number, number>()
   #segmentIndex = 0
   #position = 0
   #buffer: Uint8Array = EMPTY
@@ -52,13 +52,13 @@ export class LogScan {
   #identity: Uint8Array | undefined
   #floor = 0
   /** The sequence number and `previous` hash that the next frame must have. */
-  #sequence = 0
-  #hash: Uint8Array = GENESIS_HASH
+  #nextSequence = 0
+  #lastFrameHash: Uint8Array = GENESIS_HASH
   /** The last frame's `previous` hash and payload. */
-  #previous: Uint8Array = GENESIS_HASH
-  #payload: Uint8Array = EMPTY
+  #lastFramePrevious: Uint8Array = GENESIS_HASH
+  #lastFramePayload: Uint8Array = EMPTY
   /** The segments that hold a copy of the last frame, and that frame's highest slot. */
-  #copies: number[] = []
+  #lastFrameSegments: number[] = []
   #lastFrameSlotMax = -1
   /** The last frame's lowest slot. */
   #lastFrameSlotMin = Infinity
@@ -102,28 +102,29 @@ export class LogScan {
 
   /** Returns the log's tail. Call it once `next` has returned undefined. */
   finish(): LogTail {
-    const first = this.#segments[0]
-    const last = [...this.#slotMax.keys()].at(-1) ?? -1
-    if (first !== undefined && first > this.#floor)
+    const firstSegment = this.#segments[0]
+    // Only segments with an intact frame have a highest slot.
+    const lastIntactSegment = [...this.#slotMaxBySegment.keys()].at(-1) ?? -1
+    if (firstSegment !== undefined && firstSegment > this.#floor)
       throw damageError(`segment ${this.#floor} is missing`)
     if (this.#firstIntactSegment > this.#floor) {
       if (this.#firstDamage) throw midLogDamageError(this.#firstDamage)
-      throw damageError(`segment ${first} is empty`)
+      throw damageError(`segment ${firstSegment} is empty`)
     }
     return {
       identity: this.#identity,
       segments: this.#segments
-        .filter((segment) => segment <= last)
+        .filter((segment) => segment <= lastIntactSegment)
         .map((segment) => ({
           segment,
-          slotMin: this.#slotMin.get(segment) ?? Infinity,
-          slotMax: this.#slotMax.get(segment) ?? -1,
+          slotMin: this.#slotMinBySegment.get(segment) ?? Infinity,
+          slotMax: this.#slotMaxBySegment.get(segment) ?? -1,
         })),
-      torn: this.#segments.filter((segment) => segment > last),
+      torn: this.#segments.filter((segment) => segment > lastIntactSegment),
       floor: this.#floor,
-      sequence: Math.max(0, this.#sequence - 1),
-      previous: this.#previous,
-      last: decodeEntries(this.#payload),
+      sequence: Math.max(0, this.#nextSequence - 1),
+      previous: this.#lastFramePrevious,
+      last: decodeEntries(this.#lastFramePayload),
     }
   }
 
@@ -136,11 +137,12 @@ export class LogScan {
     this.#isSearching = false
   }
 
+  /** Consumes the frame at the start of the buffer. Returns false if more bytes are needed. */
   #readFrame(): boolean {
     if (this.#buffer.length < HEADER_BYTES) return false
     const header = decodeHeader(this.#buffer)
     if (header === undefined || !this.#matchesPosition(header)) return this.#skipDamage()
-    this.#assertFollows(header)
+    this.#checkContinuity(header)
     this.#damage = undefined
     const sizeBytes = frameBytes(header.payloadBytes)
     this.#frameBytes = sizeBytes
@@ -155,8 +157,9 @@ export class LogScan {
 
   #accept(header: FrameHeader, frame: Uint8Array, payload: Uint8Array): void {
     if (!this.#isCopyOfLastFrame(header)) {
-      for (const segment of this.#copies) this.#raiseSlotMax(segment, this.#lastFrameSlotMax)
-      this.#copies = []
+      for (const segment of this.#lastFrameSegments)
+        this.#raiseSlotMax(segment, this.#lastFrameSlotMax)
+      this.#lastFrameSegments = []
       this.#lastFrameSlotMax = -1
       this.#lastFrameSlotMin = Infinity
       for (const entry of decodeEntries(payload)) {
@@ -165,53 +168,53 @@ export class LogScan {
         this.#onEntry(entry)
       }
     }
-    this.#copies.push(header.segment)
+    this.#lastFrameSegments.push(header.segment)
+    // Record that the segment has an intact frame. The frame's slots count once another follows.
     this.#raiseSlotMax(header.segment, -1)
-    const slotMin = this.#slotMin.get(header.segment) ?? Infinity
-    this.#slotMin.set(header.segment, Math.min(slotMin, this.#lastFrameSlotMin))
+    const slotMin = this.#slotMinBySegment.get(header.segment) ?? Infinity
+    this.#slotMinBySegment.set(header.segment, Math.min(slotMin, this.#lastFrameSlotMin))
     this.#identity = header.identity
     this.#floor = header.floor
-    this.#sequence = header.sequence + 1
-    this.#hash = frameHash(frame)
-    this.#previous = header.previous
-    this.#payload = payload
+    this.#nextSequence = header.sequence + 1
+    this.#lastFrameHash = frameHash(frame)
+    this.#lastFramePrevious = header.previous
+    this.#lastFramePayload = payload
   }
 
   #raiseSlotMax(segment: number, slot: number): void {
-    this.#slotMax.set(segment, Math.max(slot, this.#slotMax.get(segment) ?? -1))
+    this.#slotMaxBySegment.set(segment, Math.max(slot, this.#slotMaxBySegment.get(segment) ?? -1))
   }
 
   #isCopyOfLastFrame(header: FrameHeader): boolean {
-    return (
-      this.#identity !== undefined && header.offset === 0 && header.sequence + 1 === this.#sequence
-    )
+    const hasLastFrame = this.#identity !== undefined
+    return hasLastFrame && header.offset === 0 && header.sequence === this.#nextSequence - 1
   }
 
   #matchesPosition(header: FrameHeader): boolean {
-    return (
-      header.segment === this.#segments[this.#segmentIndex] &&
-      header.offset === this.#position &&
-      (this.#identity === undefined || compareBytes(header.identity, this.#identity) === 0)
-    )
+    if (header.segment !== this.#segments[this.#segmentIndex]) return false
+    if (header.offset !== this.#position) return false
+    return this.#identity === undefined || compareBytes(header.identity, this.#identity) === 0
   }
 
-  #assertFollows(header: FrameHeader): void {
+  /** Throws unless the frame has a supported format, and follows or repeats the last frame. */
+  #checkContinuity(header: FrameHeader): void {
     if (header.format > LOG_FORMAT)
       throw new AetherError(
         'data-format-newer',
         `the consensus log has format ${header.format}, but this node only supports formats up to ${LOG_FORMAT}`,
         'Start the newer version that wrote it.',
       )
-    // The predecessor of the oldest remaining frame has been dropped, unless the frame is the log's
-    // first.
-    if (this.#identity === undefined && this.#position === 0 && header.sequence > 0) {
+    // The predecessor of the oldest remaining frame has been dropped, unless the frame is the first
+    // that the log ever had.
+    const isOldestFrame = this.#identity === undefined && this.#position === 0
+    if (isOldestFrame && header.sequence > 0) {
       this.#firstIntactSegment = header.segment
       this.#firstDamage = this.#damage
       return
     }
     const isCopy = this.#isCopyOfLastFrame(header)
-    const sequence = isCopy ? header.sequence : this.#sequence
-    const previous = isCopy ? this.#previous : this.#hash
+    const sequence = isCopy ? header.sequence : this.#nextSequence
+    const previous = isCopy ? this.#lastFramePrevious : this.#lastFrameHash
     if (header.sequence !== sequence || compareBytes(header.previous, previous) !== 0) {
       const location = this.#damage ?? { segment: header.segment, offset: header.offset }
       throw damageError(
@@ -221,6 +224,7 @@ export class LogScan {
     }
   }
 
+  /** Records damage here, and starts to search for a header. Always advances, so returns true. */
   #skipDamage(): boolean {
     const segment = this.#segments[this.#segmentIndex] as number
     this.#damage ??= { segment, offset: this.#position }
@@ -230,11 +234,15 @@ export class LogScan {
     return true
   }
 
+  /**
+   * Checks one sector after damage for an intact header (Rule 2). Returns false if more bytes are
+   * needed.
+   */
   #searchForHeader(): boolean {
     if (this.#buffer.length < HEADER_BYTES) return false
     const header = decodeHeader(this.#buffer)
-    if (header !== undefined && this.#matchesPosition(header) && this.#damage)
-      throw midLogDamageError(this.#damage)
+    const isIntact = header !== undefined && this.#matchesPosition(header)
+    if (isIntact && this.#damage !== undefined) throw midLogDamageError(this.#damage)
     if (this.#buffer.length < SECTOR_BYTES) return false
     this.#skip(SECTOR_BYTES)
     return true
@@ -274,6 +282,7 @@ export type LogTail = {
   readonly last: readonly LogEntry[]
 }
 
+/** The lowest and highest slot in a segment. They are Infinity and -1 if it has no entries. */
 export type SegmentSlots = {
   readonly segment: number
   readonly slotMin: number

@@ -34,9 +34,9 @@ import type { LogTail } from './log-scan.ts'
 
 export class LogWriter {
   readonly #segmentBytes: number
-  readonly #slotMax = new Map<number, number>()
-  readonly #slotMin = new Map<number, number>()
-  readonly #torn: readonly number[]
+  readonly #slotMaxBySegment = new Map<number, number>()
+  readonly #slotMinBySegment = new Map<number, number>()
+  readonly #tornSegments: readonly number[]
   #position: FramePosition
   /** Whether the next frame starts a new segment, even if the current segment has room. */
   #mustRotate = false
@@ -56,10 +56,10 @@ export class LogWriter {
   constructor(tail: LogTail, options: { identity: Uint8Array; segmentBytes: number }) {
     this.#segmentBytes = options.segmentBytes
     for (const { segment, slotMin, slotMax } of tail.segments) {
-      this.#slotMin.set(segment, slotMin)
-      this.#slotMax.set(segment, slotMax)
+      this.#slotMinBySegment.set(segment, slotMin)
+      this.#slotMaxBySegment.set(segment, slotMax)
     }
-    this.#torn = tail.torn
+    this.#tornSegments = tail.torn
     this.#lastFrameEntries = tail.last
     this.#position = {
       identity: tail.identity ?? options.identity,
@@ -82,9 +82,9 @@ export class LogWriter {
    * is no such segment.
    */
   slotMaxAround(slot: number): number | undefined {
-    const segments = [...this.#slotMin].filter(([, slotMin]) => slotMin <= slot)
+    const segments = [...this.#slotMinBySegment].filter(([, slotMin]) => slotMin <= slot)
     if (segments.length === 0) return undefined
-    return Math.max(...segments.map(([segment]) => this.#slotMax.get(segment) ?? -1))
+    return Math.max(...segments.map(([segment]) => this.#slotMaxBySegment.get(segment) ?? -1))
   }
 
   /**
@@ -116,14 +116,14 @@ export class LogWriter {
       this.#inFlight === undefined,
       'cannot open the log while a disk operation is in progress',
     )
-    const frame = this.#frameBatch([], this.#lastFrameEntries)
+    const frame = this.#buildFrameBatch([], this.#lastFrameEntries)
     this.#lastFrameEntries = []
     // Sync the directory first: the previous segment's name may not be durable, and a gap means
     // damage.
     const isNew = this.#position.segment < 0
     const actions: LogAction[] = [
       ...(isNew ? [] : [SYNC_DIRECTORY]),
-      ...this.#torn.toReversed().flatMap(removalActions),
+      ...this.#tornSegments.toReversed().flatMap(removalActions),
       ...frame.actions,
     ]
     this.#inFlight = { ...frame, actions }
@@ -133,8 +133,8 @@ export class LogWriter {
   #append(append: Append): readonly LogEffect[] {
     // The caller has not seen the rejection yet. Accepting this append would put it before the
     // rejected append.
-    if (this.#rejectedToken !== undefined && append.token !== this.#rejectedToken)
-      return [{ kind: 'refused', token: append.token }]
+    const isOutOfOrder = this.#rejectedToken !== undefined && append.token !== this.#rejectedToken
+    if (isOutOfOrder) return [{ kind: 'refused', token: append.token }]
     this.#rejectedToken = undefined
     this.#queue.push(append)
     return this.#startNextBatch()
@@ -145,8 +145,8 @@ export class LogWriter {
     const removable = this.#removableSegments()
     if (removable.length > 0) {
       for (const segment of removable) {
-        this.#slotMin.delete(segment)
-        this.#slotMax.delete(segment)
+        this.#slotMinBySegment.delete(segment)
+        this.#slotMaxBySegment.delete(segment)
       }
       const actions = removable.flatMap(removalActions)
       this.#inFlight = {
@@ -156,12 +156,17 @@ export class LogWriter {
         slotMax: -1,
         fileBytes: this.#fileBytes,
       }
-    } else if (this.#queue.length > 0 || this.#mustRotate || this.#floor() > this.#position.floor) {
-      this.#inFlight = this.#frameBatch(this.#takeQueue())
+    } else if (this.#needsFrame()) {
+      this.#inFlight = this.#buildFrameBatch(this.#takeAppends())
     } else {
       return []
     }
     return [{ kind: 'run', actions: this.#inFlight.actions }]
+  }
+
+  /** Reports whether a frame is due: for appends, to start a new segment, or to raise the floor. */
+  #needsFrame(): boolean {
+    return this.#queue.length > 0 || this.#mustRotate || this.#allowedFloor() > this.#position.floor
   }
 
   #onBatchDone(): readonly LogEffect[] {
@@ -175,9 +180,12 @@ export class LogWriter {
       if (batch.next.segment !== this.#position.segment) this.#mustRotate = false
       this.#position = batch.next
       this.#fileBytes = batch.fileBytes
-      const highest = this.#slotMax.get(this.#position.segment) ?? -1
-      this.#slotMax.set(this.#position.segment, Math.max(highest, batch.slotMax))
-      this.#slotMin.set(this.#position.segment, Math.min(this.#currentSlotMin(), batch.slotMin))
+      const highest = this.#slotMaxBySegment.get(this.#position.segment) ?? -1
+      this.#slotMaxBySegment.set(this.#position.segment, Math.max(highest, batch.slotMax))
+      this.#slotMinBySegment.set(
+        this.#position.segment,
+        Math.min(this.#currentSlotMin(), batch.slotMin),
+      )
     }
     const appended = batch.appends.map(({ token }) => ({ kind: 'appended', token }) as const)
     return [...appended, ...this.#startNextBatch()]
@@ -200,7 +208,8 @@ export class LogWriter {
     return rejected.map(({ token }) => ({ kind: 'refused', token }))
   }
 
-  #takeQueue(): Append[] {
+  /** Removes and returns the oldest queued appends that fit in one frame. */
+  #takeAppends(): Append[] {
     let bytes = 0
     let count = 0
     for (const { entries } of this.#queue) {
@@ -212,21 +221,21 @@ export class LogWriter {
     return this.#queue.splice(0, count)
   }
 
-  #frameBatch(
+  #buildFrameBatch(
     appends: Append[],
     entries: readonly LogEntry[] = appends.flatMap((append) => append.entries),
   ): DiskBatch {
-    const rotates = this.#mustRotate || this.#position.offset >= this.#segmentBytes
+    const startsSegment = this.#mustRotate || this.#position.offset >= this.#segmentBytes
     const position: FramePosition = {
       ...this.#position,
-      segment: this.#position.segment + (rotates ? 1 : 0),
-      offset: rotates ? 0 : this.#position.offset,
-      floor: this.#floor(),
+      segment: this.#position.segment + (startsSegment ? 1 : 0),
+      offset: startsSegment ? 0 : this.#position.offset,
+      floor: this.#allowedFloor(),
     }
     const { segment, offset } = position
     const frame = encodeFrame(position, entries)
     const end = offset + frame.length
-    const oldFileBytes = rotates ? 0 : this.#fileBytes
+    const oldFileBytes = startsSegment ? 0 : this.#fileBytes
     const fits = end <= oldFileBytes
     const fileBytes = fits ? oldFileBytes : this.#preallocatedBytes(end)
     const bytes = fits ? frame : padded(frame, fileBytes - offset)
@@ -235,7 +244,7 @@ export class LogWriter {
       { kind: 'sync', segment },
     ]
     return {
-      actions: rotates ? [{ kind: 'create', segment }, ...write, SYNC_DIRECTORY] : write,
+      actions: startsSegment ? [{ kind: 'create', segment }, ...write, SYNC_DIRECTORY] : write,
       appends,
       slotMin: entries.reduce((min, entry) => Math.min(min, entry.slot), Infinity),
       slotMax: entries.reduce((max, entry) => Math.max(max, entry.slot), -1),
@@ -254,30 +263,32 @@ export class LogWriter {
    * extend beyond the segment size limit.
    */
   #preallocatedBytes(end: number): number {
-    return Math.max(end, Math.min(Math.ceil(end / EXTENT_BYTES) * EXTENT_BYTES, this.#segmentBytes))
+    const extentEnd = Math.ceil(end / EXTENT_BYTES) * EXTENT_BYTES
+    return Math.max(end, Math.min(extentEnd, this.#segmentBytes))
   }
 
   /**
    * Returns the floor that `dropBelow` allows: the first segment with an entry that is still
    * needed, or else the current segment.
    */
-  #floor(): number {
+  #allowedFloor(): number {
     let floor = this.#position.floor
     while (floor < this.#position.segment && this.#isObsolete(floor)) floor++
     return floor
   }
 
   #isObsolete(segment: number): boolean {
-    return (this.#slotMax.get(segment) ?? -1) < this.#dropBelow
+    return (this.#slotMaxBySegment.get(segment) ?? -1) < this.#dropBelow
   }
 
   #currentSlotMin(): number {
-    return this.#slotMin.get(this.#position.segment) ?? Infinity
+    return this.#slotMinBySegment.get(this.#position.segment) ?? Infinity
   }
 
+  /** Returns the segments below the durable floor, oldest first. */
   #removableSegments(): readonly number[] {
     const { floor } = this.#position
-    const [oldest = floor] = this.#slotMax.keys()
+    const [oldest = floor] = this.#slotMaxBySegment.keys()
     return Array.from({ length: Math.max(0, floor - oldest) }, (_, i) => oldest + i)
   }
 }

@@ -114,10 +114,11 @@ export class ConsensusLog {
 
   /** Waits for the disk actions in flight, and closes the log. No call may follow. */
   async close(): Promise<void> {
-    let waited: Promise<void> | undefined
-    while (waited !== this.#running) {
-      waited = this.#running
-      await waited
+    // A finished list of actions may start the next list.
+    let lastAwaited: Promise<void> | undefined
+    while (lastAwaited !== this.#running) {
+      lastAwaited = this.#running
+      await lastAwaited
     }
     await this.#closeFiles()
   }
@@ -153,9 +154,12 @@ export class ConsensusLog {
     try {
       for (const action of actions) {
         actionKind = action.kind
-        if (this.#needsSpaceCheck(action) && !(await this.#admit(action.bytes.length))) {
-          this.#step({ kind: 'failed', cause: 'no-space' })
-          return
+        if (this.#needsSpaceCheck(action)) {
+          const hasRoom = await this.#admit(action.bytes.length)
+          if (!hasRoom) {
+            this.#step({ kind: 'failed', cause: 'no-space' })
+            return
+          }
         }
         await this.#runAction(action)
       }
@@ -240,10 +244,10 @@ export async function scanLog(
 ): Promise<LogTail> {
   const names = await disk.list(directory)
   const segments = names.map(segmentNumber).filter((segment) => segment !== undefined)
-  const log = new LogScan(segments, onEntry)
+  const scan = new LogScan(segments, onEntry)
   let current: { readonly segment: number; readonly file: DiskFile } | undefined
   try {
-    for (let request = log.next(); request !== undefined; request = log.next()) {
+    for (let request = scan.next(); request !== undefined; request = scan.next()) {
       if (current?.segment !== request.segment) {
         await current?.file.close()
         current = undefined
@@ -252,9 +256,9 @@ export async function scanLog(
       }
       const bytes = new Uint8Array(request.sizeBytes)
       const count = await current.file.read(bytes, request.offset)
-      log.push(bytes.subarray(0, count))
+      scan.push(bytes.subarray(0, count))
     }
-    return log.finish()
+    return scan.finish()
   } catch (cause) {
     throw cause instanceof AetherError ? cause : diskFailedError(cause)
   } finally {

@@ -2,13 +2,14 @@ import type { Digest } from '../base/ids.ts'
 
 /**
  * Minimum number of reads, a few dozen builds' worth, after which all counts are halved. Counts of
- * 1 are then dropped, so at most twice this many blobs are tracked.
+ * 1 are then dropped, so the number of tracked blobs is at most twice the number of reads per
+ * halving.
  */
 const READS_PER_HALVING_MIN = 8_192
 
 /**
- * Cache capacity per read of history. A larger cache needs a longer history, or it would never
- * fill.
+ * Cache capacity that adds one read to the halving interval. A larger cache needs a longer history,
+ * or it would never fill.
  */
 const CACHE_BYTES_PER_READ = 16 * 1_024
 
@@ -39,7 +40,7 @@ export class ReadCounts {
     this.#readsSinceHalving = 0
     for (const [digest, count] of this.#counts) {
       if (count === 1) this.#counts.delete(digest)
-      else this.#counts.set(digest, count >> 1)
+      else this.#counts.set(digest, Math.floor(count / 2))
     }
   }
 }

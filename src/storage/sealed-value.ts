@@ -5,6 +5,7 @@ import { transientBytes } from '../base/transient.ts'
 
 /** Bytes that sealing adds in front of a value: CRC-32 (big-endian), then the format. */
 export const SEAL_BYTES = 5
+const FORMAT_OFFSET = 4
 
 /** Format of an inline value: the value follows the seal. */
 const FORMAT_VALUE = 1
@@ -29,7 +30,7 @@ export type ValuePointer = {
 export function sealValue(key: Uint8Array, value: Uint8Array | ValuePointer): Uint8Array {
   if (!(value instanceof Uint8Array)) return sealPointer(key, value)
   const sealed = transientBytes(SEAL_BYTES + value.length)
-  sealed[4] = FORMAT_VALUE
+  sealed[FORMAT_OFFSET] = FORMAT_VALUE
   sealed.set(value, SEAL_BYTES)
   return withChecksum(key, sealed)
 }
@@ -46,7 +47,7 @@ export function openSealed(key: Uint8Array, sealed: Uint8Array): Uint8Array | Va
       'check the disk; restore this node from the other nodes or from a backup',
     )
   }
-  const format = sealed[4]
+  const format = sealed[FORMAT_OFFSET]
   if (format === FORMAT_VALUE) return sealed.subarray(SEAL_BYTES)
   if (format === FORMAT_POINTER) return openPointer(sealed)
   throw new AetherError(
@@ -58,7 +59,7 @@ export function openSealed(key: Uint8Array, sealed: Uint8Array): Uint8Array | Va
 
 function sealPointer(key: Uint8Array, pointer: ValuePointer): Uint8Array {
   const sealed = new Uint8Array(SEAL_BYTES + POINTER_BYTES)
-  sealed[4] = FORMAT_POINTER
+  sealed[FORMAT_OFFSET] = FORMAT_POINTER
   const view = viewOf(sealed)
   view.setUint32(SEAL_BYTES, pointer.file)
   view.setUint32(SEAL_BYTES + 4, pointer.position)
@@ -83,5 +84,5 @@ function withChecksum(key: Uint8Array, sealed: Uint8Array): Uint8Array {
 }
 
 function checksumOf(key: Uint8Array, sealed: Uint8Array): number {
-  return crc32(sealed.subarray(4), crc32(key))
+  return crc32(sealed.subarray(FORMAT_OFFSET), crc32(key))
 }

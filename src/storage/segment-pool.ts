@@ -31,6 +31,7 @@ export class SegmentPool {
 
   release(buffer: Uint8Array): void {
     assert(buffer.length === this.#sizeBytes, 'a buffer of the wrong size was returned to the pool')
-    if ((this.#idle.length + 1) * this.#sizeBytes <= IDLE_BYTES_MAX) this.#idle.push(buffer)
+    const idleBytes = this.#idle.length * this.#sizeBytes
+    if (idleBytes + buffer.length <= IDLE_BYTES_MAX) this.#idle.push(buffer)
   }
 }

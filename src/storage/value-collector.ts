@@ -2,11 +2,10 @@
  * Garbage collector for the value files (`value-files.ts`): frees the space of replaced and deleted
  * values.
  */
-import { concat } from '../base/bytes.ts'
 import { isDamage } from '../base/fault.ts'
 import type { NoSpace } from '../base/port.ts'
 import type { Result } from '../base/result.ts'
-import { ALL_KEYS, type EngineEntry, type EngineRange } from './engine.ts'
+import { ALL_KEYS, type EngineEntry, type EngineRange, keyAfter } from './engine.ts'
 import type { FailStop } from './fail-stop.ts'
 import type { SpaceGuard } from './free-space.ts'
 import { openSealed, type ValuePointer } from './sealed-value.ts'
@@ -72,8 +71,8 @@ const IDLE_GROUPS_MAX = 50
 const IDLE_STEPS = 20
 
 /**
- * Number of checks after which an engine that stays busy collects anyway. An engine with many keys
- * waits longer.
+ * Minimum number of checks after which an engine that stays busy collects anyway. An engine with
+ * many keys waits longer.
  */
 const BUSY_CHECKS_MIN = 12
 
@@ -96,13 +95,17 @@ const START_BYTES_EXEMPT = 32 * 1_024 * 1_024
 type LiveBytes = ReadonlyMap<number, number>
 
 /**
- * Schedules and runs collections. A collection reads every key, so the next collection waits for
- * one written group per step of the last, or for a corresponding idle time.
+ * Schedules and runs collections. A collection reads every key, in steps. To limit that cost, the
+ * next collection waits until one group has been written for each of those steps, or for a
+ * corresponding idle time.
  */
 export class ValueCollector {
   readonly #parts: ValueCollectorParts
   #collecting: Promise<void> | undefined
-  /** Collection steps that writes or idle time have not yet paid off. */
+  /**
+   * Steps that still delay the next collection. Each written group subtracts one, and each idle
+   * check subtracts `IDLE_STEPS`.
+   */
   #stepDebt = 0
   /** Groups written since the last idle check. */
   #recentGroups = 0
@@ -113,7 +116,7 @@ export class ValueCollector {
   #mayHaveGarbage = true
   /** Number of the newest value file from earlier runs. */
   readonly #newestAtStart: number
-  #idleChecks = 0
+  #checksSinceStart = 0
   /** Consecutive checks that were skipped because the engine was busy. */
   #busyChecks = 0
   /** Number of steps in the latest collection. */
@@ -134,8 +137,8 @@ export class ValueCollector {
   }
 
   /**
-   * Records a write that was rejected for lack of space. It counts as a group, since a full disk
-   * accepts none.
+   * Records a write that was rejected for lack of space. It counts as a written group, since
+   * otherwise a full disk would delay the next collection indefinitely.
    */
   onWriteRejected(): void {
     if (this.#stepDebt > 0) this.#stepDebt--
@@ -148,7 +151,8 @@ export class ValueCollector {
     if (!this.#mayCollect) return
     if (!isFull && !values.needsCollection) return
     this.#collecting = this.#collect(async () => {
-      if (await this.#removeSparse()) values.markCollected()
+      const isComplete = await this.#removeSparse()
+      if (isComplete) values.markCollected()
     })
   }
 
@@ -164,13 +168,15 @@ export class ValueCollector {
       this.#busyChecks++
       if (this.#busyChecks < busyChecksMax) return
     }
-    this.#idleChecks += Math.max(1, this.#busyChecks)
+    // The checks that were skipped count towards the delay after the start too.
+    this.#checksSinceStart += Math.max(1, this.#busyChecks)
     this.#busyChecks = 0
     this.#stepDebt = Math.max(0, this.#stepDebt - IDLE_STEPS)
     if (!this.#mayCollect || !this.#mayHaveGarbage) return
     this.#mayHaveGarbage = false
     this.#collecting = this.#collect(async () => {
-      if (!(await this.#removeWasteful())) this.#mayHaveGarbage = true
+      const isComplete = await this.#removeWasteful()
+      if (!isComplete) this.#mayHaveGarbage = true
     })
   }
 
@@ -201,7 +207,7 @@ export class ValueCollector {
   async #removeSparse(): Promise<boolean> {
     const { values } = this.#parts
     const { newest } = values
-    const liveBytes = await this.#liveBytes()
+    const liveBytes = await this.#countLiveBytes()
     return this.#free(values.sparseBelow(newest, liveBytes), liveBytes)
   }
 
@@ -213,14 +219,15 @@ export class ValueCollector {
     const { values, move } = this.#parts
     const { newest } = values
     const sizes = await values.sizes()
-    if (![...sizes.values()].some((sizeBytes) => sizeBytes >= IDLE_GARBAGE_BYTES)) return true
+    const areAllSmall = [...sizes.values()].every((sizeBytes) => sizeBytes < IDLE_GARBAGE_BYTES)
+    if (areAllSmall) return true
     if (this.#isSoonAfterStart(sizes)) return false
-    let liveBytes = await this.#liveBytes()
+    let liveBytes = await this.#countLiveBytes()
     if (wastefulFiles(sizes, liveBytes).includes(newest)) {
       // Finish the newest file and wait for pending commits, so that its live bytes can be counted.
       values.endFile()
       await move([])
-      liveBytes = await this.#liveBytes()
+      liveBytes = await this.#countLiveBytes()
     }
     return this.#free(wastefulFiles(sizes, liveBytes), liveBytes)
   }
@@ -228,13 +235,13 @@ export class ValueCollector {
   #isSoonAfterStart(sizes: ReadonlyMap<number, number>): boolean {
     const earlier = [...sizes].filter(([file]) => file <= this.#newestAtStart)
     const earlierBytes = earlier.reduce((sum, [, sizeBytes]) => sum + sizeBytes, 0)
-    return earlierBytes > START_BYTES_EXEMPT + this.#idleChecks * START_BYTES_PER_CHECK
+    return earlierBytes > START_BYTES_EXEMPT + this.#checksSinceStart * START_BYTES_PER_CHECK
   }
 
   /** Returns the live bytes of each file, by file number. */
-  async #liveBytes(): Promise<LiveBytes> {
+  async #countLiveBytes(): Promise<LiveBytes> {
     const liveBytes = new Map<number, number>()
-    for await (const { pointer } of this.#pointers()) {
+    for await (const { pointer } of this.#scanPointers()) {
       liveBytes.set(pointer.file, (liveBytes.get(pointer.file) ?? 0) + pointer.sizeBytes)
     }
     return liveBytes
@@ -251,7 +258,9 @@ export class ValueCollector {
     let rest = files.slice(dead.length)
     while (rest.length > 0) {
       const fitting = await this.#filesThatFit(rest, liveBytes)
-      if (fitting.length === 0 || !(await this.#evacuate(fitting, liveBytes))) return false
+      if (fitting.length === 0) return false
+      const isComplete = await this.#evacuate(fitting, liveBytes)
+      if (!isComplete) return false
       rest = rest.slice(fitting.length)
     }
     return true
@@ -262,11 +271,12 @@ export class ValueCollector {
    * only freed after the move.
    */
   async #filesThatFit(files: readonly number[], liveBytes: LiveBytes): Promise<readonly number[]> {
+    if (files.length === 0) return files
     const sizeBytes = files.reduce((sum, file) => sum + (liveBytes.get(file) ?? 0), 0)
     const neededBytes = MOVE_SPACE_FACTOR * sizeBytes
-    if (files.length === 0) return files
     if (await this.#parts.space.admit(neededBytes, 'moves')) return files
-    return this.#filesThatFit(files.slice(0, files.length >> 1), liveBytes)
+    const firstHalf = files.slice(0, Math.floor(files.length / 2))
+    return this.#filesThatFit(firstHalf, liveBytes)
   }
 
   /**
@@ -277,7 +287,7 @@ export class ValueCollector {
     const remainingBytes = new Map(files.map((file) => [file, liveBytes.get(file) ?? 0]))
     const batch: Move[] = []
     let batchBytes = 0
-    for await (const { key, sealed, pointer } of this.#pointers()) {
+    for await (const { key, sealed, pointer } of this.#scanPointers()) {
       const { file, sizeBytes } = pointer
       const bytesBefore = remainingBytes.get(file)
       if (bytesBefore === undefined) continue
@@ -336,7 +346,7 @@ export class ValueCollector {
    * Yields every key whose value is in a file, as stored at some moment during the iteration. Stops
    * at `close`.
    */
-  async *#pointers(): AsyncGenerator<PointerEntry> {
+  async *#scanPointers(): AsyncGenerator<PointerEntry> {
     let gte: Uint8Array = new Uint8Array()
     while (!this.#isClosed) {
       const range = { ...ALL_KEYS, gte, limit: STEP_ENTRIES }
@@ -349,19 +359,19 @@ export class ValueCollector {
       }
       const last = entries.at(-1)
       if (last === undefined || entries.length < STEP_ENTRIES) return
-      gte = concat([last.key, Uint8Array.of(0)])
+      gte = keyAfter(last.key)
     }
   }
 }
 
 /** Returns the files that an idle engine should free, emptiest first. */
 function wastefulFiles(sizes: ReadonlyMap<number, number>, liveBytes: LiveBytes): number[] {
-  const liveIn = (file: number) => liveBytes.get(file) ?? 0
+  const liveBytesOf = (file: number) => liveBytes.get(file) ?? 0
   return [...sizes]
     .filter(([file, sizeBytes]) => {
-      const garbageBytes = sizeBytes - liveIn(file)
+      const garbageBytes = sizeBytes - liveBytesOf(file)
       return garbageBytes >= Math.max(IDLE_GARBAGE_BYTES, IDLE_GARBAGE_SHARE * sizeBytes)
     })
     .map(([file]) => file)
-    .sort((a, b) => liveIn(a) - liveIn(b))
+    .sort((a, b) => liveBytesOf(a) - liveBytesOf(b))
 }

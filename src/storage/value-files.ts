@@ -20,10 +20,10 @@ export const VALUE_FILE_BYTES = 128 * 1_024 * 1_024
 const FILE_NAME = /^([1-9][0-9]{0,14})-([0-9]{1,15})$/
 
 /**
- * Slack of the collection threshold, which is twice the number of files that the last collection
- * kept, plus this many.
+ * Number of files that are added to the collection threshold, which is otherwise twice the number
+ * of files that the last collection kept.
  */
-const FILES_SPARE = 4
+const SPARE_FILES = 4
 
 /**
  * Options of the value files. `directory` holds only these files, must never be removed, and is
@@ -41,8 +41,10 @@ export async function openValueFiles(options: ValueFilesOptions): Promise<ValueF
   const files = new Map<number, ValueFile>()
   let last = { number: 0, keptCount: 0 }
   for (const name of await disk.list(directory)) {
-    const [number = 0, keptCount = 0] = FILE_NAME.exec(name)?.slice(1).map(Number) ?? []
-    if (number === 0) throw foreignFileError(directory, name)
+    const match = FILE_NAME.exec(name)
+    if (match === null) throw foreignFileError(directory, name)
+    const number = Number(match[1])
+    const keptCount = Number(match[2])
     const path = `${directory}/${name}`
     files.set(number, { path, file: await disk.open(path, 'read') })
     if (number > last.number) last = { number, keptCount }
@@ -97,13 +99,15 @@ export class ValueFiles {
       current = await this.#createFile()
     }
     this.#current = current
+    const pointers: ValuePointer[] = []
     let end = current.end
-    const pointers = values.map((value) => {
-      const pointer = { file: current.number, position: end, sizeBytes: value.length }
+    for (const value of values) {
+      const checksum = crc32(value)
+      pointers.push({ file: current.number, position: end, sizeBytes: value.length, checksum })
       end += value.length
-      return { ...pointer, checksum: crc32(value) }
-    })
-    await current.file.write(this.#concatenate(values, end - current.end), current.end)
+    }
+    const bytes = this.#concatenate(values, end - current.end)
+    await current.file.write(bytes, current.end)
     // Abandon the file if the sync fails, since its state is then unknown.
     this.#current = undefined
     await current.file.datasync()
@@ -118,8 +122,8 @@ export class ValueFiles {
   read(pointer: ValuePointer): Uint8Array {
     const value = new Uint8Array(pointer.sizeBytes)
     try {
-      const count = this.#fileOf(pointer).readSync(value, pointer.position)
-      return verifyValue(value, count, pointer)
+      const bytesRead = this.#fileOf(pointer).readSync(value, pointer.position)
+      return verifyValue(value, bytesRead, pointer)
     } catch (error) {
       throw toReadError(error, pointer)
     }
@@ -129,19 +133,19 @@ export class ValueFiles {
   async load(pointer: ValuePointer): Promise<Uint8Array> {
     const value = new Uint8Array(pointer.sizeBytes)
     try {
-      const count = await this.#fileOf(pointer).read(value, pointer.position)
-      return verifyValue(value, count, pointer)
+      const bytesRead = await this.#fileOf(pointer).read(value, pointer.position)
+      return verifyValue(value, bytesRead, pointer)
     } catch (error) {
       throw toReadError(error, pointer)
     }
   }
 
   /**
-   * Whether so many files were added since the last collection that half of them all may be
+   * Whether so many files were added since the last collection that half of all files may be
    * garbage.
    */
   get needsCollection(): boolean {
-    return this.#files.size >= 2 * this.#keptCount + FILES_SPARE
+    return this.#files.size >= 2 * this.#keptCount + SPARE_FILES
   }
 
   /** Number of the newest file. Files with lower numbers are not written again. */
@@ -166,10 +170,10 @@ export class ValueFiles {
    * emptiest first. `liveBytes` maps each file to its live bytes.
    */
   sparseBelow(number: number, liveBytes: ReadonlyMap<number, number>): number[] {
-    const liveIn = (file: number) => liveBytes.get(file) ?? 0
+    const liveBytesOf = (file: number) => liveBytes.get(file) ?? 0
     return [...this.#files.keys()]
-      .filter((file) => file < number && liveIn(file) < this.#fileBytes / 2)
-      .sort((a, b) => liveIn(a) - liveIn(b))
+      .filter((file) => file < number && liveBytesOf(file) < this.#fileBytes / 2)
+      .sort((a, b) => liveBytesOf(a) - liveBytesOf(b))
   }
 
   /**
@@ -178,14 +182,14 @@ export class ValueFiles {
    */
   async remove(numbers: Iterable<number>): Promise<void> {
     for (const number of numbers) {
-      const found = this.#files.get(number)
+      const valueFile = this.#files.get(number)
       assert(
-        found !== undefined,
+        valueFile !== undefined,
         'cannot remove a data file for large values: the file is unknown or already removed',
       )
       this.#files.delete(number)
-      await found.file.close()
-      await this.#disk.unlink(found.path)
+      await valueFile.file.close()
+      await this.#disk.unlink(valueFile.path)
     }
   }
 
@@ -222,9 +226,9 @@ export class ValueFiles {
   }
 
   #fileOf(pointer: ValuePointer): DiskFile {
-    const found = this.#files.get(pointer.file)
-    if (found === undefined) throw damageError(`file ${pointer.file} is missing`)
-    return found.file
+    const valueFile = this.#files.get(pointer.file)
+    if (valueFile === undefined) throw damageError(`file ${pointer.file} is missing`)
+    return valueFile.file
   }
 }
 
@@ -238,8 +242,8 @@ type ActiveFile = {
   readonly isNameDurable: boolean
 }
 
-function verifyValue(value: Uint8Array, count: number, pointer: ValuePointer): Uint8Array {
-  if (count === value.length && crc32(value) === pointer.checksum) return value
+function verifyValue(value: Uint8Array, bytesRead: number, pointer: ValuePointer): Uint8Array {
+  if (bytesRead === value.length && crc32(value) === pointer.checksum) return value
   throw damageError(`file ${pointer.file} is damaged at byte ${pointer.position}`)
 }
 

@@ -40,7 +40,8 @@ export class RequestHandler {
     let handler = this.#handlersByProxy.get(proxy)
     if (handler === undefined) {
       const { http: httpAgent, https: httpsAgent } = this.#transport.agentsFor(target)
-      // The SDK waits for "100 Continue" only with its own agents, so direct requests keep them.
+      // The SDK waits for "100 Continue" only with its own agents, so requests without a proxy use
+      // the SDK's agents.
       const options = proxy === undefined ? TIMEOUTS : { ...TIMEOUTS, httpAgent, httpsAgent }
       handler = new NodeHttpHandler(options)
       this.#handlersByProxy.set(proxy, handler)

@@ -96,9 +96,9 @@ class S3Store implements ObjectStore {
     return this.#call('read from', async (abortSignal) => {
       for (let attempt = 1; ; attempt++) {
         const command = new GetObjectCommand(this.#address(key))
-        const found = await ignoreError('NoSuchKey', this.#client.send(command, { abortSignal }))
+        const response = await ignoreError('NoSuchKey', this.#client.send(command, { abortSignal }))
         try {
-          return found && (await readBody(found.Body as Readable, bytesMax))
+          return response && (await readBody(response.Body as Readable, bytesMax))
         } catch (cause) {
           if (cause instanceof RangeError || abortSignal.aborted) throw cause
           if (attempt < DOWNLOAD_ATTEMPTS) continue
@@ -112,22 +112,24 @@ class S3Store implements ObjectStore {
   probe(key: string): Promise<number | undefined> {
     return this.#call('read from', async (abortSignal) => {
       const command = new GetObjectCommand({ ...this.#address(key), Range: 'bytes=0-0' })
-      const sent = ignoreError('NoSuchKey', this.#client.send(command, { abortSignal }))
+      const sending = ignoreError('NoSuchKey', this.#client.send(command, { abortSignal }))
       // An empty object has no first byte.
-      const found = await ignoreError('InvalidRange', sent)
-      if (found === undefined) return undefined
-      const body = found.Body as Readable
+      const response = await ignoreError('InvalidRange', sending)
+      if (response === undefined) return undefined
+      const body = response.Body as Readable
       body.on('error', () => {}).resume()
-      return Number(found.ContentRange?.split('/')[1] ?? found.ContentLength)
+      // The range has the form `bytes 0-0/<size>`. A server that ignores `Range` omits it.
+      const totalSize = response.ContentRange?.split('/')[1]
+      return Number(totalSize ?? response.ContentLength)
     })
   }
 
   stat(key: string): Promise<StoredObject | undefined> {
     return this.#call('read from', async (abortSignal) => {
       const command = new HeadObjectCommand(this.#address(key))
-      const found = await ignoreError('NotFound', this.#client.send(command, { abortSignal }))
-      if (found === undefined) return undefined
-      const { ContentLength = 0, LastModified, StorageClass = '', ArchiveStatus } = found
+      const response = await ignoreError('NotFound', this.#client.send(command, { abortSignal }))
+      if (response === undefined) return undefined
+      const { ContentLength = 0, LastModified, StorageClass = '', ArchiveStatus } = response
       const isArchived = ARCHIVE_CLASSES.includes(StorageClass) || ArchiveStatus !== undefined
       return { key, sizeBytes: ContentLength, modifiedMs: LastModified?.getTime() ?? 0, isArchived }
     })
@@ -188,7 +190,7 @@ class S3Store implements ObjectStore {
       const isTimedOut = call.signal.aborted && !this.#isClosed
       const reason = isTimedOut
         ? `no response within ${CALL_TIMEOUT_MS / 1_000} s`
-        : reasonOf(failure)
+        : describeFailure(failure)
       const text = `cannot ${verb} ${this.url}: ${reason}`
       const ErrorClass = failure.name === 'InvalidObjectState' ? ObjectArchived : AetherError
       throw new ErrorClass('object-store-failed', text, adviceFor(failure), cause)
@@ -200,15 +202,18 @@ class S3Store implements ObjectStore {
 }
 
 /**
- * Reports whether an object is archived, or returns undefined if its class and age leave that open.
+ * Reports whether an object is archived. Returns undefined if its class and age do not determine
+ * that.
  */
 function inferArchived(storageClass: string, modifiedMs: number): boolean | undefined {
   if (storageClass !== 'INTELLIGENT_TIERING') return ARCHIVE_CLASSES.includes(storageClass)
-  return Date.now() - modifiedMs < TIERING_ARCHIVE_MS ? false : undefined
+  const isTooRecent = Date.now() - modifiedMs < TIERING_ARCHIVE_MS
+  if (isTooRecent) return false
+  return undefined
 }
 
 /** Describes a failure. The SDK reports "UnknownError" for a response without an error code. */
-function reasonOf({ name, message, code, $metadata }: S3Failure): string {
+function describeFailure({ name, message, code, $metadata }: S3Failure): string {
   const status = $metadata?.httpStatusCode
   if (message === 'UnknownError' && status !== undefined) return `it returned ${status}`
   return (message || code || name).replace(/\.$/, '')

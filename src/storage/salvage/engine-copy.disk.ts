@@ -4,10 +4,10 @@
  */
 import { rm } from 'node:fs/promises'
 import { BinaryReader, encodeBinary } from '../../base/binary.ts'
-import { concat, text } from '../../base/bytes.ts'
+import { text } from '../../base/bytes.ts'
 import { AetherError, isDamage } from '../../base/fault.ts'
 import { localDisk } from '../disk.ts'
-import { ALL_KEYS, type Engine, type EngineOperation } from '../engine.ts'
+import { ALL_KEYS, type Engine, type EngineOperation, keyAfter } from '../engine.ts'
 import { openLevelStore } from '../level.disk.ts'
 import type { LevelStore } from '../level-store.ts'
 import { openSealed } from '../sealed-value.ts'
@@ -63,7 +63,7 @@ export async function copyEngine({ from, to, scratch }: EngineCopyOptions): Prom
 /** Puts the latest write of each key into `latest`. */
 async function collectWrites(directory: string, latest: LevelStore): Promise<EngineGap[]> {
   const names = (await namesIn(directory)).sort()
-  const live = await liveFiles(directory, names)
+  const live = await readLiveFiles(directory, names)
   const gaps: EngineGap[] = []
   for (const number of live?.tables ?? []) {
     const file = `${String(number).padStart(6, '0')}.ldb`
@@ -76,9 +76,11 @@ async function collectWrites(directory: string, latest: LevelStore): Promise<Eng
     let currentGap: EngineGap | undefined
     for (const part of isTable ? readTable(bytes) : readLog(bytes)) {
       if ('gapBytes' in part) {
-        const sizeBytes = (currentGap?.sizeBytes ?? 0) + part.gapBytes
+        // Adjacent gaps are merged into one.
         if (currentGap !== undefined) gaps.pop()
-        currentGap = { file, sizeBytes, neighbours: isTable && lastKey ? [lastKey] : [] }
+        const sizeBytes = (currentGap?.sizeBytes ?? 0) + part.gapBytes
+        const neighbours = isTable && lastKey !== undefined ? [lastKey] : []
+        currentGap = { file, sizeBytes, neighbours }
         gaps.push(currentGap)
         continue
       }
@@ -92,7 +94,7 @@ async function collectWrites(directory: string, latest: LevelStore): Promise<Eng
 }
 
 /** Returns the files that the manifest lists, or undefined if the manifest cannot be read. */
-async function liveFiles(directory: string, names: string[]): Promise<LiveFiles | undefined> {
+async function readLiveFiles(directory: string, names: string[]): Promise<LiveFiles | undefined> {
   if (!names.includes('CURRENT')) return undefined
   const name = text(await readDespiteErrors(`${directory}/CURRENT`)).trim()
   if (!names.includes(name)) return undefined
@@ -115,7 +117,8 @@ async function keepLatest(latest: LevelStore, writes: readonly LevelWrite[]): Pr
   const oldestFirst = writes.toSorted((a, b) => a.sequence - b.sequence)
   const operations = oldestFirst.flatMap(({ key, sequence, value }): EngineOperation[] => {
     const existing = latest.get(key)
-    if (existing !== undefined && new BinaryReader(existing).uint48() >= sequence) return []
+    const isOutdated = existing !== undefined && new BinaryReader(existing).uint48() >= sequence
+    if (isOutdated) return []
     const stored = encodeBinary((writer) => writer.uint48(sequence).bytes(value ?? DELETED))
     return [{ kind: 'put', key, value: stored }]
   })
@@ -125,6 +128,7 @@ async function keepLatest(latest: LevelStore, writes: readonly LevelWrite[]): Pr
 const DELETED = new Uint8Array()
 const SEQUENCE_BYTES = 6
 
+/** Commits the intact values in `latest` to `to`. Returns the keys whose values are damaged. */
 async function copyValues(latest: LevelStore, values: ValueFiles, to: Engine) {
   const damagedKeys: Uint8Array[] = []
   let gte: Uint8Array = new Uint8Array()
@@ -134,21 +138,22 @@ async function copyValues(latest: LevelStore, values: ValueFiles, to: Engine) {
     if (last === undefined) return damagedKeys
     const operations: EngineOperation[] = []
     for (const { key, value: stored } of entries) {
-      if (stored.length === SEQUENCE_BYTES) continue
-      const value = await intactValue(key, stored.subarray(SEQUENCE_BYTES), values)
+      const isDelete = stored.length === SEQUENCE_BYTES
+      if (isDelete) continue
+      const value = await loadIntactValue(key, stored.subarray(SEQUENCE_BYTES), values)
       if (value === undefined) damagedKeys.push(key)
       else operations.push({ kind: 'put', key, value })
     }
     await commitSalvaged(to, operations)
-    gte = concat([last.key, Uint8Array.of(0)])
+    gte = keyAfter(last.key)
   }
 }
 
 /** Returns the value of a sealed entry, or undefined if it is damaged. */
-async function intactValue(key: Uint8Array, sealed: Uint8Array, values: ValueFiles) {
+async function loadIntactValue(key: Uint8Array, sealed: Uint8Array, values: ValueFiles) {
   try {
-    const found = openSealed(key, sealed)
-    return found instanceof Uint8Array ? found : await values.load(found)
+    const valueOrPointer = openSealed(key, sealed)
+    return valueOrPointer instanceof Uint8Array ? valueOrPointer : await values.load(valueOrPointer)
   } catch (error) {
     if (isDamage(error)) return undefined
     throw error

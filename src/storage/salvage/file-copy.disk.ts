@@ -96,7 +96,8 @@ async function copyFile(from: string, to: string): Promise<boolean> {
     let isIntact = true
     for (let position = 0; position < size; position += PIECE_BYTES) {
       const piece = new Uint8Array(Math.min(PIECE_BYTES, size - position))
-      if (!(await fill(source, piece, position))) isIntact = false
+      const isPieceIntact = await fill(source, piece, position)
+      if (!isPieceIntact) isIntact = false
       await target.appendFile(piece)
     }
     await target.datasync()
@@ -121,7 +122,8 @@ async function fill(file: DiskFile, into: Uint8Array, position: number): Promise
   let isIntact = true
   for (let offset = 0; offset < into.length; offset += PAGE_BYTES) {
     const page = into.subarray(offset, offset + PAGE_BYTES)
-    if (!(await fill(file, page, position + offset))) isIntact = false
+    const isPageIntact = await fill(file, page, position + offset)
+    if (!isPageIntact) isIntact = false
   }
   return isIntact
 }

@@ -35,16 +35,23 @@ export class LevelReader {
     return this.#bytes.subarray(this.#offset - size, this.#offset)
   }
 
+  /** Reads an unsigned integer of `size` bytes. */
   fixed(size: number): number {
     return littleEndian(this.bytes(size))
   }
 
+  /**
+   * Reads an integer that has seven bits per byte, lowest bits first. The high bit of a byte means
+   * that another byte follows.
+   */
   varint(): number {
-    for (let value = 0, factor = 1; ; factor *= 128) {
-      const byte = this.#bytes[this.#offset++]
+    let value = 0
+    for (let factor = 1; ; factor *= 0x80) {
+      const byte = this.#bytes[this.#offset]
+      this.#offset++
       if (byte === undefined) throw new RangeError('bytes are missing')
-      value += (byte & 127) * factor
-      if (byte < 128) return value
+      value += (byte & 0x7f) * factor
+      if (byte < 0x80) return value
     }
   }
 
@@ -60,9 +67,21 @@ export function littleEndian(bytes: Uint8Array): number {
   return value
 }
 
+const CRC_BYTES = 4
+
+/** The Castagnoli polynomial of CRC-32C, in reversed bit order. */
+const CRC_POLYNOMIAL = 0x82f6_3b78
+
+/** The constant that LevelDB adds to mask a CRC: `kMaskDelta` in its `util/crc32c.h`. */
+const CRC_MASK_DELTA = 0xa282_ead8
+
 const CRC_TABLE = Int32Array.from({ length: 256 }, (_, byte) => {
   let value = byte
-  for (let bit = 0; bit < 8; bit++) value = (value >>> 1) ^ (value & 1 ? 0x82f6_3b78 : 0)
+  for (let bit = 0; bit < 8; bit++) {
+    const isLowBitSet = (value & 1) === 1
+    value >>>= 1
+    if (isLowBitSet) value ^= CRC_POLYNOMIAL
+  }
   return value
 })
 
@@ -72,7 +91,8 @@ const CRC_TABLE = Int32Array.from({ length: 256 }, (_, byte) => {
 export function crc32c(bytes: Uint8Array, previous = 0): number {
   let crc = ~previous
   for (let i = 0; i < bytes.length; i++) {
-    crc = (crc >>> 8) ^ (CRC_TABLE[(crc ^ (bytes[i] as number)) & 255] as number)
+    const tableIndex = (crc ^ (bytes[i] as number)) & 0xff
+    crc = (crc >>> 8) ^ (CRC_TABLE[tableIndex] as number)
   }
   return ~crc >>> 0
 }
@@ -82,6 +102,9 @@ export function crc32c(bytes: Uint8Array, previous = 0): number {
  * constant.
  */
 export function isStoredCrc(file: Uint8Array, offset: number, crc: number): boolean {
-  const masked = (((crc >>> 15) | (crc << 17)) + 0xa282_ead8) >>> 0
-  return offset + 4 <= file.length && littleEndian(file.subarray(offset, offset + 4)) === masked
+  const end = offset + CRC_BYTES
+  if (end > file.length) return false
+  const rotated = (crc >>> 15) | (crc << 17)
+  const masked = (rotated + CRC_MASK_DELTA) >>> 0
+  return littleEndian(file.subarray(offset, end)) === masked
 }

@@ -15,12 +15,14 @@ import {
 
 const BLOCK_BYTES = 32 * 1_024
 const HEADER_BYTES = 7
+const LENGTH_OFFSET = 4
+const KIND_OFFSET = 6
 const KIND = { whole: 1, first: 2, middle: 3, last: 4 }
 
 /** Yields the writes of each batch, and a gap wherever the file is damaged or truncated. */
 export function* readLog(file: Uint8Array): Generator<readonly LevelWrite[] | Gap> {
-  for (const record of recordsIn(file)) {
-    yield record instanceof Uint8Array ? writesIn(record) : record
+  for (const record of readRecords(file)) {
+    yield record instanceof Uint8Array ? decodeBatch(record) : record
   }
 }
 
@@ -31,7 +33,7 @@ export type LiveFiles = { readonly tables: ReadonlySet<number>; readonly firstLo
 export function readManifest(file: Uint8Array): LiveFiles | undefined {
   const tables = new Set<number>()
   let firstLog: number | undefined
-  for (const record of recordsIn(file)) {
+  for (const record of readRecords(file)) {
     if (!(record instanceof Uint8Array)) return undefined
     const edit = new LevelReader(record)
     // An edit lists the tables that it removes before those that it adds.
@@ -39,15 +41,16 @@ export function readManifest(file: Uint8Array): LiveFiles | undefined {
       const tag = edit.varint()
       const fields = EDIT_FIELDS[tag]?.map((kind) => edit[kind]())
       if (fields === undefined) return undefined
-      if (tag === EDIT.log) firstLog = Number(fields[0])
-      if (tag === EDIT.removeTable) tables.delete(Number(fields[1]))
-      if (tag === EDIT.addTable) tables.add(Number(fields[1]))
+      if (tag === EDIT_TAG.log) firstLog = Number(fields[0])
+      // The fields of a table begin with its level and its file number.
+      if (tag === EDIT_TAG.removeTable) tables.delete(Number(fields[1]))
+      if (tag === EDIT_TAG.addTable) tables.add(Number(fields[1]))
     }
   }
   return firstLog === undefined ? undefined : { tables, firstLog }
 }
 
-const EDIT = { log: 2, removeTable: 6, addTable: 7 }
+const EDIT_TAG = { log: 2, removeTable: 6, addTable: 7 }
 
 /** Field types that follow each tag. See LevelDB's `db/version_edit.cc` for their meaning. */
 const EDIT_FIELDS: Readonly<Record<number, readonly ('varint' | 'sized')[]>> = {
@@ -61,13 +64,14 @@ const EDIT_FIELDS: Readonly<Record<number, readonly ('varint' | 'sized')[]>> = {
   9: ['varint'],
 }
 
-function* recordsIn(file: Uint8Array): Generator<Uint8Array | Gap> {
+/** Joins fragments into records. After damage, searches byte by byte for the next fragment. */
+function* readRecords(file: Uint8Array): Generator<Uint8Array | Gap> {
   /** End offset of the last complete record. */
   let lastRecordEnd = 0
   let partialRecord: { readonly offset: number; readonly parts: Uint8Array[] } | undefined
   let offset = 0
   while (offset < file.length) {
-    const fragment = fragmentAt(file, offset)
+    const fragment = readFragment(file, offset)
     if (fragment === undefined) {
       partialRecord = undefined
       offset++
@@ -77,7 +81,8 @@ function* recordsIn(file: Uint8Array): Generator<Uint8Array | Gap> {
     if (kind === KIND.whole || kind === KIND.first) partialRecord = { offset, parts: [] }
     partialRecord?.parts.push(bytes)
     offset = next
-    if (partialRecord === undefined || kind === KIND.first || kind === KIND.middle) continue
+    const endsRecord = kind === KIND.whole || kind === KIND.last
+    if (partialRecord === undefined || !endsRecord) continue
     const gapBytes = partialRecord.offset - lastRecordEnd
     if (gapBytes > 0) yield { gapBytes }
     yield concat(partialRecord.parts)
@@ -87,25 +92,30 @@ function* recordsIn(file: Uint8Array): Generator<Uint8Array | Gap> {
   if (file.length > lastRecordEnd) yield { gapBytes: file.length - lastRecordEnd }
 }
 
-function fragmentAt(file: Uint8Array, offset: number) {
-  const kind = file[offset + 6] ?? 0
+/** Reads the fragment at `offset`. Returns undefined if no intact fragment starts there. */
+function readFragment(file: Uint8Array, offset: number) {
+  const kind = file[offset + KIND_OFFSET] ?? 0
   if (kind < KIND.whole || kind > KIND.last) return undefined
   const blockEnd = offset - (offset % BLOCK_BYTES) + BLOCK_BYTES
-  const end = offset + HEADER_BYTES + littleEndian(file.subarray(offset + 4, offset + 6))
+  const payloadBytes = littleEndian(file.subarray(offset + LENGTH_OFFSET, offset + KIND_OFFSET))
+  const end = offset + HEADER_BYTES + payloadBytes
   if (end > Math.min(blockEnd, file.length)) return undefined
-  if (!isStoredCrc(file, offset, crc32c(file.subarray(offset + 6, end)))) return undefined
+  const crc = crc32c(file.subarray(offset + KIND_OFFSET, end))
+  if (!isStoredCrc(file, offset, crc)) return undefined
   // The rest of a block is padding if it is too small for a header.
   const next = blockEnd - end < HEADER_BYTES ? blockEnd : end
   return { kind, bytes: file.subarray(offset + HEADER_BYTES, end), next }
 }
 
 /** Decodes a batch: the sequence number of its first write, the write count, and the writes. */
-function writesIn(batch: Uint8Array): LevelWrite[] {
+function decodeBatch(batch: Uint8Array): LevelWrite[] {
   const reader = new LevelReader(batch)
-  const first = reader.fixed(8)
-  return Array.from({ length: reader.fixed(4) }, (_, index) => {
+  const firstSequence = reader.fixed(8)
+  const writeCount = reader.fixed(4)
+  return Array.from({ length: writeCount }, (_, index) => {
     const isPut = reader.fixed(1) === 1
     const key = reader.sized()
-    return { key, sequence: first + index, value: isPut ? reader.sized() : undefined }
+    const value = isPut ? reader.sized() : undefined
+    return { key, sequence: firstSequence + index, value }
   })
 }

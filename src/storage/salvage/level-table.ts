@@ -22,14 +22,19 @@ type BlockHandle = { readonly offset: number; readonly size: number }
 
 const FOOTER_BYTES = 48
 const MAGIC = '57fb808b247547db'
+const MAGIC_BYTES = 8
 const TRAILER_BYTES = 5
-const SNAPPY = 1
+const SNAPPY_COMPRESSION = 1
+
+/** Size of each restart offset at the end of a block, and of their count. */
+const RESTART_FIELD_BYTES = 4
 
 /**
  * Size of the suffix of each key: the kind (1 byte, 0 for a delete) and the sequence number (7
  * bytes).
  */
 const KEY_SUFFIX_BYTES = 8
+const SEQUENCE_BYTES = 7
 
 /**
  * Upper bound of a block's size. A block ends with the first entry beyond 4 KiB, and no entry is
@@ -43,20 +48,20 @@ export function* readTable(file: Uint8Array): Generator<readonly LevelWrite[] | 
   if (handles === undefined) return yield* readWithoutIndex(file)
   for (const handle of handles) {
     const block = readBlock(file, handle)
-    yield block === undefined ? { gapBytes: handle.size } : writesIn(block)
+    yield block === undefined ? { gapBytes: handle.size } : decodeWrites(block)
   }
 }
 
 /** Returns the handles of the data blocks, or undefined if the footer or the index is damaged. */
 function readIndex(file: Uint8Array): readonly BlockHandle[] | undefined {
-  if (file.length < FOOTER_BYTES || hex(file.subarray(-8)) !== MAGIC) return undefined
+  if (file.length < FOOTER_BYTES || hex(file.subarray(-MAGIC_BYTES)) !== MAGIC) return undefined
   const footer = new LevelReader(file.subarray(-FOOTER_BYTES))
   const index = unlessMalformed(() => {
     // Skip the handle of the metaindex block, which comes first.
     readBlockHandle(footer)
     return readBlock(file, readBlockHandle(footer))
   })
-  return index && entriesIn(index).map(({ value }) => readBlockHandle(new LevelReader(value)))
+  return index && decodeEntries(index).map(({ value }) => readBlockHandle(new LevelReader(value)))
 }
 
 /**
@@ -65,9 +70,9 @@ function readIndex(file: Uint8Array): readonly BlockHandle[] | undefined {
  */
 function* readWithoutIndex(file: Uint8Array): Generator<readonly LevelWrite[] | Gap> {
   let offset = 0
-  for (let handle = blockAt(file, 0); handle !== undefined; handle = blockAt(file, offset)) {
+  for (let handle = findBlock(file, 0); handle !== undefined; handle = findBlock(file, offset)) {
     const block = readBlock(file, handle)
-    const writes = block && unlessMalformed(() => writesIn(block))
+    const writes = block && unlessMalformed(() => decodeWrites(block))
     if (writes === undefined || writes.length === 0 || !writes.every(isSealed)) break
     yield writes
     offset += handle.size + TRAILER_BYTES
@@ -75,9 +80,14 @@ function* readWithoutIndex(file: Uint8Array): Generator<readonly LevelWrite[] | 
   yield { gapBytes: file.length - offset }
 }
 
-function blockAt(file: Uint8Array, offset: number): BlockHandle | undefined {
+/**
+ * Finds the block that starts at `offset`, by trying each position as that of its compression byte
+ * until the CRC after it matches.
+ */
+function findBlock(file: Uint8Array, offset: number): BlockHandle | undefined {
   const end = Math.min(file.length, offset + BLOCK_BYTES_MAX)
-  for (let position = offset, crc = 0; position < end; position++) {
+  let crc = 0
+  for (let position = offset; position < end; position++) {
     crc = crc32c(file.subarray(position, position + 1), crc)
     if (isStoredCrc(file, position + 1, crc)) return { offset, size: position - offset }
   }
@@ -85,10 +95,12 @@ function blockAt(file: Uint8Array, offset: number): BlockHandle | undefined {
 }
 
 function readBlock(file: Uint8Array, { offset, size }: BlockHandle): Uint8Array | undefined {
-  const end = offset + size
-  if (!isStoredCrc(file, end + 1, crc32c(file.subarray(offset, end + 1)))) return undefined
-  const stored = file.subarray(offset, end)
-  return file[end] === SNAPPY
+  const compressionOffset = offset + size
+  const crcOffset = compressionOffset + 1
+  const crc = crc32c(file.subarray(offset, crcOffset))
+  if (!isStoredCrc(file, crcOffset, crc)) return undefined
+  const stored = file.subarray(offset, compressionOffset)
+  return file[compressionOffset] === SNAPPY_COMPRESSION
     ? snappyDecompress(stored as Parameters<typeof snappyDecompress>[0])
     : stored
 }
@@ -101,9 +113,11 @@ function readBlockHandle(reader: LevelReader): BlockHandle {
  * Decodes a block. Each key shares a prefix with the previous key. The block ends with the restart
  * offsets and their count.
  */
-function entriesIn(block: Uint8Array): { key: Uint8Array; value: Uint8Array }[] {
-  const offsetsBytes = 4 * (littleEndian(block.subarray(-4)) + 1)
-  const reader = new LevelReader(block.subarray(0, Math.max(0, block.length - offsetsBytes)))
+function decodeEntries(block: Uint8Array): { key: Uint8Array; value: Uint8Array }[] {
+  const restartCount = littleEndian(block.subarray(-RESTART_FIELD_BYTES))
+  const restartBytes = (restartCount + 1) * RESTART_FIELD_BYTES
+  const entriesEnd = Math.max(0, block.length - restartBytes)
+  const reader = new LevelReader(block.subarray(0, entriesEnd))
   const entries = []
   let key: Uint8Array = new Uint8Array()
   while (!reader.isAtEnd) {
@@ -120,12 +134,15 @@ function entriesIn(block: Uint8Array): { key: Uint8Array; value: Uint8Array }[] 
   return entries
 }
 
-function writesIn(block: Uint8Array): LevelWrite[] {
-  return entriesIn(block).map(({ key, value }) => ({
-    key: key.subarray(0, -KEY_SUFFIX_BYTES),
-    sequence: littleEndian(key.subarray(1 - KEY_SUFFIX_BYTES)),
-    value: key.at(-KEY_SUFFIX_BYTES) === 0 ? undefined : value,
-  }))
+function decodeWrites(block: Uint8Array): LevelWrite[] {
+  return decodeEntries(block).map(({ key, value }) => {
+    const isDelete = key.at(-KEY_SUFFIX_BYTES) === 0
+    return {
+      key: key.subarray(0, -KEY_SUFFIX_BYTES),
+      sequence: littleEndian(key.subarray(-SEQUENCE_BYTES)),
+      value: isDelete ? undefined : value,
+    }
+  })
 }
 
 /**
