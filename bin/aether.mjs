@@ -62,6 +62,9 @@ const CHECK_ONLY_VARIABLE = 'CHECK_NODE_OF_AETHER'
  */
 const ANCESTRY_CHECK_MS = 250
 
+/** Base of the exit code for a signal. As in shells, the signal's number is added to it. */
+const SIGNAL_EXIT_CODE_BASE = 128
+
 const platform = `${process.platform}-${process.arch}`
 const nodeMajor = Number.parseInt(process.versions.node, 10)
 const isWindows = process.platform === 'win32'
@@ -85,7 +88,7 @@ function checkBundledNode() {
 async function runInThisProcess() {
   process.env['UV_THREADPOOL_SIZE'] ??= `${THREAD_POOL_SIZE}`
   if (process.pid === 1) exitOnSignals()
-  const entry = await entryPoint()
+  const entry = await findEntryPoint()
   if (entry !== undefined) await import(entry)
 }
 
@@ -94,11 +97,14 @@ async function runInThisProcess() {
  * and uses a third less memory, unless the source has changed since the last build. A packaged
  * install has no source, and an npm install from Git has no compiled program.
  */
-async function entryPoint() {
+async function findEntryPoint() {
   const compiled = new URL('../dist/cli/main.js', import.meta.url)
   const source = new URL('../src/', import.meta.url)
   if (!existsSync(source)) return compiled.href
-  if (!existsSync(compiled)) return (await import('../scripts/first-build.mjs')).builtEntry()
+  if (!existsSync(compiled)) {
+    const { builtEntry } = await import('../scripts/first-build.mjs')
+    return builtEntry()
+  }
   // Node does not strip types inside node_modules, and nobody edits the source there.
   if (compiled.pathname.includes('/node_modules/')) return compiled.href
   const builtMs = statSync(compiled).mtimeMs
@@ -170,6 +176,7 @@ function loaderAdvice(node, reason) {
   const isLoaderMissing = reason.includes('ENOENT') && existsSync(node)
   const isWrongLibc = /GLIBC|Error relocating|Error loading shared library/.test(reason)
   if (!isLoaderMissing && !isWrongLibc) return undefined
+  // The folder is printed inside single quotes, so escape those for the shell.
   const folder = dirname(dirname(node)).replace(/'/g, "'\\''")
   return (
     '  The bundled Node requires glibc 2.28 or newer, which Alpine and Red Hat 7 do not have. Install a Node\n' +
@@ -194,7 +201,7 @@ function runAsChild(node, args) {
   })
   child.on('error', (error) => fail(`and the bundled Node does not start: ${error.message}`))
   child.on('exit', (code, signal) => {
-    process.exitCode = code ?? 128 + constants.signals[signal]
+    process.exitCode = code ?? SIGNAL_EXIT_CODE_BASE + constants.signals[signal]
     if (signal === null) return
     for (const name of STOP_SIGNALS) process.off(name, forward)
     process.kill(process.pid, signal)
@@ -218,9 +225,9 @@ function isAwaitedByNpm() {
  * only to the script's shell, which exits without passing it on, and SIGKILL cannot be forwarded.
  */
 function exitWithAncestors() {
-  const initialAncestors = ancestors()
+  const initialAncestors = readAncestors()
   const timer = setInterval(() => {
-    if (ancestors() === initialAncestors) return
+    if (readAncestors() === initialAncestors) return
     clearInterval(timer)
     process.kill(process.pid, 'SIGTERM')
   }, ANCESTRY_CHECK_MS)
@@ -231,11 +238,11 @@ function exitWithAncestors() {
  * Returns a string that identifies the parent process, and also the grandparent if the parent is
  * `sh -c`. The grandparent is available only on Linux.
  */
-function ancestors() {
+function readAncestors() {
   const { ppid } = process
   try {
-    const [, option] = readFileSync(`/proc/${ppid}/cmdline`, 'utf8').split('\0')
-    if (option !== '-c') return `${ppid}`
+    const [, firstArgument] = readFileSync(`/proc/${ppid}/cmdline`, 'utf8').split('\0')
+    if (firstArgument !== '-c') return `${ppid}`
     const parentStatus = readFileSync(`/proc/${ppid}/status`, 'utf8')
     const grandparent = /^PPid:.*/m.exec(parentStatus)
     return `${ppid} ${grandparent}`
@@ -251,7 +258,8 @@ function ancestors() {
 function exitOnSignals() {
   for (const signal of STOP_SIGNALS) {
     process.on(signal, () => {
-      if (process.listenerCount(signal) === 1) process.exit(128 + constants.signals[signal])
+      const isOnlyListener = process.listenerCount(signal) === 1
+      if (isOnlyListener) process.exit(SIGNAL_EXIT_CODE_BASE + constants.signals[signal])
     })
   }
 }
