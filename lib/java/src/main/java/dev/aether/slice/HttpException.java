@@ -1,6 +1,8 @@
 package dev.aether.slice;
 
-/** Rejects a request: {@code throw new HttpException(409, "the order was sent already")}. */
+/**
+ * An exception that rejects a request, as in {@code throw new HttpException(409, "already sent")}.
+ */
 public final class HttpException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
