@@ -37,8 +37,8 @@ class HighWaterFile implements HighWater {
 
   async save(marks: Marks): Promise<Result<void, NoSpace>> {
     assert(!this.#isSaving, 'the high-water marks are already being saved')
-    this.#isSaving = true
     this.#failStop.check()
+    this.#isSaving = true
     try {
       await replaceFile(this.#disk, this.#path, encodeMarks(marks))
       return ok(undefined)

@@ -74,3 +74,11 @@ test('a failed sync is final', async () => {
   isBroken = false
   await expect(file.save(table(1))).rejects.toMatchObject({ code: 'disk-failed' })
 })
+
+test('every save after a disk failure rejects with that failure', async () => {
+  const failStop = new FailStop()
+  const file = await openHighWater({ disk: new DiskTwin(), path, failStop })
+  const error = failStop.fail(failure('EIO', path))
+  await expect(file.save(table(1))).rejects.toBe(error)
+  await expect(file.save(table(2))).rejects.toBe(error)
+})
