@@ -27,10 +27,11 @@ export class DirectorySync {
     const running = this.#disk.syncDirectory(directory)
     const syncs: Syncs = { running }
     this.#syncs.set(directory, syncs)
-    const finish = () => {
-      if (syncs.next === undefined) this.#syncs.delete(directory)
+    const forget = () => this.#syncs.delete(directory)
+    const forgetIfLast = () => {
+      if (syncs.next === undefined) forget()
     }
-    running.then(finish, finish)
+    running.then(forgetIfLast, forget)
     return running
   }
 }

@@ -46,3 +46,14 @@ test('a sync is not tried again after a failure', async () => {
   await expect(second).rejects.toThrow('EIO')
   expect(running.length).toBe(1)
 })
+
+test('a later caller gets a new sync after a shared failure', async () => {
+  const { disk, running } = controlled()
+  const syncs = new DirectorySync(disk)
+  const failed = Promise.allSettled([syncs.sync('/a'), syncs.sync('/a')])
+  running[0].reject(new Error('ENOSPC'))
+  await failed
+  const later = syncs.sync('/a')
+  running[1]?.resolve()
+  await expect(later).resolves.toBeUndefined()
+})
