@@ -83,12 +83,14 @@ export function isEquivalent(a: Deployment, b: Deployment): boolean {
 }
 
 function fingerprintOf(deployment: Deployment): string {
-  const { routes, requires, environment, beforeRollout, caches } = deployment
+  const { routes, requires, environment, beforeRollout, caches, services } = deployment
   const slices = deployment.slices.map((slice) => {
     const { build, instances } = slice.applied ?? slice
-    return [build, slice.autoscaling ?? instances]
+    // The build digest covers all other settings.
+    const { autoscaling, isSingleton, isSticky, metrics } = slice
+    return { build, instances: autoscaling ?? instances, isSingleton, isSticky, metrics }
   })
-  return JSON.stringify({ slices, routes, requires, environment, beforeRollout, caches })
+  return JSON.stringify({ slices, routes, requires, environment, beforeRollout, caches, services })
 }
 
 function changedSlices(current: Deployment, next: Deployment): readonly DeployedSlice[] {

@@ -32,6 +32,17 @@ test('a restart replaces the instances of one slice while all of them keep servi
   expect(isEquivalent(before, world.blueprint.record.desired)).toBe(true)
 })
 
+test.each([
+  ['sticky', { slices: [slice({ isSticky: true })] }],
+  ['singleton', { slices: [slice({ isSingleton: true })] }],
+  ['metrics', { slices: [slice({ metrics: { path: '/metrics' } })] }],
+  ['services', { services: { messaging: { replicas: 1 } } }],
+])('a rollback does not skip a revision that differs only in %s', (_, difference) => {
+  const before = { ...running(slice()).blueprint.record.desired, slices: [slice()] }
+  expect(isEquivalent(before, { ...before })).toBe(true)
+  expect(isEquivalent(before, { ...before, ...difference })).toBe(false)
+})
+
 test('a restart whose instances crash leaves the old instances running', () => {
   const world = running(slice())
   const before = world.instances
