@@ -69,6 +69,9 @@ test('requests without a token, and malformed ones, are refused with their reaso
   const post = (path, authorization) =>
     fetch(url + path, { method: 'POST', headers: { authorization } })
   expect((await post('/v1/list', 'Bearer wrong')).status).toBe(401)
+  const withoutUser = await post('/v1/list', `Basic ${btoa(node.token)}`)
+  expect(withoutUser.status).toBe(401)
+  expect(await withoutUser.text()).not.toContain(node.token.slice(0, -1))
   expect((await post('/purge', `Peer shop ${'0'.repeat(64)}`)).status).toBe(401)
   expect((await post('/purge', `Basic ${btoa(`shop:${node.token}`)}`)).status).toBe(404)
   expect(await node.post('/queues/q/send', '{"messages":')).toMatchObject({ status: 400 })

@@ -105,6 +105,7 @@ export class ApiServer {
     // A bearer token is treated as a password with an empty username.
     const pair = isBasic ? Buffer.from(credentials, 'base64').toString() : `:${credentials}`
     const colon = pair.indexOf(':')
+    if (colon < 0) return NO_TOKEN
     const login = await this.#parts.logins.login(pair.slice(0, colon), pair.slice(colon + 1))
     if (!login.ok) {
       return login.error.kind === 'forbidden'
