@@ -36,6 +36,8 @@ public final class Response {
   private final int status;
   private final List<Map.Entry<String, String>> headers;
   private final BodyWriter body;
+
+  /** The body size in bytes, or -1 for a streamed body. It is 0 for an unserialized JSON body. */
   private final long length;
 
   private Response(
@@ -62,9 +64,9 @@ public final class Response {
   /** Returns a copy with an additional header. A header name may be repeated. */
   public Response header(String name, String value) {
     HttpHead.checkHeader(name, value);
-    var more = new ArrayList<>(headers);
-    more.add(Map.entry(name, value));
-    return new Response(status, Collections.unmodifiableList(more), body, length);
+    var allHeaders = new ArrayList<>(headers);
+    allHeaders.add(Map.entry(name, value));
+    return new Response(status, Collections.unmodifiableList(allHeaders), body, length);
   }
 
   /**

@@ -9,7 +9,7 @@ import java.lang.reflect.Constructor;
 public final class SliceHost {
   private SliceHost() {}
 
-  /** Runs the slice class named by the first argument, until the process is told to stop. */
+  /** Runs the slice class named by the first argument, until the process receives SIGTERM. */
   public static void main(String[] args) {
     if (args.length == 0 || System.getenv("AETHER_URL") == null || System.getenv("PORT") == null) {
       System.err.println("A slice must be started by Aether. Run it with: aether slice dev");
@@ -17,8 +17,8 @@ public final class SliceHost {
     }
     try {
       SliceProcess.run(instantiate(args[0]), System.getenv());
-    } catch (SliceProcess.Refused refused) {
-      System.err.println(refused.getMessage());
+    } catch (SliceProcess.Refused startupError) {
+      System.err.println(startupError.getMessage());
       System.exit(1);
     } catch (Exception | LinkageError failure) {
       // Exit explicitly, because threads that the slice started would keep the process alive.

@@ -11,7 +11,7 @@ record Artifacts(Platform.ArtifactStore store) implements ArtifactRepository {
 
   @Override
   public CompletableFuture<Void> deploy(Artifact artifact, byte[] content) {
-    return Threads.run(SOURCE, () -> store.deploy(artifact, content));
+    return Threads.runAsync(SOURCE, () -> store.deploy(artifact, content));
   }
 
   @Override

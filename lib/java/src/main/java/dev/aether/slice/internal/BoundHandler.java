@@ -14,12 +14,12 @@ public record BoundHandler<I>(
   /** Runs the filters itself, so that they still apply when another handler wraps this one. */
   @Override
   public Object handle(Request request) throws Exception {
-    Route.Handler<Request> bound = it -> handler.handle(binding.from(it));
+    Route.Handler<Request> bound = incoming -> handler.handle(binding.from(incoming));
     if (filters.isEmpty()) {
       return bound.handle(request);
     }
     if (request instanceof RoutedRequest routed) {
-      return routed.owner.filtered(filters, bound, routed);
+      return routed.owner.runWithFilters(filters, bound, routed);
     }
     throw new IllegalArgumentException("a route with filters needs a request from TestPlatform");
   }

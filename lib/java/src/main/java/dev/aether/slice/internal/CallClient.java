@@ -18,16 +18,20 @@ final class CallClient {
   /** Retry delay. It is short because a restarted node listens again in less than a second. */
   private static final int RETRY_MS = 50;
 
-  private static final int PAUSE_MS_MAX = 1_000;
+  /** Upper limit of the reconnect delay, which doubles after each failed attempt. */
+  private static final int RETRY_MS_MAX = 1_000;
 
   private final HttpClient node;
   private final AtomicBoolean isStarted = new AtomicBoolean();
-  private Map<Integer, LocalInstance> instances = Map.of();
-  private volatile Map<String, List<LocalInstance>> local = Map.of();
-  private volatile Link link;
-  private volatile Outcome refusal =
+  private Map<Integer, LocalInstance> instancesByPort = Map.of();
+  private volatile Map<String, List<LocalInstance>> instancesByService = Map.of();
+  private volatile Link nodeLink;
+
+  /** The failure that a call receives if it cannot be sent to the node. */
+  private volatile Outcome nodeFailure =
       Outcome.unsent(CallException.Kind.NO_INSTANCE, "the node is not responding");
-  private volatile Runnable reconnected = () -> {};
+
+  private volatile Runnable reconnectListener = () -> {};
   private volatile boolean isClosed;
 
   CallClient(HttpClient node) {
@@ -39,53 +43,58 @@ final class CallClient {
    * instance's state.
    */
   void onReconnect(Runnable listener) {
-    reconnected = listener;
+    reconnectListener = listener;
     start();
   }
 
-  void call(String service, String method, byte[] input, long endNanos, Consumer<Outcome> answer) {
+  void call(
+      String service, String method, byte[] input, long deadlineNanos, Consumer<Outcome> callback) {
     start();
     String name = service + "/" + method;
-    if (!Frame.isName(name)) {
+    if (!Frame.isValidName(name)) {
       String reason = "slice and method names must be ASCII, at most 255 characters in total";
-      answer.accept(Outcome.unsent(CallException.Kind.UNKNOWN, reason));
+      callback.accept(Outcome.unsent(CallException.Kind.UNKNOWN, reason));
       return;
     }
     var links = new ArrayList<Link>();
-    for (LocalInstance instance : local.getOrDefault(service, List.of())) {
-      Link open = instance.link();
-      if (open != null) {
-        links.add(open);
+    for (LocalInstance instance : instancesByService.getOrDefault(service, List.of())) {
+      Link link = instance.link();
+      if (link != null) {
+        links.add(link);
       }
     }
-    callOneOf(links, new Call(name, method, input, endNanos, answer));
+    callOneOf(links, new Call(name, method, input, deadlineNanos, callback));
   }
 
   private record Call(
-      String name, String method, byte[] input, long endNanos, Consumer<Outcome> answer) {}
+      String name, String method, byte[] input, long deadlineNanos, Consumer<Outcome> callback) {}
 
+  /**
+   * Tries the links one at a time, and removes each from the list. Calls the node when no link is
+   * left.
+   */
   private void callOneOf(List<Link> links, Call call) {
-    if (Threads.msUntil(call.endNanos()) == 0) {
-      call.answer().accept(Outcome.LATE);
+    if (Threads.msUntil(call.deadlineNanos()) == 0) {
+      call.callback().accept(Outcome.TIMED_OUT);
       return;
     }
     if (links.isEmpty()) {
       if (!callNode(call)) {
-        Threads.IO.execute(() -> callNodeWhenBack(call));
+        Threads.IO.execute(() -> callNodeWithRetries(call));
       }
       return;
     }
-    Consumer<Outcome> answer =
+    Consumer<Outcome> retryOrComplete =
         outcome -> {
-          if (outcome.isWorthAnother()) {
+          if (outcome.shouldTryAnotherInstance()) {
             callOneOf(links, call);
           } else {
-            call.answer().accept(outcome);
+            call.callback().accept(outcome);
           }
         };
     if (!links
-        .remove(lessLoaded(links))
-        .call(call.method(), call.input(), call.endNanos(), answer)) {
+        .remove(pickLessLoaded(links))
+        .call(call.method(), call.input(), call.deadlineNanos(), retryOrComplete)) {
       callOneOf(links, call);
     }
   }
@@ -94,25 +103,28 @@ final class CallClient {
    * Returns the index of the less loaded of two randomly chosen links. Always choosing the least
    * loaded link would send every caller to the same instance.
    */
-  private static int lessLoaded(List<Link> links) {
+  private static int pickLessLoaded(List<Link> links) {
     int first = ThreadLocalRandom.current().nextInt(links.size());
     int second = (first + 1) % links.size();
     return links.get(second).load() < links.get(first).load() ? second : first;
   }
 
+  /** Sends a call through the node. Returns false if no link to the node is open. */
   private boolean callNode(Call call) {
-    Link known = link;
-    return known != null && known.call(call.name(), call.input(), call.endNanos(), call.answer());
+    Link link = nodeLink;
+    return link != null
+        && link.call(call.name(), call.input(), call.deadlineNanos(), call.callback());
   }
 
-  private void callNodeWhenBack(Call call) {
+  private void callNodeWithRetries(Call call) {
     while (!callNode(call)) {
-      Outcome last = refusal;
-      if (isClosed || !last.mayRepeat() || Threads.msUntil(call.endNanos()) == 0) {
-        call.answer().accept(last);
+      Outcome lastFailure = nodeFailure;
+      if (isClosed || !lastFailure.mayRepeat() || Threads.msUntil(call.deadlineNanos()) == 0) {
+        call.callback().accept(lastFailure);
         return;
       }
-      Threads.sleep(link == null ? 5 : RETRY_MS);
+      // Poll more often while the first connection is still being opened.
+      Threads.sleep(nodeLink == null ? 5 : RETRY_MS);
     }
   }
 
@@ -127,64 +139,68 @@ final class CallClient {
    * report the local instances.
    */
   private void stayConnected() {
-    int pauseMs = RETRY_MS;
+    int retryMs = RETRY_MS;
     while (!isClosed) {
       try {
         HttpClient.Upgrade upgrade = node.upgrade("GET", "/api/v1/call");
-        refusal = refusalOf(upgrade.status());
+        nodeFailure = failureForStatus(upgrade.status());
         if (upgrade.status() == 101) {
-          pauseMs = RETRY_MS;
-          follow(new Link(upgrade));
+          retryMs = RETRY_MS;
+          runNodeLink(new Link(upgrade));
         }
-      } catch (IOException away) {
-        refusal = Outcome.unsent(CallException.Kind.NO_INSTANCE, "the node: " + away.getMessage());
+      } catch (IOException failure) {
+        nodeFailure =
+            Outcome.unsent(CallException.Kind.NO_INSTANCE, "the node: " + failure.getMessage());
       }
-      Threads.sleep(pauseMs);
-      pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX);
+      Threads.sleep(retryMs);
+      retryMs = Math.min(2 * retryMs, RETRY_MS_MAX);
     }
   }
 
-  private void follow(Link connected) {
-    if (link != null) {
-      Threads.CALLBACKS.execute(reconnected);
+  /** Uses a new link to the node, and blocks until the link closes. */
+  private void runNodeLink(Link link) {
+    if (nodeLink != null) {
+      Threads.CALLBACKS.execute(reconnectListener);
     }
-    link = connected;
+    nodeLink = link;
     if (isClosed) {
-      connected.finish();
+      link.closeWhenIdle();
     }
-    connected.run(json -> usePorts(Json.read(json, Map.class)));
+    link.run(json -> updateInstances(Json.read(json, Map.class)));
   }
 
-  private static Outcome refusalOf(int status) {
+  private static Outcome failureForStatus(int status) {
     return status == 401 || status == 403
         ? Outcome.failed(CallException.Kind.FORBIDDEN, "the node rejected the token", false)
         : Outcome.unsent(CallException.Kind.NO_INSTANCE, "the node is not ready for calls");
   }
 
-  private synchronized void usePorts(Map<?, ?> portsByService) {
-    var before = new HashMap<>(instances);
-    var now = new HashMap<Integer, LocalInstance>();
+  /** Replaces the local instances, and closes the links to instances that are no longer listed. */
+  private synchronized void updateInstances(Map<?, ?> portsByService) {
+    var previous = new HashMap<>(instancesByPort);
+    var current = new HashMap<Integer, LocalInstance>();
     var byService = new HashMap<String, List<LocalInstance>>();
     portsByService.forEach(
         (service, ports) -> {
-          var found = new ArrayList<LocalInstance>();
+          var instances = new ArrayList<LocalInstance>();
           for (int port : Json.convert(ports, int[].class)) {
-            found.add(
-                now.computeIfAbsent(port, it -> before.getOrDefault(it, new LocalInstance(it))));
+            instances.add(
+                current.computeIfAbsent(
+                    port, newPort -> previous.getOrDefault(newPort, new LocalInstance(newPort))));
           }
-          byService.put(service.toString(), found);
+          byService.put(service.toString(), instances);
         });
-    local = byService;
-    instances = now;
-    before.keySet().removeAll(now.keySet());
-    before.values().forEach(LocalInstance::close);
+    instancesByService = byService;
+    instancesByPort = current;
+    previous.keySet().removeAll(current.keySet());
+    previous.values().forEach(LocalInstance::close);
   }
 
   void close() {
     isClosed = true;
-    usePorts(Map.of());
-    if (link != null) {
-      link.finish();
+    updateInstances(Map.of());
+    if (nodeLink != null) {
+      nodeLink.closeWhenIdle();
     }
   }
 }

@@ -20,14 +20,14 @@ public final class Callee {
   /**
    * Limit on concurrent calls. Each call takes a few kilobytes, and more calls would only queue.
    */
-  private static final int UNDER_WAY_MAX = 4_096;
+  private static final int ACTIVE_CALLS_MAX = 4_096;
 
   private record Export(Signature signature, Object target, boolean isIdempotent) {}
 
   private final String name;
   private final TypedJson json;
   private final Map<String, Export> exports = new ConcurrentHashMap<>();
-  private final Semaphore places = new Semaphore(UNDER_WAY_MAX);
+  private final Semaphore callPermits = new Semaphore(ACTIVE_CALLS_MAX);
 
   Callee(String name, TypedJson json) {
     this.name = name;
@@ -50,75 +50,83 @@ public final class Callee {
   /** Reports whether the interface method or its implementation is marked {@link Idempotent}. */
   private static boolean isIdempotent(Method method, Object target) {
     try {
-      Method own = target.getClass().getMethod(method.getName(), method.getParameterTypes());
+      Method implementation =
+          target.getClass().getMethod(method.getName(), method.getParameterTypes());
       return method.isAnnotationPresent(Idempotent.class)
-          || own.isAnnotationPresent(Idempotent.class);
+          || implementation.isAnnotationPresent(Idempotent.class);
     } catch (NoSuchMethodException cause) {
       throw new IllegalArgumentException(cause);
     }
   }
 
-  List<String> idempotent() {
+  List<String> idempotentMethods() {
     return exports.keySet().stream().filter(method -> exports.get(method).isIdempotent()).toList();
   }
 
   /** Runs a method and enforces the deadline, for callers that have no timer of their own. */
-  public CompletableFuture<Outcome> callInTime(String method, byte[] input, long endNanos) {
-    var answered = new CompletableFuture<Outcome>();
-    call(method, input, endNanos, it -> answered.complete(it.asOf(endNanos)));
-    int waitMs = Threads.msUntil(endNanos);
-    return answered.completeOnTimeout(Outcome.LATE, waitMs, TimeUnit.MILLISECONDS);
+  public CompletableFuture<Outcome> callInTime(String method, byte[] input, long deadlineNanos) {
+    var result = new CompletableFuture<Outcome>();
+    call(
+        method,
+        input,
+        deadlineNanos,
+        outcome -> result.complete(outcome.toTimeoutIfExpired(deadlineNanos)));
+    int waitMs = Threads.msUntil(deadlineNanos);
+    return result.completeOnTimeout(Outcome.TIMED_OUT, waitMs, TimeUnit.MILLISECONDS);
   }
 
-  /** Runs a method on another thread. {@code answer} is called once. */
-  void call(String method, byte[] input, long endNanos, Consumer<Outcome> answer) {
+  /** Runs a method on another thread. {@code callback} is called once. */
+  void call(String method, byte[] input, long deadlineNanos, Consumer<Outcome> callback) {
     Export export = exports.get(method);
     if (export == null) {
       String names =
           exports.isEmpty() ? "none" : String.join(", ", new TreeSet<>(exports.keySet()));
       String reason = "there is no such method; '" + name + "' has " + names;
-      answer.accept(Outcome.unsent(CallException.Kind.UNKNOWN, reason));
+      callback.accept(Outcome.unsent(CallException.Kind.UNKNOWN, reason));
       return;
     }
-    if (!places.tryAcquire()) {
-      String reason = UNDER_WAY_MAX + " calls are in progress";
-      answer.accept(Outcome.unsent(CallException.Kind.OVERLOADED, reason));
+    if (!callPermits.tryAcquire()) {
+      String reason = ACTIVE_CALLS_MAX + " calls are in progress";
+      callback.accept(Outcome.unsent(CallException.Kind.OVERLOADED, reason));
       return;
     }
-    var call = new CurrentCall(endNanos);
-    Consumer<Outcome> end =
+    var call = new CurrentCall(deadlineNanos);
+    Consumer<Outcome> complete =
         outcome -> {
-          call.answered();
-          places.release();
-          answer.accept(outcome);
+          call.markResponded();
+          callPermits.release();
+          callback.accept(outcome);
         };
     Threads.METHODS.execute(
-        () -> CurrentCall.within(call, () -> run(export, input, endNanos, end)));
+        () -> CurrentCall.within(call, () -> run(export, input, deadlineNanos, complete)));
   }
 
-  private void run(Export export, byte[] input, long endNanos, Consumer<Outcome> end) {
-    if (Threads.msUntil(endNanos) == 0) {
-      end.accept(Outcome.LATE);
+  private void run(Export export, byte[] input, long deadlineNanos, Consumer<Outcome> complete) {
+    if (Threads.msUntil(deadlineNanos) == 0) {
+      complete.accept(Outcome.TIMED_OUT);
       return;
     }
     Object result;
     try {
       Signature signature = export.signature();
-      result = signature.method().invoke(export.target(), argumentsOf(signature.input(), input));
+      result = signature.method().invoke(export.target(), parseArguments(signature.input(), input));
     } catch (ReflectiveOperationException | RuntimeException | Error failure) {
-      end.accept(failureOf(export, failure));
+      complete.accept(handleFailure(export, failure));
       return;
     }
     if (result instanceof CompletionStage<?> future) {
       future.whenComplete(
           (value, failure) ->
-              end.accept(failure == null ? resultOf(export, value) : failureOf(export, failure)));
+              complete.accept(
+                  failure == null
+                      ? serializeResult(export, value)
+                      : handleFailure(export, failure)));
     } else {
-      end.accept(resultOf(export, result));
+      complete.accept(serializeResult(export, result));
     }
   }
 
-  private Object[] argumentsOf(Type type, byte[] input) {
+  private Object[] parseArguments(Type type, byte[] input) {
     if (type == null) {
       return new Object[0];
     }
@@ -128,12 +136,12 @@ public final class Callee {
         throw new IllegalArgumentException("the input is missing");
       }
       return new Object[] {argument};
-    } catch (IllegalArgumentException refused) {
-      throw new CallException(CallException.Kind.REFUSED_INPUT, refused.getMessage());
+    } catch (IllegalArgumentException cause) {
+      throw new CallException(CallException.Kind.REFUSED_INPUT, cause.getMessage());
     }
   }
 
-  private Outcome resultOf(Export export, Object value) {
+  private Outcome serializeResult(Export export, Object value) {
     try {
       Type type = export.signature().result();
       byte[] bytes = type == void.class || type == Void.class ? new byte[0] : json.write(value);
@@ -143,17 +151,22 @@ public final class Callee {
       }
       return new Outcome(null, bytes, export.isIdempotent());
     } catch (RuntimeException failure) {
-      return failureOf(export, failure);
+      return handleFailure(export, failure);
     }
   }
 
-  private Outcome failureOf(Export export, Throwable thrown) {
+  /**
+   * Converts an exception to an outcome. The caller receives the message only of a {@link
+   * CallException} that the method itself threw. Other exceptions are logged.
+   */
+  private Outcome handleFailure(Export export, Throwable thrown) {
     Throwable failure = Threads.unwrap(thrown);
-    if (failure instanceof CallException own && own.source().isEmpty()) {
-      boolean mayRepeat = export.isIdempotent() || own.kind() == CallException.Kind.OVERLOADED;
-      return Outcome.failed(own.kind(), own.getMessage(), mayRepeat);
+    if (failure instanceof CallException callException && callException.source().isEmpty()) {
+      boolean mayRepeat =
+          export.isIdempotent() || callException.kind() == CallException.Kind.OVERLOADED;
+      return Outcome.failed(callException.kind(), callException.getMessage(), mayRepeat);
     }
     Log.failure(name + "." + export.signature().method().getName(), failure);
-    return Outcome.failed(CallException.Kind.FAILED, Log.HIDDEN, export.isIdempotent());
+    return Outcome.failed(CallException.Kind.FAILED, Log.GENERIC_FAILURE, export.isIdempotent());
   }
 }

@@ -13,19 +13,22 @@ import java.nio.channels.SocketChannel;
 
 /** A TCP connection with buffered streams. */
 final class Connection implements AutoCloseable {
-  /** Connect timeout. Connecting takes a millisecond locally, and a few round trips remotely. */
-  private static final int CONNECT_MS = 5_000;
+  /**
+   * Timeout for connecting and for each read of the TLS handshake. It allows several round trips to
+   * a remote node.
+   */
+  private static final int CONNECT_TIMEOUT_MS = 5_000;
 
   final InputStream in;
   final OutputStream out;
   private final Socket socket;
 
   /** The raw TCP socket beneath {@code socket}. Without TLS, both are the same object. */
-  private final Socket plain;
+  private final Socket tcpSocket;
 
-  Connection(Socket plain, Socket socket) throws IOException {
-    plain.setTcpNoDelay(true);
-    this.plain = plain;
+  Connection(Socket tcpSocket, Socket socket) throws IOException {
+    tcpSocket.setTcpNoDelay(true);
+    this.tcpSocket = tcpSocket;
     this.socket = socket;
     this.in = new BufferedInputStream(socket.getInputStream());
     this.out = new BufferedOutputStream(socket.getOutputStream());
@@ -38,44 +41,46 @@ final class Connection implements AutoCloseable {
   static Connection open(URI url, boolean isOwnNode) throws IOException {
     boolean isSecure = "https".equals(url.getScheme()) || "rediss".equals(url.getScheme());
     int port = url.getPort() >= 0 ? url.getPort() : isSecure ? 443 : 80;
-    Socket plain = SocketChannel.open().socket();
+    Socket tcpSocket = SocketChannel.open().socket();
     try {
-      plain.connect(new InetSocketAddress(url.getHost(), port), CONNECT_MS);
-      plain.setSoTimeout(CONNECT_MS);
-      return new Connection(plain, isSecure ? Tls.over(plain, url, isOwnNode) : plain);
+      tcpSocket.connect(new InetSocketAddress(url.getHost(), port), CONNECT_TIMEOUT_MS);
+      tcpSocket.setSoTimeout(CONNECT_TIMEOUT_MS);
+      return new Connection(
+          tcpSocket, isSecure ? Tls.handshake(tcpSocket, url, isOwnNode) : tcpSocket);
     } catch (IOException failure) {
-      plain.close();
+      tcpSocket.close();
       throw failure;
     }
   }
 
   /** Sets the timeout of each read. Zero means no timeout. */
-  void readTimeout(int ms) throws IOException {
-    socket.setSoTimeout(ms);
+  void setReadTimeout(int timeoutMs) throws IOException {
+    socket.setSoTimeout(timeoutMs);
   }
 
   /** Reports, without blocking, whether an idle connection from {@link #open} is still alive. */
   boolean isUsable() {
-    SocketChannel channel = plain.getChannel();
+    SocketChannel channel = tcpSocket.getChannel();
     try {
       channel.configureBlocking(false);
-      int read = channel.read(ByteBuffer.allocate(1));
+      int bytesRead = channel.read(ByteBuffer.allocate(1));
       channel.configureBlocking(true);
-      return read == 0;
-    } catch (IOException lost) {
+      // An idle connection has nothing to read. Both data and end of stream make it unusable.
+      return bytesRead == 0;
+    } catch (IOException failure) {
       return false;
     }
   }
 
   /** Closes only the output, so that a peer that is still sending can read all that was sent. */
   void shutdownOutput() throws IOException {
-    plain.shutdownOutput();
+    tcpSocket.shutdownOutput();
   }
 
   @Override
   public void close() {
     try {
-      plain.close();
+      tcpSocket.close();
     } catch (IOException ignored) {
       // The connection is unusable whether or not closing succeeded.
     }

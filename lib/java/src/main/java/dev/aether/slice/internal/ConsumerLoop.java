@@ -18,7 +18,7 @@ final class ConsumerLoop {
    * Long-poll duration. Shutdown waits for a pending poll, because aborting it would delay the
    * messages that it received.
    */
-  private static final Duration POLL = Duration.ofSeconds(1);
+  private static final Duration POLL_DURATION = Duration.ofSeconds(1);
 
   /** Time after which unacknowledged messages, such as a crashed instance's, are redelivered. */
   private static final int ACK_TIMEOUT_MS = 30_000;
@@ -36,19 +36,20 @@ final class ConsumerLoop {
   }
 
   /** Handles one message. */
-  interface Work {
-    void handle(Messaging.Received message) throws Exception;
+  interface RawHandler {
+    void handle(Messaging.IncomingMessage message) throws Exception;
   }
 
   private final Messaging messaging;
   private final String path;
   private final Mode mode;
   private final ConsumerOptions options;
-  private final Work work;
+  private final RawHandler handler;
   private final List<Thread> threads = new CopyOnWriteArrayList<>();
   private volatile boolean isStopped;
 
-  ConsumerLoop(Messaging messaging, String path, Mode mode, ConsumerOptions options, Work work) {
+  ConsumerLoop(
+      Messaging messaging, String path, Mode mode, ConsumerOptions options, RawHandler handler) {
     if (mode == Mode.ORDERED && options.delivery() == Delivery.AT_MOST_ONCE) {
       throw new IllegalArgumentException(
           "a stream delivers at least once: use a queue or topic for AT_MOST_ONCE");
@@ -57,7 +58,7 @@ final class ConsumerLoop {
     this.path = path;
     this.mode = mode;
     this.options = options;
-    this.work = work;
+    this.handler = handler;
   }
 
   void start() {
@@ -70,11 +71,12 @@ final class ConsumerLoop {
     isStopped = true;
   }
 
-  void await(long endNanos) {
+  /** Waits until the consumer threads have exited, or the deadline has passed. */
+  void await(long deadlineNanos) {
     try {
       for (Thread thread : threads) {
         if (thread != Thread.currentThread()) {
-          thread.join(Math.max(1, Threads.msUntil(endNanos)));
+          thread.join(Math.max(1, Threads.msUntil(deadlineNanos)));
         }
       }
     } catch (InterruptedException interrupted) {
@@ -86,12 +88,12 @@ final class ConsumerLoop {
     boolean isFailing = false;
     while (!isStopped) {
       try {
-        List<Messaging.Received> messages = receive();
+        List<Messaging.IncomingMessage> messages = receive();
         if (options.delivery() == Delivery.AT_MOST_ONCE) {
           // The service has already acknowledged these messages, so a failure is only logged.
-          messages.forEach(this::errorOf);
+          messages.forEach(this::runHandler);
         } else if (!messages.isEmpty()) {
-          handle(messages);
+          handleBatch(messages);
         }
         isFailing = false;
       } catch (CallException failure) {
@@ -104,10 +106,10 @@ final class ConsumerLoop {
     }
   }
 
-  private List<Messaging.Received> receive() {
+  private List<Messaging.IncomingMessage> receive() {
     var request = new HashMap<String, Object>();
     request.put("max", options.prefetch());
-    request.put("waitMs", POLL.toMillis());
+    request.put("waitMs", POLL_DURATION.toMillis());
     request.put("ackTimeoutMs", ACK_TIMEOUT_MS);
     if (mode != Mode.ORDERED) {
       request.put("maxAttempts", options.maxAttempts());
@@ -119,42 +121,48 @@ final class ConsumerLoop {
     if (mode == Mode.TEMPORARY) {
       request.put("temporary", true);
     }
-    return messaging.ask(path + "/receive", request, POLL).messages();
+    return messaging.post(path + "/receive", request, POLL_DURATION).messages();
   }
 
-  private void handle(List<Messaging.Received> messages) {
-    var held = new CopyOnWriteArrayList<>(messages.stream().map(it -> it.receipt()).toList());
-    Runnable extend = () -> Threads.run(path, () -> tell("/extend", List.copyOf(held)));
+  /**
+   * Handles messages in order, and extends their acknowledgement timeout meanwhile. Successes are
+   * acknowledged together, before the next failure is reported or at the end of the batch.
+   */
+  private void handleBatch(List<Messaging.IncomingMessage> messages) {
+    var receiptsToExtend =
+        new CopyOnWriteArrayList<>(messages.stream().map(message -> message.receipt()).toList());
+    Runnable extend =
+        () -> Threads.runAsync(path, () -> postReceipts("/extend", List.copyOf(receiptsToExtend)));
     long periodMs = ACK_TIMEOUT_MS / 3;
-    Future<?> extending =
+    Future<?> extensionTask =
         Threads.TIMER.scheduleAtFixedRate(extend, periodMs, periodMs, TimeUnit.MILLISECONDS);
-    var done = new ArrayList<String>();
+    var receiptsToAck = new ArrayList<String>();
     try {
-      for (Messaging.Received message : messages) {
-        String error = errorOf(message);
+      for (Messaging.IncomingMessage message : messages) {
+        String error = runHandler(message);
         if (error == null) {
-          done.add(message.receipt());
+          receiptsToAck.add(message.receipt());
           continue;
         }
-        tell("/ack", done);
-        done.clear();
-        held.remove(message.receipt());
-        messaging.ask(
+        postReceipts("/ack", receiptsToAck);
+        receiptsToAck.clear();
+        receiptsToExtend.remove(message.receipt());
+        messaging.post(
             path + "/nack", Map.of("receipts", List.of(message.receipt()), "error", error));
         if (mode == Mode.ORDERED) {
           return;
         }
       }
-      tell("/ack", done);
+      postReceipts("/ack", receiptsToAck);
     } finally {
-      extending.cancel(false);
+      extensionTask.cancel(false);
     }
   }
 
   /** Handles a message. Returns the error text, or null on success. */
-  private String errorOf(Messaging.Received message) {
+  private String runHandler(Messaging.IncomingMessage message) {
     try {
-      work.handle(message);
+      handler.handle(message);
       return null;
     } catch (Exception | LinkageError | AssertionError | StackOverflowError thrown) {
       Throwable failure = Threads.unwrap(thrown);
@@ -166,9 +174,9 @@ final class ConsumerLoop {
     }
   }
 
-  private void tell(String action, List<String> receipts) {
+  private void postReceipts(String action, List<String> receipts) {
     if (!receipts.isEmpty()) {
-      messaging.ask(path + action, Map.of("receipts", receipts));
+      messaging.post(path + action, Map.of("receipts", receipts));
     }
   }
 }

@@ -13,7 +13,7 @@ import java.util.TreeSet;
 
 /** Creates the collections and maps that JSON is deserialized into. */
 final class Containers {
-  private static final List<Class<?>> CLASSES =
+  private static final List<Class<?>> IMPLEMENTATIONS =
       List.of(
           ArrayList.class,
           LinkedHashSet.class,
@@ -27,37 +27,40 @@ final class Containers {
 
   /** Returns the implementation of a declared collection or map type, or null if unsupported. */
   static Class<?> classFor(Class<?> declared) {
-    for (Class<?> made : CLASSES) {
-      if (declared.isAssignableFrom(made)) {
-        return made;
+    for (Class<?> implementation : IMPLEMENTATIONS) {
+      if (declared.isAssignableFrom(implementation)) {
+        return implementation;
       }
     }
     return null;
   }
 
   /** Reports whether the class sorts its items or keys, and so does not accept null. */
-  static boolean isSorted(Class<?> made) {
-    return made != ArrayList.class && made != LinkedHashSet.class && made != LinkedHashMap.class;
+  static boolean isSorted(Class<?> implementation) {
+    return implementation != ArrayList.class
+        && implementation != LinkedHashSet.class
+        && implementation != LinkedHashMap.class;
   }
 
   @SuppressWarnings({"unchecked", "rawtypes"})
-  static Collection<Object> collection(Class<?> made, Class itemType, List<Object> items) {
-    if (made == EnumSet.class) {
+  static Collection<Object> createCollection(
+      Class<?> implementation, Class itemType, List<Object> items) {
+    if (implementation == EnumSet.class) {
       Collection<Object> set = EnumSet.noneOf(itemType);
       set.addAll(items);
       return set;
     }
-    if (made == TreeSet.class) {
+    if (implementation == TreeSet.class) {
       return new TreeSet<>(items);
     }
-    return made == LinkedHashSet.class ? new LinkedHashSet<>(items) : items;
+    return implementation == LinkedHashSet.class ? new LinkedHashSet<>(items) : items;
   }
 
   @SuppressWarnings({"unchecked", "rawtypes"})
-  static Map<Object, Object> emptyMap(Class<?> made, Class keyType) {
-    if (made == EnumMap.class) {
+  static Map<Object, Object> createMap(Class<?> implementation, Class keyType) {
+    if (implementation == EnumMap.class) {
       return new EnumMap(keyType);
     }
-    return made == TreeMap.class ? new TreeMap<>() : new LinkedHashMap<>();
+    return implementation == TreeMap.class ? new TreeMap<>() : new LinkedHashMap<>();
   }
 }

@@ -13,32 +13,36 @@ public final class CurrentCall {
 
   private static final ThreadLocal<CurrentCall> CURRENT = new ThreadLocal<>();
 
-  private final long endNanos;
-  private volatile boolean isAnswered;
+  private final long deadlineNanos;
+  private volatile boolean hasResponded;
 
-  CurrentCall(long endNanos) {
-    this.endNanos = endNanos;
+  CurrentCall(long deadlineNanos) {
+    this.deadlineNanos = deadlineNanos;
   }
 
   /** Returns the current thread's call, or null if there is none. */
   static CurrentCall get() {
     CurrentCall call = CURRENT.get();
-    return call == null || call.isAnswered ? null : call;
+    return call == null || call.hasResponded ? null : call;
   }
 
   public static Optional<Duration> remaining() {
-    return Optional.ofNullable(get()).map(it -> Duration.ofMillis(Threads.msUntil(it.endNanos)));
+    return Optional.ofNullable(get())
+        .map(call -> Duration.ofMillis(Threads.msUntil(call.deadlineNanos)));
   }
 
   /**
    * Returns the {@link System#nanoTime} deadline of a wait that starts now. It is never later than
    * the current call's deadline.
    */
-  static long endOf(Duration timeout) {
-    long own =
+  static long deadlineAfter(Duration timeout) {
+    long timeoutAtNanos =
         System.nanoTime() + (timeout.compareTo(TIMEOUT_MAX) > 0 ? TIMEOUT_MAX : timeout).toNanos();
     CurrentCall call = get();
-    return call != null && call.endNanos - own < 0 ? call.endNanos : own;
+    // Compare by subtraction, because nanoTime values can overflow.
+    return call != null && call.deadlineNanos - timeoutAtNanos < 0
+        ? call.deadlineNanos
+        : timeoutAtNanos;
   }
 
   static void within(CurrentCall call, Runnable work) {
@@ -50,7 +54,7 @@ public final class CurrentCall {
     }
   }
 
-  void answered() {
-    isAnswered = true;
+  void markResponded() {
+    hasResponded = true;
   }
 }

@@ -27,13 +27,13 @@ final class Destination<T> {
   Destination(Messaging messaging, TypedJson json, String kind, String name, Class<T> type) {
     this.messaging = messaging;
     this.source = kind + " '" + name + "'";
-    this.path = "/" + kind + "s/" + checked(name);
+    this.path = "/" + kind + "s/" + checkName(name);
     this.json = json;
     this.type = type;
     json.declareStored(source, type);
   }
 
-  static String checked(String name) {
+  static String checkName(String name) {
     if (!NAME.matcher(name).matches()) {
       throw new IllegalArgumentException(
           "a name must have at most 200 letters, digits, dots, _ and -, but got '" + name + "'");
@@ -41,33 +41,33 @@ final class Destination<T> {
     return name;
   }
 
-  Messaging.Sent sent(String key, T value, Map<String, String> headers) {
-    String text = new String(json.storable(source, value, type), UTF_8);
-    return new Messaging.Sent(text, key, Map.copyOf(headers));
+  Messaging.OutgoingMessage encode(String key, T value, Map<String, String> headers) {
+    String text = new String(json.writeVerified(source, value, type), UTF_8);
+    return new Messaging.OutgoingMessage(text, key, Map.copyOf(headers));
   }
 
   /** Serializes the reply to a request. Its type may differ from the destination's value type. */
-  Messaging.Sent reply(Object value) {
-    return new Messaging.Sent(new String(json.write(value), UTF_8), null, Map.of());
+  Messaging.OutgoingMessage encodeReply(Object value) {
+    return new Messaging.OutgoingMessage(new String(json.write(value), UTF_8), null, Map.of());
   }
 
   /** Sends a request in the background. {@code action} is appended to the destination's path. */
-  <R> CompletableFuture<R> ask(
-      String action, Map<String, Object> request, Function<Messaging.Answer, R> read) {
-    return Threads.async(source, () -> read.apply(messaging.ask(path + action, request)));
+  <R> CompletableFuture<R> post(
+      String action, Map<String, Object> request, Function<Messaging.Response, R> readResponse) {
+    return Threads.async(source, () -> readResponse.apply(messaging.post(path + action, request)));
   }
 
-  CompletableFuture<Void> tell(String action, Map<String, Object> request) {
-    return ask(action, request, answer -> null);
+  CompletableFuture<Void> postIgnoringResponse(String action, Map<String, Object> request) {
+    return post(action, request, response -> null);
   }
 
-  List<Message<T>> messagesIn(Messaging.Answer answer) {
-    return answer.messages().stream().map(this::typed).toList();
+  List<Message<T>> decodeMessages(Messaging.Response response) {
+    return response.messages().stream().map(this::decode).toList();
   }
 
-  Message<T> typed(Messaging.Received message) {
+  Message<T> decode(Messaging.IncomingMessage message) {
     return new Message<>(
-        valueOf(message, type),
+        decodeValue(message, type),
         Optional.ofNullable(message.key()),
         Objects.requireNonNullElse(message.headers(), Map.of()),
         message.partition(),
@@ -76,18 +76,19 @@ final class Destination<T> {
         Objects.requireNonNullElse(message.attempt(), 1));
   }
 
-  <V> V valueOf(Messaging.Received message, Class<V> valueType) {
+  <V> V decodeValue(Messaging.IncomingMessage message, Class<V> valueType) {
     String text = message.value();
-    return text == null ? null : json.stored(source, text.getBytes(UTF_8), valueType);
+    return text == null ? null : json.readStored(source, text.getBytes(UTF_8), valueType);
   }
 
-  /** Starts a consumer. {@code consumer} is appended to the destination's path. */
+  /** Starts a consumer. {@code consumerPath} is appended to the destination's path. */
   Subscription consume(
-      String consumer,
+      String consumerPath,
       ConsumerLoop.Mode mode,
       ConsumerOptions options,
       Message.Handler<T> handler) {
-    ConsumerLoop.Work work = message -> handler.handle(typed(message));
-    return messaging.start(new ConsumerLoop(messaging, path + consumer, mode, options, work));
+    ConsumerLoop.RawHandler rawHandler = message -> handler.handle(decode(message));
+    return messaging.start(
+        new ConsumerLoop(messaging, path + consumerPath, mode, options, rawHandler));
   }
 }

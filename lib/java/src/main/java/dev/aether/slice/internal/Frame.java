@@ -22,10 +22,16 @@ record Frame(int kind, long number, long detail, String name, byte[] body) {
   static final int END = 4;
   static final int PORTS = 5;
 
+  /**
+   * Size of the fields after the length prefix: kind (1 byte), name length (1), call ID (6) and
+   * detail (4). The first three are read and written as one big-endian long.
+   */
   private static final int FIELD_BYTES = 12;
+
   private static final int NAME_LENGTH_MAX = 255;
 
-  static boolean isName(String name) {
+  /** Reports whether a name fits into a frame, and has only visible ASCII characters. */
+  static boolean isValidName(String name) {
     boolean isValid = name.length() <= NAME_LENGTH_MAX;
     for (int i = 0; i < name.length(); i++) {
       isValid &= name.charAt(i) > ' ' && name.charAt(i) < 0x7f;

@@ -23,12 +23,12 @@ final class FrameWriter {
   }
 
   /**
-   * Sends a frame. If {@code isAlone} is true, the calling thread writes a small frame directly,
+   * Sends a frame. If {@code isOnlyCall} is true, the calling thread writes a small frame directly,
    * which avoids waking another thread. Otherwise frames are queued and written in batches.
    */
-  void send(Frame frame, boolean isAlone) {
+  void send(Frame frame, boolean isOnlyCall) {
     byte[] bytes = frame.encode();
-    boolean isDirect = isAlone && bytes.length <= DIRECT_BYTES_MAX;
+    boolean isDirect = isOnlyCall && bytes.length <= DIRECT_BYTES_MAX;
     synchronized (this) {
       if (isWriting || !isDirect) {
         queue.add(bytes);
@@ -42,7 +42,7 @@ final class FrameWriter {
     if (isDirect) {
       write(List.of(bytes));
     }
-    if (!endIfEmpty()) {
+    if (!stopWritingIfEmpty()) {
       Threads.CALLBACKS.execute(this::drain);
     }
   }
@@ -50,7 +50,7 @@ final class FrameWriter {
   private void drain() {
     do {
       write(takeAll());
-    } while (!endIfEmpty());
+    } while (!stopWritingIfEmpty());
   }
 
   private synchronized List<byte[]> takeAll() {
@@ -60,7 +60,7 @@ final class FrameWriter {
     return frames;
   }
 
-  private synchronized boolean endIfEmpty() {
+  private synchronized boolean stopWritingIfEmpty() {
     isWriting = !queue.isEmpty();
     return !isWriting;
   }
@@ -71,7 +71,7 @@ final class FrameWriter {
         connection.out.write(frame);
       }
       connection.out.flush();
-    } catch (IOException lost) {
+    } catch (IOException failure) {
       // Closing makes the connection's reader fail the calls in progress.
       connection.close();
     }

@@ -15,12 +15,12 @@ import java.util.stream.Collectors;
  */
 record HttpArtifacts(NodePlatform platform, String repository) implements Platform.ArtifactStore {
   /** Transfer timeout. It is long because a proxy repository may have to fetch the file first. */
-  private static final Duration TRANSFER = Duration.ofMinutes(2);
+  private static final Duration TRANSFER_TIMEOUT = Duration.ofMinutes(2);
 
   @Override
   public void deploy(Artifact artifact, byte[] content) {
-    String usual = artifact.version().endsWith("-SNAPSHOT") ? "snapshots" : "releases";
-    transfer("PUT", usual, artifact, content);
+    String defaultRepository = artifact.version().endsWith("-SNAPSHOT") ? "snapshots" : "releases";
+    transfer("PUT", defaultRepository, artifact, content);
   }
 
   @Override
@@ -38,27 +38,30 @@ record HttpArtifacts(NodePlatform platform, String repository) implements Platfo
     return call("exists", artifact.toString(), Boolean.class);
   }
 
-  private byte[] transfer(String method, String usual, Artifact artifact, byte[] content) {
+  private byte[] transfer(
+      String method, String defaultRepository, Artifact artifact, byte[] content) {
     String classifier = artifact.classifier().isEmpty() ? "" : "-" + artifact.classifier();
     String name = artifact.artifactId() + "-" + artifact.version() + classifier;
-    var parts = new ArrayList<>(List.of("repository", repository == null ? usual : repository));
+    var parts =
+        new ArrayList<>(List.of("repository", repository == null ? defaultRepository : repository));
     parts.addAll(List.of(artifact.groupId().split("\\.")));
     parts.addAll(
         List.of(artifact.artifactId(), artifact.version(), name + "." + artifact.extension()));
     String path = parts.stream().map(HttpClient::encode).collect(Collectors.joining("/", "/", ""));
-    var ask = new HttpClient.Ask(Artifacts.SOURCE, method, path, content);
-    HttpClient.Answer answer = platform.node.ask(ask, CurrentCall.endOf(TRANSFER));
-    if (answer.status() >= 300) {
-      throw answer.failure(Artifacts.SOURCE);
+    var request = new HttpClient.Request(Artifacts.SOURCE, method, path, content);
+    HttpClient.Response response =
+        platform.node.send(request, CurrentCall.deadlineAfter(TRANSFER_TIMEOUT));
+    if (response.status() >= 300) {
+      throw response.failure(Artifacts.SOURCE);
     }
-    return answer.body();
+    return response.body();
   }
 
   private <T> T call(String method, String artifact, Class<T> resultType) {
     var input =
         Map.of("artifact", artifact, "repository", repository == null ? "public" : repository);
-    long endNanos = CurrentCall.endOf(HttpClient.WAIT);
-    Outcome outcome = platform.post(Artifacts.SOURCE, method, Json.bytes(input), endNanos);
+    long deadlineNanos = CurrentCall.deadlineAfter(HttpClient.DEFAULT_TIMEOUT);
+    Outcome outcome = platform.post(Artifacts.SOURCE, method, Json.bytes(input), deadlineNanos);
     if (outcome.failure() != null) {
       throw new CallException(outcome.failure(), Artifacts.SOURCE, outcome.reason());
     }

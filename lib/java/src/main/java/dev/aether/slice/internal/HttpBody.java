@@ -17,7 +17,7 @@ final class HttpBody extends InputStream {
   private final InputStream in;
   private boolean hasMoreChunks;
   private boolean isAfterChunk;
-  private long left;
+  private long remainingBytes;
 
   HttpBody(HttpHead head, InputStream in) throws ProtocolException {
     this.in = in;
@@ -31,17 +31,17 @@ final class HttpBody extends InputStream {
     if (hasMoreChunks && !coding.get(0).equalsIgnoreCase("chunked")) {
       throw new ProtocolException("the only supported transfer coding is chunked");
     }
-    left = length.isEmpty() ? 0 : size(length.get(0), 10);
+    remainingBytes = length.isEmpty() ? 0 : parseSize(length.get(0), 10);
   }
 
   boolean isAtEnd() {
-    return left == 0 && !hasMoreChunks;
+    return remainingBytes == 0 && !hasMoreChunks;
   }
 
   @Override
   public int read() throws IOException {
-    var one = new byte[1];
-    return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+    var buffer = new byte[1];
+    return read(buffer, 0, 1) < 0 ? -1 : buffer[0] & 0xff;
   }
 
   @Override
@@ -49,17 +49,17 @@ final class HttpBody extends InputStream {
     if (length == 0) {
       return 0;
     }
-    if (left == 0 && hasMoreChunks) {
+    if (remainingBytes == 0 && hasMoreChunks) {
       beginChunk();
     }
-    if (left == 0) {
+    if (remainingBytes == 0) {
       return -1;
     }
-    int count = in.read(bytes, offset, (int) Math.min(length, left));
+    int count = in.read(bytes, offset, (int) Math.min(length, remainingBytes));
     if (count < 0) {
       throw new EOFException("the body has ended early");
     }
-    left -= count;
+    remainingBytes -= count;
     return count;
   }
 
@@ -68,13 +68,14 @@ final class HttpBody extends InputStream {
       throw new ProtocolException("a chunk is longer than its size");
     }
     isAfterChunk = true;
-    left = size(HttpHead.readLine(in, LINE_LENGTH_MAX).split(";", 2)[0].trim(), 16);
-    while (left == 0 && hasMoreChunks) {
+    remainingBytes = parseSize(HttpHead.readLine(in, LINE_LENGTH_MAX).split(";", 2)[0].trim(), 16);
+    // A chunk of size zero is the last. Skip the trailer lines after it, up to the empty line.
+    while (remainingBytes == 0 && hasMoreChunks) {
       hasMoreChunks = !HttpHead.readLine(in, LINE_LENGTH_MAX).isEmpty();
     }
   }
 
-  private static long size(String text, int radix) throws ProtocolException {
+  private static long parseSize(String text, int radix) throws ProtocolException {
     try {
       if (!text.startsWith("+") && !text.startsWith("-")) {
         return Long.parseLong(text, radix);
@@ -89,8 +90,8 @@ final class HttpBody extends InputStream {
   static OutputStream chunked(OutputStream out) {
     return new OutputStream() {
       @Override
-      public void write(int one) throws IOException {
-        write(new byte[] {(byte) one});
+      public void write(int value) throws IOException {
+        write(new byte[] {(byte) value});
       }
 
       @Override

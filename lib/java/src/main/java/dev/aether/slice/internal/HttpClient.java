@@ -21,22 +21,23 @@ import java.util.Map;
  */
 final class HttpClient {
   /** Default request timeout. It covers a node restart, which takes a second or two. */
-  static final Duration WAIT = Duration.ofSeconds(10);
+  static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
 
   private static final int RETRY_MS = 50;
 
   /** A request. {@code source} names its target in exceptions. */
-  record Ask(String source, String method, String path, Map<String, String> headers, byte[] body) {
-    Ask(String source, String method, String path, byte[] body) {
+  record Request(
+      String source, String method, String path, Map<String, String> headers, byte[] body) {
+    Request(String source, String method, String path, byte[] body) {
       this(source, method, path, Map.of(), body);
     }
   }
 
   /** A complete response. */
-  record Answer(int status, HttpHead head, byte[] body) {
+  record Response(int status, HttpHead head, byte[] body) {
     /** Returns the exception for an unexpected response. */
     CallException failure(String source) {
-      Map<?, ?> problem = problem();
+      Map<?, ?> problem = parseProblem();
       CallException.Kind byStatus =
           switch (status) {
             case 401, 403 -> CallException.Kind.FORBIDDEN;
@@ -50,13 +51,15 @@ final class HttpClient {
     }
 
     String detail() {
-      return problem().get("detail") instanceof String text ? text : "it responded with " + status;
+      return parseProblem().get("detail") instanceof String text
+          ? text
+          : "it responded with " + status;
     }
 
-    private Map<?, ?> problem() {
+    private Map<?, ?> parseProblem() {
       try {
         return Json.read(body, Object.class) instanceof Map<?, ?> problem ? problem : Map.of();
-      } catch (IllegalArgumentException noJson) {
+      } catch (IllegalArgumentException notJson) {
         return Map.of();
       }
     }
@@ -85,63 +88,66 @@ final class HttpClient {
     return URLEncoder.encode(text, UTF_8).replace("+", "%20");
   }
 
-  Answer ask(Ask ask) {
-    return ask(ask, CurrentCall.endOf(WAIT));
+  Response send(Request request) {
+    return send(request, CurrentCall.deadlineAfter(DEFAULT_TIMEOUT));
   }
 
   /**
    * Sends a request. Retries until the deadline, but only if the request was not sent, received
    * status 503, or is a GET.
    */
-  Answer ask(Ask ask, long endNanos) {
+  Response send(Request request, long deadlineNanos) {
     while (true) {
-      boolean isLastTry = Threads.msUntil(endNanos) <= RETRY_MS;
+      boolean isLastTry = Threads.msUntil(deadlineNanos) <= RETRY_MS;
       Connection connection = idle.take();
       try {
         connection = connection == null ? Connection.open(url, isOwnNode) : connection;
-        Answer answer = exchange(connection, ask, endNanos);
-        if (answer.status() != 503 || isLastTry) {
-          return answer;
+        Response response = exchange(connection, request, deadlineNanos);
+        if (response.status() != 503 || isLastTry) {
+          return response;
         }
       } catch (IOException failure) {
         boolean wasSent = connection != null;
         if (wasSent) {
           connection.close();
         }
-        boolean isLasting = !wasSent && !(failure instanceof SocketException);
-        if (isLastTry || isLasting || (wasSent && !ask.method().equals("GET"))) {
-          throw lost(ask, wasSent, failure);
+        // A refused connection may succeed later. DNS, TLS and connect timeout errors are not
+        // retried.
+        boolean isPermanent = !wasSent && !(failure instanceof SocketException);
+        if (isLastTry || isPermanent || (wasSent && !request.method().equals("GET"))) {
+          throw toCallException(request, wasSent, failure);
         }
       }
       Threads.sleep(RETRY_MS);
     }
   }
 
-  private CallException lost(Ask ask, boolean wasSent, IOException cause) {
+  private CallException toCallException(Request request, boolean wasSent, IOException cause) {
     CallException.Kind kind = CallException.Kind.NO_INSTANCE;
     if (wasSent) {
-      boolean isLate = cause instanceof SocketTimeoutException;
-      kind = isLate ? CallException.Kind.TIMEOUT : CallException.Kind.OUTCOME_UNKNOWN;
+      boolean isTimeout = cause instanceof SocketTimeoutException;
+      kind = isTimeout ? CallException.Kind.TIMEOUT : CallException.Kind.OUTCOME_UNKNOWN;
     }
-    return new CallException(kind, ask.source(), url + " is not responding: " + cause);
+    return new CallException(kind, request.source(), url + " is not responding: " + cause);
   }
 
-  private Answer exchange(Connection connection, Ask ask, long endNanos) throws IOException {
-    connection.readTimeout(Math.max(1, Threads.msUntil(endNanos)));
-    write(connection, ask);
+  private Response exchange(Connection connection, Request request, long deadlineNanos)
+      throws IOException {
+    connection.setReadTimeout(Math.max(1, Threads.msUntil(deadlineNanos)));
+    write(connection, request);
     HttpHead head = HttpHead.read(connection.in);
-    int status = statusOf(head);
+    int status = parseStatus(head);
     boolean hasLength =
         status == 204
             || head.header("content-length") != null
             || head.header("transfer-encoding") != null;
     byte[] body = (hasLength ? new HttpBody(head, connection.in) : connection.in).readAllBytes();
-    if (hasLength && !head.isLast()) {
-      idle.give(connection);
+    if (hasLength && !head.closesConnection()) {
+      idle.add(connection);
     } else {
       connection.close();
     }
-    return new Answer(status, head, body);
+    return new Response(status, head, body);
   }
 
   /** Requests an upgrade to the call protocol. Closes the connection unless the status is 101. */
@@ -149,44 +155,45 @@ final class HttpClient {
     Connection connection = Connection.open(url, isOwnNode);
     try {
       var headers = Map.of("Connection", "Upgrade", "Upgrade", Link.PROTOCOL);
-      write(connection, new Ask("", method, path, headers, null));
+      write(connection, new Request("", method, path, headers, null));
       HttpHead head = HttpHead.read(connection.in);
-      connection.readTimeout(0);
-      if (statusOf(head) != 101) {
+      connection.setReadTimeout(0);
+      if (parseStatus(head) != 101) {
         connection.close();
       }
-      return new Upgrade(connection, statusOf(head), head);
+      return new Upgrade(connection, parseStatus(head), head);
     } catch (IOException failure) {
       connection.close();
       throw failure;
     }
   }
 
-  private void write(Connection connection, Ask ask) throws IOException {
+  private void write(Connection connection, Request request) throws IOException {
     String base = url.getRawPath();
     String prefix = base.endsWith("/") ? base.substring(0, base.length() - 1) : base;
-    var head = new StringBuilder(ask.method() + " " + prefix + ask.path() + " HTTP/1.1\r\n");
+    var head =
+        new StringBuilder(request.method() + " " + prefix + request.path() + " HTTP/1.1\r\n");
     head.append("Host: ").append(url.getRawAuthority()).append("\r\n");
     if (!token.isEmpty()) {
       head.append("Authorization: Bearer ").append(token).append("\r\n");
     }
-    for (Map.Entry<String, String> header : ask.headers().entrySet()) {
+    for (Map.Entry<String, String> header : request.headers().entrySet()) {
       HttpHead.checkHeader(header.getKey(), header.getValue());
       head.append(header.getKey()).append(": ").append(header.getValue()).append("\r\n");
     }
-    if (ask.body() != null) {
-      boolean isFile = ask.path().startsWith("/repository/");
+    if (request.body() != null) {
+      boolean isFile = request.path().startsWith("/repository/");
       head.append("Content-Type: application/").append(isFile ? "octet-stream" : "json");
-      head.append("\r\nContent-Length: ").append(ask.body().length).append("\r\n");
+      head.append("\r\nContent-Length: ").append(request.body().length).append("\r\n");
     }
     connection.out.write(head.append("\r\n").toString().getBytes(ISO_8859_1));
-    if (ask.body() != null) {
-      connection.out.write(ask.body());
+    if (request.body() != null) {
+      connection.out.write(request.body());
     }
     connection.out.flush();
   }
 
-  private static int statusOf(HttpHead head) throws ProtocolException {
+  private static int parseStatus(HttpHead head) throws ProtocolException {
     try {
       return Integer.parseInt(head.line().get(1));
     } catch (NumberFormatException malformed) {

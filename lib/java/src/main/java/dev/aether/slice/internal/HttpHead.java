@@ -21,19 +21,23 @@ public record HttpHead(List<String> line, Map<String, List<String>> headers) {
   private static final int BYTES_MAX = 128 << 10;
 
   static HttpHead read(InputStream in) throws IOException {
-    String first = readLine(in, BYTES_MAX);
-    int left = BYTES_MAX - first.length();
+    String firstLine = readLine(in, BYTES_MAX);
+    int remainingBytes = BYTES_MAX - firstLine.length();
     var headers = new HashMap<String, List<String>>();
-    for (String line = readLine(in, left); !line.isEmpty(); line = readLine(in, left)) {
-      left -= line.length() + 2;
+    for (String line = readLine(in, remainingBytes);
+        !line.isEmpty();
+        line = readLine(in, remainingBytes)) {
+      remainingBytes -= line.length() + 2;
       int colon = line.indexOf(':');
       if (colon < 0 || !isToken(line.substring(0, colon))) {
         throw new ProtocolException("a header is malformed");
       }
       String name = line.substring(0, colon).toLowerCase(Locale.ROOT);
-      headers.computeIfAbsent(name, it -> new ArrayList<>(1)).add(line.substring(colon + 1).trim());
+      headers
+          .computeIfAbsent(name, key -> new ArrayList<>(1))
+          .add(line.substring(colon + 1).trim());
     }
-    String[] parts = first.split(" ", 3);
+    String[] parts = firstLine.split(" ", 3);
     if (parts.length < 2) {
       throw new ProtocolException("the first line is malformed");
     }
@@ -62,7 +66,8 @@ public record HttpHead(List<String> line, Map<String, List<String>> headers) {
     return values == null ? null : values.get(0);
   }
 
-  boolean isLast() {
+  /** Reports whether the connection must be closed after this message. */
+  boolean closesConnection() {
     return "close".equalsIgnoreCase(header("connection")) || line.contains("HTTP/1.0");
   }
 

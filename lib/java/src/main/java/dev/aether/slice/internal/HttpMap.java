@@ -22,44 +22,46 @@ final class HttpMap implements Platform.MapStore {
 
   @Override
   public Optional<DurableMap.Entry<byte[]>> get(String key) {
-    return ask("GET", key, null, null, 404)
-        .map(answer -> new DurableMap.Entry<>(key, answer.body(), versionIn(answer)));
+    return send("GET", key, null, null, 404)
+        .map(response -> new DurableMap.Entry<>(key, response.body(), versionOf(response)));
   }
 
   @Override
   public Optional<String> put(String key, byte[] value, String condition) {
-    return ask("PUT", key, condition, value, 412).map(HttpMap::versionIn);
+    return send("PUT", key, condition, value, 412).map(HttpMap::versionOf);
   }
 
   @Override
   public boolean remove(String key, String condition) {
-    return ask("DELETE", key, condition, null, 412).isPresent();
+    return send("DELETE", key, condition, null, 412).isPresent();
   }
 
   @Override
   public Page list(String prefix, String after) {
     String query = "?prefix=" + HttpClient.encode(prefix);
-    String page = after == null ? "" : "&after=" + HttpClient.encode(after);
-    HttpClient.Answer answer =
-        node.ask(new HttpClient.Ask(source, "GET", path + query + page, null));
-    if (answer.status() != 200) {
-      throw answer.failure(source);
+    String afterParameter = after == null ? "" : "&after=" + HttpClient.encode(after);
+    HttpClient.Response response =
+        node.send(new HttpClient.Request(source, "GET", path + query + afterParameter, null));
+    if (response.status() != 200) {
+      throw response.failure(source);
     }
     // Use the raw parse tree, because binding to Object would round decimal numbers.
-    var listed = (Map<?, ?>) JsonParser.parse(new String(answer.body(), UTF_8));
+    var listing = (Map<?, ?>) JsonParser.parse(new String(response.body(), UTF_8));
     var entries = new ArrayList<DurableMap.Entry<byte[]>>();
-    for (Object each : (List<?>) listed.get("entries")) {
-      var entry = (Map<?, ?>) each;
+    for (Object item : (List<?>) listing.get("entries")) {
+      var entry = (Map<?, ?>) item;
       byte[] value = Json.bytes(entry.get("value"));
       String version = entry.get("version").toString();
       entries.add(new DurableMap.Entry<>((String) entry.get("key"), value, version));
     }
-    return new Page(entries, (String) listed.get("next"));
+    return new Page(entries, (String) listing.get("next"));
   }
 
-  /** Sends a request for one key. Returns empty if the response has the status {@code absence}. */
-  private Optional<HttpClient.Answer> ask(
-      String method, String key, String condition, byte[] value, int absence) {
+  /**
+   * Sends a request for one key. Returns empty if the response has the status {@code emptyStatus}.
+   */
+  private Optional<HttpClient.Response> send(
+      String method, String key, String condition, byte[] value, int emptyStatus) {
     Map<String, String> headers = Map.of();
     if (ABSENT.equals(condition)) {
       headers = Map.of("If-None-Match", "*");
@@ -67,14 +69,15 @@ final class HttpMap implements Platform.MapStore {
       headers = Map.of("If-Match", '"' + condition + '"');
     }
     String target = path + "/" + HttpClient.encode(key);
-    HttpClient.Answer answer = node.ask(new HttpClient.Ask(source, method, target, headers, value));
-    if (answer.status() >= 300 && answer.status() != absence) {
-      throw answer.failure(source);
+    HttpClient.Response response =
+        node.send(new HttpClient.Request(source, method, target, headers, value));
+    if (response.status() >= 300 && response.status() != emptyStatus) {
+      throw response.failure(source);
     }
-    return answer.status() == absence ? Optional.empty() : Optional.of(answer);
+    return response.status() == emptyStatus ? Optional.empty() : Optional.of(response);
   }
 
-  private static String versionIn(HttpClient.Answer answer) {
-    return answer.head().header("etag").replace("\"", "");
+  private static String versionOf(HttpClient.Response response) {
+    return response.head().header("etag").replace("\"", "");
   }
 }

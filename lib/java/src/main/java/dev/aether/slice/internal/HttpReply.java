@@ -15,7 +15,7 @@ import java.util.Set;
 /** Writes HTTP/1.1 responses. */
 final class HttpReply {
   /** Headers that only the server sets. A handler's values for them are ignored. */
-  private static final Set<String> FRAMING =
+  private static final Set<String> FRAMING_HEADERS =
       Set.of("content-length", "transfer-encoding", "connection");
 
   private HttpReply() {}
@@ -24,13 +24,13 @@ final class HttpReply {
    * Writes a response. Throws if the body writer fails, so that the client sees a truncated
    * response.
    */
-  static void write(OutputStream out, Response response, boolean isHead, boolean isLast)
+  static void write(OutputStream out, Response response, boolean isHead, boolean closesConnection)
       throws IOException {
     boolean hasBody = response.status() != 204 && response.status() != 304;
     boolean isChunked = response.length() < 0;
     var head = new StringBuilder("HTTP/1.1 ").append(response.status()).append(" \r\n");
     for (Map.Entry<String, String> header : response.headers()) {
-      if (!FRAMING.contains(header.getKey().toLowerCase(Locale.ROOT))) {
+      if (!FRAMING_HEADERS.contains(header.getKey().toLowerCase(Locale.ROOT))) {
         head.append(header.getKey()).append(": ").append(header.getValue()).append("\r\n");
       }
     }
@@ -39,7 +39,7 @@ final class HttpReply {
           isChunked ? "Transfer-Encoding: chunked" : "Content-Length: " + response.length());
       head.append("\r\n");
     }
-    head.append(isLast ? "Connection: close\r\n\r\n" : "\r\n");
+    head.append(closesConnection ? "Connection: close\r\n\r\n" : "\r\n");
     out.write(head.toString().getBytes(ISO_8859_1));
     if (hasBody && !isHead) {
       if (isChunked) {
@@ -62,8 +62,8 @@ final class HttpReply {
   private static void writeBody(OutputStream out, Response.BodyWriter body) throws IOException {
     try {
       body.writeTo(out);
-    } catch (SocketException clientIsGone) {
-      throw clientIsGone;
+    } catch (SocketException disconnection) {
+      throw disconnection;
     } catch (Exception failure) {
       Log.failure("the body of a response", failure);
       throw new IOException(failure);

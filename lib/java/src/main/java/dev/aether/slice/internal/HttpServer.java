@@ -30,19 +30,20 @@ final class HttpServer {
   private static final int CONNECTIONS_MAX = 2_048;
 
   /** Idle timeout. It is longer than the idle timeouts of the routing service and the node. */
-  private static final int IDLE_MS = 300_000;
+  private static final int IDLE_TIMEOUT_MS = 300_000;
 
-  /** Time and size limits for discarding an unread request body before the connection closes. */
+  /** Read timeout while an unread request body is discarded before the connection closes. */
   private static final int LINGER_MS = 1_000;
 
+  /** Limit on the discarded bytes of an unread request body. */
   private static final int LINGER_BYTES_MAX = 16 << 20;
 
   private final ServerSocket listener = new ServerSocket();
   private final Router router;
   private final Callee callee;
-  private final Semaphore places = new Semaphore(CONNECTIONS_MAX);
+  private final Semaphore connectionPermits = new Semaphore(CONNECTIONS_MAX);
   private final Set<ServedLink> links = ConcurrentHashMap.newKeySet();
-  private final AtomicInteger underWay = new AtomicInteger();
+  private final AtomicInteger activeRequests = new AtomicInteger();
 
   HttpServer(InetSocketAddress address, Router router, Callee callee) throws IOException {
     this.router = router;
@@ -57,10 +58,10 @@ final class HttpServer {
       try {
         Socket socket = listener.accept();
         var connection = new Connection(socket, socket);
-        if (places.tryAcquire()) {
+        if (connectionPermits.tryAcquire()) {
           Threads.start("aether-http", () -> serve(connection));
         } else {
-          refuse(connection);
+          reject(connection);
         }
       } catch (IOException failure) {
         // The listener is closed, or the process is temporarily out of file descriptors.
@@ -70,15 +71,15 @@ final class HttpServer {
   }
 
   /** Stops accepting connections, and waits until the deadline for requests in progress. */
-  void close(long endNanos) throws IOException {
+  void close(long deadlineNanos) throws IOException {
     listener.close();
-    links.forEach(ServedLink::leave);
-    while (underWay.get() > 0 && Threads.msUntil(endNanos) > 0) {
+    links.forEach(ServedLink::announceShutdown);
+    while (activeRequests.get() > 0 && Threads.msUntil(deadlineNanos) > 0) {
       Threads.sleep(10);
     }
   }
 
-  private static void refuse(Connection connection) throws IOException {
+  private static void reject(Connection connection) throws IOException {
     try (connection) {
       String reason = CONNECTIONS_MAX + " connections are open";
       HttpReply.write(
@@ -88,28 +89,28 @@ final class HttpServer {
 
   private void serve(Connection connection) {
     try (connection) {
-      connection.readTimeout(IDLE_MS);
+      connection.setReadTimeout(IDLE_TIMEOUT_MS);
       try {
-        boolean goesOn = true;
-        while (goesOn) {
-          goesOn = serve(connection, HttpHead.read(connection.in));
+        boolean isReusable = true;
+        while (isReusable) {
+          isReusable = serve(connection, HttpHead.read(connection.in));
         }
       } catch (ProtocolException malformed) {
         HttpReply.write(connection.out, Problem.of(400, malformed.getMessage()), false, true);
       }
       connection.shutdownOutput();
-      connection.readTimeout(LINGER_MS);
+      connection.setReadTimeout(LINGER_MS);
       connection.in.skipNBytes(LINGER_BYTES_MAX);
-    } catch (IOException ended) {
+    } catch (IOException ignored) {
       // The client disconnected, which is how most connections close.
     } finally {
-      places.release();
+      connectionPermits.release();
     }
   }
 
   /** Serves one request, and reports whether the connection can be reused. */
   private boolean serve(Connection connection, HttpHead head) throws IOException {
-    underWay.incrementAndGet();
+    activeRequests.incrementAndGet();
     try {
       if (Link.PROTOCOL.equals(head.header("upgrade"))) {
         serveFrames(connection);
@@ -121,16 +122,17 @@ final class HttpServer {
         connection.out.flush();
       }
       boolean isCall = head.header("aether-call") != null;
-      Response response = isCall ? call(head, body) : router.answer(head, body);
-      boolean isLast =
-          head.isLast()
+      Response response = isCall ? serveCall(head, body) : router.answer(head, body);
+      boolean closesConnection =
+          head.closesConnection()
               || listener.isClosed()
               || !body.isAtEnd()
               || response.headers().contains(Map.entry("Connection", "close"));
-      HttpReply.write(connection.out, response, head.line().get(0).equals("HEAD"), isLast);
-      return !isLast;
+      HttpReply.write(
+          connection.out, response, head.line().get(0).equals("HEAD"), closesConnection);
+      return !closesConnection;
     } finally {
-      underWay.decrementAndGet();
+      activeRequests.decrementAndGet();
     }
   }
 
@@ -139,7 +141,7 @@ final class HttpServer {
     links.add(link);
     try {
       if (listener.isClosed()) {
-        link.leave();
+        link.announceShutdown();
       }
       link.run();
     } finally {
@@ -147,15 +149,16 @@ final class HttpServer {
     }
   }
 
-  private Response call(HttpHead head, HttpBody body) throws IOException {
+  /** Serves a method call that was sent as a plain HTTP request. */
+  private Response serveCall(HttpHead head, HttpBody body) throws IOException {
     byte[] input = body.readNBytes(Outcome.BYTES_MAX + 1);
     String deadline = Objects.requireNonNullElse(head.header("aether-deadline-ms"), "10000");
     if (input.length > Outcome.BYTES_MAX || !deadline.matches("\\d{1,18}")) {
       String reason = "a call is limited to 4 MiB, with a deadline in milliseconds";
       return Problem.of(CallException.Kind.REFUSED_INPUT, reason);
     }
-    long endNanos = CurrentCall.endOf(Duration.ofMillis(Long.parseLong(deadline)));
-    Outcome outcome = callee.callInTime(head.header("aether-call"), input, endNanos).join();
+    long deadlineNanos = CurrentCall.deadlineAfter(Duration.ofMillis(Long.parseLong(deadline)));
+    Outcome outcome = callee.callInTime(head.header("aether-call"), input, deadlineNanos).join();
     if (outcome.failure() != null) {
       return Problem.of(outcome.failure(), outcome.reason());
     }

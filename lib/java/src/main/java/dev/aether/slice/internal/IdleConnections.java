@@ -27,7 +27,7 @@ final class IdleConnections {
     return null;
   }
 
-  void give(Connection connection) {
+  void add(Connection connection) {
     idle.addFirst(new Idle(connection, System.nanoTime()));
   }
 

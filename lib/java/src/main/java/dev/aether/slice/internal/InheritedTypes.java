@@ -36,13 +36,13 @@ final class InheritedTypes {
   /** Substitutes inherited type variables. Returns {@code type} itself if it contains none. */
   Type resolve(Type type) {
     if (type instanceof ParameterizedType generic) {
-      List<Type> given = List.of(generic.getActualTypeArguments());
-      List<Type> resolved = given.stream().map(this::resolve).toList();
-      return resolved.equals(given) ? type : new Parameterized(generic, resolved);
+      List<Type> declared = List.of(generic.getActualTypeArguments());
+      List<Type> resolved = declared.stream().map(this::resolve).toList();
+      return resolved.equals(declared) ? type : new Parameterized(generic, resolved);
     }
     if (type instanceof GenericArrayType array) {
       Type item = resolve(array.getGenericComponentType());
-      return item instanceof Class<?> plain ? plain.arrayType() : new GenericArray(item);
+      return item instanceof Class<?> itemClass ? itemClass.arrayType() : new GenericArray(item);
     }
     if (type instanceof WildcardType wildcard) {
       Type bound = wildcard.getUpperBounds()[0];

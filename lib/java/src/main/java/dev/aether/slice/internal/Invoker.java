@@ -72,46 +72,47 @@ final class Invoker implements SliceInvoker {
   private <R> CompletableFuture<R> start(Call call, Function<byte[], R> read) {
     CurrentCall current = CurrentCall.get();
     var result = new CompletableFuture<R>();
-    send(call, outcome -> Threads.complete(result, current, () -> resultOf(call, outcome, read)));
+    send(call, outcome -> Threads.complete(result, current, () -> readResult(call, outcome, read)));
     return result;
   }
 
   private <R> R await(Call call, Function<byte[], R> read) {
     var outcome = new CompletableFuture<Outcome>();
     send(call, outcome::complete);
-    return resultOf(call, outcome.join(), read);
+    return readResult(call, outcome.join(), read);
   }
 
-  private void send(Call call, Consumer<Outcome> answer) {
+  private void send(Call call, Consumer<Outcome> callback) {
     byte[] bytes;
     try {
       bytes = call.input() == null ? new byte[0] : json.write(call.input());
-    } catch (IllegalArgumentException refused) {
-      answer.accept(Outcome.unsent(CallException.Kind.REFUSED_INPUT, refused.getMessage()));
+    } catch (IllegalArgumentException cause) {
+      callback.accept(Outcome.unsent(CallException.Kind.REFUSED_INPUT, cause.getMessage()));
       return;
     }
     if (bytes.length > Outcome.BYTES_MAX) {
       String reason =
           "the input has " + bytes.length + " bytes, but the limit is " + Outcome.BYTES_MAX;
-      answer.accept(Outcome.unsent(CallException.Kind.REFUSED_INPUT, reason));
+      callback.accept(Outcome.unsent(CallException.Kind.REFUSED_INPUT, reason));
       return;
     }
-    platform.call(call.service(), call.method(), bytes, CurrentCall.endOf(call.timeout()), answer);
+    platform.call(
+        call.service(), call.method(), bytes, CurrentCall.deadlineAfter(call.timeout()), callback);
   }
 
-  private static <R> R resultOf(Call call, Outcome outcome, Function<byte[], R> read) {
+  private static <R> R readResult(Call call, Outcome outcome, Function<byte[], R> read) {
     if (outcome.failure() != null) {
-      throw failure(call, outcome.failure(), outcome.reason());
+      throw callException(call, outcome.failure(), outcome.reason());
     }
     try {
       return read.apply(outcome.body());
-    } catch (IllegalArgumentException unfit) {
-      String reason = "its result does not fit the type: " + unfit.getMessage();
-      throw failure(call, CallException.Kind.FAILED, reason);
+    } catch (IllegalArgumentException cause) {
+      String reason = "its result does not fit the type: " + cause.getMessage();
+      throw callException(call, CallException.Kind.FAILED, reason);
     }
   }
 
-  private static CallException failure(Call call, CallException.Kind kind, String reason) {
+  private static CallException callException(Call call, CallException.Kind kind, String reason) {
     return new CallException(kind, call.service() + "." + call.method(), reason);
   }
 }

@@ -84,27 +84,27 @@ final class JsonBinder {
       return null;
     }
     if (raw == Object.class) {
-      return untyped(json, path);
+      return bindUntyped(json, path);
     }
     if (Collection.class.isAssignableFrom(raw)) {
-      return collection(json, type, path);
+      return bindCollection(json, type, path);
     }
     if (Map.class.isAssignableFrom(raw)) {
-      return map(json, type, path);
+      return bindMap(json, type, path);
     }
     if (raw.isArray() && raw != byte[].class) {
-      return array(json, type, path);
+      return bindArray(json, type, path);
     }
-    return scalarOrObject(json, type, path);
+    return bindScalarOrObject(json, type, path);
   }
 
-  private Object scalarOrObject(Object json, Type type, String path) {
+  private Object bindScalarOrObject(Object json, Type type, String path) {
     Class<?> raw = rawOf(type);
     if (raw == String.class) {
       return expect(json, String.class, "a string", path);
     }
     if (raw == boolean.class || raw == Boolean.class) {
-      return expect(parsedIfText(json), Boolean.class, "true or false", path);
+      return expect(parseIfText(json), Boolean.class, "true or false", path);
     }
     if (raw == char.class || raw == Character.class) {
       if (json instanceof String text && text.length() == 1) {
@@ -113,14 +113,14 @@ final class JsonBinder {
       throw refusal(path, "expected one character");
     }
     if (raw.isPrimitive() || Number.class.isAssignableFrom(raw)) {
-      return number(expect(parsedIfText(json), Number.class, "a number", path), raw, path);
+      return convertNumber(expect(parseIfText(json), Number.class, "a number", path), raw, path);
     }
     if (raw.isEnum()) {
-      return constant(json, raw, path);
+      return bindEnum(json, raw, path);
     }
     Function<String, Object> parser = raw.isRecord() ? null : TextTypes.PARSERS.get(raw);
     if (parser == null) {
-      return object(expect(json, Map.class, "an object", path), type, path);
+      return bindObject(expect(json, Map.class, "an object", path), type, path);
     }
     String text = expect(json, String.class, "a string", path);
     try {
@@ -130,17 +130,20 @@ final class JsonBinder {
     }
   }
 
-  private Object untyped(Object json, String path) {
+  /** Converts a value whose declared type is {@code Object}. */
+  private Object bindUntyped(Object json, String path) {
     if (json instanceof BigDecimal number) {
-      return number.scale() == 0 ? number.toBigInteger() : number(number, Double.class, path);
+      return number.scale() == 0
+          ? number.toBigInteger()
+          : convertNumber(number, Double.class, path);
     }
     if (json instanceof List) {
-      return items(json, Object.class, path);
+      return bindItems(json, Object.class, path);
     }
-    return json instanceof Map ? map(json, Map.class, path) : json;
+    return json instanceof Map ? bindMap(json, Map.class, path) : json;
   }
 
-  private Object parsedIfText(Object json) {
+  private Object parseIfText(Object json) {
     try {
       return isText && json instanceof String text ? JsonParser.parse(text) : json;
     } catch (IllegalArgumentException malformed) {
@@ -148,8 +151,9 @@ final class JsonBinder {
     }
   }
 
-  private static Object number(Number json, Class<?> type, String path) {
-    BigDecimal exact = json instanceof BigDecimal it ? it : BigDecimal.valueOf(json.longValue());
+  private static Object convertNumber(Number json, Class<?> type, String path) {
+    BigDecimal exact =
+        json instanceof BigDecimal decimal ? decimal : BigDecimal.valueOf(json.longValue());
     if (Double.isInfinite(json.doubleValue()) && (type == double.class || type == Double.class)) {
       throw refusal(path, "is too large for a double");
     }
@@ -172,7 +176,7 @@ final class JsonBinder {
     }
   }
 
-  private static Object constant(Object json, Class<?> type, String path) {
+  private static Object bindEnum(Object json, Class<?> type, String path) {
     var names = new ArrayList<String>();
     for (Object constant : type.getEnumConstants()) {
       names.add(((Enum<?>) constant).name());
@@ -184,30 +188,33 @@ final class JsonBinder {
     return type.getEnumConstants()[index];
   }
 
-  private List<Object> items(Object json, Type itemType, String path) {
-    List<?> given =
+  private List<Object> bindItems(Object json, Type itemType, String path) {
+    List<?> jsonItems =
         isText && json instanceof String ? List.of(json) : expect(json, List.class, "a list", path);
-    var items = new ArrayList<Object>(given.size());
-    for (Object item : given) {
-      items.add(bind(item, itemType, below(path, items.size())));
+    var items = new ArrayList<Object>(jsonItems.size());
+    for (Object item : jsonItems) {
+      items.add(bind(item, itemType, childPath(path, items.size())));
     }
     return items;
   }
 
-  private Object collection(Object json, Type type, String path) {
+  private Object bindCollection(Object json, Type type, String path) {
     Type itemType = argumentOf(type, 0);
-    List<Object> items = items(json, itemType, path);
-    Class<?> made = Containers.classFor(rawOf(type));
-    if (Containers.isSorted(made) && items.contains(null)) {
-      throw refusal(below(path, items.indexOf(null)), "is null");
+    List<Object> items = bindItems(json, itemType, path);
+    Class<?> implementation = Containers.classFor(rawOf(type));
+    if (Containers.isSorted(implementation) && items.contains(null)) {
+      throw refusal(childPath(path, items.indexOf(null)), "is null");
     }
-    return rawOf(type).cast(Containers.collection(made, classOf(itemType), items));
+    return rawOf(type).cast(Containers.createCollection(implementation, classOf(itemType), items));
   }
 
-  private Object array(Object json, Type type, String path) {
+  private Object bindArray(Object json, Type type, String path) {
     Class<?> component = classOf(type).getComponentType();
-    Type itemType = type instanceof GenericArrayType it ? it.getGenericComponentType() : component;
-    List<Object> items = items(json, itemType, path);
+    Type itemType =
+        type instanceof GenericArrayType genericArray
+            ? genericArray.getGenericComponentType()
+            : component;
+    List<Object> items = bindItems(json, itemType, path);
     Object array = Array.newInstance(component, items.size());
     for (int i = 0; i < items.size(); i++) {
       Array.set(array, i, items.get(i));
@@ -215,41 +222,42 @@ final class JsonBinder {
     return array;
   }
 
-  private Object map(Object json, Type type, String path) {
-    Map<?, ?> given = expect(json, Map.class, "an object", path);
-    var keys = new JsonBinder(true, variables);
+  private Object bindMap(Object json, Type type, String path) {
+    Map<?, ?> jsonObject = expect(json, Map.class, "an object", path);
+    var keyBinder = new JsonBinder(true, variables);
     Map<Object, Object> map =
-        Containers.emptyMap(Containers.classFor(rawOf(type)), classOf(argumentOf(type, 0)));
-    for (Map.Entry<?, ?> entry : given.entrySet()) {
-      String at = below(path, entry.getKey());
-      Object key = keys.bind(entry.getKey(), argumentOf(type, 0), at);
-      map.put(key, bind(entry.getValue(), argumentOf(type, 1), at));
+        Containers.createMap(Containers.classFor(rawOf(type)), classOf(argumentOf(type, 0)));
+    for (Map.Entry<?, ?> entry : jsonObject.entrySet()) {
+      String entryPath = childPath(path, entry.getKey());
+      Object key = keyBinder.bind(entry.getKey(), argumentOf(type, 0), entryPath);
+      map.put(key, bind(entry.getValue(), argumentOf(type, 1), entryPath));
     }
     return rawOf(type).cast(map);
   }
 
-  private Object object(Map<?, ?> json, Type type, String path) {
+  private Object bindObject(Map<?, ?> json, Type type, String path) {
     Class<?> raw = rawOf(type);
     Shape shape = Shape.of(raw);
-    JsonBinder inner = within(type);
+    JsonBinder inner = forFieldsOf(type);
     var values = new Object[shape.fields.size()];
     for (int i = 0; i < values.length; i++) {
       Field field = shape.fields.get(i);
-      Object given = json.get(field.getName());
-      if (given != null || raw.isRecord() || field.getType() == Optional.class) {
-        values[i] = inner.bind(given, field.getGenericType(), below(path, field.getName()));
+      Object jsonValue = json.get(field.getName());
+      // A plain class keeps the initial value of a missing field, unless it is an Optional.
+      if (jsonValue != null || raw.isRecord() || field.getType() == Optional.class) {
+        values[i] = inner.bind(jsonValue, field.getGenericType(), childPath(path, field.getName()));
       }
     }
     try {
       return shape.create(values);
-    } catch (InvocationTargetException refused) {
-      Throwable cause = refused.getCause();
+    } catch (InvocationTargetException failure) {
+      Throwable cause = failure.getCause();
       throw refusal(path, Objects.requireNonNullElse(cause.getMessage(), "a field is missing"));
     }
   }
 
   /** Returns a binder that resolves the type variables of a class's own and inherited fields. */
-  JsonBinder within(Type type) {
+  JsonBinder forFieldsOf(Type type) {
     var inner = new JsonBinder(isText, new HashMap<>());
     inner.addArguments(type, this);
     Type base = rawOf(type).getGenericSuperclass();
@@ -276,21 +284,23 @@ final class JsonBinder {
     if (type instanceof GenericArrayType array) {
       return rawOf(array.getGenericComponentType()).arrayType();
     }
-    return type instanceof Class<?> plain ? plain : Object.class;
+    return type instanceof Class<?> plainClass ? plainClass : Object.class;
   }
 
   static Type argumentOf(Type type, int index) {
-    return type instanceof ParameterizedType it ? it.getActualTypeArguments()[index] : Object.class;
+    return type instanceof ParameterizedType generic
+        ? generic.getActualTypeArguments()[index]
+        : Object.class;
   }
 
-  private static <T> T expect(Object json, Class<T> type, String what, String path) {
+  private static <T> T expect(Object json, Class<T> type, String description, String path) {
     if (!type.isInstance(json)) {
-      throw refusal(path, "expected " + what);
+      throw refusal(path, "expected " + description);
     }
     return type.cast(json);
   }
 
-  static String below(String path, Object key) {
+  static String childPath(String path, Object key) {
     return path.isEmpty() ? key.toString() : path + "." + key;
   }
 

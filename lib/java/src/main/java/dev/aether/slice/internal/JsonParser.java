@@ -12,126 +12,130 @@ final class JsonParser {
   private static final int DIGITS_MAX = 1_000;
 
   private final String text;
-  private int at;
+  private int position;
 
   private JsonParser(String text) {
     this.text = text;
-    this.at = text.startsWith("\ufeff") ? 1 : 0;
+    // Skip a byte order mark.
+    this.position = text.startsWith("\ufeff") ? 1 : 0;
   }
 
   static Object parse(String text) {
     var parser = new JsonParser(text);
-    Object value = parser.value(0);
+    Object value = parser.parseValue(0);
     parser.skipSpace();
-    if (parser.at < text.length()) {
+    if (parser.position < text.length()) {
       throw parser.expected("the end");
     }
     return value;
   }
 
-  private Object value(int depth) {
+  private Object parseValue(int depth) {
     if (depth > Json.DEPTH_MAX) {
       throw expected("at most " + Json.DEPTH_MAX + " levels");
     }
     skipSpace();
     return switch (peek()) {
-      case '{' -> object(depth);
-      case '[' -> array(depth);
-      case '"' -> string();
-      case 't' -> literal("true", true);
-      case 'f' -> literal("false", false);
-      case 'n' -> literal("null", null);
-      default -> number();
+      case '{' -> parseObject(depth);
+      case '[' -> parseArray(depth);
+      case '"' -> parseString();
+      case 't' -> parseLiteral("true", true);
+      case 'f' -> parseLiteral("false", false);
+      case 'n' -> parseLiteral("null", null);
+      default -> parseNumber();
     };
   }
 
-  private Map<String, Object> object(int depth) {
+  private Map<String, Object> parseObject(int depth) {
     var object = new LinkedHashMap<String, Object>();
     require('{');
     if (takeToken('}')) {
       return object;
     }
     do {
-      String name = string();
+      String name = parseString();
       require(':');
-      object.put(name, value(depth + 1));
+      object.put(name, parseValue(depth + 1));
     } while (takeToken(','));
     require('}');
     return object;
   }
 
-  private List<Object> array(int depth) {
+  private List<Object> parseArray(int depth) {
     var array = new ArrayList<Object>();
     require('[');
     if (takeToken(']')) {
       return array;
     }
     do {
-      array.add(value(depth + 1));
+      array.add(parseValue(depth + 1));
     } while (takeToken(','));
     require(']');
     return array;
   }
 
-  private String string() {
+  private String parseString() {
     require('"');
     var string = new StringBuilder();
     while (true) {
-      int start = at;
+      int start = position;
       while (peek() >= ' ' && peek() != '"' && peek() != '\\') {
-        at++;
+        position++;
       }
-      string.append(text, start, at);
+      string.append(text, start, position);
       if (take('"')) {
         return string.toString();
       }
       if (!take('\\')) {
         throw expected("the end of the string");
       }
-      string.append(escaped());
+      string.append(parseEscape());
     }
   }
 
-  private char escaped() {
-    int simple = "\"\\/bfnrt".indexOf(peek());
-    if (simple >= 0) {
-      at++;
-      return "\"\\/\b\f\n\r\t".charAt(simple);
+  private char parseEscape() {
+    int escapeIndex = "\"\\/bfnrt".indexOf(peek());
+    if (escapeIndex >= 0) {
+      position++;
+      return "\"\\/\b\f\n\r\t".charAt(escapeIndex);
     }
     if (!take('u')) {
       throw expected("an escape sequence");
     }
-    int unit = 0;
-    for (int end = at + 4; at < end; at++) {
+    int codeUnit = 0;
+    for (int end = position + 4; position < end; position++) {
+      // Accept only ASCII, because Character.digit also accepts the digits of other scripts.
       int digit = peek() < 128 ? Character.digit(peek(), 16) : -1;
       if (digit < 0) {
         throw expected("four hexadecimal digits");
       }
-      unit = unit * 16 + digit;
+      codeUnit = codeUnit * 16 + digit;
     }
-    return (char) unit;
+    return (char) codeUnit;
   }
 
-  private Number number() {
-    int start = at;
+  private Number parseNumber() {
+    int start = position;
     take('-');
     if (!take('0')) {
-      digits(at == start ? "a value" : "a digit");
+      skipDigits(position == start ? "a value" : "a digit");
     }
-    int integerEnd = at;
+    int integerEnd = position;
     if (take('.')) {
-      digits("a digit");
+      skipDigits("a digit");
     }
     if (take('e') || take('E')) {
       if (!take('+')) {
         take('-');
       }
-      digits("a digit");
+      skipDigits("a digit");
     }
-    if (at == integerEnd && at - start <= 18) {
-      return Long.parseLong(text, start, at, 10);
+    // An integer of up to 18 characters always fits into a long.
+    if (position == integerEnd && position - start <= 18) {
+      return Long.parseLong(text, start, position, 10);
     }
-    BigDecimal number = at - start > DIGITS_MAX ? null : new BigDecimal(text.substring(start, at));
+    BigDecimal number =
+        position - start > DIGITS_MAX ? null : new BigDecimal(text.substring(start, position));
     if (number == null || Math.abs((long) number.scale()) > DIGITS_MAX) {
       throw expected("a number of at most " + DIGITS_MAX + " digits");
     }
@@ -142,21 +146,21 @@ final class JsonParser {
     return number;
   }
 
-  private void digits(String what) {
-    int start = at;
+  private void skipDigits(String description) {
+    int start = position;
     while (peek() >= '0' && peek() <= '9') {
-      at++;
+      position++;
     }
-    if (at == start) {
-      throw expected(what);
+    if (position == start) {
+      throw expected(description);
     }
   }
 
-  private Object literal(String word, Object value) {
-    if (!text.startsWith(word, at)) {
+  private Object parseLiteral(String word, Object value) {
+    if (!text.startsWith(word, position)) {
       throw expected("a value");
     }
-    at += word.length();
+    position += word.length();
     return value;
   }
 
@@ -171,17 +175,17 @@ final class JsonParser {
     return take(token);
   }
 
-  private boolean take(char wanted) {
-    boolean isThere = peek() == wanted;
-    if (isThere) {
-      at++;
+  private boolean take(char character) {
+    boolean isMatch = peek() == character;
+    if (isMatch) {
+      position++;
     }
-    return isThere;
+    return isMatch;
   }
 
   private void skipSpace() {
     while (peek() == ' ' || peek() == '\n' || peek() == '\r' || peek() == '\t') {
-      at++;
+      position++;
     }
   }
 
@@ -189,10 +193,11 @@ final class JsonParser {
    * Returns the next character. At the end of the input it returns NUL, which is never valid JSON.
    */
   private char peek() {
-    return at < text.length() ? text.charAt(at) : 0;
+    return position < text.length() ? text.charAt(position) : 0;
   }
 
-  private IllegalArgumentException expected(String what) {
-    return new IllegalArgumentException("not valid JSON: expected " + what + " at position " + at);
+  private IllegalArgumentException expected(String description) {
+    return new IllegalArgumentException(
+        "not valid JSON: expected " + description + " at position " + position);
   }
 }

@@ -11,14 +11,14 @@ import java.util.function.Function;
 /** Writes Java values as JSON. Fields that are null or an empty Optional are omitted. */
 final class JsonWriter {
   private final StringBuilder out = new StringBuilder();
-  private final Function<Object, String> textOf;
+  private final Function<Object, String> formatter;
 
-  private JsonWriter(Function<Object, String> textOf) {
-    this.textOf = textOf;
+  private JsonWriter(Function<Object, String> formatter) {
+    this.formatter = formatter;
   }
 
   static String write(Object value) {
-    return write(value, it -> TextTypes.format(it));
+    return write(value, item -> TextTypes.format(item));
   }
 
   /**
@@ -29,45 +29,45 @@ final class JsonWriter {
     return write(key, Object::toString);
   }
 
-  private static String write(Object value, Function<Object, String> textOf) {
-    var writer = new JsonWriter(textOf);
-    writer.value(value, 0);
+  private static String write(Object value, Function<Object, String> formatter) {
+    var writer = new JsonWriter(formatter);
+    writer.writeValue(value, 0);
     return writer.out.toString();
   }
 
-  private void value(Object value, int depth) {
+  private void writeValue(Object value, int depth) {
     if (depth > Json.DEPTH_MAX) {
       throw new IllegalArgumentException("the value contains itself, or is nested too deeply");
     }
     if (value instanceof CharSequence || value instanceof Character) {
-      string(value.toString());
+      writeString(value.toString());
     } else if (value == null || value instanceof Boolean) {
       out.append(value);
     } else if (value instanceof Number number) {
-      number(number);
+      writeNumber(number);
     } else if (value instanceof Optional<?> optional) {
-      value(optional.orElse(null), depth);
+      writeValue(optional.orElse(null), depth);
     } else if (value instanceof Map<?, ?> map) {
-      object(map, depth);
+      writeObject(map, depth);
     } else if (value instanceof Collection<?> items) {
-      array(items.toArray(), depth);
+      writeArray(items.toArray(), depth);
     } else if (value instanceof byte[] bytes) {
-      string(Base64.getEncoder().encodeToString(bytes));
+      writeString(Base64.getEncoder().encodeToString(bytes));
     } else if (value.getClass().isArray()) {
-      array(value, depth);
+      writeArray(value, depth);
     } else if (value instanceof Enum<?> constant) {
-      string(constant.name());
+      writeString(constant.name());
     } else if (value instanceof ZonedDateTime time) {
       // Write only the offset, because JavaScript cannot parse a zone name.
-      string(textOf.apply(time.toOffsetDateTime()));
+      writeString(formatter.apply(time.toOffsetDateTime()));
     } else if (!(value instanceof Record) && TextTypes.PARSERS.containsKey(value.getClass())) {
-      string(textOf.apply(value));
+      writeString(formatter.apply(value));
     } else {
-      object(Shape.of(value.getClass()).valuesOf(value), depth);
+      writeObject(Shape.of(value.getClass()).valuesOf(value), depth);
     }
   }
 
-  private void number(Number number) {
+  private void writeNumber(Number number) {
     boolean isFloating = number instanceof Double || number instanceof Float;
     if (isFloating && !Double.isFinite(number.doubleValue())) {
       throw new IllegalArgumentException("JSON cannot represent the number " + number);
@@ -75,52 +75,53 @@ final class JsonWriter {
     out.append(number);
   }
 
-  private void object(Map<?, ?> map, int depth) {
+  private void writeObject(Map<?, ?> map, int depth) {
     out.append('{');
     String separator = "";
     for (Map.Entry<?, ?> entry : map.entrySet()) {
       out.append(separator);
-      string(nameOf(entry.getKey()));
+      writeString(formatKey(entry.getKey()));
       out.append(':');
-      value(entry.getValue(), depth + 1);
+      writeValue(entry.getValue(), depth + 1);
       separator = ",";
     }
     out.append('}');
   }
 
-  private String nameOf(Object key) {
+  private String formatKey(Object key) {
     if (key == null) {
       throw new IllegalArgumentException("a JSON key cannot be null");
     }
     if (key instanceof String name) {
       return name;
     }
-    return key instanceof Enum<?> constant ? constant.name() : textOf.apply(key);
+    return key instanceof Enum<?> constant ? constant.name() : formatter.apply(key);
   }
 
-  private void array(Object array, int depth) {
+  private void writeArray(Object array, int depth) {
     out.append('[');
     for (int i = 0; i < Array.getLength(array); i++) {
       out.append(i == 0 ? "" : ",");
-      value(Array.get(array, i), depth + 1);
+      writeValue(Array.get(array, i), depth + 1);
     }
     out.append(']');
   }
 
-  private void string(String text) {
+  private void writeString(String text) {
     out.append('"');
     int i = 0;
     while (i < text.length()) {
-      int point = text.codePointAt(i);
-      if (point == '"' || point == '\\') {
-        out.append('\\').append((char) point);
-      } else if (point < ' ' || (point >= 0xd800 && point <= 0xdfff)) {
-        // Escape control characters and lone surrogates, which UTF-8 cannot encode.
-        out.append("\\u").append(Integer.toHexString(0x10000 | point), 1, 5);
+      int codePoint = text.codePointAt(i);
+      if (codePoint == '"' || codePoint == '\\') {
+        out.append('\\').append((char) codePoint);
+      } else if (codePoint < ' ' || (codePoint >= 0xd800 && codePoint <= 0xdfff)) {
+        // Escape control characters and lone surrogates, which UTF-8 cannot encode. Setting
+        // bit 16 and dropping the first digit pads the number to four digits.
+        out.append("\\u").append(Integer.toHexString(0x10000 | codePoint), 1, 5);
       } else {
-        out.appendCodePoint(point);
+        out.appendCodePoint(codePoint);
       }
-      i += Character.charCount(point);
+      i += Character.charCount(codePoint);
     }
     out.append('"');
   }

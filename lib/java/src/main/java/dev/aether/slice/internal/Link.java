@@ -21,16 +21,16 @@ final class Link {
   static final long QUEUED_BYTES_MAX = 16 << 20;
 
   /** Interval between timeout checks. One timer for all calls is cheaper than a timer per call. */
-  private static final int SWEEP_MS = 20;
+  private static final int SWEEP_INTERVAL_MS = 20;
 
-  private record Waiting(String name, long endNanos, Consumer<Outcome> answer) {}
+  private record PendingCall(String name, long deadlineNanos, Consumer<Outcome> callback) {}
 
   private final Connection connection;
   private final FrameWriter writer;
-  private final Set<String> idempotent = ConcurrentHashMap.newKeySet();
-  private final Map<Long, Waiting> waiting = new ConcurrentHashMap<>();
+  private final Set<String> idempotentMethods = ConcurrentHashMap.newKeySet();
+  private final Map<Long, PendingCall> pendingCalls = new ConcurrentHashMap<>();
   private long lastNumber;
-  private boolean isSweeping;
+  private boolean isSweepScheduled;
   private volatile boolean isOpen = true;
 
   Link(HttpClient.Upgrade upgrade) {
@@ -38,7 +38,7 @@ final class Link {
     this.writer = new FrameWriter(connection);
     String names = upgrade.head().header("aether-idempotent");
     if (names != null) {
-      idempotent.addAll(List.of(names.split("\\s*,\\s*")));
+      idempotentMethods.addAll(List.of(names.split("\\s*,\\s*")));
     }
   }
 
@@ -48,13 +48,13 @@ final class Link {
   }
 
   int load() {
-    return waiting.size();
+    return pendingCalls.size();
   }
 
-  /** Sends a call. Returns false without calling {@code answer} if the link is closed. */
-  boolean call(String name, byte[] input, long endNanos, Consumer<Outcome> answer) {
-    if (waiting.size() >= CALLS_MAX || writer.queuedBytes() > QUEUED_BYTES_MAX) {
-      answer.accept(Outcome.unsent(CallException.Kind.OVERLOADED, "too many calls are waiting"));
+  /** Sends a call. Returns false without calling {@code callback} if the link is closed. */
+  boolean call(String name, byte[] input, long deadlineNanos, Consumer<Outcome> callback) {
+    if (pendingCalls.size() >= CALLS_MAX || writer.queuedBytes() > QUEUED_BYTES_MAX) {
+      callback.accept(Outcome.unsent(CallException.Kind.OVERLOADED, "too many calls are waiting"));
       return true;
     }
     long number;
@@ -63,85 +63,86 @@ final class Link {
         return false;
       }
       number = ++lastNumber;
-      waiting.put(number, new Waiting(name, endNanos, answer));
-      if (!isSweeping) {
-        sweepSoon();
+      pendingCalls.put(number, new PendingCall(name, deadlineNanos, callback));
+      if (!isSweepScheduled) {
+        scheduleSweep();
       }
     }
-    var frame = new Frame(Frame.CALL, number, Threads.msUntil(endNanos), name, input);
-    writer.send(frame, waiting.size() == 1);
+    var frame = new Frame(Frame.CALL, number, Threads.msUntil(deadlineNanos), name, input);
+    writer.send(frame, pendingCalls.size() == 1);
     return true;
   }
 
   /**
-   * Reads frames until the connection closes. Passes the bodies of PORTS frames to {@code ports}.
+   * Reads frames until the connection closes. Passes the bodies of PORTS frames to {@code
+   * portsListener}.
    */
-  void run(Consumer<byte[]> ports) {
+  void run(Consumer<byte[]> portsListener) {
     try (connection) {
       while (true) {
         Frame frame = Frame.read(connection.in);
         switch (frame.kind()) {
-          case Frame.RESULT, Frame.FAILURE -> answered(frame);
-          case Frame.END -> finish();
-          case Frame.PORTS -> ports.accept(frame.body());
+          case Frame.RESULT, Frame.FAILURE -> handleResponse(frame);
+          case Frame.END -> closeWhenIdle();
+          case Frame.PORTS -> portsListener.accept(frame.body());
           default -> throw new ProtocolException("a client connection cannot receive calls");
         }
       }
-    } catch (IOException lost) {
+    } catch (IOException ignored) {
       // The finally block fails the pending calls.
     } finally {
-      finish();
+      closeWhenIdle();
       String reason = "the connection to the called slice was lost";
-      waiting.forEach(
+      pendingCalls.forEach(
           (number, call) -> {
-            boolean mayRepeat = idempotent.contains(call.name());
-            end(number, Outcome.failed(CallException.Kind.OUTCOME_UNKNOWN, reason, mayRepeat));
+            boolean mayRepeat = idempotentMethods.contains(call.name());
+            complete(number, Outcome.failed(CallException.Kind.OUTCOME_UNKNOWN, reason, mayRepeat));
           });
     }
   }
 
   /** Stops accepting calls. The connection is closed when all pending calls have completed. */
-  synchronized void finish() {
+  synchronized void closeWhenIdle() {
     isOpen = false;
-    if (waiting.isEmpty()) {
+    if (pendingCalls.isEmpty()) {
       connection.close();
     }
   }
 
-  private void answered(Frame frame) {
+  private void handleResponse(Frame frame) {
     boolean mayRepeat = frame.detail() == 1;
     boolean isResult = frame.kind() == Frame.RESULT;
     var failure = isResult ? null : Outcome.kindOf(frame.name(), CallException.Kind.FAILED);
-    end(frame.number(), new Outcome(failure, frame.body(), mayRepeat));
+    complete(frame.number(), new Outcome(failure, frame.body(), mayRepeat));
   }
 
-  private void end(long number, Outcome outcome) {
-    Waiting call = waiting.remove(number);
+  private void complete(long number, Outcome outcome) {
+    PendingCall call = pendingCalls.remove(number);
     if (call == null) {
       return;
     }
-    call.answer().accept(outcome.asOf(call.endNanos()));
+    call.callback().accept(outcome.toTimeoutIfExpired(call.deadlineNanos()));
     if (!isOpen) {
-      finish();
+      closeWhenIdle();
     }
   }
 
-  private void sweepSoon() {
-    isSweeping = true;
-    Threads.TIMER.schedule(this::sweep, SWEEP_MS, TimeUnit.MILLISECONDS);
+  private void scheduleSweep() {
+    isSweepScheduled = true;
+    Threads.TIMER.schedule(this::sweep, SWEEP_INTERVAL_MS, TimeUnit.MILLISECONDS);
   }
 
   private void sweep() {
-    waiting.forEach(
+    pendingCalls.forEach(
         (number, call) -> {
-          if (Threads.msUntil(call.endNanos()) == 0) {
-            end(number, Outcome.LATE);
+          if (Threads.msUntil(call.deadlineNanos()) == 0) {
+            complete(number, Outcome.TIMED_OUT);
           }
         });
     synchronized (this) {
-      isSweeping = false;
-      if (!waiting.isEmpty()) {
-        sweepSoon();
+      isSweepScheduled = false;
+      if (!pendingCalls.isEmpty()) {
+        scheduleSweep();
       }
     }
   }

@@ -13,9 +13,12 @@ final class LocalInstance {
   private static final int RETRY_MS = 500;
 
   private final int port;
-  private final AtomicBoolean isTried = new AtomicBoolean();
+
+  /** Whether a connection attempt has started. It is reset when another attempt is allowed. */
+  private final AtomicBoolean isConnectStarted = new AtomicBoolean();
+
   private volatile Link link;
-  private volatile boolean isGone;
+  private volatile boolean isClosed;
 
   LocalInstance(int port) {
     this.port = port;
@@ -25,20 +28,20 @@ final class LocalInstance {
    * Returns the open link. If there is none, starts connecting in the background and returns null.
    */
   Link link() {
-    Link known = link;
-    if (known != null && known.isOpen()) {
-      return known;
+    Link current = link;
+    if (current != null && current.isOpen()) {
+      return current;
     }
-    if (isTried.compareAndSet(false, true)) {
+    if (isConnectStarted.compareAndSet(false, true)) {
       Threads.start("aether-link", this::connect);
     }
     return null;
   }
 
   void close() {
-    isGone = true;
+    isClosed = true;
     if (link != null) {
-      link.finish();
+      link.closeWhenIdle();
     }
   }
 
@@ -51,13 +54,14 @@ final class LocalInstance {
         return;
       }
       link = new Link(upgrade);
-      if (isGone) {
-        link.finish();
+      if (isClosed) {
+        link.closeWhenIdle();
       }
       link.run(ports -> {});
-    } catch (IOException refused) {
+    } catch (IOException failure) {
       Threads.sleep(RETRY_MS);
     }
-    isTried.set(isGone);
+    // Allow another attempt, unless the instance has been removed.
+    isConnectStarted.set(isClosed);
   }
 }

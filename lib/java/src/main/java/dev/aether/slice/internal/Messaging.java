@@ -11,10 +11,10 @@ import java.util.concurrent.ConcurrentHashMap;
 /** A client of the messaging service, which also tracks the consumers that it started. */
 final class Messaging {
   /** An outgoing message. {@code value} is JSON. */
-  record Sent(String value, String key, Map<String, String> headers) {}
+  record OutgoingMessage(String value, String key, Map<String, String> headers) {}
 
   /** An incoming message. */
-  record Received(
+  record IncomingMessage(
       String value,
       String key,
       Map<String, String> headers,
@@ -25,10 +25,10 @@ final class Messaging {
       Integer attempt,
       Object replyTo) {}
 
-  /** The union of the fields of all responses. */
-  record Answer(
-      List<Received> messages,
-      Received message,
+  /** A response of the service. Only the fields of the requested operation are set. */
+  record Response(
+      List<IncomingMessage> messages,
+      IncomingMessage message,
       List<EventStream.Position> positions,
       Long count) {}
 
@@ -39,13 +39,13 @@ final class Messaging {
     this.platform = platform;
   }
 
-  Answer ask(String path, Map<String, Object> request) {
-    return ask(path, request, Duration.ZERO);
+  Response post(String path, Map<String, Object> request) {
+    return post(path, request, Duration.ZERO);
   }
 
   /** Sends a request that the service may hold for up to {@code wait} before it responds. */
-  Answer ask(String path, Map<String, Object> request, Duration wait) {
-    return Json.read(platform.messaging(path, request, wait), Answer.class);
+  Response post(String path, Map<String, Object> request, Duration wait) {
+    return Json.read(platform.messaging(path, request, wait), Response.class);
   }
 
   Subscription start(ConsumerLoop consumer) {
@@ -54,14 +54,14 @@ final class Messaging {
     return () -> {
       consumers.remove(consumer);
       consumer.stop();
-      consumer.await(CurrentCall.endOf(Shutdown.DRAIN_TIME));
+      consumer.await(CurrentCall.deadlineAfter(Shutdown.DRAIN_TIME));
     };
   }
 
   void endConsumers() {
-    long endNanos = CurrentCall.endOf(Shutdown.DRAIN_TIME);
+    long deadlineNanos = CurrentCall.deadlineAfter(Shutdown.DRAIN_TIME);
     consumers.forEach(ConsumerLoop::stop);
-    consumers.forEach(consumer -> consumer.await(endNanos));
+    consumers.forEach(consumer -> consumer.await(deadlineNanos));
     consumers.clear();
   }
 }

@@ -19,9 +19,9 @@ public final class MetricValues implements Metrics {
 
   @Override
   public Counter counter(String name, String help) {
-    Metric metric = metric(name, help, "counter");
+    Metric metric = register(name, help, "counter");
     return (amount, labels) -> {
-      if (admits(metric, labels, amount) && amount >= 0) {
+      if (tryReserve(metric, labels, amount) && amount >= 0) {
         metric.values().merge(Map.copyOf(labels), amount, Double::sum);
       }
     };
@@ -29,9 +29,9 @@ public final class MetricValues implements Metrics {
 
   @Override
   public Gauge gauge(String name, String help) {
-    Metric metric = metric(name, help, "gauge");
+    Metric metric = register(name, help, "gauge");
     return (value, labels) -> {
-      if (admits(metric, labels, value)) {
+      if (tryReserve(metric, labels, value)) {
         metric.values().put(Map.copyOf(labels), value);
       }
     };
@@ -51,14 +51,14 @@ public final class MetricValues implements Metrics {
           var values = new ArrayList<Object>();
           metric
               .values()
-              .forEach((labels, it) -> values.add(Map.of("labels", labels, "value", it)));
+              .forEach((labels, value) -> values.add(Map.of("labels", labels, "value", value)));
           report.add(
               Map.of("name", name, "help", metric.help(), "type", metric.type(), "values", values));
         });
     return report;
   }
 
-  private Metric metric(String name, String help, String type) {
+  private Metric register(String name, String help, String type) {
     if (!name.matches("(?!aether_|nodejs_|process_)[a-zA-Z_]\\w*")) {
       throw new IllegalArgumentException(
           "'"
@@ -67,7 +67,7 @@ public final class MetricValues implements Metrics {
               + " and not the node's prefixes aether_, nodejs_ and process_");
     }
     Metric metric =
-        metrics.computeIfAbsent(name, it -> new Metric(help, type, new ConcurrentHashMap<>()));
+        metrics.computeIfAbsent(name, key -> new Metric(help, type, new ConcurrentHashMap<>()));
     if (!metric.type().equals(type)) {
       throw new IllegalArgumentException(name + " is a " + metric.type() + " already");
     }
@@ -78,14 +78,15 @@ public final class MetricValues implements Metrics {
    * Reports whether a value can be recorded. Non-finite values and labels over the limit are
    * dropped without an exception, because recording a metric must not fail the measured work.
    */
-  private boolean admits(Metric metric, Map<String, String> labels, double value) {
+  private boolean tryReserve(Metric metric, Map<String, String> labels, double value) {
     if (!Double.isFinite(value) || metric.values().containsKey(labels)) {
       return Double.isFinite(value);
     }
-    int before = valueCount.getAndUpdate(count -> Math.min(count + 1, VALUES_MAX + 1));
-    if (before == VALUES_MAX) {
+    // The count stops one above the limit, so that the warning is logged only once.
+    int previousCount = valueCount.getAndUpdate(count -> Math.min(count + 1, VALUES_MAX + 1));
+    if (previousCount == VALUES_MAX) {
       Log.warn("the metrics have " + VALUES_MAX + " values; further labels are dropped");
     }
-    return before < VALUES_MAX;
+    return previousCount < VALUES_MAX;
   }
 }

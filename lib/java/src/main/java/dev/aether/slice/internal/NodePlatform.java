@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 /** The {@link Platform} implementation that connects to a node. */
 public final class NodePlatform implements Platform {
   /** Time that a messaging request waits for another node to take over. */
-  private static final Duration FAILOVER = Duration.ofSeconds(15);
+  private static final Duration FAILOVER_TIMEOUT = Duration.ofSeconds(15);
 
   /** The node's description of an instance. */
   record Self(String name, String artifact, String digest, Map<String, Object> configuration) {}
@@ -46,11 +46,11 @@ public final class NodePlatform implements Platform {
     this.env = env;
     this.node = new HttpClient(url, token, isOwnNode);
     this.calls = isOwnNode ? new CallClient(node) : null;
-    String broker = env.get("MESSAGING_URL");
+    String messagingUrl = env.get("MESSAGING_URL");
     this.messaging =
-        broker == null
+        messagingUrl == null
             ? null
-            : new HttpClient(URI.create(broker), env.get("MESSAGING_TOKEN"), true);
+            : new HttpClient(URI.create(messagingUrl), env.get("MESSAGING_TOKEN"), true);
   }
 
   String selfPath() {
@@ -59,37 +59,39 @@ public final class NodePlatform implements Platform {
 
   synchronized Self self() {
     if (self == null) {
-      HttpClient.Answer answer = node.ask(new HttpClient.Ask("the node", "GET", selfPath(), null));
-      if (answer.status() != 200) {
-        throw answer.failure("the node");
+      HttpClient.Response response =
+          node.send(new HttpClient.Request("the node", "GET", selfPath(), null));
+      if (response.status() != 200) {
+        throw response.failure("the node");
       }
-      self = Json.read(answer.body(), Self.class);
+      self = Json.read(response.body(), Self.class);
     }
     return self;
   }
 
   @Override
   public void call(
-      String service, String method, byte[] input, long endNanos, Consumer<Outcome> answer) {
+      String service, String method, byte[] input, long deadlineNanos, Consumer<Outcome> callback) {
     if (calls != null) {
-      calls.call(service, method, input, endNanos, answer);
+      calls.call(service, method, input, deadlineNanos, callback);
     } else {
-      Threads.IO.execute(() -> answer.accept(post(service, method, input, endNanos)));
+      Threads.IO.execute(() -> callback.accept(post(service, method, input, deadlineNanos)));
     }
   }
 
   /** Sends a call as a plain HTTP request, which works through any proxy. */
-  Outcome post(String service, String method, byte[] input, long endNanos) {
+  Outcome post(String service, String method, byte[] input, long deadlineNanos) {
     String name = HttpClient.encode(service).replace("%2F", "/") + "/" + HttpClient.encode(method);
-    var headers = Map.of("Aether-Deadline-Ms", Integer.toString(Threads.msUntil(endNanos)));
+    var headers = Map.of("Aether-Deadline-Ms", Integer.toString(Threads.msUntil(deadlineNanos)));
     try {
-      var ask = new HttpClient.Ask("the node", "POST", "/api/v1/call/" + name, headers, input);
-      HttpClient.Answer answer = node.ask(ask, endNanos);
-      return answer.status() < 300
-          ? new Outcome(null, answer.body(), false)
-          : Outcome.failed(answer.failure("").kind(), answer.detail(), false);
-    } catch (CallException lost) {
-      return Outcome.failed(lost.kind(), lost.getMessage(), false);
+      var request =
+          new HttpClient.Request("the node", "POST", "/api/v1/call/" + name, headers, input);
+      HttpClient.Response response = node.send(request, deadlineNanos);
+      return response.status() < 300
+          ? new Outcome(null, response.body(), false)
+          : Outcome.failed(response.failure("").kind(), response.detail(), false);
+    } catch (CallException failure) {
+      return Outcome.failed(failure.kind(), failure.getMessage(), false);
     }
   }
 
@@ -102,10 +104,10 @@ public final class NodePlatform implements Platform {
   public CacheStore cache(String name, CacheConfig config) {
     String url = env.get("REDIS_URL");
     if (url == null) {
-      throw notRequired("caching");
+      throw missingRequirement("caching");
     }
     return caches.computeIfAbsent(
-        List.of(name, config), it -> new RedisCache(URI.create(url), name, config, self()));
+        List.of(name, config), key -> new RedisCache(URI.create(url), name, config, self()));
   }
 
   @Override
@@ -116,17 +118,19 @@ public final class NodePlatform implements Platform {
   @Override
   public byte[] messaging(String path, Map<String, Object> request, Duration wait) {
     if (messaging == null) {
-      throw notRequired("messaging");
+      throw missingRequirement("messaging");
     }
-    var ask = new HttpClient.Ask("messaging", "POST", "/v1" + path, Json.bytes(request));
-    HttpClient.Answer answer = messaging.ask(ask, CurrentCall.endOf(wait.plus(FAILOVER)));
-    if (answer.status() != 200) {
-      throw answer.failure("messaging");
+    var httpRequest =
+        new HttpClient.Request("messaging", "POST", "/v1" + path, Json.bytes(request));
+    HttpClient.Response response =
+        messaging.send(httpRequest, CurrentCall.deadlineAfter(wait.plus(FAILOVER_TIMEOUT)));
+    if (response.status() != 200) {
+      throw response.failure("messaging");
     }
-    return answer.body();
+    return response.body();
   }
 
-  private static CallException notRequired(String service) {
+  private static CallException missingRequirement(String service) {
     String reason = "the blueprint needs requires = [\"" + service + "\"]";
     return new CallException(CallException.Kind.FORBIDDEN, service, reason);
   }

@@ -18,7 +18,7 @@ public record Outcome(CallException.Kind failure, byte[] body, boolean mayRepeat
   /** Length limit for a failure reason. Reasons are meant for people, so longer ones are cut. */
   private static final int REASON_LENGTH_MAX = 16_384;
 
-  static final Outcome LATE = failed(CallException.Kind.TIMEOUT, "the call timed out", false);
+  static final Outcome TIMED_OUT = failed(CallException.Kind.TIMEOUT, "the call timed out", false);
 
   static Outcome failed(CallException.Kind kind, String reason, boolean mayRepeat) {
     String text = reason == null ? kind.id() : reason;
@@ -52,12 +52,14 @@ public record Outcome(CallException.Kind failure, byte[] body, boolean mayRepeat
    * Converts a FAILED outcome to a timeout if the deadline has passed. A method fails when its
    * nested calls time out, which can happen before the caller's timer fires.
    */
-  Outcome asOf(long endNanos) {
-    return failure == CallException.Kind.FAILED && Threads.msUntil(endNanos) == 0 ? LATE : this;
+  Outcome toTimeoutIfExpired(long deadlineNanos) {
+    return failure == CallException.Kind.FAILED && Threads.msUntil(deadlineNanos) == 0
+        ? TIMED_OUT
+        : this;
   }
 
   /** Reports whether a retry on another instance is safe and might succeed. */
-  boolean isWorthAnother() {
+  boolean shouldTryAnotherInstance() {
     return mayRepeat
         && (failure == CallException.Kind.OVERLOADED
             || failure == CallException.Kind.NO_INSTANCE

@@ -16,10 +16,11 @@ import java.util.function.Consumer;
  */
 public interface Platform {
   /**
-   * Starts a call. {@code answer} is called once, at the latest shortly after {@code endNanos}, and
-   * must not block.
+   * Starts a call. {@code callback} is called once, at the latest shortly after {@code
+   * deadlineNanos}, and must not block.
    */
-  void call(String service, String method, byte[] input, long endNanos, Consumer<Outcome> answer);
+  void call(
+      String service, String method, byte[] input, long deadlineNanos, Consumer<Outcome> callback);
 
   MapStore map(String name);
 

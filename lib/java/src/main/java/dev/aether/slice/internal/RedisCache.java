@@ -25,7 +25,10 @@ final class RedisCache implements Platform.CacheStore {
   private static final int RETRY_MS = 50;
   private static final int LINE_LENGTH_MAX = 16_384;
 
-  /** An error reply, whose first word is its code. */
+  /**
+   * An error reply, whose first word is its code. This client adds the codes UNSENT and LOST for a
+   * connection that fails before or after the request may have been sent.
+   */
   private record Refusal(String code, String reason) {}
 
   private final URI url;
@@ -46,16 +49,17 @@ final class RedisCache implements Platform.CacheStore {
     this.name = name;
     String[] coordinates = self.artifact().split(":");
     String slice = coordinates[0] + ":" + coordinates[1];
-    this.openRequest = new Object[] {"aether.open", name, settingsOf(config), slice, self.digest()};
+    this.openRequest =
+        new Object[] {"aether.open", name, serializeSettings(config), slice, self.digest()};
     // Send a request now, so that rejected settings fail here rather than on first use.
-    ask("", "exists", "");
+    sendForKey("", "exists", "");
   }
 
   /**
    * Returns the settings as JSON. Defaults are omitted, so that they do not conflict with the
    * blueprint.
    */
-  private static String settingsOf(CacheConfig config) {
+  private static String serializeSettings(CacheConfig config) {
     var settings = new LinkedHashMap<String, Object>();
     if (config.replicas() != CacheConfig.DEFAULT.replicas()) {
       settings.put("replicas", config.replicas());
@@ -77,28 +81,28 @@ final class RedisCache implements Platform.CacheStore {
 
   @Override
   public Optional<byte[]> get(String key) {
-    return Optional.ofNullable((byte[]) ask(key, "get", key));
+    return Optional.ofNullable((byte[]) sendForKey(key, "get", key));
   }
 
   @Override
   public void put(String key, byte[] value, long ttlMs) {
     if (ttlMs == 0) {
-      ask(key, "set", key, value);
+      sendForKey(key, "set", key, value);
     } else {
-      ask(key, "set", key, value, "px", ttlMs);
+      sendForKey(key, "set", key, value, "px", ttlMs);
     }
   }
 
   @Override
   public boolean remove(String key) {
-    return "1".equals(ask(key, "del", key));
+    return "1".equals(sendForKey(key, "del", key));
   }
 
   @Override
   public void clear() {
-    askPartition(0, "flushdb");
+    sendToPartition(0, "flushdb");
     for (int partition = 1; isPartitioned && partition < PARTITION_COUNT; partition++) {
-      askPartition(partition, "flushdb");
+      sendToPartition(partition, "flushdb");
     }
   }
 
@@ -114,15 +118,16 @@ final class RedisCache implements Platform.CacheStore {
     return (hash * 0x9e3779b1) >>> Integer.numberOfLeadingZeros(PARTITION_COUNT - 1);
   }
 
-  private Object ask(String key, Object... request) {
-    return askPartition(partitionOf(key), request);
+  private Object sendForKey(String key, Object... request) {
+    return sendToPartition(partitionOf(key), request);
   }
 
   /** Sends a request to a partition. Retries only reads and requests that did not run. */
-  private Object askPartition(int partition, Object... request) {
-    long endNanos = CurrentCall.endOf(HttpClient.WAIT);
+  private Object sendToPartition(int partition, Object... request) {
+    long deadlineNanos = CurrentCall.deadlineAfter(HttpClient.DEFAULT_TIMEOUT);
     while (true) {
-      Object reply = send(isPartitioned ? name + "." + partition : name, request, endNanos);
+      Object reply =
+          sendOnce(isPartitioned ? name + "." + partition : name, request, deadlineNanos);
       if (!(reply instanceof Refusal refusal)) {
         return reply;
       }
@@ -139,43 +144,46 @@ final class RedisCache implements Platform.CacheStore {
       boolean mayRepeat =
           kind == CallException.Kind.NO_INSTANCE
               || (kind == CallException.Kind.OUTCOME_UNKNOWN && isRead);
-      if (!mayRepeat || Threads.msUntil(endNanos) <= RETRY_MS) {
+      if (!mayRepeat || Threads.msUntil(deadlineNanos) <= RETRY_MS) {
         throw new CallException(kind, "cache '" + name + "'", refusal.reason());
       }
       Threads.sleep(RETRY_MS);
     }
   }
 
-  private Object send(String selected, Object[] request, long endNanos) {
-    IdleConnections pool = idle.computeIfAbsent(selected, it -> new IdleConnections());
+  private Object sendOnce(String cacheName, Object[] request, long deadlineNanos) {
+    IdleConnections pool = idle.computeIfAbsent(cacheName, key -> new IdleConnections());
     Connection connection = pool.take();
-    boolean isOpened = connection != null;
+    boolean isHandshakeDone = connection != null;
     try {
-      connection = isOpened ? connection : Connection.open(url, true);
-      connection.readTimeout(Math.max(1, Threads.msUntil(endNanos)));
-      Refusal refusal = isOpened ? null : open(connection, selected);
+      connection = isHandshakeDone ? connection : Connection.open(url, true);
+      connection.setReadTimeout(Math.max(1, Threads.msUntil(deadlineNanos)));
+      Refusal refusal = isHandshakeDone ? null : handshake(connection, cacheName);
       if (refusal != null) {
         connection.close();
         return refusal;
       }
-      isOpened = true;
+      isHandshakeDone = true;
       Object reply = exchange(connection, request);
-      pool.give(connection);
+      pool.add(connection);
       return reply;
     } catch (IOException failure) {
       if (connection != null) {
         connection.close();
       }
-      return new Refusal(isOpened ? "LOST" : "UNSENT", "the caches are not responding: " + failure);
+      return new Refusal(
+          isHandshakeDone ? "LOST" : "UNSENT", "the caches are not responding: " + failure);
     }
   }
 
   /**
    * Authenticates a new connection and selects the cache. Returns the error, or null on success.
    */
-  private Refusal open(Connection connection, String selected) throws IOException {
-    String[] user = url.getUserInfo().split(":", 2);
-    Object[][] requests = {{"auth", user[0], user[1]}, openRequest, {"select", selected}};
+  private Refusal handshake(Connection connection, String cacheName) throws IOException {
+    String[] credentials = url.getUserInfo().split(":", 2);
+    Object[][] requests = {
+      {"auth", credentials[0], credentials[1]}, openRequest, {"select", cacheName}
+    };
     for (Object[] request : requests) {
       if (exchange(connection, request) instanceof Refusal refusal) {
         return refusal;
@@ -199,6 +207,7 @@ final class RedisCache implements Platform.CacheStore {
     connection.out.flush();
     String line = HttpHead.readLine(connection.in, LINE_LENGTH_MAX);
     if (line.startsWith("-")) {
+      // The line was read as ISO 8859-1, but error messages are UTF-8.
       String[] words = new String(line.getBytes(ISO_8859_1), UTF_8).substring(1).split(" ", 2);
       return new Refusal(words[0], words[words.length - 1]);
     }

@@ -15,7 +15,8 @@ import java.util.regex.Pattern;
 /** A route compiled for matching requests. */
 final class RoutePattern {
   /** Orders routes from most to least specific, in the same way as the routing service. */
-  static final Comparator<RoutePattern> PRECEDENCE = Comparator.comparing(it -> it.rank);
+  static final Comparator<RoutePattern> PRECEDENCE =
+      Comparator.comparing(routePattern -> routePattern.rank);
 
   /** Maximum length of a host name (RFC 1035 §2.3.4). */
   private static final int HOST_LENGTH_MAX = 253;
@@ -29,8 +30,14 @@ final class RoutePattern {
   /** A key that is equal for routes that match the same requests. */
   final String key;
 
-  private final List<String> names = new ArrayList<>();
+  private final List<String> parameterNames = new ArrayList<>();
   private final Pattern pattern;
+
+  /**
+   * The sort key, where lower is more specific. It compares the host, then whether the path is a
+   * prefix, then the segments from the left (literal, parameter, wildcard), then the method (HEAD,
+   * another method, any method).
+   */
   private final String rank;
 
   RoutePattern(Route route, SliceRoutes owner) {
@@ -41,29 +48,30 @@ final class RoutePattern {
       throw malformed(path);
     }
     String[] parts = path.substring(1).split("/", -1);
-    var source = new StringBuilder();
-    var kinds = new StringBuilder();
+    var regex = new StringBuilder();
+    var segmentRanks = new StringBuilder();
     for (int i = 0; i < parts.length; i++) {
       String part = parts[i];
-      if (part.equals("*") && i == parts.length - 1 && names.isEmpty()) {
-        names.add(part);
-        source.append("(?:/(.*))?");
-        kinds.append('2');
+      if (part.equals("*") && i == parts.length - 1 && parameterNames.isEmpty()) {
+        parameterNames.add(part);
+        regex.append("(?:/(.*))?");
+        segmentRanks.append('2');
       } else if (PARAMETER.matcher(part).matches()) {
-        names.add(part.substring(1, part.length() - 1));
-        source.append("/++([^/]+)");
-        kinds.append('1');
+        parameterNames.add(part.substring(1, part.length() - 1));
+        regex.append("/++([^/]+)");
+        segmentRanks.append('1');
       } else if (LITERAL.matcher(part).matches()) {
-        source.append("/++").append(Pattern.quote(asSent(part)));
-        kinds.append('0');
+        regex.append("/++").append(Pattern.quote(percentEncode(part)));
+        segmentRanks.append('0');
       } else {
         throw malformed(path);
       }
     }
-    this.pattern = Pattern.compile(source.toString());
-    this.key = route.method() + " " + route.host() + " " + source;
-    char method = route.method() == null ? '2' : route.method().equals("HEAD") ? '0' : '1';
-    this.rank = hostRank(route.host()) + (path.endsWith("*") ? '1' : '0') + kinds + method;
+    this.pattern = Pattern.compile(regex.toString());
+    this.key = route.method() + " " + route.host() + " " + regex;
+    char methodRank = route.method() == null ? '2' : route.method().equals("HEAD") ? '0' : '1';
+    this.rank =
+        hostRank(route.host()) + (path.endsWith("*") ? '1' : '0') + segmentRanks + methodRank;
   }
 
   /**
@@ -74,16 +82,17 @@ final class RoutePattern {
     if (host == null) {
       return "c";
     }
+    // Adding 1,000 gives every number four digits, so that text order equals numeric order.
     return host.startsWith("*") ? "b" + (1_000 + HOST_LENGTH_MAX - host.length()) : "a";
   }
 
   /** Percent-encodes the non-ASCII characters of a path segment, as clients do. */
-  private static String asSent(String part) {
-    var sent = new StringBuilder();
+  private static String percentEncode(String part) {
+    var encoded = new StringBuilder();
     for (byte next : part.getBytes(UTF_8)) {
-      sent.append(next >= 0 ? Character.toString(next) : String.format("%%%02X", next));
+      encoded.append(next >= 0 ? Character.toString(next) : String.format("%%%02X", next));
     }
-    return sent.toString();
+    return encoded.toString();
   }
 
   private static IllegalArgumentException malformed(String path) {
@@ -97,16 +106,20 @@ final class RoutePattern {
   /**
    * Reports whether the route accepts a method. A GET route also accepts HEAD (RFC 9110 §9.3.2).
    */
-  boolean takes(String method) {
-    String own = route.method();
-    return own == null || own.equals(method) || (method.equals("HEAD") && own.equals("GET"));
+  boolean acceptsMethod(String method) {
+    String routeMethod = route.method();
+    return routeMethod == null
+        || routeMethod.equals(method)
+        || (method.equals("HEAD") && routeMethod.equals("GET"));
   }
 
   /** Returns the path parameters, still percent-encoded, or null if the request does not match. */
   Map<String, String> match(String host, String path) {
-    String own = route.host();
-    if (own != null
-        && !(own.startsWith("*") ? host.endsWith(own.substring(1)) : own.equals(host))) {
+    String routeHost = route.host();
+    if (routeHost != null
+        && !(routeHost.startsWith("*")
+            ? host.endsWith(routeHost.substring(1))
+            : routeHost.equals(host))) {
       return null;
     }
     Matcher matcher = pattern.matcher(path);
@@ -114,8 +127,8 @@ final class RoutePattern {
       return null;
     }
     var params = new HashMap<String, String>();
-    for (int i = 0; i < names.size(); i++) {
-      params.put(names.get(i), Objects.requireNonNullElse(matcher.group(i + 1), ""));
+    for (int i = 0; i < parameterNames.size(); i++) {
+      params.put(parameterNames.get(i), Objects.requireNonNullElse(matcher.group(i + 1), ""));
     }
     return params;
   }

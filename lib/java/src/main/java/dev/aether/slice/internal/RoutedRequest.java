@@ -34,7 +34,7 @@ final class RoutedRequest implements Request {
   volatile boolean isAbandoned;
 
   private final HttpHead head;
-  private final Map<String, String> encoded;
+  private final Map<String, String> encodedParams;
   private final InputStream body;
   private final Long maxBodyBytes;
   private final Deque<Object> attributes = new ConcurrentLinkedDeque<>();
@@ -43,14 +43,14 @@ final class RoutedRequest implements Request {
       SliceRoutes owner,
       Route route,
       HttpHead head,
-      Map<String, String> encoded,
+      Map<String, String> encodedParams,
       InputStream body) {
     this.owner = owner;
     this.route = route;
     this.head = head;
     this.maxBodyBytes = route.maxBodyBytes();
-    this.body = maxBodyBytes == null ? body : new Limited(body, maxBodyBytes);
-    this.encoded = encoded;
+    this.body = maxBodyBytes == null ? body : new LimitedStream(body, maxBodyBytes);
+    this.encodedParams = encodedParams;
   }
 
   /**
@@ -58,7 +58,7 @@ final class RoutedRequest implements Request {
    * response.
    */
   void checkPath() {
-    encoded.keySet().forEach(this::param);
+    encodedParams.keySet().forEach(this::param);
   }
 
   void addAttributes(Object... values) {
@@ -82,11 +82,12 @@ final class RoutedRequest implements Request {
 
   @Override
   public String param(String name) {
-    if (!encoded.containsKey(name)) {
+    if (!encodedParams.containsKey(name)) {
       throw new IllegalArgumentException(
-          "the route has no {" + name + "}, only " + encoded.keySet());
+          "the route has no {" + name + "}, only " + encodedParams.keySet());
     }
-    return decode(encoded.get(name).replace("+", "%2B"));
+    // In a path, a plus sign is literal and does not mean a space.
+    return decode(encodedParams.get(name).replace("+", "%2B"));
   }
 
   @Override
@@ -100,7 +101,7 @@ final class RoutedRequest implements Request {
     for (String pair : target.length < 2 ? new String[0] : target[1].split("&")) {
       String[] parts = pair.split("=", 2);
       String value = parts.length < 2 ? "" : decode(parts[1]);
-      query.computeIfAbsent(decode(parts[0]), it -> new ArrayList<>()).add(value);
+      query.computeIfAbsent(decode(parts[0]), key -> new ArrayList<>()).add(value);
     }
     return query;
   }
@@ -108,13 +109,15 @@ final class RoutedRequest implements Request {
   @Override
   public <T> T params(Class<T> type) {
     TypedJson.BUILT_IN.declareRead("params", type);
-    var all = new HashMap<String, Object>();
-    query().forEach((name, values) -> all.put(name, values.size() == 1 ? values.get(0) : values));
-    encoded.keySet().forEach(name -> all.put(name, param(name)));
+    var parameters = new HashMap<String, Object>();
+    query()
+        .forEach(
+            (name, values) -> parameters.put(name, values.size() == 1 ? values.get(0) : values));
+    encodedParams.keySet().forEach(name -> parameters.put(name, param(name)));
     try {
-      return type.cast(JsonBinder.TEXTS.bind(all, type, ""));
-    } catch (IllegalArgumentException refused) {
-      throw new HttpException(400, refused.getMessage());
+      return type.cast(JsonBinder.TEXTS.bind(parameters, type, ""));
+    } catch (IllegalArgumentException cause) {
+      throw new HttpException(400, cause.getMessage());
     }
   }
 
@@ -133,9 +136,10 @@ final class RoutedRequest implements Request {
         .findFirst();
   }
 
-  private static String cookieValue(String sent) {
-    boolean isQuoted = sent.length() > 1 && sent.startsWith("\"") && sent.endsWith("\"");
-    String value = isQuoted ? sent.substring(1, sent.length() - 1) : sent;
+  private static String cookieValue(String rawValue) {
+    boolean isQuoted =
+        rawValue.length() > 1 && rawValue.startsWith("\"") && rawValue.endsWith("\"");
+    String value = isQuoted ? rawValue.substring(1, rawValue.length() - 1) : rawValue;
     try {
       return decode(value.replace("+", "%2B"));
     } catch (HttpException notEncoded) {
@@ -150,8 +154,8 @@ final class RoutedRequest implements Request {
 
   @Override
   public String text() throws IOException {
-    InputStream limited = maxBodyBytes == null ? new Limited(body, Outcome.BYTES_MAX) : body;
-    return utf8(limited.readAllBytes(), "The body");
+    InputStream limited = maxBodyBytes == null ? new LimitedStream(body, Outcome.BYTES_MAX) : body;
+    return decodeUtf8(limited.readAllBytes(), "The body");
   }
 
   @Override
@@ -166,42 +170,43 @@ final class RoutedRequest implements Request {
         throw new HttpException(400, "body: is null");
       }
       return value;
-    } catch (IllegalArgumentException refused) {
-      throw new HttpException(400, refused.getMessage());
+    } catch (IllegalArgumentException cause) {
+      throw new HttpException(400, cause.getMessage());
     }
   }
 
   private static String decode(String encoded) {
     try {
-      return utf8(URLDecoder.decode(encoded, ISO_8859_1).getBytes(ISO_8859_1), "The URL");
+      // ISO 8859-1 preserves the raw bytes. With UTF-8, URLDecoder would accept invalid bytes.
+      return decodeUtf8(URLDecoder.decode(encoded, ISO_8859_1).getBytes(ISO_8859_1), "The URL");
     } catch (IllegalArgumentException malformed) {
       throw new HttpException(400, "The URL has a % without two hexadecimal digits.");
     }
   }
 
-  private static String utf8(byte[] bytes, String what) {
+  private static String decodeUtf8(byte[] bytes, String subject) {
     try {
       return UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
     } catch (CharacterCodingException malformed) {
-      throw new HttpException(400, what + " is not valid UTF-8.");
+      throw new HttpException(400, subject + " is not valid UTF-8.");
     }
   }
 
   /** A stream that rejects the request with status 413 once the size limit is exceeded. */
-  private static final class Limited extends InputStream {
+  private static final class LimitedStream extends InputStream {
     private final InputStream in;
     private final long bytesMax;
     private long bytesRead;
 
-    Limited(InputStream in, long bytesMax) {
+    LimitedStream(InputStream in, long bytesMax) {
       this.in = in;
       this.bytesMax = bytesMax;
     }
 
     @Override
     public int read() throws IOException {
-      var one = new byte[1];
-      return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+      var buffer = new byte[1];
+      return read(buffer, 0, 1) < 0 ? -1 : buffer[0] & 0xff;
     }
 
     @Override

@@ -30,23 +30,23 @@ public final class Router {
   }
 
   synchronized void register(SliceRoutes owner, Route... routes) {
-    var all = new ArrayList<>(patterns);
+    var updated = new ArrayList<>(patterns);
     for (Route route : routes) {
       var added = new RoutePattern(route, owner);
-      for (RoutePattern known : all) {
-        if (known.key.equals(added.key)) {
+      for (RoutePattern existing : updated) {
+        if (existing.key.equals(added.key)) {
           throw new IllegalArgumentException(SliceRoutes.nameOf(route) + " is already registered");
         }
       }
-      all.add(added);
+      updated.add(added);
     }
-    all.sort(RoutePattern.PRECEDENCE);
-    use(all);
+    updated.sort(RoutePattern.PRECEDENCE);
+    replacePatterns(updated);
   }
 
   synchronized void unregister(SliceRoutes owner, Route... routes) {
     List<String> keys = Stream.of(routes).map(route -> new RoutePattern(route, owner).key).toList();
-    use(patterns.stream().filter(known -> !keys.contains(known.key)).toList());
+    replacePatterns(patterns.stream().filter(existing -> !keys.contains(existing.key)).toList());
   }
 
   /**
@@ -55,20 +55,21 @@ public final class Router {
   synchronized void publish() {
     hasStarted = true;
     if (!patterns.isEmpty()) {
-      use(patterns);
+      replacePatterns(patterns);
     }
   }
 
-  private void use(List<RoutePattern> changed) {
-    List<RoutePattern> before = patterns;
+  /** Replaces the routes, and restores the previous routes if publishing fails. */
+  private void replacePatterns(List<RoutePattern> changed) {
+    List<RoutePattern> previous = patterns;
     patterns = changed;
     try {
       if (hasStarted) {
-        publisher.accept(changed.stream().map(it -> it.route).toList());
+        publisher.accept(changed.stream().map(pattern -> pattern.route).toList());
       }
-    } catch (RuntimeException refused) {
-      patterns = before;
-      throw refused;
+    } catch (RuntimeException failure) {
+      patterns = previous;
+      throw failure;
     }
   }
 
@@ -79,28 +80,31 @@ public final class Router {
   public Response answer(HttpHead head, InputStream body) {
     String method = head.line().get(0);
     String path = head.line().get(1).split("\\?", 2)[0];
-    String host = hostOf(head);
+    String host = parseHost(head);
     for (RoutePattern pattern : patterns) {
-      Map<String, String> params = pattern.takes(method) ? pattern.match(host, path) : null;
+      Map<String, String> params = pattern.acceptsMethod(method) ? pattern.match(host, path) : null;
       if (params != null) {
-        return pattern.owner.answer(pattern.route, head, params, body);
+        return pattern.owner.handle(pattern.route, head, params, body);
       }
     }
-    List<RoutePattern> there =
-        patterns.stream().filter(it -> it.match(host, path) != null).toList();
-    if (there.isEmpty()) {
+    List<RoutePattern> pathMatches =
+        patterns.stream().filter(pattern -> pattern.match(host, path) != null).toList();
+    if (pathMatches.isEmpty()) {
       return Problem.of(404, "Nothing is registered for " + path + ".");
     }
     String allowed =
         METHODS.stream()
-            .filter(each -> there.stream().anyMatch(it -> it.takes(each)))
+            .filter(
+                candidate ->
+                    pathMatches.stream().anyMatch(pattern -> pattern.acceptsMethod(candidate)))
             .collect(Collectors.joining(", "));
     return Problem.of(405, "Allowed methods: " + allowed + ".").header("Allow", allowed);
   }
 
-  private static String hostOf(HttpHead head) {
+  private static String parseHost(HttpHead head) {
     String host = Objects.requireNonNullElse(head.header("host"), "").toLowerCase(Locale.ROOT);
     int colon = host.lastIndexOf(':');
+    // A colon inside the brackets of an IPv6 address does not begin a port.
     String name = colon > host.lastIndexOf(']') ? host.substring(0, colon) : host;
     return name.endsWith(".") ? name.substring(0, name.length() - 1) : name;
   }

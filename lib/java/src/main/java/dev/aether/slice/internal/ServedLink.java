@@ -12,21 +12,21 @@ final class ServedLink {
   private final Connection connection;
   private final Callee callee;
   private final FrameWriter writer;
-  private final AtomicInteger underWay = new AtomicInteger();
+  private final AtomicInteger activeCalls = new AtomicInteger();
 
   /** Accepts the upgrade. */
   ServedLink(Connection connection, Callee callee) throws IOException {
     this.connection = connection;
     this.callee = callee;
     this.writer = new FrameWriter(connection);
-    String names = String.join(", ", callee.idempotent());
+    String names = String.join(", ", callee.idempotentMethods());
     String head =
         "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\n"
             + ("Upgrade: " + Link.PROTOCOL + "\r\n")
             + (names.isEmpty() ? "" : "Aether-Idempotent: " + names + "\r\n");
     connection.out.write((head + "\r\n").getBytes(US_ASCII));
     connection.out.flush();
-    connection.readTimeout(0);
+    connection.setReadTimeout(0);
   }
 
   /** Serves calls until the caller closes the connection or sends an invalid frame. */
@@ -38,7 +38,7 @@ final class ServedLink {
           serve(frame);
         }
       }
-    } catch (IOException ended) {
+    } catch (IOException ignored) {
       // The connection is closed, so pending responses are discarded.
     }
   }
@@ -47,7 +47,7 @@ final class ServedLink {
    * Tells the caller to send new calls elsewhere. The caller closes the connection when it has
    * received all pending responses.
    */
-  void leave() {
+  void announceShutdown() {
     writer.send(new Frame(Frame.END, 0, 0, "", new byte[0]), false);
   }
 
@@ -55,21 +55,21 @@ final class ServedLink {
     if (writer.queuedBytes() > 4 * Link.QUEUED_BYTES_MAX) {
       throw new IOException("the caller does not read its responses");
     }
-    underWay.incrementAndGet();
+    activeCalls.incrementAndGet();
     long number = call.number();
     if (writer.queuedBytes() > Link.QUEUED_BYTES_MAX) {
-      answer(number, Outcome.unsent(CallException.Kind.OVERLOADED, "too many pending responses"));
+      respond(number, Outcome.unsent(CallException.Kind.OVERLOADED, "too many pending responses"));
       return;
     }
-    long endNanos = CurrentCall.endOf(Duration.ofMillis(call.detail()));
-    callee.call(call.name(), call.body(), endNanos, outcome -> answer(number, outcome));
+    long deadlineNanos = CurrentCall.deadlineAfter(Duration.ofMillis(call.detail()));
+    callee.call(call.name(), call.body(), deadlineNanos, outcome -> respond(number, outcome));
   }
 
-  private void answer(long number, Outcome outcome) {
+  private void respond(long number, Outcome outcome) {
     boolean isResult = outcome.failure() == null;
     int kind = isResult ? Frame.RESULT : Frame.FAILURE;
     String name = isResult ? "" : outcome.failure().id();
     var frame = new Frame(kind, number, outcome.mayRepeat() ? 1 : 0, name, outcome.body());
-    writer.send(frame, underWay.decrementAndGet() == 0);
+    writer.send(frame, activeCalls.decrementAndGet() == 0);
   }
 }

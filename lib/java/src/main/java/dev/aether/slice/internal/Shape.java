@@ -13,10 +13,10 @@ import java.util.Optional;
 
 /** Reflective access to the fields and constructor of a record or plain class. */
 final class Shape {
-  private static final String NO_FORM = "cannot be converted to JSON: use a record";
+  private static final String NOT_CONVERTIBLE = "cannot be converted to JSON: use a record";
   private static final String HAS_SUBTYPES = "has subtypes, which JSON cannot store: use a record";
 
-  private static final ClassValue<Shape> KNOWN =
+  private static final ClassValue<Shape> CACHE =
       new ClassValue<>() {
         @Override
         protected Shape computeValue(Class<?> type) {
@@ -29,13 +29,13 @@ final class Shape {
   private volatile Constructor<?> constructor;
 
   static Shape of(Class<?> type) {
-    return KNOWN.get(type);
+    return CACHE.get(type);
   }
 
   private Shape(Class<?> type) {
     this.type = type;
-    if (isOfJdk(type) || type.isInterface()) {
-      throw refusal(type.isSealed() && !isOfJdk(type) ? HAS_SUBTYPES : NO_FORM);
+    if (isJdkClass(type) || type.isInterface()) {
+      throw refusal(type.isSealed() && !isJdkClass(type) ? HAS_SUBTYPES : NOT_CONVERTIBLE);
     }
     try {
       if (type.isRecord()) {
@@ -61,11 +61,11 @@ final class Shape {
       throw refusal(HAS_SUBTYPES);
     }
     Class<?> base = type;
-    while (!isOfJdk(base)) {
+    while (!isJdkClass(base)) {
       base = base.getSuperclass();
     }
     if (isScalar(type) || (base != Object.class && base != Record.class)) {
-      throw refusal(NO_FORM);
+      throw refusal(NOT_CONVERTIBLE);
     }
     if (fields.stream().map(Field::getName).distinct().count() < fields.size()) {
       throw refusal("has a field that hides a superclass field: rename it");
@@ -87,7 +87,7 @@ final class Shape {
   }
 
   private void addFieldsOf(Class<?> owner) {
-    if (!isOfJdk(owner.getSuperclass())) {
+    if (!isJdkClass(owner.getSuperclass())) {
       addFieldsOf(owner.getSuperclass());
     }
     for (Field field : owner.getDeclaredFields()) {
@@ -98,7 +98,7 @@ final class Shape {
     }
   }
 
-  private static boolean isOfJdk(Class<?> type) {
+  private static boolean isJdkClass(Class<?> type) {
     return type.getName().startsWith("java.");
   }
 

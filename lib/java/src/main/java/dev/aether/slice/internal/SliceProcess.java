@@ -13,18 +13,18 @@ import java.util.Set;
 /** Runs one slice in this process, from startup until SIGTERM. */
 public final class SliceProcess {
   /** Interval between metric reports. Prometheus usually scrapes every 15 s. */
-  private static final int REPORT_MS = 5_000;
+  private static final int REPORT_INTERVAL_MS = 5_000;
 
   private static final int RETRY_MS = 100;
 
   /** Number of failed attempts after which the reason for the wait is logged. */
-  private static final int PATIENCE = 50;
+  private static final int ATTEMPTS_BEFORE_WARNING = 50;
 
   /**
    * Statuses that are final. Any other status is retried, because it means that the node does not
    * have the instance or the cluster state yet.
    */
-  private static final Set<Integer> DECIDED = Set.of(200, 204, 400, 403, 409);
+  private static final Set<Integer> FINAL_STATUSES = Set.of(200, 204, 400, 403, 409);
 
   /** A startup error that is reported without a stack trace. */
   public static final class Refused extends RuntimeException {
@@ -35,7 +35,7 @@ public final class SliceProcess {
     }
   }
 
-  private record Published(
+  private record PublishedRoute(
       String method, String path, String host, Long timeoutMs, Long bodyBytesMax) {}
 
   private final NodePlatform platform;
@@ -52,7 +52,7 @@ public final class SliceProcess {
   }
 
   private void run(Slice slice, InetSocketAddress address) throws Exception {
-    NodePlatform.Self self = Json.read(insist("GET", "", null), NodePlatform.Self.class);
+    NodePlatform.Self self = Json.read(sendUntilFinal("GET", "", null), NodePlatform.Self.class);
     var identity = new SliceContext.Identity(self.name(), self.artifact(), self.digest());
     var router = new Router(this::publish);
     var json = new TypedJson(slice.jsonCodec());
@@ -60,8 +60,8 @@ public final class SliceProcess {
     slice.start(context);
     try {
       router.publish();
-    } catch (CallException refused) {
-      throw new Refused("its routes were rejected by " + refused.getMessage());
+    } catch (CallException failure) {
+      throw new Refused("its routes were rejected by " + failure.getMessage());
     }
     var server = new HttpServer(address, router, context.callee());
     Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(slice, context, server)));
@@ -71,9 +71,9 @@ public final class SliceProcess {
 
   private static void stop(Slice slice, RunningSlice context, HttpServer server) {
     try {
-      Thread consumers = Threads.start("aether-stop", context::endConsumers);
-      server.close(CurrentCall.endOf(Shutdown.DRAIN_TIME));
-      consumers.join();
+      Thread stopThread = Threads.start("aether-stop", context::endConsumers);
+      server.close(CurrentCall.deadlineAfter(Shutdown.DRAIN_TIME));
+      stopThread.join();
       slice.stop();
     } catch (Exception failure) {
       Log.failure("stop", failure);
@@ -81,36 +81,38 @@ public final class SliceProcess {
   }
 
   private void publish(List<Route> routes) {
-    var published = new ArrayList<Published>();
-    for (Route it : routes) {
-      Long timeoutMs = it.timeout() == null ? null : it.timeout().toMillis();
-      published.add(new Published(it.method(), it.path(), it.host(), timeoutMs, it.maxBodyBytes()));
+    var published = new ArrayList<PublishedRoute>();
+    for (Route route : routes) {
+      Long timeoutMs = route.timeout() == null ? null : route.timeout().toMillis();
+      published.add(
+          new PublishedRoute(
+              route.method(), route.path(), route.host(), timeoutMs, route.maxBodyBytes()));
     }
-    insist("PUT", "/routes", Json.bytes(Map.of("routes", published)));
+    sendUntilFinal("PUT", "/routes", Json.bytes(Map.of("routes", published)));
   }
 
   /**
    * Sends a request about this instance, and retries indefinitely until the node returns a final
    * status.
    */
-  private byte[] insist(String method, String path, byte[] body) {
-    var ask = new HttpClient.Ask("the node", method, platform.selfPath() + path, body);
+  private byte[] sendUntilFinal(String method, String path, byte[] body) {
+    var request = new HttpClient.Request("the node", method, platform.selfPath() + path, body);
     for (int attempt = 1; ; attempt++) {
-      HttpClient.Answer answer = null;
+      HttpClient.Response response = null;
       String reason;
       try {
-        answer = platform.node.ask(ask);
-        reason = answer.status() < 300 ? "" : answer.detail();
-      } catch (CallException away) {
-        reason = away.getMessage();
+        response = platform.node.send(request);
+        reason = response.status() < 300 ? "" : response.detail();
+      } catch (CallException failure) {
+        reason = failure.getMessage();
       }
-      if (answer != null && DECIDED.contains(answer.status())) {
-        if (answer.status() >= 300) {
-          throw answer.failure("the node");
+      if (response != null && FINAL_STATUSES.contains(response.status())) {
+        if (response.status() >= 300) {
+          throw response.failure("the node");
         }
-        return answer.body();
+        return response.body();
       }
-      if (attempt == PATIENCE) {
+      if (attempt == ATTEMPTS_BEFORE_WARNING) {
         Log.warn("waiting for the node: " + reason);
       }
       Threads.sleep(RETRY_MS);
@@ -124,23 +126,23 @@ public final class SliceProcess {
   private void report(RunningSlice context, Router router) {
     platform.calls.onReconnect(router::publish);
     while (true) {
-      Threads.sleep(REPORT_MS);
+      Threads.sleep(REPORT_INTERVAL_MS);
       List<Object> metrics = context.metrics().report();
       if (!metrics.isEmpty()) {
-        send(metrics);
+        sendMetrics(metrics);
       }
     }
   }
 
-  private void send(List<Object> metrics) {
+  private void sendMetrics(List<Object> metrics) {
     try {
       String path = platform.selfPath() + "/metrics";
-      var answer =
-          platform.node.ask(new HttpClient.Ask("the node", "PUT", path, Json.bytes(metrics)));
-      if (answer.status() == 400) {
-        Log.warn("the node did not accept the metrics: " + answer.detail());
+      var response =
+          platform.node.send(new HttpClient.Request("the node", "PUT", path, Json.bytes(metrics)));
+      if (response.status() == 400) {
+        Log.warn("the node did not accept the metrics: " + response.detail());
       }
-    } catch (CallException away) {
+    } catch (CallException ignored) {
       // The next report includes these metrics.
     }
   }

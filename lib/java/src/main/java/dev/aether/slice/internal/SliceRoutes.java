@@ -58,46 +58,47 @@ final class SliceRoutes implements HttpRouting {
   @Override
   public <E extends Exception> void mapException(Class<E> type, ExceptionMapper<? super E> mapper) {
     Objects.requireNonNull(mapper, "mapper");
-    ExceptionMapper<Exception> cast = (it, request) -> mapper.toResponse(type.cast(it), request);
-    if (mappers.putIfAbsent(type, cast) != null) {
+    ExceptionMapper<Exception> untypedMapper =
+        (exception, request) -> mapper.toResponse(type.cast(exception), request);
+    if (mappers.putIfAbsent(type, untypedMapper) != null) {
       throw new IllegalArgumentException(type.getName() + " already has a mapper");
     }
   }
 
   /** Handles a request. Failures become error responses, so this never throws. */
-  Response answer(Route route, HttpHead head, Map<String, String> params, InputStream body) {
+  Response handle(Route route, HttpHead head, Map<String, String> params, InputStream body) {
     var request = new RoutedRequest(this, route, head, params, body);
     if (route.timeout() == null) {
-      return filtered(filters, route.handler(), request);
+      return runWithFilters(filters, route.handler(), request);
     }
-    var task = new FutureTask<>(() -> filtered(filters, route.handler(), request));
+    var task = new FutureTask<>(() -> runWithFilters(filters, route.handler(), request));
     Threads.METHODS.execute(task);
     try {
       return task.get(route.timeout().toMillis(), TimeUnit.MILLISECONDS);
-    } catch (TimeoutException late) {
+    } catch (TimeoutException timeout) {
       request.isAbandoned = true;
       task.cancel(true);
       // The handler may still be reading the body, so the connection cannot be reused.
       return Problem.of(504, "The request timed out after " + route.timeout().toMillis() + " ms.")
           .header("Connection", "close");
     } catch (InterruptedException | ExecutionException failure) {
-      return unmapped(Threads.unwrap(failure), request);
+      return defaultErrorResponse(Threads.unwrap(failure), request);
     }
   }
 
   /** Runs a handler inside the given filters. The first filter is the outermost. */
-  Response filtered(
-      List<RouteFilter> around, Route.Handler<Request> handler, RoutedRequest request) {
-    if (around.isEmpty()) {
-      return mapped(() -> run(handler, request), request);
+  Response runWithFilters(
+      List<RouteFilter> remainingFilters, Route.Handler<Request> handler, RoutedRequest request) {
+    if (remainingFilters.isEmpty()) {
+      return runMappingExceptions(() -> run(handler, request), request);
     }
-    List<RouteFilter> all = List.copyOf(around);
+    List<RouteFilter> snapshot = List.copyOf(remainingFilters);
     RouteFilter.Chain rest =
         attributes -> {
           request.addAttributes(attributes);
-          return filtered(all.subList(1, all.size()), handler, request);
+          return runWithFilters(snapshot.subList(1, snapshot.size()), handler, request);
         };
-    return mapped(() -> all.get(0).filter(request, rest), request);
+    return runMappingExceptions(() -> snapshot.get(0).filter(request, rest), request);
   }
 
   private static Response run(Route.Handler<Request> handler, RoutedRequest request)
@@ -116,20 +117,21 @@ final class SliceRoutes implements HttpRouting {
     return result == null ? Response.status(204) : Response.status(200).json(result);
   }
 
-  private Response mapped(Callable<Response> step, RoutedRequest request) {
+  /** Runs a filter or handler, and converts its exception to a response. */
+  private Response runMappingExceptions(Callable<Response> step, RoutedRequest request) {
     Throwable failure;
     try {
-      return encoded(step.call());
+      return encode(step.call());
     } catch (Exception | LinkageError | AssertionError | StackOverflowError thrown) {
       failure = Threads.unwrap(thrown);
     }
     try {
-      ExceptionMapper<Exception> mapper = mapperOf(failure);
+      ExceptionMapper<Exception> mapper = findMapper(failure);
       return mapper == null
-          ? unmapped(failure, request)
-          : encoded(mapper.toResponse((Exception) failure, request));
+          ? defaultErrorResponse(failure, request)
+          : encode(mapper.toResponse((Exception) failure, request));
     } catch (Exception | LinkageError | AssertionError | StackOverflowError thrown) {
-      return unmapped(Threads.unwrap(thrown), request);
+      return defaultErrorResponse(Threads.unwrap(thrown), request);
     }
   }
 
@@ -138,30 +140,33 @@ final class SliceRoutes implements HttpRouting {
    * the exception is wrapped to keep a mapper for {@link IllegalArgumentException} from treating it
    * as bad input.
    */
-  private Response encoded(Response response) {
+  private Response encode(Response response) {
     Objects.requireNonNull(response, "a filter or exception mapper has returned null");
     try {
       return response.encoded(json.codec());
-    } catch (IllegalArgumentException unfit) {
-      throw new IllegalStateException("the result cannot be written: " + unfit.getMessage(), unfit);
+    } catch (IllegalArgumentException cause) {
+      throw new IllegalStateException("the result cannot be written: " + cause.getMessage(), cause);
     }
   }
 
-  /** Returns the mapper for an exception, or null if there is none. */
-  private ExceptionMapper<Exception> mapperOf(Throwable failure) {
-    boolean isAnswer = failure instanceof HttpException || isOwnRefusal(failure);
+  /**
+   * Returns the mapper for the nearest superclass of an exception, or null if there is none. An
+   * exception that is meant for the client matches only a mapper for its exact class.
+   */
+  private ExceptionMapper<Exception> findMapper(Throwable failure) {
+    boolean isForClient = failure instanceof HttpException || isOwnCallException(failure);
     Class<?> type = failure.getClass();
-    while (!isAnswer && type != Object.class && !mappers.containsKey(type)) {
+    while (!isForClient && type != Object.class && !mappers.containsKey(type)) {
       type = type.getSuperclass();
     }
     return mappers.get(type);
   }
 
-  private static Response unmapped(Throwable failure, RoutedRequest request) {
+  private static Response defaultErrorResponse(Throwable failure, RoutedRequest request) {
     if (failure instanceof HttpException refusal) {
       return Problem.of(refusal.status(), refusal.getMessage());
     }
-    if (isOwnRefusal(failure)) {
+    if (isOwnCallException(failure)) {
       return Problem.of(((CallException) failure).kind(), failure.getMessage());
     }
     if (!request.isAbandoned) {
@@ -170,8 +175,9 @@ final class SliceRoutes implements HttpRouting {
     return Problem.of(500, "The request failed; see the application log for details.");
   }
 
-  private static boolean isOwnRefusal(Throwable failure) {
-    return failure instanceof CallException own && own.source().isEmpty();
+  /** Reports whether the handler itself threw a {@link CallException}, and not a nested call. */
+  private static boolean isOwnCallException(Throwable failure) {
+    return failure instanceof CallException callException && callException.source().isEmpty();
   }
 
   static String nameOf(Route route) {

@@ -15,39 +15,39 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** The library's thread pools. All threads are daemons, start on demand, and exit when idle. */
+/** The library's thread pools. All threads are daemons, and start on demand. */
 final class Threads {
   /**
    * The pool for exported methods, which may block. Its size matches Tomcat's default, and further
    * calls are queued.
    */
-  static final Executor METHODS = pool("aether-method", 200);
+  static final Executor METHODS = newPool("aether-method", 200);
 
   /**
    * The pool for blocking requests to the node. Each thread uses a connection, and further
    * operations are queued.
    */
-  static final Executor IO = pool("aether-io", 64);
+  static final Executor IO = newPool("aether-io", 64);
 
   /**
    * The pool that waits for replies to queue requests. It is separate so that waiting requests
    * cannot take the threads that their responders need.
    */
-  static final Executor REQUESTS = pool("aether-request", 200);
+  static final Executor REQUESTS = newPool("aether-request", 200);
 
   /**
    * The pool that completes futures and writes frames. It has no queue, because a user's callback
    * may block on another future. The limits on operations in progress bound its size.
    */
-  static final Executor CALLBACKS = Executors.newCachedThreadPool(named("aether-callback"));
+  static final Executor CALLBACKS = Executors.newCachedThreadPool(threadFactory("aether-callback"));
 
   static final ScheduledThreadPoolExecutor TIMER =
-      new ScheduledThreadPoolExecutor(1, named("aether-timer"));
+      new ScheduledThreadPoolExecutor(1, threadFactory("aether-timer"));
 
   /** Limit on operations in progress. More operations would only queue. */
   private static final int OPERATIONS_MAX = 8_192;
 
-  private static final Semaphore OPERATIONS = new Semaphore(OPERATIONS_MAX);
+  private static final Semaphore OPERATION_PERMITS = new Semaphore(OPERATIONS_MAX);
 
   static {
     TIMER.setRemoveOnCancelPolicy(true);
@@ -61,7 +61,7 @@ final class Threads {
   }
 
   /** Runs a blocking operation without a result in the background. */
-  static CompletableFuture<Void> run(String source, Runnable operation) {
+  static CompletableFuture<Void> runAsync(String source, Runnable operation) {
     return async(
         source,
         () -> {
@@ -71,7 +71,7 @@ final class Threads {
   }
 
   static <T> CompletableFuture<T> async(Executor pool, String source, Supplier<T> operation) {
-    if (!OPERATIONS.tryAcquire()) {
+    if (!OPERATION_PERMITS.tryAcquire()) {
       String detail = OPERATIONS_MAX + " operations are in progress";
       return CompletableFuture.failedFuture(
           new CallException(CallException.Kind.OVERLOADED, source, detail));
@@ -80,10 +80,10 @@ final class Threads {
     var result = new CompletableFuture<T>();
     pool.execute(
         () -> {
-          var done = new CompletableFuture<T>();
-          CurrentCall.within(call, () -> fill(done, operation));
-          OPERATIONS.release();
-          complete(result, call, done::join);
+          var outcome = new CompletableFuture<T>();
+          CurrentCall.within(call, () -> completeWith(outcome, operation));
+          OPERATION_PERMITS.release();
+          complete(result, call, outcome::join);
         });
     return result;
   }
@@ -93,10 +93,10 @@ final class Threads {
    * call}.
    */
   static <T> void complete(CompletableFuture<T> future, CurrentCall call, Supplier<T> value) {
-    CALLBACKS.execute(() -> CurrentCall.within(call, () -> fill(future, value)));
+    CALLBACKS.execute(() -> CurrentCall.within(call, () -> completeWith(future, value)));
   }
 
-  private static <T> void fill(CompletableFuture<T> future, Supplier<T> value) {
+  private static <T> void completeWith(CompletableFuture<T> future, Supplier<T> value) {
     try {
       future.complete(value.get());
     } catch (RuntimeException | Error failure) {
@@ -114,7 +114,7 @@ final class Threads {
   }
 
   static Thread start(String name, Runnable work) {
-    Thread thread = named(name).newThread(work);
+    Thread thread = threadFactory(name).newThread(work);
     thread.start();
     return thread;
   }
@@ -136,8 +136,8 @@ final class Threads {
    * Returns the milliseconds until a {@link System#nanoTime} deadline, rounded up, or zero if it
    * has passed.
    */
-  static int msUntil(long endNanos) {
-    long ms = (endNanos - System.nanoTime() + 999_999) / 1_000_000;
+  static int msUntil(long deadlineNanos) {
+    long ms = (deadlineNanos - System.nanoTime() + 999_999) / 1_000_000;
     return (int) Math.max(0, Math.min(ms, Integer.MAX_VALUE));
   }
 
@@ -145,12 +145,22 @@ final class Threads {
    * Creates a pool that uses an idle thread if possible, then starts a new thread, and queues tasks
    * only at the thread limit.
    */
-  private static Executor pool(String name, int threadsMax) {
+  private static Executor newPool(String name, int threadsMax) {
     var queue = new HandOverQueue();
     return new ThreadPoolExecutor(
-        1, threadsMax, 60, TimeUnit.SECONDS, queue, named(name), (task, full) -> queue.put(task));
+        1,
+        threadsMax,
+        60,
+        TimeUnit.SECONDS,
+        queue,
+        threadFactory(name),
+        (task, executor) -> queue.put(task));
   }
 
+  /**
+   * A queue that accepts a task only if a thread is waiting, which makes the pool grow. At the
+   * thread limit, the rejection handler queues the task with {@code put}.
+   */
   private static final class HandOverQueue extends LinkedTransferQueue<Runnable> {
     private static final long serialVersionUID = 1;
 
@@ -160,7 +170,7 @@ final class Threads {
     }
   }
 
-  private static ThreadFactory named(String name) {
+  private static ThreadFactory threadFactory(String name) {
     return work -> {
       var thread = new Thread(work, name);
       thread.setDaemon(true);

@@ -17,17 +17,18 @@ import javax.net.ssl.X509TrustManager;
  * load.
  */
 final class Tls {
-  private static SSLContext unchecked;
+  private static SSLContext loopbackContext;
 
   private Tls() {}
 
-  static Socket over(Socket plain, URI url, boolean isOwnNode) throws IOException {
+  static Socket handshake(Socket tcpSocket, URI url, boolean isOwnNode) throws IOException {
     try {
-      boolean isTrusted = isOwnNode && plain.getInetAddress().isLoopbackAddress();
+      boolean skipsVerification = isOwnNode && tcpSocket.getInetAddress().isLoopbackAddress();
       SSLSocketFactory factory =
-          (isTrusted ? unchecked() : SSLContext.getDefault()).getSocketFactory();
-      var socket = (SSLSocket) factory.createSocket(plain, url.getHost(), plain.getPort(), true);
-      if (!isTrusted) {
+          (skipsVerification ? loopbackContext() : SSLContext.getDefault()).getSocketFactory();
+      var socket =
+          (SSLSocket) factory.createSocket(tcpSocket, url.getHost(), tcpSocket.getPort(), true);
+      if (!skipsVerification) {
         SSLParameters parameters = socket.getSSLParameters();
         parameters.setEndpointIdentificationAlgorithm("HTTPS");
         socket.setSSLParameters(parameters);
@@ -39,12 +40,12 @@ final class Tls {
     }
   }
 
-  private static synchronized SSLContext unchecked() throws GeneralSecurityException {
-    if (unchecked == null) {
-      unchecked = SSLContext.getInstance("TLS");
-      unchecked.init(null, new TrustManager[] {new LoopbackTrust()}, null);
+  private static synchronized SSLContext loopbackContext() throws GeneralSecurityException {
+    if (loopbackContext == null) {
+      loopbackContext = SSLContext.getInstance("TLS");
+      loopbackContext.init(null, new TrustManager[] {new LoopbackTrust()}, null);
     }
-    return unchecked;
+    return loopbackContext;
   }
 
   /** Accepts any certificate. Used only for an instance's own node, over the loopback interface. */

@@ -48,7 +48,7 @@ final class TypeCheck {
           Number.class);
 
   /** Warnings for types whose values may change in a JSON round trip. */
-  private static final Map<Class<?>, String> INEXACT =
+  private static final Map<Class<?>, String> ROUND_TRIP_WARNINGS =
       Map.of(
           Object.class, "comes back as maps, lists, String, Long and Double: name its type",
           Number.class, "comes back as BigDecimal: name its type",
@@ -56,7 +56,7 @@ final class TypeCheck {
           ZonedDateTime.class, "keeps its offset, but not its zone: use OffsetDateTime");
 
   /** Cache of successful checks, because applications may look up a map or service per request. */
-  private static final Set<List<Object>> PASSED = ConcurrentHashMap.newKeySet();
+  private static final Set<List<Object>> PASSED_CHECKS = ConcurrentHashMap.newKeySet();
 
   private final Use use;
   private final Set<List<Type>> visited = new HashSet<>();
@@ -67,23 +67,23 @@ final class TypeCheck {
   }
 
   /**
-   * Throws if a type is unsuitable for the given use. {@code user} names the map, route or method
+   * Throws if a type is unsuitable for the given use. {@code source} names the map, route or method
    * that declares the type.
    */
-  static void require(String user, Type type, Use use) {
+  static void require(String source, Type type, Use use) {
     List<Object> key = List.of(type, use);
-    if (PASSED.contains(key)) {
+    if (PASSED_CHECKS.contains(key)) {
       return;
     }
     var check = new TypeCheck(use);
     try {
       check.visit(type, JsonBinder.STRICT, JsonBinder.rawOf(type).getSimpleName());
-    } catch (IllegalArgumentException unfit) {
+    } catch (IllegalArgumentException cause) {
       throw new IllegalArgumentException(
-          user + ": " + unfit.getMessage() + ", or choose Jackson with a JsonCodec");
+          source + ": " + cause.getMessage() + ", or choose Jackson with a JsonCodec");
     }
-    if (PASSED.add(key) && use == Use.STORED) {
-      check.warnings.forEach(warning -> Log.warn(user + ": " + warning));
+    if (PASSED_CHECKS.add(key) && use == Use.STORED) {
+      check.warnings.forEach(warning -> Log.warn(source + ": " + warning));
     }
   }
 
@@ -92,15 +92,17 @@ final class TypeCheck {
     Type type = resolved.type();
     JsonBinder scope = resolved.scope();
     Class<?> raw = JsonBinder.rawOf(type);
-    if (INEXACT.containsKey(raw)) {
-      warnings.add(path + ": " + raw.getSimpleName() + " " + INEXACT.get(raw));
+    if (ROUND_TRIP_WARNINGS.containsKey(raw)) {
+      warnings.add(path + ": " + raw.getSimpleName() + " " + ROUND_TRIP_WARNINGS.get(raw));
     }
     if (raw == Object.class || raw == Void.class || isScalar(raw)) {
       return;
     }
     if (raw.isArray()) {
       Type item =
-          type instanceof GenericArrayType it ? it.getGenericComponentType() : raw.componentType();
+          type instanceof GenericArrayType genericArray
+              ? genericArray.getGenericComponentType()
+              : raw.componentType();
       visit(item, scope, path);
     } else if (raw == Optional.class) {
       Type content = JsonBinder.argumentOf(type, 0);
@@ -111,29 +113,34 @@ final class TypeCheck {
       visit(content, scope, path);
     } else if (Collection.class.isAssignableFrom(raw) || Map.class.isAssignableFrom(raw)) {
       visitContainer(type, scope, path);
-    } else if (use != Use.WRITTEN || !isWrittenByItsClass(raw)) {
+    } else if (use != Use.WRITTEN || !isWrittenByRuntimeClass(raw)) {
       visitFields(type, scope, path);
     }
   }
 
   private void visitContainer(Type type, JsonBinder scope, String path) {
     Class<?> raw = JsonBinder.rawOf(type);
-    Class<?> made = Containers.classFor(raw);
-    if (made == null) {
+    Class<?> implementation = Containers.classFor(raw);
+    if (implementation == null) {
       if (use == Use.WRITTEN) {
         return;
       }
       throw refusal(path, raw, "cannot be read from JSON: use List, Set or Map");
     }
     boolean isMap = Map.class.isAssignableFrom(raw);
-    Class<?> first = scope.classOf(JsonBinder.argumentOf(type, 0));
+    Class<?> keyOrItemClass = scope.classOf(JsonBinder.argumentOf(type, 0));
     if (use != Use.WRITTEN) {
-      if (isMap && first != Object.class && (first.isArray() || !isScalar(first))) {
-        throw refusal(path, first, "cannot be a key in JSON: use text, a number or an enum");
+      if (isMap
+          && keyOrItemClass != Object.class
+          && (keyOrItemClass.isArray() || !isScalar(keyOrItemClass))) {
+        throw refusal(
+            path, keyOrItemClass, "cannot be a key in JSON: use text, a number or an enum");
       }
-      boolean hasOrder = Comparable.class.isAssignableFrom(first) && first != Enum.class;
-      if (Containers.isSorted(made) && !hasOrder) {
-        throw refusal(path, first, "is not Comparable, which " + raw.getSimpleName() + " needs");
+      boolean isComparable =
+          Comparable.class.isAssignableFrom(keyOrItemClass) && keyOrItemClass != Enum.class;
+      if (Containers.isSorted(implementation) && !isComparable) {
+        throw refusal(
+            path, keyOrItemClass, "is not Comparable, which " + raw.getSimpleName() + " needs");
       }
     }
     visit(JsonBinder.argumentOf(type, 0), scope, path);
@@ -156,10 +163,10 @@ final class TypeCheck {
       if (use != Use.WRITTEN) {
         shape.requireReadable();
       }
-    } catch (IllegalArgumentException unfit) {
-      throw new IllegalArgumentException(path + ": " + unfit.getMessage());
+    } catch (IllegalArgumentException cause) {
+      throw new IllegalArgumentException(path + ": " + cause.getMessage());
     }
-    JsonBinder inner = scope.within(type);
+    JsonBinder inner = scope.forFieldsOf(type);
     for (Field field : shape.fields) {
       visit(field.getGenericType(), inner, path + "." + field.getName());
     }
@@ -176,7 +183,7 @@ final class TypeCheck {
         || (!type.isRecord() && TextTypes.PARSERS.containsKey(type));
   }
 
-  private static boolean isWrittenByItsClass(Class<?> type) {
+  private static boolean isWrittenByRuntimeClass(Class<?> type) {
     return type.isInterface() || type == Record.class || type == Enum.class || Shape.isScalar(type);
   }
 

@@ -15,6 +15,7 @@ public record TypedBinding<I>(Class<I> type, boolean isBody) implements Binding<
   }
 
   void declare(String route, TypedJson json) {
+    // The cast throws if the type is primitive.
     Json.cast(type, null);
     (isBody ? json : TypedJson.BUILT_IN).declareRead(route, type);
   }

@@ -26,8 +26,9 @@ record TypedCache<K, V>(String source, Platform.CacheStore store, TypedJson json
 
   @Override
   public CompletableFuture<Optional<V>> get(K key) {
-    String text = textOf(key);
-    return Threads.async(source, () -> store.get(text).map(it -> json.stored(source, it, type)));
+    String text = encodeKey(key);
+    return Threads.async(
+        source, () -> store.get(text).map(bytes -> json.readStored(source, bytes, type)));
   }
 
   @Override
@@ -44,27 +45,27 @@ record TypedCache<K, V>(String source, Platform.CacheStore store, TypedJson json
   }
 
   private CompletableFuture<Void> put(K key, V value, long ttlMs) {
-    String text = textOf(key);
-    byte[] bytes = json.storable(source, Objects.requireNonNull(value, "value"), type);
-    return Threads.run(source, () -> store.put(text, bytes, ttlMs));
+    String text = encodeKey(key);
+    byte[] bytes = json.writeVerified(source, Objects.requireNonNull(value, "value"), type);
+    return Threads.runAsync(source, () -> store.put(text, bytes, ttlMs));
   }
 
   @Override
   public CompletableFuture<Boolean> remove(K key) {
-    String text = textOf(key);
+    String text = encodeKey(key);
     return Threads.async(source, () -> store.remove(text));
   }
 
   @Override
   public CompletableFuture<Void> clear() {
-    return Threads.run(source, store::clear);
+    return Threads.runAsync(source, store::clear);
   }
 
   /**
    * Returns the stored form of a key. A key that is a JSON string, such as a UUID, is stored
    * without quotes, to match the clients in other languages.
    */
-  private static String textOf(Object key) {
+  private static String encodeKey(Object key) {
     if (key instanceof String text) {
       return text;
     }

@@ -22,24 +22,25 @@ public record TypedJson(JsonCodec codec) {
    * Rejects a type that the built-in codec cannot read. A custom codec cannot be checked in
    * advance.
    */
-  void declareRead(String user, Type type) {
+  void declareRead(String source, Type type) {
     if (isBuiltIn()) {
-      TypeCheck.require(user, type, TypeCheck.Use.READ);
+      TypeCheck.require(source, type, TypeCheck.Use.READ);
     }
   }
 
   /** Rejects a type that the built-in codec cannot write. */
-  void declareWritten(String user, Type type) {
+  void declareWritten(String source, Type type) {
     if (isBuiltIn()) {
-      TypeCheck.require(user, type, TypeCheck.Use.WRITTEN);
+      TypeCheck.require(source, type, TypeCheck.Use.WRITTEN);
     }
   }
 
   /** Rejects a type that cannot be read, and warns if its values may change in a round trip. */
-  void declareStored(String user, Class<?> type) {
+  void declareStored(String source, Class<?> type) {
+    // The cast throws if the type is primitive.
     Json.cast(type, null);
     if (isBuiltIn()) {
-      TypeCheck.require(user, type, TypeCheck.Use.STORED);
+      TypeCheck.require(source, type, TypeCheck.Use.STORED);
     }
   }
 
@@ -77,8 +78,8 @@ public record TypedJson(JsonCodec codec) {
     }
     try {
       return read(json.getBytes(UTF_8), type);
-    } catch (IllegalArgumentException unfit) {
-      throw new IllegalArgumentException(path + ": " + unfit.getMessage(), unfit);
+    } catch (IllegalArgumentException cause) {
+      throw new IllegalArgumentException(path + ": " + cause.getMessage(), cause);
     }
   }
 
@@ -86,16 +87,16 @@ public record TypedJson(JsonCodec codec) {
    * Serializes a value, and verifies that it survives a round trip. A store must not accept a value
    * that it cannot return.
    */
-  byte[] storable(String source, Object value, Class<?> type) {
+  byte[] writeVerified(String source, Object value, Class<?> type) {
     byte[] json = write(value);
     String difference;
     try {
-      Object back = read(json, type);
+      Object copy = read(json, type);
       // Jackson also writes computed getter values, which may differ between equal objects.
-      boolean isEqual = !isBuiltIn() && Objects.equals(value, back);
-      difference = isEqual ? null : JsonDiff.first(json, write(back));
-    } catch (IllegalArgumentException unreadable) {
-      difference = unreadable.getMessage();
+      boolean isEqual = !isBuiltIn() && Objects.equals(value, copy);
+      difference = isEqual ? null : JsonDiff.first(json, write(copy));
+    } catch (IllegalArgumentException failure) {
+      difference = failure.getMessage();
     }
     if (difference != null) {
       throw new IllegalArgumentException(
@@ -105,11 +106,11 @@ public record TypedJson(JsonCodec codec) {
   }
 
   /** Parses a stored value, which another program may have written with a different type. */
-  <T> T stored(String source, byte[] json, Class<T> type) {
+  <T> T readStored(String source, byte[] json, Class<T> type) {
     try {
       return read(json, type);
-    } catch (IllegalArgumentException unfit) {
-      String reason = "a value does not fit " + type.getSimpleName() + ": " + unfit.getMessage();
+    } catch (IllegalArgumentException cause) {
+      String reason = "a value does not fit " + type.getSimpleName() + ": " + cause.getMessage();
       throw new CallException(CallException.Kind.FAILED, source, reason);
     }
   }

@@ -37,17 +37,18 @@ final class TypedMap<V> implements DurableMap<V> {
 
   @Override
   public CompletableFuture<Optional<V>> get(String key) {
-    return Threads.async(source, () -> store.get(checked(key)).map(it -> typed(it).value()));
+    return Threads.async(
+        source, () -> store.get(checkKey(key)).map(entry -> decode(entry).value()));
   }
 
   @Override
   public CompletableFuture<Optional<Entry<V>>> entry(String key) {
-    return Threads.async(source, () -> store.get(checked(key)).map(this::typed));
+    return Threads.async(source, () -> store.get(checkKey(key)).map(this::decode));
   }
 
   @Override
   public CompletableFuture<String> put(String key, V value) {
-    byte[] bytes = json.storable(source, value, type);
+    byte[] bytes = json.writeVerified(source, value, type);
     return Threads.async(source, () -> write(key, bytes, null).orElseThrow());
   }
 
@@ -59,19 +60,19 @@ final class TypedMap<V> implements DurableMap<V> {
   @Override
   public CompletableFuture<Optional<String>> replace(String key, String version, V value) {
     Objects.requireNonNull(version, "version");
-    byte[] bytes = json.storable(source, value, type);
+    byte[] bytes = json.writeVerified(source, value, type);
     return Threads.async(source, () -> write(key, bytes, version));
   }
 
   @Override
   public CompletableFuture<Void> remove(String key) {
-    return Threads.run(source, () -> store.remove(checked(key), null));
+    return Threads.runAsync(source, () -> store.remove(checkKey(key), null));
   }
 
   @Override
   public CompletableFuture<Boolean> remove(String key, String version) {
     Objects.requireNonNull(version, "version");
-    return Threads.async(source, () -> store.remove(checked(key), version));
+    return Threads.async(source, () -> store.remove(checkKey(key), version));
   }
 
   @Override
@@ -81,7 +82,7 @@ final class TypedMap<V> implements DurableMap<V> {
             Objects::nonNull,
             page -> page.next() == null ? null : store.list(prefix, page.next()))
         .flatMap(page -> page.entries().stream())
-        .map(this::typed);
+        .map(this::decode);
   }
 
   private Optional<String> write(String key, byte[] bytes, String condition) {
@@ -89,14 +90,14 @@ final class TypedMap<V> implements DurableMap<V> {
       throw refusal(
           "the value has " + bytes.length + " bytes, but the limit is " + VALUE_BYTES_MAX);
     }
-    return store.put(checked(key), bytes, condition);
+    return store.put(checkKey(key), bytes, condition);
   }
 
-  private Entry<V> typed(Entry<byte[]> entry) {
-    return new Entry<>(entry.key(), json.stored(source, entry.value(), type), entry.version());
+  private Entry<V> decode(Entry<byte[]> entry) {
+    return new Entry<>(entry.key(), json.readStored(source, entry.value(), type), entry.version());
   }
 
-  private String checked(String key) {
+  private String checkKey(String key) {
     if (key == null || key.isEmpty() || key.getBytes(UTF_8).length > KEY_BYTES_MAX) {
       throw refusal("the key must be a string of 1 to " + KEY_BYTES_MAX + " bytes");
     }

@@ -16,34 +16,36 @@ import java.util.concurrent.CompletionStage;
 record TypedQueue<T>(Destination<T> queue) implements MessageQueue<T> {
   @Override
   public CompletableFuture<Void> send(T value, Map<String, String> headers) {
-    return queue.tell("/send", Map.of("messages", List.of(queue.sent(null, value, headers))));
+    return queue.postIgnoringResponse(
+        "/send", Map.of("messages", List.of(queue.encode(null, value, headers))));
   }
 
   @Override
   public CompletableFuture<Void> sendAll(List<T> values) {
-    var messages = values.stream().map(value -> queue.sent(null, value, Map.of())).toList();
+    var messages = values.stream().map(value -> queue.encode(null, value, Map.of())).toList();
     return messages.isEmpty()
         ? CompletableFuture.completedFuture(null)
-        : queue.tell("/send", Map.of("messages", messages));
+        : queue.postIgnoringResponse("/send", Map.of("messages", messages));
   }
 
   @Override
   public CompletableFuture<Void> sendAndForget(T value) {
-    var messages = List.of(queue.sent(null, value, Map.of()));
-    return queue.tell("/send", Map.of("messages", messages, "confirm", false));
+    var messages = List.of(queue.encode(null, value, Map.of()));
+    return queue.postIgnoringResponse("/send", Map.of("messages", messages, "confirm", false));
   }
 
   @Override
   public <R> CompletableFuture<R> request(T value, Class<R> replyType, Duration timeout) {
     queue.json.declareRead(queue.source, replyType);
     Map<String, Object> request =
-        Map.of("message", queue.sent(null, value, Map.of()), "timeoutMs", timeout.toMillis());
+        Map.of("message", queue.encode(null, value, Map.of()), "timeoutMs", timeout.toMillis());
     return Threads.async(
         Threads.REQUESTS,
         queue.source,
         () -> {
-          Messaging.Answer answer = queue.messaging.ask(queue.path + "/request", request, timeout);
-          return queue.valueOf(answer.message(), replyType);
+          Messaging.Response response =
+              queue.messaging.post(queue.path + "/request", request, timeout);
+          return queue.decodeValue(response.message(), replyType);
         });
   }
 
@@ -54,41 +56,42 @@ record TypedQueue<T>(Destination<T> queue) implements MessageQueue<T> {
 
   @Override
   public Subscription respond(ConsumerOptions options, Message.Responder<T> responder) {
-    ConsumerLoop.Work work =
+    ConsumerLoop.RawHandler handler =
         request -> {
-          var reply = new HashMap<>(replyTo(request, responder));
+          var reply = new HashMap<>(runResponder(request, responder));
           if (request.replyTo() != null) {
             reply.put("replyTo", request.replyTo());
-            queue.messaging.ask(queue.path + "/reply", reply);
+            queue.messaging.post(queue.path + "/reply", reply);
           }
         };
     return queue.messaging.start(
-        new ConsumerLoop(queue.messaging, queue.path, ConsumerLoop.Mode.SHARED, options, work));
+        new ConsumerLoop(queue.messaging, queue.path, ConsumerLoop.Mode.SHARED, options, handler));
   }
 
-  private Map<String, Object> replyTo(Messaging.Received request, Message.Responder<T> responder) {
+  private Map<String, Object> runResponder(
+      Messaging.IncomingMessage request, Message.Responder<T> responder) {
     try {
-      Object result = responder.respond(queue.typed(request));
+      Object result = responder.respond(queue.decode(request));
       Object value =
-          result instanceof CompletionStage<?> it ? it.toCompletableFuture().get() : result;
-      return Map.of("message", queue.reply(value));
+          result instanceof CompletionStage<?> future ? future.toCompletableFuture().get() : result;
+      return Map.of("message", queue.encodeReply(value));
     } catch (Exception thrown) {
       Throwable failure = Threads.unwrap(thrown);
-      if (failure instanceof CallException own && own.source().isEmpty()) {
-        return Map.of("error", String.valueOf(own.getMessage()));
+      if (failure instanceof CallException callException && callException.source().isEmpty()) {
+        return Map.of("error", String.valueOf(callException.getMessage()));
       }
       Log.failure("the responder of " + queue.source, failure);
-      return Map.of("error", Log.HIDDEN);
+      return Map.of("error", Log.GENERIC_FAILURE);
     }
   }
 
   @Override
   public CompletableFuture<List<Message<T>>> deadLetters() {
-    return queue.ask("/dead-letters", Map.of(), queue::messagesIn);
+    return queue.post("/dead-letters", Map.of(), queue::decodeMessages);
   }
 
   @Override
   public CompletableFuture<Long> redrive() {
-    return queue.ask("/redrive", Map.of(), Messaging.Answer::count);
+    return queue.post("/redrive", Map.of(), Messaging.Response::count);
   }
 }

@@ -13,21 +13,22 @@ import java.util.concurrent.CompletableFuture;
 record TypedTopic<T>(Destination<T> topic) implements Topic<T> {
   @Override
   public CompletableFuture<Void> publish(T value, Map<String, String> headers) {
-    var messages = List.of(topic.sent(null, value, headers));
-    return topic.tell("/publish", Map.of("messages", messages));
+    var messages = List.of(topic.encode(null, value, headers));
+    return topic.postIgnoringResponse("/publish", Map.of("messages", messages));
   }
 
   @Override
   public Subscription subscribe(Message.Handler<T> handler) {
-    String below = "/subscriptions/temporary-" + UUID.randomUUID();
-    topic.messaging.ask(topic.path + below + "/create", Map.of("temporary", true));
-    return topic.consume(below, ConsumerLoop.Mode.TEMPORARY, ConsumerOptions.DEFAULT, handler);
+    String subscriptionPath = "/subscriptions/temporary-" + UUID.randomUUID();
+    topic.messaging.post(topic.path + subscriptionPath + "/create", Map.of("temporary", true));
+    return topic.consume(
+        subscriptionPath, ConsumerLoop.Mode.TEMPORARY, ConsumerOptions.DEFAULT, handler);
   }
 
   @Override
   public Subscription subscribe(String name, ConsumerOptions options, Message.Handler<T> handler) {
-    String below = "/subscriptions/" + Destination.checked(name);
-    topic.messaging.ask(topic.path + below + "/create", Map.of());
-    return topic.consume(below, ConsumerLoop.Mode.SHARED, options, handler);
+    String subscriptionPath = "/subscriptions/" + Destination.checkName(name);
+    topic.messaging.post(topic.path + subscriptionPath + "/create", Map.of());
+    return topic.consume(subscriptionPath, ConsumerLoop.Mode.SHARED, options, handler);
   }
 }

@@ -40,7 +40,9 @@ final class MemoryArtifacts implements Platform.ArtifactStore {
   @Override
   public synchronized List<String> versions(String groupId, String artifactId) {
     return files.keySet().stream()
-        .filter(it -> it.groupId().equals(groupId) && it.artifactId().equals(artifactId))
+        .filter(
+            artifact ->
+                artifact.groupId().equals(groupId) && artifact.artifactId().equals(artifactId))
         .map(Artifact::version)
         .distinct()
         .sorted(Comparator.comparing(MemoryArtifacts::sortKeyOf))
@@ -49,12 +51,13 @@ final class MemoryArtifacts implements Platform.ArtifactStore {
 
   /**
    * Returns a sort key that compares numbers by value, and orders 1.0-SNAPSHOT before 1.0 and 1.0
-   * before 1.0.1.
+   * before 1.0.1. Each number is prefixed with its length. A dash becomes a space, which sorts
+   * before the final "!", which sorts before a dot.
    */
   private static String sortKeyOf(String version) {
     return NUMBER
             .matcher(version)
-            .replaceAll(it -> (char) ('0' + it.group().length()) + it.group())
+            .replaceAll(number -> (char) ('0' + number.group().length()) + number.group())
             .replace('-', ' ')
         + "!";
   }

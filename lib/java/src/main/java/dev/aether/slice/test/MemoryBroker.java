@@ -24,12 +24,12 @@ final class MemoryBroker {
   /** Poll duration. It is short so that subscriptions close quickly. */
   private static final int POLL_MS = 50;
 
-  record Sent(String value, String key, Map<String, String> headers) {}
+  record OutgoingMessage(String value, String key, Map<String, String> headers) {}
 
-  /** The union of the fields of all requests. */
-  record Ask(
-      List<Sent> messages,
-      Sent message,
+  /** A request to the service. Only the fields of the requested operation are set. */
+  record Request(
+      List<OutgoingMessage> messages,
+      OutgoingMessage message,
       List<String> receipts,
       Integer max,
       Integer maxAttempts,
@@ -39,66 +39,74 @@ final class MemoryBroker {
       String replyTo,
       String error) {}
 
-  private record Stored(Sent sent, long timestampMs, String replyTo) {}
+  private record StoredMessage(OutgoingMessage message, long timestampMs, String replyTo) {}
 
   /** The delivery state of a queue, subscription or group. Messages are identified by offset. */
   private static final class Progress {
-    final TreeSet<Integer> held = new TreeSet<>();
-    final TreeSet<Integer> failed = new TreeSet<>();
-    final TreeSet<Integer> dead = new TreeSet<>();
+    final TreeSet<Integer> unacknowledged = new TreeSet<>();
+    final TreeSet<Integer> toRedeliver = new TreeSet<>();
+    final TreeSet<Integer> deadLetters = new TreeSet<>();
     final Map<Integer, Integer> attempts = new HashMap<>();
-    int next;
+    int nextOffset;
     int maxAttempts = Integer.MAX_VALUE;
     long pausedUntilMs;
   }
 
-  private final Map<String, List<Stored>> logs = new HashMap<>();
+  private final Map<String, List<StoredMessage>> logs = new HashMap<>();
   private final Map<String, Progress> consumers = new HashMap<>();
-  private final Map<String, Ask> replies = new HashMap<>();
-  private boolean isEnding;
+  private final Map<String, Request> replies = new HashMap<>();
+  private boolean isClosing;
 
-  synchronized void endPolls() {
-    isEnding = true;
+  synchronized void stopPolls() {
+    isClosing = true;
     notifyAll();
   }
 
   /** Handles a request to a path such as {@code /topics/news/subscriptions/mail/ack}. */
-  synchronized Map<String, Object> answer(String path, Ask ask) {
+  synchronized Map<String, Object> handle(String path, Request request) {
     String[] parts = path.split("/");
     boolean isStream = parts[1].equals("streams");
-    List<Stored> log = logs.computeIfAbsent(parts[1] + "/" + parts[2], it -> new ArrayList<>());
+    List<StoredMessage> log =
+        logs.computeIfAbsent(parts[1] + "/" + parts[2], key -> new ArrayList<>());
     String consumer = path.substring(0, path.lastIndexOf('/'));
     boolean isNew = !consumers.containsKey(consumer);
-    Progress progress = consumers.computeIfAbsent(consumer, it -> new Progress());
+    Progress progress = consumers.computeIfAbsent(consumer, key -> new Progress());
     String action = parts[parts.length - 1];
     if (!action.equals("receive")) {
       notifyAll();
     }
     switch (action) {
       case "send", "publish", "append" -> {
-        return Map.of("positions", ask.messages().stream().map(it -> add(log, it, null)).toList());
+        return Map.of(
+            "positions",
+            request.messages().stream().map(message -> add(log, message, null)).toList());
       }
       case "request" -> {
-        return request(log, ask);
+        return sendAndAwaitReply(log, request);
       }
       case "receive" -> {
-        return Map.of("messages", receive(log, progress, ask, isStream));
+        return Map.of("messages", receive(log, progress, request, isStream));
       }
       case "read" -> {
-        var offsets = IntStream.range(ask.from(), log.size()).limit(ask.max());
-        return Map.of("messages", offsets.mapToObj(at -> received(log, at, 1)).toList());
+        var offsets = IntStream.range(request.from(), log.size()).limit(request.max());
+        return Map.of(
+            "messages", offsets.mapToObj(offset -> encodeMessage(log, offset, 1)).toList());
       }
       case "dead-letters" -> {
-        return Map.of("messages", progress.dead.stream().map(at -> received(log, at, 1)).toList());
+        return Map.of(
+            "messages",
+            progress.deadLetters.stream().map(offset -> encodeMessage(log, offset, 1)).toList());
       }
       case "redrive" -> {
         return Map.of("count", redrive(progress));
       }
-      case "create" -> progress.next = isNew ? log.size() : progress.next;
-      case "reply" -> replies.put(ask.replyTo(), ask);
-      case "ack" -> ask.receipts().forEach(it -> progress.held.remove(Integer.valueOf(it)));
-      case "nack" -> ask.receipts().forEach(it -> nack(progress, Integer.parseInt(it), isStream));
-      case "seek" -> seek(progress, ask.to());
+      case "create" -> progress.nextOffset = isNew ? log.size() : progress.nextOffset;
+      case "reply" -> replies.put(request.replyTo(), request);
+      case "ack" ->
+          request.receipts().forEach(id -> progress.unacknowledged.remove(Integer.valueOf(id)));
+      case "nack" ->
+          request.receipts().forEach(id -> nack(progress, Integer.parseInt(id), isStream));
+      case "seek" -> seek(progress, request.to());
       case "extend" -> {
         // Acknowledgements never time out in this broker, so there is nothing to extend.
       }
@@ -107,80 +115,83 @@ final class MemoryBroker {
     return Map.of();
   }
 
-  private static EventStream.Position add(List<Stored> log, Sent sent, String replyTo) {
-    log.add(new Stored(sent, System.currentTimeMillis(), replyTo));
+  private static EventStream.Position add(
+      List<StoredMessage> log, OutgoingMessage message, String replyTo) {
+    log.add(new StoredMessage(message, System.currentTimeMillis(), replyTo));
     return new EventStream.Position(0, log.size() - 1);
   }
 
-  private Map<String, Object> request(List<Stored> log, Ask ask) {
+  private Map<String, Object> sendAndAwaitReply(List<StoredMessage> log, Request request) {
     String id = UUID.randomUUID().toString();
-    add(log, ask.message(), id);
-    long endMs = System.currentTimeMillis() + ask.timeoutMs();
+    add(log, request.message(), id);
+    long deadlineMs = System.currentTimeMillis() + request.timeoutMs();
     while (!replies.containsKey(id)) {
-      if (isEnding || System.currentTimeMillis() >= endMs) {
+      if (isClosing || System.currentTimeMillis() >= deadlineMs) {
         throw new CallException(CallException.Kind.TIMEOUT, "messaging", "no consumer replied");
       }
       await(POLL_MS);
     }
-    Ask reply = replies.remove(id);
+    Request reply = replies.remove(id);
     if (reply.error() != null) {
       throw new CallException(CallException.Kind.FAILED, "messaging", reply.error());
     }
     return Map.of("message", reply.message());
   }
 
-  private List<Object> receive(List<Stored> log, Progress progress, Ask ask, boolean isStream) {
-    progress.maxAttempts = Objects.requireNonNullElse(ask.maxAttempts(), Integer.MAX_VALUE);
+  private List<Object> receive(
+      List<StoredMessage> log, Progress progress, Request request, boolean isStream) {
+    progress.maxAttempts = Objects.requireNonNullElse(request.maxAttempts(), Integer.MAX_VALUE);
     var messages = new ArrayList<Object>();
     boolean isPaused = System.currentTimeMillis() < progress.pausedUntilMs;
-    boolean isTaken = isStream && !progress.held.isEmpty();
-    while (!isEnding && !isPaused && !isTaken && messages.size() < ask.max()) {
-      if (progress.failed.isEmpty() && progress.next >= log.size()) {
+    boolean isPartitionBusy = isStream && !progress.unacknowledged.isEmpty();
+    while (!isClosing && !isPaused && !isPartitionBusy && messages.size() < request.max()) {
+      if (progress.toRedeliver.isEmpty() && progress.nextOffset >= log.size()) {
         break;
       }
-      int offset = progress.failed.isEmpty() ? progress.next++ : progress.failed.pollFirst();
-      progress.held.add(offset);
-      messages.add(received(log, offset, progress.attempts.merge(offset, 1, Integer::sum)));
+      int offset =
+          progress.toRedeliver.isEmpty() ? progress.nextOffset++ : progress.toRedeliver.pollFirst();
+      progress.unacknowledged.add(offset);
+      messages.add(encodeMessage(log, offset, progress.attempts.merge(offset, 1, Integer::sum)));
     }
     if (messages.isEmpty()) {
-      await(isEnding ? 1 : POLL_MS);
+      await(isClosing ? 1 : POLL_MS);
     }
     return messages;
   }
 
   private static void nack(Progress progress, int offset, boolean isStream) {
-    if (!progress.held.remove(offset)) {
+    if (!progress.unacknowledged.remove(offset)) {
       return;
     }
     progress.pausedUntilMs = System.currentTimeMillis() + RETRY_MS;
     if (isStream) {
-      progress.held.forEach(progress.attempts::remove);
+      progress.unacknowledged.forEach(progress.attempts::remove);
       seek(progress, offset);
     } else {
       boolean isDead = progress.attempts.get(offset) >= progress.maxAttempts;
-      (isDead ? progress.dead : progress.failed).add(offset);
+      (isDead ? progress.deadLetters : progress.toRedeliver).add(offset);
     }
   }
 
   private static void seek(Progress progress, int offset) {
-    progress.held.clear();
-    progress.next = offset;
+    progress.unacknowledged.clear();
+    progress.nextOffset = offset;
   }
 
   private static int redrive(Progress progress) {
-    int count = progress.dead.size();
-    progress.dead.forEach(progress.attempts::remove);
-    progress.failed.addAll(progress.dead);
-    progress.dead.clear();
+    int count = progress.deadLetters.size();
+    progress.deadLetters.forEach(progress.attempts::remove);
+    progress.toRedeliver.addAll(progress.deadLetters);
+    progress.deadLetters.clear();
     return count;
   }
 
-  private static Object received(List<Stored> log, int offset, int attempt) {
-    Stored stored = log.get(offset);
+  private static Object encodeMessage(List<StoredMessage> log, int offset, int attempt) {
+    StoredMessage stored = log.get(offset);
     var message = new HashMap<String, Object>();
-    message.put("value", stored.sent().value());
-    message.put("key", stored.sent().key());
-    message.put("headers", stored.sent().headers());
+    message.put("value", stored.message().value());
+    message.put("key", stored.message().key());
+    message.put("headers", stored.message().headers());
     message.put("partition", 0);
     message.put("offset", offset);
     message.put("timestampMs", stored.timestampMs());

@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 
 /** An in-memory cache for unit tests. Its entries expire, but are never evicted. */
 final class MemoryCache implements Platform.CacheStore {
-  private record Entry(byte[] value, long endMs) {}
+  private record Entry(byte[] value, long expiresMs) {}
 
   final CacheConfig config;
   private final Supplier<Long> nowMs;
@@ -22,19 +22,20 @@ final class MemoryCache implements Platform.CacheStore {
 
   @Override
   public Optional<byte[]> get(String key) {
-    return Optional.ofNullable(entries.get(key)).filter(this::isAlive).map(Entry::value);
+    return Optional.ofNullable(entries.get(key)).filter(this::isUnexpired).map(Entry::value);
   }
 
   @Override
   public void put(String key, byte[] value, long ttlMs) {
-    long lifeMs = ttlMs == 0 ? config.defaultTtl().toMillis() : ttlMs;
-    entries.put(key, new Entry(value, lifeMs == 0 ? Long.MAX_VALUE : nowMs.get() + lifeMs));
+    long effectiveTtlMs = ttlMs == 0 ? config.defaultTtl().toMillis() : ttlMs;
+    entries.put(
+        key, new Entry(value, effectiveTtlMs == 0 ? Long.MAX_VALUE : nowMs.get() + effectiveTtlMs));
   }
 
   @Override
   public boolean remove(String key) {
     Entry removed = entries.remove(key);
-    return removed != null && isAlive(removed);
+    return removed != null && isUnexpired(removed);
   }
 
   @Override
@@ -42,7 +43,7 @@ final class MemoryCache implements Platform.CacheStore {
     entries.clear();
   }
 
-  private boolean isAlive(Entry entry) {
-    return nowMs.get() < entry.endMs();
+  private boolean isUnexpired(Entry entry) {
+    return nowMs.get() < entry.expiresMs();
   }
 }

@@ -24,7 +24,7 @@ final class MemoryMap implements Platform.MapStore {
 
   @Override
   public synchronized Optional<String> put(String key, byte[] value, String condition) {
-    if (!holds(key, condition)) {
+    if (!meetsCondition(key, condition)) {
       return Optional.empty();
     }
     String version = Long.toString(++lastVersion);
@@ -34,21 +34,23 @@ final class MemoryMap implements Platform.MapStore {
 
   @Override
   public synchronized boolean remove(String key, String condition) {
-    boolean holds = holds(key, condition);
-    if (holds) {
+    boolean isConditionMet = meetsCondition(key, condition);
+    if (isConditionMet) {
       entries.remove(key);
     }
-    return holds;
+    return isConditionMet;
   }
 
   @Override
   public synchronized Page list(String prefix, String after) {
-    var found =
-        entries.tailMap(prefix).values().stream().takeWhile(it -> it.key().startsWith(prefix));
-    return new Page(found.toList(), null);
+    var matching =
+        entries.tailMap(prefix).values().stream()
+            .takeWhile(entry -> entry.key().startsWith(prefix));
+    return new Page(matching.toList(), null);
   }
 
-  private boolean holds(String key, String condition) {
-    return condition == null || condition.equals(get(key).map(it -> it.version()).orElse(ABSENT));
+  private boolean meetsCondition(String key, String condition) {
+    return condition == null
+        || condition.equals(get(key).map(entry -> entry.version()).orElse(ABSENT));
   }
 }

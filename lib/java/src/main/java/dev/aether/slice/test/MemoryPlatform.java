@@ -20,7 +20,7 @@ final class MemoryPlatform implements Platform {
   private final Map<String, MapStore> maps = new ConcurrentHashMap<>();
   private final Map<String, MemoryCache> caches = new ConcurrentHashMap<>();
   private final Map<String, ArtifactStore> repositories = new ConcurrentHashMap<>();
-  private final AtomicLong skippedMs = new AtomicLong();
+  private final AtomicLong clockOffsetMs = new AtomicLong();
 
   void add(String name, Callee callee) {
     if (slices.putIfAbsent(name, callee) != null) {
@@ -29,29 +29,30 @@ final class MemoryPlatform implements Platform {
   }
 
   void advance(Duration time) {
-    skippedMs.addAndGet(time.toMillis());
+    clockOffsetMs.addAndGet(time.toMillis());
   }
 
   @Override
   public void call(
-      String service, String method, byte[] input, long endNanos, Consumer<Outcome> answer) {
+      String service, String method, byte[] input, long deadlineNanos, Consumer<Outcome> callback) {
+    // Ignore the blueprint in a qualified name, because a test has only one blueprint.
     Callee callee = slices.get(service.substring(service.indexOf('/') + 1));
     if (callee == null) {
       String reason = "there is no such slice; the test has " + new TreeSet<>(slices.keySet());
-      answer.accept(Outcome.unsent(CallException.Kind.UNKNOWN, reason));
+      callback.accept(Outcome.unsent(CallException.Kind.UNKNOWN, reason));
     } else {
-      callee.callInTime(method, input, endNanos).thenAccept(answer);
+      callee.callInTime(method, input, deadlineNanos).thenAccept(callback);
     }
   }
 
   @Override
   public MapStore map(String name) {
-    return maps.computeIfAbsent(name, it -> new MemoryMap());
+    return maps.computeIfAbsent(name, key -> new MemoryMap());
   }
 
   @Override
   public CacheStore cache(String name, CacheConfig config) {
-    MemoryCache cache = caches.computeIfAbsent(name, it -> new MemoryCache(config, this::nowMs));
+    MemoryCache cache = caches.computeIfAbsent(name, key -> new MemoryCache(config, this::nowMs));
     if (!cache.config.equals(config)) {
       String reason = "it is used with " + cache.config + ", not with " + config;
       throw new CallException(CallException.Kind.REFUSED_INPUT, "cache '" + name + "'", reason);
@@ -60,7 +61,7 @@ final class MemoryPlatform implements Platform {
   }
 
   private long nowMs() {
-    return System.currentTimeMillis() + skippedMs.get();
+    return System.currentTimeMillis() + clockOffsetMs.get();
   }
 
   /**
@@ -69,17 +70,17 @@ final class MemoryPlatform implements Platform {
    */
   @Override
   public ArtifactStore artifacts(String repository) {
-    boolean isUsual = repository == null || repository.matches("public|releases|snapshots");
-    return repositories.computeIfAbsent(isUsual ? "" : repository, it -> new MemoryArtifacts());
+    boolean isDefault = repository == null || repository.matches("public|releases|snapshots");
+    return repositories.computeIfAbsent(isDefault ? "" : repository, key -> new MemoryArtifacts());
   }
 
   @Override
   public byte[] messaging(String path, Map<String, Object> request, Duration wait) {
-    return Json.bytes(broker.answer(path, Json.convert(request, MemoryBroker.Ask.class)));
+    return Json.bytes(broker.handle(path, Json.convert(request, MemoryBroker.Request.class)));
   }
 
   @Override
   public void close() {
-    broker.endPolls();
+    broker.stopPolls();
   }
 }

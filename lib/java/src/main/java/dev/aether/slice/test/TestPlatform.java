@@ -34,12 +34,12 @@ import java.util.concurrent.ConcurrentLinkedDeque;
  * }</pre>
  */
 public final class TestPlatform extends Clients {
-  private record Started(Slice slice, RunningSlice context) {}
+  private record StartedSlice(Slice slice, RunningSlice context) {}
 
   private final MemoryPlatform platform;
   private final TypedJson json;
   private final Router router = new Router(routes -> {});
-  private final Deque<Started> started = new ConcurrentLinkedDeque<>();
+  private final Deque<StartedSlice> startedSlices = new ConcurrentLinkedDeque<>();
 
   /** Creates a platform without slices or data. */
   public TestPlatform() {
@@ -73,7 +73,7 @@ public final class TestPlatform extends Clients {
   private void start(String name, Slice slice, Object configuration, TypedJson json) {
     var identity = new SliceContext.Identity(name, "test:" + name + ":0", "0".repeat(64));
     var context = new RunningSlice(platform, json, identity, configuration, router);
-    started.push(new Started(slice, context));
+    startedSlices.push(new StartedSlice(slice, context));
     try {
       slice.start(context);
     } catch (Exception failure) {
@@ -104,21 +104,23 @@ public final class TestPlatform extends Clients {
     headers.forEach((name, value) -> byName.put(name.toLowerCase(Locale.ROOT), List.of(value)));
     var line = List.of(method, URI.create(target).toASCIIString(), "HTTP/1.1");
     Response response = router.answer(new HttpHead(line, byName), new ByteArrayInputStream(body));
-    var written = new ByteArrayOutputStream();
+    var responseBody = new ByteArrayOutputStream();
     try {
       if (!method.equals("HEAD")) {
-        response.body().writeTo(written);
+        response.body().writeTo(responseBody);
       }
     } catch (Exception failure) {
       throw new IllegalStateException("could not write the response body", failure);
     }
     return new TestResponse(
-        response.status(), response.headers(), written.toByteArray(), json.codec());
+        response.status(), response.headers(), responseBody.toByteArray(), json.codec());
   }
 
   /** Returns the value of a counter or gauge with these labels, summed over all slices. */
   public double metric(String name, Map<String, String> labels) {
-    return started.stream().mapToDouble(it -> it.context().metrics().value(name, labels)).sum();
+    return startedSlices.stream()
+        .mapToDouble(started -> started.context().metrics().value(name, labels))
+        .sum();
   }
 
   /** Advances the clock that expires cache entries, without waiting. */
@@ -129,10 +131,10 @@ public final class TestPlatform extends Clients {
   /** Stops all consumers, then stops the slices in reverse start order. */
   @Override
   public void close() {
-    platform.broker.endPolls();
+    platform.broker.stopPolls();
     endConsumers();
-    started.forEach(it -> it.context().endConsumers());
-    for (Started next = started.poll(); next != null; next = started.poll()) {
+    startedSlices.forEach(started -> started.context().endConsumers());
+    for (StartedSlice next = startedSlices.poll(); next != null; next = startedSlices.poll()) {
       try {
         next.slice().stop();
       } catch (Exception failure) {
