@@ -4,7 +4,8 @@ import type { Result, Unavailable } from './ports.js'
 import type { PreSharedKey } from './pre-shared-key-types.js'
 
 /**
- * The type of `context.feed`, which delivers the service's view of the cluster and takes reports.
+ * The type of `context.feed`, which delivers the service's view of the cluster, and sends its
+ * reports to the node.
  */
 export type Feed = {
   /**
@@ -44,7 +45,10 @@ export type TokenOwner =
 /** A metric for autoscaling a blueprint, such as the lag of its consumers. */
 export type LoadFigure = {
   readonly blueprint: string
-  /** A snake_case name with a unit, `lag_messages`, and an optional part, `lag_messages:orders`. */
+  /**
+   * A snake_case name that ends in its unit, such as `lag_messages`. It may have a suffix after a
+   * colon, such as `lag_messages:orders`.
+   */
   readonly name: string
   readonly value: number
 }
@@ -92,7 +96,8 @@ export type ServiceView = {
   /** The tokens that never expire. Requires `subscribe = ["tokens"]`. */
   readonly tokens?: readonly ServiceToken[] | undefined
   /**
-   * The tokens that expire. They are separate, so a service that ignores `expiresMs` accepts none.
+   * The tokens that expire. They are listed separately, so that a service that does not check
+   * `expiresMs` never accepts them.
    */
   readonly expiringTokens?: readonly ServiceToken[] | undefined
   /** The committed placement. Requires `placement = true` and a cluster. */
@@ -167,7 +172,10 @@ export type ServiceStatus = {
   readonly address?: string | undefined
   /** A random id for each start. Only a process that reports it takes part in the placement. */
   readonly boot?: string | undefined
-  /** The latest epoch for which the process has replicated all data that it owns to its rows. */
+  /**
+   * The latest placement epoch for which the process has copied all data that it owns to the other
+   * holders of its rows.
+   */
   readonly settled?: number | undefined
   /** The nodes whose processes this process can reach. */
   readonly reached?: readonly string[] | undefined

@@ -101,10 +101,10 @@ export type SliceContext = {
   readonly log: Log
   readonly metrics: Metrics
   /**
-   * Returns a client for another slice: `context.service<typeof
-   * import('inventory').slice>('inventory')`.
-   * A plain name is looked up in the same blueprint, then among the platform's services, then in
-   * other blueprints of the same environment. `shop/inventory` specifies the blueprint.
+   * Returns a client for another slice. A plain name is looked up in the same blueprint, then among
+   * the platform's services, then in other blueprints of the same environment. `shop/inventory`
+   * specifies the blueprint.
+   * @example context.service<typeof import('inventory').slice>('inventory')
    */
   service<S extends Slice = AnySlice>(name: string): Service<S>
   /**
@@ -186,7 +186,7 @@ export type WantedArtifact = { readonly artifact: string; readonly repository?: 
 
 /** A slice whose method types are unknown. */
 export type AnySlice = {
-  // biome-ignore lint/suspicious/noExplicitAny: its users know what it takes and returns.
+  // biome-ignore lint/suspicious/noExplicitAny: callers must be able to use any input and result.
   readonly methods: Readonly<Record<string, Method<any, any>>>
 }
 

@@ -38,10 +38,10 @@ export function defineMethod(schema, run, { idempotent = false } = {}) {
   return {
     idempotent,
     async invoke(input, call) {
-      const checking = schema['~standard'].validate(input)
-      const checked = checking instanceof Promise ? await checking : checking
-      if (checked.issues === undefined) return run(checked.value, /** @type {Call} */ (call))
-      throw new CallError('refused-input', checked.issues.map(describeIssue).join('; '))
+      const validation = schema['~standard'].validate(input)
+      const result = validation instanceof Promise ? await validation : validation
+      if (result.issues === undefined) return run(result.value, /** @type {Call} */ (call))
+      throw new CallError('refused-input', result.issues.map(describeIssue).join('; '))
     },
   }
 }
@@ -64,8 +64,10 @@ export const defineBlueprintMethod = /** @type {DefineBlueprintMethod} */ (defin
  * @returns {AdminMethod}
  */
 export function defineAdminMethod({ input, output, right = 'administer', ...spec }, run) {
-  const defaultAudit = { action: 'call', subject: `admin method ${spec.name}` }
-  const audit = spec.audit ?? (spec.readOnly ? undefined : defaultAudit)
+  const defaultAudit = spec.readOnly
+    ? undefined
+    : { action: 'call', subject: `admin method ${spec.name}` }
+  const audit = spec.audit ?? defaultAudit
   return {
     describe: () => ({
       ...spec,
@@ -74,13 +76,14 @@ export function defineAdminMethod({ input, output, right = 'administer', ...spec
       input: jsonSchemaOf(input, 'input') ?? { type: 'object' },
       output: jsonSchemaOf(output, 'output') ?? {},
     }),
-    async invoke(given, call) {
+    async invoke(rawInput, call) {
       /** @type {Validation} */
-      const { value, issues } = (await input?.['~standard'].validate(given)) ?? {}
+      const { value, issues } = (await input?.['~standard'].validate(rawInput)) ?? {}
       if (issues !== undefined)
         return adminError('refused-input', issues.map(describeIssue).join('; '))
       try {
-        return { ok: true, value: (await run(/** @type {Checked} */ (value), call)) ?? {} }
+        const result = await run(/** @type {Checked} */ (value), call)
+        return { ok: true, value: result ?? {} }
       } catch (cause) {
         // Only the method's own `CallError` goes to the caller, not the error of a nested call.
         if (!(cause instanceof CallError) || cause.method !== undefined) throw cause

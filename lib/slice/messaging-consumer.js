@@ -6,11 +6,14 @@ import { currentTransport } from './messaging-transport.js'
 
 /** @import { ConsumerSource, DeliveredMessage } from './messaging-internal.js' */
 
+/** How long the service may hold a `receive` request while it has no messages. */
 const WAIT_MS = 20_000
+
 const RETRY_PAUSE_MS = 1_000
 
 /**
- * Longest interval between extensions. A temporary subscription is deleted after an idle minute.
+ * Longest interval between extensions of the acknowledgement timeout. It must stay well below the
+ * minute after which an idle temporary subscription is deleted.
  */
 const EXTEND_MS_MAX = 15_000
 
@@ -27,7 +30,7 @@ export async function startConsumer(source) {
 
 class Consumer {
   #source
-  #request
+  #receiveOptions
   #prefetch
   #transport = currentTransport()
   #stopping = new AbortController()
@@ -53,7 +56,7 @@ class Consumer {
     const { prefetch = 16, ackTimeout = '30s', backoff, from, ...rest } = source.options ?? {}
     this.#source = source
     this.#prefetch = prefetch
-    this.#request = {
+    this.#receiveOptions = {
       ...rest,
       ackTimeoutMs: /** @type {number} */ (durationMs(ackTimeout)),
       backoffMs: durationMs(backoff),
@@ -77,12 +80,12 @@ class Consumer {
   /** @param {DeliveredMessage[] | undefined} first */
   async #run(first) {
     const { signal } = this.#stopping
-    const extendMs = Math.min(this.#request.ackTimeoutMs / 3, EXTEND_MS_MAX)
-    const timer = setInterval(() => this.#extend(), extendMs).unref()
-    for (let messages = first; messages !== undefined; messages = await this.#next(signal)) {
+    const extendMs = Math.min(this.#receiveOptions.ackTimeoutMs / 3, EXTEND_MS_MAX)
+    const timer = setInterval(() => this.#extendAckTimeouts(), extendMs).unref()
+    for (let messages = first; messages !== undefined; messages = await this.#nextBatch(signal)) {
       for (const { receipt } of messages) this.#unfinished.add(receipt)
       if (this.#source.isOrdered) await this.#handleInOrder(messages)
-      else for (const message of messages) this.#begin(message)
+      else for (const message of messages) this.#startHandler(message)
     }
     await Promise.all(this.#running)
     clearInterval(timer)
@@ -94,7 +97,7 @@ class Consumer {
    * Receives the next batch once there is capacity. Resolves with undefined after a stop.
    * @param {AbortSignal} signal
    */
-  async #next(signal) {
+  async #nextBatch(signal) {
     while (this.#unfinished.size >= this.#prefetch && !signal.aborted) {
       await new Promise((resolve) => {
         this.#onCapacity = resolve
@@ -105,19 +108,20 @@ class Consumer {
       return await this.#receive(WAIT_MS)
     } catch (cause) {
       if (!signal.aborted) this.#logError('cannot receive', /** @type {Error} */ (cause).message)
+      // The result is an empty batch after the pause, or undefined if a stop interrupts it.
       return sleep(RETRY_PAUSE_MS, [], { signal }).catch(() => undefined)
     }
   }
 
   /** @param {number} waitMs */
   async #receive(waitMs) {
-    const body = { ...this.#request, max: this.#prefetch - this.#unfinished.size, waitMs }
+    const body = { ...this.#receiveOptions, max: this.#prefetch - this.#unfinished.size, waitMs }
     const path = /** @type {const} */ (`${this.#source.path}/receive`)
     return (await this.#transport.post(path, body, this.#stopping.signal)).messages
   }
 
   /** @param {DeliveredMessage} message */
-  #begin(message) {
+  #startHandler(message) {
     const running = this.#handleAndSettle(message).finally(() => {
       this.#running.delete(running)
       this.#unfinished.delete(message.receipt)
@@ -129,7 +133,7 @@ class Consumer {
   /** @param {DeliveredMessage} message */
   async #handleAndSettle(message) {
     const error = await this.#handle(message)
-    if (this.#request.delivery === 'at-most-once') return
+    if (this.#receiveOptions.delivery === 'at-most-once') return
     // A failed request is not redelivered: its sender received the error, and can retry.
     if (error === undefined || message.replyTo !== undefined) await this.#ack(message.receipt)
     else await this.#postOrLog('nack', { receipts: [message.receipt], error })
@@ -137,15 +141,18 @@ class Consumer {
 
   /** @param {DeliveredMessage[]} messages */
   async #handleInOrder(messages) {
-    let done = 0
+    let handledCount = 0
     for (const message of messages) {
-      if ((await this.#handle(message)) !== undefined) break
-      done++
+      const error = await this.#handle(message)
+      if (error !== undefined) break
+      handledCount++
       if (this.#stopping.signal.aborted) break
     }
-    if (done > 0) await this.#postOrLog('ack', { receipts: [messages[done - 1]?.receipt] })
-    if (done < messages.length)
-      await this.#postOrLog('nack', { receipts: [messages[done]?.receipt] })
+    // In a stream, `ack` also covers the earlier messages, and `nack` the later messages.
+    const lastHandled = messages[handledCount - 1]
+    const firstUnhandled = messages[handledCount]
+    if (lastHandled) await this.#postOrLog('ack', { receipts: [lastHandled.receipt] })
+    if (firstUnhandled) await this.#postOrLog('nack', { receipts: [firstUnhandled.receipt] })
     this.#unfinished.clear()
   }
 
@@ -187,8 +194,8 @@ class Consumer {
     return this.#lastAck
   }
 
-  #extend() {
-    const { ackTimeoutMs } = this.#request
+  #extendAckTimeouts() {
+    const { ackTimeoutMs } = this.#receiveOptions
     if (this.#unfinished.size > 0)
       void this.#postOrLog('extend', { receipts: [...this.#unfinished], ackTimeoutMs })
   }

@@ -7,7 +7,10 @@ import { currentTransport, messagingError } from './messaging-transport.js'
 /** The service's limit of messages per request. */
 const MESSAGES_MAX = 1_000
 
-/** Characters per request. Even at three bytes each, this is below the service's batch limit. */
+/**
+ * Limit of a request's length, in characters. Even at three bytes per character, a request stays
+ * below the service's batch limit.
+ */
 const REQUEST_LENGTH_MAX = 256 * 1_024
 
 /** Limit of the total length of queued messages, in characters. */
@@ -67,24 +70,27 @@ export class Sender {
   }
 
   #takeBatch() {
-    let total = 0
-    const end = this.#queue.findIndex(({ length }, at) => {
-      total += length
-      return at === MESSAGES_MAX || (at > 0 && total > REQUEST_LENGTH_MAX)
-    })
-    const batch = this.#queue.splice(0, end < 0 ? this.#queue.length : end)
-    for (const { length } of batch) this.#queuedLength -= length
-    return batch
+    let count = 0
+    let batchLength = 0
+    for (const { length } of this.#queue) {
+      // The first message is always taken, even if it exceeds the length limit on its own.
+      const isTooLong = count > 0 && batchLength + length > REQUEST_LENGTH_MAX
+      if (isTooLong || count === MESSAGES_MAX) break
+      count++
+      batchLength += length
+    }
+    this.#queuedLength -= batchLength
+    return this.#queue.splice(0, count)
   }
 
   /** @param {PendingSend[]} batch */
   async #post(batch) {
     const messages = batch.map(({ message }) => message)
-    const confirm = batch.some((it) => it.confirm)
+    const confirm = batch.some((pending) => pending.confirm)
     try {
       const { transport } = /** @type {PendingSend} */ (batch[0])
       const { positions } = await transport.post(this.#path, { messages, confirm })
-      for (const [at, { resolve }] of batch.entries()) resolve(positions[at])
+      for (const [index, { resolve }] of batch.entries()) resolve(positions[index])
     } catch (cause) {
       // Nothing was stored. Resend one by one, so that one invalid message does not fail the rest.
       if (/** @type {CallError} */ (cause).kind === 'refused-input' && batch.length > 1) {

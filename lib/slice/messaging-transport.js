@@ -8,7 +8,7 @@ import { CallError } from './index.js'
 /** @import { RawTransport, ServiceError, Transport } from './messaging-internal.js' */
 
 /** How long a request is retried. It covers a takeover or an upgrade of the service. */
-const RETRY_MS = 15_000
+const RETRY_TIMEOUT_MS = 15_000
 const RETRY_PAUSE_MS = 100
 
 /** Operations that are not idempotent. A retry could store their messages twice. */
@@ -43,14 +43,15 @@ const HTTP = {
 
   async post(path, body, signal) {
     const json = JSON.stringify(body)
-    const untilMs = performance.now() + RETRY_MS
+    const deadlineMs = performance.now() + RETRY_TIMEOUT_MS
     for (;;) {
       const { status, result } = await postOnce(path, json, signal)
       if (status === 200) return result
       const error = /** @type {ServiceError} */ (result)
       const mayRepeat =
         status === 503 || (error.kind === 'outcome-unknown' && !NON_IDEMPOTENT.test(path))
-      if (!mayRepeat || signal?.aborted || performance.now() > untilMs) throw messagingError(error)
+      if (!mayRepeat) throw messagingError(error)
+      if (signal?.aborted || performance.now() > deadlineMs) throw messagingError(error)
       await sleep(RETRY_PAUSE_MS)
     }
   },
@@ -74,23 +75,23 @@ function postOnce(path, json, signal) {
       else resolve({ status: 504, result: { kind: 'outcome-unknown', detail } })
     }
     const options = { method: 'POST', headers, agent, signal }
-    const sent = request(`${url}/v1${path}`, options, (response) => {
+    const outgoing = request(`${url}/v1${path}`, options, (response) => {
       response
         .toArray()
         .then((chunks) => JSON.parse(Buffer.concat(chunks).toString()))
         .then((result) => resolve({ status: response.statusCode, result }), fail)
     })
-    sent.on('error', fail).end(json)
+    outgoing.on('error', fail).end(json)
   })
 }
 
 /** @param {ServiceError} error */
 export function messagingError({ kind, detail }) {
-  return new CallError(KINDS[kind] ?? 'refused-input', detail, { method: 'messaging' })
+  return new CallError(CALL_ERROR_KINDS[kind] ?? 'refused-input', detail, { method: 'messaging' })
 }
 
 /** @type {Record<string, CallErrorKind>} */
-const KINDS = {
+const CALL_ERROR_KINDS = {
   unavailable: 'no-instance',
   overloaded: 'overloaded',
   'outcome-unknown': 'outcome-unknown',

@@ -60,7 +60,8 @@ export type Stream<Value> = {
     readonly config?: Readonly<Record<string, string>>
   }): Promise<void>
   /**
-   * Appends a message. Equal keys go to one partition. Null deletes a key of a compacted stream.
+   * Appends a message. Messages with the same key go to the same partition. In a compacted stream,
+   * a null value deletes the key.
    */
   append: Send<Value | null>
   /** Replays the existing messages, one partition at a time. By default it reads all of them. */

@@ -10,6 +10,9 @@ import { currentTransport } from './messaging-transport.js'
 /** @import { DeadLetter, FormatOption, Handler, Message } from './messaging-types.js' */
 /** @import { MessageOptions, Position, Queue, Send, Stream, Topic } from './messaging-types.js' */
 
+/** The number of messages that a replay requests at a time. */
+const REPLAY_PAGE_SIZE = 1_000
+
 /**
  * Returns a queue, which delivers each message to one consumer.
  * @template [Value=unknown]
@@ -21,7 +24,7 @@ import { currentTransport } from './messaging-transport.js'
 export function queue(name, { format } = {}) {
   const path = pathOf('queues', name)
   return {
-    send: senderTo(`${path}/send`, format),
+    send: createSend(`${path}/send`, format),
     async request(value, { timeout, ...options } = {}) {
       const body = { message: encode(value, options, format), timeoutMs: durationMs(timeout) }
       const { message } = await post(`${path}/request`, body)
@@ -48,7 +51,7 @@ export function topic(name, { format } = {}) {
   /** @param {string} name */
   const subscription = (name) => path + pathOf('subscriptions', name)
   return {
-    publish: senderTo(`${path}/publish`, format),
+    publish: createSend(`${path}/publish`, format),
     subscribe(handler, { name, ...options } = {}) {
       const path = subscription(name ?? `temporary-${crypto.randomUUID()}`)
       return startConsumer({
@@ -82,7 +85,7 @@ export function stream(name, { format } = {}) {
     async create({ partitions, config }) {
       await post(`${path}/create`, { partitions, config })
     },
-    append: senderTo(`${path}/append`, format),
+    append: createSend(`${path}/append`, format),
     read: (options) => replay(path, format, options),
     consume: (name, handler, options) =>
       startConsumer({
@@ -102,7 +105,7 @@ export function stream(name, { format } = {}) {
  * @param {SendPath} path
  * @param {Format} format
  */
-function senderTo(path, format) {
+function createSend(path, format) {
   const sender = new Sender(path)
   /**
    * @param {unknown} value
@@ -133,7 +136,8 @@ function responder(path, format, handler) {
   return async (value, message, { replyTo, transport }) => {
     if (replyTo === undefined) return handler(value, message)
     try {
-      const reply = encode((await handler(value, message)) ?? null, {}, format)
+      const result = await handler(value, message)
+      const reply = encode(result ?? null, {}, format)
       await transport.post(`${path}/reply`, { replyTo, message: reply })
     } catch (cause) {
       // Only the handler's own `CallError` goes to the sender, not the error of a nested call.
@@ -153,13 +157,15 @@ function responder(path, format, handler) {
  * @param {{ from?: Position, partition?: number }} [options]
  * @returns {AsyncIterable<Message & { value: Value }>}
  */
-async function* replay(path, format, { from: start = 'earliest', partition: only } = {}) {
+async function* replay(path, format, { from: start = 'earliest', partition: onlyPartition } = {}) {
   const { partitions } = await post(`${path}/create`, {})
-  for (const partition of only === undefined ? partitions.keys() : [only]) {
+  const selectedPartitions = onlyPartition === undefined ? partitions.keys() : [onlyPartition]
+  for (const partition of selectedPartitions) {
     const endOffset = partitions[partition]?.endOffset ?? 0
     let from = positionOf(start)
     do {
-      const { messages, nextOffset } = await post(`${path}/read`, { partition, from, max: 1_000 })
+      const page = { partition, from, max: REPLAY_PAGE_SIZE }
+      const { messages, nextOffset } = await post(`${path}/read`, page)
       for (const message of messages) if (message.offset < endOffset) yield decode(message, format)
       from = messages.length === 0 ? endOffset : nextOffset
     } while (from < endOffset)
@@ -177,7 +183,7 @@ async function deadLetters(path, format) {
   return messages.map((message) => {
     const { key, headers, timestampMs } = decode({ ...message, value: null }, format)
     const { error, attempts } = message
-    return { value: valueOrUndefined(message, format), key, headers, timestampMs, error, attempts }
+    return { value: tryDecodeValue(message, format), key, headers, timestampMs, error, attempts }
   })
 }
 
@@ -188,7 +194,7 @@ async function deadLetters(path, format) {
  * @param {Format} format
  * @returns {Value | undefined}
  */
-function valueOrUndefined(message, format) {
+function tryDecodeValue(message, format) {
   try {
     return /** @type {Value} */ (decode(message, format).value)
   } catch {

@@ -18,9 +18,10 @@ import { hash } from 'node:crypto'
 export function holdersOf({ members, rows, target }, key, replicas) {
   const keyHash = typeof key === 'number' ? key : hash('sha256', key, 'buffer').readUInt32BE()
   /** @param {readonly string[] | undefined} table */
-  const lettersIn = (table) => table?.[keyHash % rows.length]?.slice(0, replicas) ?? ''
-  const letters = new Set(lettersIn(rows) + lettersIn(target))
-  return [...letters].flatMap((letter) => members[Number.parseInt(letter, 36)] ?? [])
+  const rowIn = (table) => table?.[keyHash % rows.length]?.slice(0, replicas) ?? ''
+  // Each character of a row is an index into `members`, in base 36.
+  const holderDigits = new Set(rowIn(rows) + rowIn(target))
+  return [...holderDigits].flatMap((digit) => members[Number.parseInt(digit, 36)] ?? [])
 }
 
 /**

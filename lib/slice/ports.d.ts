@@ -355,7 +355,8 @@ export interface DeletionClock {
   reachedMs(): number
   /**
    * Returns the timestamp to store for a later comparison with `reachedMs`. It is the node's own
-   * time if that clock is right. In doubt it is the later time, so that data is kept longer.
+   * time if that clock is right. If the clocks disagree, it is the later time, so that data is kept
+   * longer.
    */
   stampMs(): number
 }

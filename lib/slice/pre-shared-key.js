@@ -50,7 +50,8 @@ export function preSharedClientOptions({ identity, key }) {
   return {
     secureContext: clientContext,
     pskCallback: () => ({ identity, psk: Buffer.from(key, 'hex') }),
-    // A server could ignore the key and present a certificate, which does not prove the secret.
+    // A server could ignore the key and present a certificate, which does not prove that it knows
+    // the secret.
     rejectUnauthorized: true,
     checkServerIdentity: (_host, certificate) => {
       if (certificate?.raw === undefined) return undefined
@@ -73,7 +74,7 @@ export function preSharedServerOptions(acceptedKeys) {
     // Disable session resumption, since a resumed session would outlive its key.
     secureOptions: constants.SSL_OP_NO_TICKET,
     pskCallback: (_socket, identity) => {
-      const found = acceptedKeys().find((it) => it.identity === identity)
+      const found = acceptedKeys().find((accepted) => accepted.identity === identity)
       return found === undefined ? null : Buffer.from(found.key, 'hex')
     },
   }

@@ -8,10 +8,12 @@
  * @param {Duration | undefined} duration
  */
 export function msOf(duration) {
-  const [, digits, unit] = /^(\d+(?:\.\d+)?)\s*(ms|min|[smhdwy])$/i.exec(`${duration}`) ?? []
-  const unitMs = UNITS_MS[unit?.toLowerCase() ?? ''] ?? Number.NaN
-  const ms = typeof duration === 'number' ? duration : Number(digits) * unitMs
-  return ms > 0 ? Math.ceil(ms) : undefined
+  if (typeof duration === 'number') return duration > 0 ? Math.ceil(duration) : undefined
+  const [, digits, unit = ''] = /^(\d+(?:\.\d+)?)\s*(ms|min|[smhdwy])$/i.exec(`${duration}`) ?? []
+  const unitMs = UNITS_MS[unit.toLowerCase()]
+  if (unitMs === undefined) return undefined
+  const ms = Math.ceil(Number(digits) * unitMs)
+  return ms > 0 ? ms : undefined
 }
 
 /**
@@ -20,8 +22,9 @@ export function msOf(duration) {
  * @param {number | string | undefined} size
  */
 export function bytesOf(size) {
-  const [, digits, unit] = /^(\d+(?:\.\d+)?)\s*([kmgt]?)i?b?$/i.exec(`${size}`) ?? []
-  const exponent = ['', 'k', 'm', 'g', 't'].indexOf(unit?.toLowerCase() ?? '')
+  const [, digits, unit = ''] = /^(\d+(?:\.\d+)?)\s*([kmgt]?)i?b?$/i.exec(`${size}`) ?? []
+  if (digits === undefined) return undefined
+  const exponent = ['', 'k', 'm', 'g', 't'].indexOf(unit.toLowerCase())
   const bytes = Math.round(Number(digits) * 1_024 ** exponent)
   return bytes > 0 ? bytes : undefined
 }

@@ -37,7 +37,7 @@ export declare function responseOf(value: unknown): Response;
  * @param {{ headers?: Record<string, string>, kind?: string, errors?: object[] }} [options]
  * @returns {Response}
  */
-export declare function problem(status: number, detail: string, { headers, ...more }?: {
+export declare function problem(status: number, detail: string, { headers, ...extensions }?: {
     headers?: Record<string, string>;
     kind?: string;
     errors?: object[];

@@ -50,10 +50,10 @@ export function responseOf(value) {
  * @param {{ headers?: Record<string, string>, kind?: string, errors?: object[] }} [options]
  * @returns {Response}
  */
-export function problem(status, detail, { headers, ...more } = {}) {
+export function problem(status, detail, { headers, ...extensions } = {}) {
   const title = STATUS_CODES[status]
   return Response.json(
-    { type: 'about:blank', title, status, detail, ...more },
+    { type: 'about:blank', title, status, detail, ...extensions },
     { status, headers: { ...headers, 'Content-Type': 'application/problem+json' } },
   )
 }

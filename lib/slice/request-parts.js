@@ -9,10 +9,10 @@ const JSON_BYTES_MAX = 4 * 1_024 * 1_024
 /** @type {Record<RequestPart, PartReader>} */
 export const READERS = {
   params: (_, { params }) => params,
-  query: ({ url }) => valuesOf(new URL(url).searchParams),
+  query: ({ url }) => parseQuery(new URL(url).searchParams),
   headers: ({ headers }) => Object.fromEntries(headers),
-  cookies: ({ headers }) => cookiesIn(headers.get('cookie') ?? ''),
-  body: (request, { bodyBytesMax = JSON_BYTES_MAX }) => jsonOf(request, bodyBytesMax),
+  cookies: ({ headers }) => parseCookies(headers.get('cookie') ?? ''),
+  body: (request, { bodyBytesMax = JSON_BYTES_MAX }) => readJson(request, bodyBytesMax),
 }
 
 /**
@@ -34,29 +34,30 @@ export function withBodyLimit(request, bytesMax) {
  * Converts query parameters to an object. A repeated name gets an array of values.
  * @param {URLSearchParams} pairs
  */
-function valuesOf(pairs) {
+function parseQuery(pairs) {
   /** @type {Map<string, string | string[]>} */
   const values = new Map()
   for (const [name, value] of pairs) {
-    const known = values.get(name)
-    values.set(name, known === undefined ? value : [known, value].flat())
+    const previous = values.get(name)
+    values.set(name, previous === undefined ? value : [previous, value].flat())
   }
   return Object.fromEntries(values)
 }
 
 /** @param {string} header */
-function cookiesIn(header) {
+function parseCookies(header) {
   /** @type {Map<string, string>} */
   const cookies = new Map()
   for (const pair of header.split(';')) {
-    const at = pair.indexOf('=')
-    const name = pair.slice(0, at).trim()
+    const separator = pair.indexOf('=')
+    if (separator < 0) continue
+    const name = pair.slice(0, separator).trim()
     const value = pair
-      .slice(at + 1)
+      .slice(separator + 1)
       .trim()
       .replace(/^"(.*)"$/, '$1')
     // Keep the first of equal names: browsers send the cookie with the longest path first.
-    if (at >= 0 && !cookies.has(name)) cookies.set(name, tryDecode(value) ?? value)
+    if (!cookies.has(name)) cookies.set(name, tryDecode(value) ?? value)
   }
   return Object.fromEntries(cookies)
 }
@@ -79,13 +80,13 @@ export function tryDecode(text) {
  * @param {number} bytesMax
  * @returns {Promise<unknown>}
  */
-async function jsonOf(request, bytesMax) {
+async function readJson(request, bytesMax) {
   const { headers } = request
   const type = headers.get('content-type')
   // Requiring JSON also prevents cross-site requests, since browsers send a preflight for it.
-  const isJson = type === null || /^application\/(?:[\w.+-]+\+)?json\s*(?:;|$)/i.test(type)
-  if (!isJson || headers.has('content-encoding')) throw new HttpError(415, JSON_REQUIRED)
-  const text = await textOf(request, bytesMax).catch((cause) => {
+  const hasOtherType = type !== null && !JSON_CONTENT_TYPE.test(type)
+  if (hasOtherType || headers.has('content-encoding')) throw new HttpError(415, JSON_REQUIRED)
+  const text = await readText(request, bytesMax).catch((cause) => {
     if (cause instanceof HttpError) throw cause
     throw new HttpError(400, 'The request body was not received.')
   })
@@ -101,13 +102,14 @@ async function jsonOf(request, bytesMax) {
   }
 }
 
+const JSON_CONTENT_TYPE = /^application\/(?:[\w.+-]+\+)?json\s*(?:;|$)/i
 const JSON_REQUIRED = 'The body must be uncompressed JSON, with "Content-Type: application/json".'
 
 /**
  * @param {Request} request
  * @param {number} bytesMax
  */
-async function textOf(request, bytesMax) {
+async function readText(request, bytesMax) {
   checkLength(request, bytesMax)
   // With a `Content-Length`, the server already ensures that the body is no longer than declared.
   if (request.headers.has('content-length') || request.body === null) return request.text()

@@ -13,7 +13,7 @@ export class RouteMatcher {
 
   /** @param {readonly Route[]} routes */
   constructor(routes) {
-    this.#patterns = routes.map(patternOf).sort((a, b) => (a.rank < b.rank ? -1 : 1))
+    this.#patterns = routes.map(compilePattern).sort((a, b) => (a.rank < b.rank ? -1 : 1))
     this.#hasHosts = routes.some(({ host }) => host !== undefined)
   }
 
@@ -25,7 +25,7 @@ export class RouteMatcher {
    * @returns {Promise<Response> | undefined}
    */
   answer(request, failed) {
-    const { method, host, path } = partsOf(request, this.#hasHosts)
+    const { method, host, path } = parseRequest(request, this.#hasHosts)
     const found = this.#patterns.find(
       (pattern) => acceptsMethod(pattern.route.method, method) && matches(pattern, host, path),
     )
@@ -38,11 +38,11 @@ export class RouteMatcher {
    * @returns {Response}
    */
   refuse(request) {
-    const { host, path } = partsOf(request, this.#hasHosts)
+    const { host, path } = parseRequest(request, this.#hasHosts)
     const matching = this.#patterns.filter((pattern) => matches(pattern, host, path))
     if (matching.length === 0) return problem(404, `Nothing is registered for ${path}.`)
-    const methods = METHODS.filter((it) =>
-      matching.some(({ route }) => acceptsMethod(route.method, it)),
+    const methods = METHODS.filter((method) =>
+      matching.some(({ route }) => acceptsMethod(route.method, method)),
     )
     const allowed = methods.join(', ')
     return problem(405, `Allowed methods: ${allowed}.`, { headers: { Allow: allowed } })
@@ -52,7 +52,7 @@ export class RouteMatcher {
 const METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS']
 
 /** @param {Route} route */
-function patternOf(route) {
+function compilePattern(route) {
   // Percent-encode the path as clients do.
   const path = route.path.replace(/[^\x21-\x7e]+/g, encodeURIComponent)
   const parts = path.split('/')
@@ -60,7 +60,9 @@ function patternOf(route) {
   // Repeated slashes count as one, except in the part that `*` matches.
   const source = parts.slice(1).map((part) => {
     if (part.startsWith('{')) return '/+([^/]+)'
-    return part === '*' ? '(?:/(.*))?' : `/+${part.replace(/[.*+?^$()|[\]\\]/g, '\\$&')}`
+    if (part === '*') return '(?:/(.*))?'
+    const escaped = part.replace(/[.*+?^$()|[\]\\]/g, '\\$&')
+    return `/+${escaped}`
   })
   const names = parts.filter((part) => part === '*' || part.startsWith('{'))
   // Patterns are sorted by this string, lowest first. It compares the host, then whether the path
@@ -103,11 +105,14 @@ function methodRank(method) {
  */
 function hostRank(host) {
   if (host === undefined) return 'c'
-  return host.startsWith('*') ? `b${String(HOST_MAX - host.length).padStart(3, '0')}` : 'a'
+  if (!host.startsWith('*')) return 'a'
+  // Pad the number, so that text order equals numeric order.
+  const lengthRank = String(HOST_LENGTH_MAX - host.length).padStart(3, '0')
+  return `b${lengthRank}`
 }
 
 /** Length limit of a host name (RFC 1035 §2.3.4). */
-const HOST_MAX = 253
+const HOST_LENGTH_MAX = 253
 
 /**
  * Reports whether a route's method accepts a request's method. GET also serves HEAD (RFC 9110
@@ -124,16 +129,25 @@ function acceptsMethod(routeMethod, method) {
 }
 
 /**
- * @param {ReturnType<typeof patternOf>} pattern
+ * @param {ReturnType<typeof compilePattern>} pattern
  * @param {string} host
  * @param {string} path
  */
 function matches({ route, pattern }, host, path) {
-  const hostMatches = route.host?.startsWith('*')
-    ? host.endsWith(route.host.slice(1))
-    : route.host === host
-  return (route.host === undefined || hostMatches) && pattern.test(path)
+  return acceptsHost(route.host, host) && pattern.test(path)
 }
+
+/**
+ * @param {string | undefined} routeHost
+ * @param {string} host
+ */
+function acceptsHost(routeHost, host) {
+  if (routeHost === undefined) return true
+  return routeHost.startsWith('*') ? host.endsWith(routeHost.slice(1)) : routeHost === host
+}
+
+/** Captures the host and the path of a URL, without its user, port and query. */
+const URL_HOST_AND_PATH = /^[^/]*\/\/(?:[^@/]*@)?(\[[^\]]*\]|[^:/?#]*)[^/?#]*([^?#]*)/
 
 /**
  * Returns the request's method, host and path. The `Host` header takes precedence, because the
@@ -141,30 +155,28 @@ function matches({ route, pattern }, host, path) {
  * @param {Request} request
  * @param {boolean} needsHost
  */
-function partsOf(request, needsHost) {
+function parseRequest(request, needsHost) {
   const { method, url } = request
-  const [, host = '', path] = /** @type {string[]} */ (
-    /^[^/]*\/\/(?:[^@/]*@)?(\[[^\]]*\]|[^:/?#]*)[^/?#]*([^?#]*)/.exec(url)
-  )
+  const [, host = '', path] = /** @type {string[]} */ (URL_HOST_AND_PATH.exec(url))
   const headerHost = needsHost ? request.headers.get('host')?.replace(/:\d*$/, '') : undefined
   const name = headerHost || host
   return { method, host: name.toLowerCase().replace(/\.$/, ''), path: path || '/' }
 }
 
 /**
- * @param {ReturnType<typeof patternOf>} pattern
+ * @param {ReturnType<typeof compilePattern>} pattern
  * @param {string} path
  * @param {Request} request
  * @param {(cause: unknown, message: string) => void} failed
  */
 async function runRoute({ route, names, pattern }, path, request, failed) {
-  const [, ...texts] = /** @type {string[]} */ (pattern.exec(path))
-  const values = texts.map((text = '') => tryDecode(text))
+  const [, ...encodedValues] = /** @type {string[]} */ (pattern.exec(path))
+  const values = encodedValues.map((text = '') => tryDecode(text))
   if (values.includes(undefined)) {
     return problem(400, 'The path is not valid percent-encoded UTF-8.')
   }
   const params = Object.fromEntries(
-    names.map((name, at) => [name, /** @type {string} */ (values[at])]),
+    names.map((name, index) => [name, /** @type {string} */ (values[index])]),
   )
   const response = await route.answer(request, params).catch((cause) => {
     failed(cause, `${request.method} ${route.path} failed`)

@@ -32,9 +32,8 @@ export class RouteRegistry {
   /** @param {readonly Route[]} routes */
   async register(...routes) {
     const all = [...this.#routes, ...routes]
-    const duplicate = all.find(
-      (it, at) => all.findIndex((other) => keyOf(it) === keyOf(other)) < at,
-    )
+    const keys = all.map(keyOf)
+    const duplicate = all.find((route, index) => keys.indexOf(keyOf(route)) < index)
     if (duplicate !== undefined)
       throw new TypeError(`${routeName(duplicate)} is already registered`)
     this.#setRoutes(all)
@@ -69,7 +68,8 @@ export class RouteRegistry {
   }
 
   #schedulePublish() {
-    return this.#publishing && this.#enqueue(() => this.#publishAll())
+    if (this.#publishing === undefined) return undefined
+    return this.#enqueue(() => this.#publishAll())
   }
 
   /** @param {() => Promise<void>} publish */

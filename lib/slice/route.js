@@ -27,45 +27,47 @@ export const route = {
 
 /**
  * @param {string | undefined} method
- * @returns {(path: string, ...given: unknown[]) => Route}
+ * @returns {(path: string, ...args: unknown[]) => Route}
  */
 function builderFor(method) {
-  return (...given) => routeOf(method, ...given)
+  return (...args) => createRoute(method, ...args)
 }
 
 /** @type {(string | undefined)[]} */
-const WITHOUT_BODY = ['GET', 'HEAD', 'OPTIONS']
+const METHODS_WITHOUT_BODY = ['GET', 'HEAD', 'OPTIONS']
 
 /**
  * @param {string | undefined} method
- * @param {string} givenPath
- * @param {unknown[]} given
+ * @param {string} rawPath
+ * @param {unknown[]} args
  * @returns {Route}
  */
-function routeOf(method, givenPath, ...given) {
+function createRoute(method, rawPath, ...args) {
   const [options, handler] = /** @type {[RouteOptions, Handler<object>]} */ (
-    given.length > 1 ? given : [{}, given[0]]
+    args.length > 1 ? args : [{}, args[0]]
   )
-  const path = pathOf(givenPath)
+  const path = normalizePath(rawPath)
   const { host, timeout, maxBody, ...schemas } = options
   const limits = { timeoutMs: msOf(timeout), bodyBytesMax: bytesOf(maxBody) }
   const definition = { method, path, host: host && domainToASCII(host), ...limits }
-  const unknown = Object.keys(schemas).find((key) => !Object.hasOwn(READERS, key))
-  const mistake = [
-    typeof handler !== 'function' && 'the last argument must be the handler function',
-    unknown !== undefined && `unknown option '${unknown}'; valid options: ${OPTIONS}`,
-    definition.host === '' && `'${host}' is not a host name such as 'shop.example'`,
-    timeout !== undefined && !limits.timeoutMs && `'${timeout}' is not a duration such as '2s'`,
-    maxBody !== undefined && !limits.bodyBytesMax && `'${maxBody}' is not a size such as '1MB'`,
-    schemas.body !== undefined &&
-      WITHOUT_BODY.includes(method) &&
-      `a body schema is not allowed, because ${method} requests have no body`,
-  ].find(Boolean)
-  if (mistake) throw new TypeError(`${method ?? 'any method'} ${path}: ${mistake}`)
+  /** @param {string} reason */
+  const invalid = (reason) => new TypeError(`${method ?? 'any method'} ${path}: ${reason}`)
+  if (typeof handler !== 'function') throw invalid('the last argument must be the handler function')
+  const unknownOption = Object.keys(schemas).find((key) => !Object.hasOwn(READERS, key))
+  if (unknownOption !== undefined)
+    throw invalid(`unknown option '${unknownOption}'; valid options: ${OPTION_NAMES}`)
+  if (definition.host === '') throw invalid(`'${host}' is not a host name such as 'shop.example'`)
+  if (timeout !== undefined && limits.timeoutMs === undefined)
+    throw invalid(`'${timeout}' is not a duration such as '2s'`)
+  if (maxBody !== undefined && limits.bodyBytesMax === undefined)
+    throw invalid(`'${maxBody}' is not a size such as '1MB'`)
+  if (schemas.body !== undefined && METHODS_WITHOUT_BODY.includes(method))
+    throw invalid(`a body schema is not allowed, because ${method} requests have no body`)
   /** @type {Route['answer']} */
   const run = async (request, params) => {
-    const { input, errors } = await inputOf(schemas, request, params, limits.bodyBytesMax)
-    return errors.length === 0 ? responseOf(await handler(input)) : validationProblem(errors)
+    const { input, errors } = await readInput(schemas, request, params, limits.bodyBytesMax)
+    if (errors.length > 0) return validationProblem(errors)
+    return responseOf(await handler(input))
   }
   /** @type {Route['answer']} */
   const answer = (request, params) =>
@@ -73,21 +75,22 @@ function routeOf(method, givenPath, ...given) {
   return { ...definition, answer }
 }
 
-const OPTIONS = [...Object.keys(READERS), 'host', 'timeout', 'maxBody'].join(', ')
+const OPTION_NAMES = [...Object.keys(READERS), 'host', 'timeout', 'maxBody'].join(', ')
 
 /**
  * Validates a path, and normalizes `/orders/:id` to the platform's form `/orders/{id}`.
- * @param {string} given
+ * @param {string} rawPath
  */
-function pathOf(given) {
-  const path = given.replace(/(?<=\/):(\w+)(?=\/|$)/g, '{$1}')
+function normalizePath(rawPath) {
+  const path = rawPath.replace(/(?<=\/):(\w+)(?=\/|$)/g, '{$1}')
   const withoutParameters = path.replace(/(?<=\/)\{[A-Za-z_][\w-]*\}(?=\/|$)/g, '')
+  // The rest must be literal segments, optionally followed by a final `*` segment.
   const isValid = /^\/(?:[^*?#\s{}]*|(?:[^*?#\s{}]*\/)?\*)$/.test(withoutParameters)
   const mixesParametersAndWildcard = withoutParameters !== path && path.endsWith('*')
   if (isValid && !mixesParametersAndWildcard) return path
   const forms =
     '"/orders", "/orders/{id}" to match one segment, or "/orders/*" to match all subpaths'
-  throw new TypeError(`"${given}" is not a valid route path: write ${forms}`)
+  throw new TypeError(`"${rawPath}" is not a valid route path: write ${forms}`)
 }
 
 /**
@@ -97,15 +100,15 @@ function pathOf(given) {
  * @param {Record<string, string>} params
  * @param {number | undefined} bodyBytesMax
  */
-async function inputOf(schemas, request, params, bodyBytesMax) {
+async function readInput(schemas, request, params, bodyBytesMax) {
   const isBodyRead = schemas.body !== undefined
   /** @type {Record<string, unknown>} */
   const input = { request: isBodyRead ? request : withBodyLimit(request, bodyBytesMax), params }
   const errors = []
   for (const [part, schema] of /** @type {[RequestPart, Schema][]} */ (Object.entries(schemas))) {
-    const given = await READERS[part](request, { params, bodyBytesMax })
+    const rawValue = await READERS[part](request, { params, bodyBytesMax })
     /** @type {Validation} */
-    const { value, issues = [] } = await schema['~standard'].validate(given)
+    const { value, issues = [] } = await schema['~standard'].validate(rawValue)
     input[part] = value
     for (const { message, path = [] } of issues) {
       const keys = path.map((key) => (typeof key === 'object' ? key.key : key))

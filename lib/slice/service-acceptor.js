@@ -18,7 +18,10 @@ import { readStart, withSocketTimeout } from './service-socket.js'
 /** @import { MaybeTlsSocket } from './internal.js' */
 /** @import { ListenerOptions, ListenerView } from './service-types.js' */
 
-/** Idle timeout of a heartbeat connection. Its peer gives up on it much earlier. */
+/**
+ * Idle timeout of a heartbeat connection. A live peer closes an unresponsive connection much
+ * earlier.
+ */
 const ECHO_IDLE_MS = 30_000
 
 export class PeerAcceptor {
@@ -27,7 +30,7 @@ export class PeerAcceptor {
   /** @type {ListenerView} */
   #view = {}
   /** @type {Set<Socket>} */
-  #echoes = new Set()
+  #echoSockets = new Set()
   /**
    * The connections that were accepted without encryption.
    * @type {Set<Socket>}
@@ -68,12 +71,12 @@ export class PeerAcceptor {
    */
   accept(socket, hello) {
     if (hello === KEY_HELLO) this.#startTls(socket)
-    else void this.#authenticate(socket, hello, socket.authorized === true)
+    else void this.#authenticate(socket, hello, { isBound: socket.authorized === true })
   }
 
   /** Closes the heartbeat connections, which need no graceful shutdown. */
   close() {
-    for (const socket of this.#echoes) socket.destroy()
+    for (const socket of this.#echoSockets) socket.destroy()
   }
 
   /** @param {MaybeTlsSocket} socket */
@@ -97,15 +100,17 @@ export class PeerAcceptor {
     const reading = readHello(socket, [PEER_HELLO, ECHO_HELLO])
     const { hello } = await withSocketTimeout(HANDSHAKE_TIMEOUT_MS, socket, reading)
     if (hello === undefined) socket.destroy()
-    else await this.#authenticate(socket, hello, true)
+    else await this.#authenticate(socket, hello, { isBound: true })
   }
 
   /**
+   * Authenticates a peer, then passes its socket to the service or echoes its heartbeats.
    * @param {Socket} socket
    * @param {Buffer} hello
-   * @param {boolean} isBound
+   * @param {{ isBound: boolean }} options `isBound` is true if TLS has authenticated the peer, so
+   * that the proofs are bound to the TLS session.
    */
-  async #authenticate(socket, hello, isBound) {
+  async #authenticate(socket, hello, { isBound }) {
     if (!isBound && this.#requiresTls()) return this.#rejectWrongEncryption(socket)
     const credentials = {
       secret: /** @type {string} */ (this.#view.peerSecret),
@@ -118,8 +123,9 @@ export class PeerAcceptor {
     socket.setKeepAlive(true, KEEP_ALIVE_MS)
     if (!isBound) trackUntilClosed(this.#unencrypted, socket)
     if (hello === PEER_HELLO) return this.#options.acceptPeer?.(socket)
-    trackUntilClosed(this.#echoes, socket)
-    socket.setTimeout(ECHO_IDLE_MS, () => socket.destroy()).pipe(socket)
+    trackUntilClosed(this.#echoSockets, socket)
+    socket.setTimeout(ECHO_IDLE_MS, () => socket.destroy())
+    socket.pipe(socket)
   }
 
   #requiresTls() {

@@ -9,11 +9,14 @@ import { reasonOf } from './service-peers.js'
 
 export const TICK_MS = 1_000
 
-/** Silence after which the link is reported as failing. A restarting process is back sooner. */
+/**
+ * Ticks of silence after which the link is reported as failing. A process restart takes less time.
+ */
 const FAILING_TICKS = 5
 
 /**
- * Silence after which connections are closed. It exceeds the time that a script may block a cache.
+ * Ticks of silence after which connections are closed. This exceeds the time for which a script may
+ * block the cache service.
  */
 const DEADLINE_TICKS = 15
 
@@ -50,7 +53,7 @@ export class Link {
   #hasResponded = false
   /** @type {AbortController | undefined} */
   #attempt
-  #ticksToProbe = 0
+  #ticksUntilProbe = 0
   /**
    * The error of the last connection attempt. `#failedTicks` counts from the first failure in a
    * row.
@@ -87,12 +90,12 @@ export class Link {
 
   /** Schedules a connection probe for the next tick. */
   probeSoon() {
-    this.#ticksToProbe = 0
+    this.#ticksUntilProbe = 0
   }
 
   tick() {
     if (this.connectEcho === undefined) this.stopHeartbeats()
-    else this.#beat()
+    else this.#tickHeartbeat()
     this.#closeSilent()
   }
 
@@ -110,17 +113,18 @@ export class Link {
     for (const socket of this.#connections.keys()) socket.destroy()
   }
 
-  #beat() {
+  #tickHeartbeat() {
     this.#silentTicks++
     if (this.#connectError !== undefined) this.#failedTicks++
     if (this.#awaitedBytes <= 0) {
       this.#sendHeartbeat()
     } else {
       this.#unansweredTicks++
+      // The tick that sent the heartbeat also counts towards the deadline.
       if (this.#unansweredTicks >= DEADLINE_TICKS - 1) this.#echo?.destroy()
     }
-    this.#ticksToProbe--
-    const isDue = this.#ticksToProbe <= 0 || !this.#hasEcho
+    this.#ticksUntilProbe--
+    const isDue = this.#ticksUntilProbe <= 0 || !this.#hasEcho
     if (isDue && this.#attempt === undefined) void this.#connect()
   }
 
@@ -142,13 +146,14 @@ export class Link {
       const { socket } = await /** @type {ConnectEcho} */ (this.connectEcho)(attempt.signal)
       this.#connectError = undefined
       this.#failedTicks = 0
-      this.#ticksToProbe = PROBE_TICKS
+      this.#ticksUntilProbe = PROBE_TICKS
       // Keep the old connection: only it can reveal that a firewall has dropped connection state.
       if (this.#hasEcho || attempt.signal.aborted) socket.destroy()
       else this.#useEcho(socket)
     } catch (thrown) {
-      if (!attempt.signal.aborted)
-        this.#connectError = reasonOf(/** @type {Error} */ (thrown).cause ?? thrown)
+      if (attempt.signal.aborted) return
+      const { cause } = /** @type {Error} */ (thrown)
+      this.#connectError = reasonOf(cause ?? thrown)
     } finally {
       this.#attempt = undefined
     }
@@ -166,16 +171,20 @@ export class Link {
     this.#sendHeartbeat()
   }
 
-  /** Closes dead connections. A connection that still receives data was made after the failure. */
+  /**
+   * Closes the connections that have been silent for too long. On a silent link, a connection that
+   * still receives data stays open, because it was opened after the failure.
+   */
   #closeSilent() {
     const isLinkSilent = this.#silentTicks >= DEADLINE_TICKS
+    // `quietTicks` lags `#silentTicks` by the tick that first sees the last bytes.
+    const quietTicksMax = isLinkSilent ? DEADLINE_TICKS - 1 - SLACK_TICKS : DEADLINE_TICKS
     for (const [socket, watched] of this.#connections) {
       watched.quietTicks = socket.bytesRead === watched.bytesRead ? watched.quietTicks + 1 : 0
       watched.bytesRead = socket.bytesRead
-      const isDead = isLinkSilent
-        ? watched.quietTicks >= DEADLINE_TICKS - 1 - SLACK_TICKS
-        : watched.answersRegularly && watched.quietTicks >= DEADLINE_TICKS
-      if (isDead) socket.destroy(new Error(`the peer at ${this.address} stopped responding`))
+      const mayTimeOut = isLinkSilent || watched.answersRegularly
+      if (mayTimeOut && watched.quietTicks >= quietTicksMax)
+        socket.destroy(new Error(`the peer at ${this.address} stopped responding`))
     }
   }
 }

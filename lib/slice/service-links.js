@@ -86,18 +86,19 @@ export class PeerLinks {
    * @param {ServiceMember} member
    */
   #updatePeer({ node, status }) {
-    const known = this.#peers.get(node)
-    const { address = known?.link.address, boot = known?.boot } = status ?? {}
+    const previous = this.#peers.get(node)
+    const { address = previous?.link.address, boot = previous?.boot } = status ?? {}
     if (address === undefined) return
-    if (known !== undefined && known.link.address !== address) this.#removePeer(node)
+    if (previous !== undefined && previous.link.address !== address) this.#removePeer(node)
     const link = this.#peers.get(node)?.link ?? new Link(address)
-    if (known?.boot !== boot) link.stopHeartbeats()
+    if (previous?.boot !== boot) link.stopHeartbeats()
     this.#peers.set(node, { link, boot })
-    const hasEcho = this.#view.links?.olderNodes.includes(node) === false
+    const { links } = this.#view
+    const supportsEcho = links !== undefined && !links.olderNodes.includes(node)
     /** @param {AbortSignal} signal */
     const connectEcho = (signal) =>
       connectOnce(this.#view, { address }, { signal, hello: ECHO_HELLO })
-    link.connectEcho = hasEcho ? connectEcho : undefined
+    link.connectEcho = supportsEcho ? connectEcho : undefined
   }
 
   /** @param {string} node */
@@ -114,12 +115,14 @@ export class PeerLinks {
   }
 
   #tick() {
-    const reports = [...this.#peers].flatMap(([node, { link }]) => {
+    /** @type {LinkReport[]} */
+    const reports = []
+    for (const [node, { link }] of this.#peers) {
       link.tick()
       const { address, state } = link
-      if (state === undefined) return []
-      return { node, address, failure: state.failure?.slice(0, FAILURE_LENGTH_MAX) }
-    })
+      if (state === undefined) continue
+      reports.push({ node, address, failure: state.failure?.slice(0, FAILURE_LENGTH_MAX) })
+    }
     if (JSON.stringify(reports) === JSON.stringify(this.#reported)) return
     for (const report of reports) this.#logChange(report)
     this.#reported = reports
@@ -129,10 +132,12 @@ export class PeerLinks {
   /** @param {LinkReport} report */
   #logChange({ node, address, failure }) {
     const { log } = this.#options
-    const hasFailed = this.#reported.some((it) => it.node === node && it.failure !== undefined)
-    if (failure !== undefined && !hasFailed) {
+    const wasFailing = this.#reported.some(
+      (report) => report.node === node && report.failure !== undefined,
+    )
+    if (failure !== undefined && !wasFailing) {
       log?.warn({ node, address, reason: failure }, 'cannot reach a peer instance of the service')
-    } else if (failure === undefined && hasFailed) {
+    } else if (failure === undefined && wasFailing) {
       log?.info({ node, address }, 'reconnected to a peer instance of the service')
     }
   }

@@ -114,7 +114,8 @@ export class ServiceListener {
    */
   async close(graceMs = 0, finished) {
     this.#peers.close()
-    const closed = Promise.all(this.#servers.map((it) => new Promise((done) => it.close(done))))
+    const closing = this.#servers.map((server) => new Promise((resolve) => server.close(resolve)))
+    const closed = Promise.all(closing)
     const destroySockets = () => {
       for (const socket of this.#sockets) socket.destroy()
     }
@@ -143,7 +144,7 @@ export class ServiceListener {
       // Trust no other CA, since a valid client certificate identifies a potential peer.
       ca: cluster?.authority,
       requestCert: peerContext !== undefined,
-      // Clients authenticate with a token instead.
+      // Accept connections without a valid certificate, since clients authenticate with a token.
       rejectUnauthorized: false,
       handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
       SNICallback: (name, done) => done(null, name === PEER_SERVER_NAME ? peerContext : undefined),
@@ -163,7 +164,8 @@ export class ServiceListener {
     socket.on('error', () => {})
     const mayBeTls = this.#tlsServer !== undefined && !socket.encrypted
     const { hellos } = this.#peers
-    if (allowsSilence && !mayBeTls && hellos.length === 0) return accept(socket, Buffer.alloc(0))
+    const needsFirstBytes = mayBeTls || hellos.length > 0
+    if (allowsSilence && !needsFirstBytes) return accept(socket, Buffer.alloc(0))
     const reading = readHello(socket, hellos)
     const start = allowsSilence
       ? reading
