@@ -42,8 +42,8 @@ test('archived files are named, and the next backup copies them again', async ()
 
   // Without the table of contents a new, empty server could push out these backups.
   provider.archive(`out/backups/${second.id}.json`)
-  expect((await node.run('backup', 'create', URL)).stderr).toContain(
-    'needed to check which server created these backups',
+  expect((await node.run('backup', 'create', URL)).stderr).toMatch(
+    new RegExp(`${second.id}\\.json.*aws s3api restore-object`, 's'),
   )
 })
 

@@ -86,7 +86,7 @@ test('restores files, repositories in their order, tokens, secrets and maps', {
 
   const created = await old.run('backup', 'create', 'out')
   const keyFile = join(old.home, '.config/aether/backup.key')
-  expect(created.stdout).toContain(`in ${keyFile}.\nStore a copy of the key file`)
+  expect(created.stdout).toContain(keyFile)
   for (const file of [keyFile, ...filesIn(join(old.home, 'out'))]) {
     expect(statSync(file).mode & 0o077, file).toBe(0)
     const text = readFileSync(file, 'latin1')
@@ -239,7 +239,7 @@ test('resumes a backup and a restore that were killed', async () => {
   await runAndKill(node, 'create', '/blob?', async () => {
     if (copied() < 10) return false
     const second = await node.run('backup', 'create', directory)
-    return second.stderr.includes('another backup is writing to this directory')
+    return second.exitCode === 1 && /\block\b/.test(second.stderr)
   })
   expect((await node.run('backup', 'list', directory)).stderr).toContain('no complete backup')
   expect(await resume(node, 'create', '/blob?')).toBeLessThan(25)
@@ -384,8 +384,8 @@ test('refuses wrong keys, directories and servers before it changes anything', a
     return forged.id
   }
   const altered = forge({ sections: { ...contents.sections, blobs: [] } })
-  expect(await refusal(next, 'restore', 'out', altered, '--key', 'right.key')).toContain(
-    'was modified after it was created',
+  expect(await refusal(next, 'restore', 'out', altered, '--key', 'right.key')).toMatch(
+    new RegExp(`${altered}.*modified`),
   )
   expect(await refusal(next, 'restore', 'out', forge({ format: 3 }))).toContain('a later version')
 
@@ -446,7 +446,7 @@ test('takes backups on a schedule, keeps the newest, and shows their age and fai
   const completed = () => node.server.output.stderr.split('a backup is complete').length - 1
   await expect.poll(completed, { timeout: 60_000 }).toBeGreaterThan(2)
   expect(Number(await metric('age_seconds'))).toBeLessThan(600)
-  expect(node.server.output.stderr).toContain('keep a copy on another machine')
+  expect(node.server.output.stderr).toMatch(/backup key.*copy/)
   const purges = async () => (await node.run('audit', '--action', 'purge')).stdout
   await expect.poll(purges).toMatch(/backup \S+.*beyond keep = 2/)
   await node.server.stop()

@@ -60,8 +60,8 @@ test('one survivor of three goes on with all files, refuses the others, and grow
   await n3.kill()
   expect(await recover(n2)).toMatchObject({
     exitCode: 1,
-    stdout: expect.stringMatching(/These nodes will be rejected: n1, n3[\s\S]*all 1024 partitions/),
-    stderr: expect.stringContaining('nothing was changed'),
+    stdout: expect.stringMatching(/n1, n3[\s\S]*all 1024 partitions/),
+    stderr: expect.stringContaining('--others-are-off'),
   })
   expect(await recover(n2, '--others-are-off')).toMatchObject({ exitCode: 0 })
 

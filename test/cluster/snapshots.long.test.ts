@@ -61,7 +61,7 @@ test('the advice of the stopped node restores the cluster and its applications',
   n1.launch()
   expect((await n1.ends()).code).toBe(1)
   expect(n1.logTail()).toContain('Restore all machines from snapshots')
-  await expect.poll(status, PATIENCE).toContain('keep the node that did not stop')
+  await expect.poll(status, PATIENCE).toContain('"Restore all machines from snapshots"')
   expect(await status()).not.toMatch(/cluster (remove|drain|add)/)
 
   await kept.stop()
@@ -76,7 +76,7 @@ test('the advice of the stopped node restores the cluster and its applications',
   const invited = await outputOf(...commandIn(advice, 'cluster invite'))
   const joined = await aether([...commandIn(invited, 'cluster join'), '--config', n1.config])
   expect(joined.exitCode, joined.stderr).toBe(0)
-  expect(joined.stderr).toMatch(/only copy of these application data directories: shop\.hello/)
+  expect(joined.stderr).toMatch(/only copy.*shop\.hello/)
   await start(n1)
   await expect.poll(status, PATIENCE).toMatch(/quorum: 2 of 2.*strength: full/s)
   expect(await new Admin(n1.origin, token, directory).digest(jarPath('later'))).toBe(sha256(later))

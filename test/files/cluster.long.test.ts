@@ -104,7 +104,8 @@ test('deleting a blueprint with its data removes its buckets and frees the disks
   const added = chunksOf('n1').filter((name) => !before.has(name))
 
   const early = await site.run('admin files purge blueprint=gallery'.split(' '))
-  expect(early.stderr).toContain('gallery still requires the files service')
+  expect(early.exitCode).toBe(1)
+  expect(early.stderr).toContain('aether blueprint delete gallery --data')
   await site.delete('gallery')
   await until(async () => !(await site.succeed('files stats')).includes('gallery'))
   expect(await outcomeOf(s3.listBuckets())).toBe('403 InvalidAccessKeyId')

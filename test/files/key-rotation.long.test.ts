@@ -47,10 +47,8 @@ test('both keys work until the old one is retired, which waits for the instances
   const fresh = await site.keyOf('shop')
   await expect.poll(() => outcomesWith(fresh)).toEqual(['ok', 'ok', 'ok'])
   expect(await refusalOf('files rotate-key shop')).toContain('already being rotated')
-  expect(await refusalOf('files retire-key shop')).toMatch(
-    /shop\.idle\.\d.* may still have the old key/,
-  )
-  expect((await site.run(['doctor'])).stdout).toContain('the old S3 key of shop still works')
+  expect(await refusalOf('files retire-key shop')).toMatch(/shop\.idle\.\d.*--force/s)
+  expect((await site.run(['doctor'])).stdout).toContain('aether files retire-key shop')
   await apply()
   await expect.poll(keysOfInstances).toEqual([fresh.secretAccessKey, fresh.secretAccessKey])
   isWriting = false
@@ -67,5 +65,7 @@ test('both keys work until the old one is retired, which waits for the instances
   await site.served()
   expect(site.credentials).toEqual(fresh)
   await site.succeed('files rotate-key shop')
-  expect(await site.succeed('files retire-key shop --force')).toContain('may still use the old key')
+  expect(await site.succeed('files retire-key shop --force')).toMatch(
+    /shop\.\w+\.\d.*aether blueprint apply/,
+  )
 })

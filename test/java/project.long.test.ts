@@ -150,7 +150,7 @@ describe.skipIf(lacksGradle)('a new project for Gradle', { timeout: 600_000 }, (
 
     appendFileSync(join(cwd, 'orders.toml'), 'classpath = "pom"\n')
     const byPom = await aether(['blueprint', 'apply', 'orders.toml', '--dry-run'], admin)
-    expect(byPom.stderr).toContain('place-order: it was built by Gradle')
+    expect(byPom.stderr).toMatch(/place-order: .*Gradle/)
   })
 
   test('can be debugged after each change of its source or its blueprint', async () => {

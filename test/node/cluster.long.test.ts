@@ -97,7 +97,7 @@ describe('three nodes', () => {
     rmSync(lost.data, { recursive: true })
     lost.launch()
     expect(await lost.ends()).toEqual({ code: 1, signal: null })
-    expect(lost.logTail()).toMatch(/aether: .*expects n3 to use a different data directory/)
+    expect(lost.logTail()).toMatch(/aether: .*\bn3\b.*data directory/)
     expect(lost.logTail()).toContain('aether cluster remove n3')
     expect(lost.logTail()).toContain('aether cluster add n3')
     expect(lost.logTail(Number.POSITIVE_INFINITY)).not.toMatch(/^\s+at /m)
@@ -170,9 +170,7 @@ test('one of three is up, tells what it waits for, and calls nothing absent', as
   expect(ready.status).toBe(503)
   expect(JSON.parse(ready.body)).toEqual({
     status: 'not-ready',
-    reason: expect.stringMatching(
-      /^is waiting for n2 and n3: this node has an empty data directory/,
-    ),
+    reason: expect.stringMatching(/n2 and n3.*empty data directory/),
   })
   expect((await ask(cluster, 'n1', '/repository/releases/a/b/1/b-1.pom')).status).toBe(503)
   cluster.credentials = { Authorization: 'Bearer aether_unknown' }
@@ -203,13 +201,13 @@ test('founders that do not name the same peers do not form a cluster', async () 
   cluster.declare('n2', ['n1', 'n2'])
   await Promise.all(['n1', 'n2'].map((id) => cluster.node(id).start()))
   const reason = async () => (await ask(cluster, 'n1', '/health/ready')).body
-  await until(async () => (await reason()).includes('n2 is forming a cluster with different'))
+  await until(async () => /\bn2 [^;]*\[cluster\.peers\]/.test(await reason()))
   await cluster.node('n2').stop()
   // It has begun with these peers, and may have promised something to them.
   cluster.declare('n2', ['n1', 'n2', 'n3'])
   cluster.node('n2').launch()
   expect(await cluster.node('n2').ends()).toMatchObject({ code: 1 })
-  expect(cluster.node('n2').logTail()).toContain('started forming a cluster with different peers')
+  expect(cluster.node('n2').logTail()).toMatch(/aether: .*peers.*: n1 = \S+, n2 = \S+$/m)
   rmSync(join(cluster.node('n2').data, 'consensus'), { recursive: true })
   // n1 has never admitted the first disk of n2.
   for (const id of ['n2', 'n3']) cluster.node(id).launch()
@@ -228,10 +226,13 @@ test('two of three founders wait, and print the command that lets them begin', a
   await until(async () => cluster.node('n1').logTail().includes(command))
   expect((await ask(cluster, 'n1', '/repository/releases/a/b/1/b-1.pom')).status).toBe(503)
   expect((await form('n4')).stderr).toContain('[cluster.peers] lists: n2, n3')
-  expect((await form('n2', 'n3')).stderr).toContain('at least 2 of the 3 founding nodes are needed')
+  expect(await form('n2', 'n3')).toMatchObject({
+    exitCode: 2,
+    stderr: expect.stringMatching(/\b2\b.*\b3\b.*\[cluster\.peers\]/s),
+  })
   expect((await form('n3')).exitCode).toBe(0)
   await Promise.all(['n1', 'n2'].map((id) => cluster.node(id).ready()))
-  expect((await form('n3')).stderr).toContain('no running node with the data directory')
+  expect(await form('n3')).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(data) })
   expect(readdirSync(join(data, 'consensus')).join()).not.toContain('form')
   await run(cluster, 'n3')
 })
@@ -261,7 +262,7 @@ test('a node that was alone grows', async () => {
   rmSync(first.data, { recursive: true })
   first.launch()
   expect(await first.ends()).toEqual({ code: 1, signal: null })
-  expect(first.logTail()).toMatch(/aether: .*expects node-1 to use a different data directory/)
+  expect(first.logTail()).toMatch(/aether: .*node-1.*data directory/)
   expect(first.logTail()).toContain('aether cluster remove node-1')
 })
 

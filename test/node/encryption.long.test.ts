@@ -106,7 +106,7 @@ test('the data of 0.3.0 is encrypted, gets another key, and keeps its applicatio
   await expect(startServer({ data, launcher })).rejects.toThrow('a snapshot has format 2')
 
   node = await start({ AETHER_ENCRYPTION_KEY: SECOND, AETHER_PREVIOUS_ENCRYPTION_KEY: FIRST })
-  await statusOf(node.admin).toContain('the previous key is no longer needed')
+  await statusOf(node.admin).toMatch(/previous key.*remove it/)
   await node.server.stop()
   node = await start({ AETHER_ENCRYPTION_KEY: SECOND })
   await statusOf(node.admin).toMatch(ON)

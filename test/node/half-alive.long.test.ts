@@ -63,10 +63,10 @@ test('the lowest voter hands over while its disk hangs, and comes back by itself
   await expect.poll(() => ledBy('n1'), PATIENCE).toBe(0)
   expect(await ask('n1', '/health/ready')).toMatchObject({
     status: 503,
-    body: expect.stringContaining('the disk of this node has stalled'),
+    body: expect.stringMatching(/disk.*stalled/),
   })
-  expect(await statusAt('n2')).toMatch(/the disk of n1 has stalled[\s\S]*n1 +voter +disk stalled/)
-  expect(await statusAt('n1')).toContain('NO QUORUM on n1: its disk has stalled')
+  expect(await statusAt('n2')).toMatch(/n1 +voter +disk stalled/)
+  expect(await statusAt('n1')).toMatch(/NO QUORUM on n1.*disk/)
   const { body: metrics } = await ask('n2', '/metrics')
   expect(metrics).toContain('aether_cluster_member_disk_stalled{member="n1"} 1')
   expect(metrics).toMatch(/^aether_disk_sync_duration_seconds_count [1-9]/m)
@@ -74,8 +74,8 @@ test('the lowest voter hands over while its disk hangs, and comes back by itself
     const path = `/repository/releases/com/acme/a${at}/1/a${at}-1.jar`
     expect((await ask('n2', path, 'PUT', 'x'.repeat(100_000) + at)).status).toBe(201)
   }
-  expect(logOf('n1')).toContain('the disk has stalled')
-  expect(logOf('n3')).toContain('a member is down: its disk has stalled')
+  expect(logOf('n1')).toMatch(/disk.*stalled/)
+  expect(logOf('n3')).toMatch(/member.*disk.*stalled/)
   release()
   await expect.poll(() => ledBy('n1'), PATIENCE).toBeGreaterThan(0)
   await expect.poll(() => statusAt('n2'), PATIENCE).toContain('strength: full')
@@ -91,11 +91,14 @@ test('a clone is refused and named by all, while the original goes on', async ()
   const logged = logOf('n1').length
   await clone.start()
   const readiness = async () => (await ask(clone.id, '/health/ready')).body
-  await expect.poll(readiness, PATIENCE).toContain('two processes claim to be n3')
-  await expect.poll(() => logOf(clone.id), PATIENCE).toContain('another process with the same id')
+  await expect.poll(readiness, PATIENCE).toMatch(/\bn3\b.*clone/)
+  await expect.poll(() => logOf(clone.id), PATIENCE).toMatch(/same id.*clone/)
   await expect.poll(() => logOf('n3'), PATIENCE).toContain('claims to be this node')
-  await expect.poll(() => statusAt('n1'), PATIENCE).toContain('two processes claim to be n3')
-  expect(logOf('n1') + logOf('n2')).toContain('two processes claim to be the same member')
+  const members = async () => JSON.parse((await ask('n1', '/api/v1/cluster')).body).members
+  await expect
+    .poll(members, PATIENCE)
+    .toContainEqual(expect.objectContaining({ id: 'n3', duplicateAt: expect.any(String) }))
+  expect(logOf('n1') + logOf('n2')).toMatch(/same member.*clone/)
   expect(logOf('n1').slice(logged)).not.toContain('a member is down')
   await clone.stop()
   await expect.poll(() => statusAt('n1'), PATIENCE).toContain('strength: full')

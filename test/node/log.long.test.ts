@@ -98,9 +98,7 @@ test.skipIf(process.platform !== 'linux')(
     child.stderr?.on('data', (bytes) => {
       said += bytes
     })
-    await expect
-      .poll(() => said, { timeout: 20_000 })
-      .toContain('the startup message could not be written')
+    await expect.poll(() => said, { timeout: 20_000 }).toMatch(/"level":"warn".*startup message/)
     expect((await fetch(`http://127.0.0.1:${port}/health/ready`)).status).toBe(200)
     child.kill('SIGTERM')
     expect(await exited).toEqual([0, null])

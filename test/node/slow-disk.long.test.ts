@@ -47,8 +47,6 @@ test('one slow disk of three fails no deploy through any node', async ({ skip })
   }
   expect((await Promise.all(deploys)).flat()).toEqual([])
   const logs = IDS.map((id) => cluster.node(id).logTail(Number.POSITIVE_INFINITY)).join()
-  expect(logs).toContain(
-    'the disk of a member is slow, so other nodes are now primary for its partitions',
-  )
+  expect(logs).toMatch(/disk.*slow.*primary/)
   expect(logs).not.toContain('a member is down')
 }, 180_000)

@@ -61,7 +61,7 @@ test('internal calls survive an update and a router upgrade, and prevent a route
   await node.ok('infra install', join(jars, 'http-routing-0.6.0.jar'))
   await node.ok('infra upgrade http-routing 0.6.0')
   const rejected = await tryApply(node, shop('first'))
-  expect(rejected.stderr).toContain('does not support internal routes. Upgrade it')
+  expect(rejected.stderr).toMatch(/internal routes.*aether infra upgrade http-routing/)
 
   await node.ok('infra upgrade http-routing', version)
   const applied = await node.apply('shop', shop('first'))
@@ -81,7 +81,8 @@ test('internal calls survive an update and a router upgrade, and prevent a route
   ).toHaveLength(2)
 
   const downgrade = await node.run('infra upgrade http-routing 0.6.0')
-  expect(downgrade.stderr).toContain('0.6.0 does not support the internal routes of shop')
+  expect(downgrade.exitCode).toBe(1)
+  expect(downgrade.stderr).toMatch(/0\.6\.0.*internal routes.*shop/)
   await node.ok('route test GET /stock/7 --host internal:default')
   await node.apply('shop', shop('second', false))
   await node.ok('infra upgrade http-routing 0.6.0')

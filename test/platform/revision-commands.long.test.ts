@@ -41,7 +41,9 @@ test('a detached directory is announced, listed, and removed only by its command
   expect(await listed('shop')).toEqual(['shop.store.1 attached', 'shop.store.2 detached'])
   expect((await apply(2, '--dry-run')).stderr).toContain('attaches the data directory shop.store.2')
 
-  expect(await errorOf('blueprint delete-data shop.store.1')).toContain('is in use by an instance')
+  expect(await errorOf('blueprint delete-data shop.store.1')).toMatch(
+    /shop\.store\.1 .*in use.*409/,
+  )
   expect(await errorOf('blueprint delete-data shop.store.9')).toContain('no data directory')
   expect(exists('shop.store.2')).toBe(true)
   await node.ok('blueprint delete-data shop.store.2')
@@ -91,7 +93,7 @@ test('a rollback to a blocked version warns, and runs it', async () => {
   await node.apply('risky', '[slices]')
   await node.ok('block add com.acme:store:2 --reason', 'leaks passwords')
   const { stdout, stderr } = await node.ok('blueprint rollback risky')
-  expect(stderr).toMatch(/note: store is being rolled back to a blocked version.*leaks passwords/)
+  expect(stderr).toMatch(/note: store .*blocked.*leaks passwords/)
   expect(stdout).toContain('is healthy')
 })
 
@@ -99,6 +101,6 @@ test('run warns before it replaces a hand-written blueprint, and not its own', a
   await node.apply('notes', store())
   node.write('notes.jar', await moduleJarOf('export default () => new Response()'))
   const run = async () => (await node.ok('run notes.jar --min-healthy-time 0')).stderr
-  expect(await run()).toMatch(/^warning: notes was applied from a blueprint file.*\(store\)/m)
+  expect(await run()).toMatch(/^warning: notes .*\(store\)/m)
   expect(await run()).not.toContain('warning')
 })

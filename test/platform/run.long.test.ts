@@ -119,9 +119,7 @@ test('a secret that is a variable cannot become binary', async () => {
   await runWith('mellon', 'secret', 'set', 'word')
   const ask = await runHello('--env', 'SECRET=secret:word')
   const { stderr } = await runWith(Buffer.from([255]), 'secret', 'set', 'word')
-  expect(stderr).toContain(
-    'the secret "word" must be UTF-8 text, because the blueprint hello uses it in an "env" or "config" setting',
-  )
+  expect(stderr).toMatch(/"word".*UTF-8.*\bhello\b/)
   expect(await ask('/secret')).toBe('mellon')
 })
 

@@ -4,14 +4,14 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls'
 import { afterAll, beforeEach, expect, test } from 'vitest'
+import type { Edge } from '../../src/routing/control/edge.ts'
 import type { HttpRouter } from '../../src/routing/proxy/router.http.ts'
-import type { Certificate, Edge } from '../../src/slice/route-table/index.ts'
 import { freePort } from '../support/fixture/port.ts'
 import { Place } from './place.ts'
 
 const FIXTURES = join(import.meta.dirname, '../support/fixture/tls')
 
-function certificate(file: string, kind: string, ...names: string[]): Certificate {
+function certificate(file: string, kind: string, ...names: string[]) {
   const [chain, key] = ['pem', 'key'].map((end) =>
     readFileSync(join(FIXTURES, `${file}.${end}`), 'utf8'),
   )
@@ -30,11 +30,7 @@ let program: number
 let port: number
 let tlsPort: number
 
-function use(
-  version: string,
-  certificates: readonly Certificate[],
-  more: Partial<Edge> = {},
-): void {
+function use(version: string, certificates: Edge['certificates'], more: Partial<Edge> = {}): void {
   const plain = { redirects: false, trustedProxies: [], logsRequests: false }
   const edge: Edge = { version, certificates, ...plain, ...more }
   const targets = [{ instance: 'web.0', port: program, isLeaving: false }]

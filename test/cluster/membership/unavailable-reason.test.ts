@@ -57,3 +57,14 @@ test('a node that joins says what to do next', () => {
 test('a log that needs a newer program is named before all others', () => {
   expect(unavailableReason(view({ stalled: 'a command of format 2' }))).toContain('newer version')
 })
+
+test.each([
+  [{ isWithdrawn: true }, 'the disk of this node has stalled'],
+  [{ refusals: refusals(['n2', 'duplicate']) }, 'two processes claim to be n1'],
+  [
+    { awaitedFounders: ['n2', 'n3'] },
+    'is waiting for n2 and n3: this node has an empty data directory',
+  ],
+])('a node in the state %o says: %s', (state, sentence) => {
+  expect(unavailableReason(view(state))).toContain(sentence)
+})

@@ -60,10 +60,9 @@ describe.each(SIZES)('a file ($kind)', ({ size }) => {
     expect((await client.put(path, bytes)).status).toBe(200)
     if (size > 0) {
       const refused = await client.put(path, others)
-      expect([refused.status, refused.reason]).toEqual([
-        409,
-        'Exists with other bytes: deploy a new version, or ask an administrator to delete this one',
-      ])
+      expect([refused.status, JSON.parse(refused.body).kind]).toEqual([409, 'exists'])
+      // Maven 3.8 prints only the reason phrase.
+      expect(refused.reason).toBe(JSON.parse(refused.body).title)
       expect(refused.headers['content-type']).toBe('application/problem+json')
       expect(detailOf(refused)).toContain('releases are immutable')
     }
@@ -174,7 +173,7 @@ describe('an upload', () => {
       const refused = await client.put(path, bytes, wrong)
       expect([refused.status, detailOf(refused)]).toEqual([
         400,
-        expect.stringMatching(/^The .*, but the request header says /),
+        expect.stringMatching(/request header/),
       ])
       expect((await client.get(path)).status).toBe(404)
       const right = { [header]: valueFor(bytes) }

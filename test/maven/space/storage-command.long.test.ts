@@ -28,5 +28,5 @@ test('each node counts a file once, and names a node that is down', async () => 
   }
   await nodes[0].kill()
   await expect.poll(summaryOf(admins[1]), EVENTUALLY).toEqual([300_000, ['n2', 'n3'], ['n1']])
-  expect(await admins[2].ok('storage')).toContain('No current disk report from n1.')
+  expect(await admins[2].ok('storage')).toMatch(/report .*\bn1\b/)
 })

@@ -29,9 +29,7 @@ async function startMixedCluster(unpack = unpackReleased040Program) {
 test('beside a node of 0.4.0 modules are promoted, and stages are refused', async () => {
   const nodes = await startMixedCluster()
   const [current, , old] = nodes
-  expect((await current.run('stage', 'open')).stderr).toContain(
-    'Aether 0.5.0 or later on all nodes',
-  )
+  expect((await current.run('stage', 'open')).stderr).toMatch(/0\.5\.0.*aether cluster status/)
   const add = () => current.run('repo', 'add', 'candidates', '--type', 'hosted', '--no-public')
   await expect.poll(add, SOON).toMatchObject({ exitCode: 0 })
   const projects = chainOf('com.acme', '1.0', 20)

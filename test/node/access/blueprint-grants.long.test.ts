@@ -62,13 +62,16 @@ test('a blueprint that requires artifact-repo has the rights that it was granted
     'com.acme.reports',
   ]
   await succeed('grant', ...grant)
-  expect(await deploy()).toMatch(/^forbidden: .*"artifact-repo" in its "requires" list/)
+  expect(await deploy()).toMatch(/^forbidden: .*"artifact-repo".*"requires"/)
 
   write('"artifact-repo"')
   const role = ['--role', 'release', '--blueprint', 'shop', '--json']
   const { token } = JSON.parse(await succeed('token', 'create', 'ci', ...role))
-  const released = await run('blueprint', 'apply', 'shop.toml', '--token', token)
-  expect(released.stderr).toContain('an administrator must apply this change')
+  const released = await run('blueprint', 'apply', 'shop.toml', '--token', token, '--json')
+  expect(JSON.parse(released.stdout).error).toMatchObject({
+    cause: 'forbidden',
+    message: expect.stringContaining('artifact-repo'),
+  })
   expect((await run('grant', 'blueprint:shop', 'delete', '--token', token)).exitCode).not.toBe(0)
   expect((await run('grant', 'blueprint:shop', 'admin')).stderr).toContain('Only user:')
 

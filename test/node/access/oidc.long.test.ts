@@ -81,15 +81,15 @@ test('nobody takes over a user by changing their own name', async () => {
 
 test('a local user and a user of the provider never share a name', async () => {
   await buildsOf('fred')
-  expect((await admin.run('user add fred')).stderr).toContain(
-    'user from the identity provider already has this name',
-  )
+  const causeOf = async (command) =>
+    JSON.parse((await admin.run(`${command} --json`)).stdout).error.cause
+  expect(await causeOf('user add fred')).toBe('provider-has-name')
   for (const command of ['reset fred', 'set fred --member-of ops']) {
-    expect((await admin.run(`user ${command}`)).stderr).toContain('managed by an identity provider')
+    expect(await causeOf(`user ${command}`)).toBe('not-local')
   }
   await addLocalUser(admin, 'gina', 'her password')
   provider.accounts.set('local', { preferred_username: 'Gina' })
-  expect((await login(new Actor(admin.url), 'local')).output).toContain('A local user already has')
+  expect((await login(new Actor(admin.url), 'local')).output).toMatch(/local user/)
   const gina = new Actor(admin.url)
   await gina.ok('login --user gina', 'her password')
   const { refreshes } = provider

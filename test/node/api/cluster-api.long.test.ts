@@ -75,7 +75,7 @@ test('a node that does not ask to join is not added, nor is a member', async () 
   expect(problemOf(await add('n2'))).toMatchObject({
     status: 409,
     kind: 'not-waiting',
-    detail: 'n2 has not sent a join request to this node. Nodes that are waiting: none.',
+    detail: expect.stringMatching(/\bn2\b.*\bnone\b/),
     next: expect.stringContaining('join = true'),
   })
   expect(problemOf(await add('node-1'))).toMatchObject({
@@ -94,7 +94,7 @@ test('the last voter is not removed, nor is who was never a member', async () =>
   expect(problemOf(await remove('n7'))).toMatchObject({
     status: 404,
     kind: 'not-a-member',
-    detail: 'n7 is not a member; members are node-1.',
+    detail: expect.stringMatching(/\bn7\b.*node-1/),
   })
 })
 

@@ -30,6 +30,12 @@ test.each<[AddRefusal, number, RegExp, RegExp]>([
 
 test.each<[RemoveRefusal, number, RegExp, RegExp | undefined]>([
   [{ kind: 'not-a-member', members: [n1, n2] }, 404, /n4 is not .* n1, n2\./, undefined],
+  [
+    { kind: 'would-lose-data', partitions: 7 },
+    409,
+    /7 partitions would have too few good copies/,
+    /aether cluster remove n4 --force/,
+  ],
   [{ kind: 'last-voter' }, 409, /n4 is the last voter/, /aether cluster invite/],
   [
     { kind: 'would-lose-quorum', reachable: [n2] },
@@ -57,6 +63,12 @@ test.each<[RemoveRefusal, number, RegExp, RegExp | undefined]>([
 
 test.each<[Parameters<typeof restartRefusal>[1], number, RegExp, RegExp | undefined]>([
   [{ kind: 'not-a-member', members: [n1, n2] }, 404, /n4 is not .* n1, n2\./, undefined],
+  [
+    { kind: 'would-not-start', reason: 'no key' },
+    422,
+    /n4 was not restarted because it would fail to start: no key/,
+    /aether start --check/,
+  ],
   [{ kind: 'down' }, 409, /n4 is down/, /Start it/],
   [
     { kind: 'other-restart', node: n2 },

@@ -38,7 +38,7 @@ test.each([
   ],
 ])('a difference in %s gets a warning', (name, inviter, own) => {
   expect(warningsFor(inviter, own)).toEqual([
-    expect.stringContaining(`${name} differs from the value on n1`),
+    expect.stringContaining(`${name} differs from the value on n1; the local value was kept`),
   ])
 })
 

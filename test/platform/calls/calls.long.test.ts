@@ -86,7 +86,7 @@ describe('a slice in a process of its own', { tags: ['ci'] }, () => {
   test('a deadline that is no number is refused', async () => {
     await expect(askOf('probe')('echo', 1, '5s' as never)).rejects.toMatchObject({
       kind: 'refused-input',
-      message: "Aether-Deadline-Ms must be a number of milliseconds, not '5s'",
+      message: expect.stringMatching(/Aether-Deadline-Ms.*'5s'/),
     })
   })
 })
@@ -152,7 +152,5 @@ test('artifact-repo answers calls like all others', async () => {
   expect(await call('versions', { artifact: 'com.acme:peer' })).toEqual(['1.0'])
   expect(await call('resolve', { artifact })).toMatchObject({ sizeBytes: 9, content })
   expect(await call('resolve', { artifact: 'com.acme:none:1' })).toMatch(/com\/acme\/none/)
-  expect(await call('delete', {})).toMatch(
-    /artifact-repo supports deploy, resolve, versions, exists/,
-  )
+  expect(await call('delete', {})).toMatch(/deploy, resolve, versions, exists/)
 })

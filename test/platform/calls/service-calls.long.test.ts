@@ -60,10 +60,10 @@ describe('a call to a service', { tags: ['ci'], shuffle: false }, () => {
   })
 
   test('needs a blueprint that is its own and requires the service', async () => {
-    expect(await depot('shop/caching', 'get', book)).toMatch(/^forbidden.* only its own data/)
-    expect(await depot('messaging', 'send', {})).toMatch(
-      /^forbidden.* add "messaging" to the "requires" list/,
+    expect(await depot('shop/caching', 'get', book)).toMatch(
+      /^forbidden.*'caching'.*'shop\/caching'/,
     )
+    expect(await depot('messaging', 'send', {})).toMatch(/^forbidden.*"messaging".*"requires"/)
     expect(await node.call('caching get', book)).toMatch(/<blueprint>\/caching.* depot, shop/)
     expect(await node.call('shp/caching get', book)).toContain("no blueprint 'shp'")
     const { port } = await processOf('caching')

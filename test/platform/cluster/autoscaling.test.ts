@@ -44,7 +44,7 @@ test.skipIf(spawnSync('wrk', ['--version']).error !== undefined)(
 
     const { stdout } = await site.run(['blueprint', 'status', 'shop'], { at: 'n3' })
     expect(stdout).toContain('slow 1 of 1 (scales from 1 to 4)')
-    expect(stdout).toMatch(/slow +1 → 2 +at least \d+ requests in flight for 10 s/)
+    expect(stdout).toMatch(/slow +1 → 2 +.*\d+ requests.* 10 s/)
     expect(stdout).toMatch(/slow +2 → 1 +at most/)
   },
 )

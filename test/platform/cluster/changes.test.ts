@@ -59,7 +59,7 @@ describe.concurrent('a blueprint on three nodes', { tags: ['ci'] }, () => {
     const answers = await underLoad(site, 'broken', async () => {
       const { exitCode, stderr } = await applyHello(site, 'broken', '3')
       expect(exitCode).toBe(1)
-      expect(stderr).toMatch(/revision 2 did not become healthy.*exited with code 3/)
+      expect(stderr).toMatch(/revision 2 .*code 3\b/)
       expect(stderr).toContain('no table product')
     })
     expect(answers).toEqual(['one'])

@@ -88,7 +88,7 @@ test('services of 0.4.0 are named as clear, encrypt after their upgrade, and fol
   const keys = [derivePreSharedKey(Buffer.from(secret), 'service caching')]
   const withNewKey = () =>
     connectToPeer({ peerSecret: 'guessed', links: { keys, olderNodes: [] } }, { address })
-  await expect(withNewKey()).rejects.toThrow('the peer uses a different cluster secret')
+  await expect(withNewKey()).rejects.toThrow(/cluster secret/)
   await restartWith('secret_file =', 'secret_file = "../second.secret"\nprevious_secret_file =')
   await restartWith(/^previous_secret_file.*\n/m, '')
   await site.routed('/shop/')
@@ -110,9 +110,7 @@ test('services of 0.4.0 are named as clear, encrypt after their upgrade, and fol
   await expect
     .poll(() => shown('blueprint', 'status'), SLOW)
     .toMatch(/UNKNOWN .* is not responding/)
-  expect(await shown('logs')).toContain(
-    `${id} -- this instance's output is missing because ${node} is not`,
-  )
+  expect(await shown('logs')).toMatch(new RegExp(`${id} -- .*missing.*${node}`))
   site.arena.node(node).resume()
 }, 600_000)
 

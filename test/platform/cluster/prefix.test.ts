@@ -85,7 +85,7 @@ test('aether run prints an address that works, whatever the context path', async
     expect(await browse(address)).toEqual(['traces', address])
     return ran.stderr + (await site.run(['route', 'list', 'tracer'])).stdout
   }
-  expect(await run('1', '/tracer/')).toMatch(/has the context path \/tracer\/.*keeps its prefix/s)
+  expect(await run('1', '/tracer/')).toMatch(/context path \/tracer\/.*keeps its prefix/s)
   const again = await run('2', '/tracer/')
   expect(again).toContain('keeps its prefix')
   expect(again).not.toContain('has the context path')

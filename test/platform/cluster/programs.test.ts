@@ -137,6 +137,6 @@ test('a program on another port is told so, long before its start times out', as
   const options = ['--name', 'other', '--start-timeout', '80s', ...QUICK]
   const { exitCode, stderr } = await site.run(['run', 'g:app:1:all', ...options, '--', 'other'])
   expect(exitCode).toBe(1)
-  expect(stderr).toMatch(/did not become healthy: .*listens on port \d+ .*\{port\}/)
+  expect(stderr).toMatch(/port \d+ .*\{port\}/)
   expect(stderr).not.toContain('after 80 s')
 })

@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, expect, test } from 'vitest'
-import type { Service } from '../../../src/node/index.ts'
+import type { Service } from '../../../src/api-types/services.ts'
 import { sendRequest } from '../../support/fixture/cluster.ts'
 import { writeServiceJar } from '../../support/fixture/service-jar.ts'
 import { NODES, Site, until } from './site.ts'
@@ -139,9 +139,7 @@ test('a node that has served another version without a quorum takes that of the 
   const survivor = site.arena.node('n3')
   rmSync(join(survivor.data, 'slices/artifact-repo.json'))
   await survivor.start()
-  await until(() =>
-    survivor.logTail().includes('releases that it already knows to be completely deployed'),
-  )
+  await until(() => /no quorum.*releases/.test(survivor.logTail()))
   await site.arena.start()
   expect(await running()).toEqual(['2.0.0', '2.0.0', '2.0.0'])
 })

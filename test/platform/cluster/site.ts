@@ -2,7 +2,7 @@
 import { appendFileSync, chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { BlueprintStatus } from '../../../src/node/index.ts'
+import type { BlueprintStatus } from '../../../src/api-types/blueprints.ts'
 import { readRecord } from '../../../src/platform/runner/record.disk.ts'
 import { killRunner } from '../../../src/platform/runner/start.process.ts'
 import { listProcesses } from '../../../src/platform/runner/system/process-table.process.ts'

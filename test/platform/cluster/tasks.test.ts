@@ -48,7 +48,7 @@ test('tasks need all nodes upgraded, and the loss of their machine fails the rol
   await killRunner(taskDirectory(site.arena.node(node).data))
   const at = NODES.find((other) => other !== node)
   const lost = await site.run(['task', 'logs', id], { at })
-  expect(lost.stderr).toContain(`has an unknown result, because its node ${node} is down`)
+  expect(lost.stderr).toMatch(new RegExp(`unknown.*${node}`))
   expect(lost.exitCode).toBe(125)
 
   await site.restore()

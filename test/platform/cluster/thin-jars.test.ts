@@ -135,9 +135,7 @@ test('runs with the versions in the lock file of its build', async () => {
   writeFileSync(join(site.directory, 'locked.jar'), jar)
   await succeed('deploy', 'locked.jar', '--group', 'g', '--artifact', 'locked', '--version', '1')
   const run = (list) => site.run(['run', 'g:locked:1', '--classpath', list, ...QUICK])
-  expect((await run('other.txt')).stderr).toContain(
-    'a file in the jar, but the jar has no other.txt',
-  )
+  expect((await run('other.txt')).stderr).toMatch(/classpath.*other\.txt/)
   expect(await run('gradle.lockfile')).toMatchObject({ exitCode: 0 })
   expect(await answersOf('locked')).toEqual(['hello greeter1 small2'])
 })
@@ -241,7 +239,7 @@ test('an upstream that fails is not taken for one that lacks the POM', async () 
 test('a Slice-Class without the library is refused', async () => {
   await deploy('com.acme:bare:1', [], ['Slice-Class: App'])
   const { stderr } = await site.apply('bare', '[slices]\n"com.acme:bare:1" = 1')
-  expect(stderr).toContain('its POM is missing the dependency dev.aether:aether-slice')
+  expect(stderr).toMatch(/POM.*dev\.aether:aether-slice/)
 })
 
 test('a release token gets only dependencies that it may read', async () => {

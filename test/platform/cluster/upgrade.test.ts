@@ -67,7 +67,7 @@ test.each([
     await expectUnchanged()
     if (release === '0.2.0') {
       const thin = await site.apply('thin', '[slices."com.acme:thin:1"]\nclasspath = "pom"')
-      expect(thin.stderr).toContain('does not support thin jars yet')
+      expect(thin.stderr).toMatch(/support thin jars/)
     }
 
     for (const id of NODES) install(id, THIS_VERSION)

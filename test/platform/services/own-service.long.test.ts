@@ -106,7 +106,7 @@ test('a faulty descriptor is refused with its line', async () => {
 test('a blueprint is refused when the descriptor does not allow its settings', async () => {
   const { exitCode, stderr } = await apply('greedy', 'quota = "2GB"', '--dry-run')
   expect(exitCode).not.toBe(0)
-  expect(stderr).toMatch(/7: \[services.queue\] quota: must be an amount of memory up to "1GB"/)
+  expect(stderr).toMatch(/7: \[services.queue\] quota: .*"1GB"/)
 })
 
 test('a service gives credentials to a blueprint, and deletes its data', {
@@ -122,7 +122,7 @@ test('a service gives credentials to a blueprint, and deletes its data', {
 
   await succeed('blueprint', 'delete', 'shop', '--data')
   await expect.poll(() => existsSync(file('queues/shop')), { timeout: 30_000 }).toBe(false)
-  expect((await apply('shop', '')).stderr).toContain('its data has not been removed from queue')
+  expect((await apply('shop', '')).stderr).toMatch(/\bqueue\b.*409.*aether infra list/s)
 
   // Nothing requires the service any more, and it runs until it has done that.
   writeFileSync(file('may-purge'), '')

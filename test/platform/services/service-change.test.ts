@@ -4,8 +4,8 @@ import { expect, test } from 'vitest'
 import type { BlobReference, Digest, NodeId } from '../../../src/base/ids.ts'
 import type { InstanceHealth } from '../../../src/platform/blueprint/index.ts'
 import {
-  type CliEnvironment,
   nextUpgradeStep,
+  type UpgradeContext,
   versionsOn,
   withNext,
   withNodeRolledBack,
@@ -62,7 +62,7 @@ class World {
     )
   }
 
-  #environment(): CliEnvironment {
+  #environment(): UpgradeContext {
     return {
       members: NODES.map((id) => ({ id, isUp: this.up.has(id) })),
       isRequired: true,

@@ -128,7 +128,7 @@ describe('tasks', { shuffle: false }, () => {
     await node.ok('blueprint apply --no-wait', fileOf(2, ['wait']))
     const { id, release } = await witness.next()
     const { stdout } = await node.ok('blueprint status shop')
-    expect(stdout).toContain(`revision 2 is waiting for its task ${id}, which is running on`)
+    expect(stdout).toMatch(new RegExp(`revision 2 .*${id}.*running`))
     await node.server.kill()
     await startAgain()
     expect(await serving()).toBe('1')
@@ -148,7 +148,7 @@ describe('tasks', { shuffle: false }, () => {
     const { instances } = await node.json('blueprint status shop')
     const { exitCode, stderr } = await apply(3, ['exit=4'])
     expect(exitCode).toBe(1)
-    expect(stderr).toContain('the task before the rollout exited with code 4')
+    expect(stderr).toMatch(/task .*code 4\b/)
     expect(stderr).toContain('  | a warning')
     expect((await node.json('blueprint status shop')).instances[0].pid).toBe(instances[0].pid)
     const rollback = await node.run('blueprint rollback shop --revision 4')
@@ -159,7 +159,10 @@ describe('tasks', { shuffle: false }, () => {
     const applying = apply(3, ['wait'])
     await witness.next()
     process.kill(readRecord(taskDirectory(node.server.data)).runner.pid, 'SIGKILL')
-    expect((await applying).stderr).toContain('the task before the rollout has an unknown result')
+    expect(await applying).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringMatching(/task .*unknown/),
+    })
     expect(await serving()).toBe('2')
   })
 

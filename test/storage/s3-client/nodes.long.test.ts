@@ -50,21 +50,25 @@ describe.each(SERVERS)('with %s as the store', (server) => {
         await deploy(200_000, admins[at])
       }
     }
-    const summary = async () => (await admin.run('storage')).stdout
     const chunksOnDisks = () => nodes.flatMap(({ data }) => chunksIn(data))
     for (const sizeBytes of [300, 100_000, 9 * MiB]) await deploy(sizeBytes)
-    expect(await summary()).toMatch(/^No node has an object store/m)
+    const storages = async () =>
+      JSON.parse((await admin.run('storage', '--json')).stdout).nodes.map(({ storage }) => storage)
+    const onAll = (status) => nodes.map(() => ({ isCounted: true, ...status }))
+    expect(await storages()).toEqual(nodes.map(() => undefined))
 
     const storage = `[storage]\ns3 = "s3://${BUCKET}/chunks"`
     await configure(storage)
-    await expect.poll(summary, SLOW).toMatch(/All large files are in the object store/)
+    await expect.poll(storages, SLOW).toMatchObject(onAll({ localBytes: 0, isChecked: true }))
     await expect.poll(chunksOnDisks, SLOW).toEqual([])
     await expectAll(admins[2])
-    expect(await summary()).not.toContain('cannot delete')
+    await expect.poll(async () => (await admin.run('storage')).exitCode, SLOW).toBe(0)
     expect((await admin.run('verify')).exitCode).toBe(0)
 
     await configure(`${storage}\nmove_back = true`)
-    await expect.poll(summary, SLOW).toMatch(/All content has been moved back/)
+    await expect
+      .poll(storages, SLOW)
+      .toMatchObject(onAll({ isMovingBack: true, offloadedBytes: 0 }))
     expect((await admin.run('verify')).exitCode).toBe(0)
     expect(chunksOnDisks().length).toBeGreaterThanOrEqual(3 * 10)
     store.link.cut()
@@ -128,9 +132,7 @@ describe.each(SERVERS)('with %s as the store', (server) => {
 
     for (const directory of [copy, data]) {
       const node = await start({ cwd, data: directory })
-      await expect
-        .poll(summaryOf(node), SLOW)
-        .toMatch(/cannot delete unused objects: another cluster with a copy of/)
+      await expect.poll(summaryOf(node), SLOW).toMatch(/cannot delete.*another cluster/)
       expect(await node.text('/metrics')).toContain('aether_storage_failing 1')
       expect(await node.digest(jarPath('app'))).toBe(sha256(bytesOf('app', MiB)))
     }

@@ -192,7 +192,7 @@ function testsWith(server: string) {
     await world.untilOffloaded()
     await restartWith({ prefix: `new-${prefix}` })
     await world.put(fresh)
-    await expect.poll(() => status().failure).toMatch(/uses the object store .* move_back/)
+    await expect.poll(() => status().failure).toMatch(/\/new-.*move_back/)
     expect(await store.keys(`new-${prefix}`)).toEqual([])
 
     await restartWith({ prefix, isMovingBack: true })
@@ -293,7 +293,7 @@ function testsWith(server: string) {
     await expect(world.has('n2', blob)).rejects.toThrow(/unavailable.*uses the object store/)
     world.settings.prefix = undefined
     await world.restart('n3')
-    await expect(world.has('n3', blob)).rejects.toThrow(/unavailable.*s3 is not set in \[storage\]/)
+    await expect(world.has('n3', blob)).rejects.toThrow(/unavailable.*s3 .*\[storage\]/)
     await expect
       .poll(() => world.node('n3').maintenance.missingStore.status.failure)
       .toContain(BUCKET)

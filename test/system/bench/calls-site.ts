@@ -1,7 +1,7 @@
 /** Nodes with two slices: `stock` has a method, `load` calls it as fast as it can, or at a fixed rate. */
 import { mkdirSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { BlueprintStatus } from '../../../src/node/index.ts'
+import type { BlueprintStatus } from '../../../src/api-types/blueprints.ts'
 import { killRunner } from '../../../src/platform/runner/start.process.ts'
 import { ClusterFixture, type ClusterNode } from '../../support/fixture/cluster.ts'
 import { jarOf } from '../../support/fixture/jar.ts'

@@ -134,7 +134,7 @@ describe.skipIf(isMissing && !isRequired)('a staged release', () => {
     const staged = await withPlugins(maven.project({ 'pom.xml': pom }), command)
     expect(staged.output).toContain('for payroll is open')
     const stopped = await withPlugins(mavenProject('com.old'), command)
-    expect(stopped.output).toContain('Run mvn directly instead of from a script')
+    expect(stopped.output).toMatch(/settings\.xml.*env\.AETHER_TOKEN/)
     expect([staged.code, stopped.code, await ci.status('payroll/com/old/')]).toEqual([0, 1, 404])
   })
 
@@ -151,7 +151,7 @@ describe.skipIf(isMissing && !isRequired)('a staged release', () => {
       mavenProject('com.wagon'),
       `MAVEN_ARGS=-Dmaven.resolver.transport=wagon ${AETHER} stage run --hold -- ${build}`,
     )
-    expect(output).toContain('Run mvn directly instead of from a script')
+    expect(output).toMatch(/settings\.xml.*env\.AETHER_TOKEN/)
   })
 
   test.each(MAVEN_VERSIONS)('the Nexus plugin is staged in Maven %s', async (version) => {
@@ -209,7 +209,7 @@ describe.skipIf(isMissing && !isRequired)('a staged release', () => {
       dependencies { api project(':api') }`,
     })
     const output = await user.succeed(cwd, `${AETHER} stage run --hold -- ./gradlew publish`)
-    expect(output).toMatch(/PartnerRepository publishes to 127.0.0.1, so that upload is not staged/)
+    expect(output).toMatch(/aether: warning: \S*PartnerRepository .*127\.0\.0\.1/)
     expect(await ci.status('payroll/com/bank/')).toBe(404)
     const id = stageIn(output)
     const consumer = gradleProject({

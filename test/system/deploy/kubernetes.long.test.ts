@@ -82,9 +82,7 @@ describe.skipIf(isSkipped)('the chart in Kubernetes', { timeout: 25 * MINUTE }, 
     await helm('upgrade', 'replicas=1', '--no-hooks')
     await expect
       .poll(() => status(), PATIENCE)
-      .toMatch(
-        /NO QUORUM.*Start aether-1 and aether-2 again\. In Kubernetes, scale the StatefulSet back up/s,
-      )
+      .toMatch(/NO QUORUM.*aether-1 and aether-2 .*StatefulSet/s)
     await helm('upgrade', 'replicas=3')
     await untilFull(3)
 
@@ -97,12 +95,12 @@ describe.skipIf(isSkipped)('the chart in Kubernetes', { timeout: 25 * MINUTE }, 
     ])
     await expect
       .poll(() => machine.log('aether-0'), PATIENCE)
-      .toMatch(/has an empty data directory.*aether-2.*a node is unreachable/s)
+      .toMatch(/empty data directory.*aether-2.*unreachable/s)
     expect(machine.ready()).toEqual({})
     machine.pending.clear()
     await expect
       .poll(() => status('aether-1'), PATIENCE)
-      .toMatch(/quorum: 2 of 3.*member is lost: aether cluster remove aether-0/s)
+      .toMatch(/quorum: 2 of 3.*existing member.*aether cluster remove aether-0/s)
     await expect.poll(() => Object.keys(machine.ready()), PATIENCE).toHaveLength(2)
     expect(machine.ready()).not.toHaveProperty('aether-0')
     await builds.checkAll()
@@ -112,9 +110,7 @@ describe.skipIf(isSkipped)('the chart in Kubernetes', { timeout: 25 * MINUTE }, 
     await builds.during(helm('upgrade', 'replicas=5').then(() => untilFull(5)))
 
     await helm('upgrade', 'replicas=3')
-    await expect
-      .poll(() => status(), PATIENCE)
-      .toContain('Start aether-3 and aether-4 again. In Kubernetes, scale the StatefulSet back up.')
+    await expect.poll(() => status(), PATIENCE).toMatch(/aether-3 and aether-4 .*StatefulSet/)
     await helm('upgrade', 'replicas=5')
     await untilFull(5)
     await builds.checkAll()
@@ -162,7 +158,7 @@ describe.skipIf(isSkipped)('the chart in Kubernetes', { timeout: 25 * MINUTE }, 
 
     await builds.during(helm('upgrade', 'existingSecret=new-keys,previousSecret=keys', '--wait'))
     await untilFull(3)
-    await expect.poll(() => status(), PATIENCE).toContain('the previous key is no longer needed')
+    await expect.poll(() => status(), PATIENCE).toMatch(/previous key.*remove it/)
     await builds.during(helm('upgrade', 'previousSecret=', '--wait'))
     await untilFull(3)
 

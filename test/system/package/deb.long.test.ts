@@ -96,7 +96,7 @@ describe('the .deb on a bare system', { ...SUITE, tags: ['ci'] }, () => {
     const pid = await machine().nodePid()
     const output = await machine().run(setUpBackups, USER)
     expect(output).toContain('has completed the backup')
-    expect(output).toContain('Copy the key /etc/aether/backup.key to another machine')
+    expect(output).toMatch(/Copy .*\/etc\/aether\/backup\.key/)
     expect(await machine().nodePid()).toBe(pid)
     await machine().run('sudo aether backup create /mnt/backup', USER)
     expect(await machine().run('aether backup verify /mnt/backup')).toMatch(/is intact\n/)

@@ -22,6 +22,7 @@ import {
 
 const DEPLOY = `echo stored >notes.txt
   aether deploy notes.txt --group com.acme --artifact notes --version 1`
+const HOLDS_DATA = /\/var\/lib\/aether .*aether cluster init/s
 const RESOLVE = 'aether resolve com.acme:notes:txt:1 -o -'
 
 describe('two packaged machines', SUITE, () => {
@@ -55,14 +56,14 @@ describe('two packaged machines', SUITE, () => {
     const pid = await b().nodePid()
     expect(await b().try(joinCommand)).toMatchObject({
       code: 1,
-      output: expect.stringContaining('holds the data of a node'),
+      output: expect.stringMatching(HOLDS_DATA),
     })
     expect(await b().nodePid()).toBe(pid)
   })
 
   test('a stopped node stays stopped after a failed join', async () => {
     await b().run('systemctl stop aether')
-    expect((await b().try(joinCommand)).output).toContain('holds the data of a node')
+    expect((await b().try(joinCommand)).output).toMatch(HOLDS_DATA)
     expect(await b().nodePid()).toBe(0)
   })
 

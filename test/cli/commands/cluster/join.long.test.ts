@@ -50,12 +50,17 @@ test('a single node with data grows to three, and is replaced', { tags: ['ci'] }
   const first = await invite(a)
 
   const mistyped = first.replace(/.$/, (last) => (last === '0' ? '1' : '0'))
-  expect((await b.cluster('join', mistyped)).stderr).toContain('does not recognise this invitation')
+  expect(await b.cluster('join', mistyped)).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining('aether cluster invite'),
+  })
   vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 90_000 })
   const early = await b.cluster('join', first).finally(() => vi.useRealTimers())
-  expect(early.stderr).toMatch(/the clock of this machine is \d+ s ahead of the clock of node-1/)
+  expect(early.stderr).toMatch(/\d+ s ahead .*node-1.*NTP/s)
   const other = createServer().listen(b.node.httpPort, '127.0.0.1')
-  expect((await b.cluster('join', first)).stderr).toContain('could not listen for clients')
+  expect((await b.cluster('join', first)).stderr).toMatch(
+    new RegExp(`EADDRINUSE.*:${b.node.httpPort}`),
+  )
   other.close()
   expect(readdirSync(b.directory)).toEqual([])
 
@@ -68,9 +73,7 @@ test('a single node with data grows to three, and is replaced', { tags: ['ci'] }
   appendFileSync(c.node.config, 'realm = "other"\n')
   expect(await c.cluster('join', await invite(b), '--id', 'c')).toMatchObject({
     exitCode: 0,
-    stderr: expect.stringContaining(
-      'realm differs from the value on node-2; the local value was kept',
-    ),
+    stderr: expect.stringMatching(/\brealm\b.*node-2/),
   })
   await c.start()
 
@@ -95,8 +98,10 @@ test('a single node with data grows to three, and is replaced', { tags: ['ci'] }
   expect(await check()).toBe(1)
   // The others have to take over its partitions first.
   const invitation = await invite(b)
-  const replace = async () => (await a.cluster('join', invitation)).stdout
-  await expect.poll(replace, { interval: 1_000 }).toContain('This node replaces the member node-1')
+  const replace = async () => JSON.parse((await a.cluster('join', invitation, '--json')).stdout)
+  await expect
+    .poll(replace, { interval: 1_000 })
+    .toMatchObject({ id: 'node-1', isReplacement: true })
   await expect.poll(check, { timeout: 120_000, interval: 500 }).toBe(0)
   expect((await sendRequest(a.node.origin + FILE, { headers })).body).toBe('hi')
 })

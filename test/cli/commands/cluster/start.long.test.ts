@@ -130,12 +130,8 @@ describe('a trial of three nodes', () => {
         { id: 'n3', url: `http://127.0.0.1:${port + 2}` },
       ],
     })
-    expect(trial.stderr()).toContain(
-      'aether: n2 exited with exit code 2; the other nodes keep running\n',
-    )
-    expect(trial.stderr()).toMatch(
-      / {2}Start it again: \S*aether\S* start --config \S+\/n2\.toml\n/,
-    )
+    expect(trial.stderr()).toMatch(/^aether: n2 .*code 2\b/m)
+    expect(trial.stderr()).toMatch(/ \S*aether\S* start --config \S+\/n2\.toml\n/)
   })
 
   test('leaves no node behind when it is killed', async () => {
@@ -188,7 +184,7 @@ describe('a trial does not start', () => {
       const ran = await start(['--nodes', '2', '--port', `${port}`, '--data', temporaryDirectory()])
       expect(ran.exitCode).toBe(1)
       const all = [port, port + 1, port + 10, port + 11].join(', ')
-      expect(ran.stderr).toContain(`the port ${taken} is in use; 2 nodes need the ports ${all}`)
+      expect(ran.stderr).toMatch(new RegExp(`port ${taken} .*${all}`))
       server.close()
     }
   })
@@ -218,7 +214,7 @@ describe('a trial does not start', () => {
     ]) {
       const ran = await start(['--data', data, ...flags])
       expect(ran.exitCode).toBe(2)
-      expect(ran.stderr).toContain('holds a cluster of 2 nodes with ports starting at 9000')
+      expect(ran.stderr).toMatch(/\b2 nodes.*\b9000\b.*--data/s)
     }
   })
 

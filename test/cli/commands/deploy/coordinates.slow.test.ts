@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
-import { type EmbeddedProject, readEmbeddedProjects } from '../../../../src/build-tools/jar.ts'
+import { readEmbeddedProjects } from '../../../../src/build-tools/jar.ts'
 import { checkProject, chooseCoordinates } from '../../../../src/cli/commands/deploy/coordinates.ts'
+import type { EmbeddedProject } from '../../../../src/safeguards/upload/project-choice.ts'
 import { aether, descriptor, pomOf, temporaryDirectory, writeJar } from '../../fixture.ts'
 
 const app = project('org.acme', 'app', '1.0')

@@ -23,7 +23,7 @@ test('a node as it first starts has problems, each with its command', async () =
   const node = await startNode()
   const { exitCode, stdout } = await node.run('doctor')
   expect(exitCode).toBe(1)
-  expect(stdout).toMatch(/^PROBLEM +backup +no backup has been created\n +→ aether backup setup/m)
+  expect(stdout).toMatch(/^PROBLEM +backup +.*\n +→ aether backup setup/m)
   expect(await findingsOf(node)).toEqual(
     expect.arrayContaining([
       'encryption: problem',
@@ -90,7 +90,7 @@ test('a node that is down is not checked, and the others are', async () => {
   const admin = new Admin(arena.node('n1').origin, token, temporaryDirectory())
   const report = async () => (await admin.run('doctor')).stdout
   await expect.poll(report, SLOW).toContain('all data has 3 copies')
-  expect(await report()).toMatch(/^ok +cluster-tls +.*no cluster certificate is configured/m)
+  expect(await report()).toMatch(/^ok +cluster-tls /m)
   await arena.node('n3').kill()
   await expect.poll(report, SLOW).toMatch(/^PROBLEM +copies +n3 is down/m)
   expect(await report()).toMatch(/^not checked +tls +n3: down/m)

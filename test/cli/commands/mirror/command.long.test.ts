@@ -210,7 +210,7 @@ test('a release with other bytes is refused and listed, and the rest is taken in
   await from.put(`releases/${path.replace('.jar', '.pom')}`, pomOf('com.acme', 'two', '1.0'))
   const ran = await mirror(closed, 'import', ...(await bundle('site-e', 'com.acme:two:1.0')))
   expect(ran.exitCode).toBe(1)
-  expect(ran.stderr).toContain(`releases/${path}: The file already exists with different content`)
+  expect(ran.stderr).toContain(`aether delete ${path} --repository releases`)
   expect((await to.get(`releases/${path}`)).body.toString()).toBe('ours')
   expect((await to.get(`releases/${path.replace('.jar', '.pom')}`)).status).toBe(200)
 })

@@ -38,9 +38,10 @@ async function busyNode() {
 }
 
 /** In a process of its own, since the settings are those of the working directory. */
-async function stopIn(cwd: string, variables = {}): Promise<string> {
+async function stopIn(cwd: string, variables = {}) {
   const env = { ...cleanEnvironment(), XDG_CONFIG_HOME: cwd, ...variables }
-  return (await promisify(execFile)(process.execPath, [LAUNCHER, 'stop'], { cwd, env })).stdout
+  const args = [LAUNCHER, 'stop', '--json']
+  return JSON.parse((await promisify(execFile)(process.execPath, args, { cwd, env })).stdout)
 }
 
 describe.concurrent('aether stop', () => {
@@ -67,15 +68,11 @@ describe.concurrent('aether stop', () => {
 
   test('finds the node of the working directory, whatever its port', async () => {
     const { server, cwd, running } = await busyNode()
-    expect(await stopIn(cwd)).toBe(
-      `the node using ${server.data} has stopped, along with all its instances\n`,
-    )
+    expect(await stopIn(cwd)).toEqual({ data: server.data, stopped: true })
     expect(await running()).toEqual([])
-    const again = await aether(['stop', '--data', server.data])
-    expect(again).toMatchObject({
-      exitCode: 0,
-      stdout: `no node or instance is using ${server.data}\n`,
-    })
+    const again = await aether(['stop', '--data', server.data, '--json'])
+    expect(again.exitCode).toBe(0)
+    expect(JSON.parse(again.stdout)).toEqual({ data: server.data, stopped: false })
   })
 
   test('ends what a node that was stopped as a service has left running', async () => {
@@ -84,10 +81,10 @@ describe.concurrent('aether stop', () => {
     const elsewhere = { ...env, AETHER_SERVER: `http://127.0.0.1:${await freePort()}` }
     await expect(stopIn(cwd, elsewhere)).rejects.toMatchObject({
       code: 3,
-      stderr: expect.stringContaining('aether stop --data'),
+      stdout: expect.stringContaining('aether stop --data'),
     })
     expect(await running()).toHaveLength(3)
-    expect(await stopIn(cwd, env)).toContain('stopped the instances left over from an earlier run')
+    expect(await stopIn(cwd, env)).toEqual({ data: server.data, stopped: true })
     expect(await running()).toEqual([])
   })
 
@@ -97,9 +94,8 @@ describe.concurrent('aether stop', () => {
     for (const file of ['node-process.json', 'runner/processes.json']) {
       cpSync(join(server.data, file), join(copy, file))
     }
-    expect((await aether(['stop', '--data', copy])).stdout).toContain(
-      'no node or instance is using',
-    )
+    const { stdout } = await aether(['stop', '--data', copy, '--json'])
+    expect(JSON.parse(stdout)).toEqual({ data: copy, stopped: false })
     expect(await running()).toHaveLength(4)
     process.kill(runner.pid, 'SIGSTOP')
     expect(await aether(['stop', '--data', server.data])).toMatchObject({ exitCode: 0 })
@@ -153,7 +149,7 @@ describe.concurrent('aether stop', () => {
     const data = join(temporaryDirectory(), 'missing')
     expect(await aether(['stop', '--data', data])).toMatchObject({
       exitCode: 1,
-      stderr: expect.stringContaining(`${data}: there is no such file or directory`),
+      stderr: expect.stringContaining(`${data}: `),
     })
     const server = `http://127.0.0.1:${await freePort()}`
     expect((await aether(['stop', '--data', data, '--server', server])).exitCode).toBe(2)

@@ -63,7 +63,7 @@ test('damage that a download meets shows in log, metrics and status, also after 
   expect(await node.status()).toContain(
     'strength: NOT FULL, node-1 is missing 1 chunk\nchunks: 1 chunk with NO copy, counted ',
   )
-  expect(node.warnings.join('')).toContain("a chunk on this node's disk is damaged")
+  expect(node.warnings.join('')).toMatch(/damaged.*aether verify/)
   const metrics = (await node.metrics()).split('\n')
   expect(metrics).toContain('aether_chunks_damaged 1')
   expect(metrics).toContain('aether_chunks_missing 1')

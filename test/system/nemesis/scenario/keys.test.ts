@@ -128,7 +128,7 @@ test('two rolling restarts change the key and the secret, and no deploy fails', 
         ),
       )
       await run('cluster rolling-restart')
-      await status().toMatch(/no longer needed.*\nsecret: every member has the new secret/)
+      await status().toMatch(/previous key.*remove it.*\nsecret: every member/)
 
       configure(NODES, (text) => text.replace(/^previous_.*\n/gm, ''))
       await run('cluster rolling-restart')

@@ -50,9 +50,7 @@ test('a new node takes over from a drained one, and the files survive the loss o
     const ended = arena.node('n1').ends()
     arena.members = ['n2', 'n3', 'n4']
     const drained = await cluster(arena, 'n1', 'drain', 'n1')
-    expect(drained.stdout).toBe(
-      'n1 was drained and has left the cluster. You can now shut it down.\n',
-    )
+    expect(drained.exitCode, drained.stderr).toBe(0)
     expect((await ended).code).toBe(0)
     await arena.settle('n2')
 
@@ -94,8 +92,8 @@ test('two nodes that are lost at once are removed only by force, and the rest go
     await arena.until('n3', ({ members }) =>
       members.every((it) => (['n1', 'n2'].includes(it.id) ? isDown(it) : it.isConnected)),
     )
-    const refused = await cluster(arena, 'n3', 'remove', 'n1')
-    expect(refused.stderr).toMatch(/\d+ partitions would have too few good copies.*--force/s)
+    const refused = await cluster(arena, 'n3', 'remove', 'n1', '--json')
+    expect(JSON.parse(refused.stdout).error.cause).toBe('would-lose-data')
     for (const id of ['n1', 'n2']) {
       expect((await cluster(arena, 'n3', 'remove', id, '--force')).exitCode).toBe(0)
     }

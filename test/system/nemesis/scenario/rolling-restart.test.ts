@@ -68,7 +68,7 @@ test.each([
   const boot = (await bootsOf('n1')).get(id)
   const run = await roll('n1')
   expect(run).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(reason) })
-  expect(run.stderr).toContain(`${id} was not restarted because it would fail to start`)
+  expect(run.stderr).toMatch(new RegExp(`${id} .*aether start --check`, 's'))
   expect((await bootsOf('n1')).get(id)).toBe(boot)
 })
 
