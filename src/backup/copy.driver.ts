@@ -21,14 +21,18 @@ export type CopyOptions = {
 const UPDATES_MAX = 16
 
 /**
- * Attempts to read a section. One fails if the partition's primary changes or its snapshot expires.
+ * Maximum attempts to read a section. An attempt fails if the partition's primary changes or its
+ * snapshot expires.
  */
 const ATTEMPTS_MAX = 5
 
 /** Cursor of an incomplete section. It matches no server cursor, so the next backup rereads it. */
 const CURSOR_DAMAGED = 'damaged'
 
-/** Limits the size of the table of contents when an entire disk has failed. */
+/**
+ * Maximum number of unreadable records that are listed. It limits the size of the table of contents
+ * when an entire disk has failed.
+ */
 const UNREADABLE_RECORDS_MAX = 10_000
 
 /** A chunk that is missing from the backup directory, and a blob that contains it. */
@@ -54,7 +58,10 @@ export class BackupCopy {
   readonly #unreadableRecords = new Set<string>()
   #hasDeletions = false
 
-  /** Takes ownership of `present`. Archived objects count as absent, and are written again. */
+  /**
+   * Creates a copy that takes ownership of `present`. Archived objects count as absent, and are
+   * written again.
+   */
   constructor(directory: BackupDirectory, present: ListedObjects, options: CopyOptions) {
     this.#directory = directory
     this.unused = present.readable
@@ -62,6 +69,7 @@ export class BackupCopy {
     this.#options = options
   }
 
+  /** Copies all section groups and chunks. The records of `lastPartitions` are read last. */
   async run(
     previous: Contents | undefined,
     lastPartitions: readonly number[] = [],
@@ -69,33 +77,34 @@ export class BackupCopy {
     const isLast = (partition: number) => lastPartitions.includes(partition)
     const records = [
       ...(await this.#copyGroup('records', previous, { skips: isLast })),
-      ...(await this.#copyGroup('records', previous, { skips: (it) => !isLast(it) })),
+      ...(await this.#copyGroup('records', previous, { skips: (partition) => !isLast(partition) })),
     ].sort(byPartition)
     const directories = await this.#copyGroup('directories', previous)
     const missing: MissingChunk[] = []
-    const counted = new Set<Digest>()
+    const countedChunks = new Set<Digest>()
     let sizeBytes = 0
-    const accept = async (section: Section) => {
+    const collectChunks = async (section: Section) => {
       const listed = await this.#directory.readBlobs(section)
       if (!listed.ok) return false
       for (const { digest: blob, chunks } of listed.value) {
         for (const chunk of chunks) {
-          if (!counted.has(chunk.digest)) sizeBytes += chunk.sizeBytes
-          counted.add(chunk.digest)
-          if (!this.#markUsed(chunk.digest)) missing.push({ ...chunk, blob })
+          if (!countedChunks.has(chunk.digest)) sizeBytes += chunk.sizeBytes
+          countedChunks.add(chunk.digest)
+          const isPresent = this.#markUsed(chunk.digest)
+          if (!isPresent) missing.push({ ...chunk, blob })
         }
       }
       return true
     }
-    const blobs = await this.#copyGroup('blobs', previous, { accept })
+    const blobs = await this.#copyGroup('blobs', previous, { accept: collectChunks })
     await this.#copyChunks(missing.filter(({ blob }) => !this.#unreadableBlobs.has(blob)))
     for (const digest of this.#archived) {
       if (!this.#used.has(digest)) this.unused.add(digest)
     }
     for (const section of [...records, ...directories, ...blobs]) sizeBytes += section.sizeBytes
-    const inherited = previous?.format ?? FORMATS.withoutDeletions
+    const previousFormat = previous?.format ?? FORMATS.withoutDeletions
     return {
-      format: this.#hasDeletions ? FORMATS.withDeletions : inherited,
+      format: this.#hasDeletions ? FORMATS.withDeletions : previousFormat,
       sizeBytes,
       sections: { records, directories, blobs },
       unreadableBlobs: [...this.#unreadableBlobs].sort(),
@@ -110,7 +119,7 @@ export class BackupCopy {
   ): Promise<Section[]> {
     const { source, concurrency, signal } = this.#options
     const intact = (previous?.sections[group] ?? []).filter(({ pages }) =>
-      pages.every((page) => this.unused.has(page) || this.#used.has(page)),
+      pages.every((page) => this.#isPresent(page)),
     )
     const previousByPartition = new Map(intact.map((section) => [section.partition, section]))
     const sections: Section[] = []
@@ -120,7 +129,7 @@ export class BackupCopy {
       signal?.throwIfAborted()
       const old = previousByPartition.get(partition)
       const isCurrent = old?.cursor === cursor && old.updates < UPDATES_MAX
-      let section = isCurrent ? aged(old) : await this.#copySection(group, partition, old)
+      let section = isCurrent ? carryOver(old) : await this.#copySection(group, partition, old)
       if (!(await accept(section))) {
         section = await this.#copySection(group, partition, undefined, { overwrites: true })
         if (!(await accept(section))) throw backupFailure(NOT_WRITTEN, CHECK_DISK)
@@ -147,7 +156,8 @@ export class BackupCopy {
       let page = attempt === 0 ? first : await source.page({ group, partition })
       let isComplete = true
       while (page !== undefined) {
-        if (this.#recordDamage(page)) isComplete = false
+        const hasDamage = this.#recordDamage(page)
+        if (hasDamage) isComplete = false
         await writer.add(page.bytes)
         if (page.next === undefined) {
           const cursor = isComplete ? page.cursor : CURSOR_DAMAGED
@@ -165,17 +175,16 @@ export class BackupCopy {
 
   /** Appends an update to a section. An update is always a single page. */
   async #appendUpdate(old: Section, { cursor, bytes, hasDeletions }: SourcePage): Promise<Section> {
-    if (bytes.length === 0) return { ...aged(old), cursor }
+    if (bytes.length === 0) return { ...carryOver(old), cursor }
     if (hasDeletions) this.#hasDeletions = true
-    const pages = [...old.pages, await this.#storePage(bytes, false)]
+    const pages = [...old.pages, await this.#storePage(bytes)]
     const sizeBytes = old.sizeBytes + bytes.length
     return { partition: old.partition, cursor, pages, updates: old.updates + 1, sizeBytes }
   }
 
-  async #storePage(bytes: Uint8Array, overwrites: boolean): Promise<Digest> {
+  async #storePage(bytes: Uint8Array, overwrites = false): Promise<Digest> {
     const digest = await digestOf(bytes)
-    const isPresent = this.unused.has(digest) || this.#used.has(digest)
-    if (overwrites || !isPresent) await this.#write(digest, bytes)
+    if (overwrites || !this.#isPresent(digest)) await this.#write(digest, bytes)
     this.#options.onProgress?.('records', this.addedBytes)
     return digest
   }
@@ -189,6 +198,10 @@ export class BackupCopy {
     return unreadableBlobs.length + unreadableRecords.length > 0
   }
 
+  /**
+   * Copies each chunk from the first blob in which it is intact. If there is no such blob, all
+   * blobs that contain the chunk are recorded as unreadable.
+   */
   async #copyChunks(missing: readonly MissingChunk[]): Promise<void> {
     const { source, concurrency, signal, onProgress } = this.#options
     const byDigest = Map.groupBy(missing, ({ digest }) => digest)
@@ -219,6 +232,10 @@ export class BackupCopy {
     this.addedBytes += bytes.length
   }
 
+  #isPresent(digest: Digest): boolean {
+    return this.unused.has(digest) || this.#used.has(digest)
+  }
+
   /** Marks an object as referenced, and reports whether the directory contains it. */
   #markUsed(digest: Digest): boolean {
     if (this.unused.delete(digest)) this.#used.add(digest)
@@ -226,8 +243,11 @@ export class BackupCopy {
   }
 }
 
-/** Counts one more backup for a section that has updates; see `UPDATES_MAX`. */
-function aged(section: Section): Section {
+/**
+ * Returns a section for reuse in the next backup. If it has updates, the backup counts towards
+ * `UPDATES_MAX`.
+ */
+function carryOver(section: Section): Section {
   return section.updates === 0 ? section : { ...section, updates: section.updates + 1 }
 }
 

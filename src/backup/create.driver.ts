@@ -83,8 +83,9 @@ export async function createBackup(options: CreateOptions): Promise<CreatedBacku
     return created
   } finally {
     clearInterval(timer)
-    const isComplete = created !== undefined && countUnreadable(created.backup) === 0
-    const endingLease = source.end(start.lease, isComplete ? created?.backup.createdMs : undefined)
+    const backup = created?.backup
+    const isComplete = backup !== undefined && countUnreadable(backup) === 0
+    const endingLease = source.end(start.lease, isComplete ? backup.createdMs : undefined)
     // Failures are ignored: the lease and the lock both expire on their own.
     await Promise.allSettled([endingLease, lock?.release()])
   }
@@ -97,7 +98,7 @@ async function writeBackup(
   options: CreateOptions,
 ): Promise<CreatedBackup> {
   const { source, keyFile, keep } = options
-  const previous = await newestBackup(directory)
+  const previous = await findNewestBackup(directory)
   // Without this check, backups of a new, empty server would cause the lost server's backups to be
   // pruned.
   if (previous !== undefined && previous.origin !== origin) {
@@ -147,7 +148,7 @@ async function writeBackup(
 }
 
 /** Returns the newest backup whose table of contents is intact. */
-async function newestBackup(directory: BackupDirectory): Promise<Backup | undefined> {
+async function findNewestBackup(directory: BackupDirectory): Promise<Backup | undefined> {
   for (const id of (await directory.ids()).reverse()) {
     const backup = await directory.readBackup(id)
     if (backup.ok) return backup.value

@@ -69,7 +69,8 @@ export class BackupDirectory {
   /** Returns the ids of the completed backups, oldest first. */
   async ids(): Promise<string[]> {
     const names = await this.storage.names('backups')
-    const ids = names.filter((name) => name.endsWith('.json')).map((name) => name.slice(0, -5))
+    const files = names.filter((name) => name.endsWith('.json'))
+    const ids = files.map((file) => file.slice(0, -'.json'.length))
     return ids.filter((id) => BACKUP_ID.test(id)).sort()
   }
 
@@ -106,7 +107,7 @@ export class BackupDirectory {
   async listObjects(): Promise<ListedObjects> {
     const objects = { readable: new Set<Digest>(), archived: new Set<Digest>() }
     for await (const { name, isArchived } of this.storage.filesBelow('objects')) {
-      const digest = name.slice(3)
+      const digest = name.slice(name.indexOf('/') + 1)
       if (!isDigest(digest) || objectFile(digest) !== `objects/${name}`) continue
       objects[isArchived ? 'archived' : 'readable'].add(digest)
     }

@@ -13,6 +13,8 @@ import { authenticatedText, type Contents, ControlRecord } from './contents.ts'
 import { backupFailure } from './failure.ts'
 import { unlessMissing, writeSynced } from './files.disk.ts'
 
+const KEY_BYTES = 32
+const KEY_ID_LENGTH = 16
 const NONCE_BYTES = 12
 const TAG_BYTES = 16
 
@@ -24,7 +26,7 @@ export class BackupKey {
 
   private constructor(file: string, bytes: Uint8Array) {
     this.file = file
-    this.id = hex(hmacSha256(bytes, utf8('aether backup key id'))).slice(0, 16)
+    this.id = hex(hmacSha256(bytes, utf8('aether backup key id'))).slice(0, KEY_ID_LENGTH)
     this.#bytes = bytes
   }
 
@@ -43,7 +45,7 @@ export class BackupKey {
 
   /** Generates a key and writes it durably. Rejects if the file exists. */
   static async create(file: string): Promise<BackupKey> {
-    const bytes = randomBytes(32)
+    const bytes = randomBytes(KEY_BYTES)
     makeDirectory(dirname(file))
     await writeSynced(file, `${hex(bytes)}\n`)
     await syncDirectory(dirname(file))

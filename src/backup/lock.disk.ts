@@ -12,7 +12,7 @@ import { AetherError } from '../base/fault.ts'
 import { parseJson } from '../base/json.ts'
 import { backupFailure } from './failure.ts'
 import { codeOf } from './files.disk.ts'
-import type { BackupStorage } from './storage.ts'
+import { type BackupStorage, UUID_NAME } from './storage.ts'
 
 /** Age at which an unrefreshed lock counts as abandoned. Holders refresh twice a minute. */
 const STALE_MS = 300_000
@@ -54,14 +54,14 @@ export class DirectoryLock {
     const self = { host: hostname(), namespace, pid: process.pid }
     const ownFile = `locks/${randomUUID()}`
     const lock = new DirectoryLock(storage, ownFile, JSON.stringify(self))
-    await storage.touch(ownFile, lock.#text, false)
+    await storage.touch(ownFile, lock.#text, { mustExist: false })
     try {
       // Use the storage's clock, which may differ from this machine's clock.
       const nowMs = (await storage.modifiedMs(ownFile)) ?? 0
       for (const name of await storage.names('locks')) {
         const otherFile = `locks/${name}`
-        if (otherFile === ownFile || !/^[0-9a-f-]{36}$/.test(name)) continue
-        await removeStale(storage, otherFile, self, nowMs)
+        if (otherFile === ownFile || !UUID_NAME.test(name)) continue
+        await removeStaleLock(storage, otherFile, self, nowMs)
       }
     } catch (error) {
       await lock.release()
@@ -90,7 +90,7 @@ export class DirectoryLock {
   #rewrite(): Promise<boolean> {
     const startMs = Date.now()
     this.#rewriting ??= this.#storage
-      .touch(this.#file, this.#text, true)
+      .touch(this.#file, this.#text, { mustExist: true })
       .then((isHeld) => {
         if (isHeld) this.#writtenMs = startMs
         return isHeld
@@ -107,7 +107,7 @@ export class DirectoryLock {
 }
 
 /** Removes the lock `file` if it is stale. Rejects if it may still be held. */
-async function removeStale(
+async function removeStaleLock(
   storage: BackupStorage,
   file: string,
   self: Holder,
@@ -118,7 +118,8 @@ async function removeStale(
   const holder = Holder.safeParse(parseJson(new TextDecoder().decode(bytes))).data
   const isLocal = holder?.host === self.host && holder.namespace === self.namespace
   const hasExpired = nowMs - modifiedMs > STALE_MS
-  if (hasExpired || (isLocal && !isRunning(holder.pid))) {
+  const isStale = hasExpired || (isLocal && !isRunning(holder.pid))
+  if (isStale) {
     await storage.remove(file)
     return
   }

@@ -28,6 +28,12 @@ const DELETED = 2
 /** Size of the flags, the four length prefixes and the version. */
 const ENTRY_OVERHEAD_BYTES = 27
 
+/** Maximum size of a space name. */
+const SPACE_BYTES_MAX = 64
+
+/** Maximum UTF-8 bytes per UTF-16 code unit. */
+const UTF8_BYTES_PER_UNIT = 3
+
 export function deletionOf({ space, partitionKey, sortKey }: EntryKey): Entry {
   const empty = { isEventual: false, version: { epoch: 0, seq: 0 }, value: new Uint8Array() }
   return { space, partitionKey, sortKey, ...empty, isDeleted: true }
@@ -131,10 +137,8 @@ function* groupByWrite(entries: readonly Entry[]): Generator<Entry[]> {
   if (write.length > 0) yield write
 }
 
-/**
- * Returns an upper bound for an entry's encoded size. A UTF-16 code unit takes up to three bytes,
- * and the flags, length prefixes, version and space take up to 91.
- */
+/** Returns an upper bound for an entry's encoded size. */
 function encodedBytesMax({ partitionKey, sortKey, value }: Entry): number {
-  return 91 + 3 * (partitionKey.length + sortKey.length) + value.length
+  const keyBytesMax = UTF8_BYTES_PER_UNIT * (partitionKey.length + sortKey.length)
+  return ENTRY_OVERHEAD_BYTES + SPACE_BYTES_MAX + keyBytesMax + value.length
 }

@@ -30,7 +30,8 @@ export async function prune(options: PruneOptions): Promise<Pruned> {
   const others = (await directory.ids()).filter((id) => id !== newest.id).reverse()
   const completeId =
     countUnreadable(newest) === 0 ? newest.id : await findComplete(directory, others)
-  const kept = others.filter((id, index) => index < keep - 1 || id === completeId)
+  const othersToKeep = keep - 1
+  const kept = others.filter((id, index) => index < othersToKeep || id === completeId)
   const removed = others.filter((id) => !kept.includes(id))
   await directory.removeBackups(removed)
   const damage = await excludeReferenced(directory, kept, unused)

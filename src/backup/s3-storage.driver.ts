@@ -2,7 +2,7 @@ import { hash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { concurrently } from '../base/concurrently.ts'
 import type { ObjectStore } from '../storage/s3-client/index.ts'
-import type { BackupStorage, ListedFile } from './storage.ts'
+import type { BackupStorage, ListedFile, TouchOptions } from './storage.ts'
 
 /**
  * Maximum size of an object that is read. It is far larger than any backup file, and limits the
@@ -47,6 +47,7 @@ export class S3Storage implements BackupStorage {
   }
 
   async *filesBelow(folder: string): AsyncGenerator<ListedFile> {
+    // Objects for which the listing does not say whether they are archived need a `stat` call.
     const unchecked: string[] = []
     for await (const { key, isArchived } of this.#store.list(`${folder}/`)) {
       const name = key.slice(folder.length + 1)
@@ -55,8 +56,8 @@ export class S3Storage implements BackupStorage {
     }
     const checked: ListedFile[] = []
     await concurrently(unchecked, STAT_CONCURRENCY, async (name) => {
-      const found = await this.#store.stat(`${folder}/${name}`)
-      if (found !== undefined) checked.push({ name, isArchived: found.isArchived === true })
+      const stats = await this.#store.stat(`${folder}/${name}`)
+      if (stats !== undefined) checked.push({ name, isArchived: stats.isArchived === true })
     })
     yield* checked
   }
@@ -80,7 +81,7 @@ export class S3Storage implements BackupStorage {
 
   async removePartial(): Promise<void> {}
 
-  async touch(file: string, text: string, mustExist: boolean): Promise<boolean> {
+  async touch(file: string, text: string, { mustExist }: TouchOptions): Promise<boolean> {
     await this.#waitForRateLimit(file)
     if (mustExist && (await this.#store.stat(file)) === undefined) return false
     await this.#store.put(file, Buffer.from(text), hash('sha256', text))

@@ -12,8 +12,9 @@ export type StorePage = (bytes: Uint8Array, overwrites: boolean) => Promise<Dige
 const PAGE_BYTES = 1_024 * 1_024
 
 /**
- * Maximum number of keys for which a section is compared with the previous backup. It takes about
- * 100 MB of memory, and is ten times the size of a partition when the server has two million files.
+ * Maximum number of keys for which a section is compared with the previous backup. This many keys
+ * take about 100 MB of memory, and are ten times what a partition has when the server has two
+ * million files.
  */
 const COMPARED_KEYS_MAX = 250_000
 
@@ -38,9 +39,12 @@ export class SectionWriter {
     const reuse = new PageReuse()
     for (const digest of pages) {
       const page = await this.#directory.readPage(digest)
-      if (page.ok) reuse.addOld({ digest, sizeBytes: page.value.sizeBytes }, page.value.entries)
-      // If the same page is written again, it must replace the damaged file.
-      else this.#overwrites = true
+      if (page.ok) {
+        reuse.addOld({ digest, sizeBytes: page.value.sizeBytes }, page.value.entries)
+      } else {
+        // If the same page is written again, it must replace the damaged file.
+        this.#overwrites = true
+      }
       if (reuse.keyCount > COMPARED_KEYS_MAX) return
     }
     this.#reuse = reuse
@@ -62,6 +66,7 @@ export class SectionWriter {
     return { pages: pages.map(({ digest }) => digest), sizeBytes }
   }
 
+  /** Returns the old pages to keep, and rewrites the current entries of the other old pages. */
   async #keepPages(reuse: PageReuse): Promise<readonly StoredPage[]> {
     const { kept, dropped } = reuse.plan()
     for (const old of dropped) {

@@ -5,7 +5,7 @@ import { concurrently } from '../base/concurrently.ts'
 import { makeDirectory } from '../base/directory.disk.ts'
 import { syncDirectory } from '../base/durable-file.disk.ts'
 import { namesIn, unlessMissing, writeSynced } from './files.disk.ts'
-import type { BackupStorage, ListedFile } from './storage.ts'
+import { type BackupStorage, type ListedFile, type TouchOptions, UUID_NAME } from './storage.ts'
 
 /** Folder in which files are written before they are renamed to their final names. */
 export const PARTIAL = 'partial'
@@ -77,11 +77,11 @@ export class DiskStorage implements BackupStorage {
 
   async removePartial(): Promise<void> {
     for (const name of await this.names(PARTIAL)) {
-      if (/^[0-9a-f-]{36}$/.test(name)) await this.remove(`${PARTIAL}/${name}`)
+      if (UUID_NAME.test(name)) await this.remove(`${PARTIAL}/${name}`)
     }
   }
 
-  async touch(file: string, text: string, mustExist: boolean): Promise<boolean> {
+  async touch(file: string, text: string, { mustExist }: TouchOptions): Promise<boolean> {
     const flag = mustExist ? 'r+' : 'wx'
     const written = writeFile(this.#path(file), text, { flag, mode: 0o600 }).then(() => true)
     if (mustExist) return (await unlessMissing(written)) ?? false

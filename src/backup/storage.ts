@@ -27,12 +27,17 @@ export interface BackupStorage {
   /** Removes the leftovers of interrupted writes. The caller must hold the lock. */
   removePartial(): Promise<void>
   /** Writes a small file in place. With `mustExist`, returns false instead of creating the file. */
-  touch(file: string, text: string, mustExist: boolean): Promise<boolean>
+  touch(file: string, text: string, options: TouchOptions): Promise<boolean>
   /** Returns a file's modification time by the storage's clock, or undefined if it is missing. */
   modifiedMs(file: string): Promise<number | undefined>
   /** Aborts the pending requests to a remote store. */
   close(): void
 }
+
+/** Matches the names of lock files and partial files. */
+export const UUID_NAME = /^[0-9a-f-]{36}$/
+
+export type TouchOptions = { readonly mustExist: boolean }
 
 export type ListedFile = {
   /** Path relative to the listed folder: `<subfolder>/<file>`. */

@@ -22,6 +22,7 @@ export class BackupVerifier {
   readonly #directory: BackupDirectory
   readonly #key: BackupKey | undefined
   readonly #onProgress: OnProgress
+  /** The result for each object that has been read: its damage, or undefined if it is intact. */
   readonly #checked = new Map<Digest, Damage | undefined>()
 
   constructor(directory: BackupDirectory, key: BackupKey | undefined, onProgress: OnProgress) {
@@ -31,23 +32,23 @@ export class BackupVerifier {
   }
 
   async verify(id: string): Promise<Verified> {
-    const read = await this.#directory.readBackup(id)
-    if (!read.ok) {
+    const result = await this.#directory.readBackup(id)
+    if (!result.ok) {
       return {
         id,
-        damage: [read.error],
+        damage: [result.error],
         unreadableBlobs: [],
         unreadableRecords: [],
         isKeyChecked: false,
       }
     }
-    const backup = read.value
-    const found = await this.#checkObjects(backup)
+    const backup = result.value
+    const allDamage = await this.#checkObjects(backup)
     const isKeyChecked = this.#key?.id === backup.keyId
     if (isKeyChecked && this.#key?.decrypt(backup) === undefined) {
-      found.push({ file: contentsFile(id), problem: 'damaged' })
+      allDamage.push({ file: contentsFile(id), problem: 'damaged' })
     }
-    const damageByFile = new Map(found.map((each) => [each.file, each]))
+    const damageByFile = new Map(allDamage.map((each) => [each.file, each]))
     const damage = [...damageByFile.values()]
     damage.sort((a, b) => (a.file < b.file ? -1 : 1))
     const { unreadableBlobs, unreadableRecords } = backup
@@ -56,7 +57,8 @@ export class BackupVerifier {
 
   async #checkObjects({ id, sections, unreadableBlobs }: Backup): Promise<Damage[]> {
     const damage: Damage[] = []
-    const objects = new Set(GROUPS.flatMap((group) => sections[group]).flatMap((it) => it.pages))
+    const allSections = GROUPS.flatMap((group) => sections[group])
+    const objects = new Set(allSections.flatMap(({ pages }) => pages))
     await concurrently(sections.blobs, CONCURRENCY, async (section) => {
       const blobs = await this.#directory.readBlobs(section)
       if (!blobs.ok) {
@@ -75,8 +77,8 @@ export class BackupVerifier {
         if (bytes.ok) this.checkedBytes += bytes.value.length
         this.#onProgress(id, this.checkedBytes)
       }
-      const found = this.#checked.get(digest)
-      if (found !== undefined) damage.push(found)
+      const objectDamage = this.#checked.get(digest)
+      if (objectDamage !== undefined) damage.push(objectDamage)
     })
     return damage
   }

@@ -132,7 +132,7 @@ async function requireWritable(backups: BackupDirectory): Promise<void> {
   const probe = `${PARTIAL}/${randomUUID()}`
   try {
     await backups.prepare()
-    await backups.storage.touch(probe, 'aether backup setup', false)
+    await backups.storage.touch(probe, 'aether backup setup', { mustExist: false })
     await backups.storage.remove(probe)
   } catch (cause) {
     if (!isAccessDenied(cause)) throw cause
