@@ -7,5 +7,6 @@ export type BackOff = { readonly firstMs: number; readonly maxMs: number }
  */
 export function backOffMs({ firstMs, maxMs }: BackOff, failures: number): number {
   // The exponent is capped, because a `firstMs` of zero times infinity would be NaN.
-  return Math.min(firstMs * 2 ** Math.min(failures - 1, 64), maxMs)
+  const doublings = Math.min(failures - 1, 64)
+  return Math.min(firstMs * 2 ** doublings, maxMs)
 }

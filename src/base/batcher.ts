@@ -23,11 +23,12 @@ export class Batcher<Item, Output> {
   async add(item: Item): Promise<Output> {
     const batch = this.#waiting ?? { items: [], outputs: Promise.withResolvers() }
     this.#waiting = batch
-    const count = batch.items.push(item)
-    if (count === this.#options.itemsMax) void this.#start(batch)
-    else if (count === 1) void this.#startWhenIdle(batch)
+    const index = batch.items.length
+    batch.items.push(item)
+    if (batch.items.length === this.#options.itemsMax) void this.#start(batch)
+    else if (index === 0) void this.#startWhenIdle(batch)
     const outputs = await batch.outputs.promise
-    return outputs[count - 1] as Output
+    return outputs[index] as Output
   }
 
   async #startWhenIdle(batch: Batch<Item, Output>): Promise<void> {

@@ -38,20 +38,20 @@ export class BinaryWriter {
   #bytes = new Uint8Array(4_096)
 
   uint8(value: number): this {
-    return this.#number(value, 1)
+    return this.#writeNumber(value, 1)
   }
 
   uint16(value: number): this {
-    return this.#number(value, 2)
+    return this.#writeNumber(value, 2)
   }
 
   uint32(value: number): this {
-    return this.#number(value, 4)
+    return this.#writeNumber(value, 4)
   }
 
   /** Writes a 48-bit number, which is large enough for counters that must never wrap. */
   uint48(value: number): this {
-    return this.#number(value, 6)
+    return this.#writeNumber(value, 6)
   }
 
   /**
@@ -60,11 +60,13 @@ export class BinaryWriter {
    */
   sizedText(value: string): this {
     const start = this.size
-    this.size += 4
+    // The encoded length is unknown until the text is written, so its prefix is filled in
+    // afterwards.
+    this.size += LENGTH_PREFIX_BYTES
     this.text(value)
     const end = this.size
     this.size = start
-    this.uint32(end - start - 4)
+    this.uint32(end - start - LENGTH_PREFIX_BYTES)
     this.size = end
     return this
   }
@@ -72,7 +74,8 @@ export class BinaryWriter {
   /** Writes `value` as UTF-8 without a length. Use it only where the length is known otherwise. */
   text(value: string): this {
     this.#reserve(value.length * UTF8_BYTES_PER_UNIT)
-    this.size += this.#writeShortAscii(value) || this.#writeUtf8(value)
+    const asciiBytes = this.#writeShortAscii(value)
+    this.size += asciiBytes > 0 ? asciiBytes : this.#writeUtf8(value)
     return this
   }
 
@@ -113,12 +116,14 @@ export class BinaryWriter {
     return encoder.encodeInto(value, this.#bytes.subarray(this.size)).written
   }
 
-  #number(value: number, size: number): this {
-    const isInRange = Number.isInteger(value) && value >= 0 && value < 2 ** (8 * size)
+  #writeNumber(value: number, size: number): this {
+    const bitCount = 8 * size
+    const isInRange = Number.isInteger(value) && value >= 0 && value < 2 ** bitCount
     assert(isInRange, 'the number does not fit in the given byte count')
     this.#reserve(size)
     let rest = value
     for (let position = this.size + size - 1; position >= this.size; position--) {
+      // The array stores only the lowest byte of `rest`.
       this.#bytes[position] = rest
       rest = Math.floor(rest / 256)
     }
@@ -151,19 +156,19 @@ export class BinaryReader {
   }
 
   uint8(): number {
-    return this.#number(1)
+    return this.#readNumber(1)
   }
 
   uint16(): number {
-    return this.#number(2)
+    return this.#readNumber(2)
   }
 
   uint32(): number {
-    return this.#number(4)
+    return this.#readNumber(4)
   }
 
   uint48(): number {
-    return this.#number(6)
+    return this.#readNumber(6)
   }
 
   sizedText(): string {
@@ -190,9 +195,10 @@ export class BinaryReader {
     return this.#bytes.subarray(start, this.#offset)
   }
 
-  #number(size: number): number {
+  #readNumber(size: number): number {
     let value = 0
-    for (let position = this.#skip(size); position < this.#offset; position++) {
+    const start = this.#skip(size)
+    for (let position = start; position < this.#offset; position++) {
       value = value * 256 + (this.#bytes[position] as number)
     }
     return value
@@ -214,6 +220,7 @@ export class BinaryReader {
  */
 const SHORT_TEXT_LENGTH_MAX = 64
 const ASCII_MAX = 0x7f
+const LENGTH_PREFIX_BYTES = 4
 
 /** Maximum UTF-8 bytes per UTF-16 code unit. A surrogate pair takes four bytes for two units. */
 const UTF8_BYTES_PER_UNIT = 3

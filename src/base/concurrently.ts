@@ -10,15 +10,16 @@ export async function concurrently<T>(
 ): Promise<void> {
   const queue = items[Symbol.iterator]()
   const errors: unknown[] = []
-  const run = async (worker: number) => {
+  const runWorker = async (worker: number) => {
     try {
-      for (let next = queue.next(); !next.done && errors.length === 0; next = queue.next()) {
+      for (let next = queue.next(); !next.done; next = queue.next()) {
+        if (errors.length > 0) return
         await work(next.value, worker)
       }
     } catch (error) {
       errors.push(error)
     }
   }
-  await Promise.all(Array.from({ length: concurrency }, (_, worker) => run(worker)))
+  await Promise.all(Array.from({ length: concurrency }, (_, worker) => runWorker(worker)))
   if (errors.length > 0) throw errors[0]
 }

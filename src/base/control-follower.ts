@@ -62,10 +62,15 @@ export class ControlFollower {
 
   async #followChanges(prefix: string, refresh: Refresh): Promise<void> {
     while (!this.#isClosed) {
-      // A watch that has fallen behind the history rejects. Restart it from the current revision.
-      const change = await this.#changes?.next().catch(() => this.#watch(prefix))
-      if (change?.done === true) return
-      await refresh(change?.value)
+      let next: IteratorResult<ControlChange> | undefined
+      try {
+        next = await this.#changes?.next()
+      } catch {
+        // A watch that has fallen behind the history rejects. Restart it from the current revision.
+        this.#watch(prefix)
+      }
+      if (next?.done === true) return
+      await refresh(next?.value)
     }
   }
 }

@@ -74,7 +74,8 @@ export function cycloneDxHashes({ sha1, sha256 }: Checksums): object[] | undefin
     { alg: 'SHA-256', content: sha256 },
     { alg: 'SHA-1', content: sha1 },
   ]
-  return sha1 || sha256 ? all.filter(({ content }) => content) : undefined
+  const present = all.filter(({ content }) => content)
+  return present.length > 0 ? present : undefined
 }
 
 /**
@@ -83,8 +84,10 @@ export function cycloneDxHashes({ sha1, sha256 }: Checksums): object[] | undefin
  */
 function licenceChoice(licences: readonly Licence[]): object[] {
   const ids = [...new Set(licences.map(({ spdx }) => spdx))]
-  const hasException = ids.some((id) => id?.includes(' '))
-  if (hasException && !ids.includes(undefined)) return [{ expression: ids.join(' OR ') }]
+  // An SPDX value with a space, such as `GPL-2.0-only WITH Classpath-exception-2.0`, is not an id.
+  const hasExpression = ids.some((id) => id?.includes(' '))
+  const areAllIdentified = !ids.includes(undefined)
+  if (hasExpression && areAllIdentified) return [{ expression: ids.join(' OR ') }]
   return licences.map(({ name, url, spdx }) => {
     const isId = spdx !== undefined && !spdx.includes(' ')
     if (isId) return { license: { id: spdx, url } }

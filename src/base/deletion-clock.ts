@@ -52,6 +52,7 @@ export class ExtrapolatedClock implements DeletionClock {
     this.#latest = { reading, atMs: this.#monotonic.nowMs() }
   }
 
+  /** Returns 0 until a reading has a reached time. */
   reachedMs(): number {
     if (this.#latest === undefined || this.#latest.reading.reachedMs === 0) return 0
     const { reading, atMs } = this.#latest
@@ -63,7 +64,8 @@ export class ExtrapolatedClock implements DeletionClock {
     if (this.#latest === undefined) return wallMs
     const { reading, atMs } = this.#latest
     const elapsedMs = Math.floor(this.#monotonic.nowMs() - atMs)
-    const hasJumped = Math.abs(wallMs - reading.wallMs - elapsedMs) > CLOCK_TOLERANCE_MS
+    const expectedWallMs = reading.wallMs + elapsedMs
+    const hasJumped = Math.abs(wallMs - expectedWallMs) > CLOCK_TOLERANCE_MS
     // The wall clock may be right, since the monotonic clock stops while a machine is suspended.
     if (hasJumped) return Math.max(wallMs, reading.stampMs + elapsedMs)
     return wallMs + reading.stampMs - reading.wallMs

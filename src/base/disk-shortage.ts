@@ -10,14 +10,17 @@ const UNMEASURED_DISK: DiskSpace = {
   totalBytes: Number.MAX_SAFE_INTEGER,
 }
 
-/** Returns the free space below which the store rejects uploads. */
+/**
+ * Returns the free space below which the store rejects uploads: 512 MiB, or a quarter of a small
+ * disk.
+ */
 export function uploadFloorBytes({ totalBytes }: DiskSpace): number {
   return Math.min(totalBytes * 0.25, 512 * MiB)
 }
 
 /**
  * Returns how many more bytes should be free. The target is 5% of the disk or 5 GiB, whichever is
- * less, but always well above the level at which uploads are rejected.
+ * less, but at least 1.5 times the level at which uploads are rejected.
  */
 export function bytesToFree(space: DiskSpace): number {
   const preferredBytes = Math.min(space.totalBytes * 0.05, 5_120 * MiB)
@@ -26,8 +29,9 @@ export function bytesToFree(space: DiskSpace): number {
 }
 
 /**
- * Returns the median disk: a majority of the members is at least this short of space. While only a
- * minority is short, the other members take over their partitions and can receive their data.
+ * Returns the median disk: a majority of the members is at least this short of space. A shortage on
+ * a minority is ignored, because the other members can take over those members' partitions and
+ * data.
  */
 export function majorityDisk(disks: readonly (DiskSpace | undefined)[]): DiskSpace {
   const fullestFirst = disks

@@ -22,19 +22,20 @@ export function formParts(
     parts.write({ name, content, isTruncated: valueTruncated })
   })
   form.on('file', (name, content, { filename }) => {
-    // A reader receives the error itself. Without a reader, the error must not crash the process.
+    // A consumer of the file receives the error from the stream. If there is no consumer, the error
+    // must not crash the process.
     content.on('error', () => {})
     parts.write({ name, content, fileName: filename })
   })
   form.on('finish', () => parts.end())
   form.on('error', (cause) => parts.destroy(cause as Error))
-  // The form may fail after its reader has stopped, which must not crash the process either.
+  // The form may fail after its consumer has stopped, which must not crash the process either.
   parts.on('error', () => {})
-  pipeline(copiesOf(body), form, () => {})
+  pipeline(copyPieces(body), form, () => {})
   return parts
 }
 
 /** Copies each piece, because the parser retains pieces after their memory is reused. */
-async function* copiesOf(body: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
+async function* copyPieces(body: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
   for await (const piece of body) yield Buffer.from(piece)
 }

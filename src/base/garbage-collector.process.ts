@@ -6,25 +6,25 @@ import { trimMalloc } from './malloc.process.ts'
  * Interval of the idle check. Not a multiple of a second, so that some checks fall between periodic
  * jobs.
  */
-const CHECK_MS = 2_300
+const CHECK_INTERVAL_MS = 2_300
 
 /**
  * CPU time below which an interval counts as idle: 5%, which is more than a cluster's periodic jobs
  * use.
  */
-const IDLE_CPU_MS_PER_CHECK = CHECK_MS / 20
+const IDLE_CPU_MS_PER_CHECK = CHECK_INTERVAL_MS / 20
 
 /**
  * Idle checks before memory is released: about 15 s. During shorter pauses, such as within a build,
  * the memory is kept for the next requests.
  */
-const IDLE_CHECKS = 6
+const IDLE_CHECKS_MIN = 6
 
 /**
  * Idle checks between two `malloc` trims. The trim is repeated because V8 frees old buffers at
  * unpredictable times.
  */
-const TRIM_CHECKS = 4
+const CHECKS_PER_TRIM = 4
 
 /**
  * Delay between two minor collections. V8 shrinks the young generation if less than 1 MB per second
@@ -33,8 +33,8 @@ const TRIM_CHECKS = 4
 const QUIET_MS = 500
 
 /**
- * Size up to which the young generation counts as shrunk. Its actual size is then about half of
- * this.
+ * Size up to which the young generation counts as shrunk. A shrunk young generation has about half
+ * this size.
  */
 const YOUNG_BYTES_AT_REST = 4 * 1_024 ** 2
 
@@ -65,16 +65,16 @@ export function releaseMemoryWhenIdle({ isHeapSmall } = { isHeapSmall: false }):
     idleChecks = isIdle ? idleChecks + 1 : 0
     cpuMsBefore = cpuMs
     if (isHeapSmall) limitHeapGrowth()
-    if (idleChecks < IDLE_CHECKS) return
+    if (idleChecks < IDLE_CHECKS_MIN) return
     if (isHeapSmall && heapBytes() > heapBytesAtRest + HEAP_GROWTH_BYTES_MAX) {
       runCollector('major', 'last-resort')
       heapBytesAtRest = heapBytes()
     }
-    if (idleChecks % TRIM_CHECKS === 0) trimMalloc()
+    if (idleChecks % CHECKS_PER_TRIM === 0) trimMalloc()
     if (youngBytes() <= YOUNG_BYTES_AT_REST) return
     runCollector('minor')
     setTimeout(() => runCollector('minor'), QUIET_MS).unref()
-  }, CHECK_MS).unref()
+  }, CHECK_INTERVAL_MS).unref()
 }
 
 /**
@@ -105,12 +105,14 @@ let growthPercent = 0
  */
 function limitHeapGrowth(): void {
   const sizeBytes = heapBytes()
-  const limit = Math.max(GROWTH_PERCENT_MIN, Math.round((100 * BUSY_GROWTH_BYTES) / sizeBytes))
-  const percent = sizeBytes > UNLIMITED_HEAP_BYTES ? limit : 0
+  const busyGrowthPercent = Math.round((100 * BUSY_GROWTH_BYTES) / sizeBytes)
+  const limitPercent = Math.max(GROWTH_PERCENT_MIN, busyGrowthPercent)
+  const percent = sizeBytes > UNLIMITED_HEAP_BYTES ? limitPercent : 0
   if (percent !== growthPercent) setFlagsFromString(`--heap-growing-percent=${percent}`)
   growthPercent = percent
 }
 
+/** Returns the size of the heap without the young generation. */
 function heapBytes(): number {
   return getHeapStatistics().total_physical_size - youngBytes()
 }

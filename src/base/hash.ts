@@ -45,13 +45,16 @@ export function shortMac(key: Uint8Array, ...parts: readonly Uint8Array[]): Uint
     macInput.set(part, size)
     size += part.length
   }
-  return hash('sha256', macInput.subarray(0, size), 'buffer').subarray(0, 16)
+  return hash('sha256', macInput.subarray(0, size), 'buffer').subarray(0, SHORT_MAC_OUTPUT_BYTES)
 }
 
 /** Input limit of `shortMac`. For longer inputs, a GMAC is faster. */
 export const SHORT_MAC_BYTES_MAX = 8 * 1_024
 
-const macInput = new Uint8Array(32 + SHORT_MAC_BYTES_MAX)
+const KEY_BYTES = 32
+const SHORT_MAC_OUTPUT_BYTES = 16
+
+const macInput = new Uint8Array(KEY_BYTES + SHORT_MAC_BYTES_MAX)
 
 /**
  * Returns the CRC-32 (ISO 3309) of `bytes`, continuing from `previous`. It detects accidental
@@ -71,5 +74,5 @@ export function fastChecksum(bytes: Uint8Array): number {
   return ((a << 24) | (b << 16) | (c << 8) | d) >>> 0
 }
 
-const CHECKSUM_KEY = new Uint8Array(32)
+const CHECKSUM_KEY = new Uint8Array(KEY_BYTES)
 const CHECKSUM_NONCE = new Uint8Array(12)

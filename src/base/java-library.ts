@@ -4,6 +4,7 @@ export const JAVA_LIBRARY = {
   artifactId: 'aether-slice',
   /** Path of the artifact in a Maven repository. */
   directory: 'dev/aether/aether-slice',
+  /** The oldest Java version that the library supports. */
   javaLeast: 17,
 } as const
 

@@ -54,6 +54,12 @@ const ERROR_LENGTH_MAX = 300
 
 const DEFAULT_BACK_OFF: BackOff = { firstMs: 1_000, maxMs: 60_000 }
 
+/**
+ * Fraction of an interval within which an upcoming run is skipped. A timer may fire slightly early,
+ * and the job would otherwise run twice in a row.
+ */
+const EARLY_TIMER_TOLERANCE = 0.1
+
 /** The jobs of a node or service. */
 export class Jobs {
   readonly #options: JobsOptions
@@ -89,17 +95,17 @@ export type { Job }
 class Job {
   readonly #options: JobOptions
   readonly #host: JobsOptions
-  readonly #started: Set<Job>
+  readonly #startedJobs: Set<Job>
   readonly #closing = new AbortController()
   #status: JobStatus
   #dueMs = Infinity
   #timer: Timer | undefined
   #running: Promise<void> | undefined
 
-  constructor(options: JobOptions, host: JobsOptions, started: Set<Job>) {
+  constructor(options: JobOptions, host: JobsOptions, startedJobs: Set<Job>) {
     this.#options = options
     this.#host = host
-    this.#started = started
+    this.#startedJobs = startedJobs
     this.#status = { name: options.name, failures: 0, consecutiveFailures: 0 }
   }
 
@@ -112,7 +118,7 @@ class Job {
    * waits to be woken.
    */
   start(delayMs = this.#options.intervalMs ?? Infinity): this {
-    if (!this.#closing.signal.aborted) this.#started.add(this)
+    if (!this.#closing.signal.aborted) this.#startedJobs.add(this)
     this.wake(delayMs)
     return this
   }
@@ -123,7 +129,8 @@ class Job {
    */
   wake(delayMs = 0): void {
     const isBackingOff = this.#status.consecutiveFailures > 0 && this.#options.backOff !== 'none'
-    if (!isBackingOff || this.#running) this.#schedule(delayMs)
+    if (isBackingOff && this.#running === undefined) return
+    this.#schedule(delayMs)
   }
 
   /** Stops the job, and resolves when the current run has finished. */
@@ -131,13 +138,13 @@ class Job {
     this.#closing.abort()
     this.#timer?.cancel()
     await this.#running
-    this.#started.delete(this)
+    this.#startedJobs.delete(this)
   }
 
   #schedule(delayMs: number): void {
     const { clock } = this.#host
     const dueMs = clock.nowMs() + delayMs
-    const isActive = this.#started.has(this) && !this.#closing.signal.aborted
+    const isActive = this.#startedJobs.has(this) && !this.#closing.signal.aborted
     if (!isActive || dueMs >= this.#dueMs) return
     this.#dueMs = dueMs
     if (this.#running) return
@@ -180,6 +187,7 @@ class Job {
   async #attempt(): Promise<string | undefined> {
     try {
       const result = await this.#options.run(this.#closing.signal)
+      // A `run` function that is declared as void may return any value, which counts as success.
       if (result?.ok !== false) return undefined
       return 'reason' in result.error ? result.error.reason : result.error.detail
     } catch (cause) {
@@ -190,10 +198,10 @@ class Job {
 
 /**
  * Returns the delay until the next multiple of the interval, so that the jobs of a process share
- * their wake-ups. A multiple that is less than a tenth of the interval away is skipped, since
- * timers may fire slightly early.
+ * their wake-ups.
  */
 function untilNextRunMs(intervalMs: number | undefined, nowMs: number): number {
   if (intervalMs === undefined) return Infinity
-  return Math.floor(nowMs / intervalMs + 1.1) * intervalMs - nowMs
+  const nextMultiple = Math.floor(nowMs / intervalMs + (1 + EARLY_TIMER_TOLERANCE))
+  return nextMultiple * intervalMs - nowMs
 }

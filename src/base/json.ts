@@ -11,7 +11,7 @@ export function parseJson(source: string | Uint8Array): unknown {
 
 /**
  * Parses a JSON object. Returns undefined for invalid input, `null`, a string, a number or a
- * boolean.
+ * boolean. An array becomes an object whose keys are the indexes.
  */
 export function parseJsonObject(source: string): Readonly<Record<string, unknown>> | undefined {
   const value = parseJson(source)

@@ -47,7 +47,8 @@ export class Pace {
 
   /** Resolves when background work may continue. Call it between steps of a few milliseconds. */
   pause(): Promise<void> {
-    if (this.#loop.nowMs() - this.#resumedMs >= WORK_MS) this.#paused ??= this.#waitUntilIdle()
+    const workedMs = this.#loop.nowMs() - this.#resumedMs
+    if (workedMs >= WORK_MS) this.#paused ??= this.#waitUntilIdle()
     return this.#paused ?? this.#loop.nextTurn()
   }
 

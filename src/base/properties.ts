@@ -6,7 +6,8 @@ export function parseProperties(bytes: Uint8Array): ReadonlyMap<string, string> 
   const entries = new Map<string, string>()
   for (const line of logicalLines(text)) {
     const joined = line.replace(LINE_END, '$1')
-    if (/^\s*(?:[#!]|$)/.test(joined)) continue
+    const isCommentOrBlank = /^\s*(?:[#!]|$)/.test(joined)
+    if (isCommentOrBlank) continue
     const [, key = '', value = ''] = ENTRY.exec(joined) ?? []
     entries.set(decodeEscapes(key), decodeEscapes(value))
   }
@@ -24,6 +25,10 @@ export function logicalLines(text: string): readonly string[] {
 /** UTF-8 byte order mark, which some Windows editors add. */
 const BYTE_ORDER_MARK = /^\xef\xbb\xbf/
 
+/**
+ * Matches one comment or entry with its indentation and line ending. In an entry, a backslash
+ * escapes the next character, which may be a line ending.
+ */
 const LOGICAL_LINE = /[ \t\f]*(?:[#!][^\r\n]*|(?:\\(?:\r\n|[\s\S]|$)|[^\\\r\n])*)(?:\r\n?|\n|$)/g
 
 /**

@@ -13,11 +13,14 @@ export function parseBytes(text: string | number): number | undefined {
 
 /** Formats a size such as `1.5 GB`. A KB has 1,024 bytes. */
 export function showBytes(bytes: number): string {
-  const power = bytes < 1 ? 0 : Math.min(4, Math.floor(Math.log(bytes) / Math.log(1_024)))
+  const magnitude = bytes < 1 ? 0 : Math.floor(Math.log(bytes) / Math.log(1_024))
+  const power = Math.min(magnitude, BYTE_UNITS.length - 1)
   const size = bytes / 1_024 ** power
   const digits = power > 0 && size < 10 ? size.toFixed(1) : size.toFixed(0)
-  return `${digits} ${['B', 'KB', 'MB', 'GB', 'TB'][power]}`
+  return `${digits} ${BYTE_UNITS[power]}`
 }
+
+const BYTE_UNITS = ['B', 'KB', 'MB', 'GB', 'TB']
 
 /**
  * Parses a duration such as `30s`, `500ms`, `2m`, `1h`, `7d`, `4w`, `1y` or a number of seconds.
@@ -28,7 +31,8 @@ export function parseDuration(text: string | number): number | undefined {
   const [, digits = '', unit = ''] =
     /^(\d+(?:\.\d+)?)\s*(ms|min|[smhdwy])$/i.exec(text.trim()) ?? []
   const factor = UNITS_MS[unit.toLowerCase()]
-  const ms = Math.round(Number(digits) * (factor ?? 0))
+  if (factor === undefined) return undefined
+  const ms = Math.round(Number(digits) * factor)
   return ms > 0 ? ms : undefined
 }
 

@@ -53,7 +53,10 @@ const UPSTREAM_CAUSES = [
 
 /** Returns the cause of a failed request to an upstream. */
 export function releasedUpstreamCause(reason: string) {
-  return UPSTREAM_CAUSES.find(([pattern]) => pattern.test(reason))?.[1] ?? 'other'
+  for (const [pattern, cause] of UPSTREAM_CAUSES) {
+    if (pattern.test(reason)) return cause
+  }
+  return 'other'
 }
 
 /** Returns the kind of a stored autoscaler decision that left the instance count unchanged. */

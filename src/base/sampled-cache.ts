@@ -11,13 +11,15 @@ type Slot<Value> = {
   readonly key: string
   readonly value: Value
   weight: Weight
+  /** The cache's access count at the entry's latest use. */
   usedAt: number
+  /** Position in the cache's array of slots. */
   index: number
 }
 
 /**
- * Entries sampled per eviction. More would find better victims, but approach the weakness of an LRU
- * cache.
+ * Entries sampled per eviction. A larger sample would choose better entries to evict, but would
+ * behave more like an LRU cache.
  */
 const CANDIDATES = 3
 
@@ -67,6 +69,7 @@ export class SampledCache<Value> {
   delete(key: string): void {
     const slot = this.#byKey.get(key)
     if (slot === undefined) return
+    // Fill the gap with the last slot, so that the array stays dense for sampling.
     const last = this.#slots.pop()
     if (last !== undefined && last !== slot) {
       last.index = slot.index
@@ -88,7 +91,8 @@ export class SampledCache<Value> {
   }
 
   #worth({ weight, usedAt }: Slot<Value>): number {
-    return weight.cost / weight.size / (1 + this.#accessCount - usedAt)
+    const age = 1 + this.#accessCount - usedAt
+    return weight.cost / weight.size / age
   }
 
   /**

@@ -26,9 +26,10 @@ export class Semaphore {
     try {
       return await work()
     } finally {
-      const next = this.#waiting.shift()
-      if (next === undefined) this.#runningCount--
-      else next()
+      // A waiting task takes over the permit, so the count stays the same.
+      const grantNext = this.#waiting.shift()
+      if (grantNext === undefined) this.#runningCount--
+      else grantNext()
     }
   }
 

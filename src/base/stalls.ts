@@ -1,4 +1,6 @@
-/** A node's stalls during the last minute: the times at which its event loop was held up. */
+/**
+ * A node's stalls during the last minute. A stall is a period in which its event loop was blocked.
+ */
 export type Stalls = {
   readonly count: number
   readonly totalMs: number
@@ -11,7 +13,10 @@ export const STALL_MS = 500
 /** Time for which a stall is reported. */
 export const STALL_WINDOW_MS = 60_000
 
-/** Time lost to stalls that matters. A single stall of this length can cause a failover. */
+/**
+ * Total stall time from which a node counts as starved. A single stall of this length can cause a
+ * failover.
+ */
 export const HARMFUL_STALL_MS = 2_000
 
 /** Reports whether a node has lost so much time that further stalls must be expected. */

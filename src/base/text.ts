@@ -10,15 +10,13 @@ export function errorMessage(cause: unknown): string {
 
 /** Returns the message and stack trace of a thrown value, for logging a bug. */
 export function errorStack(cause: unknown): string {
-  return (cause instanceof Error && cause.stack) || String(cause)
+  return cause instanceof Error && cause.stack ? cause.stack : String(cause)
 }
 
-/**
- * Splits a comma-separated list, trimming items and dropping empty items: `a, b,` gives `['a',
- * 'b']`.
- */
+/** Splits a comma-separated list, trims the items, and drops the empty items. */
 export function splitList(text: string): string[] {
-  return text.split(',').flatMap((item) => item.trim() || [])
+  const items = text.split(',').map((item) => item.trim())
+  return items.filter((item) => item !== '')
 }
 
 /** Compares strings by UTF-16 code units, which gives the same order in every locale. */

@@ -1,6 +1,6 @@
 /**
- * Like `Date.parse`, but returns NaN for an ISO date that is not in the calendar. `Date.parse`
- * reads 2026-02-30 as 2 March.
+ * Parses a timestamp like `Date.parse`, but returns NaN for an ISO date that is not in the
+ * calendar. `Date.parse` reads 2026-02-30 as 2 March.
  */
 export function parseTimestamp(text: string): number {
   const [, date, day] = /^(\d{4}-\d\d-(\d\d))/.exec(text) ?? []

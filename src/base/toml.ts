@@ -30,7 +30,8 @@ export class TomlFile {
     }
     const file = TomlFile.#parse(text)
     // Only a file that fails to parse is repaired: valid TOML is never reinterpreted.
-    const normalized = file.ok ? text : normalizeSyntax(text)
+    if (file.ok) return file
+    const normalized = normalizeSyntax(text)
     return normalized === text ? file : TomlFile.#parse(normalized)
   }
 
@@ -41,8 +42,8 @@ export class TomlFile {
   lineOf(path: readonly PropertyKey[]): number {
     let arrayHeaders = ''
     let header = ''
-    let found = { depth: 0, line: 1 }
-    for (const { line, text } of statementsOf(this.text)) {
+    let closest = { depth: 0, line: 1 }
+    for (const { line, text } of splitStatements(this.text)) {
       const isArray = text.trimStart().startsWith('[[')
       const isHeader = text.trimStart().startsWith('[')
       // Earlier array headers are kept, because they determine a table's index in its array.
@@ -50,27 +51,28 @@ export class TomlFile {
       if (isHeader) header = isArray ? '' : text
       const pair = isHeader ? '' : text
       const depth = depthOf(parse(arrayHeaders + header + pair), path)
-      if (depth > found.depth) found = { depth, line }
+      if (depth > closest.depth) closest = { depth, line }
       if (depth === path.length) break
     }
-    return found.line
+    return closest.line
   }
 
   /**
    * Returns the text without the top-level keys and sections for which `isDropped` returns true.
    */
   textWithout(isDropped: (key: string) => boolean): string {
-    const dropped = new Set<number>()
+    const droppedLines = new Set<number>()
     let section: string | undefined
-    for (const { line, text } of statementsOf(this.text)) {
+    for (const { line, text } of splitStatements(this.text)) {
       const [key = ''] = Object.keys(parse(text))
       if (text.trimStart().startsWith('[')) section = key
       if (!isDropped(section ?? key)) continue
-      for (const offset of text.trimEnd().split('\n').keys()) dropped.add(line - 1 + offset)
+      const lineCount = text.trimEnd().split('\n').length
+      for (let offset = 0; offset < lineCount; offset++) droppedLines.add(line + offset)
     }
     return this.text
       .split('\n')
-      .filter((_, index) => !dropped.has(index))
+      .filter((_, index) => !droppedLines.has(index + 1))
       .join('\n')
   }
 
@@ -80,7 +82,7 @@ export class TomlFile {
     } catch (cause) {
       if (!(cause instanceof TomlError)) throw cause
       const [summary = '', ...rest] = cause.message.trimEnd().split('\n')
-      const hint = HINTS.find(([suffix]) => summary.endsWith(suffix))?.[1] ?? ''
+      const [, hint = ''] = HINTS.find(([suffix]) => summary.endsWith(suffix)) ?? []
       return err({ line: cause.line, detail: [summary + hint, ...rest].join('\n') })
     }
   }
@@ -91,7 +93,7 @@ export function formatToml(table: Readonly<Record<string, unknown>>): string {
   return stringify(table).trim()
 }
 
-/** Hints for the usual cause of a parser error, by the ending of its message. */
+/** Hints for the usual cause of an error from the TOML library, by the ending of its message. */
 const HINTS = [
   ['invalid value', ': put text in quotes'],
   [
@@ -105,6 +107,11 @@ const STRING = `"""[^]*?"""|'''[^]*?'''|"(?:\\\\.|[^"\\\\\\n])*"|'[^'\\n]*'`
 const DOUBLE_QUOTES = '"“”„‟'
 const SINGLE_QUOTES = "'‘’‚‛"
 
+const DOUBLE_QUOTED = `[${DOUBLE_QUOTES}]([^${DOUBLE_QUOTES}\\n]*)[${DOUBLE_QUOTES}]`
+const SINGLE_QUOTED = `[${SINGLE_QUOTES}]([^${SINGLE_QUOTES}\\n]*)[${SINGLE_QUOTES}]`
+const ZERO_WIDTH_SPACE = '\u200b'
+const NONSTANDARD_SPACE = `[^\\S\\n\\t ]|${ZERO_WIDTH_SPACE}`
+const CAPITALIZED_BOOLEAN = '\\b(?:True|False|TRUE|FALSE)\\b'
 const STRING_OR_COMMENT = new RegExp(`${STRING}|${COMMENT}`, 'g')
 
 /**
@@ -122,7 +129,7 @@ function withoutComments(text: string): string {
  * valid strings and comments, so that their content is skipped.
  */
 const NONSTANDARD_SYNTAX = new RegExp(
-  `${STRING}|${COMMENT}|[${DOUBLE_QUOTES}]([^${DOUBLE_QUOTES}\\n]*)[${DOUBLE_QUOTES}]|[${SINGLE_QUOTES}]([^${SINGLE_QUOTES}\\n]*)[${SINGLE_QUOTES}]|[^\\S\\n\\t ]|\\u200b|\\b(?:True|False|TRUE|FALSE)\\b`,
+  [STRING, COMMENT, DOUBLE_QUOTED, SINGLE_QUOTED, NONSTANDARD_SPACE, CAPITALIZED_BOOLEAN].join('|'),
   'g',
 )
 
@@ -130,8 +137,10 @@ function normalizeSyntax(text: string): string {
   return text.replace(NONSTANDARD_SYNTAX, (part, inDouble?: string, inSingle?: string) => {
     if (inDouble !== undefined) return `"${inDouble}"`
     if (inSingle !== undefined) return `'${inSingle}'`
-    if (/^[a-z]/i.test(part)) return part.toLowerCase()
-    return part.trim() === '' || part === '\u200b' ? ' ' : part
+    const isBoolean = /^[a-z]/i.test(part)
+    if (isBoolean) return part.toLowerCase()
+    const isSpace = part.trim() === '' || part === ZERO_WIDTH_SPACE
+    return isSpace ? ' ' : part
   })
 }
 
@@ -141,7 +150,7 @@ type Statement = { readonly line: number; readonly text: string }
  * Yields the headers and key-value pairs of valid TOML. A statement may span lines, and ends at the
  * first line with which it parses.
  */
-function* statementsOf(text: string): Generator<Statement> {
+function* splitStatements(text: string): Generator<Statement> {
   let pending: Statement | undefined
   for (const [index, line] of text.split('\n').entries()) {
     const firstLine = pending?.line ?? index + 1

@@ -7,6 +7,9 @@ export type Unexpanded = {
   readonly sentence: string
 }
 
+/**
+ * Matches `${NAME}`, `${NAME:…}` and `${env.NAME}`, and `$NAME` as a whole word or path segment.
+ */
 const VARIABLE = /\$\{(?:env\.)?[a-z_]\w*(?=[:}])|(?<![^\s/])\$[A-Z][A-Z0-9_]+(?![^\s/])/i
 
 /** Searches a TOML value recursively, including all nested tables and arrays. */
@@ -19,7 +22,8 @@ export function findUnexpanded(value: unknown, path: readonly PropertyKey[] = []
   const name = snakeCase(String(lastNamedKey))
   const prefix = `${name} is used literally`
   if (VARIABLE.test(value)) return [{ path, sentence: `${prefix}: variables are not expanded` }]
-  if (value.startsWith('~/'))
+  if (value.startsWith('~/')) {
     return [{ path, sentence: `${prefix}: ~ is not expanded to the home directory` }]
+  }
   return []
 }

@@ -31,6 +31,42 @@ export const TAIL_BYTES = END_64.bytes + END_64.locatorBytes + END.bytes + 0xfff
 
 /** Marker in a 32-bit field whose actual value is in the zip64 extra field. */
 const ZIP_64_MARKER = 0xffffffff
+const ZIP_64_EXTRA_ID = 1
+const EXTRA_HEADER_BYTES = 4
+const UINT64_BYTES = 8
+
+const ENCRYPTED_FLAG = 1
+const DESCRIPTOR_FLAG = 8
+const METHOD_STORED = 0
+const METHOD_DEFLATED = 8
+
+/** Field offsets in the end record and in the zip64 end record. */
+const END_FIELD = { directoryBytes: 12, directoryStart: 16 }
+const END_64_FIELD = { directoryBytes: 40, directoryStart: 48 }
+
+/** Field offsets in a central directory record. */
+const ENTRY_FIELD = {
+  flags: 8,
+  method: 10,
+  crc32: 16,
+  storedBytes: 20,
+  sizeBytes: 24,
+  nameBytes: 28,
+  extraBytes: 30,
+  commentBytes: 32,
+  offset: 42,
+}
+
+/** Field offsets in a local header. */
+const LOCAL_FIELD = {
+  flags: 6,
+  method: 8,
+  crc32: 14,
+  storedBytes: 18,
+  sizeBytes: 22,
+  nameBytes: 26,
+  extraBytes: 28,
+}
 
 /**
  * Locates the central directory from `tail`, the last bytes of a file of `sizeBytes`. Returns
@@ -41,18 +77,33 @@ export function locateDirectory(
   sizeBytes: number,
 ): DirectoryLocation | undefined {
   const view = viewOf(tail)
+  const tailStart = sizeBytes - tail.length
   const searchStart = Math.max(0, tail.length - TAIL_BYTES)
   for (let position = tail.length - END.bytes; position >= searchStart; position--) {
-    if (view.getUint32(position, true) !== END.signature) continue
-    const position64 = position - END_64.locatorBytes - END_64.bytes
-    const is64 = position64 >= 0 && view.getUint32(position64, true) === END_64.signature
-    const length = is64 ? uint64(view, position64 + 40) : view.getUint32(position + 12, true)
-    const recordedStart = is64 ? uint64(view, position64 + 48) : view.getUint32(position + 16, true)
-    const end = sizeBytes - tail.length + (is64 ? position64 : position)
-    const start = end - length
-    if (start >= recordedStart) return { start, end, prefix: start - recordedStart }
+    if (uint32(view, position) !== END.signature) continue
+    const record = readEndRecord(view, position)
+    const end = tailStart + record.position
+    const start = end - record.directoryBytes
+    if (start >= record.directoryStart) return { start, end, prefix: start - record.directoryStart }
   }
   return undefined
+}
+
+/** Reads the end record at `position`, or the zip64 end record if one precedes it. */
+function readEndRecord(view: DataView, position: number) {
+  const position64 = position - END_64.locatorBytes - END_64.bytes
+  if (position64 >= 0 && uint32(view, position64) === END_64.signature) {
+    return {
+      position: position64,
+      directoryBytes: uint64(view, position64 + END_64_FIELD.directoryBytes),
+      directoryStart: uint64(view, position64 + END_64_FIELD.directoryStart),
+    }
+  }
+  return {
+    position,
+    directoryBytes: uint32(view, position + END_FIELD.directoryBytes),
+    directoryStart: uint32(view, position + END_FIELD.directoryStart),
+  }
 }
 
 /** A central directory record or a local header. `length` is the size of the record itself. */
@@ -64,21 +115,22 @@ export type ZipRecord = { readonly name: string; readonly entry: ZipEntry; reado
  */
 export function parseDirectoryRecord(bytes: Uint8Array, prefix: number): ZipRecord | undefined {
   const view = viewOf(bytes)
-  if (bytes.length < ENTRY.bytes || view.getUint32(0, true) !== ENTRY.signature) return undefined
-  const extra = ENTRY.bytes + view.getUint16(28, true)
-  const comment = extra + view.getUint16(30, true)
-  const length = comment + view.getUint16(32, true)
+  if (bytes.length < ENTRY.bytes || uint32(view, 0) !== ENTRY.signature) return undefined
+  const extraStart = ENTRY.bytes + uint16(view, ENTRY_FIELD.nameBytes)
+  const commentStart = extraStart + uint16(view, ENTRY_FIELD.extraBytes)
+  const length = commentStart + uint16(view, ENTRY_FIELD.commentBytes)
   if (length > bytes.length) return undefined
+  const fields = [ENTRY_FIELD.sizeBytes, ENTRY_FIELD.storedBytes, ENTRY_FIELD.offset]
   const [sizeBytes = 0, storedBytes = 0, offset = 0] = readFields(
     view,
-    [24, 20, 42],
-    extra,
-    comment,
+    fields,
+    extraStart,
+    commentStart,
   )
-  const method = methodOf(view.getUint16(8, true), view.getUint16(10, true))
-  const crc32 = view.getUint32(16, true)
+  const method = methodOf(uint16(view, ENTRY_FIELD.flags), uint16(view, ENTRY_FIELD.method))
+  const crc32 = uint32(view, ENTRY_FIELD.crc32)
   const entry = { offset: offset + prefix, storedBytes, sizeBytes, crc32, method }
-  return { name: decodeName(bytes.subarray(ENTRY.bytes, extra)), entry, length }
+  return { name: decodeName(bytes.subarray(ENTRY.bytes, extraStart)), entry, length }
 }
 
 /**
@@ -94,13 +146,15 @@ export function parseLocalHeader(bytes: Uint8Array): LocalHeader | undefined {
   const length = localHeaderLength(bytes)
   if (length === undefined || length > bytes.length) return undefined
   const view = viewOf(bytes)
-  const extra = LOCAL_HEADER.bytes + view.getUint16(26, true)
-  const [sizeBytes = 0, storedBytes = 0] = readFields(view, [22, 18], extra, length)
-  const flags = view.getUint16(6, true)
-  const method = methodOf(flags, view.getUint16(8, true))
-  const entry = { offset: 0, storedBytes, sizeBytes, crc32: view.getUint32(14, true), method }
-  const name = decodeName(bytes.subarray(LOCAL_HEADER.bytes, extra))
-  return { name, entry, length, hasDescriptor: (flags & 8) !== 0 }
+  const extraStart = LOCAL_HEADER.bytes + uint16(view, LOCAL_FIELD.nameBytes)
+  const fields = [LOCAL_FIELD.sizeBytes, LOCAL_FIELD.storedBytes]
+  const [sizeBytes = 0, storedBytes = 0] = readFields(view, fields, extraStart, length)
+  const flags = uint16(view, LOCAL_FIELD.flags)
+  const method = methodOf(flags, uint16(view, LOCAL_FIELD.method))
+  const crc32 = uint32(view, LOCAL_FIELD.crc32)
+  const entry = { offset: 0, storedBytes, sizeBytes, crc32, method }
+  const name = decodeName(bytes.subarray(LOCAL_HEADER.bytes, extraStart))
+  return { name, entry, length, hasDescriptor: (flags & DESCRIPTOR_FLAG) !== 0 }
 }
 
 /**
@@ -110,8 +164,9 @@ export function parseLocalHeader(bytes: Uint8Array): LocalHeader | undefined {
 export function localHeaderLength(header: Uint8Array): number | undefined {
   const view = viewOf(header)
   if (header.length < LOCAL_HEADER.bytes) return undefined
-  if (view.getUint32(0, true) !== LOCAL_HEADER.signature) return undefined
-  return LOCAL_HEADER.bytes + view.getUint16(26, true) + view.getUint16(28, true)
+  if (uint32(view, 0) !== LOCAL_HEADER.signature) return undefined
+  const nameBytes = uint16(view, LOCAL_FIELD.nameBytes)
+  return LOCAL_HEADER.bytes + nameBytes + uint16(view, LOCAL_FIELD.extraBytes)
 }
 
 const DECODER = new TextDecoder('utf-8')
@@ -121,37 +176,52 @@ function decodeName(bytes: Uint8Array): string {
 }
 
 /**
- * Reads the 32-bit fields at the offsets `fields`. Larger values are read from the extra fields,
- * which lie between `extra` and `end`.
+ * Reads the 32-bit fields at the offsets `fields`. Larger values are read in the same order from
+ * the zip64 extra field, which lies between `extraStart` and `end`.
  */
-function readFields(view: DataView, fields: readonly number[], extra: number, end: number) {
-  const values = fields.map((position) => view.getUint32(position, true))
+function readFields(view: DataView, fields: readonly number[], extraStart: number, end: number) {
+  const values = fields.map((position) => uint32(view, position))
   if (!values.includes(ZIP_64_MARKER)) return values
-  const large = zip64Values(view, extra, end)
-  return values.map((value) => (value === ZIP_64_MARKER ? (large.shift() ?? value) : value))
+  const large = zip64Values(view, extraStart, end)
+  return values.map((value) => {
+    if (value !== ZIP_64_MARKER) return value
+    return large.shift() ?? value
+  })
 }
 
 function methodOf(flags: number, method: number): ZipEntry['method'] {
-  const isEncrypted = (flags & 1) !== 0
+  const isEncrypted = (flags & ENCRYPTED_FLAG) !== 0
   if (isEncrypted) return 'other'
-  if (method === 0) return 'stored'
-  return method === 8 ? 'deflated' : 'other'
+  if (method === METHOD_STORED) return 'stored'
+  return method === METHOD_DEFLATED ? 'deflated' : 'other'
 }
 
-/** Returns the values in the zip64 extra field, which has the id 1. */
+/**
+ * Returns the values in the zip64 extra field. Each extra field begins with its id and its data
+ * size, which have two bytes each.
+ */
 function zip64Values(view: DataView, start: number, end: number): number[] {
   let position = start
-  while (position + 4 <= end) {
-    const id = view.getUint16(position, true)
-    const dataBytes = view.getUint16(position + 2, true)
-    const dataStart = position + 4
-    if (id === 1) {
-      const length = Math.floor(Math.min(dataBytes, end - dataStart) / 8)
-      return Array.from({ length }, (_, index) => uint64(view, dataStart + 8 * index))
+  while (position + EXTRA_HEADER_BYTES <= end) {
+    const id = uint16(view, position)
+    const dataBytes = uint16(view, position + 2)
+    const dataStart = position + EXTRA_HEADER_BYTES
+    if (id === ZIP_64_EXTRA_ID) {
+      const availableBytes = Math.min(dataBytes, end - dataStart)
+      const length = Math.floor(availableBytes / UINT64_BYTES)
+      return Array.from({ length }, (_, index) => uint64(view, dataStart + UINT64_BYTES * index))
     }
     position = dataStart + dataBytes
   }
   return []
+}
+
+function uint16(view: DataView, position: number): number {
+  return view.getUint16(position, true)
+}
+
+function uint32(view: DataView, position: number): number {
+  return view.getUint32(position, true)
 }
 
 function uint64(view: DataView, position: number): number {

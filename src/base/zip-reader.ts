@@ -23,7 +23,7 @@ type DirectoryOptions = {
    * needed.
    */
   readonly firstReadBytes?: number
-  /** Yields to the process's other work. */
+  /** Function that is called periodically to let the process do other work. */
   readonly pause?: () => Promise<void>
 }
 
@@ -72,6 +72,8 @@ export async function locateData(
   const headerEnd = offset + LOCAL_HEADER.bytes
   if (method === 'other' || headerEnd > zip.sizeBytes) return undefined
   const length = localHeaderLength(await zip.read({ start: offset, end: headerEnd }))
-  if (length === undefined || offset + length + storedBytes > zip.sizeBytes) return undefined
-  return { start: offset + length, end: offset + length + storedBytes }
+  if (length === undefined) return undefined
+  const start = offset + length
+  const end = start + storedBytes
+  return end > zip.sizeBytes ? undefined : { start, end }
 }

@@ -86,7 +86,8 @@ const ALWAYS_RUN_PLUGINS = [
 ]
 
 /**
- * Adds the project version to the cache key. Without it, a release would get its snapshot's jar.
+ * Setting that adds the project version to the cache key. Without it, a release would get its
+ * snapshot's jar.
  */
 const VERSION_IN_KEY = '<projectVersioning calculateProjectVersionChecksum="true"/>'
 

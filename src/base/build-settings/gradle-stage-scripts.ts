@@ -9,12 +9,13 @@ export type StageTarget = StageAccess & {
   /** The destination repository. Undefined if the first upload chooses it. */
   readonly repository: string | undefined
   /**
-   * Whether `--repository` was given. It then overrides a project's repository, if there is only
-   * one.
+   * Whether `--repository` was given. The flag overrides the repository that the build names,
+   * unless the build names several.
    */
   readonly isExplicit: boolean
   /**
-   * Repository names. A URL on another host that ends in one of them is treated as this server's.
+   * This server's repository names. A URL on another host that ends in such a name is treated as a
+   * URL of this server.
    */
   readonly destinations: readonly string[]
 }
@@ -27,8 +28,12 @@ export const REPOSITORY_PATH =
   /\/(?:repository|repositories|groups|repo_groups|artifactory)\/+([\w.-]+)(?:;.*|\/content)?\/*$/
 
 /**
- * Returns Groovy code that defines `isOurs(url)`, `nameOf(url)`, `viewOf(name)` and
- * `point(repository, url)`.
+ * Returns Groovy code that defines these functions:
+ *
+ * - `isOurs(url)` reports whether the URL is on this server.
+ * - `nameOf(url)` returns the repository name in the URL, or null.
+ * - `viewOf(name)` returns the URL of that repository with the stage overlaid.
+ * - `point(repository, url)` changes a repository's URL, and adds the token if there is one.
  */
 function stageFunctions({ url, token }: StageAccess): string {
   return `${redirectWithToken(url, token ?? '')}
@@ -63,35 +68,38 @@ def isExplicit = ${isExplicit}
 def publishTo = { repository, url ->
   point(repository, url)
   if (!token) return
-  // Newer versions check the class of the credentials of a task that publishes.
+  // Newer Gradle versions check the class of a publishing task's credentials.
   try {
     def type = Class.forName('org.gradle.internal.credentials.DefaultPasswordCredentials')
-    def real = gradle.rootProject.objects.newInstance(type)
-    real.username = 'token'
-    real.password = token
-    repository.setConfiguredCredentials(real)
+    def typedLogin = gradle.rootProject.objects.newInstance(type)
+    typedLogin.username = 'token'
+    typedLogin.password = token
+    repository.setConfiguredCredentials(typedLogin)
   } catch (ClassNotFoundException ignored) {}
 }
 def isSnapshot = { it.hasProperty('version') && it.version.toString().endsWith('SNAPSHOT') }
 projectsEvaluated {
-  def named = []
+  def namedTargets = []
   rootProject.allprojects { project ->
     def publishing = project.extensions.findByName('publishing')
     if (publishing == null) return
-    if ((publishing.publications.toList() ?: [project]).every(isSnapshot)) return
+    def versioned = publishing.publications.toList() ?: [project]
+    if (versioned.every(isSnapshot)) return
     def remote = publishing.repositories.findAll { it.hasProperty('url') && it.url?.host }
-    def ours = remote.findAll { isOurs(it.url) && nameOf(it.url) } ?:
-      remote.findAll { nameOf(it.url) in destinations }
-    def own = ours.findAll { it.url.toString().startsWith(address) }
-    def isOnly = remote.size() == 1 && remote.every { it instanceof MavenArtifactRepository }
-    named.addAll(ours - own)
-    def unnamed = ours.isEmpty() && isOnly ? remote : own
-    unnamed.each { publishTo(it, address) }
+    def onServer = remote.findAll { isOurs(it.url) && nameOf(it.url) }
+    if (onServer.isEmpty()) onServer = remote.findAll { nameOf(it.url) in destinations }
+    def onStage = onServer.findAll { it.url.toString().startsWith(address) }
+    def hasSingleRemote = remote.size() == 1 && remote.every { it instanceof MavenArtifactRepository }
+    namedTargets.addAll(onServer - onStage)
+    def stageTargets = onServer.isEmpty() && hasSingleRemote ? remote : onStage
+    stageTargets.each { publishTo(it, address) }
   }
-  def isReplaced = isExplicit && named.collect { nameOf(it.url) }.unique().size() == 1
-  named.each {
+  def targetNames = namedTargets.collect { nameOf(it.url) }.unique()
+  def isOverridden = isExplicit && targetNames.size() == 1
+  namedTargets.each {
     def name = nameOf(it.url)
-    publishTo(it, isReplaced || name == destination ? address : viewOf(name))
+    def isDestination = isOverridden || name == destination
+    publishTo(it, isDestination ? address : viewOf(name))
   }
 }
 ${WARN_OF_OTHER_SERVERS}
@@ -103,7 +111,8 @@ gradle.taskGraph.whenReady { graph ->
   graph.allTasks.each { task ->
     def isUpload = task instanceof PublishToMavenRepository || task instanceof PublishToIvyRepository
     def url = isUpload ? task.repository?.url : null
-    if (url?.host ? !isOurs(url) : task.name ==~ publishers) {
+    def isForOtherServer = url?.host ? !isOurs(url) : task.name ==~ publishers
+    if (isForOtherServer) {
       logger.error("aether: warning: \${task.path} publishes to \${url?.host ?: 'another server'}, so that upload is not staged.")
     }
   }
@@ -142,7 +151,7 @@ settingsEvaluated { settings ->
 }
 allprojects { project ->
   addStage(project.buildscript.repositories)
-  // A project with a repository of its own ignores those of the settings.
+  // A project that declares a repository ignores the repositories in the settings.
   if (!isInSettings) addStage(project.repositories)
   project.afterEvaluate {
     overlay(project.repositories)

@@ -9,11 +9,13 @@ type Owner = 'project' | 'settings'
 
 type Dialect = {
   readonly extension: string
+  /** The keyword that declares a local constant. */
   readonly constant: string
   readonly remoteCache: string
   /** Returns the name of a boolean property in this dialect. */
   readonly flag: (name: string) => string
   readonly uri: (text: string) => string
+  /** Returns a conditional expression. */
   readonly either: (condition: string, yes: string, no: string) => string
   /** Returns an expression that reads the token from `property`, or else from `AETHER_TOKEN`. */
   readonly token: (owner: Owner, property: string) => string
@@ -47,9 +49,10 @@ export const DIALECTS: Readonly<Record<GradleTool, Dialect>> = {
 export function gradleSnippets(tool: GradleTool, access: BuildAccess): readonly SetupSnippet[] {
   const { token, mirrorOf, proxies } = access
   const dialect = DIALECTS[tool]
+  const redirectsRepositories = proxies.hasCentral || mirrorOf !== undefined
   return [
     ...(token === undefined ? [] : [userProperties(access.id, token)]),
-    ...(proxies.hasCentral || mirrorOf !== undefined ? [initScript(access)] : []),
+    ...(redirectsRepositories ? [initScript(access)] : []),
     buildScript(dialect, access),
     settingsScript(dialect, access),
     ...wrapperSettings(access),
@@ -82,7 +85,11 @@ export function locationLines(dialect: Dialect, location: Location): readonly st
   ]
 }
 
-function publicLines(dialect: Dialect, { id, baseUrl, mayRead }: BuildAccess, owner: Owner) {
+function publicRepositoryLines(
+  dialect: Dialect,
+  { id, baseUrl, mayRead }: BuildAccess,
+  owner: Owner,
+) {
   const url = `${baseUrl}/repository/public`
   return block('maven', locationLines(dialect, { url, id, needsToken: !mayRead, owner }))
 }
@@ -100,7 +107,7 @@ function buildScript(dialect: Dialect, access: BuildAccess): SetupSnippet {
     ...locationLines(dialect, { ...location, owner: 'project' }),
   ])
   const lines = [
-    ...block('repositories', publicLines(dialect, access, 'project')),
+    ...block('repositories', publicRepositoryLines(dialect, access, 'project')),
     ...block('publishing', block('repositories', target)),
   ]
   const purpose = 'after applying the maven-publish plugin and setting the version'
@@ -108,7 +115,7 @@ function buildScript(dialect: Dialect, access: BuildAccess): SetupSnippet {
 }
 
 function settingsScript(dialect: Dialect, access: BuildAccess): SetupSnippet {
-  const sources = [...publicLines(dialect, access, 'settings'), 'gradlePluginPortal()']
+  const sources = [...publicRepositoryLines(dialect, access, 'settings'), 'gradlePluginPortal()']
   const text = block('pluginManagement', block('repositories', sources)).join('\n')
   const purpose = 'at the top, to resolve plugins from this server'
   return { file: `settings${dialect.extension}`, purpose, text, kind: 'optional' }

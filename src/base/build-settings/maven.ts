@@ -45,7 +45,7 @@ export function activeProfileLine(id: string): string {
 /**
  * Returns the `<mirrorOf>` value for the `wanted` repositories, or undefined if no mirror is
  * needed. Since 3.8.1, Maven blocks plain HTTP to remote hosts unless a mirror of that repository
- * allows it.
+ * allows it, so the value for such a server also covers the server's own id.
  */
 export function mirrorOfFor(server: MavenServer, wanted: string | undefined): string | undefined {
   if (SECURE_FOR_MAVEN.test(server.baseUrl)) return wanted

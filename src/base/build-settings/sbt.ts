@@ -46,6 +46,7 @@ function credentialsFile(access: BuildAccess): SetupSnippet {
   if (token !== undefined) {
     return { file, purpose: 'readable only by you', text: lines.join('\n'), kind: 'user' }
   }
+  // The last line is `password=`, so the appended variable becomes the password.
   const words = `${lines.map(shellWord).join(' ')}"$AETHER_TOKEN"`
   const text = `(umask 077; mkdir -p ~/.sbt; printf '%s\\n' ${words} > ${file})`
   return { file: 'Shell', purpose: `to save your token in ${file}`, text, kind: 'user' }
