@@ -8,11 +8,11 @@ import { INSTALL_AGAIN } from '../slice/jar.disk.ts'
  * `slice-refused` if the directory has no such file.
  */
 export async function newestJar(directory: string, name: string): Promise<string> {
-  const found = (await filesIn(directory))
-    .map((file) => ({ file, version: versionIn(file, name) }))
+  const jars = (await listFiles(directory))
+    .map((file) => ({ file, version: parseJarVersion(file, name) }))
     .filter((jar): jar is { file: string; version: string } => jar.version !== undefined)
     .sort((a, b) => compareSemver(b.version, a.version))
-  const [newest] = found
+  const [newest] = jars
   if (newest !== undefined) return newest.file
   throw new AetherError(
     'slice-refused',
@@ -22,7 +22,7 @@ export async function newestJar(directory: string, name: string): Promise<string
 }
 
 /** Lists the files in a directory. A missing directory counts as empty. */
-async function filesIn(directory: string): Promise<string[]> {
+async function listFiles(directory: string): Promise<string[]> {
   try {
     return await readdir(directory)
   } catch (cause) {
@@ -31,7 +31,8 @@ async function filesIn(directory: string): Promise<string[]> {
   }
 }
 
-function versionIn(file: string, name: string): string | undefined {
+function parseJarVersion(file: string, name: string): string | undefined {
   if (!file.startsWith(`${name}-`) || !file.endsWith('.jar')) return undefined
-  return validSemver(file.slice(name.length + 1, -'.jar'.length)) ?? undefined
+  const version = file.slice(`${name}-`.length, -'.jar'.length)
+  return validSemver(version) ?? undefined
 }

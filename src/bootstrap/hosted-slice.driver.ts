@@ -38,7 +38,7 @@ export type SlicePlatform = {
   readonly contextOf: (identity: InlineContext['identity'], http: HttpMounts) => InlineContext
 }
 
-type Loaded = {
+type LoadedSlice = {
   readonly file: string
   /** Jar metadata. The module's bytes are dropped, since they are not needed after the import. */
   readonly jar: Omit<SliceJar, 'module'>
@@ -50,7 +50,7 @@ export class HostedSlice {
   readonly name: string
   readonly #sources: SliceSources
   #state: SliceState = 'LOAD'
-  #loaded: Loaded | undefined
+  #loaded: LoadedSlice | undefined
   #adminMethods: readonly AdminMethod[] = []
   #mounts: ReturnType<SlicePlatform['mountsOf']> | undefined
 
@@ -92,10 +92,10 @@ export class HostedSlice {
     assert(this.#state !== 'ACTIVE', `cannot load ${this.name} while it is running`)
     this.#state = 'LOAD'
     await this.#runStep(async () => {
-      const path = file ?? (await this.#newestBundled())
+      const path = file ?? (await this.#findBundledJar())
       const jar = await this.#readJar(path)
-      const found = await loadSlice(jar, this.#sources.modules)
-      const slice = (await this.#sources.adapt?.(found)) ?? found
+      const imported = await loadSlice(jar, this.#sources.modules)
+      const slice = (await this.#sources.adapt?.(imported)) ?? imported
       this.#loaded = { file: path, jar: { manifest: jar.manifest, digest: jar.digest }, slice }
       this.#adminMethods = (slice.admin ?? []).map((method) => this.#whileActive(method))
     })
@@ -104,7 +104,7 @@ export class HostedSlice {
   /** Starts the loaded slice. Resolves in state ACTIVE or rejects in state FAILED. */
   async start({ mountsOf, contextOf }: SlicePlatform): Promise<void> {
     this.#transition('activate')
-    const { jar, slice } = this.#loaded as Loaded
+    const { jar, slice } = this.#loaded as LoadedSlice
     const { groupId, artifactId, version } = jar.manifest
     const artifact = `${groupId}:${artifactId}:${version}`
     const { name } = this
@@ -135,10 +135,10 @@ export class HostedSlice {
    * the input is invalid.
    */
   async call(method: string, input: unknown): Promise<unknown> {
-    const found = this.#loaded?.slice.methods[method]
+    const sliceMethod = this.#loaded?.slice.methods[method]
     if (this.#state !== 'ACTIVE') throw new Error(`${this.name} is not active`)
-    if (found === undefined) throw new Error(`${this.name} has no method ${method}`)
-    return found.invoke(input)
+    if (sliceMethod === undefined) throw new Error(`${this.name} has no method ${method}`)
+    return sliceMethod.invoke(input)
   }
 
   /** Reports whether the slice is active in a version that does not have the method. */
@@ -146,17 +146,21 @@ export class HostedSlice {
     return this.#state === 'ACTIVE' && this.#loaded?.slice.methods[method] === undefined
   }
 
+  /** Wraps an admin method so that it returns `unavailable` unless the slice is ACTIVE. */
   #whileActive(method: AdminMethod): AdminMethod {
     const inactive = err({ kind: 'unavailable', detail: `${this.name} is not active.` })
     let info: AdminMethodInfo | undefined
     return {
-      describe: () => (info ??= method.describe()),
+      describe() {
+        info ??= method.describe()
+        return info
+      },
       invoke: async (input, call) =>
         this.#state === 'ACTIVE' ? method.invoke(input, call) : inactive,
     }
   }
 
-  async #newestBundled(): Promise<string> {
+  async #findBundledJar(): Promise<string> {
     const { bundled } = this.#sources
     return join(bundled, await newestJar(bundled, this.name))
   }

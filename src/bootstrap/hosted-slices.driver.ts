@@ -64,14 +64,19 @@ export class HostedSlices implements Iterable<HostedSlice> {
     return closeInOrder(this.#slices.map((slice) => () => slice.stop()).reverse())
   }
 
+  /**
+   * Runs `work` for each slice that has not failed. Logs failures, or rejects if all calls fail.
+   */
   async #forEach(work: (slice: HostedSlice) => Promise<void>): Promise<void> {
     const failures = new Map<HostedSlice, unknown>()
     const candidates = this.#slices.filter(({ state }) => state !== 'FAILED')
     for (const slice of candidates) {
       await work(slice).catch((cause: unknown) => failures.set(slice, cause))
     }
-    if (failures.size > 0 && failures.size === candidates.length)
-      throw failures.get(candidates[0] as HostedSlice)
+    if (failures.size > 0 && failures.size === candidates.length) {
+      const [firstCause] = failures.values()
+      throw firstCause
+    }
     for (const [{ name }, cause] of failures) {
       const detail =
         cause instanceof AetherError ? { reason: cause.message, next: cause.next } : { err: cause }
@@ -89,8 +94,8 @@ export class HostedSlices implements Iterable<HostedSlice> {
     for (const name of await readdir(modules)) {
       // Modules are named by digest. The `<slice>.json` files beside them hold saved state and must
       // stay.
-      if (!digests.has(name) && !name.endsWith('.json'))
-        await rm(join(modules, name), { recursive: true, force: true })
+      if (digests.has(name) || name.endsWith('.json')) continue
+      await rm(join(modules, name), { recursive: true, force: true })
     }
   }
 }
