@@ -34,7 +34,7 @@ export const GRADLE: Tool = {
 
 /** Returns the home directory of the installation that the user most likely runs. */
 export function installationOf(tool: Tool, env: Variables): string | undefined {
-  for (const directory of candidatesFor(tool, env)) {
+  for (const directory of findCandidates(tool, env)) {
     // Homebrew keeps the installation in `libexec`, Nix in `maven`, and mvnd in `mvn`.
     const homes = ['', 'libexec', tool.name, tool.program].map((subdirectory) =>
       join(directory, subdirectory),
@@ -50,31 +50,32 @@ export function homeOf(env: Variables): string {
   return env[process.platform === 'win32' ? 'USERPROFILE' : 'HOME'] || homedir()
 }
 
-function* candidatesFor(tool: Tool, env: Variables): Generator<string> {
+function* findCandidates(tool: Tool, env: Variables): Generator<string> {
   yield* tool.homeVariables.flatMap((name) => env[name] || [])
-  yield* homesOnPath(tool.program, env)
-  if (tool === MAVEN) yield* homesOnPath('mvnd', env)
+  yield* findHomesOnPath(tool.program, env)
+  if (tool === MAVEN) yield* findHomesOnPath('mvnd', env)
   // Version managers put shims on the PATH, or change the PATH only in interactive shells.
   const home = homeOf(env)
   yield join(env['SDKMAN_DIR'] || join(home, '.sdkman'), 'candidates', tool.name, 'current')
   const asdf = env['ASDF_DATA_DIR'] || join(home, '.asdf')
   const mise = env['MISE_DATA_DIR'] || join(home, '.local', 'share', 'mise')
-  for (const manager of [asdf, mise]) yield* homesBelow(join(manager, 'installs', tool.name))
-  yield* homesBelow(join(tool.userHome(env), 'wrapper', 'dists'))
+  for (const manager of [asdf, mise]) yield* findHomesBelow(join(manager, 'installs', tool.name))
+  yield* findHomesBelow(join(tool.userHome(env), 'wrapper', 'dists'))
 }
 
 /**
  * Returns candidate home directories for a program on the PATH: the parent of its `bin` directory
  * and, if it is a wrapper script, the same for each program that the script starts.
  */
-function homesOnPath(name: string, env: Variables): readonly string[] {
+function findHomesOnPath(name: string, env: Variables): readonly string[] {
   const program = (env['PATH'] ?? env['Path'] ?? '')
     .split(delimiter)
     .flatMap((directory) =>
       ['', '.cmd', '.bat'].map((extension) => join(directory, name + extension)),
     )
-    .find((path) => sizeOf(path) !== undefined)
+    .find((path) => readFileSize(path) !== undefined)
   if (program === undefined) return []
+  // Matches `<home>/bin/<name>` with or without quotes, and captures the home directory.
   const invocation = new RegExp(`"(/[^"\\n]+)/bin/${name}"|\\s(/\\S+)/bin/${name}\\s`, 'g')
   const matches = [...readScript(program).matchAll(invocation)]
   const invokedHomes = matches.flatMap(([, quoted, unquoted]) => quoted ?? unquoted ?? [])
@@ -90,7 +91,7 @@ const SCRIPT_BYTES_MAX = 16 * 1_024
 /** Returns the text of a script, or an empty string if the file is unreadable or too large. */
 export function readScript(program: string): string {
   try {
-    const sizeBytes = sizeOf(program) ?? Infinity
+    const sizeBytes = readFileSize(program) ?? Infinity
     return sizeBytes <= SCRIPT_BYTES_MAX ? readFileSync(program, 'utf8') : ''
   } catch {
     return ''
@@ -98,7 +99,7 @@ export function readScript(program: string): string {
 }
 
 /** Returns the size of a regular file, or undefined if there is no accessible file at `path`. */
-function sizeOf(path: string): number | undefined {
+function readFileSize(path: string): number | undefined {
   try {
     const stats = statSync(path)
     return stats.isFile() ? stats.size : undefined
@@ -108,7 +109,7 @@ function sizeOf(path: string): number | undefined {
 }
 
 /** Returns the installations in a directory of versions, newest first. */
-function homesBelow(directory: string): readonly string[] {
+function findHomesBelow(directory: string): readonly string[] {
   return globSync(['*/lib', '*/*/lib', '*/*/*/lib'], { cwd: directory })
     .map((lib) => join(directory, dirname(lib)))
     .sort((a, b) => b.localeCompare(a, 'en', { numeric: true }))

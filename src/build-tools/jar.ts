@@ -21,7 +21,7 @@ export async function readEmbeddedProjects(
     return err(refused(`${path} is not a jar: ${errorMessage(error)}`))
   }
   try {
-    const projects = await embeddedProjects(filesOf(zip))
+    const projects = await embeddedProjects(listFiles(zip))
     return projects.ok ? projects : err(refused(`${path} ${projects.error}`))
   } catch (error) {
     return err(refused(`${path} is damaged: ${errorMessage(error)}`))
@@ -49,7 +49,7 @@ export async function readFromJar(path: string, name: RegExp): Promise<Uint8Arra
   }
 }
 
-async function* filesOf(zip: ZipFile): AsyncIterable<ArchivedFile> {
+async function* listFiles(zip: ZipFile): AsyncIterable<ArchivedFile> {
   for await (const entry of zip.eachEntry()) {
     yield { name: entry.fileName, read: (bytesMax) => readEntry(zip, entry, bytesMax) }
   }

@@ -23,21 +23,26 @@ export async function findCentral(
   env: Variables,
   server: string,
 ): Promise<Result<string, Failure>> {
-  const maven = mavenHome(env)
-  const directories = [join(homeOf(env), '.m2'), ...(maven ? [join(maven, 'conf')] : [])]
+  const mavenDirectory = mavenHome(env)
+  const directories = [
+    join(homeOf(env), '.m2'),
+    ...(mavenDirectory ? [join(mavenDirectory, 'conf')] : []),
+  ]
   const settings = await readSettings(directories)
   if (!settings.ok) return settings
   const properties = await readProperties(directories, env)
-  const found = addressesIn(settings.value)
+  const found = collectAddresses(settings.value)
     .map((address) => ({ ...address, url: interpolate(address.url, properties) }))
     .find(({ url }) => !isSameServer(url, server))
   if (found === undefined) {
     // Companies often replace an installation's settings.xml, which drops Maven 4's entry for
-    // central.
+    // central. The property that the entry refers to is still defined.
     const property = properties.get('maven.repo.central')?.trim() ?? ''
     const maven4Url = interpolate(property, properties)
-    const url = maven4Url || (maven && (await superPomUrl(join(maven, 'lib'))))
-    return url ? ok(url) : err(await noMavenFailure(env))
+    if (maven4Url) return ok(maven4Url)
+    const defaultUrl = mavenDirectory && (await readSuperPomUrl(join(mavenDirectory, 'lib')))
+    if (defaultUrl) return ok(defaultUrl)
+    return err(await noMavenFailure(env))
   }
   const { url, file, serverId } = found
   if (url.includes('${')) {
@@ -79,29 +84,24 @@ async function readSettings(
 }
 
 /** Returns all configured URLs for central, in Maven's order of preference. */
-function addressesIn(settings: readonly Settings[]): readonly Address[] {
+function collectAddresses(settings: readonly Settings[]): readonly Address[] {
   const collect = (select: (root: XmlElement) => readonly XmlElement[]) =>
     settings.flatMap(({ file, root }) =>
-      select(root).flatMap((element) => {
-        const url = textOf(element, 'url')
-        return url === undefined ? [] : { url, file, serverId: textOf(element, 'id') ?? 'default' }
-      }),
+      select(root).flatMap((element) => toAddress(element, file) ?? []),
     )
   const mirrors = (matches: (mirrorOf: string) => boolean) =>
     collect((root) =>
-      itemsOf(root, 'mirrors', 'mirror').filter(
-        (each) => textOf(each, 'blocked') !== 'true' && matches(textOf(each, 'mirrorOf') ?? ''),
-      ),
+      unblockedMirrors(root).filter((mirror) => matches(textOf(mirror, 'mirrorOf') ?? '')),
     )
   return [
     ...mirrors((mirrorOf) => mirrorOf === CENTRAL),
     ...mirrors((mirrorOf) => isMirrorOf(mirrorOf, MAVEN_CENTRAL)),
     // Nexus recommends a profile with the placeholder `http://central`, which a mirror replaces.
-    ...collect((root) => activeProfilesOf(root).flatMap(centralIn)).filter(
+    ...collect((root) => activeProfilesOf(root).flatMap(centralRepositories)).filter(
       ({ url }) => URL.parse(url)?.hostname !== CENTRAL,
     ),
     // A <server> called central holds the password for publishing. Downloads do not need it.
-    ...collect(centralIn).map(({ url, file }) => ({ url, file })),
+    ...collect(centralRepositories).map(({ url, file }) => ({ url, file })),
   ]
 }
 
@@ -114,7 +114,18 @@ function activeProfilesOf(root: XmlElement): readonly XmlElement[] {
   return itemsOf(root, 'profiles', 'profile').filter(isActive).reverse()
 }
 
-function centralIn(parent: XmlElement): readonly XmlElement[] {
+/** Converts a `<mirror>` or `<repository>`. Returns undefined if it has no URL. */
+function toAddress(element: XmlElement, file: string): Address | undefined {
+  const url = textOf(element, 'url')
+  if (url === undefined) return undefined
+  return { url, file, serverId: textOf(element, 'id') ?? 'default' }
+}
+
+function unblockedMirrors(root: XmlElement): readonly XmlElement[] {
+  return itemsOf(root, 'mirrors', 'mirror').filter((each) => textOf(each, 'blocked') !== 'true')
+}
+
+function centralRepositories(parent: XmlElement): readonly XmlElement[] {
   const repositories = itemsOf(parent, 'repositories', 'repository')
   return repositories.filter((repository) => textOf(repository, 'id') === CENTRAL)
 }
@@ -140,8 +151,9 @@ async function readProperties(
 ): Promise<ReadonlyMap<string, string | undefined>> {
   const files = directories.flatMap((each) => PROPERTY_FILES.map((name) => join(each, name)))
   const contents = await Promise.all(files.map((file) => readFile(file).catch(() => undefined)))
+  const lowestPrecedenceFirst = contents.filter((bytes) => bytes !== undefined).reverse()
   return new Map([
-    ...contents.reverse().flatMap((bytes) => (bytes ? [...parseProperties(bytes)] : [])),
+    ...lowestPrecedenceFirst.flatMap((bytes) => [...parseProperties(bytes)]),
     ...Object.entries(env).map(([name, value]) => [`env.${name}`, value] as const),
   ])
 }
@@ -168,7 +180,7 @@ function interpolate(text: string, properties: ReadonlyMap<string, string | unde
 async function noMavenFailure(env: Variables): Promise<Failure> {
   const message = 'cannot determine the URL of Maven Central: no Maven installation was found'
   const gradle = installationOf(GRADLE, env)
-  const url = gradle && (await gradleUrl(join(gradle, 'lib')))
+  const url = gradle && (await readGradleUrl(join(gradle, 'lib')))
   if (url) return refused(message, `To use the same URL as Gradle: ${ADD_COMMAND} ${url}`)
   const script = 'println(repositories.mavenCentral().url)'
   return refused(
@@ -178,9 +190,9 @@ async function noMavenFailure(env: Variables): Promise<Failure> {
 }
 
 /** Extracts Gradle's `MAVEN_CENTRAL_URL` constant, which its class file contains as plain text. */
-async function gradleUrl(lib: string): Promise<string | undefined> {
+async function readGradleUrl(lib: string): Promise<string | undefined> {
   const classFile = /^org\/gradle\/api\/artifacts\/ArtifactRepositoryContainer\.class$/
-  for (const jar of await filesIn(lib, /^gradle-core-.*\.jar$/)) {
+  for (const jar of await findFiles(lib, /^gradle-core-.*\.jar$/)) {
     const bytes = await readFromJar(jar, classFile)
     const text = Buffer.from(bytes ?? []).toString('latin1')
     const url = /https?:\/\/[\w.:-]+\/maven2\b/.exec(text)?.[0]
@@ -193,26 +205,31 @@ async function gradleUrl(lib: string): Promise<string | undefined> {
  * Reports whether two URLs have the same scheme, host and port. All loopback hosts count as equal.
  */
 export function isSameServer(url: string, server: string): boolean {
-  const [one, other] = [url, server].map((each) => {
-    const parsed = URL.parse(each)
-    const isLocal = /^(?:localhost|127\..*|\[::1\])$/.test(parsed?.hostname ?? '')
-    return parsed && `${parsed.protocol}//${isLocal ? 'localhost' : parsed.hostname}:${parsed.port}`
-  })
-  return one === other
+  return normalizeOrigin(url) === normalizeOrigin(server)
 }
 
-async function superPomUrl(lib: string): Promise<string | undefined> {
-  for (const jar of await filesIn(lib, /^maven-(?:model-builder|.*impl)\b.*\.jar$/)) {
+function normalizeOrigin(url: string): string | undefined {
+  const parsed = URL.parse(url)
+  if (parsed === null) return undefined
+  const isLoopback = /^(?:localhost|127\..*|\[::1\])$/.test(parsed.hostname)
+  return `${parsed.protocol}//${isLoopback ? 'localhost' : parsed.hostname}:${parsed.port}`
+}
+
+async function readSuperPomUrl(lib: string): Promise<string | undefined> {
+  for (const jar of await findFiles(lib, /^maven-(?:model-builder|.*impl)\b.*\.jar$/)) {
     const pom = await readFromJar(jar, /^org\/apache\/maven\/model\/pom-4[\d.]*\.xml$/)
+    if (pom === undefined) continue
     const bytesMax = SETTINGS_BYTES_MAX
-    const parsed = pom && parseXml(pom, { root: 'project', bytesMax, children: ['repositories'] })
-    const url = parsed?.ok ? textOf(centralIn(parsed.value)[0], 'url') : undefined
+    const parsed = parseXml(pom, { root: 'project', bytesMax, children: ['repositories'] })
+    if (!parsed.ok) continue
+    const [central] = centralRepositories(parsed.value)
+    const url = textOf(central, 'url')
     if (url !== undefined) return url
   }
   return undefined
 }
 
-async function filesIn(directory: string, name: RegExp): Promise<readonly string[]> {
+async function findFiles(directory: string, name: RegExp): Promise<readonly string[]> {
   const files = await readdir(directory).catch(() => [])
   return files.filter((file) => name.test(file)).map((file) => join(directory, file))
 }

@@ -61,32 +61,34 @@ export async function readMavenCommand(
   const afterRc = await applyRcFiles(shellEnv, cwd)
   if (!afterRc.ok) return afterRc
   const env = afterRc.value
-  const launcher = await launcherOf(isMaven ? program : mavenInScript(words, cwd), env, cwd)
-  const envFlags = launcher.isModern || !isMaven ? wordsIn(env['MAVEN_ARGS']) : []
-  const overridableFiles = settingsNamedIn(wordsIn(shellEnv['MAVEN_ARGS']))
-  if (settingsNamedIn(envFlags).some((file) => !overridableFiles.includes(file))) {
+  const mavenProgram = isMaven ? program : findMavenInScript(words, cwd)
+  const launcher = await launcherOf(mavenProgram, env, cwd)
+  const mayReadEnvFlags = launcher.isModern || !isMaven
+  const envFlags = mayReadEnvFlags ? wordsIn(env['MAVEN_ARGS']) : []
+  const overridableFiles = settingsFileArguments(wordsIn(shellEnv['MAVEN_ARGS']))
+  if (settingsFileArguments(envFlags).some((file) => !overridableFiles.includes(file))) {
     const message =
       'MAVEN_ARGS in a mavenrc file specifies a settings file, which this command cannot override'
     return err(refused(message, 'Set MAVEN_ARGS in your shell instead of in the mavenrc file.'))
   }
-  const pomFile = pomFileOf([...envFlags, ...args], cwd)
+  const pomFile = findPomFile([...envFlags, ...args], cwd)
   const topDirectory = dirname(pomFile)
-  const root = env['MAVEN_BASEDIR'] || (directoryWith('.mvn', topDirectory) ?? topDirectory)
+  const root = env['MAVEN_BASEDIR'] || directoryWith('.mvn', topDirectory) || topDirectory
   const configFlags = await projectFlags(root, launcher)
-  const defined = definedIn([
+  const definedProperties = definedIn([
     ...(await jvmOptions(root, env)),
     ...configFlags,
     ...envFlags,
     ...args,
   ])
-  const home = defined.get('user.home') ?? accountHome(env)
+  const home = definedProperties.get('user.home') ?? accountHome(env)
   const properties = new Map([
     ...Object.entries(env).map(([name, value]) => [`env.${name}`, value] as const),
     ['user.home', home],
     ['session.topDirectory', topDirectory],
     ['session.rootDirectory', root],
     ['maven.multiModuleProjectDirectory', root],
-    ...defined,
+    ...definedProperties,
   ])
   const command = { isMaven, flags: [...envFlags, ...args, ...configFlags], properties, pomFile }
   const user = await readSettingsFor(command, USER_SETTINGS, join(home, '.m2'), cwd)
@@ -117,10 +119,12 @@ export async function withChangedSettings(
   const otherEnvFlags = withoutOption(wordsIn(env['MAVEN_ARGS']), option)
   const [program = '', ...args] = words
   const settingsArgs = [option.short, copy]
-  const mavenArgs = isMaven ? otherEnvFlags : [...settingsArgs, ...otherEnvFlags]
+  if (!isMaven) {
+    return ok({ words, env: { ...env, MAVEN_ARGS: [...settingsArgs, ...otherEnvFlags].join(' ') } })
+  }
   return ok({
-    words: isMaven ? [program, ...settingsArgs, ...withoutOption(args, option)] : words,
-    env: { ...env, MAVEN_ARGS: mavenArgs.join(' ') },
+    words: [program, ...settingsArgs, ...withoutOption(args, option)],
+    env: { ...env, MAVEN_ARGS: otherEnvFlags.join(' ') },
   })
 }
 
@@ -132,7 +136,7 @@ export function checkScript(
   cwd: string,
   options: readonly MavenOption[],
 ): Failure | undefined {
-  const calls = scriptTextOf(words, cwd).match(/\bmvnw?\s[^\n;|&]*/g) ?? []
+  const calls = readScriptText(words, cwd).match(/\bmvnw?\s[^\n;|&]*/g) ?? []
   const args = calls.flatMap((call) => wordsIn(call))
   const option = options.find((each) => valuesOf(args, each).length > 0)
   if (option === undefined) return undefined
@@ -142,23 +146,25 @@ export function checkScript(
   )
 }
 
-function mavenInScript(words: readonly string[], cwd: string): string {
-  return wordsIn(scriptTextOf(words, cwd)).find(isMavenProgram) ?? 'mvn'
+function findMavenInScript(words: readonly string[], cwd: string): string {
+  return wordsIn(readScriptText(words, cwd)).find(isMavenProgram) ?? 'mvn'
 }
 
 /**
  * Returns the command line plus the text of its script, as in `./release.sh` or `sh release.sh`.
+ * Comment lines and line continuations become spaces.
  */
-function scriptTextOf(words: readonly string[], cwd: string): string {
+function readScriptText(words: readonly string[], cwd: string): string {
   const files = words.slice(0, 2).map((word) => resolve(cwd, word))
-  return [words.join(' '), ...files.map(readScript)].join('\n').replace(/^\s*#.*|\\\r?\n/gm, ' ')
+  const text = [words.join(' '), ...files.map(readScript)].join('\n')
+  return text.replace(/^\s*#.*|\\\r?\n/gm, ' ')
 }
 
-function settingsNamedIn(args: readonly string[]): readonly string[] {
+function settingsFileArguments(args: readonly string[]): readonly string[] {
   return [...valuesOf(args, USER_SETTINGS), ...valuesOf(args, GLOBAL_SETTINGS)]
 }
 
-function pomFileOf(args: readonly string[], cwd: string): string {
+function findPomFile(args: readonly string[], cwd: string): string {
   return pomFileAt(resolve(cwd, valuesOf(args, POM_FILE)[0] ?? '.'))
 }
 
@@ -192,7 +198,8 @@ async function readSettingsFor(
   const [specifiedPath] = valuesOf(flags, option)
   if (specifiedPath === undefined) {
     const file = defaultDirectory && resolve(cwd, defaultDirectory, 'settings.xml')
-    return file && existsSync(file) ? readSettingsFile(file) : ok(NO_SETTINGS)
+    if (!file || !existsSync(file)) return ok(NO_SETTINGS)
+    return readSettingsFile(file)
   }
   const path = specifiedPath.replace(
     /\$\{([^}]+)\}/g,

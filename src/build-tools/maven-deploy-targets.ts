@@ -27,8 +27,8 @@ const URL_PARAMETERS_BY_PLUGIN: ReadonlyMap<string, readonly string[]> = new Map
   ['maven-deploy-plugin', ['url', RELEASE_REDIRECT, ANY_REDIRECT]],
 ])
 
-/** Limit on property substitutions, since properties can refer to each other in a cycle. */
-const REPLACEMENTS_MAX = 200
+/** Limit on the steps that expand a text, since properties can refer to each other in a cycle. */
+const EXPANSION_STEPS_MAX = 200
 
 export class DeployTargets {
   readonly #module: ProjectModule
@@ -61,22 +61,23 @@ export class DeployTargets {
     return this.#declaredUrls().some((text) => /\$\{(?!env\.)/.test(text))
   }
 
+  /** Whether a possible version is a snapshot or contains an unknown property. */
   get mayBeSnapshot(): boolean {
     return this.#expand(`\${project.version}`).some((version) => /SNAPSHOT$|\$\{/.test(version))
   }
 
   get hasReleaseRedirect(): boolean {
-    return this.#property(RELEASE_REDIRECT).length > 0
+    return this.#propertyValues(RELEASE_REDIRECT).length > 0
   }
 
   /** Returns the ids of the `<server>` entries that plugins may use for uploads. */
   serverIds(): readonly string[] {
     const plugins = [...this.#plugins('build'), ...this.#plugins('build/pluginManagement')]
     const ids = ['repositoryId', 'serverId', RELEASE_REDIRECT, ANY_REDIRECT].flatMap((name) => [
-      ...this.#property(name),
-      ...parameterOf(plugins, name),
+      ...this.#propertyValues(name),
+      ...parameterValues(plugins, name),
     ])
-    return [...this.#inherited('distributionManagement/repository/id'), ...ids]
+    return [...this.#inheritedValues('distributionManagement/repository/id'), ...ids]
       .flatMap((text) => this.#expand(text))
       .map((text) => text.replace(/::.*/, ''))
   }
@@ -87,11 +88,13 @@ export class DeployTargets {
     return [...URL_PARAMETERS_BY_PLUGIN].flatMap(
       ([name, parameters]): readonly PublishingPlugin[] => {
         const hasName = (plugin: XmlElement) => textOf(plugin, 'artifactId') === name
-        if (name !== 'maven-deploy-plugin' && !used.some(hasName)) return []
+        // The deploy plugin runs even if no POM declares it.
+        const isUsed = name === 'maven-deploy-plugin' || used.some(hasName)
+        if (!isUsed) return []
         if (parameters.length === 0) return [{ name, url: undefined }]
         const plugins = [...used, ...managed].filter(hasName)
         return parameters
-          .flatMap((parameter) => parameterOf(plugins, parameter))
+          .flatMap((parameter) => parameterValues(plugins, parameter))
           .flatMap((text) => this.#expand(text))
           .map((text) => ({ name, url: withoutServerId(text) }))
       },
@@ -103,32 +106,39 @@ export class DeployTargets {
     return elementsAt(sections, `${path}/plugins/plugin`)
   }
 
+  /**
+   * Returns the possible release URLs by precedence, without expanding properties. A redirect from
+   * the command line always applies, so it ends the list.
+   */
   #declaredUrls(): readonly string[] {
     const urls: string[] = []
     for (const name of [RELEASE_REDIRECT, ANY_REDIRECT]) {
-      urls.push(...this.#property(name))
+      urls.push(...this.#propertyValues(name))
       if (this.#properties.has(name)) return urls
     }
-    return [...urls, ...this.#inherited('distributionManagement/repository/url')]
+    return [...urls, ...this.#inheritedValues('distributionManagement/repository/url')]
   }
 
-  #property(name: string): readonly string[] {
+  /**
+   * Returns the possible values of a property. `project.a.b` falls back to the POM element `a/b`.
+   */
+  #propertyValues(name: string): readonly string[] {
     const defined = this.#properties.get(name)
     if (defined !== undefined) return [defined]
     if (name === 'project.version') {
       return this.#module.layers.slice(0, 1).map(({ pom }) => gavOf(pom).version)
     }
     const path = `properties/${name}`
-    const values = [...textsAt(this.#settingsProfiles, path), ...this.#inherited(path)]
+    const values = [...textsAt(this.#settingsProfiles, path), ...this.#inheritedValues(path)]
     if (values.length > 0 || !name.startsWith('project.')) return values
-    return this.#inherited(name.split('.').slice(1).join('/'))
+    return this.#inheritedValues(name.split('.').slice(1).join('/'))
   }
 
   /**
    * Collects the values at `path` from POMs and their profiles, up to the nearest POM that sets the
    * value outside a profile.
    */
-  #inherited(path: string): readonly string[] {
+  #inheritedValues(path: string): readonly string[] {
     const values: string[] = []
     for (const { pom, profiles } of this.#module.layers) {
       const pomValues = elementsAt([pom], path).map(({ text }) => text.trim())
@@ -145,10 +155,10 @@ export class DeployTargets {
   #expand(text: string): readonly string[] {
     const texts = [text]
     let index = 0
-    for (let count = 0; index < texts.length && count < REPLACEMENTS_MAX; count++) {
+    for (let count = 0; index < texts.length && count < EXPANSION_STEPS_MAX; count++) {
       const current = texts[index] ?? ''
       const [reference = '', name] = /\$\{([^}]+)\}/.exec(current) ?? []
-      const values = name === undefined ? [] : [...new Set(this.#property(name))]
+      const values = name === undefined ? [] : [...new Set(this.#propertyValues(name))]
       if (values.length === 0) {
         index += 1
         continue
@@ -160,7 +170,7 @@ export class DeployTargets {
   }
 }
 
-function parameterOf(plugins: readonly XmlElement[], name: string): readonly string[] {
+function parameterValues(plugins: readonly XmlElement[], name: string): readonly string[] {
   const owners = [...plugins, ...elementsAt(plugins, 'executions/execution')]
   return textsAt(owners, `configuration/${name}`)
 }

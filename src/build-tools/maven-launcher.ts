@@ -28,6 +28,7 @@ export type Launcher = {
 /** Time limit for rc files, which only set a few variables and perhaps search for a JDK. */
 const RC_TIMEOUT_MS = 30_000
 
+/** Shell script that sources its arguments, and prints the two variables with a NUL in between. */
 const PRINT_VARIABLES =
   'for file do . "$file" >&2 </dev/null; done; printf "%s\\0%s" "$MAVEN_OPTS" "$MAVEN_ARGS"'
 
@@ -57,21 +58,26 @@ export function directoryWith(name: string, start: string): string | undefined {
   return dirname(start) === start ? undefined : directoryWith(name, dirname(start))
 }
 
-/** Finds the installation that `program` starts. Maven's start scripts ignore `MAVEN_HOME`. */
+/**
+ * Finds the installation that `program` starts. Maven's start scripts ignore `MAVEN_HOME`, so that
+ * variable is only a fallback.
+ */
 export async function launcherOf(program: string, env: Variables, cwd: string): Promise<Launcher> {
   const directory = dirname(resolve(cwd, program))
-  if (/^mvnw/i.test(basename(program))) return wrapperIn(directory, env)
+  if (/^mvnw/i.test(basename(program))) return findWrapperLauncher(directory, env)
   const pathOverride = basename(program) === program ? {} : { PATH: directory }
   const home =
     installationOf({ ...MAVEN, homeVariables: [] }, { ...env, ...pathOverride }) ??
     installationOf(MAVEN, env)
   const script = home === undefined ? '' : await readTextOrEmpty(join(home, 'bin', 'mvn'))
-  const isModern = !script.includes('classworlds') || script.includes('MAVEN_ARGS')
+  // The version is assumed to be modern unless Maven's own start script shows otherwise.
+  const isMavenScript = script.includes('classworlds')
+  const isModern = !isMavenScript || script.includes('MAVEN_ARGS')
   const isMaven4 = home !== undefined && globSync('lib/maven-api-*', { cwd: home }).length > 0
   return { home, isModern, isMaven4 }
 }
 
-async function wrapperIn(directory: string, env: Variables): Promise<Launcher> {
+async function findWrapperLauncher(directory: string, env: Variables): Promise<Launcher> {
   const properties = await readTextOrEmpty(
     join(directory, '.mvn', 'wrapper', 'maven-wrapper.properties'),
   )
@@ -89,7 +95,8 @@ async function wrapperIn(directory: string, env: Variables): Promise<Launcher> {
 export async function projectFlags(root: string, launcher: Launcher): Promise<readonly string[]> {
   const lines = await readConfigLines(join(root, '.mvn', 'maven.config'))
   return lines.flatMap((line) => {
-    const isSingleArgument = launcher.isModern && !/^-[\w-]+\s/.test(line)
+    const isOptionWithValue = /^-[\w-]+\s/.test(line)
+    const isSingleArgument = launcher.isModern && !isOptionWithValue
     return isSingleArgument ? line : wordsIn(line)
   })
 }

@@ -61,13 +61,14 @@ function extractOption(
   for (let index = 0; index < args.length; index++) {
     const arg = args[index] ?? ''
     const inlineValue = lookalikes?.test(arg) ? undefined : pattern.exec(arg)?.[1]
-    const value = inlineValue === '' ? args[index + 1] : inlineValue
+    const takesNextArgument = inlineValue === ''
+    const value = takesNextArgument ? args[index + 1] : inlineValue
     if (value === undefined || !isWanted(value)) {
       others.push(arg)
       continue
     }
     values.push(value.replaceAll('"', ''))
-    if (inlineValue === '') index += 1
+    if (takesNextArgument) index += 1
   }
   return { values, others }
 }

@@ -56,7 +56,8 @@ export function elementsAt(parents: readonly XmlElement[], path: string): readon
 }
 
 export function textsAt(parents: readonly XmlElement[], path: string): readonly string[] {
-  return elementsAt(parents, path).flatMap(({ text }) => text.trim() || [])
+  const texts = elementsAt(parents, path).map(({ text }) => text.trim())
+  return texts.filter((text) => text !== '')
 }
 
 export class MavenProject {
@@ -98,9 +99,9 @@ export class MavenProject {
   }
 
   async #read(file: string): Promise<ProjectModule | undefined> {
-    const bytes = await readIfExists(file)
+    const bytes = await tryReadFile(file)
     if (bytes === undefined) return undefined
-    const modulePom = parse(bytes)
+    const modulePom = parsePom(bytes)
     const layers: PomLayer[] = []
     let current: LoadedPom | undefined = modulePom && { pom: modulePom, file }
     while (current !== undefined && layers.length < PARENTS_MAX) {
@@ -109,17 +110,18 @@ export class MavenProject {
       if (parent === undefined) return { layers, isComplete: true }
       const isThirdParty = organizationOf(parent) !== organizationOf(current.pom)
       current =
-        (await this.#localParent(parent, current.file)) ?? (await this.#repositoryParent(parent))
+        (await this.#readLocalParent(parent, current.file)) ??
+        (await this.#readRepositoryParent(parent))
       if (current === undefined && isThirdParty) return { layers, isComplete: true }
     }
     return { layers, isComplete: false }
   }
 
-  async #localParent(parent: XmlElement, child?: string): Promise<LoadedPom | undefined> {
+  async #readLocalParent(parent: XmlElement, childFile?: string): Promise<LoadedPom | undefined> {
     const relativePath = childrenOf(parent, 'relativePath')[0]?.text.trim() ?? '..'
-    if (child === undefined || relativePath === '') return undefined
-    const file = pomFileAt(resolve(child, '..', relativePath))
-    const pom = await this.#cached(file, () => readIfExists(file))
+    if (childFile === undefined || relativePath === '') return undefined
+    const file = pomFileAt(resolve(childFile, '..', relativePath))
+    const pom = await this.#loadCached(file, () => tryReadFile(file))
     if (pom === undefined) return undefined
     const found = gavOf(pom)
     const wanted = gavOf(parent)
@@ -130,7 +132,7 @@ export class MavenProject {
     return isMatch ? { pom, file } : undefined
   }
 
-  async #repositoryParent(parent: XmlElement): Promise<LoadedPom | undefined> {
+  async #readRepositoryParent(parent: XmlElement): Promise<LoadedPom | undefined> {
     const gav = gavOf(parent)
     if (!isValidGav(gav)) return undefined
     const { properties } = this.#command
@@ -139,13 +141,13 @@ export class MavenProject {
       textsAt(this.#settings, 'localRepository')[0] ??
       join(properties.get('user.home') ?? '', '.m2', 'repository')
     const path = artifactPath({ ...gav, extension: 'pom' })
-    const load = async () => (await readIfExists(join(localRepository, path))) ?? this.#fetch(path)
-    const pom = await this.#cached(path, load)
+    const load = async () => (await tryReadFile(join(localRepository, path))) ?? this.#fetch(path)
+    const pom = await this.#loadCached(path, load)
     return pom && { pom }
   }
 
-  async #cached(key: string, load: () => Promise<Uint8Array | undefined>) {
-    if (!this.#parents.has(key)) this.#parents.set(key, parse(await load()))
+  async #loadCached(key: string, load: () => Promise<Uint8Array | undefined>) {
+    if (!this.#parents.has(key)) this.#parents.set(key, parsePom(await load()))
     return this.#parents.get(key)
   }
 
@@ -178,17 +180,21 @@ export function gavOf(element: XmlElement): Gav {
   return { groupId: inherited('groupId'), artifactId, version: inherited('version') }
 }
 
+/** Returns the first two segments of the group id, such as `com.example`. */
 function organizationOf(element: XmlElement): string {
   return gavOf(element).groupId.split('.', 2).join('.')
 }
 
-function readIfExists(file: string): Promise<Uint8Array | undefined> {
+function tryReadFile(file: string): Promise<Uint8Array | undefined> {
   return readFile(file).catch(() => undefined)
 }
 
-function parse(bytes: Uint8Array | undefined): XmlElement | undefined {
-  const pom =
-    bytes &&
-    parseXml(bytes, { root: 'project', bytesMax: POM_BYTES_MAX, children: PARSED_ELEMENTS })
-  return pom?.ok ? pom.value : undefined
+function parsePom(bytes: Uint8Array | undefined): XmlElement | undefined {
+  if (bytes === undefined) return undefined
+  const pom = parseXml(bytes, {
+    root: 'project',
+    bytesMax: POM_BYTES_MAX,
+    children: PARSED_ELEMENTS,
+  })
+  return pom.ok ? pom.value : undefined
 }

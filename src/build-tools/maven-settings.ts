@@ -6,8 +6,9 @@ import { decodeXml, escapeXml, parseXml, type XmlElement } from '../maven/index.
 
 export type MavenSettings = {
   /**
-   * The XML text, without the XML declaration and without comments, whose examples look like
-   * settings.
+   * The XML text, normalized for editing. It has no XML declaration, no CDATA sections, and no
+   * comments, which often contain examples that look like settings. Empty sections have closing
+   * tags.
    */
   readonly text: string
   readonly root: XmlElement
@@ -22,6 +23,13 @@ export const NO_SETTINGS: MavenSettings = {
 }
 
 const SECTION = 'settings|servers|mirrors|profiles|activeProfiles|configuration|httpHeaders'
+const SELF_CLOSING_SECTION = new RegExp(`<(${SECTION})(\\s[^>]*)?/>`, 'g')
+
+/** Matches the XML declaration, a comment or a CDATA section, and captures the CDATA content. */
+const SPECIAL_MARKUP = /^<\?xml[^>]*>|<!--.*?-->|<!\[CDATA\[(.*?)]]>/gs
+
+/** Matches the content of a `<server>` that has child elements. */
+const SERVER_CONTENT = /(?<=<server>)\s*<(?!\/).*?(?=<\/server>)/gs
 
 export async function readSettingsFile(file: string): Promise<Result<MavenSettings, Failure>> {
   let bytes: Uint8Array
@@ -33,8 +41,8 @@ export async function readSettingsFile(file: string): Promise<Result<MavenSettin
   const root = parseXml(bytes, { root: 'settings', bytesMax: SETTINGS_BYTES_MAX })
   if (!root.ok) return err(refused(`${file} cannot be read: ${root.error.detail}`))
   const text = (decodeXml(bytes) ?? '')
-    .replace(/^<\?xml[^>]*>|<!--.*?-->|<!\[CDATA\[(.*?)]]>/gs, (_, data = '') => escapeXml(data))
-    .replace(new RegExp(`<(${SECTION})(\\s[^>]*)?/>`, 'g'), '<$1$2></$1>')
+    .replace(SPECIAL_MARKUP, (_, cdata = '') => escapeXml(cdata))
+    .replace(SELF_CLOSING_SECTION, '<$1$2></$1>')
     .replace(/<\/settings\s+>/, '</settings>')
   return ok({ text, root: root.value })
 }
@@ -63,20 +71,18 @@ export function withServer(settings: string, id: string, token: string): string 
 export function withHeaderLists(settings: string, newIds: readonly string[]): string {
   const added = newIds.map((id) => `<server><id>${escapeXml(id)}</id></server>`).join('')
   const list = '<httpHeaders></httpHeaders>'
-  return withEntry(settings, 'servers', added).replace(
-    /(?<=<server>)\s*<(?!\/).*?(?=<\/server>)/gs,
-    (server) => {
-      if (server.includes('<httpHeaders')) return server
-      if (server.includes('</configuration>')) {
-        return server.replace('</configuration>', `${list}$&`)
-      }
-      return `${server}<configuration>${list}</configuration>`
-    },
-  )
+  return withEntry(settings, 'servers', added).replace(SERVER_CONTENT, (server) => {
+    if (server.includes('<httpHeaders')) return server
+    if (server.includes('</configuration>')) {
+      return server.replace('</configuration>', `${list}$&`)
+    }
+    return `${server}<configuration>${list}</configuration>`
+  })
 }
 
 /**
- * Adds a user agent to each server with custom headers, which replace all of Maven 3.8's defaults.
+ * Adds a user agent to each server that has custom headers. In Maven 3.8, custom headers replace
+ * all default headers.
  */
 export function withUserAgent(settings: string, userAgent: string): string {
   const existingHeader = /(<name>\s*User-Agent\s*<\/name>\s*<value>[^<]*)/i

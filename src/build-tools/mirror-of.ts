@@ -19,8 +19,8 @@ export function isMirrorOf(mirrorOf: string, { id, isExternal }: Mirrored): bool
 }
 
 /**
- * Returns the mirror that Maven selects: the first for exactly this id, or else the first that
- * matches.
+ * Returns the mirror that Maven selects: the first mirror of exactly this id, or else the first
+ * mirror whose pattern matches.
  */
 export function mirrorFor<Mirror extends { readonly mirrorOf: string }>(
   mirrors: readonly Mirror[],

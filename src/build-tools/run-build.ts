@@ -12,6 +12,11 @@ import { GRADLE, type Variables } from './installations.ts'
 
 export type BuildCommand = { readonly words: readonly string[]; readonly env: Variables }
 
+const STDERR_FD = 2
+
+/** Base of the exit code after a signal. Shells report this number plus the signal number. */
+const SIGNAL_EXIT_BASE = 128
+
 /**
  * Runs the build and returns its exit code. A build that was sent a stop signal always counts as
  * failed.
@@ -20,13 +25,13 @@ export async function runBuild(
   { words: [program = '', ...args], env }: BuildCommand,
   { environment: { cwd }, json }: { readonly environment: Environment; readonly json: boolean },
   // With `--json`, stdout is reserved for the JSON document.
-  stdio: StdioOptions = ['inherit', json ? 2 : 'inherit', 'inherit'],
+  stdio: StdioOptions = ['inherit', json ? STDERR_FD : 'inherit', 'inherit'],
 ): Promise<Result<number, Failure>> {
   // On Windows, `mvn` and `gradlew` are batch files, which Node's built-in `spawn` rejects.
   const build = spawn(program, args, { env, cwd, stdio })
   let signalExitCode: number | undefined
   const stop = (signal: NodeJS.Signals) => {
-    signalExitCode = 128 + constants.signals[signal]
+    signalExitCode = SIGNAL_EXIT_BASE + constants.signals[signal]
     // Ctrl-C also reaches the build, but a CI server may signal only this process.
     build.kill(signal)
   }
@@ -85,10 +90,10 @@ export async function createGradleHome(
   const userHome = GRADLE.userHome(env)
   const home = join(directory, 'gradle')
   await writeSecret(join(home, 'init.d', 'zz-aether-run.gradle'), script)
-  const namesIn = (folder: string) => readdir(join(userHome, folder)).catch(() => [])
+  const listNames = (folder: string) => readdir(join(userHome, folder)).catch(() => [])
   const names = [
-    ...(await namesIn('')).filter((name) => name !== 'init.d' && isKept(name)),
-    ...(await namesIn('init.d')).map((name) => join('init.d', name)),
+    ...(await listNames('')).filter((name) => name !== 'init.d' && isKept(name)),
+    ...(await listNames('init.d')).map((name) => join('init.d', name)),
   ]
   for (const name of names.filter((each) => !existsSync(join(home, each)))) {
     await link(join(userHome, name), join(home, name))
