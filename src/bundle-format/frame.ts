@@ -39,17 +39,21 @@ export class Frame {
   async head(bytesMax = HEAD_BYTES_MAX): Promise<Result<unknown, FrameRefusal>> {
     const chunks: Uint8Array[] = []
     let sizeBytes = 0
-    for (let end = -1; end < 0; ) {
+    for (;;) {
       const next = await this.#source.next()
       if (next.done) break
-      end = next.value.indexOf(LINE_FEED)
-      const chunk = next.value.slice(0, end < 0 ? undefined : end)
+      const lineEnd = next.value.indexOf(LINE_FEED)
+      const hasLineEnd = lineEnd >= 0
+      const chunk = next.value.slice(0, hasLineEnd ? lineEnd : undefined)
       sizeBytes += chunk.length
       if (sizeBytes > bytesMax) {
         return err({ kind: 'no-frame', detail: 'its first line is too long' })
       }
       chunks.push(chunk)
-      if (end >= 0) this.#rest = next.value.subarray(end + 1)
+      if (hasLineEnd) {
+        this.#rest = next.value.subarray(lineEnd + 1)
+        break
+      }
     }
     const json = parseJson(concat(chunks))
     if (json !== undefined) return ok(json)
@@ -72,7 +76,8 @@ export class Frame {
 
   async *#read(): AsyncGenerator<Uint8Array, undefined> {
     while (this.#bytesToSkip > 0) {
-      this.#bytesToSkip -= (await this.#next(this.#bytesToSkip)).length
+      const skipped = await this.#next(this.#bytesToSkip)
+      this.#bytesToSkip -= skipped.length
     }
     while (this.#remainingBytes > 0) {
       const chunk = await this.#next(this.#remainingBytes)

@@ -18,7 +18,7 @@ export const NOTICE = 'NOTICE.txt'
  */
 export const PART_FILES_MAX = 10_000
 
-/** Allows about 400 bytes per file, plus room for long paths. */
+/** Size limit for a manifest. It allows about 400 bytes per file, plus room for long paths. */
 export const MANIFEST_BYTES_MAX = 16 * 1_024 * 1_024
 
 /** Size limit for the manifest's list of absent paths: about 40,000 paths. */
@@ -130,7 +130,7 @@ const Manifest = z.object({
         z.object({
           ...FileLocation,
           versions: z.readonly(z.array(z.string())),
-          /** This proxy may supply the artifact despite a claim. Older sites ignore it. */
+          /** Whether this proxy may supply the artifact despite a claim. Older sites ignore it. */
           isShared: z.optional(z.boolean()),
         }),
       ),

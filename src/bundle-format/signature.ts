@@ -102,9 +102,10 @@ export function signersOf(
     const key = readPublicKey(keyid)
     if (key === undefined) continue
     const signature = fromBase64(sig)
-    if (!signature || !verify(null, signedBytes(data), createPublicKey(pemOf(key)), signature)) {
-      return malformed(`its signature is not valid for the key ${keyid}`)
-    }
+    const isValid =
+      signature !== undefined &&
+      verify(null, signedBytes(data), createPublicKey(pemOf(key)), signature)
+    if (!isValid) return malformed(`its signature is not valid for the key ${keyid}`)
     signers.push(key)
   }
   const payload = fromBase64(data.payload) ?? utf8('')

@@ -41,8 +41,8 @@ export function localHeader({
  */
 export function centralDirectory(entries: readonly ZipEntry[], offset: number): Uint8Array {
   const headers = concat(entries.map(centralHeader))
-  const needsZip64 = entries.length >= LIMIT_16 || offset + headers.length >= LIMIT_32
   const end = offset + headers.length
+  const needsZip64 = entries.length >= LIMIT_16 || end >= LIMIT_32
   const count = Math.min(entries.length, LIMIT_16)
   const zip64 = [
     u32(ZIP64_END_SIGNATURE),
@@ -104,12 +104,21 @@ function centralHeader({ name, sizeBytes, crc32, offset }: ZipEntry): Uint8Array
  * Encodes the fields that local and central headers share: version, flags, method, time and date.
  */
 function commonFields(extra: Uint8Array): readonly Uint8Array[] {
-  const versionNeeded = extra.length > 0 ? ZIP64_VERSION : 10
-  return [u16(versionNeeded), u16(UTF8_FLAG), u16(0), u16(0), u16(DOS_EPOCH_DATE)]
+  const versionNeeded = extra.length > 0 ? ZIP64_VERSION : STORED_VERSION
+  return [
+    u16(versionNeeded),
+    u16(UTF8_FLAG),
+    u16(0), // method: stored
+    u16(0), // modification time
+    u16(DOS_EPOCH_DATE),
+  ]
 }
 
 /** Zip specification version 4.5, which ZIP64 requires. */
 const ZIP64_VERSION = 45
+/** Zip specification version 1.0, which suffices for uncompressed files. */
+const STORED_VERSION = 10
+const ZIP64_EXTRA_ID = 1
 const UTF8_FLAG = 0x0800
 /** 1980-01-01 in MS-DOS format. A fixed date makes parts reproducible. */
 const DOS_EPOCH_DATE = 0x21
@@ -129,7 +138,8 @@ function clampToU32(value: number): number {
 }
 
 function zip64Extra(values: readonly number[]): Uint8Array {
-  return concat([u16(1), u16(8 * values.length), ...values.map(u64)])
+  const data = concat(values.map(u64))
+  return concat([u16(ZIP64_EXTRA_ID), u16(data.length), data])
 }
 
 function u16(value: number): Uint8Array {
