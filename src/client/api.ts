@@ -61,7 +61,7 @@ export async function callWithProgress<Input extends z.ZodMiniType, Output exten
   input: Immutable<z.input<Input>>,
   onProgress: (event: AdminProgress) => void,
 ): Promise<Result<Immutable<z.output<Output>>, Failure>> {
-  const { method, path, body } = requestOf(service, spec, input as Fields)
+  const { method, path, body } = buildRequest(service, spec, input as Fields)
   const response = await server.requestWithProgress(method, path, body, onProgress)
   return response.ok ? validateResponse(server, spec.output, response.value) : response
 }
@@ -76,43 +76,46 @@ export async function callRepository<Input extends z.ZodMiniType, Output extends
   input: Immutable<z.input<Input>>,
   bytes?: Uint8Array,
 ): Promise<Result<Immutable<z.output<Output>>, Failure>> {
-  const { method, path, body } = requestOf(ARTIFACT_REPO, spec, input as Fields)
+  const { method, path, body } = buildRequest(ARTIFACT_REPO, spec, input as Fields)
   const response = await server.request(method, path, bytes ?? body)
   return response.ok ? validateResponse(server, spec.output, response.value) : response
 }
 
 /** Returns the URL of an artifact repository admin method, for callers that stream large bodies. */
 export function repositoryUrl(server: Server, spec: AdminSpec, input: Fields = {}): string {
-  return server.url + requestOf(ARTIFACT_REPO, spec, input).path
+  return server.url + buildRequest(ARTIFACT_REPO, spec, input).path
 }
 
 /**
  * Builds the request for an admin method. Uses its alias if it has one, because older servers
  * support only the alias.
  */
-function requestOf(service: string, spec: Pick<AdminSpec, 'name' | 'aliases'>, input: Fields) {
+function buildRequest(service: string, spec: Pick<AdminSpec, 'name' | 'aliases'>, input: Fields) {
   const defaultRoute: AdminAlias = { method: 'POST', path: adminMethodPath(service, spec.name) }
   const { method, path, bodyField } = spec.aliases?.[0] ?? defaultRoute
   const pathParameters = parameterNamesOf(path)
   const rest = Object.fromEntries(
     Object.entries(input).filter(([name]) => !pathParameters.includes(name)),
   )
-  if (method === 'GET' || method === 'DELETE')
+  if (method === 'GET' || method === 'DELETE') {
     return { method, path: formatTarget(path, input, rest) }
+  }
   const body = bodyField === undefined ? rest : (input[bodyField] as object)
   return { method, path: formatTarget(path, input, {}), body }
 }
 
 function formatTarget(path: string, params: Fields, query: Fields): string {
-  const filled = path.replace(PATH_PARAMETER, (_, name, isRest) => {
+  const filledPath = path.replace(PATH_PARAMETER, (_, name, isRest) => {
     const encoded = encodeURIComponent(String(params[name])).replaceAll('%3A', ':')
     return isRest ? encoded.replaceAll('%2F', '/') : encoded
   })
-  const pairs = Object.entries(query).flatMap(([name, value]) =>
-    [value ?? []].flat().map((each): [string, string] => [name, String(each)]),
-  )
+  const pairs = Object.entries(query).flatMap(([name, value]) => {
+    if (value === undefined || value === null) return []
+    const values = Array.isArray(value) ? value : [value]
+    return values.map((each): [string, string] => [name, String(each)])
+  })
   const search = pairs.length === 0 ? '' : `?${new URLSearchParams(pairs)}`
-  return `${API_ROOT}${filled}${search}`
+  return `${API_ROOT}${filledPath}${search}`
 }
 
 /**
@@ -124,9 +127,9 @@ function validateResponse<T>(
   schema: Schema | Payload | undefined,
   response: unknown,
 ): Result<T, Failure> {
-  const issues =
-    schema && !isPayload(schema) ? z.safeParse(schema, response).error?.issues : undefined
-  if ((issues ?? []).every((issue) => isVersionSkew(issue, response))) return ok(response as T)
+  if (schema === undefined || isPayload(schema)) return ok(response as T)
+  const issues = z.safeParse(schema, response).error?.issues ?? []
+  if (issues.every((issue) => isVersionSkew(issue, response))) return ok(response as T)
   return err(
     refused(`${server.url} is not an Aether server`, 'Specify the server with --server <url>.'),
   )

@@ -16,6 +16,9 @@ export async function netrcAuthorization(
   return login && `Basic ${Buffer.from(login).toString('base64')}`
 }
 
+/** Key under which the `default` entry is stored. */
+const ANY_HOST = ''
+
 /**
  * Returns the host's login as `name:password`. A `machine` entry takes precedence over `default`.
  */
@@ -26,17 +29,22 @@ function findLogin(text: string, host: string): string | undefined {
     .filter(Boolean)
   const logins = new Map<string, Record<string, string>>()
   let entry: Record<string, string> = {}
-  for (let index = 0; index < words.length; index += 2) {
-    const [word = '', value = ''] = words.slice(index)
-    if (word === 'default' || word === 'machine') {
-      entry = {}
-      logins.set(word === 'default' ? '' : value, entry)
+  while (words.length > 0) {
+    const keyword = words.shift() ?? ''
+    if (keyword === 'default') {
       // `default` is the only keyword without a value.
-      if (word === 'default') index -= 1
+      entry = {}
+      logins.set(ANY_HOST, entry)
+      continue
+    }
+    const value = words.shift() ?? ''
+    if (keyword === 'machine') {
+      entry = {}
+      logins.set(value, entry)
     } else {
-      entry[word] = value
+      entry[keyword] = value
     }
   }
-  const { login, password } = logins.get(host) ?? logins.get('') ?? {}
+  const { login, password } = logins.get(host) ?? logins.get(ANY_HOST) ?? {}
   return login === undefined || password === undefined ? undefined : `${login}:${password}`
 }

@@ -6,5 +6,6 @@ import type { Server } from './server.ts'
 /** Returns the URL to print for links and build files: `public_url`, if the server has one. */
 export async function publicUrlOf(server: Server): Promise<string> {
   const me = await callApi(server, whoAmI)
-  return plain((me.ok && me.value.publicUrl) || server.url)
+  const publicUrl = me.ok ? me.value.publicUrl : undefined
+  return plain(publicUrl || server.url)
 }

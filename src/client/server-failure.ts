@@ -16,25 +16,26 @@ type ErrorResponse = Pick<Response, 'statusCode' | 'statusMessage' | 'body' | 'u
 export function responseFailure(response: ErrorResponse, token: string | undefined): Failure {
   const { statusCode, statusMessage = '' } = response
   const problem = readProblem(response.body)
-  const serverMessage = problem.detail ?? problem.title ?? (statusMessage || 'no reason given')
+  const statusText = statusMessage || 'no reason given'
+  const serverMessage = problem.detail ?? problem.title ?? statusText
   const clean = (text: string) => printable(withoutToken(text, token))
   // Only Aether's own API sends multi-line messages.
   const isAetherApi = response.url.includes('/api/v1/')
-  const [first = '', ...more] = isAetherApi ? serverMessage.split('\n') : [serverMessage]
+  const [firstLine = '', ...otherLines] = isAetherApi ? serverMessage.split('\n') : [serverMessage]
   const faults = problem.faults.map(({ kind, line, detail }) => {
     return { kind: kind ?? releasedFaultKind(detail), line, detail: clean(detail) }
   })
-  const lines = [...more.map(clean), ...faults.map(faultText)]
+  const lines = [...otherLines.map(clean), ...faults.map(faultText)]
   const request = `${statusCode} for ${response.request.options.method} ${response.url}`
   const cause = problem.kind ?? releasedProblemKind(problem)
   return {
     kind: 'refused',
-    message: lines.length > 0 ? clean(first) : `${clean(first)} (${request})`,
+    message: lines.length > 0 ? clean(firstLine) : `${clean(firstLine)} (${request})`,
     ...(lines.length > 0 && { lines }),
     next: problem.next === undefined ? advice(response, cause, token) : clean(problem.next),
     statusCode,
     cause: cause && clean(cause),
-    problem: { detail: clean(first), needed: problem.needed, faults },
+    problem: { detail: clean(firstLine), needed: problem.needed, faults },
   }
 }
 
@@ -139,8 +140,9 @@ function advice(
     const alternative = url.includes('/repository/') ? ', or another --repository' : ''
     return `Use a token with the required permission${alternative}.`
   }
-  if (statusCode === 413)
+  if (statusCode === 413) {
     return 'The file exceeds the size limit of the server or its reverse proxy.'
+  }
   if (statusCode === 421) return "Add the host name to the server's `hosts` setting."
   if (statusCode === 507) {
     // A quota error already includes its own advice.

@@ -1,8 +1,10 @@
-/** Lets commands reach the local systemd unit's node, if the user may administer it. */
 import { readLocalAccess } from '../node/access/local-access.ts'
 import { Transport, type TransportOptions } from '../outbound/transport.ts'
 
-/** Creates the transport for a command's requests to its server. */
+/**
+ * Creates the transport for a command's requests to its server. It can also reach the node of the
+ * local systemd unit, if the user may administer that node.
+ */
 export function serverTransport(pool: NonNullable<TransportOptions['pool']>): Transport {
   const access = readLocalAccess()
   const ownServer = access && { origin: new URL(access.url).origin, address: access.address }

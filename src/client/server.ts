@@ -32,7 +32,7 @@ export type Download = {
   readonly sha256: string | undefined
 }
 
-/** A file's size and checksums as reported by the server. Checksums are in lowercase hex. */
+/** A file's size and hex checksums, as reported by the server. */
 type Stat = {
   readonly sizeBytes: number
   readonly sha1: string | undefined
@@ -112,6 +112,7 @@ export class Server {
         errorCodes: ['ECONNREFUSED', 'ECONNRESET', 'EPIPE', 'ETIMEDOUT', 'EAI_AGAIN'],
         maxRetryAfter: RETRY_AFTER_MAX_MS,
         calculateDelay: ({ attemptCount, computedValue, retryAfter, error }) => {
+          // For got, a delay of 0 means that the request is not retried.
           if (computedValue === 0) return 0
           const delayMs = retryAfter ?? backOffMs(BACK_OFF, attemptCount)
           if (error.response !== undefined) {
@@ -162,7 +163,8 @@ export class Server {
   /** Reads a small file into memory. Returns undefined if it does not exist. */
   async read(url: string): Promise<Result<Uint8Array | undefined, Failure>> {
     const download = await this.open(url)
-    if (!download.ok || download.value === undefined) return download as Result<undefined, Failure>
+    if (!download.ok) return download
+    if (download.value === undefined) return ok(undefined)
     const chunks: Uint8Array[] = []
     let sizeBytes = 0
     try {
@@ -205,7 +207,7 @@ export class Server {
 
   /** Uploads a small file. */
   async put(url: string, body: string | Uint8Array): Promise<Result<void, Failure>> {
-    const response = await this.#settle(this.#client.put(url, { body }))
+    const response = await this.#awaitBody(this.#client.put(url, { body }))
     return response.ok ? ok(undefined) : response
   }
 
@@ -237,8 +239,8 @@ export class Server {
     })
     request.on('request', (attempt: ClientRequest) => body.waitForContinue(attempt))
     request.on('uploadProgress', ({ transferred }) => upload.onProgress(transferred))
-    const settled = await this.#settle(request)
-    return body.readError === undefined ? settled : err(fileFailure(upload.file, body.readError))
+    const result = await this.#awaitBody(request)
+    return body.readError === undefined ? result : err(fileFailure(upload.file, body.readError))
   }
 
   /**
@@ -252,10 +254,9 @@ export class Server {
   ): Promise<Result<unknown, Failure>> {
     const url = `${this.url}${path}`
     try {
-      const isBytes = content instanceof Uint8Array
-      const body = isBytes ? { body: content } : content && { json: content }
-      const response = await this.#client(url, { method, ...body })
-      return isRedirect(response) ? err(redirectFailure(response)) : ok(JSON.parse(response.body))
+      const response = await this.#client(url, { method, ...bodyOptions(content) })
+      if (isRedirect(response)) return err(redirectFailure(response))
+      return ok(JSON.parse(response.body))
     } catch (error) {
       if (error instanceof SyntaxError) return ok(undefined)
       return err(this.#failure(error))
@@ -285,7 +286,8 @@ export class Server {
         return isRedirect(response) ? err(redirectFailure(response)) : ok(JSON.parse(json))
       }
       for await (const line of createInterface({ input: stream })) {
-        const event = line === '' ? undefined : AdminEvent.safeParse(JSON.parse(line)).data
+        if (line === '') continue
+        const event = AdminEvent.safeParse(JSON.parse(line)).data
         if (event === undefined) continue
         if ('result' in event) return ok(event.result)
         if ('problem' in event) {
@@ -296,6 +298,7 @@ export class Server {
         }
         onProgress(event.progress)
       }
+      // The stream has ended without a result, so the connection was interrupted.
       return err(connectionFailure(this.url, { code: 'ECONNRESET', message: '' }))
     } catch (error) {
       if (error instanceof SyntaxError) return ok(undefined)
@@ -303,7 +306,7 @@ export class Server {
     }
   }
 
-  async #settle(request: Promise<Response<string>>): Promise<Result<string, Failure>> {
+  async #awaitBody(request: Promise<Response<string>>): Promise<Result<string, Failure>> {
     try {
       const response = await request
       return isRedirect(response) ? err(redirectFailure(response)) : ok(response.body)
@@ -370,6 +373,11 @@ function waitForResponse(stream: Request): Promise<Request> {
       resolve(stream)
     })
   })
+}
+
+function bodyOptions(content: object | undefined): { body?: Uint8Array; json?: object } {
+  if (content === undefined) return {}
+  return content instanceof Uint8Array ? { body: content } : { json: content }
 }
 
 function isRedirect({ statusCode }: Response): boolean {

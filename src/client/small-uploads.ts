@@ -68,7 +68,10 @@ export class SmallUploads {
     this.#transport.close()
   }
 
-  /** Converts an attempt's outcome into a result. `pauseMs` is set if a retry may succeed. */
+  /**
+   * Converts an attempt's outcome into a result. If a retry may succeed, `pauseMs` is the minimum
+   * delay before it.
+   */
   #classify(
     url: string,
     response: UploadResponse | NodeJS.ErrnoException,
@@ -78,7 +81,8 @@ export class SmallUploads {
       return { result: err(connectionFailure(this.#url, { code, message })), pauseMs: 0 }
     }
     const { statusCode, retryAfterS = 0 } = response
-    if (statusCode === 200 || statusCode === 201) return { result: ok(statusCode === 201) }
+    const isNew = statusCode === 201
+    if (isNew || statusCode === 200) return { result: ok(isNew) }
     const request = { options: { method: 'PUT' } }
     const result = err(responseFailure({ ...response, url, request }, this.#token))
     const isRetryable = RETRYABLE_STATUSES.has(statusCode) && retryAfterS <= RETRY_AFTER_MAX_S

@@ -8,6 +8,6 @@ import type { Server } from './server.ts'
 export async function upstreamsOf(
   server: Server,
 ): Promise<Result<readonly UpstreamSummary[], Failure>> {
-  const read = await callRepository(server, listUpstreams, {})
-  return read.ok ? ok(read.value.remotes) : read
+  const response = await callRepository(server, listUpstreams, {})
+  return response.ok ? ok(response.value.remotes) : response
 }
