@@ -37,14 +37,14 @@ export type LongPoll = {
 }
 
 export function longPolls(platform: ReleasedPlatform): readonly LongPoll[] {
-  const poll = (service: string, path: string, serve: typeof serveRoutes): LongPoll => ({
+  const createPoll = (service: string, path: string, serve: typeof serveRoutes): LongPoll => ({
     endpoint: { method: 'GET', path, summary: '', right: `service:${service}`, isInternal: true },
     serve: (exchange) => {
       const query = new URLSearchParams(exchange.request.url?.split('?')[1])
       return serve(exchange, query, platform)
     },
   })
-  return [poll(ROUTING, '/routes', serveRoutes), poll(CACHING, '/caches', serveCaches)]
+  return [createPoll(ROUTING, '/routes', serveRoutes), createPoll(CACHING, '/caches', serveCaches)]
 }
 
 /** Calls the slice method `<service>/<method>` and resolves with its result as JSON. */
@@ -91,30 +91,35 @@ async function serveRoutes(
   }
   const [version = ''] = after.split('.')
   platform.routes.report({ url: query.get('router') ?? '', version, busy }, capabilities)
-  const current = () => {
-    const { settings } = platform.feed.view(ROUTING) ?? {}
-    if (settings === undefined) return undefined
-    const { certificates, acmePort, httpsRedirect, trustedProxies, accessLog } = settings
-    const edge = versioned({
-      certificates,
-      acmePort,
-      redirects: httpsRedirect,
-      trustedProxies,
-      logsRequests: accessLog,
-    })
-    const table = platform.routes.table(capabilities)
-    return { ...table, edge, version: `${table.version}.${edge.version}` }
-  }
+  const current = () => currentRoutes(platform, capabilities)
   const isLeaving = (target: object) => 'isLeaving' in target && target.isLeaving === true
-  const table = await poll(response, platform, current, (found, waitCount) => {
-    if (found.version !== after) return true
+  const table = await poll(response, platform, current, (latest, waitCount) => {
+    if (latest.version !== after) return true
     if (waitCount === 0) return false
-    return busy.length > 0 || found.routes.some((route) => route.targets.some(isLeaving))
+    return busy.length > 0 || latest.routes.some((route) => route.targets.some(isLeaving))
   })
   if (table !== undefined && request.headers['if-none-match'] === `"${table.version}"`) {
     response.writeHead(304).end()
-  } else send(response, table)
+  } else {
+    send(response, table)
+  }
   return undefined
+}
+
+/** Returns the route table with the router's settings. Its version is `<table>.<settings>`. */
+function currentRoutes(platform: ReleasedPlatform, capabilities: Capabilities) {
+  const { settings } = platform.feed.view(ROUTING) ?? {}
+  if (settings === undefined) return undefined
+  const { certificates, acmePort, httpsRedirect, trustedProxies, accessLog } = settings
+  const edge = withVersion({
+    certificates,
+    acmePort,
+    redirects: httpsRedirect,
+    trustedProxies,
+    logsRequests: accessLog,
+  })
+  const table = platform.routes.table(capabilities)
+  return { ...table, edge, version: `${table.version}.${edge.version}` }
 }
 
 async function serveCaches(
@@ -129,7 +134,7 @@ async function serveCaches(
   }
   const current = () => {
     const view = platform.feed.view(CACHING)
-    return view && versioned({ ...cacheConfigOf(view), key: adminKeyOf(platform) })
+    return view && withVersion({ ...cacheConfigOf(view), key: adminKeyOf(platform) })
   }
   const hasChanged = ({ version }: { version: string }) => version !== query.get('after')
   send(response, await poll(response, platform, current, hasChanged))
@@ -171,16 +176,16 @@ async function poll<T>(
   current: () => T | undefined,
   isDue: (value: T, waitCount: number) => boolean,
 ): Promise<T | undefined> {
-  const deadline = performance.now() + WAIT_MS
+  const deadlineMs = performance.now() + WAIT_MS
   for (let waitCount = 0; ; waitCount++) {
     const value = current()
-    const shouldStop = response.destroyed || stopping.aborted || performance.now() > deadline
+    const shouldStop = response.destroyed || stopping.aborted || performance.now() > deadlineMs
     if (shouldStop || (value !== undefined && isDue(value, waitCount))) return value
     await changes.next(RECHECK_MS)
   }
 }
 
-function versioned<T extends object>(value: T): T & { readonly version: string } {
+function withVersion<T extends object>(value: T): T & { readonly version: string } {
   return { ...value, version: sha256Hex(JSON.stringify(value)).slice(0, 16) }
 }
 

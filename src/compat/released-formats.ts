@@ -21,7 +21,7 @@ export function placementKeyOf(service: string, key: string): string {
 }
 
 export function toReleasedPlacement(placement: Placement): ReleasedPlacement {
-  return { ...placement, colocatesDatabases: hasColocation(placement) }
+  return { ...placement, colocatesDatabases: colocationFlag(placement) }
 }
 
 /**
@@ -37,7 +37,7 @@ export function releasedHostFields(
   statuses: Readonly<Record<string, ServiceStatus>>,
 ): ReleasedHostFields {
   const status = statuses[CACHING]
-  return { caches: status && { ...status, canColocate: hasColocation(status) } }
+  return { caches: status && { ...status, canColocate: colocationFlag(status) } }
 }
 
 /** Extracts a service's status from the host report of a 0.2.0 node. */
@@ -50,13 +50,14 @@ export function releasedStatusOf(
   return { ...status, features: withColocation(status.features, canColocate) }
 }
 
-function hasColocation({ features }: Pick<Placement, 'features'>): true | undefined {
-  return features?.includes(COLOCATION) || undefined
+/** Returns the value for a 0.2.0 flag, which is either true or absent. */
+function colocationFlag({ features }: Pick<Placement, 'features'>): true | undefined {
+  return features?.includes(COLOCATION) ? true : undefined
 }
 
 function withColocation(features: readonly string[] = [], isColocated = false): readonly string[] {
   return [
-    ...features.filter((it) => it !== COLOCATION),
+    ...features.filter((feature) => feature !== COLOCATION),
     ...(isColocated ? [COLOCATION] : []),
   ].sort()
 }

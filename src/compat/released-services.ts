@@ -51,10 +51,10 @@ export function releasedDescriptor(service: string): ServiceDescriptor {
   const text = DESCRIPTORS.get(service) ?? ''
   const cached = descriptorCache.get(text)
   if (cached !== undefined) return cached
-  const read = parseDescriptor(utf8(text))
-  assert(read.ok, `the descriptor for ${service} is valid`)
-  descriptorCache.set(text, read.value)
-  return read.value
+  const parsed = parseDescriptor(utf8(text))
+  assert(parsed.ok, `the descriptor for ${service} is valid`)
+  descriptorCache.set(text, parsed.value)
+  return parsed.value
 }
 
 type Setup = {
@@ -75,7 +75,7 @@ export function releasedConfiguration(service: string, setup: Setup): SettingVal
   return {
     port,
     memoryBytes: settings['memory'],
-    hosts: bind.flatMap((it) => ('host' in it ? it.host : [])),
+    hosts: bind.flatMap((binding) => ('host' in binding ? binding.host : [])),
     isOpen: environment.isLocal,
     address: address?.replace(/[[\]]/g, ''),
   }
