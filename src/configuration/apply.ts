@@ -27,8 +27,9 @@ type CallResponse = JoinedWarnings & {
 }
 
 /**
- * Applies the changes in order, and stops at the first failure. `futureSubjects` get their members
- * afterwards, so a successful run omits the warning that they match nobody.
+ * Applies the changes in order, and stops at the first failure. `futureSubjects` are grant subjects
+ * that get their members after the changes, so a successful run omits the warning that they match
+ * nobody.
  */
 export async function applyChanges(
   changes: readonly Change[],
@@ -37,7 +38,7 @@ export async function applyChanges(
   futureSubjects: readonly string[] = [],
 ): Promise<Result<Applied, Failure>> {
   const warnings = new Set<string>()
-  const premature = new Set<string | undefined>()
+  const prematureWarnings = new Set<string | undefined>()
   const signingSecrets: Record<string, string> = {}
   for (const change of changes) {
     const { name } = change
@@ -49,16 +50,18 @@ export async function applyChanges(
         for (const warning of warnings) warn(warning)
         return err(interruptionFailure(change, response.error, signingSecrets))
       }
-      if ('secret' in response.value) signingSecrets[name] = String(response.value.secret)
-      if (response.value.warning !== undefined) warnings.add(response.value.warning)
+      const body = response.value
+      if ('secret' in body) signingSecrets[name] = String(body.secret)
+      if (body.warning !== undefined) warnings.add(body.warning)
       const subject = call.kind === 'grant' ? call.grant.subject : ''
-      if (futureSubjects.includes(subject) && warnsOfSubject(response.value, subject)) {
-        premature.add(response.value.warning)
+      if (futureSubjects.includes(subject) && warnsOfSubject(body, subject)) {
+        prematureWarnings.add(body.warning)
       }
-      for (const warning of response.value.warnings ?? []) warnings.add(`${name}: ${warning}`)
+      for (const warning of body.warnings ?? []) warnings.add(`${name}: ${warning}`)
     }
   }
-  return ok({ warnings: [...warnings].filter((it) => !premature.has(it)), signingSecrets })
+  const remaining = [...warnings].filter((warning) => !prematureWarnings.has(warning))
+  return ok({ warnings: remaining, signingSecrets })
 }
 
 function warnsOfSubject({ warning = '', warningParts }: JoinedWarnings, subject: string): boolean {

@@ -55,7 +55,7 @@ export class PlanCheck {
       }
     }
     for (const { section, name, calls } of changes) {
-      for (const call of calls) add(section, name, this.#faultsOfCall(name, call))
+      for (const call of calls) add(section, name, this.#checkCall(name, call))
     }
     // Unchanged entries are checked too, because they may reference something that is removed.
     const { repositories, grants, trust } = this.#file
@@ -63,23 +63,23 @@ export class PlanCheck {
       add('repositories', name, [validateRepository(name, this.#plannedRepositories)])
     }
     for (const [key, { subject, repository }] of grants) {
-      const isKnown = this.#state.grants.has(key)
+      const isStored = this.#state.grants.has(key)
       add('grants', key, [
         this.#checkSubject(subject),
-        this.#checkRepositoryReference(repository, isKnown),
+        this.#checkRepositoryReference(repository, { isStored }),
       ])
     }
     for (const [name, rule] of trust) {
-      const isKnown = !changes.some((it) => it.section === 'trust' && it.name === name)
+      const isChanged = changes.some((change) => change.section === 'trust' && change.name === name)
       const messages = (rule.repositories ?? []).map((each) =>
-        this.#checkRepositoryReference(each, isKnown),
+        this.#checkRepositoryReference(each, { isStored: !isChanged }),
       )
       add('trust', name, messages)
     }
     return faults
   }
 
-  #faultsOfCall(name: string, call: Call): readonly (string | undefined)[] {
+  #checkCall(name: string, call: Call): readonly (string | undefined)[] {
     switch (call.kind) {
       case 'add-repository':
       case 'set-repository':
@@ -95,7 +95,7 @@ export class PlanCheck {
         const { url, repository } = call.webhook
         return [
           this.#checkSecret(url) ?? this.#checkWebhookUrl(url),
-          this.#checkRepositoryReference(repository, false),
+          this.#checkRepositoryReference(repository, { isStored: false }),
         ]
       }
       default:
@@ -118,30 +118,32 @@ export class PlanCheck {
     if (this.#state.filled.has(name)) {
       return `the repository ${name} is not in the configuration file, but cannot be removed because it has artifacts. Add the repository to the file, or delete its artifacts first`
     }
-    // Skip the groups in the file, whose members are checked separately, and `public`, which drops
-    // removed members automatically.
-    const [group] =
-      [...this.#plannedRepositories].find(
-        ([each, { members }]) =>
-          each !== 'public' && !this.#file.repositories.has(each) && members?.includes(name),
-      ) ?? []
-    return (
-      group &&
-      `the repository ${name} is not in the configuration file, but cannot be removed because it is a member of ${group}. Add ${name} to the file`
-    )
+    for (const [group, { members }] of this.#plannedRepositories) {
+      // Skip `public`, which drops removed members automatically, and the groups in the file, whose
+      // members are checked separately.
+      if (group === 'public' || this.#file.repositories.has(group)) continue
+      if (members?.includes(name)) {
+        return `the repository ${name} is not in the configuration file, but cannot be removed because it is a member of ${group}. Add ${name} to the file`
+      }
+    }
+    return undefined
   }
 
   /**
-   * Checks that an entry references an existing repository that is not a group. `isKnown` means
+   * Checks that an entry references an existing repository that is not a group. `isStored` means
    * that the server already has the entry, in which case the repository may have been deleted
    * earlier.
    */
-  #checkRepositoryReference(name: string | undefined, isKnown: boolean): string | undefined {
+  #checkRepositoryReference(
+    name: string | undefined,
+    { isStored }: { readonly isStored: boolean },
+  ): string | undefined {
     if (name === undefined) return undefined
-    if (isKnown && !this.#state.repositories.has(name)) return undefined
+    if (isStored && !this.#state.repositories.has(name)) return undefined
     const { type, members = [] } = this.#plannedRepositories.get(name) ?? {}
-    if (type === 'group')
+    if (type === 'group') {
       return `${name} is a group: use its members instead: ${members.join(', ')}`
+    }
     if (type !== undefined) return undefined
     if (this.#state.repositories.has(name)) return `--prune would remove the repository ${name}`
     return `there is no repository ${name}${suggestNear(name, [...this.#plannedRepositories.keys()])}`
