@@ -1,4 +1,5 @@
-import { open, readdir } from 'node:fs/promises'
+import { open, readdir, realpath } from 'node:fs/promises'
+import { basename, dirname, join, sep } from 'node:path'
 
 /** Writes and syncs a new file that only its owner can read. Rejects if the file exists. */
 export async function writeSynced(path: string, content: Uint8Array | string): Promise<void> {
@@ -31,4 +32,14 @@ export async function unlessMissing<T>(operation: Promise<T>): Promise<T | undef
 /** Returns the system error code, such as `ENOENT`, or an empty string if there is none. */
 export function codeOf(error: unknown): string {
   return (error as NodeJS.ErrnoException | undefined)?.code ?? ''
+}
+
+/** Reports whether `file` is inside `directory`, following symlinks. Neither has to exist. */
+export async function isInside(file: string, directory: string): Promise<boolean> {
+  return (await resolveLinks(file)).startsWith(join(await resolveLinks(directory), sep))
+}
+
+async function resolveLinks(path: string): Promise<string> {
+  const real = await unlessMissing(realpath(path))
+  return real ?? join(await resolveLinks(dirname(path)), basename(path))
 }

@@ -1,8 +1,8 @@
 /** The key that encrypts the control state in backups: 32 random bytes, stored in a file as hex. */
 
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto'
-import { readFile, realpath } from 'node:fs/promises'
-import { basename, dirname, join, sep } from 'node:path'
+import { readFile } from 'node:fs/promises'
+import { dirname } from 'node:path'
 import * as z from 'zod'
 import { hex, utf8 } from '../base/bytes.ts'
 import { makeDirectory } from '../base/directory.disk.ts'
@@ -82,14 +82,4 @@ export class BackupKey {
       return undefined
     }
   }
-}
-
-/** Reports whether `file` is inside `directory`, following symlinks. Neither has to exist. */
-export async function isInside(file: string, directory: string): Promise<boolean> {
-  return (await resolveLinks(file)).startsWith(join(await resolveLinks(directory), sep))
-}
-
-async function resolveLinks(path: string): Promise<string> {
-  const real = await unlessMissing(realpath(path))
-  return real ?? join(await resolveLinks(dirname(path)), basename(path))
 }
