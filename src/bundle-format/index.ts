@@ -2,7 +2,8 @@
  * The bundle format, which carries files into air-gapped networks. It performs no I/O, and is
  * shared by the server and the command line.
  */
-export { Frame, frameHead, inBlocks } from './frame.ts'
+export { inBlocks } from './blocks.ts'
+export { Frame, frameHead } from './frame.ts'
 export {
   ADVISORIES,
   ANSWERS_BYTES_MAX,
