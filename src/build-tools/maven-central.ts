@@ -8,6 +8,7 @@ import { GRADLE, homeOf, installationOf, MAVEN, type Variables } from './install
 import { readFromJar } from './jar.ts'
 import { SETTINGS_BYTES_MAX } from './maven-settings.ts'
 import { isMirrorOf, MAVEN_CENTRAL } from './mirror-of.ts'
+import { isSameServer } from './same-server.ts'
 
 const CENTRAL = MAVEN_CENTRAL.id
 
@@ -199,20 +200,6 @@ async function readGradleUrl(lib: string): Promise<string | undefined> {
     if (url !== undefined) return url
   }
   return undefined
-}
-
-/**
- * Reports whether two URLs have the same scheme, host and port. All loopback hosts count as equal.
- */
-export function isSameServer(url: string, server: string): boolean {
-  return normalizeOrigin(url) === normalizeOrigin(server)
-}
-
-function normalizeOrigin(url: string): string | undefined {
-  const parsed = URL.parse(url)
-  if (parsed === null) return undefined
-  const isLoopback = /^(?:localhost|127\..*|\[::1\])$/.test(parsed.hostname)
-  return `${parsed.protocol}//${isLoopback ? 'localhost' : parsed.hostname}:${parsed.port}`
 }
 
 async function readSuperPomUrl(lib: string): Promise<string | undefined> {

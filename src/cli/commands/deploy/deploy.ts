@@ -6,7 +6,7 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { stageView } from '../../../base/stage-marker.ts'
 import { readEmbeddedProjects } from '../../../build-tools/jar.ts'
-import { isSameServer } from '../../../build-tools/maven-central.ts'
+import { isSameServer } from '../../../build-tools/same-server.ts'
 import { badUsage, type Failure, fileFailure, refused } from '../../../client/failure.ts'
 import {
   artifactPath,

@@ -9,7 +9,7 @@ import {
 import { ALL_EXTERNAL } from '../../../base/build-settings/snippet.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { GRADLE, type Variables } from '../../../build-tools/installations.ts'
-import { isSameServer } from '../../../build-tools/maven-central.ts'
+import { isSameServer } from '../../../build-tools/same-server.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
 import { warn } from '../../output/warn.ts'
 import { propertiesIn, withProperties } from './gradle-properties.ts'

@@ -3,13 +3,13 @@
  * mirrors were configured before. Performs no I/O.
  */
 import { type MavenServer, mirrorLines, mirrorOfFor } from '../../../base/build-settings/maven.ts'
-import { isSameServer } from '../../../build-tools/maven-central.ts'
 import {
   isMirrorOf,
   MAVEN_CENTRAL,
   type Mirrored,
   mirrorFor,
 } from '../../../build-tools/mirror-of.ts'
+import { isSameServer } from '../../../build-tools/same-server.ts'
 import { escapeXml } from '../../../maven/index.ts'
 import { type SettingsFile, textIn } from './settings-file.ts'
 import { commentOut, setChild, type XmlElement } from './xml-edit.ts'

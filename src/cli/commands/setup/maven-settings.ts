@@ -6,7 +6,7 @@ import {
   TOKEN_FROM_VARIABLE,
 } from '../../../base/build-settings/maven.ts'
 import { STAGE_PREFIX } from '../../../base/stage-marker.ts'
-import { isSameServer } from '../../../build-tools/maven-central.ts'
+import { isSameServer } from '../../../build-tools/same-server.ts'
 import { escapeXml } from '../../../maven/index.ts'
 import { type SettingsFile, textIn } from './settings-file.ts'
 import type { StoredPassword } from './stored-password.ts'

@@ -10,8 +10,8 @@ import {
   type StageTarget,
 } from '../../../base/build-settings/gradle-stage-scripts.ts'
 import { stageView } from '../../../base/stage-marker.ts'
-import { isSameServer } from '../../../build-tools/maven-central.ts'
 import type { DeployTargets } from '../../../build-tools/maven-deploy-targets.ts'
+import { isSameServer } from '../../../build-tools/same-server.ts'
 import { repositoryNameFor } from '../../../maven/index.ts'
 
 export type MavenPlan = {
