@@ -1,23 +1,22 @@
 /**
  * Long-poll endpoints through which 0.2.0 services, which have no feed, follow the cluster state.
- * Also adapts admin calls to those services.
  */
 
 import type { ServerResponse } from 'node:http'
 import type { Endpoint } from '../api-types/endpoint.ts'
 import type { ChangeSignal } from '../base/change-signal.ts'
 import { sha256Hex } from '../base/hash.ts'
-import { err, ok, type Result } from '../base/result.ts'
-import type { AdminRefusal, Exchange } from '../slice/index.ts'
+import type { Exchange } from '../slice/index.ts'
 import type { RouteTable } from '../slice/route-table/index.ts'
 import type { RoutingStatus, ServiceView } from '../slice/service/index.ts'
+import { type AdminPlatform, adminKeyOf } from './released-admin.ts'
 import { releasedStatusOf, toReleasedPlacement } from './released-formats.ts'
 import { CACHING, ROUTING } from './released-services.ts'
 
 type Capabilities = Readonly<Record<'calls' | 'hosts' | 'prefixes', boolean>>
 
 /** The parts of the platform that the long polls depend on. */
-export type ReleasedPlatform = {
+export type ReleasedPlatform = AdminPlatform & {
   readonly feed: {
     view(service: string): ServiceView | undefined
     report(service: string, report: unknown): unknown
@@ -28,7 +27,6 @@ export type ReleasedPlatform = {
   }
   readonly stopping: AbortSignal
   readonly changes: ChangeSignal
-  readonly credentials: { tokenOf(owner: string): string }
 }
 
 export type LongPoll = {
@@ -45,32 +43,6 @@ export function longPolls(platform: ReleasedPlatform): readonly LongPoll[] {
     },
   })
   return [createPoll(ROUTING, '/routes', serveRoutes), createPoll(CACHING, '/caches', serveCaches)]
-}
-
-/** Calls the slice method `<service>/<method>` and resolves with its result as JSON. */
-type Call = (
-  name: string,
-  body: string,
-) => Promise<Result<unknown, { readonly kind: string; readonly detail: string }>>
-
-/**
- * Calls an admin method of the 0.2.0 caching service, which exposes its admin methods as ordinary
- * methods protected by a key.
- */
-export async function callReleasedAdmin(
-  platform: ReleasedPlatform,
-  call: Call,
-  { service, method, input }: { service: string; method: string; input: unknown },
-): Promise<Result<unknown, AdminRefusal>> {
-  const body = JSON.stringify({ ...Object(input), key: adminKeyOf(platform) })
-  const outcome = await call(`${service}/${method}`, body)
-  if (outcome.ok) return ok(JSON.parse(`${outcome.value}`))
-  const { kind, detail } = outcome.error
-  return err({ kind: kind === 'refused-input' ? 'not-found' : 'unavailable', detail })
-}
-
-function adminKeyOf(platform: ReleasedPlatform): string {
-  return platform.credentials.tokenOf(`service.${CACHING}.administration`)
 }
 
 /**
