@@ -160,7 +160,7 @@ export type PartRefusal = { readonly kind: 'malformed'; readonly detail: string 
 export function parseManifest(bytes: Uint8Array): Result<Manifest, PartRefusal> {
   const json = parseJson(bytes)
   if (json === undefined) return malformed('the manifest is not JSON')
-  const { format } = json as { readonly format?: unknown }
+  const format = (json as { readonly format?: unknown } | null)?.format
   if (typeof format === 'number' && format > FORMAT_WITH_ADVISORIES) {
     return malformed(`the manifest has format ${format}, which requires a newer version of Aether`)
   }
