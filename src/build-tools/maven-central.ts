@@ -1,8 +1,9 @@
+import { existsSync } from 'node:fs'
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { parseProperties } from '../base/properties.ts'
 import { err, ok, type Result } from '../base/result.ts'
-import { type Failure, refused } from '../client/failure.ts'
+import { describeFileError, type Failure, refused } from '../client/failure.ts'
 import { childrenOf, parseXml, textOf, type XmlElement } from '../maven/index.ts'
 import { GRADLE, homeOf, installationOf, MAVEN, type Variables } from './installations.ts'
 import { readFromJar } from './jar.ts'
@@ -66,22 +67,33 @@ type Settings = { readonly file: string; readonly root: XmlElement }
 /** A candidate URL for central. `serverId` identifies the `<server>` that holds its credentials. */
 type Address = { readonly url: string; readonly file: string; readonly serverId?: string }
 
+/**
+ * Reads the `settings.xml` files that exist in `directories`. An unreadable file is an error,
+ * because it may configure a mandatory mirror.
+ */
 async function readSettings(
   directories: readonly string[],
 ): Promise<Result<readonly Settings[], Failure>> {
   const found: Settings[] = []
   const children = ['mirrors', 'servers', 'profiles', 'activeProfiles', 'repositories']
   for (const file of directories.map((directory) => join(directory, 'settings.xml'))) {
-    const bytes = await readFile(file).catch(() => undefined)
-    if (bytes === undefined || bytes.length === 0) continue
-    const parsed = parseXml(bytes, { root: 'settings', bytesMax: SETTINGS_BYTES_MAX, children })
-    // An unreadable file cannot be skipped, because it may configure a mandatory mirror.
-    if (!parsed.ok) {
-      return err(refused(`${file} cannot be read: ${parsed.error.detail}`, SPECIFY_URL_ADVICE))
+    if (!existsSync(file)) continue
+    let bytes: Uint8Array
+    try {
+      bytes = await readFile(file)
+    } catch (error) {
+      return err(unreadableSettings(file, describeFileError(error)))
     }
+    if (bytes.length === 0) continue
+    const parsed = parseXml(bytes, { root: 'settings', bytesMax: SETTINGS_BYTES_MAX, children })
+    if (!parsed.ok) return err(unreadableSettings(file, parsed.error.detail))
     found.push({ file, root: parsed.value })
   }
   return ok(found)
+}
+
+function unreadableSettings(file: string, reason: string): Failure {
+  return refused(`${file} cannot be read: ${reason}`, SPECIFY_URL_ADVICE)
 }
 
 /** Returns all configured URLs for central, in Maven's order of preference. */

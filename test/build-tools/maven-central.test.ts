@@ -146,6 +146,11 @@ describe('in the settings', () => {
     settings('<mirrors><mirror></mirrors>')
     expect(await found()).toContain('settings.xml cannot be read')
   })
+
+  test('an unreadable file is reported, since it may configure a mirror', async () => {
+    mkdirSync(join(home, '.m2/settings.xml'), { recursive: true })
+    expect(await found()).toContain('settings.xml cannot be read: it is a directory')
+  })
 })
 
 test('with Gradle alone the whole command is printed', async () => {
