@@ -44,11 +44,18 @@ const FAILURE = new RegExp(
 
 const FAILED_URL = /Could not (?:GET|HEAD|PUT|get resource) '/
 const ANY_URL = /https?:\/\/[^\s'"()<>]+/
+const REPOSITORY_PATH = /\/repository\/([\w-]+)\/?(.*)/
 const DEPLOY = /Failed to deploy|Failed to publish|Could not PUT/
 const STATUS = /(?:status(?: code)?|return code is):? ([45]\d\d)\b|\(([45]\d\d)\)/i
 
 /** Matches ANSI colour codes, as found in CI logs. */
 const COLOUR = /\p{Cc}\[[\d;]*m/gu
+
+/** Matches a version that is not fixed: a range, `1.+`, `LATEST`, `RELEASE` or `latest.release`. */
+const DYNAMIC_VERSION = /^[[(]|\+$|^(?:LATEST|RELEASE|latest\.\w+)$/
+
+/** Matches `<group path>/<artifactId>/<version>`, where the version starts with a digit. */
+const VERSION_DIRECTORY = /^(.+)\/([^/]+)\/(\d[^/]*)\/?$/
 
 /** Parses the first failure in a log. Returns undefined if the text identifies no artifact. */
 export function readFailedRequest(pasted: string): FailedRequest | undefined {
@@ -56,20 +63,27 @@ export function readFailedRequest(pasted: string): FailedRequest | undefined {
   const failure = FAILURE.exec(text)
   const failureIndex = failure?.index ?? Math.max(0, text.search(FAILED_URL))
   const rest = text.slice(failureIndex)
-  const urlText = urlIn(rest)
+  const urlText = findUrl(rest)
   const url = URL.canParse(urlText) ? new URL(urlText) : undefined
-  const [, repository, path = ''] = /\/repository\/([\w-]+)\/?(.*)/.exec(url?.pathname ?? '') ?? []
+  const [, repository, path = ''] = REPOSITORY_PATH.exec(url?.pathname ?? '') ?? []
+  const failedCoordinates = failure?.[1]?.replace(/[.,:]$/, '')
   const subject =
-    failure?.[1] === undefined
-      ? (subjectOfPath(decodePath(path)) ?? subjectOfCoordinates(text))
-      : subjectOfCoordinates(failure[1].replace(/[.,:]$/, ''))
+    failedCoordinates === undefined
+      ? (subjectOfPath(decodePath(path)) ?? parseCoordinatesSubject(text))
+      : parseCoordinatesSubject(failedCoordinates)
   if (subject === undefined) return undefined
-  const [, labeledStatus, parenthesizedStatus] = STATUS.exec(rest) ?? []
-  const status = Number(labeledStatus ?? parenthesizedStatus) || undefined
+  const status = findStatus(rest)
   return { ...subject, repository, host: url?.host, isDeploy: DEPLOY.test(text), status }
 }
 
-function urlIn(text: string): string {
+function findStatus(text: string): number | undefined {
+  const match = STATUS.exec(text)
+  if (match === null) return undefined
+  const [, labeledStatus, parenthesizedStatus] = match
+  return Number(labeledStatus ?? parenthesizedStatus)
+}
+
+function findUrl(text: string): string {
   return ANY_URL.exec(text)?.[0].replace(/[.,:]+$/, '') ?? ''
 }
 
@@ -95,26 +109,28 @@ export function subjectOfPath(path: string): Subject | undefined {
     const { groupId, artifactId, baseVersion } = level
     return ifValid({ groupId, artifactId, version: baseVersion, path })
   }
-  const [, group = '', artifactId = '', version] = /^(.+)\/([^/]+)\/(\d[^/]*)\/?$/.exec(path) ?? []
+  const [, group = '', artifactId = '', version] = VERSION_DIRECTORY.exec(path) ?? []
   return ifValid({ groupId: group.replaceAll('/', '.'), artifactId, version })
 }
 
-function subjectOfCoordinates(text: string): Subject | undefined {
+function parseCoordinatesSubject(text: string): Subject | undefined {
   if (/\s/.test(text)) return undefined
   const name = text.replace(/\/maven-metadata\.xml$/, '')
   const [groupId = '', artifactId = '', ...others] = name.split(':')
   // `name:version` has no groupId.
   if (others.length === 0 && /^\d/.test(artifactId)) return undefined
-  const isDynamic = /^[[(]|\+$|^(?:LATEST|RELEASE|latest\.\w+)$/.test(others.at(-1) ?? '')
+  const isDynamic = DYNAMIC_VERSION.test(others.at(-1) ?? '')
   if (others.length === 0 || isDynamic) return ifValid({ groupId, artifactId })
   const coordinates = parseCoordinates(name)
   if (!coordinates.ok) return undefined
-  const path = others.length > 1 ? artifactPath(coordinates.value) : undefined
+  const hasExtension = others.length > 1
+  const path = hasExtension ? artifactPath(coordinates.value) : undefined
   return { groupId, artifactId, version: baseVersionOf(coordinates.value.version), path }
 }
 
 /**
- * Returns `subject` if its coordinates are valid in Maven, which excludes dot segments in a path.
+ * Returns `subject` if its coordinates are valid in Maven. Valid coordinates cannot put a `.` or
+ * `..` segment into a path.
  */
 function ifValid(subject: Subject): Subject | undefined {
   const { groupId, artifactId, version = '1' } = subject

@@ -30,25 +30,25 @@ export async function lockoutWarning(
         ? `you are signed in with this token, so revoking it locks you out. ${RECOVERY_NOTE}`
         : undefined
     case 'remove-user':
-      return subjectOf(change.name) === caller
+      return userSubject(change.name) === caller
         ? `this is your own account. ${RECOVERY_NOTE}`
         : undefined
     case 'reset-user':
-      return subjectOf(change.name) === caller ? OWN_RESET_WARNING : undefined
+      return userSubject(change.name) === caller ? OWN_RESET_WARNING : undefined
     case 'set-groups': {
-      if (subjectOf(change.name) !== caller) return undefined
+      if (userSubject(change.name) !== caller) return undefined
       const lists = await readLists()
       const users = lists.users.map((user) => ({ ...user, groups: change.groups }))
-      return lossOfPermission(caller, lists, { ...lists, users })
+      return lostPermissionWarning(caller, lists, { ...lists, users })
     }
     case 'revoke-grants': {
-      const revoked = change.grants
+      const revokedSubjects = change.grants
         .filter(({ action }) => action === 'administer')
-        .map(({ subject }) => subject.replace(/^user:(.*)/, (_, name) => subjectOf(name)))
-      if (revoked.length === 0) return undefined
+        .map(({ subject }) => subject.replace(/^user:(.*)/, (_, name) => userSubject(name)))
+      if (revokedSubjects.length === 0) return undefined
       const lists = await readLists()
-      const grants = lists.grants.filter(({ subject }) => !revoked.includes(subject))
-      return lossOfPermission(caller, lists, { ...lists, grants })
+      const grants = lists.grants.filter(({ subject }) => !revokedSubjects.includes(subject))
+      return lostPermissionWarning(caller, lists, { ...lists, grants })
     }
   }
 }
@@ -58,11 +58,11 @@ const RECOVERY_NOTE = 'Only another administrator can restore your access'
 const OWN_RESET_WARNING =
   'this is your own account. You will be signed out, and will need the new link to sign in again'
 
-function subjectOf(userName: string): string {
+function userSubject(userName: string): string {
   return `user:${userName.trim().normalize().toLowerCase()}`
 }
 
-function lossOfPermission(
+function lostPermissionWarning(
   caller: string,
   before: AccessLists,
   after: AccessLists,
@@ -74,6 +74,7 @@ function lossOfPermission(
 function isAdministrator(name: string, { users, tokens, grants }: AccessLists): boolean {
   if (tokens.some((token) => token.name === name && token.role === 'admin')) return true
   const groups = users.find((user) => `user:${user.name}` === name)?.groups ?? []
-  const subjects = [name, `token:${name}`, 'authenticated', ...groups.map((it) => `group:${it}`)]
+  const groupSubjects = groups.map((group) => `group:${group}`)
+  const subjects = [name, `token:${name}`, 'authenticated', ...groupSubjects]
   return grants.some(({ subject, action }) => action === 'administer' && subjects.includes(subject))
 }

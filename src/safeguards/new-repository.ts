@@ -31,9 +31,9 @@ export function textOfDeployed(
       ? `  ${groupArtifacts[0]}`
       : `  ${group} (${groupArtifacts.length} artifacts)`,
   )
-  const hidden = groups.size - GROUPS_MAX
-  if (hidden > 0) lines.splice(GROUPS_MAX, hidden, `  and ${hidden} more groups`)
+  const hiddenCount = groups.size - GROUPS_MAX
+  if (hiddenCount > 0) lines.splice(GROUPS_MAX, hiddenCount, `  and ${hiddenCount} more groups`)
   if (!isComplete) lines.push('  and others')
-  const head = `${name} will not be queried for any version of these artifacts, because they were deployed to this Aether server:`
-  return [head, ...lines]
+  const heading = `${name} will not be queried for any version of these artifacts, because they were deployed to this Aether server:`
+  return [heading, ...lines]
 }

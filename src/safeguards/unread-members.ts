@@ -21,7 +21,7 @@ export function unreadMembers(
   const canRead = (subject: string, name: string) => {
     const subjects = subject === 'anonymous' ? [subject] : [subject, 'anonymous', 'authenticated']
     return subjects
-      .flatMap((each) => bySubject.get(each) ?? [])
+      .flatMap((grantee) => bySubject.get(grantee) ?? [])
       .some(({ repository }) => repository === undefined || repository === name)
   }
   const readers = [...bySubject]

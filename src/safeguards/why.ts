@@ -34,13 +34,16 @@ export function reasonsFor({ source, deletions, files }: WhyFacts): readonly Rea
   if (found === undefined) {
     reasons.push(...deletions.map(deletionReason), ...elsewhereReasons(source, files))
   }
-  const isExplained = reasons.some(({ kind }) => kind === 'deleted' || kind === 'elsewhere')
+  const isDeletedOrElsewhere = reasons.some(
+    ({ kind }) => kind === 'deleted' || kind === 'elsewhere',
+  )
   const failures = errors.map(({ repository, timeMs, reason }): Reason => {
     const text = `${repository} failed on ${showUtc(timeMs)}: ${reason}`
     return { kind: 'failed', repository, text }
   })
   // Do not suggest an upstream for a version that is hosted here or can be restored.
-  const needsUpstream = found === undefined ? !isExplained : found.url !== undefined
+  const isHosted = found !== undefined && found.url === undefined
+  const needsUpstream = !isHosted && !isDeletedOrElsewhere
   return [...reasons, originReason(source), ...failures, ...skipReasons(source, needsUpstream)]
 }
 

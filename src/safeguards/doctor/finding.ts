@@ -17,7 +17,10 @@ export type Check = (facts: Facts) => Finding[]
 /** Suffix for advice that changes a setting. */
 export const THEN_RESTART = 'then: aether cluster rolling-restart'
 
-/** Introduces a command that must be run for each listed item. A console button replaces both. */
+/**
+ * Phrase that introduces a command to run for each listed item. The console shows a button instead
+ * of the phrase and the command.
+ */
 export const FOR_EACH = 'for each'
 
 export function good(summary: string): Finding {
@@ -72,20 +75,24 @@ export function onEachNode(
   evaluate: (node: Immutable<NodeDiagnostics> & { readonly node: string }) => Finding | Finding[],
 ): Finding[] {
   return given(diagnostics, ({ nodes, silent }) => {
-    const all = nodes.flatMap((it) =>
-      [evaluate(it)].flat().map((finding) => ({ node: it.node, finding })),
-    )
-    const groups = [...Map.groupBy(all, ({ finding }) => JSON.stringify(finding)).values()]
-    const merged = groups.flatMap((group) => {
-      const names = group.map(({ node }) => node).join(', ')
-      return group
-        .slice(0, 1)
-        .map(({ finding }) => ({ ...finding, summary: `${names}: ${finding.summary}` }))
-    })
+    const groups = new Map<string, { finding: Finding; nodeNames: string[] }>()
+    for (const report of nodes) {
+      for (const finding of [evaluate(report)].flat()) {
+        const key = JSON.stringify(finding)
+        const group = groups.get(key) ?? { finding, nodeNames: [] }
+        group.nodeNames.push(report.node)
+        groups.set(key, group)
+      }
+    }
+    const merged = [...groups.values()].map(({ finding, nodeNames }) => ({
+      ...finding,
+      summary: `${nodeNames.join(', ')}: ${finding.summary}`,
+    }))
     return [...merged, ...unanswered(silent)]
   })
 }
 
+/** Returns a finding that lists the nodes that did not respond, if there are any. */
 export function unanswered(silent: readonly string[]): Finding[] {
   if (silent.length === 0) return []
   return [

@@ -19,13 +19,13 @@ export function describeEncryption(encryption: Keys['encryption']): string {
     const action = keyId === undefined ? 'will be enabled with' : 'will change to'
     const change = `${current}, ${action} the key ${nextKeyId}`
     if (waitingFor.length === 0) return `${change} shortly`
-    return `${change} once every member has the key; currently ${listOf(waitingFor)}`
+    return `${change} once every member has the key; currently ${describePendingNodes(waitingFor)}`
   }
   if (keyId === undefined) {
     return 'OFF, secrets are stored unencrypted; give every node an encryption_key_file'
   }
   if (waitingFor.length > 0)
-    return `${current}, but some disks may still hold values that are not encrypted with this key: ${listOf(waitingFor)}`
+    return `${current}, but some disks may still hold values that are not encrypted with this key: ${describePendingNodes(waitingFor)}`
   if (withPreviousKey.length === 0) return current
   return `${current}; the previous key is no longer needed: remove it from ${withPreviousKey.join(', ')}`
 }
@@ -38,11 +38,12 @@ export function describeSecretChange({
   withPreviousSecret,
 }: Keys['secret']): string | undefined {
   if (withPreviousSecret.length === 0) return undefined
-  if (waitingFor.length > 0) return `changing, keep previous_secret_file: ${listOf(waitingFor)}`
+  if (waitingFor.length > 0)
+    return `changing, keep previous_secret_file: ${describePendingNodes(waitingFor)}`
   const nodes = withPreviousSecret.join(', ')
   return `every member has the new secret; the old secret works until you remove previous_secret_file from ${nodes}`
 }
 
-function listOf(awaited: Keys['secret']['waitingFor']): string {
-  return awaited.map(({ node, reason }) => `${node} ${reason}`).join(', ')
+function describePendingNodes(pendingNodes: Keys['secret']['waitingFor']): string {
+  return pendingNodes.map(({ node, reason }) => `${node} ${reason}`).join(', ')
 }

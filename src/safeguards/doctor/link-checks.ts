@@ -11,20 +11,20 @@ export function checkLinks(facts: Facts): Finding[] {
   return withLinks(facts, (links) => {
     const findings = links.flatMap((link) =>
       failingLinks([link]).map(({ summary, next }) =>
-        problem(summary, hasStarvedEnd(link, facts) ? `first ${STALL_ADVICE}` : next),
+        problem(summary, involvesStarvedNode(link, facts) ? `first ${STALL_ADVICE}` : next),
       ),
     )
     const unchecked = links.filter(({ state }) => state === 'unchecked')
-    const kinds = new Set(unchecked.map(({ service }) => service ?? 'the nodes'))
-    if (kinds.size > 0) {
-      const summary = `some cluster connections of ${[...kinds].join(', ')} cannot be checked. The connections may be too new, or a node or service may run an older version`
+    const linkUsers = new Set(unchecked.map(({ service }) => service ?? 'the nodes'))
+    if (linkUsers.size > 0) {
+      const summary = `some cluster connections of ${[...linkUsers].join(', ')} cannot be checked. The connections may be too new, or a node or service may run an older version`
       findings.push(notChecked(summary, 'aether infra list'))
     }
     return orGood(findings, `heartbeats succeed on ${showCount(links.length, 'link')}`)
   })
 }
 
-function hasStarvedEnd({ from, to }: Link, { cluster }: Facts): boolean {
+function involvesStarvedNode({ from, to }: Link, { cluster }: Facts): boolean {
   const members = cluster.ok ? cluster.value.members : []
   return members.some(({ id, vitals }) => (id === from || id === to) && isStarved(vitals?.stalls))
 }
@@ -32,10 +32,10 @@ function hasStarvedEnd({ from, to }: Link, { cluster }: Facts): boolean {
 export function checkLinkEncryption(facts: Facts): Finding[] {
   return withLinks(facts, (links) => {
     const findings = clearLinks(links).map(({ summary, next }) => warning(summary, next))
-    const kinds = new Set(links.map(({ service }) => service ?? 'the nodes'))
+    const linkUsers = new Set(links.map(({ service }) => service ?? 'the nodes'))
     return orGood(
       findings,
-      `the cluster connections used by ${[...kinds].join(', ')} are encrypted`,
+      `the cluster connections used by ${[...linkUsers].join(', ')} are encrypted`,
     )
   })
 }

@@ -15,8 +15,8 @@ export function describeLinks({ links = [] }: ClusterStatus): string[] {
   ]
   if (faults.length > 0) return faults.map((fault) => `links: ${fault}`)
   const unchecked = links.filter(({ state }) => state === 'unchecked').length
-  const rest = unchecked === 0 ? '' : `, ${unchecked} not checked`
-  return [`links: ${links.length - unchecked} up${rest}, all encrypted`]
+  const uncheckedNote = unchecked === 0 ? '' : `, ${unchecked} not checked`
+  return [`links: ${links.length - unchecked} up${uncheckedNote}, all encrypted`]
 }
 
 export function failingLinks(links: readonly Link[]): LinkFault[] {

@@ -135,8 +135,8 @@ export function checkTokens({ tokens }: Facts): Finding[] {
     const permanent = listed.tokens.filter(({ expiresMs }) => expiresMs === undefined)
     if (permanent.length === 0) return [good('every token has an expiry date')]
     const names = permanent.map(({ name, role }) => `${name} (${role})`).join(', ')
-    // The server requires one permanent admin token. The initial `admin` token may have been
-    // logged.
+    // The server requires one permanent admin token. It should not be the initial token, named
+    // `admin`, which may have been logged.
     const isInitialTokenReplaced = permanent.every(
       ({ name, role }) => role === 'admin' && name !== 'admin',
     )
@@ -156,8 +156,9 @@ export function checkPrivateGroups(facts: Facts): Finding[] {
     if (repositories.every(({ type }) => type !== 'proxy')) return []
     return onEachNode(facts, ({ settings }) => {
       const setting = Object.entries(settings).find(([name]) => /^private[_-]?groups$/i.test(name))
-      const [, groups = ''] = setting ?? []
-      if (`${groups}` !== '') return good(`upstreams are never queried for ${groups}`)
+      const [, value = ''] = setting ?? []
+      const groups = String(value)
+      if (groups !== '') return good(`upstreams are never queried for ${groups}`)
       const next = `set private_groups = ["com.example"], ${THEN_RESTART}`
       return warning('upstreams are also queried for your own groupIds', next)
     })

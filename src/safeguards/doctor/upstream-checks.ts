@@ -22,14 +22,14 @@ function checkExclusive({ repositories }: Facts): Finding[] {
 function checkHealth({ upstreams }: Facts): Finding[] {
   return given(upstreams, ({ remotes, silent }) => {
     if (remotes.length === 0) return []
-    const findings = [...remotes.flatMap(warningsOn), ...unanswered(silent)]
-    const working = remotes.filter((it) => shownState(it) === 'ok').map(({ name }) => name)
+    const findings = [...remotes.flatMap(upstreamWarnings), ...unanswered(silent)]
+    const working = remotes.filter((remote) => shownState(remote) === 'ok').map(({ name }) => name)
     if (working.length === 0) return findings
     return [good(`${working.join(', ')}: responded to the latest request`), ...findings]
   })
 }
 
-function warningsOn(upstream: UpstreamSummary): Finding[] {
+function upstreamWarnings(upstream: UpstreamSummary): Finding[] {
   const { name, url, errors, advice = 'aether repo status' } = upstream
   const state = shownState(upstream)
   switch (state) {

@@ -72,13 +72,13 @@ async function checkReferences(
   companions: ReadonlyMap<string, Uint8Array>,
   readFile: ReadFile,
 ): Promise<PomWarning | undefined> {
-  const local = new Map(companions).set(formatGav(pom.gav), pom.bytes)
-  let failure: { readonly message: string } | undefined
+  const uploadedPoms = new Map(companions).set(formatGav(pom.gav), pom.bytes)
+  let readFailure: { readonly message: string } | undefined
   let isAnyMissing = false
   const read = async (path: string) => {
     for (const repository of new Set([pom.repository, 'public'])) {
       const found = await readFile(repository, path)
-      if (!found.ok) failure ??= found.error
+      if (!found.ok) readFailure ??= found.error
       else if (found.value !== undefined) return found.value
     }
     isAnyMissing = true
@@ -86,14 +86,14 @@ async function checkReferences(
   }
   const effective = await new EffectivePoms({
     pom: async (gav) =>
-      local.get(formatGav(gav)) ?? read(artifactPath({ ...gav, extension: 'pom' })),
+      uploadedPoms.get(formatGav(gav)) ?? read(artifactPath({ ...gav, extension: 'pom' })),
     versions: async (groupId, artifactId) =>
-      versionsIn(await read(`${groupId.replaceAll('.', '/')}/${artifactId}/${METADATA_FILE}`)),
+      parseVersions(await read(`${groupId.replaceAll('.', '/')}/${artifactId}/${METADATA_FILE}`)),
   }).of(pom.gav)
   const pomError = effective?.faults[0]?.detail
   const alternative = `specify a self-contained POM: aether deploy ${shellWord(pom.file)} --pom <file>`
-  if (pomError !== undefined && failure !== undefined) {
-    const reason = `its parents and BOMs could not be checked (${failure.message})`
+  if (pomError !== undefined && readFailure !== undefined) {
+    const reason = `its parents and BOMs could not be checked (${readFailure.message})`
     return {
       reason,
       next: `Make sure that the parent POMs and BOMs are deployed. Alternatively, ${alternative}`,
@@ -103,17 +103,17 @@ async function checkReferences(
     const next = `Deploy the missing POM too (aether deploy <its pom.xml>), unless builds get it from another server. Alternatively, ${alternative}`
     return { reason: pomError, next }
   }
+  const next = `Fix the POM, or ${alternative}`
+  if (pomError !== undefined) return { reason: pomError, next }
   const unversioned = effective?.dependencies.find(
     ({ version, scope }) => isUnknown(version) && ['compile', 'runtime'].includes(scope),
   )
-  const reason =
-    pomError ??
-    (unversioned &&
-      `its dependency ${unversioned.groupId}:${unversioned.artifactId} has no version`)
-  return reason === undefined ? undefined : { reason, next: `Fix the POM, or ${alternative}` }
+  if (unversioned === undefined) return undefined
+  const reason = `its dependency ${unversioned.groupId}:${unversioned.artifactId} has no version`
+  return { reason, next }
 }
 
-function versionsIn(metadata: Uint8Array | undefined): readonly string[] {
+function parseVersions(metadata: Uint8Array | undefined): readonly string[] {
   const parsed = metadata && parseMetadataHint(metadata)
   return parsed?.ok ? parsed.value.versions : []
 }

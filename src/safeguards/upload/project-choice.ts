@@ -42,7 +42,7 @@ export function chooseProject(
       (flags.artifact === undefined || flags.artifact === project.artifactId),
   )
   // If the flags give the coordinates, the jar may bundle libraries without a project of its own.
-  const isComplete = flags.group !== undefined && flags.artifact !== undefined
+  const hasCoordinateFlags = flags.group !== undefined && flags.artifact !== undefined
   if (candidates.length === 0) return ok(undefined)
   if (candidates.length === 1) {
     const [only] = candidates as [EmbeddedProject]
@@ -58,11 +58,13 @@ export function chooseProject(
     )
   }
   const matching = candidates.filter(({ artifactId, version }) => {
-    const full = `${artifactId}-${version}`
-    return stem === artifactId || stem === full || stem.startsWith(`${full}-`)
+    const versionedName = `${artifactId}-${version}`
+    return stem === artifactId || stem === versionedName || stem.startsWith(`${versionedName}-`)
   })
-  if (matching.length === 1 || isComplete) return ok(matching[0])
-  const list = candidates.slice(0, LISTED_MAX).map((one) => `${one.groupId}:${one.artifactId}`)
+  if (matching.length === 1 || hasCoordinateFlags) return ok(matching[0])
+  const list = candidates
+    .slice(0, LISTED_MAX)
+    .map(({ groupId, artifactId }) => `${groupId}:${artifactId}`)
   if (candidates.length > LISTED_MAX) list.push(`${candidates.length - LISTED_MAX} more`)
   return err(
     rejection(
