@@ -169,7 +169,10 @@ export function jsonSchemaOf(schema: z.core.$ZodType): JsonSchema {
   return json
 }
 
-/** Most issues in one message. A list with thousands of invalid items would make it huge. */
+/**
+ * Maximum issues in one message. A list with thousands of invalid items would make the message
+ * huge.
+ */
 const ISSUES_MAX = 5
 
 /** Formats validation issues for a person, such as `name: Invalid input: expected string.` */

@@ -8,8 +8,8 @@ export type AuditRecorder = {
   /** Queues the event for the next batch, which is stored within a second. Use it on hot paths. */
   enqueue(event: AuditEvent, stamp?: EventStamp): void
   /**
-   * Tries to store all queued events. Returns `dropped` if an event since the previous call will
-   * never be stored. Absent on nodes up to 0.4.0, which also ignore stamps.
+   * Tries to store all queued events. Returns `dropped` if an event queued since the previous call
+   * will never be stored. Absent on nodes up to 0.4.0, which also ignore stamps.
    */
   confirm?(): Promise<'stored' | 'pending' | 'dropped'>
   /** Reads the events of all nodes in pages, newest first. Absent on nodes up to 0.5.0. */

@@ -30,12 +30,12 @@ export function challengeOf(
       'A token is required: send it as `Bearer <token>` or as the Basic authentication password.'
     return { problem: { status: 401, title: 'Token needed', detail }, headers: CHALLENGE }
   }
-  const missing =
-    needed === undefined ? '' : ` It needs permission to ${describePermission(needed)}.`
-  const hint = needed === undefined ? '' : limitHint(explainLimit?.(needed)) + grantHint(instanceOf)
-  const detail = `The token '${name}' is not allowed to make this request.${missing}${hint}`
-  const problem = { status: 403, title: 'Forbidden', detail, kind: 'forbidden' }
-  return { problem: needed === undefined ? problem : { ...problem, needed }, headers: {} }
+  const denial = `The token '${name}' is not allowed to make this request.`
+  const problem = { status: 403, title: 'Forbidden', detail: denial, kind: 'forbidden' }
+  if (needed === undefined) return { problem, headers: {} }
+  const hints = limitHint(explainLimit?.(needed)) + grantHint(instanceOf)
+  const detail = `${denial} It needs permission to ${describePermission(needed)}.${hints}`
+  return { problem: { ...problem, detail, needed }, headers: {} }
 }
 
 /** Returns a hint that a personal token allows less than its user's grants, or an empty string. */

@@ -58,10 +58,9 @@ export function methodClient<Contract extends object>(
 ): Contract {
   const unavailable = ({ message }: Error) => err({ kind: 'unavailable', detail: message })
   return new Proxy({} as Contract, {
-    get:
-      (_, name) =>
-      (input = {}) =>
-        call(String(name), input).catch(unavailable),
+    get(_, name) {
+      return (input = {}) => call(String(name), input).catch(unavailable)
+    },
   })
 }
 

@@ -32,7 +32,7 @@ export type Hosting = {
   readonly isBackupRunning?: () => Promise<boolean>
   /**
    * Prevents older versions of this service from running, until it is called with undefined. Fails
-   * while an older version is running, or a node that cannot enforce the restriction.
+   * while an older version is running, or while any node cannot enforce the restriction.
    */
   requireVersion(version: string | undefined): Promise<Result<void, VersionRefusal>>
 }
@@ -46,7 +46,10 @@ export type Reclaim = {
    * Returns true on one node of the cluster, and on no node while a backup retains deleted blobs.
    */
   readonly isAllowed: () => Promise<boolean>
-  /** Reports whether the blob is on the nodes' disks, and releasing one reference deletes it. */
+  /**
+   * Reports whether the blob is on the nodes' disks and would be deleted by releasing one
+   * reference.
+   */
   readonly freesDisk: (digest: Digest) => Promise<boolean>
 }
 

@@ -45,7 +45,7 @@ export async function readSliceJar(path: string): Promise<Result<SliceJar, JarRe
   try {
     const bytes = await readFile(path)
     const zip = await fromBufferPromise(bytes)
-    const entries = await entriesOf(zip)
+    const entries = await readEntries(zip)
     const manifestText = await readEntry(zip, entries.get(MANIFEST_PATH), MANIFEST_BYTES_MAX)
     const manifest = parseManifest(manifestText.toString('utf8'))
     if (!manifest.ok) return manifest
@@ -133,7 +133,7 @@ function exportsSlice(module: unknown): module is { readonly slice: Slice } {
   )
 }
 
-async function entriesOf(zip: ZipFile): Promise<Map<string, Entry>> {
+async function readEntries(zip: ZipFile): Promise<Map<string, Entry>> {
   if (zip.entryCount > ENTRIES_MAX) throw new Error(`more than ${ENTRIES_MAX} entries`)
   const entries = new Map<string, Entry>()
   for await (const entry of zip.eachEntry()) {
@@ -143,9 +143,14 @@ async function entriesOf(zip: ZipFile): Promise<Map<string, Entry>> {
   return entries
 }
 
-async function readEntry(zip: ZipFile, entry: Entry | undefined, limit: number): Promise<Buffer> {
+async function readEntry(
+  zip: ZipFile,
+  entry: Entry | undefined,
+  bytesMax: number,
+): Promise<Buffer> {
   if (entry === undefined) return Buffer.alloc(0)
-  if (entry.uncompressedSize > limit) throw new Error(`${entry.fileName} is over ${limit} bytes`)
+  if (entry.uncompressedSize > bytesMax)
+    throw new Error(`${entry.fileName} is over ${bytesMax} bytes`)
   const parts: Buffer[] = []
   for await (const part of await zip.openReadStreamPromise(entry)) parts.push(part as Buffer)
   const content = Buffer.concat(parts)

@@ -67,13 +67,17 @@ export function formatManifest(manifest: SliceManifest): string {
   return `${lines.map(foldLine).join('\r\n')}\r\n\r\n`
 }
 
+/** The JAR specification's limit of 72 bytes, minus the line break. */
 const LINE_BYTES_MAX = 70
+
+/** Content of a continuation line, which begins with a space. */
+const CONTINUATION_BYTES_MAX = LINE_BYTES_MAX - 1
 
 /** Folds a long line as the JAR specification requires. Assumes one byte per character. */
 export function foldLine(line: string): string {
   const parts = [line.slice(0, LINE_BYTES_MAX)]
-  for (let at = LINE_BYTES_MAX; at < line.length; at += LINE_BYTES_MAX - 1) {
-    parts.push(` ${line.slice(at, at + LINE_BYTES_MAX - 1)}`)
+  for (let start = LINE_BYTES_MAX; start < line.length; start += CONTINUATION_BYTES_MAX) {
+    parts.push(` ${line.slice(start, start + CONTINUATION_BYTES_MAX)}`)
   }
   return parts.join('\r\n')
 }

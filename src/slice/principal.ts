@@ -31,8 +31,11 @@ export function isForArtifact({ groupId }: Pick<Permission, 'groupId'>): boolean
 }
 
 /** Returns the target that a permission covers. */
-export function targetOf({ repository, groupId: named }: Omit<Permission, 'action'>): Target {
-  const [groupId, artifactId] = named?.split(':') ?? []
+export function targetOf({
+  repository,
+  groupId: groupOrArtifact,
+}: Omit<Permission, 'action'>): Target {
+  const [groupId, artifactId] = groupOrArtifact?.split(':') ?? []
   return { repository, groupId, artifactId }
 }
 
@@ -79,8 +82,8 @@ export function createPrincipal(data: Omit<Principal, 'may'>): Principal {
  */
 export function maySomewhere(principal: Principal, action: Action, target: Target = {}): boolean {
   const { repository, groupId, artifactId } = target
-  const named = artifactId === undefined ? groupId : `${groupId}:${artifactId}`
-  const requested = { action, repository, groupId: named }
+  const groupOrArtifact = artifactId === undefined ? groupId : `${groupId}:${artifactId}`
+  const requested = { action, repository, groupId: groupOrArtifact }
   const overlaps = (permission: Permission) => intersect(permission, requested)?.action === action
   return principal.may(action, target) || principal.permissions?.some(overlaps) === true
 }
@@ -118,8 +121,9 @@ export class PermissionIndex<P extends Permission> {
         : this.#groupPermissions
       const byGroup = strongest.get(repository) ?? new Map<string | undefined, P>()
       strongest.set(repository, byGroup)
-      const known = byGroup.get(groupId)
-      if (known === undefined || !implies(known.action, action)) byGroup.set(groupId, permission)
+      const existing = byGroup.get(groupId)
+      if (existing === undefined || !implies(existing.action, action))
+        byGroup.set(groupId, permission)
     }
   }
 
@@ -133,8 +137,11 @@ export class PermissionIndex<P extends Permission> {
   #findIn(repository: string | undefined, action: Action, target?: Target): P | undefined {
     const groupId = target?.groupId
     if (target?.artifactId !== undefined) {
-      const own = this.#artifactPermissions.get(repository)?.get(`${groupId}:${target.artifactId}`)
-      if (own !== undefined && implies(own.action, action)) return own
+      const artifactPermission = this.#artifactPermissions
+        .get(repository)
+        ?.get(`${groupId}:${target.artifactId}`)
+      if (artifactPermission !== undefined && implies(artifactPermission.action, action))
+        return artifactPermission
     }
     const byGroup = this.#groupPermissions.get(repository)
     if (byGroup === undefined) return undefined
@@ -146,9 +153,9 @@ export class PermissionIndex<P extends Permission> {
   }
 }
 
-function implies(held: Action, requested: Action): boolean {
+function implies(granted: Action, requested: Action): boolean {
   const level = ACTIONS.indexOf(requested)
-  return level >= 0 && ACTIONS.indexOf(held) >= level
+  return level >= 0 && ACTIONS.indexOf(granted) >= level
 }
 
 /**

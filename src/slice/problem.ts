@@ -2,7 +2,10 @@ import type { Permission } from './principal.ts'
 
 /** An invalid input of a request. `text` is its part of the error message. */
 export type InvalidInput = {
-  /** The input's path, such as `groupIds.1`. Empty for the whole request, or with `value`. */
+  /**
+   * The input's path, such as `groupIds.1`. Empty if the whole request is invalid, or if `value` is
+   * set.
+   */
   readonly name: string
   /** The rejected value, if the input's path is unknown. */
   readonly value?: string | undefined

@@ -1,5 +1,6 @@
 /**
- * The interface between the node and the artifact repository inside it, in addition to the ports.
+ * The interface between the node and the artifact repository that runs inside it, apart from the
+ * ports to the stores.
  */
 
 import type { IncomingMessage } from 'node:http'

@@ -26,18 +26,18 @@ export function boolean() {
  * Returns the schema of a size or a duration that `parse` converts to a number within the bounds.
  */
 export function quantity(
-  parse: (given: string | number) => number | undefined,
+  parse: (value: string | number) => number | undefined,
   error: string,
   min = 0,
   max = Number.POSITIVE_INFINITY,
 ) {
-  const isValid = (given: string | number) => {
-    const amount = parse(given)
+  const isValid = (value: string | number) => {
+    const amount = parse(value)
     return amount !== undefined && amount >= min && amount <= max
   }
   return z.pipe(
     z.union([z.string(), z.number()], { error }).check(z.refine(isValid, error)),
-    z.transform((given) => Number(parse(given))),
+    z.transform((value) => Number(parse(value))),
   )
 }
 
@@ -46,5 +46,5 @@ export function quantity(
  * `every = 24` could mean hours or seconds.
  */
 export function durationWithUnit(error: string, minMs?: number) {
-  return quantity((given) => parseDuration(String(given)), error, minMs)
+  return quantity((value) => parseDuration(String(value)), error, minMs)
 }

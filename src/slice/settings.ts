@@ -11,7 +11,7 @@ export const SETTINGS_VENDOR = 'aether'
 
 /** Wraps a zod schema as a Standard Schema that validates with `readSettings`. */
 export function settingsSchema<T>(schema: z.core.$ZodType<T>): Schema<T> {
-  const validate = (given: unknown) => readSettings(schema, given)
+  const validate = (input: unknown) => readSettings(schema, input)
   return { '~standard': { version: 1, vendor: SETTINGS_VENDOR, validate } }
 }
 
@@ -20,14 +20,17 @@ export function settingsSchema<T>(schema: z.core.$ZodType<T>): Schema<T> {
  * variants, such as `Admin_Only` or `type = "Hosted"`. Each issue names the given value and what is
  * allowed, and its path is spelled as in the table.
  */
-export function readSettings<T>(schema: z.core.$ZodType<T>, given: unknown): SchemaResult<T> {
-  const table = copyOf(given)
+export function readSettings<T>(schema: z.core.$ZodType<T>, input: unknown): SchemaResult<T> {
+  const table = deepCopy(input)
   for (;;) {
     const parsed = z.safeParse(schema, table, { error: messageFor })
     if (parsed.success) return { value: parsed.data }
     const { issues } = parsed.error
-    const fixed = issues.filter((issue) => fixSpelling(table, issue))
-    if (fixed.length === 0) return { issues: issues.flatMap((issue) => describe(issue, given)) }
+    let isChanged = false
+    for (const issue of issues) {
+      if (fixSpelling(table, issue)) isChanged = true
+    }
+    if (!isChanged) return { issues: issues.flatMap((issue) => describeIssue(issue, input)) }
   }
 }
 
@@ -41,15 +44,16 @@ function normalizeName(name: string): string {
 }
 
 /**
- * Returns the message for a zod issue: the valid keys, or the expected form of the value. A message
- * defined in the schema takes precedence.
+ * Returns the message for a zod issue, which describes the expected form of the value. For unknown
+ * keys it returns the list that `validKeysOf` reads. A message defined in the schema takes
+ * precedence.
  */
 function messageFor(issue: z.core.$ZodRawIssue): string | undefined {
   switch (issue.code) {
     case 'unrecognized_keys':
       return Object.keys((issue.inst as z.ZodMiniObject)._zod.def.shape)
         .map(snakeCase)
-        .join(', ')
+        .join(KEY_SEPARATOR)
     case 'invalid_value':
     case 'invalid_union':
       return `must be ${formatAlternatives(valuesOf(issue))}`
@@ -62,6 +66,16 @@ function messageFor(issue: z.core.$ZodRawIssue): string | undefined {
     default:
       return undefined
   }
+}
+
+const KEY_SEPARATOR = ', '
+
+/**
+ * Returns the keys that the table's schema allows. zod removes the schema from a finished issue, so
+ * `messageFor` stores the keys in the issue's `message` field.
+ */
+function validKeysOf(issue: z.core.$ZodIssueUnrecognizedKeys): readonly string[] {
+  return issue.message.split(KEY_SEPARATOR)
 }
 
 const TYPES: Readonly<Record<string, string>> = {
@@ -86,60 +100,65 @@ function formatAlternatives(values: readonly string[]): string {
 function fixSpelling(table: unknown, issue: z.core.$ZodIssue): boolean {
   const { path } = issue
   if (issue.code === 'unrecognized_keys') {
-    const names = issue.message.split(', ').map(camelCase)
-    return names.map((name) => rename(valueAt(table, path), name)).includes(true)
+    let isChanged = false
+    for (const key of validKeysOf(issue)) {
+      if (renameKey(valueAt(table, path), camelCase(key))) isChanged = true
+    }
+    return isChanged
   }
   const parent = valueAt(table, path.slice(0, -1)) as Record<PropertyKey, unknown>
   const last = path.at(-1) ?? ''
-  const given = valueAt(table, path)
+  const input = valueAt(table, path)
   // A missing key may be a misspelled discriminator, which must be fixed before the other keys.
-  if (given === undefined) return rename(parent, String(last))
-  const intended = valuesOf(issue).find((value) => isSameName(value, String(given)))
+  if (input === undefined) return renameKey(parent, String(last))
+  const intended = valuesOf(issue).find((value) => isSameName(value, String(input)))
   if (intended === undefined) return false
   parent[last] = intended
   return true
 }
 
 /**
- * Renames a spelling variant of `name` to `name`, unless that key exists. Reports whether it did.
+ * Renames a key that is a spelling variant of `name` to `name`, unless that key exists. Reports
+ * whether it changed the table.
  */
-function rename(table: unknown, name: string): boolean {
+function renameKey(table: unknown, name: string): boolean {
   if (typeof table !== 'object' || table === null || Object.hasOwn(table, name)) return false
-  const found = table as Record<string, unknown>
-  const key = Object.keys(found).find((each) => isSameName(each, name))
-  if (key === undefined) return false
-  found[name] = found[key]
-  return delete found[key]
+  const fields = table as Record<string, unknown>
+  const variant = Object.keys(fields).find((key) => isSameName(key, name))
+  if (variant === undefined) return false
+  fields[name] = fields[variant]
+  delete fields[variant]
+  return true
 }
 
-function describe(issue: z.core.$ZodIssue, given: unknown): SchemaIssue[] {
-  const path = pathAsWritten(issue.path, given)
+function describeIssue(issue: z.core.$ZodIssue, input: unknown): SchemaIssue[] {
+  const path = pathAsWritten(issue.path, input)
   const name = path.join('.')
   if (issue.code === 'unrecognized_keys') {
     const where = name === '' ? 'valid settings are' : `valid keys in ${name} are`
-    const validKeys = issue.message.split(', ')
+    const validKeys = validKeysOf(issue)
     return issue.keys.map((key) => ({
       kind: 'unknown-key',
       path: [...path, key],
-      message: `unknown key ${key}; ${where} ${issue.message}${suggestion(key, validKeys)}`,
+      message: `unknown key ${key}; ${where} ${validKeys.join(', ')}${suggestion(key, validKeys)}`,
     }))
   }
   if (issue.code === 'custom' && issue.params?.['isSentence'])
     return [{ path, message: issue.message }]
-  const value = valueAt(given, path)
+  const value = valueAt(input, path)
   if (value === undefined) {
     return [{ kind: 'missing', path, message: `${name}: ${issue.message}, but is missing` }]
   }
   const omitsValue = issue.code === 'invalid_key' || issue.code === 'too_small'
-  const found = omitsValue ? '' : `, not ${formatValue(value)}`
+  const actual = omitsValue ? '' : `, not ${formatValue(value)}`
   const hint = typeof value === 'string' ? suggestion(value, valuesOf(issue)) : ''
   const withoutValue = `${name}: ${issue.message}`
-  return [{ path, message: `${withoutValue}${found}${hint}`, withoutValue }]
+  return [{ path, message: `${withoutValue}${actual}${hint}`, withoutValue }]
 }
 
 /** Returns a "did you mean" hint with the most similar name, or an empty string. */
-export function suggestion(given: string, names: readonly string[]): string {
-  const intended = nearest(given, names)
+export function suggestion(input: string, names: readonly string[]): string {
+  const intended = nearest(input, names)
   return intended === undefined ? '' : `; did you mean ${intended}?`
 }
 
@@ -155,18 +174,21 @@ function formatValue(value: unknown): string {
 
 /** Returns the path with keys spelled as in the table. Missing keys are given in snake_case. */
 function pathAsWritten(path: readonly PropertyKey[], table: unknown): string[] {
-  let found = table
-  return path.map((part) => {
-    const names = typeof found === 'object' && found !== null ? Object.keys(found) : []
-    const exact = names.find((name) => name === String(part))
-    const name = exact ?? names.find((each) => isSameName(each, String(part)))
-    found = valueAt(found, [name ?? part])
-    return name ?? snakeCase(String(part))
-  })
+  const writtenPath: string[] = []
+  let current = table
+  for (const part of path) {
+    const name = String(part)
+    const keys = typeof current === 'object' && current !== null ? Object.keys(current) : []
+    const writtenKey = keys.includes(name) ? name : keys.find((key) => isSameName(key, name))
+    writtenPath.push(writtenKey ?? snakeCase(name))
+    current = valueAt(current, [writtenKey ?? part])
+  }
+  return writtenPath
 }
 
 /**
- * Returns the value at `path`. A string may replace a list, so any path into it yields the string.
+ * Returns the value at `path`. A single string may be given instead of a list, so any path into a
+ * string yields that string.
  */
 function valueAt(table: unknown, path: readonly PropertyKey[]): unknown {
   return path.reduce<unknown>((value, part) => {
@@ -176,10 +198,10 @@ function valueAt(table: unknown, path: readonly PropertyKey[]): unknown {
   }, table)
 }
 
-function copyOf(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(copyOf)
+function deepCopy(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(deepCopy)
   if (typeof value !== 'object' || value === null || value instanceof Date) return value
-  return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, copyOf(each)]))
+  return Object.fromEntries(Object.entries(value).map(([key, field]) => [key, deepCopy(field)]))
 }
 
 /** Converts a snake_case name to camelCase: `max_bytes` becomes `maxBytes`. */

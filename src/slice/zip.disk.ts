@@ -26,13 +26,16 @@ export async function openZip(path: string): Promise<ZipFile> {
 
 const OPTIONS = { autoClose: false, lazyEntries: true }
 
-/** Stands in for the directory of a damaged file, whose error yauzl then reports. */
+/** Placeholder for a directory that cannot be located. yauzl then reports the damaged file. */
 const NO_DIRECTORY: DirectoryLocation = { start: 0, end: 0, prefix: 0 }
 
-/** The most of a directory that is read in one piece: about 150,000 entries. */
+/** Maximum bytes of the directory that are read in one piece: about 150,000 entries. */
 const PIECE_BYTES_MAX = 16 * 1_024 * 1_024
 
-/** Reads from memory between two turns of the event loop, which take about a millisecond. */
+/**
+ * Number of reads from memory, about a millisecond of work, after which the reader yields to the
+ * event loop.
+ */
 const READS_PER_TURN = 500
 
 /**
@@ -60,12 +63,12 @@ class ZipReader extends RandomAccessReader {
 
   override read(
     buffer: Buffer,
-    at: number,
+    offset: number,
     length: number,
     position: number,
     done: (error: Error | null, bytesRead?: number) => void,
   ): void {
-    const target = buffer.subarray(at, at + length)
+    const target = buffer.subarray(offset, offset + length)
     this.#readInto(target, position + this.#directory.prefix).then(
       (bytesRead) => done(null, bytesRead),
       done,
@@ -81,7 +84,8 @@ class ZipReader extends RandomAccessReader {
     if (start < this.#directory.start || end > this.#directory.end) {
       return (await this.#file.read(target, 0, target.length, start)).bytesRead
     }
-    if (++this.#readCount % READS_PER_TURN === 0) await setImmediate()
+    this.#readCount++
+    if (this.#readCount % READS_PER_TURN === 0) await setImmediate()
     let piece = this.#piece
     if (start < piece.start || end > piece.start + piece.bytes.length) {
       const bytes = Buffer.alloc(Math.min(this.#directory.end - start, PIECE_BYTES_MAX))

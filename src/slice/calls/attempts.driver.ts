@@ -24,9 +24,9 @@ export function callOneOf(
   respond: OutcomeCallback,
   exhausted: (last: CallOutcome | undefined) => void,
 ): void {
-  let tried = NONE
+  let tried = NO_TARGETS
   const tryNext = (last?: CallOutcome) => {
-    const target = choose(groups, tried)
+    const target = chooseTarget(groups, tried)
     const remainingMs = endMs - cachedNowMs()
     if (target === undefined || remainingMs <= 0) {
       exhausted(last)
@@ -47,9 +47,9 @@ export function callOneOf(
   tryNext()
 }
 
-const NONE: ReadonlySet<Target> = new Set()
+const NO_TARGETS: ReadonlySet<Target> = new Set()
 
-function choose(
+function chooseTarget(
   groups: readonly (readonly Target[])[],
   tried: ReadonlySet<Target>,
 ): Target | undefined {
@@ -62,14 +62,16 @@ function choose(
 }
 
 /**
- * Returns the less loaded of two random targets. This avoids the busiest target without flooding
- * the idlest.
+ * Returns the less loaded of two random targets. This avoids the busiest target without sending
+ * every call to the least busy target.
  */
 function lessLoaded(group: readonly Target[]): Target | undefined {
   if (group.length < 2) return group[0]
-  const at = Math.floor(Math.random() * group.length)
-  const other = (at + 1 + Math.floor(Math.random() * (group.length - 1))) % group.length
-  const first = group[at] as Target
-  const second = group[other] as Target
+  const firstIndex = Math.floor(Math.random() * group.length)
+  // The offset is between 1 and `group.length - 1`, so the two targets differ.
+  const offset = 1 + Math.floor(Math.random() * (group.length - 1))
+  const secondIndex = (firstIndex + offset) % group.length
+  const first = group[firstIndex] as Target
+  const second = group[secondIndex] as Target
   return second.waiting < first.waiting ? second : first
 }

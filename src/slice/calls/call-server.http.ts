@@ -51,14 +51,24 @@ export class CallServer {
 
 /** Sends an outcome as the HTTP response: JSON, 204 for a method without a result, or a problem. */
 export function sendOutcome(response: ServerResponse, outcome: CallOutcome): void {
-  if (outcome.ok && outcome.value.length === 0) {
+  if (!outcome.ok) {
+    const problem = problemOf(outcome.error)
+    sendBody(response, problem.status, 'application/problem+json', JSON.stringify(problem))
+  } else if (outcome.value.length === 0) {
     response.writeHead(204).end()
-    return
+  } else {
+    sendBody(response, 200, 'application/json', outcome.value)
   }
-  const problem = outcome.ok ? undefined : problemOf(outcome.error)
-  const body = outcome.ok ? outcome.value : JSON.stringify(problem)
-  response.writeHead(problem?.status ?? 200, {
-    'Content-Type': problem === undefined ? 'application/json' : 'application/problem+json',
+}
+
+function sendBody(
+  response: ServerResponse,
+  status: number,
+  contentType: string,
+  body: string | Uint8Array,
+): void {
+  response.writeHead(status, {
+    'Content-Type': contentType,
     'Content-Length': Buffer.byteLength(body),
   })
   response.end(body)

@@ -56,7 +56,7 @@ export class Callee {
       respond(unsent('refused-input', 'the input is not JSON'))
       return
     }
-    const call = new CallInProcess(waitMs, blueprint)
+    const call = new RunningCall(waitMs, blueprint)
     const mayRepeat = method.idempotent
     this.#inFlight++
     const end = (outcome: CallOutcome) => {
@@ -65,7 +65,7 @@ export class Callee {
       respond(outcome)
     }
     const fail = (cause: unknown) => {
-      const refusal = refusalIn(cause)
+      const refusal = deliberateFailure(cause)
       if (refusal === undefined) failed(name, cause)
       const error = refusal ?? FAILED
       end({ ok: false, error, mayRepeat: mayRepeat || error.kind === 'overloaded' })
@@ -82,12 +82,12 @@ export class Callee {
  * Returns the call that the current async context is handling. Returns undefined for work that
  * continues after the response was sent.
  */
-export function currentCall(): CallInProcess | undefined {
+export function currentCall(): RunningCall | undefined {
   const call = CURRENT_CALL.getStore()
   return call?.isAnswered ? undefined : call
 }
 
-const CURRENT_CALL = new AsyncLocalStorage<CallInProcess>()
+const CURRENT_CALL = new AsyncLocalStorage<RunningCall>()
 
 /** Limit of concurrent calls. Each takes a few kilobytes, and more would only queue up. */
 const IN_FLIGHT_MAX = 4_096
@@ -105,7 +105,7 @@ function invoke(method: Method, input: unknown, call: Call): Promise<unknown> {
  * Returns the failure that a method threw deliberately for its caller, if `cause` is one. Errors
  * from its own calls, maps and caches have a `method` field, and are not passed on.
  */
-function refusalIn(cause: unknown): CallFailure | undefined {
+function deliberateFailure(cause: unknown): CallFailure | undefined {
   if (!(cause instanceof Error) || cause.name !== 'CallError') return undefined
   const { kind, method, message } = cause as Partial<CallFailure> & Error & { method?: string }
   if (kind === undefined || method !== undefined) return undefined
@@ -130,7 +130,7 @@ const FAILED: CallFailure = {
 }
 
 /** The context of a running call. Its timer is created only if the method reads `signal`. */
-class CallInProcess implements Call {
+class RunningCall implements Call {
   /** The deadline, on the `performance.now()` clock. */
   readonly endMs: number
   readonly blueprint: string | undefined

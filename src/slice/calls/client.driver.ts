@@ -24,8 +24,8 @@ import {
 export class CallClient {
   readonly #node: NodeLink
   /** The instances on this machine, by port. */
-  readonly #instances = new Map<number, Instance>()
-  #local: ReadonlyMap<string, readonly Instance[]> = new Map()
+  readonly #instancesByPort = new Map<number, Instance>()
+  #instancesByService: ReadonlyMap<string, readonly Instance[]> = new Map()
 
   constructor(url: string, token: string) {
     this.#node = new NodeLink(url, token, (byService) => this.#updateInstances(byService))
@@ -39,16 +39,18 @@ export class CallClient {
     { timeoutMs = CALL_MS }: CallOptions = {},
   ): Promise<unknown> {
     const startMs = cachedNowMs()
-    const endMs = Math.min(startMs + timeoutMs, currentCall()?.endMs ?? startMs + CALL_MS_MAX)
+    // A call made while serving another call must not outlast that call's deadline.
+    const latestEndMs = currentCall()?.endMs ?? startMs + CALL_MS_MAX
+    const endMs = Math.min(startMs + timeoutMs, latestEndMs)
     return new Promise((resolve, reject) => {
       const json = input === undefined ? '' : JSON.stringify(input)
       const respond = (outcome: CallOutcome) => {
         if (!outcome.ok) {
-          reject(errorOf(`${service}.${method}`, outcome.error))
+          reject(toCallError(`${service}.${method}`, outcome.error))
           return
         }
         const result = parse(`${outcome.value}`)
-        if (result === MALFORMED) reject(errorOf(`${service}.${method}`, INVALID_RESULT))
+        if (result === MALFORMED) reject(toCallError(`${service}.${method}`, INVALID_RESULT))
         else resolve(result)
       }
       const invalidReason = validateCall(json, timeoutMs)
@@ -56,7 +58,7 @@ export class CallClient {
         respond(unsent('refused-input', invalidReason))
         return
       }
-      const localInstances = this.#local.get(service) ?? NONE
+      const localInstances = this.#instancesByService.get(service) ?? NO_INSTANCES
       callOneOf([localInstances], { method, body: json, endMs }, respond, () => {
         this.#node.call(`${service}/${method}`, json, endMs, respond)
       })
@@ -66,29 +68,29 @@ export class CallClient {
   /** Updates the local instances. The node sends their ports after each change. */
   #updateInstances(byService: LocalPorts): void {
     const ports = new Set(Object.values(byService).flat())
-    for (const [port, instance] of this.#instances) {
+    for (const [port, instance] of this.#instancesByPort) {
       if (ports.has(port)) continue
       instance.close()
-      this.#instances.delete(port)
+      this.#instancesByPort.delete(port)
     }
-    this.#local = new Map(
-      Object.entries(byService).map(([name, found]) => [
+    this.#instancesByService = new Map(
+      Object.entries(byService).map(([name, servicePorts]) => [
         name,
-        found.map((port) => this.#instanceAt(port)),
+        servicePorts.map((port) => this.#getOrCreateInstance(port)),
       ]),
     )
   }
 
-  #instanceAt(port: number): Instance {
-    const known = this.#instances.get(port)
-    if (known !== undefined) return known
+  #getOrCreateInstance(port: number): Instance {
+    const existing = this.#instancesByPort.get(port)
+    if (existing !== undefined) return existing
     const instance = new Instance(port)
-    this.#instances.set(port, instance)
+    this.#instancesByPort.set(port, instance)
     return instance
   }
 }
 
-const NONE: readonly Instance[] = []
+const NO_INSTANCES: readonly Instance[] = []
 const INVALID_RESULT = { kind: 'failed', detail: 'its result is not JSON' } as const
 
 /** Returns the reason why a call cannot be sent, or undefined if it is valid. */
@@ -100,7 +102,7 @@ function validateCall(json: string, timeoutMs: unknown): string | undefined {
   return `the input has ${Buffer.byteLength(json)} bytes, but the limit is ${CALL_BYTES_MAX}`
 }
 
-function errorOf(method: string, { kind, detail }: CallFailure): CallError {
+function toCallError(method: string, { kind, detail }: CallFailure): CallError {
   return new CallError(kind, `${method}: ${detail}`, { method })
 }
 
@@ -154,12 +156,15 @@ class NodeLink {
     })
     this.#connecting = undefined
     if (connected instanceof Error) return unsent('no-instance', `the node: ${connected.message}`)
-    if ('status' in connected) return refusalOf(connected.status)
+    if ('status' in connected) return rejectedUpgradeOutcome(connected.status)
     this.#link = connected
     return undefined
   }
 
-  /** Reconnects without waiting for a call, because the node reports which instances exist. */
+  /**
+   * Reconnects without waiting for a call, because the node reports the local instances over this
+   * link.
+   */
   async #reconnect(): Promise<void> {
     for (let failures = 1; !this.#link?.isOpen; failures++) {
       this.#connecting ??= this.#connect()
@@ -170,7 +175,7 @@ class NodeLink {
 }
 
 /** Maps the status of a rejected upgrade to an outcome. A node returns 503 while it is starting. */
-function refusalOf(status: number): CallOutcome<never> {
+function rejectedUpgradeOutcome(status: number): CallOutcome<never> {
   if (status === 503) return unsent('no-instance', 'the node is starting')
   if (status === 401 || status === 403) {
     return { ok: false, error: UNKNOWN_TOKEN, mayRepeat: false }

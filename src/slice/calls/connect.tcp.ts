@@ -62,10 +62,13 @@ export async function connectLink(
   const upgraded = await requestUpgrade(target, FRAME_PROTOCOL)
   if (!('socket' in upgraded)) return upgraded
   const { socket, headers } = upgraded
-  return linkOver(socket, upgraded.head, { ...options, idempotent: idempotentIn(headers) })
+  return linkOver(socket, upgraded.head, {
+    ...options,
+    idempotent: parseIdempotentMethods(headers),
+  })
 }
 
-function idempotentIn(headers: IncomingHttpHeaders): readonly string[] {
+function parseIdempotentMethods(headers: IncomingHttpHeaders): readonly string[] {
   const names = headers[IDEMPOTENT_HEADER.toLowerCase()]
   return typeof names === 'string' ? names.split(',').map((name) => name.trim()) : []
 }

@@ -40,8 +40,10 @@ export function waitMsOf(header: unknown = CALL_MS): Result<number, CallFailure>
  * difference, which would otherwise add a millisecond.
  */
 export function wholeMs(remainingMs: number): number {
-  return Math.max(0, Math.ceil(remainingMs - 0.001))
+  return Math.max(0, Math.ceil(remainingMs - FLOAT_ERROR_MS))
 }
+
+const FLOAT_ERROR_MS = 0.001
 
 const STATUS: Readonly<Record<CallErrorKind, readonly [number, string]>> = {
   'refused-input': [400, 'Input rejected'],
@@ -64,7 +66,7 @@ export function problemOf({ kind, detail }: CallFailure): Problem {
  * a `kind`, or just a status with any text.
  */
 export function failureOf(status: number, body: string): CallFailure {
-  const { kind, detail = body } = problemIn(body) ?? {}
+  const { kind, detail = body } = parseProblem(body) ?? {}
   if (typeof kind === 'string' && Object.hasOwn(STATUS, kind))
     return { kind: kind as CallErrorKind, detail }
   return {
@@ -84,7 +86,7 @@ const KIND_OF_STATUS: Readonly<Record<number, CallErrorKind>> = {
   504: 'timeout',
 }
 
-function problemIn(
+function parseProblem(
   body: string,
 ): { readonly kind: unknown; readonly detail: string | undefined } | undefined {
   try {

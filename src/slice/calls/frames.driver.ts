@@ -19,6 +19,16 @@ const LENGTH_BYTES = 4
 const HEAD_BYTES = 16
 const NAME_BYTES_MAX = 255
 
+/** Offsets of the header fields that follow the length. The 48-bit number is stored in two parts. */
+const KIND_OFFSET = 4
+const NAME_LENGTH_OFFSET = 5
+const NUMBER_HIGH_OFFSET = 6
+const NUMBER_LOW_OFFSET = 8
+const DETAIL_OFFSET = 12
+
+/** Maximum size of one UTF-16 code unit in UTF-8. */
+const CODE_UNIT_BYTES_MAX = 3
+
 export type Frame = {
   readonly kind: number
   readonly number: number
@@ -33,12 +43,10 @@ export function isFrameName(name: string): boolean {
   return name.length <= NAME_BYTES_MAX && /^[ -~]*$/.test(name)
 }
 
-/**
- * Reports whether the text fits in a frame body. A UTF-16 code unit takes at most three bytes in
- * UTF-8, so only long texts need to be measured.
- */
+/** Reports whether the text fits in a frame body. Only long texts need to be measured. */
 export function isFrameBody(text: string): boolean {
-  return 3 * text.length <= CALL_BYTES_MAX || Buffer.byteLength(text) <= CALL_BYTES_MAX
+  const bytesMax = CODE_UNIT_BYTES_MAX * text.length
+  return bytesMax <= CALL_BYTES_MAX || Buffer.byteLength(text) <= CALL_BYTES_MAX
 }
 
 /** Size of a write block. Frames up to a quarter of this size are packed into a shared block. */
@@ -53,12 +61,12 @@ export class FrameWriter {
   #pieces: Uint8Array[] = []
 
   add(kind: number, number: number, detail: number, name: string, body: string | Uint8Array): void {
-    const bodyAt = HEAD_BYTES + name.length
-    // A UTF-16 code unit takes at most three bytes in UTF-8.
-    const bytesMax = bodyAt + (typeof body === 'string' ? 3 * body.length : body.length)
+    const bodyOffset = HEAD_BYTES + name.length
+    const bodyBytesMax = typeof body === 'string' ? CODE_UNIT_BYTES_MAX * body.length : body.length
+    const bytesMax = bodyOffset + bodyBytesMax
     if (bytesMax > BLOCK_BYTES / 4) {
       const content = typeof body === 'string' ? Buffer.from(body) : body
-      const buffer = Buffer.allocUnsafeSlow(bodyAt + content.length)
+      const buffer = Buffer.allocUnsafeSlow(bodyOffset + content.length)
       writeFrame(buffer, 0, { kind, number, detail, name, body: content })
       this.#finishPiece()
       this.#pieces.push(buffer)
@@ -104,22 +112,22 @@ export function frameStart(
   return start
 }
 
-/** Writes a frame at offset `at`, and returns the offset of its end. */
-function writeFrame(into: Buffer, at: number, frame: OutgoingFrame): number {
+/** Writes a frame at `offset`, and returns the offset of its end. */
+function writeFrame(target: Buffer, offset: number, frame: OutgoingFrame): number {
   const { kind, number, detail, name, body } = frame
-  let end = at + HEAD_BYTES
-  for (let index = 0; index < name.length; index++) into[end++] = name.charCodeAt(index)
-  if (typeof body === 'string') end += into.write(body, end)
+  let end = offset + HEAD_BYTES
+  for (let index = 0; index < name.length; index++) target[end++] = name.charCodeAt(index)
+  if (typeof body === 'string') end += target.write(body, end)
   else {
-    into.set(body, end)
+    target.set(body, end)
     end += body.length
   }
-  into.writeUInt32BE(end - at - LENGTH_BYTES, at)
-  into[at + 4] = kind
-  into[at + 5] = name.length
-  into.writeUInt16BE(Math.floor(number / 2 ** 32), at + 6)
-  into.writeUInt32BE(number % 2 ** 32, at + 8)
-  into.writeUInt32BE(detail, at + 12)
+  target.writeUInt32BE(end - offset - LENGTH_BYTES, offset)
+  target[offset + KIND_OFFSET] = kind
+  target[offset + NAME_LENGTH_OFFSET] = name.length
+  target.writeUInt16BE(Math.floor(number / 2 ** 32), offset + NUMBER_HIGH_OFFSET)
+  target.writeUInt32BE(number % 2 ** 32, offset + NUMBER_LOW_OFFSET)
+  target.writeUInt32BE(detail, offset + DETAIL_OFFSET)
   return end
 }
 
@@ -154,29 +162,32 @@ export class FrameReader {
 
   /** Emits the complete frames, and keeps a copy of a trailing incomplete frame. */
   #split(buffer: Buffer): boolean {
-    let at = 0
+    let offset = 0
     let neededBytes: number
     for (;;) {
       neededBytes = HEAD_BYTES
-      if (buffer.length - at < HEAD_BYTES) break
-      const length = buffer.readUInt32BE(at)
-      const nameEnd = at + HEAD_BYTES + (buffer[at + 5] as number)
-      const end = at + LENGTH_BYTES + length
+      if (buffer.length - offset < HEAD_BYTES) break
+      const length = buffer.readUInt32BE(offset)
+      const nameBytes = buffer[offset + NAME_LENGTH_OFFSET] as number
+      const nameEnd = offset + HEAD_BYTES + nameBytes
+      const end = offset + LENGTH_BYTES + length
       if (length > this.#frameBytesMax || nameEnd > end) return false
-      neededBytes = end - at
+      neededBytes = end - offset
       if (end > buffer.length) break
+      const numberHigh = buffer.readUInt16BE(offset + NUMBER_HIGH_OFFSET)
+      const numberLow = buffer.readUInt32BE(offset + NUMBER_LOW_OFFSET)
       this.#onFrame({
-        kind: buffer[at + 4] as number,
-        number: buffer.readUInt16BE(at + 6) * 2 ** 32 + buffer.readUInt32BE(at + 8),
-        detail: buffer.readUInt32BE(at + 12),
-        name: this.#decodeName(buffer, at + HEAD_BYTES, nameEnd),
+        kind: buffer[offset + KIND_OFFSET] as number,
+        number: numberHigh * 2 ** 32 + numberLow,
+        detail: buffer.readUInt32BE(offset + DETAIL_OFFSET),
+        name: this.#decodeName(buffer, offset + HEAD_BYTES, nameEnd),
         body: buffer.subarray(nameEnd, end),
       })
-      at = end
+      offset = end
     }
-    if (at < buffer.length) {
+    if (offset < buffer.length) {
       this.#partial = Buffer.allocUnsafe(neededBytes)
-      this.#filled = buffer.copy(this.#partial, 0, at)
+      this.#filled = buffer.copy(this.#partial, 0, offset)
     }
     return true
   }
@@ -188,9 +199,9 @@ export class FrameReader {
   #decodeName(bytes: Buffer, start: number, end: number): string {
     const name = this.#lastName
     if (end - start === name.length) {
-      let at = start
-      while (at < end && bytes[at] === name.charCodeAt(at - start)) at++
-      if (at === end) return name
+      let offset = start
+      while (offset < end && bytes[offset] === name.charCodeAt(offset - start)) offset++
+      if (offset === end) return name
     }
     this.#lastName = bytes.toString('latin1', start, end)
     return this.#lastName

@@ -77,7 +77,7 @@ export class CallLink {
     return this.#serving
   }
 
-  /** Reports whether the link accepts calls. It does not once the peer is stopping or gone. */
+  /** Reports whether the link accepts calls, which it does until the peer is stopping or gone. */
   get isOpen(): boolean {
     return !this.#isLeaving && !this.#isClosed
   }
@@ -104,6 +104,7 @@ export class CallLink {
     this.#checkedName = name
     const slot = this.#freeSlots.pop() ?? this.#slots.length
     this.#sequence = (this.#sequence + 1) % SEQUENCE_RANGE
+    // The call number contains the slot, so that a response finds its call without a search.
     const number = this.#sequence * CALLS_MAX + slot
     const timeoutMs = wholeMs(waitMs)
     this.#slots[slot] = { number, name, endMs: cachedNowMs() + timeoutMs, respond }
@@ -137,18 +138,18 @@ export class CallLink {
   }
 
   /** Marks the connection as closed, and fails the pending calls. */
-  close(reason = LOST): void {
+  close(reason = CONNECTION_LOST): void {
     this.#isClosed = true
     this.failPending(reason)
   }
 
   /** Fails all pending calls with `outcome-unknown`. */
-  failPending(reason = LOST): void {
-    for (const waiting of this.#slots) {
-      if (waiting === undefined) continue
-      const mayRepeat = this.#idempotent.has(waiting.name)
+  failPending(reason = CONNECTION_LOST): void {
+    for (const pending of this.#slots) {
+      if (pending === undefined) continue
+      const mayRepeat = this.#idempotent.has(pending.name)
       const error = { kind: 'outcome-unknown', detail: reason } as const
-      this.#complete(waiting, { ok: false, error, mayRepeat })
+      this.#complete(pending, { ok: false, error, mayRepeat })
     }
     this.#sweep()
   }
@@ -166,16 +167,16 @@ export class CallLink {
       this.#options.onPorts?.(JSON.parse(body.toString()))
       return
     }
-    const waiting = this.#slots[number % CALLS_MAX]
+    const pending = this.#slots[number % CALLS_MAX]
     // The response arrived after its call had timed out.
-    if (waiting?.number !== number) return
+    if (pending?.number !== number) return
     const mayRepeat = detail === 1
     if (kind === FRAME.result) {
-      if (mayRepeat) this.#idempotent.add(waiting.name)
-      this.#complete(waiting, { ok: true, value: body, mayRepeat })
+      if (mayRepeat) this.#idempotent.add(pending.name)
+      this.#complete(pending, { ok: true, value: body, mayRepeat })
     } else {
       const error = { kind: name as CallFailure['kind'], detail: body.toString() }
-      this.#complete(waiting, { ok: false, error, mayRepeat })
+      this.#complete(pending, { ok: false, error, mayRepeat })
     }
   }
 
@@ -228,9 +229,9 @@ export class CallLink {
   /** Fails the calls whose deadline has passed. One timer serves all calls. */
   #sweep(): void {
     const nowMs = performance.now()
-    for (const waiting of this.#slots) {
-      if (waiting === undefined || waiting.endMs > nowMs) continue
-      this.#complete(waiting, TIMED_OUT)
+    for (const pending of this.#slots) {
+      if (pending === undefined || pending.endMs > nowMs) continue
+      this.#complete(pending, TIMED_OUT)
     }
     if (this.#waiting > 0) return
     clearInterval(this.#sweeper)
@@ -261,7 +262,7 @@ export function unsent(kind: CallFailure['kind'], detail: string): CallOutcome<n
   return { ok: false, error: { kind, detail }, mayRepeat: true }
 }
 
-const LOST = 'the connection to the called slice was lost'
+const CONNECTION_LOST = 'the connection to the called slice was lost'
 
 /** The outcome of a call whose deadline has passed. */
 export const TIMED_OUT: CallOutcome<never> = {

@@ -53,20 +53,23 @@ export class Multiplexer {
     socket.on('error', () => {})
     socket.on('end', () => socket.destroy())
     socket.on('close', () => {
-      this.#leave()
+      this.#stopOpeningStreams()
       for (const stream of this.#streams.values()) stream.destroy()
     })
     if (head.length > 0) receive(head)
     socket.on('data', receive)
   }
 
-  /** Reports whether new streams can be opened. They cannot once the peer is stopping or gone. */
+  /**
+   * Reports whether new streams can be opened, which they can until the peer is stopping or gone.
+   */
   get isOpen(): boolean {
     return this.#isOpen
   }
 
   open(): MultiplexedStream {
-    const stream = this.#add(++this.#lastStreamId)
+    this.#lastStreamId++
+    const stream = this.#addStream(this.#lastStreamId)
     // Announce the stream with an empty frame. The peer recognizes new streams by their increasing
     // ids, and a later stream could otherwise be the first to send data.
     this.#send(KIND.data, this.#lastStreamId, 0, '')
@@ -80,7 +83,7 @@ export class Multiplexer {
 
   /** Stops opening streams, and closes the socket when no stream is left. */
   close(): void {
-    this.#leave()
+    this.#stopOpeningStreams()
     this.#endIfEmpty()
   }
 
@@ -88,13 +91,13 @@ export class Multiplexer {
     this.#socket.destroy()
   }
 
-  #leave(): void {
+  #stopOpeningStreams(): void {
     if (!this.#isOpen) return
     this.#isOpen = false
     this.#events.onLeave?.()
   }
 
-  #add(number: number): MultiplexedStream {
+  #addStream(number: number): MultiplexedStream {
     const stream = new MultiplexedStream((kind, detail, body) => {
       this.#send(kind, number, detail, body)
       if (kind !== KIND.gone) return
@@ -118,10 +121,10 @@ export class Multiplexer {
     let stream = this.#streams.get(number)
     if (stream === undefined) {
       // Ignore frames of destroyed streams. Only a data frame with a new id opens a stream.
-      if (kind !== KIND.data || this.#events.opened === undefined || number <= this.#lastStreamId)
-        return
+      const opensStream = kind === KIND.data && number > this.#lastStreamId
+      if (!opensStream || this.#events.opened === undefined) return
       this.#lastStreamId = number
-      stream = this.#add(number)
+      stream = this.#addStream(number)
       this.#events.opened(stream)
     }
     if (kind === KIND.data) stream.receive(body)
@@ -190,7 +193,7 @@ export class MultiplexedStream extends Duplex {
   }
 
   override _write(chunk: string | Buffer, encoding: BufferEncoding, done: () => void): void {
-    // The window is counted in bytes, which only an ASCII string's length gives.
+    // The window is counted in bytes, and only an ASCII string has as many bytes as characters.
     const needsEncoding = typeof chunk === 'string' && Buffer.byteLength(chunk) !== chunk.length
     this.#writeWithinWindow(needsEncoding ? Buffer.from(chunk, encoding) : chunk, done)
   }

@@ -30,8 +30,8 @@ export function postCall({ port, method, body, waitMs }: HttpCall): Promise<Call
       },
     })
     const fail = (cause: Error) => {
-      const wasSent = (cause as NodeJS.ErrnoException).code !== 'ECONNREFUSED'
-      if (!wasSent) resolve(unsent('no-instance', 'it is not listening'))
+      const { code } = cause as NodeJS.ErrnoException
+      if (code === 'ECONNREFUSED') resolve(unsent('no-instance', 'it is not listening'))
       else if (signal.aborted) resolve(failed('timeout', 'the call timed out'))
       else {
         const detail = `the connection to the called slice was lost: ${cause.message}`
@@ -41,13 +41,13 @@ export function postCall({ port, method, body, waitMs }: HttpCall): Promise<Call
     outgoing.on('error', fail)
     outgoing.on('response', (response) => {
       const { statusCode = 0 } = response
-      readCallBody(response).then((result) => resolve(outcomeOf(statusCode, result)), fail)
+      readCallBody(response).then((result) => resolve(responseOutcome(statusCode, result)), fail)
     })
     outgoing.end(body)
   })
 }
 
-function outcomeOf(status: number, body: Buffer | undefined): CallOutcome {
+function responseOutcome(status: number, body: Buffer | undefined): CallOutcome {
   if (body === undefined) return failed('failed', 'the result is too large')
   if (status >= 200 && status < 300) return { ok: true, value: body, mayRepeat: false }
   return { ok: false, error: failureOf(status, body.toString()), mayRepeat: false }

@@ -53,6 +53,9 @@ export function encode({ json, bytes = [] }: Outgoing): Encoded {
 /** Size limit of one socket read. A larger message therefore has a buffer of its own. */
 const READ_BYTES_MAX = 64 * 1_024
 
+/** Size up to which a copied socket read is left to the garbage collector. */
+const SMALL_READ_BYTES = READ_BYTES_MAX / 8
+
 /**
  * Frees the buffer of a large message, which must not be used afterwards. If this were left to V8,
  * every few megabytes would trigger a full garbage collection.
@@ -84,8 +87,8 @@ export class Channel {
     socket.setNoDelay(true)
     socket.on('error', () => {})
     socket.on('end', () => socket.destroy())
-    socket.on('close', () => this.#closed())
-    if (socket.destroyed) process.nextTick(() => this.#closed())
+    socket.on('close', () => this.#onClose())
+    if (socket.destroyed) process.nextTick(() => this.#onClose())
     if (head.length > 0) socket.unshift(head)
     socket.on('data', (chunk: Buffer) => {
       lastFrameBuffer = undefined
@@ -95,7 +98,7 @@ export class Channel {
       }
       // If no frame is a view of the chunk, the reader has copied it, and it can be freed.
       const wasCopied = lastFrameBuffer !== chunk.buffer
-      if (wasCopied && chunk.length > READ_BYTES_MAX / 8) freeBuffer(chunk)
+      if (wasCopied && chunk.length > SMALL_READ_BYTES) freeBuffer(chunk)
     })
   }
 
@@ -169,7 +172,7 @@ export class Channel {
     }
   }
 
-  #closed(): void {
+  #onClose(): void {
     if (this.#isClosed) return
     this.#isClosed = true
     this.#events.closed()

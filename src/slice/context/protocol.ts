@@ -35,6 +35,9 @@ export const TOKEN_LENGTH_MAX = 16 * 1_024
 /** Minimum cost of a call, which limits the window to 1,024 calls. */
 const CALL_BYTES_MIN = 64 * 1_024
 
+/** Smallest fraction of a buffer that a value must fill to be returned as a view, not as a copy. */
+const VIEW_FRACTION_MIN = 0.75
+
 export type MethodTraits = {
   /** The method changes data, so its outcome is unknown if the reply is lost. */
   readonly isWrite?: true
@@ -89,7 +92,9 @@ export function valueReader(bytes: Uint8Array): (sizeBytes: number) => Uint8Arra
     assert(offset + sizeBytes <= bytes.length, 'the message is truncated')
     const value = new Uint8Array(bytes.buffer, bytes.byteOffset + offset, sizeBytes)
     offset += sizeBytes
-    // Copy small values: they are cached, and a view would keep the whole message in memory.
-    return sizeBytes < 0.75 * bytes.buffer.byteLength ? value.slice() : value
+    // Copy a value unless it fills most of its buffer. Values are cached, and a view would keep the
+    // whole buffer in memory.
+    const fillsBuffer = sizeBytes >= VIEW_FRACTION_MIN * bytes.buffer.byteLength
+    return fillsBuffer ? value : value.slice()
   }
 }

@@ -20,14 +20,14 @@ const digest = branded<Digest>(/^[0-9a-f]{64}$/, 'SHA-256 in hex')
 /** The service's part of a new reference. A retry sends the same nonce, so it adds no reference. */
 const nonce = branded<string>(/^[0-9a-f]{20}$/, 'nonce')
 
-const partition = { space: z.string(), isEventual: z.boolean(), partitionKey: z.string() }
+const partitionFields = { space: z.string(), isEventual: z.boolean(), partitionKey: z.string() }
 const Condition = z.union([z.literal('absent'), z.object({ epoch: Count, seq: Count })])
-const entry = { sortKey: z.string(), condition: z.exactOptional(Condition) }
+const entryFields = { sortKey: z.string(), condition: z.exactOptional(Condition) }
 
 /** A map operation. The values of puts follow as the message's raw bytes. */
 const MapOperation = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('put'), ...entry, sizeBytes: Count }),
-  z.object({ kind: z.literal('delete'), ...entry }),
+  z.object({ kind: z.literal('put'), ...entryFields, sizeBytes: Count }),
+  z.object({ kind: z.literal('delete'), ...entryFields }),
   z.object({ kind: z.literal('check'), sortKey: z.string(), condition: Condition }),
 ])
 
@@ -36,20 +36,20 @@ const ControlOperation = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('delete'), key: z.string() }),
 ])
 
-const reading = { reader: Count, digest, start: Count, end: z.optional(Count) }
+const readerFields = { reader: Count, digest, start: Count, end: z.optional(Count) }
 
 /** Audit text. The limit leaves room for several names of maximum length. */
 const AuditText = z.string().check(z.maxLength(2_000))
 
 export const REQUESTS = {
-  'map.get': z.object({ ...partition, sortKey: z.string() }),
+  'map.get': z.object({ ...partitionFields, sortKey: z.string() }),
   'map.scan': z.object({
-    ...partition,
+    ...partitionFields,
     prefix: z.string(),
     options: z.object({ after: z.exactOptional(z.string()), limit: z.exactOptional(z.number()) }),
   }),
-  'map.version': z.object(partition),
-  'map.write': z.object({ ...partition, operations: list(MapOperation), requestId }),
+  'map.version': z.object(partitionFields),
+  'map.write': z.object({ ...partitionFields, operations: list(MapOperation), requestId }),
 
   'blob.put': z.object({
     upload: Count,
@@ -72,8 +72,8 @@ export const REQUESTS = {
     reference: branded<BlobReference>(/^[0-9a-f]{32}$/, 'reference'),
   }),
   'blob.stat': z.object({ digest }),
-  'blob.open': z.object(reading),
-  'blob.read': z.object(reading),
+  'blob.open': z.object(readerFields),
+  'blob.read': z.object(readerFields),
   'blob.close': z.object({ reader: Count }),
 
   'control.get': z.object({ key: z.string() }),

@@ -31,11 +31,12 @@ export class PathFinder {
         continue
       }
       const isPrefix = path.endsWith('/*')
-      const key = isPrefix ? path.slice(0, -2) : path
+      const key = isPrefix ? path.slice(0, -'/*'.length) : path
       const table = isPrefix ? this.#prefixes : this.#exact
       table.set(key, [...(table.get(key) ?? []), route])
     }
-    this.#prefixLengthMax = Math.max(...[...this.#prefixes.keys()].map((key) => key.length), -1)
+    const prefixLengths = [...this.#prefixes.keys()].map((prefix) => prefix.length)
+    this.#prefixLengthMax = Math.max(...prefixLengths, -1)
   }
 
   /** Returns the best route for `path`, which must not include the query. */
@@ -43,7 +44,7 @@ export class PathFinder {
     const exact = pickByMethod(this.#exact.get(path), method)
     if (exact !== undefined) return { route: exact, prefix: '' }
     if (this.#templates.parts.size > 0) {
-      const found = findIn(this.#templates, path.split('/'), 0, method)
+      const found = findTemplateRoute(this.#templates, path.split('/'), 0, method)
       if (found !== undefined) return { route: found, prefix: '' }
     }
     return this.#findPrefix(method, path)
@@ -51,6 +52,7 @@ export class PathFinder {
 
   #findPrefix(method: string, path: string): Match | undefined {
     const longest = this.#prefixLengthMax
+    // Try the path's prefixes from longest to shortest, skipping those longer than any route's.
     let end = path.length > longest ? path.lastIndexOf('/', longest) : path.length
     while (end >= 0) {
       const prefix = path.slice(0, end)
@@ -59,7 +61,8 @@ export class PathFinder {
         const keepsPrefix = route.keepsPrefix || route.source === 'registered'
         return { route, prefix: keepsPrefix ? '' : prefix }
       }
-      end = end === 0 ? -1 : path.lastIndexOf('/', end - 1)
+      if (end === 0) break
+      end = path.lastIndexOf('/', end - 1)
     }
     return undefined
   }
@@ -83,25 +86,30 @@ function newBranch(): Branch {
 }
 
 /** Searches the trie depth-first, literals before parameters. Visits each branch at most once. */
-function findIn(
+function findTemplateRoute(
   branch: Branch,
   parts: readonly string[],
-  at: number,
+  index: number,
   method: string,
 ): Route | undefined {
-  const segment = parts[at]
+  const segment = parts[index]
   if (segment === undefined) return pickByMethod(branch.routes, method)
   const next = branch.parts.get(segment)
-  const found = next && findIn(next, parts, at + 1, method)
-  if (found !== undefined || branch.any === undefined || segment === '') return found
-  return findIn(branch.any, parts, at + 1, method)
+  const found = next && findTemplateRoute(next, parts, index + 1, method)
+  if (found !== undefined) return found
+  // A parameter does not match an empty segment.
+  if (branch.any === undefined || segment === '') return undefined
+  return findTemplateRoute(branch.any, parts, index + 1, method)
 }
 
 function pickByMethod(routes: readonly Route[] | undefined, method: string): Route | undefined {
-  return (
-    routes?.find((route) => route.method === method) ??
+  if (routes === undefined) return undefined
+  const exact = routes.find((route) => route.method === method)
+  if (exact !== undefined) return exact
+  if (method === 'HEAD') {
     // RFC 9110 §9.3.2: a route for GET also serves HEAD.
-    (method === 'HEAD' ? routes?.find((route) => route.method === 'GET') : undefined) ??
-    routes?.find((route) => route.method === undefined)
-  )
+    const getRoute = routes.find((route) => route.method === 'GET')
+    if (getRoute !== undefined) return getRoute
+  }
+  return routes.find((route) => route.method === undefined)
 }

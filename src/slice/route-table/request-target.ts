@@ -11,14 +11,15 @@ export type RequestTarget = {
  * see the same path. Empty segments are kept. Returns undefined for an invalid target.
  */
 export function parseTarget(target: string): RequestTarget | undefined {
-  const [, host, rest] = target.startsWith('/') ? [] : (ABSOLUTE.exec(target) ?? [])
-  const relative = rest ?? target
+  const absolute = target.startsWith('/') ? null : ABSOLUTE.exec(target)
+  const host = absolute?.[1]
+  const relative = absolute?.[2] ?? target
   const questionMark = relative.indexOf('?')
-  const at = questionMark < 0 ? relative.length : questionMark
+  const pathEnd = questionMark < 0 ? relative.length : questionMark
   const defaultPath = host === undefined ? '' : '/'
-  const path = relative.slice(0, at) || defaultPath
+  const path = relative.slice(0, pathEnd) || defaultPath
   if (!path.startsWith('/') || path.includes('\\') || path.includes('#')) return undefined
-  const query = relative.slice(at)
+  const query = relative.slice(pathEnd)
   if (!LEADING_DOT.test(path)) return { path, query, host }
   return DOTS_WITH_PARAMETER.test(path) ? undefined : { path: resolveDots(path), query, host }
 }
@@ -39,6 +40,7 @@ export function pathAfter(prefix: string, path: string): string {
   return path.slice(end) || '/'
 }
 
+/** An absolute target. The groups are the host, and the path with its query. */
 const ABSOLUTE = /^https?:\/\/([^/?#@]+)(.*)$/i
 
 /** A dot segment with a parameter. Java servers strip `;` and the rest before they resolve dots. */
@@ -50,8 +52,8 @@ const LEADING_DOT = /\/(?:\.|%2e)/i
 function resolveDots(path: string): string {
   const segments: string[] = []
   const parts = path.split('/').slice(1)
-  for (const [at, part] of parts.entries()) {
-    const isLast = at === parts.length - 1
+  for (const [index, part] of parts.entries()) {
+    const isLast = index === parts.length - 1
     const decoded = part.replace(/%2e/gi, '.')
     if (decoded === '..') segments.pop()
     const isDotSegment = decoded === '.' || decoded === '..'

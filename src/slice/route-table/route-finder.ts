@@ -22,13 +22,14 @@ export class RouteFinder {
   }
 
   /**
-   * Returns the best route. `requested` is a path without its query. `host` is the `Host` header,
+   * Returns the best route. `requestPath` is a path without its query. `host` is the `Host` header,
    * or the authority of an absolute target.
    */
-  find(method: string, requested: string, host = ''): Match | undefined {
-    const path = withMergedSlashes(requested)
+  find(method: string, requestPath: string, host = ''): Match | undefined {
+    const path = withMergedSlashes(requestPath)
     if (this.#hosts.size > 0) {
       const name = normalizeHost(host)
+      // Try the whole name, then each suffix that begins with a dot.
       for (let from = 0; from >= 0; from = name.indexOf('.', from + 1)) {
         const found = this.#hosts.get(name.slice(from))?.find(method, path)
         if (found !== undefined) return found
@@ -42,8 +43,8 @@ export class RouteFinder {
    * the only way to find internal routes.
    */
   restrictedTo(host: string): RouteFinder {
-    const known = this.#restricted.get(host)
-    if (known !== undefined) return known
+    const cached = this.#restricted.get(host)
+    if (cached !== undefined) return cached
     const finder = new RouteFinder([])
     const paths = this.#hosts.get(host)
     if (paths === undefined) return finder
@@ -68,10 +69,10 @@ const METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS']
 function normalizeHost(host: string): string {
   const colon = host.indexOf(':')
   const end = colon < 0 ? host.length : colon
-  if (end > HOST_MAX) return ''
+  if (end > HOST_LENGTH_MAX) return ''
   const hasTrailingDot = host[end - 1] === '.'
   return host.slice(0, hasTrailingDot ? end - 1 : end).toLowerCase()
 }
 
 /** Length limit of a host name (RFC 1035 §2.3.4), including the trailing dot. */
-const HOST_MAX = 254
+const HOST_LENGTH_MAX = 254

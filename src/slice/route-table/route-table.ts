@@ -11,7 +11,7 @@ export type RouteTable = {
   readonly internalHosts?: Readonly<Record<string, string>> | undefined
 }
 
-/** The feature in the status of a router that has its listener for internal routes. */
+/** The feature that a router lists in its status when it listens for internal routes. */
 export const INTERNAL_ROUTES_FEATURE = 'internal-routes'
 
 export type Route = {

@@ -44,6 +44,9 @@ export type TrafficReport = {
 /** Histogram bucket limits, which are the Prometheus defaults. */
 export const DURATIONS_S = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
 
+/** Length of `requests`, which is indexed by the first digit of a status, at most 5. */
+const STATUS_CLASS_COUNT = 6
+
 export function newTraffic(route: string, blueprint = '', slice = ''): RouteTraffic {
   return {
     route,
@@ -54,7 +57,7 @@ export function newTraffic(route: string, blueprint = '', slice = ''): RouteTraf
     sentBytes: 0,
     retries: 0,
     underWay: 0,
-    requests: Array(6).fill(0),
+    requests: Array(STATUS_CLASS_COUNT).fill(0),
     durations: Array(DURATIONS_S.length + 1).fill(0),
   }
 }
@@ -62,8 +65,8 @@ export function newTraffic(route: string, blueprint = '', slice = ''): RouteTraf
 export function addTraffic(a: RouteTraffic, b: RouteTraffic): RouteTraffic {
   return {
     ...a,
-    requests: a.requests.map((count, at) => count + (b.requests[at] ?? 0)),
-    durations: a.durations.map((count, at) => count + (b.durations[at] ?? 0)),
+    requests: a.requests.map((count, index) => count + (b.requests[index] ?? 0)),
+    durations: a.durations.map((count, index) => count + (b.durations[index] ?? 0)),
     seconds: a.seconds + b.seconds,
     receivedBytes: a.receivedBytes + b.receivedBytes,
     sentBytes: a.sentBytes + b.sentBytes,

@@ -25,13 +25,17 @@ const STORED_BYTES_MAX = 28 * 1_024
 /** Limit of public listeners. The runner's protocol can pass two sockets. */
 const PUBLIC_LISTENERS_MAX = 2
 
+/** Highest `first_port`. It leaves room for the 10 consecutive ports that a node tries. */
+const FIRST_PORT_MAX = PORT_MAX - 10
+
 const Name = z.string().check(z.regex(/^[a-z][a-z0-9_]*$/, 'must be a name in snake_case'))
 const SettingName = z.pipe(Name, z.transform(camelCase))
 
 const Settings = z.pipe(
   z.record(Name, Setting),
   z.transform((table): DeclaredSettings => {
-    return Object.fromEntries(Object.entries(table).map(([name, it]) => [camelCase(name), it]))
+    const entries = Object.entries(table).map(([name, setting]) => [camelCase(name), setting])
+    return Object.fromEntries(entries)
   }),
 )
 
@@ -47,7 +51,7 @@ const Listener = z.strictObject({
    * Makes this a public listener, of which there can be two. Its default port is the first free
    * port from this number on. Connections wait while the process is replaced.
    */
-  firstPort: z.optional(integer(1, PORT_MAX - 10)),
+  firstPort: z.optional(integer(1, FIRST_PORT_MAX)),
   /** The listener exists only when this setting is given. */
   onlyWith: z.optional(SettingName),
 })
@@ -147,17 +151,17 @@ export function parseDescriptor(
     })
     return err({ detail: lines.join('\n') })
   }
-  const read = readSettings(File, file.value.table)
-  if (read.issues !== undefined) return refuse(read.issues)
-  const { memory, ...rest } = read.value
+  const parsed = readSettings(File, file.value.table)
+  if (parsed.issues !== undefined) return refuse(parsed.issues)
+  const { memory, ...rest } = parsed.value
   const descriptor = { ...rest, memoryBytes: memory as number }
-  const faults = faultsIn(descriptor).map(([path, rule]) => {
+  const faults = validateDescriptor(descriptor).map(([path, rule]) => {
     return { path, message: `${path.join('.')}: ${rule}` }
   })
   if (faults.length > 0) return refuse(faults)
-  const { length } = utf8(JSON.stringify(descriptor))
-  if (length <= STORED_BYTES_MAX) return ok(descriptor)
-  const sizes = `${showBytes(length)} as JSON, but the limit is ${showBytes(STORED_BYTES_MAX)}`
+  const sizeBytes = utf8(JSON.stringify(descriptor)).length
+  if (sizeBytes <= STORED_BYTES_MAX) return ok(descriptor)
+  const sizes = `${showBytes(sizeBytes)} as JSON, but the limit is ${showBytes(STORED_BYTES_MAX)}`
   return err({ detail: `service.toml is too large: its content takes ${sizes}` })
 }
 
@@ -175,14 +179,14 @@ const PLACEHOLDER = /\{([a-z][\w:]*)\}/g
 type Fault = readonly [path: readonly string[], rule: string]
 
 /** Returns the violations of rules that involve several keys of a descriptor. */
-function faultsIn(descriptor: ServiceDescriptor): readonly Fault[] {
+function validateDescriptor(descriptor: ServiceDescriptor): readonly Fault[] {
   const { settings, blueprintSettings, memorySetting, onDelete, upgrade, admin } = descriptor
   const faults: Fault[] = [
-    ...faultsInSettings('settings', settings),
-    ...faultsInSettings('blueprint_settings', blueprintSettings),
-    ...faultsInReference(['memory_setting'], memorySetting, 'bytes', settings),
-    ...faultsInListeners(descriptor),
-    ...faultsInVariables(descriptor),
+    ...validateSettings('settings', settings),
+    ...validateSettings('blueprint_settings', blueprintSettings),
+    ...validateSettingReference(['memory_setting'], memorySetting, 'bytes', settings),
+    ...validateListeners(descriptor),
+    ...validateVariables(descriptor),
     ...faultsInPanels(descriptor.panels ?? [], admin),
   ]
   if (upgrade === 'overlap' && (descriptor.dataDirectory || descriptor.placement)) {
@@ -203,13 +207,13 @@ function faultsIn(descriptor: ServiceDescriptor): readonly Fault[] {
 }
 
 /** Parsers of `min` and `max`, for the setting types that can have them. */
-const BOUND_PARSERS: Partial<Record<Setting['type'], typeof wholeNumber>> = {
+const BOUND_PARSERS: Partial<Record<Setting['type'], typeof parseWholeNumber>> = {
   bytes: parseBytes,
   duration: parseDuration,
-  integer: wholeNumber,
+  integer: parseWholeNumber,
 }
 
-function faultsInSettings(table: string, settings: DeclaredSettings): readonly Fault[] {
+function validateSettings(table: string, settings: DeclaredSettings): readonly Fault[] {
   return Object.entries(settings).flatMap(([name, setting]): Fault[] => {
     const path = [table, snakeCase(name)]
     if (setting.type === 'certificates' && table !== 'settings') {
@@ -229,11 +233,11 @@ function faultsInSettings(table: string, settings: DeclaredSettings): readonly F
   })
 }
 
-function wholeNumber(given: string | number): number | undefined {
-  return Number.isSafeInteger(given) ? Number(given) : undefined
+function parseWholeNumber(value: string | number): number | undefined {
+  return Number.isSafeInteger(value) ? Number(value) : undefined
 }
 
-function faultsInReference(
+function validateSettingReference(
   path: readonly string[],
   name: string | undefined,
   type: Setting['type'] | undefined,
@@ -246,14 +250,16 @@ function faultsInReference(
   return [[path, `must name one of the service's settings${ofType}`]]
 }
 
-function faultsInListeners({ listeners, settings, upgrade }: ServiceDescriptor): readonly Fault[] {
+function validateListeners({ listeners, settings, upgrade }: ServiceDescriptor): readonly Fault[] {
   const faults = Object.entries(listeners).flatMap(([name, listener]): readonly Fault[] => {
     const { portSetting, portOffset, firstPort, onlyWith } = listener
     const path = ['listeners', name]
-    if ((portOffset === undefined) === (firstPort === undefined)) {
+    const isFixed = portOffset !== undefined
+    const isPublic = firstPort !== undefined
+    if (isFixed === isPublic) {
       return [[path, 'needs either port_offset or first_port']]
     }
-    if (portOffset !== undefined && upgrade === 'overlap') {
+    if (isFixed && upgrade === 'overlap') {
       return [
         [
           path,
@@ -262,27 +268,30 @@ function faultsInListeners({ listeners, settings, upgrade }: ServiceDescriptor):
       ]
     }
     return [
-      ...faultsInReference([...path, 'port_setting'], portSetting, 'port', settings),
-      ...faultsInReference([...path, 'only_with'], onlyWith, undefined, settings),
+      ...validateSettingReference([...path, 'port_setting'], portSetting, 'port', settings),
+      ...validateSettingReference([...path, 'only_with'], onlyWith, undefined, settings),
     ]
   })
-  const { length } = Object.values(listeners).filter(({ firstPort }) => firstPort !== undefined)
-  if (length <= PUBLIC_LISTENERS_MAX) return faults
+  const publicListeners = Object.values(listeners).filter(
+    ({ firstPort }) => firstPort !== undefined,
+  )
+  if (publicListeners.length <= PUBLIC_LISTENERS_MAX) return faults
   return [
     ...faults,
     [['listeners'], `at most ${PUBLIC_LISTENERS_MAX} listeners can have a first_port`],
   ]
 }
 
-function faultsInVariables({ variables, listeners }: ServiceDescriptor): readonly Fault[] {
+function validateVariables({ variables, listeners }: ServiceDescriptor): readonly Fault[] {
   const ports = Object.entries(listeners).flatMap(([name, { portOffset }]) =>
     portOffset === undefined ? [] : `port:${name}`,
   )
-  const known = ['blueprint', 'token', 'secret', ...ports]
+  const validNames = ['blueprint', 'token', 'secret', ...ports]
   return Object.entries(variables).flatMap(([variable, template]): Fault[] => {
-    const unknown = [...template.matchAll(PLACEHOLDER)].find(([, it = '']) => !known.includes(it))
+    const placeholders = [...template.matchAll(PLACEHOLDER)]
+    const unknown = placeholders.find(([, name = '']) => !validNames.includes(name))
     if (unknown === undefined) return []
-    const names = known.map((name) => `{${name}}`).join(', ')
+    const names = validNames.map((name) => `{${name}}`).join(', ')
     return [
       [['variables', variable], `${unknown[0]} is not a valid placeholder; available: ${names}`],
     ]

@@ -82,18 +82,20 @@ export function faultsInPanels(
 ): readonly Fault[] {
   return panels.flatMap((panel, index) => {
     const path = ['panels', `${index}`]
-    const inActions = (key: string, actions: readonly PanelAction[] = []) =>
-      actions.flatMap((action, at) => faultsInAction([...path, key, `${at}`], action, methods))
+    const validateActions = (key: string, actions: readonly PanelAction[] = []) =>
+      actions.flatMap((action, actionIndex) =>
+        validateAction([...path, key, `${actionIndex}`], action, methods),
+      )
     return [
-      ...faultsInPanel(path, panel, methods),
-      ...faultsInView(path, panel),
-      ...inActions('actions', panel.actions),
-      ...inActions('row_actions', panel.rowActions),
+      ...validatePanel(path, panel, methods),
+      ...validateView(path, panel),
+      ...validateActions('actions', panel.actions),
+      ...validateActions('row_actions', panel.rowActions),
     ]
   })
 }
 
-function faultsInPanel(
+function validatePanel(
   path: readonly string[],
   { method, figures, rows, rowActions }: Panel,
   methods: readonly AdminMethodInfo[],
@@ -102,8 +104,8 @@ function faultsInPanel(
     const needsInput = Array.isArray(required) && required.length > 0
     return readOnly && !needsInput
   })
-  if (usable.every(({ name }) => name !== method)) {
-    const rule = `must be a read-only admin method that needs no input; ${choices(usable)}`
+  if (!usable.some(({ name }) => name === method)) {
+    const rule = `must be a read-only admin method that needs no input; ${describeChoices(usable)}`
     return [[[...path, 'method'], rule]]
   }
   if (rows === undefined && figures === undefined) return [[path, 'needs figures or rows']]
@@ -113,7 +115,7 @@ function faultsInPanel(
   return []
 }
 
-function faultsInAction(
+function validateAction(
   path: readonly string[],
   action: PanelAction,
   methods: readonly AdminMethodInfo[],
@@ -121,27 +123,36 @@ function faultsInAction(
   const method = methods.find(({ name }) => name === action.method)
   if (method === undefined) {
     return [
-      [[...path, 'method'], `must be one of the service's admin methods; ${choices(methods)}`],
+      [
+        [...path, 'method'],
+        `must be one of the service's admin methods; ${describeChoices(methods)}`,
+      ],
     ]
   }
   const { properties } = method.input
-  // Some schema libraries do not describe their fields. All input is accepted in that case.
-  const known = Object.keys(properties ?? action.input ?? {})
-  const unknown = Object.keys(action.input ?? {}).filter((name) => !known.includes(name))
+  const unknown = findUnknownKeys(action.input ?? {}, properties)
   return [
     ...unknown.map(
       (name): Fault => [[...path, 'input', name], `is not an input of ${method.name}`],
     ),
-    ...faultsInView(path, action),
+    ...validateView(path, action),
   ]
 }
 
-function faultsInView(path: readonly string[], { rows, columns }: PanelView): readonly Fault[] {
+/** Returns the keys of `input` that are not among the `properties` of a JSON Schema. */
+function findUnknownKeys(input: object, properties: unknown): readonly string[] {
+  // Some schema libraries do not describe their fields. All input is accepted in that case.
+  if (properties === undefined || properties === null) return []
+  const validKeys = Object.keys(properties)
+  return Object.keys(input).filter((key) => !validKeys.includes(key))
+}
+
+function validateView(path: readonly string[], { rows, columns }: PanelView): readonly Fault[] {
   if ((rows === undefined) === (columns === undefined)) return []
   return [[path, 'needs both rows and columns, or neither']]
 }
 
-function choices(methods: readonly AdminMethodInfo[]): string {
+function describeChoices(methods: readonly AdminMethodInfo[]): string {
   const names = methods.map(({ name }) => name).join(', ')
   return names === '' ? 'it has none' : `available: ${names}`
 }

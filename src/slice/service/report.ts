@@ -2,13 +2,13 @@ import type { ServiceReport } from 'aether/slice'
 import * as z from 'zod/mini'
 
 /** Limits that keep a status small, since every report between nodes includes it. */
-const TEXT_MAX = 300
+const TEXT_LENGTH_MAX = 300
 const NAMES_MAX = 100
 
 /** Limit of reported instances, which is more than a node can run. */
 const INSTANCES_MAX = 10_000
 
-const Text = z.string().check(z.maxLength(TEXT_MAX))
+const Text = z.string().check(z.maxLength(TEXT_LENGTH_MAX))
 const Names = z.optional(z.array(Text).check(z.maxLength(NAMES_MAX)))
 
 /** The schema of `JobStatus`. */
@@ -44,6 +44,6 @@ const Report = z.object({
 })
 
 /** Parses a report from a service process. Returns undefined if it is invalid. */
-export function readServiceReport(given: unknown): ServiceReport | undefined {
-  return z.safeParse(Report, given).data
+export function readServiceReport(report: unknown): ServiceReport | undefined {
+  return z.safeParse(Report, report).data
 }

@@ -56,9 +56,11 @@ export function validSettings(declared: DeclaredSettings, table: object): Settin
   const values = Object.entries(declared).map(([name, setting]) => {
     const schema = SCHEMAS.get(setting) ?? schemaOfSettings({ value: setting })
     SCHEMAS.set(setting, schema)
-    const given = Object.entries(table).find(([key]) => isSameName(key, name))?.[1]
-    const read = z.safeParse(schema, { value: given }).data ?? z.safeParse(schema, {}).data
-    return [name, read?.['value']]
+    const value = Object.entries(table).find(([key]) => isSameName(key, name))?.[1]
+    const parsed = z.safeParse(schema, { value })
+    if (parsed.success) return [name, parsed.data['value']]
+    const defaults = z.safeParse(schema, {})
+    return [name, defaults.data?.['value']]
   })
   return Object.fromEntries(values)
 }
@@ -105,30 +107,34 @@ function isList({ type }: Setting): boolean {
 
 function boundedQuantity(
   { min, max }: Setting,
-  parse: (given: string | number) => number | undefined,
-  what: string,
+  parse: (value: string | number) => number | undefined,
+  description: string,
   example: string,
 ) {
-  const from = min === undefined ? '' : ` from ${JSON.stringify(min)}`
-  const preposition = min === undefined ? 'up to' : 'to'
-  const to = max === undefined ? '' : ` ${preposition} ${JSON.stringify(max)}`
-  const range = from + to
-  const hint = range === '' ? ` such as "${example}"` : range
-  const error = `must be ${what}${hint}`
-  return quantity(parse, error, parse(min ?? ''), parse(max ?? ''))
+  const hint = describeRange(min, max) ?? `such as "${example}"`
+  const parseBound = (bound: Setting['min']) => (bound === undefined ? undefined : parse(bound))
+  return quantity(parse, `must be ${description} ${hint}`, parseBound(min), parseBound(max))
+}
+
+function describeRange(min: Setting['min'], max: Setting['max']): string | undefined {
+  if (min === undefined && max === undefined) return undefined
+  if (min === undefined) return `up to ${JSON.stringify(max)}`
+  if (max === undefined) return `from ${JSON.stringify(min)}`
+  return `from ${JSON.stringify(min)} to ${JSON.stringify(max)}`
 }
 
 /** Returns a list schema that also accepts a single string. */
-function oneOrMore(each: z.ZodMiniType<string, string>) {
+function oneOrMore(item: z.ZodMiniType<string, string>) {
   const single = z.pipe(
     z.string(),
-    z.transform((one) => [one]),
+    z.transform((text) => [text]),
   )
-  return z.pipe(z.union([z.array(z.string()), single], { error: LIST_RULE }), z.array(each))
+  return z.pipe(z.union([z.array(z.string()), single], { error: LIST_RULE }), z.array(item))
 }
 
 function isNetwork(text: string): boolean {
-  return [z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()].some((it) => z.safeParse(it, text).success)
+  const formats = [z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()]
+  return formats.some((format) => z.safeParse(format, text).success)
 }
 
 export const PORT_MAX = 65_535

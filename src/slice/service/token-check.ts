@@ -26,7 +26,8 @@ const CACHED_VERDICTS_MAX = 10_000
 
 export type TokenHolder = TokenOwner & {
   /**
-   * Reports whether the token is revoked, has expired, or cannot be checked anymore. It is cheap.
+   * Reports whether the token is revoked, has expired, or can no longer be checked. This call is
+   * cheap.
    */
   isRevoked(): boolean
 }
@@ -68,27 +69,31 @@ export class TokenCheck {
   }
 
   use(view: ServiceView): void {
-    this.#listed = listedTokensOf(view)
+    this.#listed = indexListedTokens(view)
     this.#isAlone = view.isAlone
   }
 
   check(token: string): Result<TokenHolder, TokenRefusal> {
     const digest = hash('sha256', token, 'hex')
-    const verdict = this.#verdictOn(token, digest)
+    const verdict = this.#evaluate(token, digest)
     if (!verdict.ok) return verdict
     const wasListed = this.#listed?.has(digest)
     const isRevoked = () => {
       if (wasListed && !this.#listed?.has(digest)) return true
-      const current = this.#verdictOn(token, digest)
+      const current = this.#evaluate(token, digest)
       if (current.ok) return false
       const isBeingVerified =
         current.error.kind === 'unavailable' && current.error.asked !== undefined
-      return !isBeingVerified || this.#verdicts.get(digest)?.verdict.ok === false
+      if (!isBeingVerified) return true
+      // Until the node responds, the previous verdict applies.
+      const previous = this.#verdicts.get(digest)
+      return previous !== undefined && !previous.verdict.ok
     }
     return ok({ ...verdict.value, isRevoked })
   }
 
-  #verdictOn(token: string, digest: string): Verdict {
+  /** Returns the current verdict. If there is none, starts a verification by the node. */
+  #evaluate(token: string, digest: string): Verdict {
     const { feed, clock, timers } = this.#parts
     if (this.#listed === undefined) return STARTING
     const listed = this.#listed.get(digest)
@@ -102,11 +107,14 @@ export class TokenCheck {
     const cached = this.#verdicts.get(digest)
     if (cached !== undefined && timers.nowMs() < cached.untilMs) return cached.verdict
     if (feed.disconnectedMs > 0) return NODE_UNREACHABLE
-    if (!this.#verifications.has(digest) && this.#verifications.size >= VERIFICATIONS_MAX)
-      return CANNOT_VERIFY
-    const asked = this.#verifications.get(digest) ?? this.#verify(token, digest)
-    this.#verifications.set(digest, asked)
-    return err({ kind: 'unavailable', detail: 'The token is being checked: try again.', asked })
+    let verification = this.#verifications.get(digest)
+    if (verification === undefined) {
+      if (this.#verifications.size >= VERIFICATIONS_MAX) return CANNOT_VERIFY
+      verification = this.#verify(token, digest)
+      this.#verifications.set(digest, verification)
+    }
+    const detail = 'The token is being checked: try again.'
+    return err({ kind: 'unavailable', detail, asked: verification })
   }
 
   async #verify(token: string, digest: string): Promise<void> {
@@ -124,7 +132,7 @@ export class TokenCheck {
   }
 }
 
-function listedTokensOf({ blueprints, tokens = [], expiringTokens = [] }: ServiceView) {
+function indexListedTokens({ blueprints, tokens = [], expiringTokens = [] }: ServiceView) {
   const listed = new Map<string, ListedToken>()
   for (const { sha256, name, blueprint, expiresMs } of [...tokens, ...expiringTokens]) {
     const owner: TokenOwner =

@@ -26,7 +26,10 @@ export function serveAdmin(
     const controller = new AbortController()
     running.set(request.call, controller)
     try {
-      return await method.invoke(request.input, callOf(connection, request, controller.signal))
+      return await method.invoke(
+        request.input,
+        createAdminCall(connection, request, controller.signal),
+      )
     } catch (cause) {
       log.error({ error: errorStack(cause) }, `the admin method ${request.method} failed`)
       return err({
@@ -49,7 +52,7 @@ export function serveAdmin(
   connection.announce('admin.ready', {})
 }
 
-function callOf(
+function createAdminCall(
   connection: NodeConnection,
   { call, principal }: AdminRequest,
   signal: AbortSignal,

@@ -21,6 +21,7 @@ const RELEASE_RETRY_MS = 5_000
 
 /** Size of the random part of a reference, which follows the service's prefix. */
 const NONCE_BYTES = 10
+const NONCE_HEX_LENGTH = 2 * NONCE_BYTES
 
 /** A service's blob store, accessed through its node. */
 export class RemoteBlobs implements ServiceBlobs {
@@ -46,16 +47,17 @@ export class RemoteBlobs implements ServiceBlobs {
   async put(
     bytes: AsyncIterable<Uint8Array>,
     expected: BlobExpectation = {},
-    begun?: (blob: PartialBlob) => void,
+    onStart?: (blob: PartialBlob) => void,
     reference = this.newReference(),
   ): ReturnType<BlobStore['put']> {
     assert(this.#namespace.owns(reference), 'the reference must come from newReference')
     const id = ++this.#lastId
     const upload = new Upload(this.#connection, id, bytes)
-    begun?.(upload)
+    onStart?.(upload)
     this.#uploads.set(id, upload)
     try {
-      return await upload.run(expected, reference.slice(-2 * NONCE_BYTES))
+      const nonce = reference.slice(-NONCE_HEX_LENGTH)
+      return await upload.run(expected, nonce)
     } finally {
       this.#uploads.delete(id)
     }
@@ -81,6 +83,7 @@ export class RemoteBlobs implements ServiceBlobs {
   /** Always returns undefined, because this process has no blob cache. */
   cached(): undefined {}
 
+  /** Does nothing, because this process has no blob cache. */
   pin(): () => void {
     return () => {}
   }

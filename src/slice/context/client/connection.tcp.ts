@@ -53,6 +53,9 @@ type Call = CallOptions & {
 const WAIT_MS = 30_000
 const RECONNECT_MS = 100
 
+/** The status with which a starting node rejects connections. It is expected, and not logged. */
+const NODE_STARTING_STATUS = 503
+
 /** Limits of the send queue. Only a caller that does not await its replies exceeds them. */
 const QUEUE_CALLS_MAX = 16_384
 const QUEUE_BYTES_MAX = 64 * 1_024 ** 2
@@ -67,8 +70,8 @@ export class NodeConnection {
   readonly #options: ConnectionOptions
   readonly #handlers = new Map<string, (json: never) => Promise<Outgoing | undefined>>()
   /** The messages that are sent first on each new connection, by method. */
-  readonly #announced = new Map<RequestName, Encoded>()
-  readonly #onDisconnect: (() => void)[] = []
+  readonly #announcements = new Map<RequestName, Encoded>()
+  readonly #disconnectListeners: (() => void)[] = []
   readonly #queue = new Set<Call>()
   #queueBytes = 0
   #inFlight = 0
@@ -121,7 +124,7 @@ export class NodeConnection {
   announce<Name extends RequestName>(method: Name, json: Request<Name>): void {
     this.#connecting ??= this.#connect()
     const message = encode({ json })
-    this.#announced.set(method, message)
+    this.#announcements.set(method, message)
     this.#channel?.notify(method, message)
   }
 
@@ -131,7 +134,7 @@ export class NodeConnection {
   }
 
   onDisconnect(listener: () => void): void {
-    this.#onDisconnect.push(listener)
+    this.#disconnectListeners.push(listener)
   }
 
   get isClosed(): boolean {
@@ -148,14 +151,14 @@ export class NodeConnection {
     const { url, token, log } = this.#options
     const headers = { Authorization: `Bearer ${token}` }
     const target = { url, method: 'GET', path: CONTEXT_MOUNT, headers }
-    let loggedStatus = 503
+    let suppressedStatus = NODE_STARTING_STATUS
     while (!this.#isClosed) {
       const upgraded = await requestUpgrade(target, CONTEXT_PROTOCOL)
       if ('socket' in upgraded) {
-        loggedStatus = 503
+        suppressedStatus = NODE_STARTING_STATUS
         await this.#runChannel(upgraded.socket, upgraded.head)
-      } else if ('status' in upgraded && upgraded.status !== loggedStatus) {
-        loggedStatus = upgraded.status
+      } else if ('status' in upgraded && upgraded.status !== suppressedStatus) {
+        suppressedStatus = upgraded.status
         log.warn({ status: upgraded.status }, "the node rejected this service's connection")
       }
       await sleep(RECONNECT_MS)
@@ -177,14 +180,14 @@ export class NodeConnection {
       },
       closed: () => {
         this.#channel = undefined
-        for (const listener of this.#onDisconnect) listener()
+        for (const listener of this.#disconnectListeners) listener()
         closed.resolve()
       },
     })
     this.#channel = channel
     this.#isEnding = false
     if (this.#isClosed) channel.close()
-    for (const [method, message] of this.#announced) channel.notify(method, message)
+    for (const [method, message] of this.#announcements) channel.notify(method, message)
     this.#sendQueued()
     await closed.promise
   }
@@ -229,14 +232,16 @@ export class NodeConnection {
     try {
       const reply = await channel.call<Reply['json']>(call.method, call.message)
       if (reply !== undefined) {
-        this.#settle(call).resolve(reply)
+        this.#markSettled(call)
+        call.resolve(reply)
       } else if (call.traits.isSentOnce || call.mayRepeat?.() === false) {
         this.#fail(call, 'the connection to the node was lost')
       } else if (!call.isSettled) {
         this.#enqueue(call)
       }
     } catch (cause) {
-      this.#settle(call).reject(cause)
+      this.#markSettled(call)
+      call.reject(cause)
     }
     this.#inFlight--
     this.#inFlightBytes -= costBytes
@@ -246,12 +251,12 @@ export class NodeConnection {
   #fail(call: Call, reason: string): void {
     const kind = call.wasSent && call.traits.isWrite ? 'outcome-unknown' : 'unavailable'
     this.#dequeue(call)
-    this.#settle(call).resolve({ json: err({ kind, reason }), bytes: NO_BYTES })
+    this.#markSettled(call)
+    call.resolve({ json: err({ kind, reason }), bytes: NO_BYTES })
   }
 
-  #settle(call: Call): Call {
+  #markSettled(call: Call): void {
     call.isSettled = true
     clearTimeout(call.timer)
-    return call
   }
 }

@@ -44,13 +44,7 @@ class RemoteWatch implements AsyncIterableIterator<ControlChange, undefined> {
 
   /** Returns the next change. Concurrent calls are resolved in order. */
   next(): Promise<IteratorResult<ControlChange, undefined>> {
-    const result = this.#previousNext.then(
-      () =>
-        new Promise<IteratorResult<ControlChange, undefined>>((resolve, reject) => {
-          this.#interrupt = () => resolve(DONE)
-          this.#nextChange().then(resolve, reject)
-        }),
-    )
+    const result = this.#previousNext.then(() => this.#nextChangeUnlessInterrupted())
     this.#previousNext = result.catch(() => this.return())
     return result
   }
@@ -63,6 +57,14 @@ class RemoteWatch implements AsyncIterableIterator<ControlChange, undefined> {
 
   get #isOpen(): boolean {
     return !this.#isEnded && !this.#connection.isClosed
+  }
+
+  /** Waits for the next change, or resolves with `DONE` as soon as `return` is called. */
+  #nextChangeUnlessInterrupted(): Promise<IteratorResult<ControlChange, undefined>> {
+    return new Promise((resolve, reject) => {
+      this.#interrupt = () => resolve(DONE)
+      this.#nextChange().then(resolve, reject)
+    })
   }
 
   async #nextChange(): Promise<IteratorResult<ControlChange, undefined>> {

@@ -31,14 +31,18 @@ export class RemoteFeed implements Feed {
     this.#log = log
     connection.handle('feed.update', async (update: FeedUpdate) => void this.#update(update))
     connection.onDisconnect(() => {
-      if (this.disconnectedMs === 0) this.#lastContactMs = performance.now()
+      // If the node was already silent, the outage began before the socket closed.
+      const wasResponsive = this.disconnectedMs === 0
+      if (wasResponsive) this.#lastContactMs = performance.now()
       this.#isConnected = false
     })
   }
 
   get disconnectedMs(): number {
     const silentMs = performance.now() - this.#lastContactMs
-    return this.#isConnected && silentMs < SILENT_MS ? 0 : Math.max(1, silentMs)
+    if (this.#isConnected && silentMs < SILENT_MS) return 0
+    // Return at least 1, because 0 means connected.
+    return Math.max(1, silentMs)
   }
 
   async watch(listener: (view: ServiceView) => void): Promise<void> {
@@ -60,7 +64,7 @@ export class RemoteFeed implements Feed {
 
   identify(token: string): TokenOwner | undefined {
     if (this.#view === undefined) return undefined
-    this.#owners ??= ownersIn(this.#view)
+    this.#owners ??= indexTokenOwners(this.#view)
     // Look up by digest, so that the timing reveals nothing about the tokens.
     return this.#owners.get(hash('sha256', token, 'hex'))
   }
@@ -96,7 +100,10 @@ export class RemoteFeed implements Feed {
   }
 }
 
-function ownersIn({ blueprints, tokens = [] }: ServiceView): ReadonlyMap<string, TokenOwner> {
+function indexTokenOwners({
+  blueprints,
+  tokens = [],
+}: ServiceView): ReadonlyMap<string, TokenOwner> {
   const owners = new Map<string, TokenOwner>()
   for (const { sha256, name, blueprint } of tokens) {
     if (blueprint === undefined) owners.set(sha256, { kind: 'administrator', name })

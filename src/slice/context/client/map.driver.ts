@@ -86,14 +86,14 @@ class RemoteSpace implements MapSpace {
     { requestId }: WriteOptions,
   ): ReturnType<MapSpace['write']> {
     const bytes: Uint8Array[] = []
-    const sent = operations.map((operation) => {
+    const wireOperations = operations.map((operation) => {
       if (operation.kind !== 'put') return operation
       const { value, ...put } = operation
       assert(value instanceof Uint8Array, 'the value must be a Uint8Array')
       bytes.push(value)
       return { ...put, sizeBytes: value.length }
     })
-    const request = { ...this.#partition(partitionKey), operations: sent, requestId }
+    const request = { ...this.#partition(partitionKey), operations: wireOperations, requestId }
     const { json } = await this.#connection.call('map.write', request, { bytes })
     return json
   }

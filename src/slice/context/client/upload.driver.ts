@@ -19,7 +19,8 @@ export class Upload implements PartialBlob {
   readonly #id: number
   readonly #source: AsyncIterator<Uint8Array>
   /**
-   * The piece buffer. It is reused, since the node pulls a piece only after it has the previous.
+   * The piece buffer. It is reused, since the node pulls a piece only after it has received the
+   * previous piece.
    */
   #piece = Buffer.allocUnsafe(INITIAL_BUFFER_BYTES)
   /** Bytes from the source that did not fit into the previous piece. */

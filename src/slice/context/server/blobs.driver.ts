@@ -21,7 +21,7 @@ export type BlobReferences = {
   put(
     bytes: AsyncIterable<Uint8Array>,
     expected: BlobExpectation,
-    begun: (blob: PartialBlob) => void,
+    onStart: (blob: PartialBlob) => void,
     reference: BlobReference,
   ): ReturnType<BlobStore['put']>
   /** Returns a blob's references, or undefined if it is missing or not reference-counted. */
@@ -49,17 +49,17 @@ const MISSING = err({ kind: 'missing' } as const)
 
 /** Handles the blob requests of one connection, limited to blobs that its service references. */
 export class BlobHandlers {
-  readonly #parts: BlobHandlersOptions
+  readonly #options: BlobHandlersOptions
   /** Uploads by id. The value is undefined until the store has started the upload. */
   readonly #uploads = new Map<number, PartialBlob | undefined>()
   readonly #readers = new Map<number, PieceReader>()
 
-  constructor(parts: BlobHandlersOptions) {
-    this.#parts = parts
+  constructor(options: BlobHandlersOptions) {
+    this.#options = options
   }
 
   readonly handlers: Handlers<'blob.'> = {
-    'blob.put': async (request, first) => ({ json: await this.#put(request, first) }),
+    'blob.put': async (request, firstPiece) => ({ json: await this.#put(request, firstPiece) }),
     'blob.partial': async ({ upload, position, sizeBytes }) => {
       const into = Buffer.allocUnsafe(sizeBytes)
       const readBytes = (await this.#uploads.get(upload)?.read(position, into)) ?? 0
@@ -67,52 +67,58 @@ export class BlobHandlers {
     },
     'blob.retain': async (request) => ({ json: await this.#retain(request) }),
     'blob.release': async ({ digest, reference }) => {
-      const { blobs, namespace } = this.#parts
+      const { blobs, namespace } = this.#options
       const isOwn = namespace.owns(reference)
       return { json: isOwn ? await blobs.release(digest, reference) : ok(undefined) }
     },
     'blob.stat': async ({ digest }) => ({ json: await this.#stat(digest) }),
     'blob.open': async (request) => {
-      const opened = await this.#open(request)
+      const opened = await this.#openReader(request)
       return { json: opened.ok ? ok(opened.value.end) : opened }
     },
     'blob.read': async (request) => {
-      const opened = await this.#open(request)
-      const piece = opened.ok ? await opened.value.next() : opened
-      if (piece.ok) return { json: ok(undefined), bytes: [piece.value] }
-      this.#close(request.reader)
-      return { json: piece }
+      const opened = await this.#openReader(request)
+      if (!opened.ok) {
+        this.#closeReader(request.reader)
+        return { json: opened }
+      }
+      const piece = await opened.value.next()
+      if (!piece.ok) {
+        this.#closeReader(request.reader)
+        return { json: piece }
+      }
+      return { json: ok(undefined), bytes: [piece.value] }
     },
-    'blob.close': async ({ reader }) => void this.#close(reader),
+    'blob.close': async ({ reader }) => void this.#closeReader(reader),
   }
 
   /** Closes the readers. Uploads fail on their own when they pull from the closed connection. */
   close(): void {
-    for (const reader of this.#readers.keys()) this.#close(reader)
+    for (const reader of this.#readers.keys()) this.#closeReader(reader)
   }
 
-  async #put(request: Request<'blob.put'>, first: Uint8Array): Promise<Replies['blob.put']> {
+  async #put(request: Request<'blob.put'>, firstPiece: Uint8Array): Promise<Replies['blob.put']> {
     const { upload, expected, nonce } = request
-    const { references, namespace } = this.#parts
+    const { references, namespace } = this.#options
     if (this.#uploads.size >= UPLOADS_MAX || this.#uploads.has(upload)) {
       return unavailable(`this service has too many open uploads (limit: ${UPLOADS_MAX})`)
     }
     this.#uploads.set(upload, undefined)
-    const begun = (blob: PartialBlob) => void this.#uploads.set(upload, blob)
+    const onStart = (blob: PartialBlob) => void this.#uploads.set(upload, blob)
     try {
-      const pieces = this.#pieces(request, first)
-      return await references.put(pieces, expected, begun, namespace.reference(nonce))
+      const pieces = this.#pieces(request, firstPiece)
+      return await references.put(pieces, expected, onStart, namespace.reference(nonce))
     } finally {
       this.#uploads.delete(upload)
     }
   }
 
   /** Yields an upload's pieces, pulling the next piece while the store writes the current one. */
-  async *#pieces({ upload, isLast }: Request<'blob.put'>, first: Uint8Array) {
-    let piece = { json: { isLast }, bytes: first }
+  async *#pieces({ upload, isLast }: Request<'blob.put'>, firstPiece: Uint8Array) {
+    let piece = { json: { isLast }, bytes: firstPiece }
     while (!piece.json.isLast) {
       const json = { upload, storedBytes: this.#uploads.get(upload)?.sizeBytes ?? 0 }
-      const pulled = this.#parts.channel.call<{ isLast: boolean }>('blob.pull', encode({ json }))
+      const pulled = this.#options.channel.call<{ isLast: boolean }>('blob.pull', encode({ json }))
       // Avoid an unhandled rejection: `pulled` is never awaited if the store rejects this piece.
       pulled.catch(() => {})
       yield piece.bytes
@@ -128,8 +134,8 @@ export class BlobHandlers {
   async #retain({ digest, nonce }: Request<'blob.retain'>): Promise<Replies['blob.retain']> {
     const blob = await this.#stat(digest)
     if (!blob.ok) return blob
-    const reference = this.#parts.namespace.reference(nonce)
-    const exists = await this.#parts.references.addReferences(digest, [reference])
+    const reference = this.#options.namespace.reference(nonce)
+    const exists = await this.#options.references.addReferences(digest, [reference])
     if (!exists.ok) return exists
     return exists.value ? ok({ ...blob.value, reference }) : MISSING
   }
@@ -139,21 +145,23 @@ export class BlobHandlers {
    * reference-counted is visible to every service.
    */
   async #stat(digest: Digest): Promise<Replies['blob.stat']> {
-    const { blobs, references, namespace } = this.#parts
-    // Check existence first, so that a blob stored concurrently is not mistaken for uncounted.
+    const { blobs, references, namespace } = this.#options
+    // Check existence first. Otherwise a blob that is stored between the two calls would appear to
+    // exist without reference counting.
     const blob = await blobs.stat(digest)
     if (!blob.ok) return blob
     const blobReferences = await references.references(digest)
     if (!blobReferences.ok) return blobReferences
+    // The blob is either not reference-counted, or has just been deleted, so check it again.
     if (blobReferences.value === undefined) return blobs.stat(digest)
     return blobReferences.value.some((reference) => namespace.owns(reference)) ? blob : MISSING
   }
 
   /** Returns the reader with this id, and reopens it unless it is positioned at `start`. */
-  async #open({ reader, digest, start, end }: Request<'blob.open'>) {
-    const known = this.#readers.get(reader)
-    if (known?.isAt(start)) return ok(known)
-    this.#close(reader)
+  async #openReader({ reader, digest, start, end }: Request<'blob.open'>) {
+    const existing = this.#readers.get(reader)
+    if (existing?.isAt(start)) return ok(existing)
+    this.#closeReader(reader)
     if (this.#readers.size >= READERS_MAX) {
       return unavailable(`this service has too many open readers (limit: ${READERS_MAX})`)
     }
@@ -164,17 +172,17 @@ export class BlobHandlers {
       const blob = await this.#stat(digest)
       if (!blob.ok) return blob
       const range = { start, end: end ?? blob.value.sizeBytes }
-      const opened = await this.#parts.blobs.get(digest, range)
+      const opened = await this.#options.blobs.get(digest, range)
       if (!opened.ok) return opened
       pieceReader.use(opened.value, range.end)
       isOpen = true
       return ok(pieceReader)
     } finally {
-      if (!isOpen && this.#readers.get(reader) === pieceReader) this.#close(reader)
+      if (!isOpen && this.#readers.get(reader) === pieceReader) this.#closeReader(reader)
     }
   }
 
-  #close(reader: number): void {
+  #closeReader(reader: number): void {
     this.#readers.get(reader)?.close()
     this.#readers.delete(reader)
   }

@@ -32,19 +32,20 @@ export type ContextParts = {
   readonly control: ControlHistory
   readonly feed: FeedSource
   readonly deletionClock: DeletionClock
-  readonly verifyToken: (token: string) => Promise<Result<Verified | undefined, Problem>>
+  readonly verifyToken: (token: string) => Promise<Result<VerifiedToken | undefined, Problem>>
   readonly isKnownByAll: (feature: 'service-data') => boolean
   readonly audit: Pick<AuditRecorder, 'enqueue'>
   readonly log: Log
 }
 
-type Verified = { readonly principal: Principal; readonly validUntilMs: number }
+type VerifiedToken = { readonly principal: Principal; readonly validUntilMs: number }
 
 /** Longest time that a service may cache a verified token, and so may miss its revocation. */
-const VERIFIED_MS = 60_000
+const TOKEN_CACHE_MS_MAX = 60_000
 
 /**
- * Send buffer limit. Twice the window, since long-lived calls and the feed do not count toward it.
+ * Send buffer limit. It is twice the window, since long-lived calls and the feed do not count
+ * toward the window.
  */
 const UNSENT_BYTES_MAX = 2 * WINDOW_BYTES
 
@@ -69,7 +70,7 @@ export class ServiceConnection {
   readonly #control: ControlHandlers
   readonly #handlers: Handlers
   readonly #adminCalls = new Map<number, AdminCall>()
-  #lastAdminCall = 0
+  #lastAdminCallId = 0
   #feed: FeedSender | undefined
   #inFlightBytes = 0
 
@@ -98,7 +99,7 @@ export class ServiceConnection {
     input: unknown,
     call: AdminCall,
   ): Promise<Result<unknown, AdminRefusal>> {
-    const id = ++this.#lastAdminCall
+    const id = ++this.#lastAdminCallId
     const json: AdminRequest = { call: id, method, input, principal: call.principal }
     const cancel = () => this.#channel.notify('admin.cancel', encode({ json: { call: id } }))
     this.#adminCalls.set(id, call)
@@ -164,7 +165,7 @@ export class ServiceConnection {
     }
     if (verified.value === undefined) return ok(undefined)
     const { principal, validUntilMs } = verified.value
-    return ok({ principal, validUntilMs: Math.min(validUntilMs, Date.now() + VERIFIED_MS) })
+    return ok({ principal, validUntilMs: Math.min(validUntilMs, Date.now() + TOKEN_CACHE_MS_MAX) })
   }
 
   async #serve(method: string, message: Incoming, sizeBytes: number) {
@@ -183,7 +184,8 @@ export class ServiceConnection {
       return await this.#dispatch(method, message)
     } catch (cause) {
       // An invalid request needs no log entry if the reply reports it to the caller.
-      if (!hasReply || !(cause instanceof AssertionError)) {
+      const isReportedAsInvalid = hasReply && cause instanceof AssertionError
+      if (!isReportedAsInvalid) {
         const fields = { service: this.service, method, reason: errorMessage(cause) }
         this.#parts.log.warn(fields, 'a request from a service failed')
       }

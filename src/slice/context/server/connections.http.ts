@@ -59,9 +59,9 @@ export class ServiceConnections {
     } else if (this.#isClosing) {
       exchange.refuse(STOPPING)
     } else if (this.#connectionsOf(service).length >= CONNECTIONS_MAX) {
-      exchange.refuse(TOO_MANY)
+      exchange.refuse(TOO_MANY_CONNECTIONS)
     } else {
-      request.socket.write(SWITCHING)
+      request.socket.write(UPGRADE_RESPONSE)
       const connection = new ServiceConnection(request.socket, service, this.#parts)
       this.#connections.add(connection)
       connection.onAdminReady = () => this.#changes.notify()
@@ -76,9 +76,11 @@ export class ServiceConnections {
     input: unknown,
     call: AdminCall,
   ): Promise<Result<unknown, AdminRefusal>> {
-    const find = () => this.#connectionsOf(service).findLast(({ isAdminReady }) => isAdminReady)
-    await this.#changes.until(() => this.#isClosing || find() !== undefined, ADMIN_WAIT_MS)
-    const connection = this.#isClosing || call.signal.aborted ? undefined : find()
+    const findReady = () =>
+      this.#connectionsOf(service).findLast(({ isAdminReady }) => isAdminReady)
+    await this.#changes.until(() => this.#isClosing || findReady() !== undefined, ADMIN_WAIT_MS)
+    const isCancelled = this.#isClosing || call.signal.aborted
+    const connection = isCancelled ? undefined : findReady()
     if (connection !== undefined) return connection.callAdmin(method, input, call)
     const detail = `The service ${service} does not run on this node. A service runs only while a blueprint lists it in "requires".`
     return err({ kind: 'unavailable', detail, next: 'aether infra list' })
@@ -89,14 +91,14 @@ export class ServiceConnections {
    * deadline as long as the method has not run, or is idempotent.
    */
   async callMethod(service: string, request: MethodRequest): Promise<CallOutcome> {
-    const heldBytes = () => this.#callBytes.get(service) ?? 0
+    const usedBytes = () => this.#callBytes.get(service) ?? 0
     const bytes = request.input.length + CALL_OVERHEAD_BYTES
-    if (heldBytes() + bytes > CALLS_BYTES_MAX) {
+    if (usedBytes() + bytes > CALLS_BYTES_MAX) {
       return unsent('overloaded', `too many calls are waiting for ${service}`)
     }
-    this.#callBytes.set(service, heldBytes() + bytes)
+    this.#callBytes.set(service, usedBytes() + bytes)
     const outcome = await this.#callWithRetries(service, request)
-    this.#callBytes.set(service, heldBytes() - bytes)
+    this.#callBytes.set(service, usedBytes() - bytes)
     return outcome
   }
 
@@ -105,14 +107,15 @@ export class ServiceConnections {
     // A later attempt that did not run must not hide an earlier attempt that may have run.
     let uncertain: CallOutcome | undefined
     for (let attempt = 1; ; attempt++) {
-      const methods = this.#connectionsOf(service).findLast((it) => it.methods)?.methods
+      const newest = this.#connectionsOf(service).findLast(({ methods }) => methods !== undefined)
       const waitMs = Math.max(0, endMs - performance.now())
-      const outcome = (await methods?.call({ ...request, waitMs })) ?? notRunning(service)
+      const outcome = (await newest?.methods?.call({ ...request, waitMs })) ?? notRunning(service)
       if (outcome.ok || !isRetryable(outcome)) return outcome
       if (outcome.error.kind === 'outcome-unknown') uncertain = outcome
       const pauseMs = backOffMs(CALL_BACK_OFF, attempt)
       // Give up early enough for the failure to reach the caller before its own timeout.
-      if (this.#isClosing || performance.now() + 2 * pauseMs >= endMs) return uncertain ?? outcome
+      const lastRetryMs = endMs - 2 * pauseMs
+      if (this.#isClosing || performance.now() >= lastRetryMs) return uncertain ?? outcome
       await this.#changes.next(pauseMs)
     }
   }
@@ -122,7 +125,7 @@ export class ServiceConnections {
     const reporting = [...this.#connections].filter(({ load }) => load.figures.length > 0)
     const newest = new Map(reporting.map(({ service, load }) => [service, load]))
     return [...newest].flatMap(([service, { figures, atMs }]) =>
-      figures.map((it) => ({ ...it, service, ageMs: performance.now() - atMs })),
+      figures.map((figure) => ({ ...figure, service, ageMs: performance.now() - atMs })),
     )
   }
 
@@ -140,16 +143,16 @@ export class ServiceConnections {
   }
 
   #connectionsOf(service: string): readonly ServiceConnection[] {
-    return [...this.#connections].filter((it) => it.service === service)
+    return [...this.#connections].filter((connection) => connection.service === service)
   }
 }
 
 function notRunning(service: string): CallOutcome {
-  const see = `see: aether logs ${shellWord(service)}`
-  return unsent('no-instance', `${service} is not running on this node; ${see}`)
+  const logsHint = `see: aether logs ${shellWord(service)}`
+  return unsent('no-instance', `${service} is not running on this node; ${logsHint}`)
 }
 
-const SWITCHING = `HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: ${CONTEXT_PROTOCOL}\r\n\r\n`
+const UPGRADE_RESPONSE = `HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: ${CONTEXT_PROTOCOL}\r\n\r\n`
 
 const UPGRADE_REQUIRED: Problem = {
   status: 426,
@@ -159,7 +162,7 @@ const UPGRADE_REQUIRED: Problem = {
 
 const STOPPING: Problem = { status: 503, title: 'Not ready', detail: 'This node is stopping.' }
 
-const TOO_MANY: Problem = {
+const TOO_MANY_CONNECTIONS: Problem = {
   status: 429,
   title: 'Too many connections',
   detail: `A service can have at most ${CONNECTIONS_MAX} connections to a node.`,

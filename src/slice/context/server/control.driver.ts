@@ -22,7 +22,7 @@ const POLL_MS = 25_000
 const WATCHES_MAX = 256
 
 /** Approximate memory overhead of an entry, in addition to its key and value. */
-const ENTRY_BYTES = 100
+const ENTRY_OVERHEAD_BYTES = 100
 
 /**
  * Handles the control state requests of one connection, limited to keys that begin with `prefix`.
@@ -45,7 +45,8 @@ export class ControlHandlers {
     'control.get': async ({ key }) => ({ json: await this.#control.get(this.#prefix + key) }),
     'control.list': async ({ prefix }) => {
       const listed = await this.#control.list(this.#prefix + prefix)
-      return { json: listed.ok ? ok(listed.value.map((it) => this.#stripPrefix(it))) : listed }
+      if (!listed.ok) return { json: listed }
+      return { json: ok(listed.value.map((entry) => this.#stripPrefix(entry))) }
     },
     'control.write': async (request) => ({ json: await this.#write(request) }),
     'control.revision': async () => ({ json: ok(this.#control.revision) }),
@@ -59,19 +60,20 @@ export class ControlHandlers {
   }
 
   async #write(request: Request<'control.write'>): Promise<Replies['control.write']> {
-    const operations = request.operations.map((it) => this.#addPrefix(it))
-    const preconditions = request.preconditions.map((it) => this.#addPrefix(it))
-    const putBytes = sizeOf(operations.filter((it) => it.kind === 'put'))
+    const operations = request.operations.map((operation) => this.#addPrefix(operation))
+    const preconditions = request.preconditions.map((condition) => this.#addPrefix(condition))
+    const putBytes = sizeOf(operations.filter(({ kind }) => kind === 'put'))
     // Read this before listing, because the list may miss writes that complete in the meantime.
-    const othersBytes = this.#writingBytes
+    const concurrentPutBytes = this.#writingBytes
     this.#writingBytes += putBytes
     try {
-      const present = putBytes === 0 ? ok([]) : await this.#control.list(this.#prefix)
-      if (!present.ok) return present
-      const changed = new Set(operations.map(({ key }) => key))
-      const keptBytes = sizeOf(present.value.filter(({ key }) => !changed.has(key)))
-      if (putBytes > 0 && keptBytes + othersBytes + putBytes > CONTROL_BYTES_MAX)
-        return QUOTA_EXCEEDED
+      if (putBytes > 0) {
+        const stored = await this.#control.list(this.#prefix)
+        if (!stored.ok) return stored
+        const changed = new Set(operations.map(({ key }) => key))
+        const keptBytes = sizeOf(stored.value.filter(({ key }) => !changed.has(key)))
+        if (keptBytes + concurrentPutBytes + putBytes > CONTROL_BYTES_MAX) return QUOTA_EXCEEDED
+      }
       const { requestId } = request
       const written = await this.#control.write(operations, { preconditions, requestId })
       if (written.ok || written.error.kind !== 'conflict') return written
@@ -109,9 +111,9 @@ export class ControlHandlers {
     let sizeBytes = 0
     for (const write of writes) {
       if (sizeBytes >= CONTROL_BYTES_MAX) break
-      const own = write.changes.filter(({ key }) => key.startsWith(prefix))
-      changes.push(...own.map((it) => this.#stripPrefix(it)))
-      sizeBytes += sizeOf(own)
+      const matching = write.changes.filter(({ key }) => key.startsWith(prefix))
+      changes.push(...matching.map((change) => this.#stripPrefix(change)))
+      sizeBytes += sizeOf(matching)
       revision = write.revision
     }
     return ok({ changes, revision })
@@ -131,6 +133,8 @@ const QUOTA_EXCEEDED = unavailable(
 )
 
 function sizeOf(entries: readonly { key: string; value?: string | undefined }[]): number {
-  const sizes = entries.map(({ key, value = '' }) => Buffer.byteLength(key + value) + ENTRY_BYTES)
+  const sizes = entries.map(
+    ({ key, value = '' }) => Buffer.byteLength(key + value) + ENTRY_OVERHEAD_BYTES,
+  )
   return sizes.reduce((sum, size) => sum + size, 0)
 }

@@ -14,22 +14,22 @@ const SPACES_MAX = 64
 
 /** Returns the handlers for one connection's map requests, limited to its service's spaces. */
 export function mapHandlers(map: DistributedMap, namespace: Namespace): Handlers<'map.'> {
-  const used = new Set<string>()
+  const openNames = new Set<string>()
 
-  function spaceOf({ space, isEventual }: Request<'map.version'>): MapSpace {
+  function openSpace({ space, isEventual }: Request<'map.version'>): MapSpace {
     const name = namespace.space(space, isEventual)
     assert(
-      used.has(name) || used.size < SPACES_MAX,
+      openNames.has(name) || openNames.size < SPACES_MAX,
       `a service can open at most ${SPACES_MAX} namespaces in the map`,
     )
     const opened = map.space(name, { consistency: isEventual ? 'eventual' : 'strong' })
-    used.add(name)
+    openNames.add(name)
     return opened
   }
 
   return {
     async 'map.get'(request) {
-      const found = await spaceOf(request).get(request.partitionKey, request.sortKey)
+      const found = await openSpace(request).get(request.partitionKey, request.sortKey)
       if (!found.ok) return { json: found }
       if (found.value === undefined) return { json: ok(undefined) }
       const { value, version } = found.value
@@ -38,17 +38,18 @@ export function mapHandlers(map: DistributedMap, namespace: Namespace): Handlers
 
     async 'map.scan'(request) {
       const { partitionKey, prefix, options } = request
-      const page = await spaceOf(request).scan(partitionKey, prefix, options)
+      const page = await openSpace(request).scan(partitionKey, prefix, options)
       if (!page.ok) return { json: page }
       const { entries, next, version } = page.value
-      const sent = entries.map(({ sortKey, version, value }) => {
+      const entryHeads = entries.map(({ sortKey, version, value }) => {
         return { sortKey, version, sizeBytes: value.length }
       })
-      return { json: ok({ entries: sent, next, version }), bytes: entries.map((it) => it.value) }
+      const bytes = entries.map(({ value }) => value)
+      return { json: ok({ entries: entryHeads, next, version }), bytes }
     },
 
     async 'map.version'(request) {
-      return { json: await spaceOf(request).version(request.partitionKey) }
+      return { json: await openSpace(request).version(request.partitionKey) }
     },
 
     async 'map.write'(request, bytes) {
@@ -59,7 +60,7 @@ export function mapHandlers(map: DistributedMap, namespace: Namespace): Handlers
         const { sizeBytes, ...put } = operation
         return { ...put, value: nextValue(sizeBytes) }
       })
-      return { json: await spaceOf(request).write(partitionKey, operations, { requestId }) }
+      return { json: await openSpace(request).write(partitionKey, operations, { requestId }) }
     },
   }
 }

@@ -2,8 +2,14 @@ import { createHash } from 'node:crypto'
 import { assert } from '../../../base/assert.ts'
 import type { BlobReference } from '../../../base/ids.ts'
 
-/** Combined length limit of the service name and the space name. A stored name has at most 64. */
+/**
+ * Combined length limit of the service name and the space name. A stored space name has at most 64
+ * characters.
+ */
 const NAMES_LENGTH_MAX = 58
+
+/** Hex digits of a blob reference that identify the service. The nonce fills the other 20. */
+const REFERENCE_PREFIX_LENGTH = 12
 
 /** The storage names of one service. They are persisted in data directories and backups. */
 export class Namespace {
@@ -14,7 +20,8 @@ export class Namespace {
   constructor(service: string) {
     this.#service = service
     this.controlPrefix = `service/${service}/`
-    this.#referencePrefix = createHash('sha256').update(service).digest('hex').slice(0, 12)
+    const nameHash = createHash('sha256').update(service).digest('hex')
+    this.#referencePrefix = nameHash.slice(0, REFERENCE_PREFIX_LENGTH)
   }
 
   /**
