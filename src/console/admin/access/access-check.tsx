@@ -54,7 +54,7 @@ function Explanation({ checked }: { readonly checked: CheckResult }) {
           label="Permissions"
           columns={COLUMNS}
           rows={[...permissions, ...artifactPermissions]}
-          keyOf={(it) => `${describePermission(it)} ${it.source}`}
+          keyOf={(permission) => `${describePermission(permission)} ${permission.source}`}
           empty={<p>No permissions. Add a grant to give access.</p>}
         />
       </Card>

@@ -9,8 +9,8 @@ import { warningsOf } from '../../components/warning-list.tsx'
 import { GrantFields, grantOf } from './rights-fields.tsx'
 
 /**
- * Returns the subject to offer a first grant: the new user's first group without a grant, or the
- * user if they have no groups.
+ * Returns the subject for which to offer a first grant: the new user's first group without a grant,
+ * or the user if they have no groups.
  */
 export async function subjectWithoutGrant({
   name,

@@ -24,7 +24,7 @@ import { RevokeAccessButton } from './user-actions.tsx'
 export type UserChange = {
   readonly invitation?: Invitation
   readonly warnings?: Warnings | undefined
-  /** The subject to offer a first grant, after the invitation is shown. */
+  /** The subject for which to offer a first grant, after the invitation is shown. */
   readonly ungranted?: string | undefined
 }
 
@@ -111,32 +111,34 @@ const DEFAULT_GROUP = 'developers'
  * other groups exist.
  */
 function GroupsField({ groups }: Partial<Pick<User, 'groups'>>) {
-  const [entered, setText] = useState(groups?.join(', '))
+  const [enteredText, setEnteredText] = useState(groups?.join(', '))
   const { value: lists } = useLoad(readAccessLists, [])
-  const known = new Set([
+  const existingGroups = new Set([
     ...(lists?.users ?? []).flatMap((user) => user.groups),
     ...(lists?.grants ?? []).flatMap(({ subject }) => /^group:(.*)/.exec(subject)?.[1] ?? []),
   ])
   const usesDefaultGroup =
-    lists !== undefined && [...known].every((group) => group === DEFAULT_GROUP)
-  const text = entered ?? (usesDefaultGroup ? DEFAULT_GROUP : '')
-  const others = [...known].filter((group) => !splitList(text).includes(group)).sort()
+    lists !== undefined && [...existingGroups].every((group) => group === DEFAULT_GROUP)
+  const text = enteredText ?? (usesDefaultGroup ? DEFAULT_GROUP : '')
+  const selectableGroups = [...existingGroups]
+    .filter((group) => !splitList(text).includes(group))
+    .sort()
   return (
     <>
       <Field
         name="groups"
         label="Member of"
         value={text}
-        onInput={({ currentTarget }) => setText(currentTarget.value)}
+        onInput={({ currentTarget }) => setEnteredText(currentTarget.value)}
         hint="Comma-separated user groups. A group that does not exist yet is created."
       />
-      {others.length > 0 && (
+      {selectableGroups.length > 0 && (
         <Select
           name="known"
           label="Existing groups"
-          options={[{ value: '', label: 'Add a group…' }, ...others]}
+          options={[{ value: '', label: 'Add a group…' }, ...selectableGroups]}
           value=""
-          onChange={(group) => setText([...splitList(text), group].join(', '))}
+          onChange={(group) => setEnteredText([...splitList(text), group].join(', '))}
         />
       )}
     </>

@@ -15,17 +15,17 @@ const NOT_LISTED = { value: 'not listed', label: 'Someone who is not listed…' 
  * blueprints.
  */
 export function SubjectField() {
-  const known = useLoad(loadSubjects, [])
-  const [chosen, setChosen] = useState('')
-  const isTyped = chosen === NOT_LISTED.value
+  const subjects = useLoad(loadSubjects, [])
+  const [selection, setSelection] = useState('')
+  const isTyped = selection === NOT_LISTED.value
   return (
     <>
       <Select
         name={isTyped ? 'choice' : 'subject'}
         label="Who"
-        options={[{ value: '', label: 'Choose…' }, ...(known.value ?? []), NOT_LISTED]}
-        value={chosen}
-        onChange={setChosen}
+        options={[{ value: '', label: 'Choose…' }, ...(subjects.value ?? []), NOT_LISTED]}
+        value={selection}
+        onChange={setSelection}
         required
       />
       {isTyped && (

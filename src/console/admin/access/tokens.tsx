@@ -104,25 +104,25 @@ const COLUMNS: readonly Column<Token>[] = [
   {
     title: 'Created',
     isOptional: true,
-    sortBy: (it) => it.createdMs ?? 0,
-    cell: (it) => <Time ms={it.createdMs} />,
+    sortBy: (token) => token.createdMs ?? 0,
+    cell: (token) => <Time ms={token.createdMs} />,
   },
   {
     title: 'Created by',
     isOptional: true,
-    sortBy: (it) => it.createdBy ?? '',
+    sortBy: (token) => token.createdBy ?? '',
     cell: ({ createdBy }) => createdBy ?? <span class="faint">unknown</span>,
   },
   {
     title: 'Last used',
     isOptional: true,
-    sortBy: (it) => it.lastUsedMs ?? 0,
-    cell: (it) => <Time ms={it.lastUsedMs} />,
+    sortBy: (token) => token.lastUsedMs ?? 0,
+    cell: (token) => <Time ms={token.lastUsedMs} />,
   },
-  { title: 'Expires', isOptional: true, cell: expiryOf },
+  { title: 'Expires', isOptional: true, cell: renderExpiry },
 ]
 
-function expiryOf({ expiresMs }: Token) {
+function renderExpiry({ expiresMs }: Token) {
   if (expiresMs === undefined) return <span class="faint">never</span>
   return expiresMs < Date.now() ? <Badge tone="bad">expired</Badge> : <Time ms={expiresMs} />
 }

@@ -59,7 +59,7 @@ export function Users() {
             isStacked
             rows={users}
             keyOf={({ name }) => name}
-            empty={NO_USER}
+            empty={NO_USERS}
           />
         )}
       </Loaded>
@@ -67,7 +67,7 @@ export function Users() {
   )
 }
 
-const NO_USER = (
+const NO_USERS = (
   <Empty title="There are no users">
     Add a local user, or configure an OpenID Connect provider or an LDAP server in{' '}
     <code>aether.toml</code>. OpenID Connect and LDAP users appear after their first sign-in.
@@ -114,12 +114,12 @@ const COLUMNS: readonly Column<User>[] = [
   {
     title: 'Signed in',
     isOptional: true,
-    sortBy: (it) => it.signedInMs,
-    cell: (it) => <Time ms={it.signedInMs || undefined} />,
+    sortBy: (user) => user.signedInMs,
+    cell: (user) => <Time ms={user.signedInMs || undefined} />,
   },
   {
     title: 'Confirmed',
     isOptional: true,
-    cell: (it) => <Time ms={it.isLocal ? undefined : it.confirmedMs} />,
+    cell: (user) => <Time ms={user.isLocal ? undefined : user.confirmedMs} />,
   },
 ]

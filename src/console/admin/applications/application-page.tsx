@@ -36,8 +36,9 @@ export function ApplicationPage({ params: { name, tab } }: PageProps<'name' | 't
     [name],
     LIVE,
   )
+  const isMissing = loading.problem?.status === 404
   // If the blueprint has been deleted, do not show its last known status.
-  const status = loading.problem?.status === 404 ? undefined : loading.value
+  const status = isMissing ? undefined : loading.value
   const loadText = async (signal: AbortSignal) => {
     // A token with the release role may not read the history.
     if (status === undefined || !isAdministrator) return ''
@@ -71,14 +72,11 @@ export function ApplicationPage({ params: { name, tab } }: PageProps<'name' | 't
         )
       }
       actions={
-        actions ??
-        (loading.problem?.status === 404 && (
-          <ApplyButton text="Apply blueprint" onApplied={loading.reload} />
-        ))
+        isMissing ? <ApplyButton text="Apply blueprint" onApplied={loading.reload} /> : actions
       }
     >
       <Loaded from={{ ...loading, value: status }}>
-        {(found) => <Sections status={found} tab={tab} onChange={loading.reload} />}
+        {(loadedStatus) => <Sections status={loadedStatus} tab={tab} onChange={loading.reload} />}
       </Loaded>
     </Page>
   )
@@ -94,13 +92,14 @@ type SectionsProps = {
 function Sections({ status, tab, onChange }: SectionsProps) {
   const { name, requires, waitingFor } = status
   const isAdministrator = useSession().may('administer')
-  const services = requires
+  const readyServices = requires
     .map(({ service }) => service)
-    .filter((it) => isAdministrator && !waitingFor.includes(it))
-  const panels = useLoad(
-    async (signal) => (await Promise.all(services.map((it) => loadPanels(it, signal)))).flat(),
-    services,
-  )
+    .filter((service) => !waitingFor.includes(service))
+  const services = isAdministrator ? readyServices : []
+  const panels = useLoad(async (signal) => {
+    const panelLists = await Promise.all(services.map((service) => loadPanels(service, signal)))
+    return panelLists.flat()
+  }, services)
   const findings = useFindings(status)
   const overview = {
     id: '',
@@ -112,23 +111,26 @@ function Sections({ status, tab, onChange }: SectionsProps) {
     label: 'History',
     content: <History status={status} onChange={onChange} />,
   }
+  const panelSections = (panels.value ?? [])
+    .filter(({ panel }) => panel.rows !== undefined)
+    .map((servicePanel) => {
+      const { service, panel } = servicePanel
+      const id = `${service}.${panel.title.toLowerCase()}`
+      return {
+        id,
+        label: panel.title,
+        content: <PanelCard key={id} {...servicePanel} blueprint={name} />,
+      }
+    })
   const sections = [
     overview,
     { id: 'contents', label: 'Contents', content: <Contents status={status} /> },
     { id: 'findings', label: 'Findings', content: findings.content },
     { id: 'logs', label: 'Logs', content: <Logs status={status} /> },
     ...(isAdministrator ? [history] : []),
-    ...(panels.value ?? [])
-      .filter(({ panel }) => panel.rows !== undefined)
-      .map((it) => {
-        const id = `${it.service}.${it.panel.title.toLowerCase()}`
-        return {
-          id,
-          label: it.panel.title,
-          content: <PanelCard key={id} {...it} blueprint={name} />,
-        }
-      }),
+    ...panelSections,
   ]
+  // An unknown tab may belong to a panel that is still loading.
   const fallback = panels.isPending ? undefined : overview
   const current = sections.find(({ id }) => id === tab) ?? fallback
   const tabs = sections.map(({ id, label }) => {

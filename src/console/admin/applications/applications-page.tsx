@@ -62,7 +62,10 @@ const NO_APPLICATIONS = (
   </Empty>
 )
 
-function sum({ slices }: Summary, field: 'healthy' | 'wanted' | 'requests' | 'failures'): number {
+function sumOverSlices(
+  { slices }: Summary,
+  field: 'healthy' | 'wanted' | 'requests' | 'failures',
+): number {
   return slices.reduce((total, slice) => total + slice[field], 0)
 }
 
@@ -95,19 +98,20 @@ const COLUMNS: readonly Column<Summary>[] = [
   {
     title: 'Healthy',
     kind: 'number',
-    cell: (it) => `${sum(it, 'healthy')} of ${sum(it, 'wanted')}`,
+    cell: (summary) =>
+      `${sumOverSlices(summary, 'healthy')} of ${sumOverSlices(summary, 'wanted')}`,
   },
   {
     title: 'Requests',
     kind: 'number',
     isOptional: true,
-    cell: (it) => showNumber(sum(it, 'requests')),
+    cell: (summary) => showNumber(sumOverSlices(summary, 'requests')),
   },
   {
     title: 'Failures',
     kind: 'number',
     isOptional: true,
-    cell: (it) => showNumber(sum(it, 'failures')),
+    cell: (summary) => showNumber(sumOverSlices(summary, 'failures')),
   },
   { title: 'Revision', kind: 'number', isOptional: true, cell: ({ revision }) => revision },
 ]

@@ -58,10 +58,10 @@ function ApplyDialog(props: ApplyProps & { readonly onClose: () => void }) {
     // Compare with the checked input, because the user may have typed during the dry run.
     const input = `${canary} ${text}`
     if (checked?.input !== input) {
-      const plan = await apply(text, canary, true)
+      const plan = await apply(text, { canary, isDryRun: true })
       return setChecked({ input, plan })
     }
-    const { name, revision } = await apply(text, canary, false)
+    const { name, revision } = await apply(text, { canary, isDryRun: false })
     toast(`Applied revision ${revision} of ${name}.`)
     onClose()
     onApplied?.()
@@ -101,8 +101,7 @@ function ApplyDialog(props: ApplyProps & { readonly onClose: () => void }) {
 
 async function apply(
   body: string,
-  canary: string | undefined,
-  isDryRun: boolean,
+  { canary, isDryRun }: { readonly canary: string | undefined; readonly isDryRun: boolean },
 ): Promise<AppliedRevision> {
   const path = `/api/v1/blueprints${queryOf({ canary, 'dry-run': isDryRun })}`
   const headers = { 'Content-Type': 'application/toml' }
@@ -111,7 +110,7 @@ async function apply(
 
 function Plan({ plan: { name, changes = [], notes = [] } }: { readonly plan: AppliedRevision }) {
   const box = useRef<HTMLDivElement>(null)
-  // In a small window, the plan pushes the Apply button out of view, so scroll to it.
+  // In a small window, the plan pushes the Apply button out of view, so scroll to the button.
   useLayoutEffect(() => box.current?.closest('form')?.scrollIntoView({ block: 'end' }), [])
   return (
     <div ref={box} class="stack tight">
