@@ -118,7 +118,7 @@ class NodeLink {
     this.#url = url
     this.#token = token
     this.#onPorts = onPorts
-    void this.#connect()
+    this.#connecting = this.#connect()
   }
 
   call(name: string, body: string, endMs: number, respond: OutcomeCallback): void {
