@@ -66,9 +66,10 @@ export function chooseProject(
     .slice(0, LISTED_MAX)
     .map(({ groupId, artifactId }) => `${groupId}:${artifactId}`)
   if (candidates.length > LISTED_MAX) list.push(`${candidates.length - LISTED_MAX} more`)
+  const matches = matching.length === 0 ? 'none matches' : `${matching.length} match`
   return err(
     rejection(
-      `the jar contains ${candidates.length} Maven projects, and none matches its file name: ${list.join(', ')}`,
+      `the jar contains ${candidates.length} Maven projects, and ${matches} its file name: ${list.join(', ')}`,
       'Specify the project with --group, --artifact and --version.',
     ),
   )

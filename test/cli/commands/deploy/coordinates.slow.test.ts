@@ -53,6 +53,7 @@ test.each<[string, EmbeddedProject[], object, RegExp]>([
     /org\.acme:lib, which does not match its file name.*--artifact lib/,
   ],
   ['x.jar', [app, library], {}, /2 Maven projects.*org\.acme:app, org\.acme:lib/],
+  ['app.jar', [app, project('org.other', 'app', '2.0')], {}, /and 2 match its file name/],
   ['noextension', [app], {}, /no extension/],
   ['app.jar', [app], { version: '../1' }, /./],
 ])('%s (case %#) needs flags', (file, projects, flags, message) => {
