@@ -21,7 +21,7 @@ public final class MetricValues implements Metrics {
   public Counter counter(String name, String help) {
     Metric metric = register(name, help, "counter");
     return (amount, labels) -> {
-      if (tryReserve(metric, labels, amount) && amount >= 0) {
+      if (amount >= 0 && tryReserve(metric, labels, amount)) {
         metric.values().merge(Map.copyOf(labels), amount, Double::sum);
       }
     };

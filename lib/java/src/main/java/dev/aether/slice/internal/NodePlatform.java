@@ -29,13 +29,22 @@ public final class NodePlatform implements Platform {
 
   /** Creates a platform from the environment variables that Aether passes to an instance. */
   public static NodePlatform of(Map<String, String> env) {
+    URI url = nodeUrl(env);
+    boolean isLoopback = String.valueOf(url.getHost()).matches("127(\\.\\d+){3}|\\[::1]|localhost");
+    return new NodePlatform(url, env.get("AETHER_TOKEN"), env, isLoopback);
+  }
+
+  /** Creates the platform of a slice, whose node is on the same machine, whatever its address. */
+  static NodePlatform ofSlice(Map<String, String> env) {
+    return new NodePlatform(nodeUrl(env), env.get("AETHER_TOKEN"), env, true);
+  }
+
+  private static URI nodeUrl(Map<String, String> env) {
     if (!env.containsKey("AETHER_URL")) {
       throw new IllegalStateException(
           "AETHER_URL is not set, so Aether did not start this program: use connect(node, token)");
     }
-    URI url = URI.create(env.get("AETHER_URL"));
-    boolean isLoopback = String.valueOf(url.getHost()).matches("127(\\.\\d+){3}|\\[::1]|localhost");
-    return new NodePlatform(url, env.get("AETHER_TOKEN"), env, isLoopback);
+    return URI.create(env.get("AETHER_URL"));
   }
 
   public static NodePlatform remote(URI url, String token) {

@@ -48,7 +48,7 @@ public final class SliceProcess {
   public static void run(Slice slice, Map<String, String> env) throws Exception {
     String host = env.getOrDefault("HOST", "127.0.0.1");
     var address = new InetSocketAddress(host, Integer.parseInt(env.get("PORT")));
-    new SliceProcess(NodePlatform.of(env)).run(slice, address);
+    new SliceProcess(NodePlatform.ofSlice(env)).run(slice, address);
   }
 
   private void run(Slice slice, InetSocketAddress address) throws Exception {
