@@ -22,6 +22,9 @@ const REFRESH_MS = 30_000
 /** Refresh interval while a backup is running, or the first backup is still expected. */
 const WAITING_REFRESH_MS = 2_000
 
+/** Age of the last backup, in schedule intervals, above which a backup is overdue. */
+const OVERDUE_INTERVALS = 2
+
 const SETUP_COMMAND = 'sudo aether backup setup /mnt/backup'
 
 export function BackupsPage() {
@@ -114,7 +117,8 @@ function Health({ status: { lastMs, schedules } }: { readonly status: BackupStat
     return <Badge tone="bad">failing</Badge>
   if (lastMs === undefined) return <Badge tone="warning">no backup yet</Badge>
   if (schedules.length === 0) return null
-  const isOverdue = schedules.some(({ everyMs }) => Date.now() - lastMs > 2 * everyMs)
+  const ageMs = Date.now() - lastMs
+  const isOverdue = schedules.some(({ everyMs }) => ageMs > OVERDUE_INTERVALS * everyMs)
   return isOverdue ? <Badge tone="warning">overdue</Badge> : <Badge tone="good">on schedule</Badge>
 }
 

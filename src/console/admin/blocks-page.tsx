@@ -19,7 +19,7 @@ type Block = Infer<typeof addBlock.output>
 
 export function BlocksPage() {
   const mayChange = useSession().may('administer')
-  const listed = useLoad((signal) => callRepository<typeof listBlocks>('blocks', {}, signal), [])
+  const listing = useLoad((signal) => callRepository<typeof listBlocks>('blocks', {}, signal), [])
   const [addedTarget, setAddedTarget] = useState<string>()
   const add = ({ text }: FormValues) =>
     callRepository<typeof addBlock>('block', {
@@ -27,12 +27,12 @@ export function BlocksPage() {
       reason: text('reason'),
     }).then(({ target }) => {
       setAddedTarget(target)
-      listed.reload()
+      listing.reload()
     })
   const unblock = (target: string) =>
-    callRepository<typeof removeBlock>('unblock', { target }).then(listed.reload)
+    callRepository<typeof removeBlock>('unblock', { target }).then(listing.reload)
   const showsAffected =
-    addedTarget !== undefined && listed.value?.blocks.some(({ target }) => target === addedTarget)
+    addedTarget !== undefined && listing.value?.blocks.some(({ target }) => target === addedTarget)
   const actions: Column<Block> = {
     title: 'Actions',
     kind: 'actions',
@@ -74,7 +74,7 @@ export function BlocksPage() {
       description="Versions and files that builds cannot download from any repository."
       actions={mayChange && addButton}
     >
-      <Loaded from={listed}>
+      <Loaded from={listing}>
         {({ blocks }) => (
           <Card>
             <Table
@@ -108,7 +108,7 @@ export function BlocksPage() {
 const COLUMNS: readonly Column<Block>[] = [
   {
     title: 'Blocked',
-    sortBy: (it) => it.target,
+    sortBy: (block) => block.target,
     cell: ({ target }) => (
       <Link href={blockedHref(target)}>
         <code class="breakable">{target}</code>
@@ -120,7 +120,7 @@ const COLUMNS: readonly Column<Block>[] = [
   {
     title: 'Added',
     isOptional: true,
-    sortBy: (it) => it.timeMs,
-    cell: (it) => <Time ms={it.timeMs} />,
+    sortBy: (block) => block.timeMs,
+    cell: (block) => <Time ms={block.timeMs} />,
   },
 ]

@@ -94,8 +94,8 @@ export function TrashPage() {
         </Notice>
       )}
       <Loaded from={trash}>
-        {(found) => (
-          <Items trash={found} isFiltered={isFiltered} onRestore={restore.run} onPurge={purge} />
+        {(listing) => (
+          <Items trash={listing} isFiltered={isFiltered} onRestore={restore.run} onPurge={purge} />
         )}
       </Loaded>
     </Page>
@@ -159,7 +159,7 @@ function Items({ trash: { items, total }, isFiltered, onRestore, onPurge }: Item
 const COLUMNS: readonly Column<Item>[] = [
   {
     title: 'What',
-    sortBy: (it) => it.name,
+    sortBy: (item) => item.name,
     cell: ({ name }) => <span class="breakable">{name}</span>,
   },
   { title: 'Repository', isOptional: true, cell: ({ repository }) => repository },
@@ -167,8 +167,8 @@ const COLUMNS: readonly Column<Item>[] = [
     title: 'Size',
     kind: 'number',
     isOptional: true,
-    sortBy: (it) => it.bytes,
-    cell: (it) => showBytes(it.bytes),
+    sortBy: (item) => item.bytes,
+    cell: (item) => showBytes(item.bytes),
   },
   {
     title: 'Deleted',

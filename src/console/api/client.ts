@@ -55,15 +55,16 @@ export async function call<E extends Endpoint>(
   { params, query, body, signal, token }: CallOptions<E> = {},
 ): Promise<ApiResponse<E>> {
   const values: Readonly<Record<string, string>> = params ?? {}
-  const filled = path.replace(/\{(\w+)([+*]?)\}/g, (_, name: string, wildcard: string) => {
+  const pathAndQuery = fillPath(path, values) + queryOf(query)
+  return (await sendJson(pathAndQuery, body, { method, signal, token })) as ApiResponse<E>
+}
+
+/** Replaces each `{name}` with its encoded value. `{name+}` and `{name*}` keep their slashes. */
+function fillPath(template: string, values: Readonly<Record<string, string>>): string {
+  return template.replace(/\{(\w+)([+*]?)\}/g, (_, name: string, wildcard: string) => {
     const encode = wildcard ? encodePath : encodeURIComponent
     return encode(values[name] ?? '')
   })
-  return (await sendJson(filled + queryOf(query), body, {
-    method,
-    signal,
-    token,
-  })) as ApiResponse<E>
 }
 
 /** Calls an admin method of a service. */
@@ -120,8 +121,10 @@ async function sendJson(path: string, value: unknown, options: RequestOptions): 
  * repeated parameter.
  */
 export function queryOf(values: unknown): string {
-  const pairs = Object.entries(values ?? {}).flatMap(([name, value]) =>
-    [value ?? []].flat().map((each) => [name, `${each}`]),
-  )
+  const pairs = Object.entries(values ?? {}).flatMap(([name, value]) => {
+    if (value === undefined || value === null) return []
+    const items = Array.isArray(value) ? value : [value]
+    return items.map((item) => [name, `${item}`])
+  })
   return pairs.length === 0 ? '' : `?${new URLSearchParams(pairs)}`
 }

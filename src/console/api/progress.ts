@@ -29,9 +29,13 @@ export async function readResult(response: Response): Promise<unknown> {
       const { progress, problem, result }: Line = JSON.parse(line)
       if (problem !== undefined) throw new ApiError(problem)
       if (progress === undefined) return result
-      const counts = [progress.done ?? [], progress.total ?? []].flat().map(showNumber)
-      toast(`${progress.message}… ${counts.join(' of ')}`)
+      toast(describeProgress(progress))
     }
   }
   throw new ApiError(NO_RESPONSE)
+}
+
+function describeProgress({ message, done, total }: AdminProgress): string {
+  const counts = [done, total].filter((count) => count !== undefined)
+  return `${message}… ${counts.map(showNumber).join(' of ')}`
 }

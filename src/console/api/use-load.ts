@@ -44,7 +44,10 @@ export function useLoad<T>(
     let timer: number | undefined
     const pollLater = () => {
       if (refreshMs === undefined || signal.aborted) return
-      timer = window.setTimeout(() => (document.hidden ? pollLater() : run()), refreshMs)
+      timer = window.setTimeout(() => {
+        if (document.hidden) pollLater()
+        else run()
+      }, refreshMs)
     }
     const succeed = (value: T) => {
       if (!signal.aborted) setOutcome({ key, value })

@@ -16,15 +16,16 @@ export function usePages<Page extends { readonly next?: string | undefined }>(
   const first = loading.value
   // Later pages are tied to the first page that they follow, so a reload discards them.
   const [later, setLater] = useState<{ first: Page | undefined; pages: readonly Page[] }>()
-  const rest = later !== undefined && later.first === first ? later.pages : []
-  const next = (rest.at(-1) ?? first)?.next
+  const laterPages = later !== undefined && later.first === first ? later.pages : []
+  const lastPage = laterPages.at(-1) ?? first
+  const next = lastPage?.next
   const more = useAction(async () => {
     const page = await load(next)
-    setLater({ first, pages: [...rest, page] })
+    setLater({ first, pages: [...laterPages, page] })
   })
   return {
     ...loading,
-    value: first === undefined ? undefined : [first, ...rest],
+    value: first === undefined ? undefined : [first, ...laterPages],
     more: next === undefined ? undefined : more,
   }
 }

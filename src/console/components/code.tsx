@@ -65,22 +65,22 @@ type SnippetsProps = { readonly label: string; readonly snippets: readonly Snipp
  */
 export function Snippets({ label, snippets }: SnippetsProps) {
   const key = `aether-tab:${label}`
-  const [chosen, setChosen] = useState(() => localStorage.getItem(key))
-  const shown = snippets.find((snippet) => snippet.label === chosen) ?? snippets[0]
-  if (shown === undefined) return null
+  const [selectedLabel, setSelectedLabel] = useState(() => localStorage.getItem(key))
+  const selected = snippets.find((snippet) => snippet.label === selectedLabel) ?? snippets[0]
+  if (selected === undefined) return null
   const choose = (tab: string) => {
     localStorage.setItem(key, tab)
-    setChosen(tab)
+    setSelectedLabel(tab)
   }
   return (
     <Tabs
       label={label}
-      tabs={snippets.map((it) => it.label)}
-      selected={shown.label}
+      tabs={snippets.map((snippet) => snippet.label)}
+      selected={selected.label}
       onSelect={choose}
     >
-      {shown.note && <p class="faint small">{shown.note}</p>}
-      <CodeBlock text={shown.text} label={shown.label} />
+      {selected.note && <p class="faint small">{selected.note}</p>}
+      <CodeBlock text={selected.text} label={selected.label} />
     </Tabs>
   )
 }

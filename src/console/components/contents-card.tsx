@@ -41,7 +41,7 @@ export function ContentsCard({ title, contents, actions }: Props) {
           label={title}
           columns={COLUMNS}
           rows={libraries}
-          keyOf={(it) => `${nameOf(it)}:${it.version}`}
+          keyOf={coordinatesOf}
           empty={<Empty title="No bundled libraries or dependencies were found" />}
           isStacked
         />
@@ -50,36 +50,41 @@ export function ContentsCard({ title, contents, actions }: Props) {
   )
 }
 
-/** Maximum number of caveats shown expanded. A longer list starts collapsed. */
+/** Maximum number of doubts shown expanded. A longer list starts collapsed. */
 const EXPANDED_DOUBTS_MAX = 5
 
 const COLUMNS: readonly Column<LicensedComponent>[] = [
   {
     title: 'Library',
     sortBy: nameOf,
-    cell: (it) => (
-      <Link class="anywhere" href={href`/search?q=${`${nameOf(it)}:${it.version}`}`}>
-        {nameOf(it)}
+    cell: (component) => (
+      <Link class="anywhere" href={href`/search?q=${coordinatesOf(component)}`}>
+        {nameOf(component)}
       </Link>
     ),
   },
   { title: 'Version', cell: ({ version }) => version },
   {
     title: 'Licence',
-    sortBy: licenceOf,
-    cell: (it) => licenceOf(it) || <span class="faint">unknown</span>,
+    sortBy: showLicences,
+    cell: (component) => showLicences(component) || <span class="faint">unknown</span>,
   },
   {
     title: 'How it is included',
-    cell: (it) => <span class="faint anywhere">{describeChain(it)}</span>,
+    cell: (component) => <span class="faint anywhere">{describeChain(component)}</span>,
   },
 ]
+
+function coordinatesOf(component: LicensedComponent): string {
+  return `${nameOf(component)}:${component.version}`
+}
 
 function nameOf({ groupId, artifactId }: LicensedComponent): string {
   return `${groupId}:${artifactId}`
 }
 
 /** Formats a component's licences. A name that has no SPDX identifier is shown in quotes. */
-function licenceOf({ licenses }: LicensedComponent): string {
-  return [...new Set(licenses.map(({ name, spdx }) => spdx ?? `“${name}”`))].join(' OR ')
+function showLicences({ licenses }: LicensedComponent): string {
+  const names = licenses.map(({ name, spdx }) => spdx ?? `“${name}”`)
+  return [...new Set(names)].join(' OR ')
 }

@@ -26,7 +26,9 @@ export function Dialog({ title, isWide, onClose, children }: DialogProps) {
     return () => element?.close()
   }, [])
   // Browsers let a page cancel only the first Escape, so reopen the dialog after a later one.
-  const reopen = () => dialog.current?.isConnected && dialog.current.showModal()
+  const reopen = () => {
+    if (dialog.current?.isConnected) dialog.current.showModal()
+  }
   return (
     <dialog
       ref={dialog}

@@ -1,6 +1,4 @@
-/**
- * Maps the parts of an error message to form fields, and replaces field names with labels. Pure.
- */
+/** Maps the parts of an error message to form fields, and replaces field names with labels. */
 
 import { releasedInvalidInputs } from '../../base/released-wording.ts'
 import type { InvalidInput } from '../../slice/index.ts'
@@ -25,20 +23,24 @@ export class FieldError extends Error {
   }
 }
 
+/** Matches a camelCase or snake_case name, unless it is quoted or continues a path or name. */
+const MULTI_WORD_NAME = /(?<![\w"'./-])[a-z]+(?:[A-Z_][a-z]+)+\b/g
+
+/** Assigns each invalid input of a problem to a field. A field shows only its first error. */
 export function placeErrors(
   problem: Pick<Problem, 'detail' | 'issues' | 'inputs'>,
   fields: readonly FormField[],
 ): PlacedErrors {
-  const whole = problem.issues ?? problem.detail
+  const fullMessage = problem.issues ?? problem.detail
   const byField = new Map<string, string>()
   const rest: string[] = []
-  for (const input of problem.inputs ?? releasedInvalidInputs(whole)) {
+  for (const input of problem.inputs ?? releasedInvalidInputs(fullMessage)) {
     const placed = placeByName(input, fields) ?? placeByValue(input, fields)
     if (placed === undefined) rest.push(input.text)
     else if (!byField.has(placed.name)) byField.set(placed.name, withLabels(placed.text, fields))
   }
   if (rest.length === 0) return { byField, rest: '' }
-  const unplaced = byField.size === 0 ? whole : asSentence(rest.join('; '))
+  const unplaced = byField.size === 0 ? fullMessage : asSentence(rest.join('; '))
   return { byField, rest: withLabels(unplaced, fields) }
 }
 
@@ -59,7 +61,7 @@ function asSentence(text: string): string {
 /** Places an error at the field that has the rejected value, unless several fields have it. */
 function placeByValue({ value, text }: InvalidInput, fields: readonly FormField[]) {
   if (!value) return undefined
-  const [field, ...others] = fields.filter((each) => each.value === value)
+  const [field, ...others] = fields.filter((candidate) => candidate.value === value)
   if (field === undefined || others.length > 0) return undefined
   return { name: field.name, text }
 }
@@ -69,7 +71,7 @@ function placeByValue({ value, text }: InvalidInput, fields: readonly FormField[
  * left alone, since they may be ordinary English.
  */
 function withLabels(text: string, fields: readonly FormField[]): string {
-  return text.replace(/(?<![\w"'./-])[a-z]+(?:[A-Z_][a-z]+)+\b/g, (word) => {
+  return text.replace(MULTI_WORD_NAME, (word) => {
     const field = fields.find(({ name }) => normalizeName(name) === normalizeName(word))
     return field === undefined ? word : `“${field.label}”`
   })

@@ -48,18 +48,18 @@ export function Form(props: FormProps) {
   const [errors, setErrors] = useState(NO_ERRORS)
   const reviewAndSubmit = async (values: FormValues) => {
     const results = await review?.(values)
-    const found = results?.filter((warning) => warning !== undefined) ?? []
+    const newWarnings = results?.filter((warning) => warning !== undefined) ?? []
     // A confirmation counts only if the warnings have not changed since they were shown.
-    const isConfirmed = values.isChecked('is-confirmed') && found.join() === warnings.join()
-    setWarnings(found)
-    if (found.length === 0 || isConfirmed) await onSubmit(values)
+    const isConfirmed = values.isChecked('is-confirmed') && newWarnings.join() === warnings.join()
+    setWarnings(newWarnings)
+    if (newWarnings.length === 0 || isConfirmed) await onSubmit(values)
   }
   /** Shows an error at the fields that it concerns, and rethrows any part that matches no field. */
   const showFieldErrors = (cause: unknown) => {
     if (cause instanceof FieldError) return setErrors(new Map([[cause.field, cause.message]]))
     const problem = problemOf(cause)
     if (problem.status !== 400 || problem.faults !== undefined) throw cause
-    const { byField, rest } = placeErrors(problem, fieldsOf(form.current))
+    const { byField, rest } = placeErrors(problem, readFields(form.current))
     setErrors(byField)
     if (rest !== '') throw new ApiError({ ...problem, title: '', detail: rest })
   }
@@ -96,7 +96,8 @@ export function Form(props: FormProps) {
   )
 }
 
-function fieldsOf(form: HTMLFormElement | null): FormField[] {
+/** Reads the controls that can show an error. `Labelled` gives each an `aria-invalid` attribute. */
+function readFields(form: HTMLFormElement | null): FormField[] {
   const controls = form?.querySelectorAll<HTMLInputElement>('[aria-invalid]') ?? []
   return [...controls].map(({ name, labels, value }) => ({
     name,
@@ -149,13 +150,13 @@ type ControlProps = {
 }
 
 function Labelled(
-  props: Labelled & { readonly children: (ids: ControlProps) => ComponentChildren },
+  props: Labelled & { readonly children: (controlProps: ControlProps) => ComponentChildren },
 ) {
   const id = useId()
   const error = useContext(FieldErrors).get(props.name)
   const errorId = error === undefined ? undefined : `${id}-error`
   const hintId = props.hint === undefined ? undefined : `${id}-hint`
-  const describedBy = [errorId, hintId].join(' ').trim() || undefined
+  const describedBy = [errorId, hintId].filter(Boolean).join(' ') || undefined
   return (
     <div class="field">
       <label for={id}>{props.label}</label>
@@ -176,8 +177,14 @@ function Labelled(
 export function Field({ label, hint, ...input }: Labelled & InputHTMLAttributes<HTMLInputElement>) {
   return (
     <Labelled label={label} name={input.name} hint={hint}>
-      {(ids) => (
-        <input autocomplete="off" autocapitalize="off" spellcheck={false} {...ids} {...input} />
+      {(controlProps) => (
+        <input
+          autocomplete="off"
+          autocapitalize="off"
+          spellcheck={false}
+          {...controlProps}
+          {...input}
+        />
       )}
     </Labelled>
   )
@@ -192,12 +199,14 @@ type SelectProps = Labelled & {
 }
 
 export function Select({ label, hint, name, options, value, onChange, required }: SelectProps) {
-  const choices = options.map((it) => (typeof it === 'string' ? { value: it, label: it } : it))
+  const choices = options.map((option) =>
+    typeof option === 'string' ? { value: option, label: option } : option,
+  )
   return (
     <Labelled label={label} name={name} hint={hint}>
-      {(ids) => (
+      {(controlProps) => (
         <select
-          {...ids}
+          {...controlProps}
           name={name}
           required={required}
           onChange={(event) => onChange?.(event.currentTarget.value)}
@@ -223,7 +232,7 @@ type TextAreaProps = Labelled & {
 export function TextArea({ label, hint, rows = 8, ...area }: TextAreaProps) {
   return (
     <Labelled label={label} name={area.name} hint={hint}>
-      {(ids) => <textarea spellcheck={false} rows={rows} {...ids} {...area} />}
+      {(controlProps) => <textarea spellcheck={false} rows={rows} {...controlProps} {...area} />}
     </Labelled>
   )
 }

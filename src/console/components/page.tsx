@@ -70,10 +70,10 @@ export function Card({ title, actions, children }: CardProps) {
 
 /** Renders a list of names and values. Entries whose value is undefined are omitted. */
 export function Facts({ facts }: { readonly facts: Readonly<Record<string, ComponentChildren>> }) {
-  const known = Object.entries(facts).filter(([, value]) => value !== undefined)
+  const entries = Object.entries(facts).filter(([, value]) => value !== undefined)
   return (
     <dl class="facts">
-      {known.map(([name, value]) => (
+      {entries.map(([name, value]) => (
         <div key={name}>
           <dt>{name}</dt>
           <dd>{value}</dd>

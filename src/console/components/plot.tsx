@@ -28,8 +28,15 @@ const COLORS = ['accent', 'warning', 'good', 'violet', 'bad', 'faint'] as const
 /** Factor by which the y axis extends above the highest value. */
 const Y_HEADROOM = 1.1
 
-/** The y axis of a plot of daily counts reaches at least this value. */
+/** Minimum value at the top of the y axis in a plot of daily counts. */
 const DAILY_Y_TOP_MIN = 4
+
+/** Width of a bar, as a share of the distance between two days. */
+const BAR_WIDTH_SHARE = 0.7
+const BAR_WIDTH_PX_MAX = 24
+
+/** Opacity of the area under a line, as the suffix of a `#rrggbb` colour. */
+const AREA_ALPHA_HEX = '18'
 
 /** Plots values over time. The legend shows the values under the pointer, or else the latest. */
 export function Plot(props: PlotProps) {
@@ -38,6 +45,8 @@ export function Plot(props: PlotProps) {
   const plot = useRef<uPlot>()
   const [hoveredIndex, setHoveredIndex] = useState<number>()
   const data = [timesMs, ...series.map(({ values }) => values)] as uPlot.AlignedData
+  // The plot is recreated when the series labels change. New values only replace its data.
+  const seriesKey = series.map(({ label }) => label).join('\n')
 
   useEffect(() => {
     const element = container.current
@@ -56,24 +65,25 @@ export function Plot(props: PlotProps) {
       resizeObserver.disconnect()
       instance.destroy()
     }
-  }, [series.map((each) => each.label).join('\n')])
+  }, [seriesKey])
   useEffect(() => plot.current?.setData(data), [timesMs, series])
 
-  const at = hoveredIndex ?? timesMs.length - 1
-  const timeMs = timesMs[at]
+  const legendIndex = hoveredIndex ?? timesMs.length - 1
+  const timeMs = timesMs[legendIndex]
+  const showValue = (value: number | null | undefined) =>
+    typeof value === 'number' ? show(value) : '–'
   const showLegendTime = (ms: number) => {
-    if (isDaily) return dayOf(ms)
-    const dateTime = showDateTime(ms)
-    // Cuts `YYYY-MM-DD hh:mm:ss` to `MM-DD hh:mm` or `hh:mm:ss`.
-    return showsDates ? dateTime.slice(5, 16) : dateTime.slice(11)
+    const { date, monthAndDay, time, hourAndMinute } = formatTimeParts(ms)
+    if (isDaily) return date
+    return showsDates ? `${monthAndDay} ${hourAndMinute}` : time
   }
   return (
     <div class="plot">
       <div ref={container} role="img" aria-label={label} />
       <p class="legend">
         {series.map(({ label, values, color }, index) => (
-          <span key={label} class={`series-${color ?? COLORS[index % COLORS.length]}`}>
-            {label} <strong>{typeof values[at] === 'number' ? show(values[at]) : '–'}</strong>
+          <span key={label} class={`series-${color ?? defaultColor(index)}`}>
+            {label} <strong>{showValue(values[legendIndex])}</strong>
           </span>
         ))}
         {timeMs !== undefined && <time>{showLegendTime(timeMs)}</time>}
@@ -82,31 +92,35 @@ export function Plot(props: PlotProps) {
   )
 }
 
+function defaultColor(seriesIndex: number): string {
+  return COLORS[seriesIndex % COLORS.length] ?? COLORS[0]
+}
+
 function optionsOf(
   { series, show = showNumber, isDaily, showsDates, heightPx = 140 }: PlotProps,
   element: HTMLElement,
   onHover: (index: number | undefined) => void,
 ): uPlot.Options {
   // Colours are read on every draw, since the colour scheme may change.
-  const colorOf = (name: string) => () => getComputedStyle(element).getPropertyValue(`--${name}`)
+  const colorReader = (name: string) => () =>
+    getComputedStyle(element).getPropertyValue(`--${name}`)
   const axis = {
-    stroke: colorOf('faint'),
+    stroke: colorReader('faint'),
     font: '11px system-ui, sans-serif',
     ticks: { show: false },
   }
   const showTime = (ms: number) => {
-    const time = showDateTime(ms).slice(11, 16)
-    const isDateTick = isDaily || (showsDates && time === '00:00')
-    return isDateTick ? dayOf(ms).slice(5) : time
+    const { monthAndDay, hourAndMinute } = formatTimeParts(ms)
+    const isDateTick = isDaily || (showsDates && hourAndMinute === '00:00')
+    return isDateTick ? monthAndDay : hourAndMinute
   }
   const seriesOptions = series.map(({ color }, index): uPlot.Series => {
-    const stroke = colorOf(color ?? COLORS[index % COLORS.length] ?? 'accent')
-    const bars = isDaily ? uPlot.paths.bars?.({ size: [0.7, 24] }) : undefined
-    const shape = bars
-      ? { paths: bars, fill: stroke, width: 0 }
-      : { fill: () => `${stroke()}18`, width: 1.5 }
-    const points = { show: false, size: 4, fill: stroke, ...(!bars && { filter: isolatedPoints }) }
-    return { stroke, points, ...shape }
+    const stroke = colorReader(color ?? defaultColor(index))
+    const points = { show: false, size: 4, fill: stroke }
+    const bars = isDaily && uPlot.paths.bars?.({ size: [BAR_WIDTH_SHARE, BAR_WIDTH_PX_MAX] })
+    if (bars) return { stroke, points, paths: bars, fill: stroke, width: 0 }
+    const fill = () => stroke() + AREA_ALPHA_HEX
+    return { stroke, points: { ...points, filter: isolatedPoints }, fill, width: 1.5 }
   })
   const yRange = (highest: number): uPlot.Range.MinMax => {
     const top = Math.max(highest * Y_HEADROOM, isDaily ? DAILY_Y_TOP_MIN : 0)
@@ -136,7 +150,7 @@ function optionsOf(
         ...axis,
         size: 56,
         ...(show === showBytes && { incrs: BYTE_STEPS }),
-        grid: { stroke: colorOf('line'), width: 1 },
+        grid: { stroke: colorReader('line'), width: 1 },
         values: (_, values) => values.map((value) => show(value)),
       },
     ],
@@ -147,8 +161,8 @@ function optionsOf(
 /** Returns the indexes of values between two gaps. They need a dot, since no line shows them. */
 function isolatedPoints({ data }: uPlot, series: number): number[] {
   const values = Array.from(data[series] ?? [])
-  const isGap = (at: number) => typeof values[at] !== 'number'
-  return [...values.keys()].filter((at) => !isGap(at) && isGap(at - 1) && isGap(at + 1))
+  const isGap = (index: number) => typeof values[index] !== 'number'
+  return [...values.keys()].filter((index) => !isGap(index) && isGap(index - 1) && isGap(index + 1))
 }
 
 const MINUTE_STEPS_MS = [1, 2, 5, 10, 15, 30, 60, 180, 360, 720].map((count) => count * 60_000)
@@ -157,6 +171,10 @@ const DAY_STEPS_MS = [1, 2, 7, 14, 28, 56, 112].map((count) => count * 86_400_00
 /** Axis increments in powers of two, which `showBytes` formats as round numbers. */
 const BYTE_STEPS = Array.from({ length: 53 }, (_, power) => 2 ** power)
 
-function dayOf(timeMs: number): string {
-  return showDateTime(timeMs).slice(0, 10)
+/** Formats a local time as `YYYY-MM-DD`, `MM-DD`, `hh:mm:ss` and `hh:mm`. */
+function formatTimeParts(timeMs: number) {
+  const [date = '', time = ''] = showDateTime(timeMs).split(' ')
+  const monthAndDay = date.slice('YYYY-'.length)
+  const hourAndMinute = time.slice(0, 'hh:mm'.length)
+  return { date, monthAndDay, time, hourAndMinute }
 }

@@ -1,6 +1,6 @@
 /**
- * Maps the CLI command at the end of a message to its equivalent in the console. It recognizes only
- * commands and flags, which are public and never change. Pure.
+ * Finds the CLI commands in a message, and maps them to their equivalents in the console. Only
+ * commands and flags are matched, since they are public and never change.
  */
 import { EMPTY_EXCLUSIVE_HINT } from '../../api-types/exclusive-text.ts'
 import type { Grant } from '../../api-types/grants.ts'
@@ -76,6 +76,8 @@ function remedyFor(command: string): Remedy | undefined {
   if (artifact !== undefined) {
     return { kind: 'page', label: 'Share it', href: `/artifacts/${group}/${artifact}?tab=versions` }
   }
-  const page = PAGES.find(([pattern]) => pattern.test(command))
-  return page && { kind: 'page', label: page[1], href: page[2] }
+  for (const [pattern, label, href] of PAGES) {
+    if (pattern.test(command)) return { kind: 'page', label, href }
+  }
+  return undefined
 }

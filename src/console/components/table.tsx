@@ -8,7 +8,8 @@ export type Column<Row> = {
   readonly title: string
   readonly cell: (row: Row) => ComponentChildren
   /**
-   * Column type. Both types are right-aligned. The title of `actions` is for screen readers only.
+   * Column type. Both types are right-aligned. The title of an `actions` column is visible only to
+   * screen readers.
    */
   readonly kind?: 'number' | 'actions'
   /** Whether the column is hidden on phone-sized screens. */
@@ -42,7 +43,7 @@ export function Table<Row>(props: TableProps<Row>) {
   const [shownMax, setShownMax] = useState(rowsMax)
   const scroller = useScrollFocus<HTMLDivElement>()
   if (rows.length === 0) return <>{empty}</>
-  const shown = sorted(rows, columns, order).slice(0, shownMax)
+  const shownRows = sortRows(rows, columns, order).slice(0, shownMax)
   return (
     <div class={props.isStacked ? 'table stacked' : 'table'} ref={scroller}>
       <table aria-label={label}>
@@ -54,7 +55,7 @@ export function Table<Row>(props: TableProps<Row>) {
           </tr>
         </thead>
         <tbody>
-          {shown.map((row) => (
+          {shownRows.map((row) => (
             <tr key={keyOf(row)}>
               {columns.map((column) => (
                 <td key={column.title} class={classOf(column)} data-title={column.title}>
@@ -65,10 +66,10 @@ export function Table<Row>(props: TableProps<Row>) {
           ))}
         </tbody>
       </table>
-      {rows.length > shown.length && (
+      {rows.length > shownRows.length && (
         <div class="table-foot">
           <Button onClick={() => setShownMax(shownMax + PAGE_SIZE)}>Show more</Button>
-          {showNumber(shown.length)} of {showNumber(rows.length)}
+          {showNumber(shownRows.length)} of {showNumber(rows.length)}
         </div>
       )}
     </div>
@@ -104,7 +105,7 @@ function classOf<Row>({ kind, isOptional }: Column<Row>): string {
 
 const COLLATOR = new Intl.Collator('en', { numeric: true })
 
-function sorted<Row>(rows: readonly Row[], columns: readonly Column<Row>[], order?: Order) {
+function sortRows<Row>(rows: readonly Row[], columns: readonly Column<Row>[], order?: Order) {
   const sortBy = columns.find(({ title }) => title === order?.title)?.sortBy
   if (sortBy === undefined) return rows
   const sign = order?.direction === 'descending' ? -1 : 1

@@ -8,11 +8,11 @@ import type { Warnings } from './form.tsx'
 
 /** Shows warnings from the node or the safeguards. Renders nothing if there are none. */
 export function WarningList({ warnings = [] }: { readonly warnings: Warnings | undefined }) {
-  const clauses = warnings.filter((warning) => warning !== undefined)
-  if (clauses.length === 0) return null
+  const texts = warnings.filter((warning) => warning !== undefined)
+  if (texts.length === 0) return null
   return (
     <Notice tone="warning">
-      {clauses.map((text) => (
+      {texts.map((text) => (
         <Advice key={text} text={text} />
       ))}
     </Notice>
@@ -43,7 +43,12 @@ export function AnnouncedWarnings() {
   return (
     <div class="announced">
       <WarningList warnings={warnings} />
-      <Button kind="quiet" icon="close" label="Close the warnings" onClick={announceWarnings} />
+      <Button
+        kind="quiet"
+        icon="close"
+        label="Close the warnings"
+        onClick={() => announceWarnings([])}
+      />
     </div>
   )
 }

@@ -52,7 +52,7 @@ export function Affected({ target, isOthersOnly = false }: Props) {
               label="Running"
               columns={RUNNING_COLUMNS}
               rows={pages[0].running}
-              keyOf={(it) => JSON.stringify(it)}
+              keyOf={(row) => JSON.stringify(row)}
               empty={<Empty title="No running application is known to use this library" />}
               isStacked
             />
@@ -62,7 +62,7 @@ export function Affected({ target, isOthersOnly = false }: Props) {
               label="Hosted"
               columns={HOSTED_COLUMNS}
               rows={pages.flatMap(({ hosted }) => hosted).filter(isShown)}
-              keyOf={(it) => JSON.stringify({ ...it, versions: it.versions[0] })}
+              keyOf={(row) => JSON.stringify({ ...row, versions: row.versions[0] })}
               rowsMax={Infinity}
               empty={
                 <Empty title="No hosted version is known to contain or depend on this library" />
@@ -97,7 +97,7 @@ function Suspects({ response }: { readonly response: AffectedResponse }) {
         label="Unknown classes"
         columns={SUSPECT_COLUMNS}
         rows={suspects}
-        keyOf={(it) => JSON.stringify(it)}
+        keyOf={(row) => JSON.stringify(row)}
         isStacked
       />
       {totalSuspects > suspects.length && (
@@ -113,7 +113,7 @@ const SUSPECT_COLUMNS: readonly Column<SuspectClasses>[] = [
   { title: 'In', cell: ({ holder }) => <span class="anywhere">{holder}</span> },
   { title: 'Versions', cell: ({ versions }) => abbreviateList(versions) },
   { title: 'Repository', cell: ({ repository }) => repository ?? '(running)' },
-  { title: 'Package', cell: (it) => <span class="anywhere">{it.package}</span> },
+  { title: 'Package', cell: (row) => <span class="anywhere">{row.package}</span> },
   { title: 'Where', cell: ({ chain }) => <span class="faint anywhere">{chain.join(' → ')}</span> },
 ]
 
@@ -126,7 +126,7 @@ const LIBRARY_COLUMNS: readonly Column<{ readonly library: Match }>[] = [
 ]
 
 const RUNNING_COLUMNS: readonly Column<AffectedResponse['running'][number]>[] = [
-  { title: 'Slice', cell: (it) => <SliceName blueprint={it.blueprint} slice={it.slice} /> },
+  { title: 'Slice', cell: (row) => <SliceName blueprint={row.blueprint} slice={row.slice} /> },
   { title: 'Artifact', cell: ({ artifact }) => <span class="anywhere">{artifact}</span> },
   { title: 'Instances', cell: describeInstances },
   ...LIBRARY_COLUMNS,
@@ -141,9 +141,9 @@ function SliceName({ blueprint, slice }: { readonly blueprint: string; readonly 
 const HOSTED_COLUMNS: readonly Column<AffectedVersions>[] = [
   {
     title: 'Artifact',
-    cell: (it) => (
-      <Link class="anywhere" href={`${artifactHref(it, it.versions[0])}?tab=contents`}>
-        {it.groupId}:{it.artifactId}
+    cell: (row) => (
+      <Link class="anywhere" href={`${artifactHref(row, row.versions[0])}?tab=contents`}>
+        {row.groupId}:{row.artifactId}
       </Link>
     ),
   },

@@ -31,9 +31,9 @@ export function Browse({ params }: PageProps<'rest'>) {
   const [, navigate] = useLocation()
   const { may } = useSession()
   const repositoriesWithEntries = new Set(
-    listing.value?.flatMap(({ entries }) => entries.flatMap((it) => it.repositories)),
+    listing.value?.flatMap(({ entries }) => entries.flatMap((entry) => entry.repositories)),
   )
-  const deletable = [...repositoriesWithEntries].filter((name) =>
+  const deletableRepositories = [...repositoriesWithEntries].filter((name) =>
     may('delete', { repository: name, groupId: segments.join('.') }),
   )
   const isNotFound = listing.problem?.status === 404
@@ -60,7 +60,7 @@ export function Browse({ params }: PageProps<'rest'>) {
             <DeleteButton
               title={`the folder ${input.path}`}
               scopes={[{ label: 'Everything in it', target: `${input.path}/` }]}
-              repositories={deletable}
+              repositories={deletableRepositories}
               onDeleted={() => navigate(browseHref('', repository))}
             />
           )}

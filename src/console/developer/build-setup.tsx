@@ -25,7 +25,8 @@ import { TOOL_LABELS } from './tool-labels.ts'
 
 /**
  * Shows the settings to paste into a build's files. They include credentials where builds need
- * them. If `token` is given, it appears only in the user's own files.
+ * them. If `token` is given, it appears only in the user's own settings files, not in project
+ * files.
  */
 export function BuildSetup({ token }: { readonly token?: string }) {
   const { name, maySomewhere, publicUrl } = useSession()
@@ -39,7 +40,8 @@ export function BuildSetup({ token }: { readonly token?: string }) {
     const permissions = { mayRead: allowsAnonymous('read'), mayDeploy: allowsAnonymous('deploy') }
     return { id: DEFAULT_ID, baseUrl: publicUrl, ...permissions, token, realm, proxies }
   }
-  return <Loaded from={useLoad(load, [name, token])}>{(it) => <BuildFiles access={it} />}</Loaded>
+  const loading = useLoad(load, [name, token])
+  return <Loaded from={loading}>{(access) => <BuildFiles access={access} />}</Loaded>
 }
 
 /** Loads the proxies that this user's builds can reach through the `public` group. */
@@ -55,15 +57,15 @@ function loadProxies(signal: AbortSignal) {
 const SELECTED_TOOL_KEY = 'aether-tab:Build tool'
 
 function BuildFiles({ access }: { readonly access: BuildAccess }) {
-  const [chosen, setChosen] = useState(() => localStorage.getItem(SELECTED_TOOL_KEY))
-  const tool = BUILD_TOOLS.find((each) => TOOL_LABELS[each] === chosen) ?? 'maven'
+  const [selectedLabel, setSelectedLabel] = useState(() => localStorage.getItem(SELECTED_TOOL_KEY))
+  const tool = BUILD_TOOLS.find((candidate) => TOOL_LABELS[candidate] === selectedLabel) ?? 'maven'
   const isUser = useSession().me.loginToken !== undefined
   const [wantsParallel, setWantsParallel] = useState(false)
   const isParallel = wantsParallel && tool === 'maven'
   const command = `aether setup ${shellWord(tool)} --write --server ${shellWord(access.baseUrl)}`
   const choose = (tab: string) => {
     localStorage.setItem(SELECTED_TOOL_KEY, tab)
-    setChosen(tab)
+    setSelectedLabel(tab)
   }
   return (
     <Tabs

@@ -58,12 +58,9 @@ export function DeleteButton(props: DeleteProps) {
 function DeleteDialog(props: DeleteProps & { readonly onClose: () => void }) {
   const { title, scopes, repositories, onDeleted, onClose, children } = props
   const [browsedRepository] = useQueryParameter('repository')
-  const preselected = repositories.find((name) =>
-    browsedRepository === '' ? repositories.length === 1 : name === browsedRepository,
-  )
-  const [repository, setRepository] = useState(preselected ?? '')
+  const [repository, setRepository] = useState(initialRepository(repositories, browsedRepository))
   const [label, setLabel] = useState(scopes[0].label)
-  const scope = scopes.find((it) => it.label === label) ?? scopes[0]
+  const scope = scopes.find((candidate) => candidate.label === label) ?? scopes[0]
   const input = { target: scope.target, modules: scope.modules, repository }
   const preview = useLoad(
     async (signal) => {
@@ -102,7 +99,7 @@ function DeleteDialog(props: DeleteProps & { readonly onClose: () => void }) {
           <Select
             name="scope"
             label="What to delete"
-            options={scopes.map((it) => it.label)}
+            options={scopes.map((candidate) => candidate.label)}
             value={label}
             onChange={setLabel}
           />
@@ -114,6 +111,13 @@ function DeleteDialog(props: DeleteProps & { readonly onClose: () => void }) {
       </Form>
     </Dialog>
   )
+}
+
+/** Returns the repository in the URL or the only candidate, or '' if the user must choose. */
+function initialRepository(candidates: readonly string[], browsedRepository: string): string {
+  if (candidates.includes(browsedRepository)) return browsedRepository
+  const [first = '', ...others] = candidates
+  return browsedRepository === '' && others.length === 0 ? first : ''
 }
 
 function Preview({ planned }: { readonly planned: Infer<typeof deleteArtifacts.output> }) {

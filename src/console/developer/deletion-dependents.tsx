@@ -24,10 +24,10 @@ type Props = {
 
 export function DeletionDependents({ deleted, hasMore }: Props) {
   const versions = deleted.filter((name) => name.split(':').length === 3)
-  const found = useLoad((signal) => loadDependents(versions, signal), [versions])
+  const loading = useLoad((signal) => loadDependents(versions, signal), [versions])
   if (versions.length === 0) return null
   return (
-    <Loaded from={found}>
+    <Loaded from={loading}>
       {({ names, isComplete }) => {
         const caveat = isComplete && !hasMore ? '' : ' Not everything could be checked.'
         if (names.length === 0) {
@@ -59,20 +59,20 @@ async function loadDependents(
     byArtifact.set(artifact, [...(byArtifact.get(artifact) ?? []), version])
   }
   const deleted = new Set(versions)
-  const found = await Promise.all(
+  const results = await Promise.all(
     [...byArtifact].slice(0, ARTIFACTS_MAX).map(([artifact, deletedVersions]) => {
       // Several versions are only ever deleted as a whole artifact, so query all its versions.
       const version = deletedVersions.length === 1 ? deletedVersions[0] : undefined
-      return dependentsOf(artifact, version, deleted, signal)
+      return loadArtifactDependents(artifact, version, deleted, signal)
     }),
   )
   return {
-    names: [...new Set(found.flatMap(({ names }) => names))],
-    isComplete: byArtifact.size <= ARTIFACTS_MAX && found.every(({ isComplete }) => isComplete),
+    names: [...new Set(results.flatMap(({ names }) => names))],
+    isComplete: byArtifact.size <= ARTIFACTS_MAX && results.every(({ isComplete }) => isComplete),
   }
 }
 
-async function dependentsOf(
+async function loadArtifactDependents(
   artifact: string,
   version: string | undefined,
   deleted: ReadonlySet<string>,
@@ -83,18 +83,19 @@ async function dependentsOf(
     callRepository<typeof getAffected>('affected', { target }, signal),
     callRepository<typeof listDependents>('dependents', { artifact, version }, signal),
   ])
-  const running = affected.running.map((it) => `The running application ${it.blueprint}`)
+  const running = affected.running.map(({ blueprint }) => `The running application ${blueprint}`)
   const hosted = new Map<string, Set<string>>()
   const dependentArtifacts = [
     ...affected.hosted.filter(({ library }) => library.evidence !== 'itself'),
     // Declared dependents include the children of a parent POM and the importers of a BOM.
-    ...declared.dependents.map((it) => ({ ...it, versions: [it.version] })),
+    ...declared.dependents.map((dependent) => ({ ...dependent, versions: [dependent.version] })),
   ]
   for (const { groupId, artifactId, versions } of dependentArtifacts) {
     const name = `${groupId}:${artifactId}`
-    for (const kept of versions.filter((it) => !deleted.has(`${name}:${it}`))) {
+    for (const dependentVersion of versions) {
+      if (deleted.has(`${name}:${dependentVersion}`)) continue
       const keptVersions = hosted.get(name) ?? new Set<string>()
-      keptVersions.add(kept)
+      keptVersions.add(dependentVersion)
       hosted.set(name, keptVersions)
     }
   }

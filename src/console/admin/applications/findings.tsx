@@ -26,13 +26,12 @@ export function useFindings({ name: blueprint, revision, state, canary }: Bluepr
             <AdvisorySetAge status={advisories} />
             {slices.map((checked) => {
               const { slice, role, artifact } = checked
-              const parts = artifact.split(':')
               const roleSuffix = role === 'desired' ? '' : ` (${role})`
               return (
                 <FindingsCard
                   key={`${slice} ${role}`}
                   title={`${slice}: ${artifact}${roleSuffix}`}
-                  artifact={[parts[0], parts[1], parts.at(-1)].join(':')}
+                  artifact={dismissalTarget(artifact)}
                   checked={checked}
                   onChange={loading.reload}
                 />
@@ -44,4 +43,13 @@ export function useFindings({ name: blueprint, revision, state, canary }: Bluepr
     </Loaded>
   )
   return { count: loading.value?.advisories && findingCount(loading.value.slices), content }
+}
+
+/**
+ * Returns the `group:artifact:version` that a slice's dismissals apply to. Like the node's
+ * analysis, it takes the last part of the coordinates as the version.
+ */
+function dismissalTarget(artifact: string): string {
+  const [groupId, artifactId, ...rest] = artifact.split(':')
+  return `${groupId}:${artifactId}:${rest.at(-1)}`
 }

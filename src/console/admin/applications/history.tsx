@@ -40,17 +40,17 @@ export function History({ status, onChange }: HistoryProps) {
     [name, status.revision, canary?.revision, state],
     { keepsPrevious: true },
   )
-  const current = findCurrentVersion(history.value ?? [], status)?.revision
-  const [shown, setShown] = useState<Version>()
+  const currentRevision = findCurrentVersion(history.value ?? [], status)?.revision
+  const [openVersion, setOpenVersion] = useState<Version>()
   const canRollBackTo = ({ revision, hasFailed }: Version) =>
-    revision < status.revision && revision !== current && !hasFailed
+    revision < status.revision && revision !== currentRevision && !hasFailed
   const columns: readonly Column<Version>[] = [
     {
       title: 'Revision',
       cell: ({ revision, hasFailed }) => (
         <div class="row">
           {revision}
-          {revision === current && <Badge tone="good">current</Badge>}
+          {revision === currentRevision && <Badge tone="good">current</Badge>}
           {revision === canary?.revision && <Badge tone="info">canary</Badge>}
           {hasFailed && <Badge tone="bad">failed</Badge>}
         </div>
@@ -59,9 +59,9 @@ export function History({ status, onChange }: HistoryProps) {
     {
       title: 'Slices',
       cell: ({ slices }) =>
-        slices.map((it) => (
-          <div key={it.name} class="breakable">
-            {it.instances} × {it.artifact}
+        slices.map((slice) => (
+          <div key={slice.name} class="breakable">
+            {slice.instances} × {slice.artifact}
           </div>
         )),
     },
@@ -78,7 +78,7 @@ export function History({ status, onChange }: HistoryProps) {
           <Button
             kind="quiet"
             label={`Show revision ${version.revision}`}
-            onClick={() => setShown(version)}
+            onClick={() => setOpenVersion(version)}
           >
             Show
           </Button>
@@ -95,18 +95,18 @@ export function History({ status, onChange }: HistoryProps) {
               label="Revisions"
               columns={columns}
               rows={versions}
-              keyOf={(it) => `${it.revision}`}
+              keyOf={(version) => `${version.revision}`}
             />
           )}
         </Loaded>
       </Card>
-      {shown && (
+      {openVersion && (
         <Dialog
-          title={`Revision ${shown.revision} of ${name}`}
+          title={`Revision ${openVersion.revision} of ${name}`}
           isWide
-          onClose={() => setShown(undefined)}
+          onClose={() => setOpenVersion(undefined)}
         >
-          <CodeBlock text={shown.text} label="the blueprint" />
+          <CodeBlock text={openVersion.text} label="the blueprint" />
         </Dialog>
       )}
     </>

@@ -19,8 +19,8 @@ export function Logs({ status: { name, instances } }: { readonly status: Bluepri
   // Include the selected instance even if it has stopped, because its log is still available.
   const ids = new Set([...instances.map(({ id }) => id), instance].filter(Boolean))
   const searchText = filter.toLowerCase()
-  const shown = lines?.filter(({ text }) => text.toLowerCase().includes(searchText))
-  const choose = (id: string) => {
+  const matchingLines = lines?.filter(({ text }) => text.toLowerCase().includes(searchText))
+  const selectInstance = (id: string) => {
     setInstance(id)
     setFollowing(true)
   }
@@ -32,7 +32,7 @@ export function Logs({ status: { name, instances } }: { readonly status: Bluepri
           label="Instance"
           options={[{ value: '', label: 'All' }, ...ids]}
           value={instance}
-          onChange={choose}
+          onChange={selectInstance}
         />
         <Field
           name="filter"
@@ -45,13 +45,15 @@ export function Logs({ status: { name, instances } }: { readonly status: Bluepri
         </Button>
       </div>
       <ProblemNotice problem={problem} />
-      {shown === undefined && problem === undefined && <Spinner />}
-      {shown?.length === 0 && (
+      {matchingLines === undefined && problem === undefined && <Spinner />}
+      {matchingLines?.length === 0 && (
         <Empty title={filter === '' ? 'No output yet' : 'No matching lines'}>
           New lines appear here as they are written.
         </Empty>
       )}
-      {shown !== undefined && shown.length > 0 && <Lines lines={shown} blueprint={name} />}
+      {matchingLines !== undefined && matchingLines.length > 0 && (
+        <Lines lines={matchingLines} blueprint={name} />
+      )}
       {lines?.length === LINES_MAX && (
         <p class="faint small">
           Showing the last {showNumber(LINES_MAX)} lines. For more:{' '}
@@ -62,11 +64,15 @@ export function Logs({ status: { name, instances } }: { readonly status: Bluepri
   )
 }
 
-/** The view scrolls with new lines while it is within this distance of the bottom. */
+/** Distance from the bottom within which the view scrolls to new lines automatically. */
 const AUTOSCROLL_MARGIN_PX = 24
 
 /** Matches ANSI colour codes, which some programs print even without a terminal. */
 const COLOR_CODE = /\p{Cc}\[[\d;]*m/gu
+
+function showTimeOfDay(timeMs: number): string {
+  return showDateTime(timeMs).slice('YYYY-MM-DD '.length)
+}
 
 function Lines({
   lines,
@@ -75,14 +81,14 @@ function Lines({
   readonly lines: readonly NumberedLine[]
   readonly blueprint: string
 }) {
-  const box = useScrollFocus<HTMLDivElement>()
+  const scroller = useScrollFocus<HTMLDivElement>()
   const isAtEnd = useRef(true)
   useLayoutEffect(() => {
-    if (isAtEnd.current) box.current?.scrollTo({ top: box.current.scrollHeight })
+    if (isAtEnd.current) scroller.current?.scrollTo({ top: scroller.current.scrollHeight })
   })
   return (
     <div
-      ref={box}
+      ref={scroller}
       class="log mono"
       role="log"
       aria-label="Output"
@@ -94,7 +100,7 @@ function Lines({
       {lines.map(({ number, timeMs, instance, stream, text }) => (
         <div key={number} class={stream}>
           <span class="faint">
-            {showDateTime(timeMs).slice(11)} {instance.slice(blueprint.length + 1)}{' '}
+            {showTimeOfDay(timeMs)} {instance.slice(`${blueprint}.`.length)}{' '}
           </span>
           <span>{text.replace(COLOR_CODE, '')}</span>
         </div>

@@ -11,7 +11,7 @@ import { ConfirmButton } from '../components/confirm-button.tsx'
 
 type OperationProps = { readonly name: string; readonly onChange: () => void }
 
-/** Button that restarts one slice or the whole application. */
+/** Renders a button that restarts one slice or the whole application. */
 export function RestartButton({
   name,
   slice,

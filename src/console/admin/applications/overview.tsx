@@ -32,7 +32,7 @@ export function Overview({ status, onChange }: OverviewProps) {
             label="Canary slices"
             columns={SLICE_COLUMNS}
             rows={canary.slices}
-            keyOf={(it) => it.name}
+            keyOf={(row) => row.name}
           />
         </Card>
       )}
@@ -108,11 +108,13 @@ function SliceTable({ status: { name, slices, canary }, onChange }: OverviewProp
     ),
   }
   const columns = useSession().may('administer') ? [...SLICE_COLUMNS, actions] : SLICE_COLUMNS
-  return <Table label="Slices" columns={columns} rows={slices} keyOf={(it) => it.name} />
+  return <Table label="Slices" columns={columns} rows={slices} keyOf={(row) => row.name} />
 }
 
 function FailureNotices({ status }: { readonly status: BlueprintStatus }) {
   const { failure, waitingFor, failedServices = [] } = status
+  // `waitingFor` includes the failed services.
+  const hasStartingServices = waitingFor.length > failedServices.length
   return (
     <>
       {failure && (
@@ -140,9 +142,7 @@ function FailureNotices({ status }: { readonly status: BlueprintStatus }) {
       {failedServices.length > 0 && (
         <Notice tone="bad">Required services failed to start: {failedServices.join(', ')}.</Notice>
       )}
-      {waitingFor.length > failedServices.length && (
-        <Notice>Waiting for {waitingFor.join(', ')} to start.</Notice>
-      )}
+      {hasStartingServices && <Notice>Waiting for {waitingFor.join(', ')} to start.</Notice>}
     </>
   )
 }
@@ -173,8 +173,8 @@ const SLICE_COLUMNS: readonly Column<SliceSummary>[] = [
       </div>
     ),
   },
-  { title: 'Requests', kind: 'number', isOptional: true, cell: (it) => showNumber(it.requests) },
-  { title: 'Failures', kind: 'number', cell: (it) => showNumber(it.failures) },
+  { title: 'Requests', kind: 'number', isOptional: true, cell: (row) => showNumber(row.requests) },
+  { title: 'Failures', kind: 'number', cell: (row) => showNumber(row.failures) },
 ]
 
 function ArtifactLink({ artifact }: { readonly artifact: string }) {
@@ -216,39 +216,39 @@ const INSTANCE_COLUMNS: readonly Column<Instance>[] = [
   },
   { title: 'Node', sortBy: ({ node }) => node, cell: ({ node }) => node },
   { title: 'Version', isOptional: true, cell: ({ artifact }) => artifact.split(':')[2] },
-  { title: 'Started', isOptional: true, cell: (it) => <Time ms={it.startedMs || undefined} /> },
+  { title: 'Started', isOptional: true, cell: (row) => <Time ms={row.startedMs || undefined} /> },
   {
     title: 'Restarts',
     kind: 'number',
     isOptional: true,
-    sortBy: (it) => it.restarts,
-    cell: (it) => it.restarts,
+    sortBy: (row) => row.restarts,
+    cell: (row) => row.restarts,
   },
   {
     title: 'Memory',
     kind: 'number',
     isOptional: true,
-    sortBy: (it) => it.memoryBytes,
-    cell: (it) => showBytes(it.memoryBytes),
+    sortBy: (row) => row.memoryBytes,
+    cell: (row) => showBytes(row.memoryBytes),
   },
   {
     title: 'CPU time',
     kind: 'number',
     isOptional: true,
-    sortBy: (it) => it.cpuMs,
-    cell: (it) => showDuration(it.cpuMs),
+    sortBy: (row) => row.cpuMs,
+    cell: (row) => showDuration(row.cpuMs),
   },
   {
     title: 'Requests',
     kind: 'number',
     isOptional: true,
-    cell: (it) => showNumber(it.requests ?? 0),
+    cell: (row) => showNumber(row.requests ?? 0),
   },
 ]
 
-const DECISION_COLUMNS: readonly Column<
-  NonNullable<BlueprintStatus['scalingDecisions']>[number]
->[] = [
+type ScalingDecision = NonNullable<BlueprintStatus['scalingDecisions']>[number]
+
+const DECISION_COLUMNS: readonly Column<ScalingDecision>[] = [
   { title: 'When', cell: ({ atMs }) => <Time ms={atMs} /> },
   { title: 'Slice', isOptional: true, cell: ({ slice }) => slice },
   {

@@ -13,7 +13,9 @@ function rollBack(name: string, revision?: number) {
   })
 }
 
-/** Button that rolls back to `revision`, or by default to the previous healthy revision. */
+/**
+ * Renders a button that rolls back to `revision`, or by default to the previous healthy revision.
+ */
 export function RollBackButton({
   name,
   revision,

@@ -10,20 +10,22 @@ import { REGULARLY } from '../refresh.ts'
 
 /** Lists the routes of all applications. */
 export function RoutesCard() {
-  const listed = useLoad(
+  const listing = useLoad(
     (signal) => call<typeof listRoutes>('GET', '/routes', { signal }),
     [],
     REGULARLY,
   )
   return (
     <Card title="Routes">
-      <Loaded from={listed}>
+      <Loaded from={listing}>
         {({ routes }) => (
           <Table
             label="Routes"
             columns={COLUMNS}
             rows={routes}
-            keyOf={(it) => `${showRoute(it)} ${it.blueprint} ${it.slice} ${it.source}`}
+            keyOf={(route) =>
+              `${showRoute(route)} ${route.blueprint} ${route.slice} ${route.source}`
+            }
             rowsMax={20}
             empty={NO_ROUTE}
           />

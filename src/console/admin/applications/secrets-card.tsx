@@ -14,13 +14,15 @@ type Secret = ApiResponse<typeof deleteSecret>
 
 /** Lists and manages secrets by name. The API never returns their values. */
 export function SecretsCard() {
-  const listed = useLoad((signal) => call<typeof listSecrets>('GET', '/secrets', { signal }), [])
+  const listing = useLoad((signal) => call<typeof listSecrets>('GET', '/secrets', { signal }), [])
   const set = ({ text, exact }: FormValues) =>
     request(href`/api/v1/secrets/${text('name')}`, { method: 'PUT', body: exact('value') }).then(
-      listed.reload,
+      listing.reload,
     )
   const remove = (name: string) =>
-    call<typeof deleteSecret>('DELETE', '/secrets/{name}', { params: { name } }).then(listed.reload)
+    call<typeof deleteSecret>('DELETE', '/secrets/{name}', { params: { name } }).then(
+      listing.reload,
+    )
   const columns: readonly Column<Secret>[] = [
     { title: 'Name', cell: ({ name }) => <code>{name}</code> },
     { title: 'Changed', cell: ({ changedMs }) => <Time ms={changedMs} /> },
@@ -59,7 +61,7 @@ export function SecretsCard() {
   )
   return (
     <Card title="Secrets" actions={setButton}>
-      <Loaded from={listed}>
+      <Loaded from={listing}>
         {({ secrets }) => (
           <Table
             label="Secrets"

@@ -10,7 +10,7 @@ import { StateBadge } from '../components/state-badge.tsx'
 
 type Props = { readonly status: BlueprintStatus }
 
-/** Says which task the rollout is waiting for, if any. */
+/** Shows which task the rollout is waiting for, if any. */
 export function AwaitedTask({ status: { awaitedTask: task, canary, revision } }: Props) {
   if (task === undefined) return null
   return (

@@ -27,7 +27,8 @@ export function useLog(blueprint: string, instanceId: string, isFollowing: boole
     if (!isFollowing) return undefined
     const controller = new AbortController()
     const { signal } = controller
-    const [slice, instance] = instanceId === '' ? [] : instanceId.split('.').slice(1)
+    // An id is `blueprint.slice.instance`. The empty id has no such parts, and selects all logs.
+    const [, slice, instance] = instanceId.split('.')
     const query = queryOf({ follow: true, lines: LINES_MAX, slice, instance })
     let received: NumberedLine[] | undefined
     let nextNumber = 0
@@ -36,8 +37,9 @@ export function useLog(blueprint: string, instanceId: string, isFollowing: boole
       const response = await request(href`/api/v1/blueprints/${blueprint}/log` + query, { signal })
       received = []
       needsRender = true
-      for await (const lines of jsonLines<LogLine>(response)) {
-        const numbered = lines.map((line) => ({ ...line, number: nextNumber++ }))
+      for await (const lines of readJsonLines<LogLine>(response)) {
+        const numbered = lines.map((line, index) => ({ ...line, number: nextNumber + index }))
+        nextNumber += lines.length
         received = [...received, ...numbered].slice(-LINES_MAX)
         if (lines.length > 0) needsRender = true
       }
@@ -65,13 +67,13 @@ export function useLog(blueprint: string, instanceId: string, isFollowing: boole
 }
 
 /** Yields the JSON documents in each received chunk. Skips empty lines, which are heartbeats. */
-async function* jsonLines<T>({ body }: Response): AsyncIterable<T[]> {
+async function* readJsonLines<T>({ body }: Response): AsyncIterable<T[]> {
   if (body === null) return
   const reader = body.pipeThrough(new TextDecoderStream()).getReader()
-  let rest = ''
-  for (let read = await reader.read(); !read.done; read = await reader.read()) {
-    const lines = (rest + read.value).split('\n')
-    rest = lines.pop() ?? ''
+  let partialLine = ''
+  for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
+    const lines = (partialLine + chunk.value).split('\n')
+    partialLine = lines.pop() ?? ''
     yield lines.filter((line) => line !== '').map((line) => JSON.parse(line))
   }
 }

@@ -26,13 +26,17 @@ const FILTERS: readonly Filter[] = [
 const PAGE_SIZE = 50
 
 export function AuditLog() {
+  const [subject] = useQueryParameter('subject')
+  const [by] = useQueryParameter('by')
+  const [action] = useQueryParameter('action')
+  const [sinceDate] = useQueryParameter('since')
+  const [untilDate] = useQueryParameter('until')
   const query = {
-    subject: useQueryParameter('subject')[0] || undefined,
-    by: useQueryParameter('by')[0] || undefined,
-    action: useQueryParameter('action')[0] || undefined,
-    // Without a zone, these times are parsed in the browser's time zone.
-    sinceMs: parseTimestamp(`${useQueryParameter('since')[0]}T00:00:00`) || undefined,
-    untilMs: parseTimestamp(`${useQueryParameter('until')[0]}T23:59:59.999`) || undefined,
+    subject: subject || undefined,
+    by: by || undefined,
+    action: action || undefined,
+    sinceMs: parseLocalTime(sinceDate, '00:00:00'),
+    untilMs: parseLocalTime(untilDate, '23:59:59.999'),
   }
   const first = useLoad((signal) => loadPage(query, signal), [query])
   return (
@@ -41,6 +45,11 @@ export function AuditLog() {
       <Loaded from={first}>{(page) => <Entries first={page} query={query} />}</Loaded>
     </>
   )
+}
+
+/** Parses a time in the browser's time zone. Returns undefined if the date is empty or invalid. */
+function parseLocalTime(date: string, timeOfDay: string): number | undefined {
+  return parseTimestamp(`${date}T${timeOfDay}`) || undefined
 }
 
 function loadPage(query: Query, signal?: AbortSignal) {

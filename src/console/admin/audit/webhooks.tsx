@@ -23,7 +23,7 @@ import { SecretDialog } from '../components/secret-dialog.tsx'
 import { REGULARLY } from '../refresh.ts'
 
 export function Webhooks() {
-  const listed = useLoad(
+  const listing = useLoad(
     (signal) => call<typeof listWebhooks>('GET', '/webhooks', { signal }),
     [],
     REGULARLY,
@@ -34,7 +34,7 @@ export function Webhooks() {
     const scope = { events, repository: optional('repository'), groupId: optional('groupId') }
     const body = { name: text('name'), url: text('url'), ...scope }
     setAdded(await call<typeof addWebhook>('POST', '/webhooks', { body }))
-    listed.reload()
+    listing.reload()
   }
   const ping = useAction(async (name: string) => {
     const { delivered, error } = await call<typeof testWebhook>('POST', '/webhooks/{name}/test', {
@@ -45,7 +45,7 @@ export function Webhooks() {
   })
   const remove = (name: string) =>
     call<typeof removeWebhook>('DELETE', '/webhooks/{name}', { params: { name } }).then(
-      listed.reload,
+      listing.reload,
     )
   const actions: Column<WebhookStatus> = {
     title: 'Actions',
@@ -97,7 +97,7 @@ export function Webhooks() {
         />
       )}
       <ProblemNotice problem={ping.problem} />
-      <Loaded from={listed}>
+      <Loaded from={listing}>
         {({ webhooks }) => (
           <Table
             label="Webhooks"
@@ -127,7 +127,12 @@ const COLUMNS: readonly Column<WebhookStatus>[] = [
         .filter(Boolean)
         .join(' '),
   },
-  { title: 'Pending', kind: 'number', isOptional: true, cell: (it) => showNumber(it.pending) },
+  {
+    title: 'Pending',
+    kind: 'number',
+    isOptional: true,
+    cell: (webhook) => showNumber(webhook.pending),
+  },
   {
     title: 'Last attempt',
     cell: ({ lastAttempt }) => (

@@ -71,11 +71,14 @@ function Health({ status }: { readonly status: ClusterStatus }) {
 function HealthNotice({ status }: { readonly status: ClusterStatus }) {
   const { hasQuorum, members, partitions, copies } = status
   if (!hasQuorum) {
-    const missing = members.filter((member) => member.role === 'voter' && mayBeStopped(member))
+    const missingVoters = members.filter(
+      (member) => member.role === 'voter' && mayBeStopped(member),
+    )
     return (
       <Notice tone="bad">
         <strong>No quorum.</strong> This node cannot reach a majority of the voters, so nothing can
-        be changed. {missing.length > 0 && `Start ${missing.map(({ id }) => id).join(' or ')}.`}
+        be changed.{' '}
+        {missingVoters.length > 0 && `Start ${missingVoters.map(({ id }) => id).join(' or ')}.`}
         {describeConflicts(status).map((conflict) => ` Conflict: ${conflict}.`)}
       </Notice>
     )
@@ -96,7 +99,8 @@ function HealthNotice({ status }: { readonly status: ClusterStatus }) {
       </Notice>
     )
   }
-  if (copies?.damagedRecords || copies?.chunks.some((each) => each.copies === 0)) {
+  const hasLostChunks = copies?.chunks.some((group) => group.copies === 0)
+  if (copies?.damagedRecords || hasLostChunks) {
     return (
       <Notice tone="bad">
         <strong>Some files have no intact copy on any running node.</strong>{' '}
@@ -115,9 +119,9 @@ function HealthNotice({ status }: { readonly status: ClusterStatus }) {
 
 function figuresOf(status: ClusterStatus): Figure[] {
   const { members, partitions, hasQuorum } = status
-  const up = members.filter(({ state }) => state === 'up')
+  const upMembers = members.filter(({ state }) => state === 'up')
   const voters = members.filter(({ role }) => role === 'voter')
-  const freeBytesPerDisk = up.flatMap(({ vitals }) =>
+  const freeBytesPerDisk = upMembers.flatMap(({ vitals }) =>
     vitals?.diskTotalBytes ? vitals.diskFreeBytes : [],
   )
   const majority = Math.floor(voters.length / 2) + 1
@@ -126,7 +130,7 @@ function figuresOf(status: ClusterStatus): Figure[] {
   return [
     {
       label: 'Nodes up',
-      value: `${up.length} of ${members.length}`,
+      value: `${upMembers.length} of ${members.length}`,
       note:
         spareVoters > 0
           ? `tolerates ${showCount(spareVoters, 'failure')}`
@@ -152,10 +156,11 @@ function figuresOf(status: ClusterStatus): Figure[] {
 
 function describeMissingCopies({ partitions, copies }: ClusterStatus): string {
   const chunks = copies?.chunks.reduce((sum, { count }) => sum + count, 0) ?? 0
-  const underReplicated = [
-    partitions?.underReplicated ? showCount(partitions.underReplicated, 'partition') : [],
-    chunks > 0 ? showCount(chunks, 'chunk') : [],
-  ].flat()
+  const underReplicated: string[] = []
+  if (partitions?.underReplicated) {
+    underReplicated.push(showCount(partitions.underReplicated, 'partition'))
+  }
+  if (chunks > 0) underReplicated.push(showCount(chunks, 'chunk'))
   return underReplicated.length === 0
     ? 'of all data'
     : `some missing for ${underReplicated.join(' and ')}`

@@ -26,7 +26,7 @@ export function JobsCard() {
             <Table
               label="Background jobs"
               columns={COLUMNS}
-              rows={rowsOf(jobs)}
+              rows={groupByName(jobs)}
               keyOf={([name]) => name}
             />
           </>
@@ -37,7 +37,7 @@ export function JobsCard() {
 }
 
 /** Groups the jobs by name, with failing jobs first. */
-function rowsOf(jobs: readonly Job[]): Row[] {
+function groupByName(jobs: readonly Job[]): Row[] {
   const sorted = jobs.toSorted(
     (a, b) => b.consecutiveFailures - a.consecutiveFailures || a.name.localeCompare(b.name),
   )
@@ -49,12 +49,16 @@ const COLUMNS: readonly Column<Row>[] = [
   {
     title: 'Last run',
     cell: ([, onNodes]) => {
-      const failing = onNodes.flatMap((job) => (job.consecutiveFailures > 0 ? job.node : []))
+      const failingNodes = onNodes
+        .filter((job) => job.consecutiveFailures > 0)
+        .map((job) => job.node)
       const lastMs = Math.max(...onNodes.map(({ lastRunMs = 0 }) => lastRunMs))
       return (
         <div class="row">
           {lastMs === 0 ? 'none yet' : <Time ms={lastMs} />}
-          {failing.length > 0 && <Badge tone="bad">failing on {failing.join(', ')}</Badge>}
+          {failingNodes.length > 0 && (
+            <Badge tone="bad">failing on {failingNodes.join(', ')}</Badge>
+          )}
         </div>
       )
     },

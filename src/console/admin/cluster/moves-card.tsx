@@ -9,12 +9,14 @@ export function MovesCard({ status: { partitions, members } }: { readonly status
   const drains = members.filter(({ isDraining }) => isDraining)
   if (moves === undefined && drains.length === 0) return null
   const moveLines = (moves?.nodes ?? []).map(({ node, incoming, outgoing }) => {
-    const receives = incoming > 0 ? `receives ${showCount(incoming, 'partition')}` : []
-    const handsOver = outgoing > 0 ? `hands over ${showCount(outgoing, 'partition')}` : []
-    return `${node} ${[receives, handsOver].flat().join(' and ')}`
+    const transfers: string[] = []
+    if (incoming > 0) transfers.push(`receives ${showCount(incoming, 'partition')}`)
+    if (outgoing > 0) transfers.push(`hands over ${showCount(outgoing, 'partition')}`)
+    return `${node} ${transfers.join(' and ')}`
   })
   const drainLines = drains.map(({ id, replicas, remaining = [] }) => {
-    const remainingItems = [replicas > 0 ? showCount(replicas, 'partition') : [], remaining].flat()
+    const remainingItems =
+      replicas > 0 ? [showCount(replicas, 'partition'), ...remaining] : remaining
     const state =
       remainingItems.length > 0
         ? `it still has ${remainingItems.join(', ')}`
@@ -42,6 +44,10 @@ export function MovesCard({ status: { partitions, members } }: { readonly status
   )
 }
 
+/** The shortest duration that `showDuration` formats in seconds instead of milliseconds. */
+const SHOWN_SECONDS_MIN = 2
+
 function showTimeLeft(seconds: number | undefined): string {
-  return seconds === undefined ? 'unknown' : showDuration(Math.max(2, seconds) * 1_000)
+  if (seconds === undefined) return 'unknown'
+  return showDuration(Math.max(SHOWN_SECONDS_MIN, seconds) * 1_000)
 }

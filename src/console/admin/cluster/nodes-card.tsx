@@ -40,26 +40,26 @@ export function NodesCard({ status, onChange }: NodesProps) {
     },
     { title: 'State', cell: (member) => <StateBadge state={stateOf(member)} /> },
     { title: 'Role', isOptional: true, cell: ({ role }) => role },
-    { title: 'Uptime', isOptional: true, cell: uptimeOf },
+    { title: 'Uptime', isOptional: true, cell: showUptime },
     {
       title: 'Partitions',
       kind: 'number',
       isOptional: true,
-      cell: (it) => showNumber(it.replicas),
+      cell: (member) => showNumber(member.replicas),
     },
     {
       title: 'Primary of',
       kind: 'number',
       isOptional: true,
-      cell: (it) => showNumber(primaryCountOf(it.id)),
+      cell: (member) => showNumber(primaryCountOf(member.id)),
     },
     {
       title: 'Behind in',
       kind: 'number',
       isOptional: true,
-      cell: (it) => showNumber(it.replicasBehind),
+      cell: (member) => showNumber(member.replicasBehind),
     },
-    { title: 'Disk used', cell: diskOf },
+    { title: 'Disk used', cell: renderDiskUsage },
   ]
   const actions: Column<Member> = {
     title: 'Actions',
@@ -159,11 +159,11 @@ function stateOf({ state, vitals, isDraining, isDiskStalled }: Member): string {
   return vitals?.isReady === false ? 'not ready' : state
 }
 
-function uptimeOf({ isConnected, vitals }: Member): string {
+function showUptime({ isConnected, vitals }: Member): string {
   return vitals === undefined || !isConnected ? '–' : showDuration(Date.now() - vitals.startedMs)
 }
 
-function diskOf({ vitals }: Member) {
+function renderDiskUsage({ vitals }: Member) {
   if (!vitals?.diskTotalBytes) return '–'
   const { diskTotalBytes, diskFreeBytes } = vitals
   return <UsageBar usedBytes={diskTotalBytes - diskFreeBytes} bytesMax={diskTotalBytes} />

@@ -24,7 +24,7 @@ function Plots({ histories }: { readonly histories: RequestHistories }) {
   const timesMs = timesOf(histories)
   const nodes = histories.nodes.toSorted((a, b) => compareNames(a.node, b.node))
   const byNode = (measure: Measure): Series[] =>
-    nodes.map((each) => ({ label: each.node, values: valuesOf(histories, each, measure) }))
+    nodes.map((history) => ({ label: history.node, values: valuesOf(histories, history, measure) }))
   const plots = [
     { title: 'Requests per second', series: byNode('requests'), show: showRate },
     { title: 'Errors (5xx) per second', series: byNode('errors'), show: showRate },
@@ -44,6 +44,9 @@ function Plots({ histories }: { readonly histories: RequestHistories }) {
   )
 }
 
+/** The lowest rate that is shown without decimals. */
+const ROUNDED_RATE_MIN = 10
+
 function showRate(perSecond: number): string {
-  return showNumber(perSecond < 10 ? perSecond : Math.round(perSecond))
+  return showNumber(perSecond < ROUNDED_RATE_MIN ? perSecond : Math.round(perSecond))
 }

@@ -10,7 +10,8 @@ export function timesOf({ nowMs, stepMs, windowMs, nodes }: RequestHistories): n
   const spanMs = Math.min(windowMs, Math.max(recordedMs, SPAN_MS_MIN))
   const count = Math.ceil(spanMs / stepMs)
   const lastMs = nowMs - (nowMs % stepMs)
-  return Array.from({ length: count }, (_, index) => lastMs - (count - 1 - index) * stepMs)
+  const firstMs = lastMs - (count - 1) * stepMs
+  return Array.from({ length: count }, (_, index) => firstMs + index * stepMs)
 }
 
 export type Measure = 'requests' | 'errors' | 'p50Ms' | 'p95Ms'
@@ -32,7 +33,9 @@ export function valuesOf(
     if (measure === 'p50Ms' || measure === 'p95Ms') return value ?? null
     // The current step is incomplete, so divide by its elapsed time. The lower bound keeps a few
     // early requests from showing as a spike.
-    const lengthMs = Math.min(stepMs, Math.max(nowMs - timeMs, stepMs / 3))
+    const lengthMsMin = stepMs / 3
+    const elapsedMs = Math.min(nowMs - timeMs, stepMs)
+    const lengthMs = Math.max(elapsedMs, lengthMsMin)
     return ((value ?? 0) * 1_000) / lengthMs
   })
 }

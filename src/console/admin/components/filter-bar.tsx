@@ -15,9 +15,12 @@ export type Filter = {
 export function FilterBar({ filters }: { readonly filters: readonly Filter[] }) {
   const [path, navigate] = useLocation()
   const search = useSearch()
-  const current = new URLSearchParams(location.search)
+  const parameters = new URLSearchParams(location.search)
   const apply = (form: FormData) => {
-    const values = filters.map(({ name }) => [name, `${form.get(name)}`.trim() || undefined])
+    const values = filters.map(({ name }) => {
+      const text = String(form.get(name)).trim()
+      return [name, text || undefined]
+    })
     navigate(path + queryOf(Object.fromEntries(values)))
   }
   return (
@@ -29,7 +32,7 @@ export function FilterBar({ filters }: { readonly filters: readonly Filter[] }) 
       }}
     >
       {filters.map((filter) => {
-        const value = current.get(filter.name) ?? ''
+        const value = parameters.get(filter.name) ?? ''
         return <Field key={`${filter.name} ${value}`} {...filter} defaultValue={value} />
       })}
       <div class="row">

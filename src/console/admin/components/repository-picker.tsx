@@ -7,11 +7,11 @@ import { Select } from '../../components/form.tsx'
 
 /** Returns all repositories, or an empty list until they have been loaded. */
 export function useRepositoryList(): readonly Repository[] {
-  const listed = useLoad(
+  const listing = useLoad(
     (signal) => callRepository<typeof listRepositories>('list-repositories', {}, signal),
     [],
   )
-  return listed.value?.repositories ?? []
+  return listing.value?.repositories ?? []
 }
 
 type PickerProps = {
@@ -29,12 +29,17 @@ type PickerProps = {
 /** Renders a form field for picking repositories. Its value is their comma-separated names. */
 export function RepositoryPicker({ name, label, hint, initial = [], group }: PickerProps) {
   const [picked, setPicked] = useState(initial)
+  const isEligible = (repository: Repository) => {
+    if (group === undefined) return repository.type !== 'group'
+    return repository.name !== group.name && repository.type !== 'cache'
+  }
   const candidates = useRepositoryList()
-    .filter((each) =>
-      group ? each.name !== group.name && each.type !== 'cache' : each.type !== 'group',
-    )
-    .filter((each) => !picked.includes(each.name))
-    .map((each) => each.name)
+    .filter(isEligible)
+    .map((repository) => repository.name)
+    .filter((candidate) => !picked.includes(candidate))
+  const add = (member: string) => {
+    if (member !== '') setPicked([...picked, member])
+  }
   const moveUp = (member: string, index: number) =>
     setPicked(picked.toSpliced(index, 1).toSpliced(index - 1, 0, member))
   return (
@@ -46,7 +51,7 @@ export function RepositoryPicker({ name, label, hint, initial = [], group }: Pic
         hint={hint}
         options={[{ value: '', label: 'Add a repository…' }, ...candidates]}
         value=""
-        onChange={(added) => added !== '' && setPicked([...picked, added])}
+        onChange={add}
       />
       <ol class="picked" aria-label={`Picked: ${label}`}>
         {picked.map((member, index) => (

@@ -24,7 +24,7 @@ import { NODE_URL } from '../../location.ts'
 export async function loadFacts(signal: AbortSignal): Promise<Facts> {
   const get = <E extends Endpoint & { method: 'GET' }>(path: E['path']) =>
     attempt(call<E>('GET', path, { signal }))
-  const read = <Spec extends AdminSpec>(name: Spec['name'], input: Sent<Spec, 'input'>) =>
+  const callMethod = <Spec extends AdminSpec>(name: Spec['name'], input: Sent<Spec, 'input'>) =>
     attempt(callRepository<Spec>(name, input, signal))
   const requests: { [Name in keyof Responses]: Promise<Responses[Name]> } = {
     cluster: get<typeof getCluster>('/cluster'),
@@ -35,13 +35,13 @@ export async function loadFacts(signal: AbortSignal): Promise<Facts> {
     tokens: get<typeof listTokens>('/tokens'),
     grants: get<typeof listGrants>('/grants'),
     jobs: get<typeof getJobs>('/cluster/jobs'),
-    repositories: read<typeof listRepositories>('list-repositories', {}),
+    repositories: callMethod<typeof listRepositories>('list-repositories', {}),
     claims: collectClaims(
-      (after) => read<typeof listClaims>('claims', { after }),
+      (after) => callMethod<typeof listClaims>('claims', { after }),
       CHECKED_CLAIMS_MAX,
     ),
-    stoppedCopies: read<typeof listStoppedCopies>('stopped-copies', {}),
-    upstreams: read<typeof listUpstreams>('list-upstreams', {}),
+    stoppedCopies: callMethod<typeof listStoppedCopies>('stopped-copies', {}),
+    upstreams: callMethod<typeof listUpstreams>('list-upstreams', {}),
   }
   const entries = Object.entries(requests).map(async ([name, response]) => [name, await response])
   const responses: Responses = Object.fromEntries(await Promise.all(entries))

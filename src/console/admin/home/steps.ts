@@ -51,6 +51,9 @@ async function loadActivity(signal: AbortSignal): Promise<Activity> {
   }
 }
 
+/** Matches the grant subjects that stand for signed-in users. */
+const USER_SUBJECT = /^(?:group:|user:|authenticated$)/
+
 function stepsOf(facts: Facts, { hasUsers, hasDownloads }: Activity): Steps {
   const { upstreams, diagnostics, backup, grants, repositories } = facts
   if (!upstreams.ok || !diagnostics.ok || !backup.ok || !grants.ok || !repositories.ok) return {}
@@ -61,8 +64,7 @@ function stepsOf(facts: Facts, { hasUsers, hasDownloads }: Activity): Steps {
   // team's own artifacts.
   const hasTeamGrant = allGrants.some(
     ({ subject, repository }) =>
-      /^(?:group:|user:|authenticated$)/.test(subject) &&
-      !remotes.some(({ name }) => name === repository),
+      USER_SUBJECT.test(subject) && !remotes.some(({ name }) => name === repository),
   )
   const snapshots = repositories.value.repositories.find(
     ({ name, versions, isDeclared }) =>
@@ -71,11 +73,15 @@ function stepsOf(facts: Facts, { hasUsers, hasDownloads }: Activity): Steps {
   const hasRules =
     snapshots?.snapshotBuildsMax !== undefined ||
     CLEANUP_RULES.some((rule) => textOf(rule, snapshots) !== '')
+  const needsGrants = hasUsers && !hasTeamGrant
+  const accessStep: Steps = needsGrants ? { grants: 'open' } : { users: stateOf(hasUsers) }
+  const requiresSignIn = diagnostics.value.nodes.every(({ anonymous }) => anonymous !== 'all')
+  const hasCachedFiles = remotes.some(({ stored }) => stored.files > 0)
   return {
     proxy: stateOf(remotes.length > 0),
-    ...(hasUsers && !hasTeamGrant ? { grants: 'open' } : { users: stateOf(hasUsers) }),
-    'sign-in': stateOf(diagnostics.value.nodes.every(({ anonymous }) => anonymous !== 'all')),
-    build: stateOf(hasDownloads || remotes.some(({ stored }) => stored.files > 0)),
+    ...accessStep,
+    'sign-in': stateOf(requiresSignIn),
+    build: stateOf(hasDownloads || hasCachedFiles),
     ...(snapshots && { cleanup: stateOf(hasRules) }),
     backups: stateOf(backup.value.lastMs !== undefined),
   }

@@ -17,14 +17,14 @@ export async function withMemberWarnings<Changed extends Repository>(
   const list = () => attempt(callRepository<typeof listRepositories>('list-repositories', {}))
   const before = await list()
   const changed = await change()
-  const [after, granted] = await Promise.all([
+  const [after, grantList] = await Promise.all([
     list(),
     attempt(call<typeof listGrants>('GET', '/grants')),
   ])
   const warnings = [...(changed.warnings ?? [])]
-  if (before.ok && after.ok && granted.ok) {
+  if (before.ok && after.ok && grantList.ok) {
     const lists = { before: before.value.repositories, after: after.value.repositories }
-    warnings.push(...unreadMembers(group, lists, granted.value.grants))
+    warnings.push(...unreadMembers(group, lists, grantList.value.grants))
   }
   return { changed, warnings }
 }

@@ -48,43 +48,41 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
   const nextStepButton = ({ report, changes }: CleanupOutcome) => {
     const hasUnsavedChanges = Object.keys(changes).length > 0
     if (hasUnsavedChanges) {
+      if (isDeclared) return null
       return (
-        !isDeclared && (
-          <DialogButton
-            key="save"
-            text="Save rules"
-            title={`Save the rules of ${name}?`}
-            submit="Save"
-            isDangerous={report.versions > 0}
-            onSubmit={() => save({ report, changes })}
-          >
-            <p>
-              The rules run once a day. The first run starts within ten minutes and would currently
-              remove {describeVersions(report)}.
-            </p>
-          </DialogButton>
-        )
-      )
-    }
-    const removableCount = report.versions + (report.surplus?.builds ?? 0)
-    return (
-      removableCount > 0 && (
         <DialogButton
-          key="run"
-          text="Clean up now"
-          title={`Clean up ${name}?`}
-          submit="Clean up"
-          isDangerous
-          onSubmit={run}
+          key="save"
+          text="Save rules"
+          title={`Save the rules of ${name}?`}
+          submit="Save"
+          isDangerous={report.versions > 0}
+          onSubmit={() => save({ report, changes })}
         >
           <p>
-            This moves {describeRemoved(report)} to the trash, where they stay for {TRASH_DAYS}{' '}
-            days.
+            The rules run once a day. The first run starts within ten minutes and would currently
+            remove {describeVersions(report)}.
           </p>
         </DialogButton>
       )
+    }
+    const removableCount = report.versions + (report.surplus?.builds ?? 0)
+    if (removableCount === 0) return null
+    return (
+      <DialogButton
+        key="run"
+        text="Clean up now"
+        title={`Clean up ${name}?`}
+        submit="Clean up"
+        isDangerous
+        onSubmit={run}
+      >
+        <p>
+          This moves {describeRemoved(report)} to the trash, where they stay for {TRASH_DAYS} days.
+        </p>
+      </DialogButton>
     )
   }
+
   return (
     <>
       <Card title="Cleanup">
@@ -184,15 +182,20 @@ function CompletedNotice({ report }: { readonly report: Report }) {
 const COLUMNS: readonly Column<Report['listed'][number]>[] = [
   {
     title: 'Version',
-    sortBy: (it) => it.artifact,
+    sortBy: (row) => row.artifact,
     cell: ({ artifact }) => <span class="breakable">{artifact}</span>,
   },
-  { title: 'Size', kind: 'number', sortBy: (it) => it.bytes, cell: (it) => showBytes(it.bytes) },
+  {
+    title: 'Size',
+    kind: 'number',
+    sortBy: (row) => row.bytes,
+    cell: (row) => showBytes(row.bytes),
+  },
 ]
 
 const SURPLUS_COLUMNS: readonly Column<NonNullable<Report['surplus']>['listed'][number]>[] = [
   ...COLUMNS,
-  { title: 'Old builds', kind: 'number', cell: (it) => showNumber(it.builds) },
+  { title: 'Old builds', kind: 'number', cell: (row) => showNumber(row.builds) },
 ]
 
 const DEPENDENCY_COLUMNS: readonly Column<NonNullable<Report['needed']>[number]>[] = [

@@ -21,15 +21,15 @@ import { useChangeWarnings } from './use-warnings.ts'
 
 export function RepositoriesPage() {
   const warnings = useChangeWarnings()
-  const listed = useRepositories()
+  const listing = useRepositories()
   return (
     <Page
       title="Repositories"
       description="Builds deploy to hosted repositories, and resolve from a group that combines hosted repositories and upstreams."
-      actions={<AddRepositoryButton isFirstProxy={listed.value?.upstreams.length === 0} />}
+      actions={<AddRepositoryButton isFirstProxy={listing.value?.upstreams.length === 0} />}
     >
       <WarningList warnings={warnings} />
-      <Loaded from={listed}>
+      <Loaded from={listing}>
         {({ repositories, upstreams, silent }) => (
           <>
             <Card title="Hosted">
@@ -44,7 +44,7 @@ export function RepositoriesPage() {
               title="Upstreams"
               actions={
                 upstreams.length > 0 && (
-                  <OfflineButton upstreams={upstreams} onChange={listed.reload} />
+                  <OfflineButton upstreams={upstreams} onChange={listing.reload} />
                 )
               }
             >
@@ -103,21 +103,21 @@ const HOSTED_COLUMNS: readonly Column<Repository>[] = [
     ),
   },
   { title: 'Cleanup', isOptional: true, cell: describeCleanup },
-  { title: 'Size', kind: 'number', cell: (it) => <HostedSize repository={it} /> },
+  { title: 'Size', kind: 'number', cell: (row) => <HostedSize repository={row} /> },
 ]
 
 const UPSTREAM_COLUMNS: readonly Column<UpstreamSummary>[] = [
   NAME_COLUMN,
-  { title: 'State', cell: (it) => <StateBadge state={shownState(it)} /> },
+  { title: 'State', cell: (row) => <StateBadge state={shownState(row)} /> },
   { title: 'URL', isOptional: true, cell: ({ url }) => <span class="breakable">{url}</span> },
   { title: 'Hit ratio', kind: 'number', isOptional: true, cell: showHitRatio },
-  { title: 'Files', kind: 'number', isOptional: true, cell: (it) => showNumber(it.stored.files) },
+  { title: 'Files', kind: 'number', isOptional: true, cell: (row) => showNumber(row.stored.files) },
   { title: 'Size', kind: 'number', cell: ({ stored }) => showBytes(stored.bytes) },
 ]
 
 const GROUP_COLUMNS: readonly Column<Repository>[] = [
   NAME_COLUMN,
-  { title: 'Members, in lookup order', cell: (it) => it.members?.join(', ') },
+  { title: 'Members, in lookup order', cell: (row) => row.members?.join(', ') },
 ]
 
 const isCache = ({ type }: Repository) => type === 'cache'
@@ -126,7 +126,7 @@ const CACHE_COLUMNS: readonly Column<Repository>[] = [
   NAME_COLUMN,
   { title: 'Hits', kind: 'number', cell: ({ hits }) => showFigure(hits) },
   { title: 'Misses', kind: 'number', cell: ({ misses }) => showFigure(misses) },
-  { title: 'Size', kind: 'number', cell: (it) => <CacheSize cache={it} /> },
+  { title: 'Size', kind: 'number', cell: (row) => <CacheSize cache={row} /> },
 ]
 
 const NO_UPSTREAM = (
@@ -145,13 +145,13 @@ function describeCleanup(repository: Repository) {
   }
   const { keepVersions, keepAge, keepUsed, dropReleasedSnapshots } = repository
   const { cleanupInclude = [], cleanupExclude = [] } = repository
-  const kept = [
+  const keepRules = [
     keepVersions && `the newest ${keepVersions}`,
     keepAge && `deployed within ${keepAge}`,
     keepUsed && `downloaded within ${keepUsed}`,
   ].filter(Boolean)
   const rules = [
-    kept.length > 0 && `keeps ${kept.join(', ')}`,
+    keepRules.length > 0 && `keeps ${keepRules.join(', ')}`,
     dropReleasedSnapshots && 'drops released SNAPSHOTs',
     cleanupInclude.length > 0 && `only for ${cleanupInclude.join(', ')}`,
     cleanupExclude.length > 0 && `not for ${cleanupExclude.join(', ')}`,

@@ -5,6 +5,7 @@ import type { getMavenCentral } from '../../../api-types/node.ts'
 import type {
   addRepository,
   changeRepository,
+  Deployed,
   Repository,
 } from '../../../api-types/repositories.ts'
 import { REPOSITORY_TYPES } from '../../../api-types/repository-settings.ts'
@@ -60,8 +61,7 @@ export function AddRepositoryButton(props: AddProps) {
       const failures = values.isChecked('grantsRead') ? await grantRead(name) : []
       return { ...added, warnings: [...(added.warnings ?? []), ...failures] }
     })
-    const [heading, ...claimed] = changed.deployed ? textOfDeployed(name, changed.deployed) : []
-    if (heading !== undefined) warnings.push(heading + claimed.join(','))
+    warnings.push(...claimWarnings(name, changed.deployed))
     if (type === 'hosted' && !optsOutOfPublic) warnings.push(JOINS_PUBLIC_NOTE)
     if (type === 'cache') warnings.push(`${CACHE_WRITERS_NOTE}.`)
     toast(`Added ${name}.`)
@@ -81,6 +81,13 @@ export function AddRepositoryButton(props: AddProps) {
   )
 }
 
+/** Returns a warning about the deployed artifacts that a new proxy will not serve, if any. */
+function claimWarnings(name: string, deployed: Deployed | undefined): string[] {
+  if (deployed === undefined) return []
+  const [heading, ...indentedLines] = textOfDeployed(name, deployed)
+  return heading === undefined ? [] : [heading + indentedLines.join(',')]
+}
+
 function canJoinPublic(type: Repository['type']): boolean {
   return type === 'hosted' || type === 'proxy'
 }
@@ -91,9 +98,9 @@ function canJoinPublic(type: Repository['type']): boolean {
  */
 async function grantRead(repository: string): Promise<string[]> {
   const body = { subject: 'authenticated', action: 'read', repository } as const
-  const granted = await attempt(call<typeof addGrant>('POST', '/grants', { body }))
-  if (granted.ok) return []
-  const failure = `Read access was not granted. ${granted.error.message}`
+  const result = await attempt(call<typeof addGrant>('POST', '/grants', { body }))
+  if (result.ok) return []
+  const failure = `Read access was not granted. ${result.error.message}`
   return [`${failure} To try again: ${grantReadCommand(repository)}`]
 }
 
@@ -104,11 +111,12 @@ type FieldsProps = {
 }
 
 function NewRepositoryFields({ type, onType, isFirstProxy }: FieldsProps) {
-  const [typedName, setName] = useState<string>()
-  const [chosenGrant, setGrant] = useState<boolean>()
-  const name = typedName ?? (isFirstProxy && type === 'proxy' ? CENTRAL : '')
+  const [typedName, setTypedName] = useState<string>()
+  const [grantsRead, setGrantsRead] = useState<boolean>()
+  const defaultName = isFirstProxy && type === 'proxy' ? CENTRAL : ''
+  const name = typedName ?? defaultName
   const isCentral = type === 'proxy' && name.trim() === CENTRAL
-  const { value: url } = useLoad(
+  const { value: urlSuggestion } = useLoad(
     async (signal) => (isCentral ? suggestCentral(signal) : undefined),
     [isCentral],
   )
@@ -119,7 +127,7 @@ function NewRepositoryFields({ type, onType, isFirstProxy }: FieldsProps) {
         label="Name"
         required
         value={name}
-        onInput={({ currentTarget }) => setName(currentTarget.value)}
+        onInput={({ currentTarget }) => setTypedName(currentTarget.value)}
         hint={isCentral ? CENTRAL_NAME_HINT : 'Lowercase letters, digits, - and _.'}
       />
       <Select
@@ -129,7 +137,11 @@ function NewRepositoryFields({ type, onType, isFirstProxy }: FieldsProps) {
         value={type}
         onChange={(chosen) => onType(chosen as Repository['type'])}
       />
-      <SettingFields key={type} settings={formSettings(type, 'add')} suggestions={url && { url }}>
+      <SettingFields
+        key={type}
+        settings={formSettings(type, 'add')}
+        suggestions={urlSuggestion && { url: urlSuggestion }}
+      >
         {canJoinPublic(type) && (
           <div class="field">
             <Checkbox name="joinsPublic" label="Add it to the group public" defaultChecked />
@@ -145,8 +157,8 @@ function NewRepositoryFields({ type, onType, isFirstProxy }: FieldsProps) {
             <Checkbox
               name="grantsRead"
               label="Let every signed-in user read it"
-              checked={chosenGrant ?? isCentral}
-              onChange={({ currentTarget }) => setGrant(currentTarget.checked)}
+              checked={grantsRead ?? isCentral}
+              onChange={({ currentTarget }) => setGrantsRead(currentTarget.checked)}
             />
             <small>
               Adds a read grant for “authenticated”. Without it, users and tokens that are limited
@@ -162,8 +174,8 @@ function NewRepositoryFields({ type, onType, isFirstProxy }: FieldsProps) {
 const CENTRAL_NAME_HINT = 'With this name, build settings use the proxy in place of Maven Central.'
 
 async function suggestCentral(signal: AbortSignal): Promise<Suggestion> {
-  const found = await attempt(call<typeof getMavenCentral>('GET', '/maven-central', { signal }))
-  const url = found.ok ? found.value.url : undefined
+  const central = await attempt(call<typeof getMavenCentral>('GET', '/maven-central', { signal }))
+  const url = central.ok ? central.value.url : undefined
   if (url !== undefined) {
     return { text: url, hint: "The URL that Maven on the server's machine uses for Maven Central." }
   }
@@ -182,9 +194,10 @@ export function EditRepositoryButton({ repository, onChange }: EditProps) {
   const { name, type } = repository
   const [, navigate] = useLocation()
   const editableSettings = formSettings(type, 'add', 'edit')
-  const review = async ({ text }: FormValues) => [
-    await refusalWarning(name, changesOf(editableSettings, repository, text)['refuse']),
-  ]
+  const review = async ({ text }: FormValues) => {
+    const changes = changesOf(editableSettings, repository, text)
+    return [await refusalWarning(name, changes['refuse'])]
+  }
   const save = async (values: FormValues) => {
     const changes = changesOf(editableSettings, repository, values.text)
     const settings = { ...changes, ...credentialChanges(changes, values.exact('password')) }

@@ -32,16 +32,17 @@ import { useChangeWarnings } from './use-warnings.ts'
 
 export function RepositoryPage({ params: { name } }: PageProps<'name'>) {
   const { publicUrl } = useSession()
-  const listed = useRepositories()
-  const repository = listed.value?.repositories.find((it) => it.name === name)
-  const upstream = listed.value?.upstreams.find((it) => it.name === name)
-  const warnings = [...new Set([...(repository?.warnings ?? []), ...useChangeWarnings()])]
-  const actions = repository && !repository.isDeclared && (
+  const listing = useRepositories()
+  const repository = listing.value?.repositories.find((candidate) => candidate.name === name)
+  const upstream = listing.value?.upstreams.find((candidate) => candidate.name === name)
+  const allRepositories = listing.value?.repositories ?? []
+  const settingWarnings = repository?.warnings ?? []
+  const changeWarnings = useChangeWarnings()
+  const warnings = [...new Set([...settingWarnings, ...changeWarnings])]
+  const editButtons = repository && !repository.isDeclared && (
     <>
-      {repository.isAdded && (
-        <RemoveButton repository={repository} all={listed.value?.repositories ?? []} />
-      )}
-      <EditRepositoryButton repository={repository} onChange={listed.reload} />
+      {repository.isAdded && <RemoveButton repository={repository} all={allRepositories} />}
+      <EditRepositoryButton repository={repository} onChange={listing.reload} />
     </>
   )
   return (
@@ -56,12 +57,12 @@ export function RepositoryPage({ params: { name } }: PageProps<'name'>) {
       }
       actions={
         <>
-          {upstream && <EvictButton upstream={upstream} onChange={listed.reload} />}
-          {actions}
+          {upstream && <EvictButton upstream={upstream} onChange={listing.reload} />}
+          {editButtons}
         </>
       }
     >
-      <Loaded from={listed}>
+      <Loaded from={listing}>
         {() =>
           repository === undefined ? (
             <Empty title={`There is no repository ${name}`}>
@@ -78,7 +79,7 @@ export function RepositoryPage({ params: { name } }: PageProps<'name'>) {
                 warnings={repository.isDeclared ? warnings : warnings.map(withEditSettings)}
               />
               {repository.type === 'proxy' && (
-                <UpstreamTestCard key={name} name={name} onReset={listed.reload} />
+                <UpstreamTestCard key={name} name={name} onReset={listing.reload} />
               )}
 
               {upstream && <UpstreamCard upstream={upstream} />}
@@ -90,11 +91,11 @@ export function RepositoryPage({ params: { name } }: PageProps<'name'>) {
                   )
                 }
               >
-                <Facts facts={factsOf(repository, publicUrl, listed.value?.repositories ?? [])} />
+                <Facts facts={factsOf(repository, publicUrl, allRepositories)} />
               </Card>
               {repository.type === 'cache' && <BuildCacheCards cache={repository} />}
               {repository.type === 'hosted' && (
-                <CleanupCard key={name} repository={repository} onChange={listed.reload} />
+                <CleanupCard key={name} repository={repository} onChange={listing.reload} />
               )}
             </>
           )
@@ -106,11 +107,13 @@ export function RepositoryPage({ params: { name } }: PageProps<'name'>) {
 
 function factsOf(repository: Repository, publicUrl: string, all: readonly Repository[]) {
   const { name, type } = repository
-  const groups = all.filter(({ members }) => members?.includes(name)).map((group) => group.name)
+  const memberOf = groupsContaining(name, all).join(', ') || 'no group'
   const url = publicUrl + href`/repository/${name}`
   // Omit the quota, which the Size row already shows.
-  const shown = formSettings(type, 'add', 'edit').filter((setting) => setting.name !== 'quota')
-  const settings = shown.map((setting) => {
+  const shownSettings = formSettings(type, 'add', 'edit').filter(
+    (setting) => setting.name !== 'quota',
+  )
+  const settings = shownSettings.map((setting) => {
     const text = textOf(setting, repository)
     if (text === '') return [setting.field.label, undefined]
     return [setting.field.label, setting.type === 'switch' ? 'yes' : text]
@@ -121,10 +124,14 @@ function factsOf(repository: Repository, publicUrl: string, all: readonly Reposi
         <code class="breakable">{url}</code> <CopyButton text={url} label="the address" />
       </>
     ),
-    'Member of': type === 'cache' ? undefined : groups.join(', ') || 'no group',
+    'Member of': type === 'cache' ? undefined : memberOf,
     Size: type === 'hosted' ? <HostedSize repository={repository} /> : undefined,
     ...Object.fromEntries(settings),
   }
+}
+
+function groupsContaining(name: string, all: readonly Repository[]): string[] {
+  return all.filter(({ members }) => members?.includes(name)).map((group) => group.name)
 }
 
 const REMOVAL_CONSEQUENCES = {
@@ -137,7 +144,7 @@ const REMOVAL_CONSEQUENCES = {
 type RemoveProps = { readonly repository: Repository; readonly all: readonly Repository[] }
 
 function RemoveButton({ repository: { name, type }, all }: RemoveProps) {
-  const groups = all.filter(({ members }) => members?.includes(name)).map((it) => it.name)
+  const groups = groupsContaining(name, all)
   const [, navigate] = useLocation()
   const remove = async () => {
     const removed = await callRepository<typeof removeRepository>('remove-repository', { name })

@@ -98,8 +98,8 @@ type FieldProps = Pick<FieldsProps, 'repository'> & {
 
 function SettingField({ setting, repository, suggestion }: FieldProps) {
   const { name, requiredOf, help, field } = setting
-  const { label, hint = `${help.charAt(0).toUpperCase()}${help.slice(1)}.` } = field
-  const labelled = { name, label, hint: suggestion?.hint ?? hint }
+  const { label, hint = asSentence(help) } = field
+  const commonProps = { name, label, hint: suggestion?.hint ?? hint }
   const text = suggestion?.text ?? textOf(setting, repository)
   if (name === 'members') {
     return (
@@ -113,8 +113,12 @@ function SettingField({ setting, repository, suggestion }: FieldProps) {
     )
   }
   const options = optionsOf(setting, text)
-  if (options !== undefined) return <Select {...labelled} options={options} value={text} />
-  return <Field {...labelled} required={requiredOf !== undefined} defaultValue={text} />
+  if (options !== undefined) return <Select {...commonProps} options={options} value={text} />
+  return <Field {...commonProps} required={requiredOf !== undefined} defaultValue={text} />
+}
+
+function asSentence(phrase: string): string {
+  return `${phrase.charAt(0).toUpperCase()}${phrase.slice(1)}.`
 }
 
 const CHOICE_LABELS: Readonly<Record<string, string>> = {
@@ -125,7 +129,8 @@ const CHOICE_LABELS: Readonly<Record<string, string>> = {
 
 function optionsOf({ name, choices, requiredOf }: FormSetting, current: string) {
   if (name === 'refuse') {
-    // The setting is a list of severities, and the lowest one acts as the threshold.
+    // The setting is a list of severities, and the lowest one acts as the threshold. That option's
+    // value is the current list, so that an untouched field is not saved as a change.
     const lowest = REFUSABLE.findLast((severity) => current.includes(severity))
     const severities = REFUSABLE.map((severity) => ({
       value: severity === lowest ? current : severity,

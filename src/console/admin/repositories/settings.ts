@@ -11,7 +11,8 @@ export function formSettings(
   ...forms: FormSetting['field']['form'][]
 ): readonly FormSetting[] {
   return settingsOfType(type).filter(
-    (setting): setting is FormSetting => !!setting.field && forms.includes(setting.field.form),
+    (setting): setting is FormSetting =>
+      setting.field !== undefined && forms.includes(setting.field.form),
   )
 }
 
@@ -41,12 +42,14 @@ export function textOf(
 export function changesOf(
   settings: readonly Setting[],
   repository: Repository | undefined,
-  entered: (name: string) => string,
+  enteredText: (name: string) => string,
 ): Record<string, unknown> {
   const changed = settings.filter(
-    (it) => normalize(it, entered(it.name)) !== textOf(it, repository),
+    (setting) => normalize(setting, enteredText(setting.name)) !== textOf(setting, repository),
   )
-  return Object.fromEntries(changed.map((it) => [it.name, parseField(it, entered(it.name))]))
+  return Object.fromEntries(
+    changed.map((setting) => [setting.name, parseField(setting, enteredText(setting.name))]),
+  )
 }
 
 /**

@@ -9,7 +9,17 @@ import { Figures } from '../components/figures.tsx'
 
 /** Shows the state of a proxy's upstream, and its request statistics since the nodes started. */
 export function UpstreamCard({ upstream }: { readonly upstream: UpstreamSummary }) {
-  const { state, on, waitMs, advice, stored, hits, misses, requests, errors } = upstream
+  const {
+    state,
+    on: affectedNodes,
+    waitMs,
+    advice,
+    stored,
+    hits,
+    misses,
+    requests,
+    errors,
+  } = upstream
   const outcomes = Object.entries(requests).filter(([, count]) => count > 0)
   return (
     <>
@@ -19,7 +29,7 @@ export function UpstreamCard({ upstream }: { readonly upstream: UpstreamSummary 
             {state === 'blocked'
               ? 'The upstream keeps failing'
               : 'The upstream has asked Aether to pause requests'}
-            {on && ` on ${on.join(', ')}`}.
+            {affectedNodes && ` on ${affectedNodes.join(', ')}`}.
           </strong>{' '}
           {waitMs !== undefined && `Requests resume in ${showDuration(waitMs)}. `}
           {advice}
@@ -59,7 +69,7 @@ export function UpstreamCard({ upstream }: { readonly upstream: UpstreamSummary 
             label="Latest errors"
             columns={ERROR_COLUMNS}
             rows={errors}
-            keyOf={(it) => `${it.timeMs} ${it.node} ${it.reason}`}
+            keyOf={(error) => `${error.timeMs} ${error.node} ${error.reason}`}
           />
         </Card>
       )}

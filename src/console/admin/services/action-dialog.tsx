@@ -36,26 +36,26 @@ export function ActionDialog({ service, action, method, row, onChange, onClose }
   const [response, setResponse] = useState<unknown>()
   const { label, confirm } = action
   const fields = remainingFields(action, method.input)
-  const fixed = fixedInput(action, row)
+  const predefinedInput = fixedInput(action, row)
   const showsResponse = action.figures !== undefined || action.rows !== undefined
   const invoke = (input: object, signal?: AbortSignal) =>
-    callService<AdminSpec>(service, method.name, { ...input, ...fixed }, signal)
+    callService<AdminSpec>(service, method.name, { ...input, ...predefinedInput }, signal)
   const submit = async (values: FormValues) => {
-    const entered = fields.map((field) => {
+    const entries = fields.map((field) => {
       const { name, kind } = field
       if (kind === 'boolean') return [name, values.isChecked(name)]
       return [name, enteredValue(field, values.text(name))]
     })
-    setResponse(await invoke(Object.fromEntries(entered)))
+    setResponse(await invoke(Object.fromEntries(entries)))
     onChange()
     if (showsResponse) return
     toast(`${label}: done.`)
     onClose()
   }
-  const subject = Object.values(fixed)
+  const subject = Object.values(predefinedInput)
     .filter((value) => typeof value === 'string' && value !== '')
     .join(', ')
-  const needsNoForm = method.readOnly && showsResponse && fields.every((it) => !it.isRequired)
+  const needsNoForm = method.readOnly && showsResponse && fields.every((field) => !field.isRequired)
   const renderContent = () => {
     if (needsNoForm) return <BrowsedAnswer view={action} load={invoke} />
     if (response !== undefined)

@@ -26,39 +26,19 @@ type Row = { readonly key: string; readonly value: unknown }
 /** Renders an admin method's response as figures and a table. */
 export function PanelAnswer({ label, view, answer, blueprint, actionsOf, onOpen }: AnswerProps) {
   const { figures = [], columns = [] } = view
-  const missing = view.missing === undefined ? [] : rowsAt(answer, view.missing).map(textOf)
-  const empty = missing.length > 0 ? 'Currently unavailable.' : (view.empty ?? 'Nothing yet.')
-  // The first sentence becomes the title of the empty state, and the rest its body.
-  const [, emptyTitle = empty, advice] = /^(.*?)\.(?:\s+(.*))?$/s.exec(empty) ?? []
-  const warnings =
-    blueprint === undefined ? rowsAt(answer, 'warnings').filter((it) => typeof it === 'string') : []
+  const silentNodes = view.missing === undefined ? [] : rowsAt(answer, view.missing).map(textOf)
+  const { empty = 'Nothing yet.' } = view
+  const emptyText = silentNodes.length > 0 ? 'Currently unavailable.' : empty
+  const allWarnings = rowsAt(answer, 'warnings').filter((warning) => typeof warning === 'string')
+  const warnings = blueprint === undefined ? allWarnings : []
   const allRows = view.rows === undefined ? [] : rowsAt(answer, view.rows)
   const values = allRows.filter((row) => blueprint === undefined || belongsTo(row, blueprint))
   const rows = values.map((value, index) => ({ key: `${index}`, value }))
-  const tableColumns = columns.map((column, index): Column<Row> => {
-    const isNumber =
-      column.format !== 'time' &&
-      values.some((row) => typeof valueAt(row, column.field) === 'number')
-    return {
-      title: column.label,
-      ...(isNumber && { kind: 'number' }),
-      cell: ({ value }) => {
-        const input = index === 0 && onOpen ? inputAt(value, 'opens') : undefined
-        if (input === undefined) return renderValue(value, column)
-        return (
-          <Button kind="link" onClick={() => onOpen?.(input)}>
-            {renderValue(value, column)}
-          </Button>
-        )
-      },
-      sortBy: ({ value }) => {
-        const found = valueAt(value, column.field)
-        return typeof found === 'number' ? found : textOf(found)
-      },
-    }
-  })
+  const tableColumns = columns.map((column, index) =>
+    toTableColumn(column, values, index === 0 ? onOpen : undefined),
+  )
   if (actionsOf)
-    tableColumns.push({ title: 'Actions', kind: 'actions', cell: (it) => actionsOf(it.value) })
+    tableColumns.push({ title: 'Actions', kind: 'actions', cell: (row) => actionsOf(row.value) })
   return (
     <>
       {blueprint === undefined && <PanelFigures figures={figures} answer={answer} />}
@@ -74,12 +54,45 @@ export function PanelAnswer({ label, view, answer, blueprint, actionsOf, onOpen 
           rows={rows}
           keyOf={({ key }) => key}
           isStacked
-          empty={<Empty title={emptyTitle}>{advice}</Empty>}
+          empty={<EmptyPanel text={emptyText} />}
         />
       )}
-      <SilentNodes nodes={missing} />
+      <SilentNodes nodes={silentNodes} />
     </>
   )
+}
+
+function toTableColumn(
+  column: PanelField,
+  values: readonly unknown[],
+  onOpen: AnswerProps['onOpen'],
+): Column<Row> {
+  const hasNumbers = values.some((row) => typeof valueAt(row, column.field) === 'number')
+  const isNumber = hasNumbers && column.format !== 'time'
+  return {
+    title: column.label,
+    ...(isNumber && { kind: 'number' }),
+    cell: ({ value }) => {
+      const content = renderValue(value, column)
+      const input = inputAt(value, 'opens')
+      if (onOpen === undefined || input === undefined) return content
+      return (
+        <Button kind="link" onClick={() => onOpen(input)}>
+          {content}
+        </Button>
+      )
+    },
+    sortBy: ({ value }) => {
+      const cellValue = valueAt(value, column.field)
+      return typeof cellValue === 'number' ? cellValue : textOf(cellValue)
+    },
+  }
+}
+
+/** Renders an empty state, with the text's first sentence as the title and the rest as the body. */
+function EmptyPanel({ text }: { readonly text: string }) {
+  const [, title = text, advice] = /^(.*?)\.(?:\s+(.*))?$/s.exec(text) ?? []
+  return <Empty title={title}>{advice}</Empty>
 }
 
 type FiguresProps = { readonly figures: readonly PanelField[]; readonly answer: unknown }
@@ -93,7 +106,10 @@ function PanelFigures({ figures, answer }: FiguresProps) {
     <>
       {others && (
         <Figures
-          figures={others.map((it) => ({ label: it.label, value: renderValue(answer, it) }))}
+          figures={others.map((figure) => ({
+            label: figure.label,
+            value: renderValue(answer, figure),
+          }))}
         />
       )}
       {codes.map(({ label, field }) => (

@@ -40,27 +40,37 @@ export function PanelCard({ service, panel, methods, blueprint }: PanelProps) {
     [service, panel.method],
     REGULARLY,
   )
-  const [chosen, setChosen] = useState<ChosenAction>()
-  const buttons = (offered: readonly PanelAction[], kind: ButtonProps['kind'], row?: unknown) =>
-    offered.map((action) => {
+  const [chosenAction, setChosenAction] = useState<ChosenAction>()
+  const renderButtons = (
+    panelActions: readonly PanelAction[],
+    kind: ButtonProps['kind'],
+    row?: unknown,
+  ) =>
+    panelActions.map((action) => {
       const method = methods.find(({ name }) => name === action.method)
+      if (method === undefined) return null
       return (
-        method && (
-          <Button key={action.label} kind={kind} onClick={() => setChosen({ action, method, row })}>
-            {action.label}
-          </Button>
-        )
+        <Button
+          key={action.label}
+          kind={kind}
+          onClick={() => setChosenAction({ action, method, row })}
+        >
+          {action.label}
+        </Button>
       )
     })
   return (
-    <Card title={title} actions={actions && blueprint === undefined && buttons(actions, 'plain')}>
+    <Card
+      title={title}
+      actions={actions && blueprint === undefined && renderButtons(actions, 'plain')}
+    >
       {description && <p class="faint">{description}</p>}
-      {chosen && (
+      {chosenAction && (
         <ActionDialog
-          {...chosen}
+          {...chosenAction}
           service={service}
           onChange={loading.reload}
-          onClose={() => setChosen(undefined)}
+          onClose={() => setChosenAction(undefined)}
         />
       )}
       <Loaded from={loading}>
@@ -70,7 +80,7 @@ export function PanelCard({ service, panel, methods, blueprint }: PanelProps) {
             view={panel}
             answer={response}
             blueprint={blueprint}
-            actionsOf={rowActions && ((row) => buttons(rowActions, 'quiet', row))}
+            actionsOf={rowActions && ((row) => renderButtons(rowActions, 'quiet', row))}
           />
         )}
       </Loaded>

@@ -5,11 +5,16 @@ import type { PanelAction } from '../../../slice/service/index.ts'
 
 /** Returns the value at a path such as `memory.usedBytes`, or undefined if there is none. */
 export function valueAt(value: unknown, path: string): unknown {
-  return path.split('.').reduce((found, name) => {
-    return typeof found === 'object' && found !== null
-      ? ownValue(found as Record<string, unknown>, name)
-      : undefined
-  }, value)
+  let current = value
+  for (const name of path.split('.')) {
+    if (!isObject(current)) return undefined
+    current = ownValue(current, name)
+  }
+  return current
+}
+
+function isObject(value: unknown): value is Record<string, unknown> {
+  return typeof value === 'object' && value !== null
 }
 
 export function rowsAt(response: unknown, path: string): readonly unknown[] {
@@ -20,7 +25,7 @@ export function rowsAt(response: unknown, path: string): readonly unknown[] {
 /** Returns the object at `path`, which a response offers as input for a follow-up call. */
 export function inputAt(value: unknown, path: string): object | undefined {
   const found = valueAt(value, path)
-  return typeof found === 'object' && found !== null ? found : undefined
+  return isObject(found) ? found : undefined
 }
 
 export function belongsTo(row: unknown, blueprint: string): boolean {
@@ -32,7 +37,7 @@ export function belongsTo(row: unknown, blueprint: string): boolean {
 
 export function textOf(value: unknown): string {
   if (Array.isArray(value)) return value.map(textOf).join(', ')
-  return typeof value === 'object' && value !== null ? JSON.stringify(value) : `${value ?? ''}`
+  return isObject(value) ? JSON.stringify(value) : `${value ?? ''}`
 }
 
 /** Replaces each `{field}` in the template with the row's value for that field. */
@@ -45,10 +50,10 @@ export function fillTemplate(template: string, row: unknown): string {
  * value that consists of a single `{field}` keeps that field's type.
  */
 export function fixedInput({ input = {} }: PanelAction, row: unknown): Record<string, unknown> {
-  const entries = Object.entries(input).map(([name, given]) => {
-    if (typeof given !== 'string') return [name, given]
-    const [, path] = /^\{([\w.]+)\}$/.exec(given) ?? []
-    return [name, path === undefined ? fillTemplate(given, row) : valueAt(row, path)]
+  const entries = Object.entries(input).map(([name, value]) => {
+    if (typeof value !== 'string') return [name, value]
+    const [, path] = /^\{([\w.]+)\}$/.exec(value) ?? []
+    return [name, path === undefined ? fillTemplate(value, row) : valueAt(row, path)]
   })
   return Object.fromEntries(entries)
 }
@@ -71,24 +76,30 @@ export function remainingFields({ input = {} }: PanelAction, schema: JsonSchema)
     ([name]) => !Object.hasOwn(input, name),
   )
   return remaining.map(([name, field]) => {
-    const words = name.replace(/(?<=[a-z])([A-Z])|[_-]/g, ' $1').toLowerCase()
     const kind = kindOf(field)
+    const defaultText =
+      kind === 'json' ? JSON.stringify(field['default']) : textOf(field['default'])
     return {
       name,
-      label: textOf(field['title']) || words.charAt(0).toUpperCase() + words.slice(1),
+      label: textOf(field['title']) || labelFromName(name),
       kind,
       choices: Array.isArray(field['enum']) ? field['enum'].map(textOf) : undefined,
       hint: textOf(field['description']) || undefined,
       isRequired: Array.isArray(required) && required.includes(name),
-      defaultText:
-        kind === 'json' ? (JSON.stringify(field['default']) ?? '') : textOf(field['default']),
+      defaultText: defaultText ?? '',
     }
   })
 }
 
+/** Converts a property name such as `maxAge`, `max_age` or `max-age` to the label `Max age`. */
+function labelFromName(name: string): string {
+  const words = name.replace(/(?<=[a-z])([A-Z])|[_-]/g, ' $1').toLowerCase()
+  return words.charAt(0).toUpperCase() + words.slice(1)
+}
+
 function kindOf(field: JsonSchema): InputField['kind'] {
-  const choices = Array.isArray(field['anyOf']) ? (field['anyOf'] as JsonSchema[]) : [field]
-  const types = choices.flatMap(({ type }) => type ?? 'string')
+  const variants = Array.isArray(field['anyOf']) ? (field['anyOf'] as JsonSchema[]) : [field]
+  const types = variants.flatMap(({ type }) => type ?? 'string')
   if (types.includes('string')) return 'text'
   if (types.includes('number') || types.includes('integer')) return 'number'
   if (types.includes('boolean')) return 'boolean'

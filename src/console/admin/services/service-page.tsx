@@ -15,8 +15,8 @@ import {
 } from './service-state.tsx'
 
 export function ServicePage({ params: { name } }: PageProps<'name'>) {
-  const listed = useServices()
-  const service = listed.value?.services.find((it) => it.name === name)
+  const listing = useServices()
+  const service = listing.value?.services.find((candidate) => candidate.name === name)
   return (
     <Page
       title={name}
@@ -30,9 +30,9 @@ export function ServicePage({ params: { name } }: PageProps<'name'>) {
           </>
         )
       }
-      actions={service && <UpgradeButton service={service} onChange={listed.reload} />}
+      actions={service && <UpgradeButton service={service} onChange={listing.reload} />}
     >
-      <Loaded from={listed}>
+      <Loaded from={listing}>
         {() =>
           service === undefined ? (
             <Empty title={`The service ${name} is not installed`}>
@@ -67,7 +67,7 @@ function NotRunning({ name }: { readonly name: string }) {
 }
 
 function Panels({ service: { name, version, isInside } }: { readonly service: Service }) {
-  const panels = useLoad((signal) => loadPanels(name, signal), [name, version])
+  const loading = useLoad((signal) => loadPanels(name, signal), [name, version])
   const emptyState = isInside ? (
     <Empty title="This service runs inside each node's own process">
       Manage it under <Link href="/repositories">Repositories</Link>.
@@ -80,12 +80,12 @@ function Panels({ service: { name, version, isInside } }: { readonly service: Se
     </Empty>
   )
   return (
-    <Loaded from={panels}>
-      {(all) =>
-        all.length === 0 ? (
+    <Loaded from={loading}>
+      {(panels) =>
+        panels.length === 0 ? (
           <Card>{emptyState}</Card>
         ) : (
-          all.map((it) => <PanelCard key={it.panel.title} {...it} />)
+          panels.map((props) => <PanelCard key={props.panel.title} {...props} />)
         )
       }
     </Loaded>

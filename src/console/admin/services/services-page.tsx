@@ -17,23 +17,23 @@ import {
 } from './service-state.tsx'
 
 export function ServicesPage() {
-  const listed = useServices()
+  const listing = useServices()
   const install = useAction(async (name: string) => {
     await call<typeof installService>('POST', '/services', { body: { name } })
     toast(`Installed ${name}. It starts when a blueprint requires it.`)
-    listed.reload()
+    listing.reload()
   })
   const actions: Column<Service> = {
     title: 'Actions',
     kind: 'actions',
-    cell: (service) => <UpgradeButton service={service} onChange={listed.reload} />,
+    cell: (service) => <UpgradeButton service={service} onChange={listing.reload} />,
   }
   return (
     <Page
       title="Services"
       description="Services that applications can use. A service runs on every node as long as a blueprint lists it under “requires”."
     >
-      <Loaded from={listed}>
+      <Loaded from={listing}>
         {({ services, installable = [] }) => (
           <>
             {services.map((service) => (

@@ -11,9 +11,9 @@ type History = SpaceReport['history']
 export function SpacePlots({ history }: { readonly history: History }) {
   const spanMs = (history.at(-1)?.timeMs ?? 0) - (history[0]?.timeMs ?? 0)
   if (spanMs < SPAN_MS_MIN) return <p class="faint">Charts appear after an hour of measurements.</p>
-  const complete = history.filter(({ bytesByKind }) => bytesByKind !== undefined)
+  const pointsWithKinds = history.filter(({ bytesByKind }) => bytesByKind !== undefined)
   const plots = [
-    { title: 'Content by type', points: complete, series: byKind(complete) },
+    { title: 'Content by type', points: pointsWithKinds, series: byKind(pointsWithKinds) },
     { title: 'Used disk space by node', points: history, series: byNode(history) },
   ]
   return (
@@ -45,9 +45,12 @@ function byKind(history: History): Series[] {
 }
 
 function byNode(history: History): Series[] {
-  const nodes = new Set(history.flatMap((it) => it.diskUsedBytes.map(({ node }) => node)))
+  const nodes = new Set(history.flatMap((point) => point.diskUsedBytes.map(({ node }) => node)))
   return [...nodes].sort(compareNames).map((label) => ({
     label,
-    values: history.map((it) => it.diskUsedBytes.find(({ node }) => node === label)?.bytes ?? null),
+    values: history.map(({ diskUsedBytes }) => {
+      const disk = diskUsedBytes.find(({ node }) => node === label)
+      return disk?.bytes ?? null
+    }),
   }))
 }

@@ -21,8 +21,8 @@ import { UsageBar } from '../components/usage-bar.tsx'
 
 export function ConsumerTable({ report: { consumers, total } }: { readonly report: SpaceReport }) {
   const columns: readonly Column<SpaceConsumer>[] = [
-    { title: 'Content', cell: (it) => <span class="breakable">{consumerName(it)}</span> },
-    { title: 'Type', isOptional: true, cell: (it) => it.repository && KIND_NAMES[it.kind] },
+    { title: 'Content', cell: (row) => <span class="breakable">{consumerName(row)}</span> },
+    { title: 'Type', isOptional: true, cell: (row) => row.repository && KIND_NAMES[row.kind] },
     {
       title: `Share of ${showBytes(total.bytes)}`,
       isOptional: true,
@@ -38,8 +38,8 @@ export function ConsumerTable({ report: { consumers, total } }: { readonly repor
         </>
       ),
     },
-    { title: 'Growth', kind: 'number', isOptional: true, cell: (it) => showGrowth(it.growth) },
-    { title: 'Remedy', kind: 'actions', cell: (it) => <ConsumerRemedy consumer={it} /> },
+    { title: 'Growth', kind: 'number', isOptional: true, cell: (row) => showGrowth(row.growth) },
+    { title: 'Remedy', kind: 'actions', cell: (row) => <ConsumerRemedy consumer={row} /> },
   ]
   const keyOf = ({ kind, repository }: SpaceConsumer) => `${kind} ${repository}`
   return <Table label="Content" columns={columns} rows={consumers} keyOf={keyOf} />
@@ -61,11 +61,11 @@ function ConsumerRemedy({ consumer }: { readonly consumer: SpaceConsumer }) {
   const { kind, repository = '', remedy } = consumer
   if (remedy === undefined) return null
   if (kind === 'removed') return <code class="breakable">{remedy}</code>
-  const settings = href`/repositories/${repository}`
+  const repositoryHref = href`/repositories/${repository}`
   const { text, target } = {
-    hosted: { text: 'Clean up', target: settings },
-    proxy: { text: 'Limit', target: settings },
-    cache: { text: 'Limit', target: settings },
+    hosted: { text: 'Clean up', target: repositoryHref },
+    proxy: { text: 'Limit', target: repositoryHref },
+    cache: { text: 'Limit', target: repositoryHref },
     stages: { text: 'Review', target: '/stages' },
     trash: { text: 'Purge', target: '/trash' },
   }[kind]
@@ -82,7 +82,7 @@ function RemedyLink(props: Readonly<Record<'text' | 'subject' | 'target', string
 
 export function DiskTable({ disks }: { readonly disks: readonly DiskForecast[] }) {
   return (
-    <Table label="Disks" columns={DISK_COLUMNS} rows={disks} keyOf={(it) => it.node} isStacked />
+    <Table label="Disks" columns={DISK_COLUMNS} rows={disks} keyOf={(row) => row.node} isStacked />
   )
 }
 
@@ -90,14 +90,16 @@ const DISK_COLUMNS: readonly Column<DiskForecast>[] = [
   { title: 'Node', cell: ({ node }) => <span class="breakable">{node}</span> },
   {
     title: 'Used',
-    cell: (it) => <UsageBar usedBytes={it.totalBytes - it.freeBytes} bytesMax={it.totalBytes} />,
+    cell: (row) => (
+      <UsageBar usedBytes={row.totalBytes - row.freeBytes} bytesMax={row.totalBytes} />
+    ),
   },
   { title: 'Growth', kind: 'number', cell: ({ growth }) => showGrowth(growth) },
   {
     title: 'Full',
     kind: 'number',
-    cell: (it) =>
-      isFullSoon(it) ? <Badge tone="warning">{showForecast(it)}</Badge> : showForecast(it),
+    cell: (row) =>
+      isFullSoon(row) ? <Badge tone="warning">{showForecast(row)}</Badge> : showForecast(row),
   },
 ]
 
@@ -121,12 +123,12 @@ const ARTIFACT_COLUMNS: readonly Column<LargeArtifact>[] = [
       </span>
     ),
   },
-  { title: 'Versions', kind: 'number', isOptional: true, cell: (it) => showNumber(it.versions) },
+  { title: 'Versions', kind: 'number', isOptional: true, cell: (row) => showNumber(row.versions) },
   { title: 'Size', kind: 'number', cell: ({ bytes }) => showBytes(bytes) },
   {
     title: 'Remedy',
     kind: 'actions',
-    cell: (it) => <RemedyLink text="Review" subject={it.name} target={deletionHref(it)} />,
+    cell: (row) => <RemedyLink text="Review" subject={row.name} target={deletionHref(row)} />,
   },
 ]
 

@@ -21,7 +21,7 @@ type ListedExemption = Exemption & { readonly hasEnded: boolean }
 /** Lists the versions that proxy repositories serve despite their advisories. */
 export function Exemptions() {
   const mayChange = useSession().may('administer')
-  const listed = useLoad(
+  const listing = useLoad(
     (signal) => callRepository<typeof listExemptions>('exemptions', {}, signal),
     [],
   )
@@ -33,7 +33,7 @@ export function Exemptions() {
         verb="Revoke"
         subject={`the exemption of ${component}`}
         onConfirm={() =>
-          callRepository<typeof unexemptVersion>('unexempt', { component }).then(listed.reload)
+          callRepository<typeof unexemptVersion>('unexempt', { component }).then(listing.reload)
         }
       >
         Without the exemption, repositories that reject vulnerable versions stop serving this
@@ -43,8 +43,9 @@ export function Exemptions() {
   }
   const exempt = async ({ text }: FormValues) => {
     const input = { components: [text('component')], reason: text('reason'), until: text('until') }
-    announceWarnings((await callRepository<typeof exemptVersions>('exempt', input)).warnings)
-    listed.reload()
+    const { warnings } = await callRepository<typeof exemptVersions>('exempt', input)
+    announceWarnings(warnings)
+    listing.reload()
   }
   const addButton = (
     <DialogButton
@@ -66,7 +67,7 @@ export function Exemptions() {
     </DialogButton>
   )
   return (
-    <Loaded from={listed}>
+    <Loaded from={listing}>
       {({ exemptions }) => (
         <Card title="Exemptions" actions={mayChange && addButton}>
           <Table

@@ -42,17 +42,18 @@ export function openFindings(checked: AdvisoryCheck): readonly LocatedFinding[] 
  * Returns the number of open findings for a tab's badge. Returns undefined instead of 0 if anything
  * could not be checked.
  */
-export function findingCount(all: readonly AdvisoryCheck[]): number | undefined {
-  const count = all.flatMap(openFindings).length
-  if (count === 0 && all.some(({ doubts }) => doubts.length > 0)) return undefined
+export function findingCount(checks: readonly AdvisoryCheck[]): number | undefined {
+  const count = checks.flatMap(openFindings).length
+  if (count === 0 && checks.some(({ doubts }) => doubts.length > 0)) return undefined
   return count
 }
 
-type FoundLibrary = VulnerableLibrary & { readonly findings: readonly LocatedFinding[] }
+type LibraryFindings = VulnerableLibrary & { readonly findings: readonly LocatedFinding[] }
 
 /** Groups the open findings by library, most severe first. */
-function librariesOf(checked: AdvisoryCheck): FoundLibrary[] {
-  return [...Map.groupBy(openFindings(checked), libraryKeyOf).values()].flatMap((findings) => {
+function groupByLibrary(checked: AdvisoryCheck): LibraryFindings[] {
+  const byLibrary = Map.groupBy(openFindings(checked), libraryKeyOf)
+  return [...byLibrary.values()].flatMap((findings) => {
     const [worst] = findings
     if (worst === undefined) return []
     const components = new Set(findings.map(({ component }) => component))
@@ -60,11 +61,12 @@ function librariesOf(checked: AdvisoryCheck): FoundLibrary[] {
     const upgrades =
       checked.upgrades?.filter(({ component }) => components.has(component)) ??
       findings.map(({ component, fixedIn }) => ({ component, to: fixedIn, unfixed: 0 }))
+    const advisoriesById = new Map(findings.map(({ advisory }) => [advisory.id, advisory]))
     return {
       library: libraryOf(worst.component),
       isProbable: worst.isProbable,
       severity: worst.advisory.severity,
-      advisories: [...new Map(findings.map(({ advisory }) => [advisory.id, advisory])).values()],
+      advisories: [...advisoriesById.values()],
       upgrades,
       findings,
     }
@@ -75,32 +77,31 @@ export function FindingsCard({ title, artifact, checked, onChange }: Props) {
   const mayDismiss = useSession().may('administer')
   const { components, doubts } = checked
   const dismissed = allFindings(checked).filter(({ dismissal }) => dismissal !== undefined)
-  const advisoriesColumn: Column<FoundLibrary> = {
+  const advisoriesColumn: Column<LibraryFindings> = {
     title: 'Advisories',
     sortBy: ({ advisories }) => advisories.length,
     cell: ({ advisories, findings }) => (
       <Advisories
         advisories={advisories}
         actionFor={({ id }) => {
-          const finding = mayDismiss && findings.find(({ advisory }) => advisory.id === id)
-          return (
-            finding && <DismissButton finding={finding} artifact={artifact} onChange={onChange} />
-          )
+          const finding = findings.find(({ advisory }) => advisory.id === id)
+          if (!mayDismiss || finding === undefined) return null
+          return <DismissButton finding={finding} artifact={artifact} onChange={onChange} />
         }}
       />
     ),
   }
-  const unchecked = doubts.slice(0, SHOWN_DOUBTS_MAX).map((doubt) => `Not checked: ${doubt}.`)
+  const uncheckedNotes = doubts.slice(0, SHOWN_DOUBTS_MAX).map((doubt) => `Not checked: ${doubt}.`)
   if (doubts.length > SHOWN_DOUBTS_MAX)
-    unchecked.push('See the Contents tab for everything else that was not checked.')
+    uncheckedNotes.push('See the Contents tab for everything else that was not checked.')
   return (
     <>
-      <Doubts doubts={unchecked} />
+      <Doubts doubts={uncheckedNotes} />
       <Card title={title}>
         <Table
           label={title}
           columns={[...LIBRARY_COLUMNS, advisoriesColumn, WHERE_COLUMN]}
-          rows={librariesOf(checked)}
+          rows={groupByLibrary(checked)}
           keyOf={({ library, isProbable }) => `${library} ${isProbable}`}
           empty={
             <Empty title={`No open findings in ${showCount(components, 'known component')}`} />
@@ -134,7 +135,9 @@ type NoticeProps = {
  */
 export function FindingsNotice({ checked, href }: NoticeProps) {
   if (checked === undefined) return null
-  const severe = openFindings(checked).filter((it) => isAtLeast(it.advisory.severity, 'high'))
+  const severe = openFindings(checked).filter((finding) =>
+    isAtLeast(finding.advisory.severity, 'high'),
+  )
   const hasUnreadContents = checked.worstGap === 'aborted' || checked.worstGap === 'unread'
   if (severe.length === 0 && !hasUnreadContents) return null
   return (
@@ -149,7 +152,7 @@ export function FindingsNotice({ checked, href }: NoticeProps) {
   )
 }
 
-const WHERE_COLUMN: Column<FoundLibrary> = {
+const WHERE_COLUMN: Column<LibraryFindings> = {
   title: 'Where',
   cell: ({ findings }) => (
     <span class="small anywhere">
@@ -189,7 +192,7 @@ function DismissButton({ finding, artifact, onChange }: DismissProps) {
       artifact: text('artifact'),
       reason: text('reason'),
       until: text('until'),
-      justification: JUSTIFICATIONS.find((it) => it === text('justification')),
+      justification: JUSTIFICATIONS.find((value) => value === text('justification')),
     }).then(({ warnings }) => {
       announceWarnings(warnings)
       onChange()

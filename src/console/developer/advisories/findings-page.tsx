@@ -34,9 +34,13 @@ const TABS = [
 
 export function FindingsPage({ params: { tab } }: PageProps<'tab'>) {
   const [loadCount, setLoadCount] = useState(0)
-  const current = TABS.find(({ id }) => id === tab)?.id ?? ''
+  const currentTab = TABS.find(({ id }) => id === tab)?.id ?? ''
   const tabs = TABS.map(({ id, label }) => {
-    return { label, href: id === '' ? '/findings' : `/findings/${id}`, isCurrent: id === current }
+    return {
+      label,
+      href: id === '' ? '/findings' : `/findings/${id}`,
+      isCurrent: id === currentTab,
+    }
   })
   return (
     <Page
@@ -45,24 +49,24 @@ export function FindingsPage({ params: { tab } }: PageProps<'tab'>) {
       actions={<LoadAdvisoriesButton onLoaded={() => setLoadCount(loadCount + 1)} />}
     >
       <TabLinks label="Findings" tabs={tabs} />
-      {(current === '' || current === 'running') && (
-        <Findings key={loadCount} running={current === 'running'} />
+      {(currentTab === '' || currentTab === 'running') && (
+        <Findings key={loadCount} running={currentTab === 'running'} />
       )}
-      {current === 'gaps' && <Gaps />}
-      {current === 'dismissed' && <Dismissals />}
-      {current === 'exempt' && <Exemptions />}
+      {currentTab === 'gaps' && <Gaps />}
+      {currentTab === 'dismissed' && <Dismissals />}
+      {currentTab === 'exempt' && <Exemptions />}
     </Page>
   )
 }
 
 function Findings({ running }: { readonly running: boolean }) {
-  const listed = useLoad(
+  const loading = useLoad(
     (signal) =>
       callRepository<typeof listFindings>('findings', { running, limit: FINDINGS_MAX }, signal),
     [running],
   )
   return (
-    <Loaded from={listed}>
+    <Loaded from={loading}>
       {({ doubts, advisories, ...listing }) =>
         advisories === undefined ? (
           <NoAdvisories />
@@ -87,7 +91,9 @@ function Libraries({ libraries, total }: ReturnType<typeof librariesIn>) {
           label="Findings"
           columns={[...LIBRARY_COLUMNS, ADVISORIES_COLUMN, AFFECTED_COLUMN]}
           rows={libraries}
-          keyOf={(it) => `${it.upgrades[0]?.component} ${it.advisories[0]?.id} ${it.isProbable}`}
+          keyOf={(row) =>
+            `${row.upgrades[0]?.component} ${row.advisories[0]?.id} ${row.isProbable}`
+          }
           empty={<Empty title="No open findings in the components that could be identified" />}
           isStacked
         />
@@ -108,14 +114,14 @@ const ADVISORIES_COLUMN: Column<ListedLibrary> = {
 const AFFECTED_COLUMN: Column<ListedLibrary> = {
   title: 'Affected',
   sortBy: ({ running, totalVersions }) => running.length + totalVersions,
-  cell: (listed) => (
+  cell: (library) => (
     <div class="small">
-      {listed.running.length > 0 && (
+      {library.running.length > 0 && (
         <div>
-          <Badge tone="info">running</Badge> {abbreviateList(listed.running)}
+          <Badge tone="info">running</Badge> {abbreviateList(library.running)}
         </div>
       )}
-      {describeHosted(listed)}
+      {describeHosted(library)}
     </div>
   ),
 }
@@ -124,7 +130,7 @@ type ListedDismissal = Dismissal & { readonly hasEnded: boolean }
 
 function Dismissals() {
   const mayChange = useSession().may('administer')
-  const listed = useLoad(
+  const loading = useLoad(
     (signal) => callRepository<typeof listDismissals>('dismissals', {}, signal),
     [],
   )
@@ -137,7 +143,7 @@ function Dismissals() {
         subject={`the dismissal of ${advisory} for ${artifact}`}
         onConfirm={() =>
           callRepository<typeof undismissFinding>('undismiss', { advisory, artifact }).then(
-            listed.reload,
+            loading.reload,
           )
         }
       >
@@ -147,7 +153,7 @@ function Dismissals() {
     ),
   }
   return (
-    <Loaded from={listed}>
+    <Loaded from={loading}>
       {({ dismissals }) => (
         <Card>
           <Table

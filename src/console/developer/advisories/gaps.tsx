@@ -18,12 +18,12 @@ const VERSIONS_MAX = 500
 
 /** Lists the hosted versions that could be scanned only partly, most serious gaps first. */
 export function Gaps() {
-  const listed = useLoad(
+  const listing = useLoad(
     (signal) => callRepository<typeof listGaps>('gaps', { limit: VERSIONS_MAX }, signal),
     [],
   )
   return (
-    <Loaded from={listed}>
+    <Loaded from={listing}>
       {({ versions, coverage, isIndexing }) => (
         <>
           <p class="faint small">{describeAnalysed(coverage, isIndexing)}</p>
@@ -72,5 +72,8 @@ const COLUMNS: readonly Column<PartlyAnalysedVersion>[] = [
     },
   },
   { title: 'Repository', cell: ({ repository }) => repository },
-  { title: 'Details', cell: (it) => <span class="small anywhere">{describeWorstDoubt(it)}</span> },
+  {
+    title: 'Details',
+    cell: (row) => <span class="small anywhere">{describeWorstDoubt(row)}</span>,
+  },
 ]

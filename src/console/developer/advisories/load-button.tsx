@@ -40,8 +40,8 @@ export function LoadAdvisoriesButton({ onLoaded }: LoadProps) {
   return (
     <DialogButton text="Load advisories" title="Load advisories" submit="Load" onSubmit={load}>
       <SourceFields
-        onFile={(chosen) => {
-          file.current = chosen
+        onFile={(selectedFile) => {
+          file.current = selectedFile
         }}
       />
       <Checkbox

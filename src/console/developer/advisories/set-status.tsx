@@ -11,10 +11,11 @@ import { Time } from '../../components/time.tsx'
 export function AdvisorySetAge({ status }: { readonly status: AdvisorySetStatus }) {
   const { records, source, checkedMs, newestMs } = status
   const staleWarning = stalenessWarning(status, Date.now())
+  const newestDate = new Date(newestMs).toISOString().slice(0, 'YYYY-MM-DD'.length)
   const age = (
     <>
       {showCount(records, 'advisory', 'advisories')} from {source}, as of <Time ms={checkedMs} />.
-      The newest is dated {new Date(newestMs).toISOString().slice(0, 10)}. {staleWarning}
+      The newest is dated {newestDate}. {staleWarning}
     </>
   )
   if (staleWarning === undefined) return <p class="faint small anywhere">{age}</p>

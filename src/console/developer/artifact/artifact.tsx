@@ -65,14 +65,16 @@ function Details({ shown, onChange }: DetailsProps) {
     { id: 'findings', label: 'Findings', count: findings.count },
     { id: 'used-by', label: 'Used by', Content: Dependents },
   ]
-  const { id: current = '', Content = Overview } = tabs.find(({ id }) => id === selectedTab) ?? {}
+  const currentTab = tabs.find(({ id }) => id === selectedTab)
+  const currentId = currentTab?.id ?? ''
+  const Content = currentTab?.Content ?? Overview
   const pageHref = artifactHref(artifact, isOneVersion ? version.version : undefined)
   const links = tabs.map(({ id, label, count }) => {
     const query = queryOf({ tab: id || undefined, repository: repository || undefined })
     // For a proxied artifact, link to the library page, which also lists uncached versions.
     if (id === 'versions' && artifact.isProxied)
       return { label, href: artifactHref(artifact) + query, isCurrent: false }
-    return { label, count, href: pageHref + query, isCurrent: id === current }
+    return { label, count, href: pageHref + query, isCurrent: id === currentId }
   })
   const crumbs = browseCrumbs(artifact.groupId.split('.'), repository)
   if (isOneVersion)
@@ -96,12 +98,12 @@ function Details({ shown, onChange }: DetailsProps) {
           <strong>Blocked: builds cannot download this version.</strong> {version.blocked.reason}
         </Notice>
       )}
-      {current === '' && (
+      {currentId === '' && (
         <FindingsNotice checked={findings.checked} href={`${pageHref}?tab=findings`} />
       )}
       <TabLinks label="Artifact details" tabs={links} />
-      {current === 'findings' ? findings.content : <Content shown={shown} />}
-      {current === 'versions' && <ClaimCard name={shown.name} />}
+      {currentId === 'findings' ? findings.content : <Content shown={shown} />}
+      {currentId === 'versions' && <ClaimCard name={shown.name} />}
     </Page>
   )
 }
@@ -144,7 +146,7 @@ type NotFoundProps = {
 function NotFound({ id, version, onChange }: NotFoundProps) {
   const repository = useQueryParameter('repository')[0] || undefined
   const request = { ...id, version: version || undefined, repository, isDeploy: false }
-  const next =
+  const nextStepLink =
     version === '' ? (
       <Link class="button" href={href`/search?q=${id.artifactId}`}>
         Search for similar names
@@ -159,7 +161,7 @@ function NotFound({ id, version, onChange }: NotFoundProps) {
       <Card>
         <Empty
           title={`This ${version === '' ? 'artifact' : 'version'} was not found`}
-          action={next}
+          action={nextStepLink}
         />
       </Card>
       <WhyCard request={request} onChange={onChange}>

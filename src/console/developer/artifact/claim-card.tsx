@@ -22,8 +22,10 @@ export function ClaimCard({ name }: { readonly name: string }) {
   const claims = value?.claims ?? []
   const claim = claims.find(({ isClaimed }) => isClaimed)
   if (claim === undefined) return null
-  const shared = [...new Set(claims.flatMap(({ sharedWith }) => sharedWith))]
-  const proxies = repositories.filter((it) => it.type === 'proxy' && !shared.includes(it.name))
+  const sharedUpstreams = [...new Set(claims.flatMap(({ sharedWith }) => sharedWith))]
+  const proxies = repositories.filter(
+    (repository) => repository.type === 'proxy' && !sharedUpstreams.includes(repository.name),
+  )
   const share = ({ text }: FormValues) =>
     callRepository<typeof shareClaim>('share-claim', {
       target: name,
@@ -48,7 +50,7 @@ export function ClaimCard({ name }: { readonly name: string }) {
       <Select
         name="upstream"
         label="Proxy repository"
-        options={proxies.map((it) => it.name)}
+        options={proxies.map((proxy) => proxy.name)}
         value={claim.hides[0]}
       />
     </DialogButton>
@@ -58,8 +60,8 @@ export function ClaimCard({ name }: { readonly name: string }) {
       <p>
         {claim.target} is claimed because it was deployed to this server. By default, Aether does
         not fetch claimed artifacts from upstreams.{' '}
-        {shared.length > 0
-          ? `Downloads from ${shared.join(', ')} are allowed.`
+        {sharedUpstreams.length > 0
+          ? `Downloads from ${sharedUpstreams.join(', ')} are allowed.`
           : 'If this is a third-party library, an administrator can also allow downloads from an upstream.'}
       </p>
       {mayShare &&

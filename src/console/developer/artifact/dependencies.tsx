@@ -14,6 +14,9 @@ import type { ShownArtifact } from './shown-artifact.ts'
 
 type Props = { readonly shown: ShownArtifact }
 
+/** Number of dependents requested at a time, including the dependents that are filtered out. */
+const DEPENDENTS_PAGE_SIZE = 500
+
 export function Dependencies({ shown: { pom, version } }: Props) {
   const emptyState = (
     <Empty
@@ -28,7 +31,7 @@ export function Dependencies({ shown: { pom, version } }: Props) {
           label="Dependencies"
           columns={DEPENDENCY_COLUMNS}
           rows={pom.dependencies}
-          keyOf={(it) => [it.groupId, it.artifactId, it.classifier, it.type].join(':')}
+          keyOf={(row) => [row.groupId, row.artifactId, row.classifier, row.type].join(':')}
           empty={emptyState}
         />
       </Card>
@@ -37,7 +40,7 @@ export function Dependencies({ shown: { pom, version } }: Props) {
 }
 
 const DEPENDENCY_COLUMNS: readonly Column<Dependency>[] = [
-  { title: 'Artifact', cell: (it) => <Name artifact={it} isHere={it.isHere} /> },
+  { title: 'Artifact', cell: (row) => <Name artifact={row} isHere={row.isHere} /> },
   { title: 'Version', cell: ({ version }) => version ?? <span class="faint">unknown</span> },
   {
     title: 'Scope',
@@ -50,7 +53,7 @@ const DEPENDENCY_COLUMNS: readonly Column<Dependency>[] = [
 ]
 
 export function Dependents({ shown: { name, artifact, version, isOneVersion } }: Props) {
-  const selected = isOneVersion ? version.version : undefined
+  const selectedVersion = isOneVersion ? version.version : undefined
   return (
     <>
       {isOneVersion && (
@@ -60,8 +63,11 @@ export function Dependents({ shown: { name, artifact, version, isOneVersion } }:
           </Link>
         </p>
       )}
-      <Affected target={selected === undefined ? name : `${name}:${selected}`} isOthersOnly />
-      <BuildDependents artifact={name} version={selected} />
+      <Affected
+        target={selectedVersion === undefined ? name : `${name}:${selectedVersion}`}
+        isOthersOnly
+      />
+      <BuildDependents artifact={name} version={selectedVersion} />
     </>
   )
 }
@@ -79,7 +85,7 @@ function BuildDependents(input: {
     (after, signal) =>
       callRepository<typeof listDependents>(
         'dependents',
-        { artifact, version, after, limit: 500 },
+        { artifact, version, after, limit: DEPENDENTS_PAGE_SIZE },
         signal,
       ),
     [artifact, version],
@@ -94,7 +100,7 @@ function BuildDependents(input: {
               label="Needed only to build"
               columns={DEPENDENT_COLUMNS}
               rows={pages.flatMap(({ dependents }) => dependents).filter(isBuildOnly)}
-              keyOf={(it) => [it.repository, it.groupId, it.artifactId, it.scope].join(':')}
+              keyOf={(row) => [row.repository, row.groupId, row.artifactId, row.scope].join(':')}
               rowsMax={Infinity}
               empty={
                 <Empty title="No POM was found that uses this artifact as a parent, BOM or test dependency" />
@@ -109,7 +115,7 @@ function BuildDependents(input: {
 }
 
 const DEPENDENT_COLUMNS: readonly Column<Dependent>[] = [
-  { title: 'Artifact', cell: (it) => <Name artifact={it} isHere /> },
+  { title: 'Artifact', cell: (row) => <Name artifact={row} isHere /> },
   { title: 'Its version', cell: ({ version }) => version },
   { title: 'Requires', cell: ({ requires }) => requires ?? <span class="faint">unknown</span> },
   { title: 'Scope', isOptional: true, cell: ({ scope }) => <span class="faint">{scope}</span> },

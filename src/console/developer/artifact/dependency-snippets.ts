@@ -79,12 +79,12 @@ function jarSnippets(dependency: Coordinates): Snippet[] {
 
 function fileSnippets(dependency: Coordinates, { extension, classifier }: File): Snippet[] {
   const fields = { type: extension, ...(classifier && { classifier }) }
-  const notation = `${notationOf(dependency)}${classifier ? `:${classifier}` : ''}`
+  const classifierSuffix = classifier ? `:${classifier}` : ''
   // With `@extension`, Gradle omits transitive dependencies, which an Android library needs.
-  const suffix = extension === 'aar' ? '' : `@${extension}`
+  const extensionSuffix = extension === 'aar' ? '' : `@${extension}`
   return [
     { label: TOOL_LABELS.maven, text: mavenElement('dependency', dependency, fields) },
-    ...gradleSnippets(notation + suffix),
+    ...gradleSnippets(notationOf(dependency) + classifierSuffix + extensionSuffix),
   ]
 }
 
@@ -153,6 +153,7 @@ function notationOf({ groupId, artifactId, version }: Coordinates): string {
 }
 
 function sbtModule({ groupId, artifactId, version }: Coordinates): string {
+  // With `%%`, sbt appends the Scala version, such as `_2.13` or `_3`, to the name.
   const scalaName = /^(.+)_(?:2\.1\d|3)$/.exec(artifactId)?.[1]
   const name =
     scalaName === undefined ? `% ${scalaString(artifactId)}` : `%% ${scalaString(scalaName)}`

@@ -14,17 +14,20 @@ export function Downloads({ artifact }: { readonly artifact: string }) {
   const usage = useLoad(
     async (signal) => {
       const { days } = await callRepository<typeof getUsage>('usage', { artifact }, signal)
-      // Fall back to POM downloads, since a POM-only artifact has no others.
+      // Fall back to POM downloads, since the POM is the only file of some artifacts.
       const hasFileDownloads = days.some(({ downloads }) => downloads > 0)
       const counts = new Map(
-        days.map((it) => [it.day, hasFileDownloads ? it.downloads : it.pomDownloads]),
+        days.map((usageDay) => [
+          usageDay.day,
+          hasFileDownloads ? usageDay.downloads : usageDay.pomDownloads,
+        ]),
       )
-      const shown = lastDays()
+      const dates = lastDays()
       return {
         label: hasFileDownloads ? 'Downloads' : 'POM downloads',
         // Use local midnight, so that each day keeps its date in every time zone.
-        timesMs: shown.map((day) => Date.parse(`${day}T00:00`)),
-        values: shown.map((day) => counts.get(day) ?? 0),
+        timesMs: dates.map((day) => Date.parse(`${day}T00:00`)),
+        values: dates.map((day) => counts.get(day) ?? 0),
       }
     },
     [artifact],

@@ -74,10 +74,12 @@ export function Files({ version }: { readonly version: VersionDetails }) {
   )
 }
 
+const SHOWN_CHECKSUM_DIGITS = 8
+
 function Checksum({ sum, label }: { readonly sum: string; readonly label: string }) {
   return (
     <span class="checksum">
-      <code title={sum}>{sum.slice(0, 8)}</code>
+      <code title={sum}>{sum.slice(0, SHOWN_CHECKSUM_DIGITS)}</code>
       <CopyButton text={sum} label={label} />
     </span>
   )

@@ -25,7 +25,7 @@ const NEWEST_VERSIONS = 5
 
 /**
  * Loads an artifact with `requestedVersion`. If that is empty, loads the latest version in
- * `repository`, or in all repositories if that is empty too.
+ * `repository`. If that is empty too or its lookup fails, loads the latest version overall.
  */
 export async function loadArtifact(
   name: string,
@@ -47,7 +47,8 @@ export async function loadArtifact(
     ])
     return inRepository.ok ? inRepository.value.latest : overall.latest
   }
-  const input = { artifact: name, version: requestedVersion || (await loadLatestVersion()) }
+  const shownVersion = requestedVersion || (await loadLatestVersion())
+  const input = { artifact: name, version: shownVersion }
   const [artifact, version, pom] = await Promise.all([
     loading,
     callRepository<typeof getVersion>('version', input, signal),
@@ -62,8 +63,9 @@ export async function loadArtifact(
  */
 export function checksOwnFilesOnly({ artifact, version }: ShownArtifact): true | undefined {
   // `artifact-repo` before 0.7.0 has no `isProxied`, and does not support `ownOnly`.
-  const isFetched = artifact.isProxied !== undefined && version.upstream !== undefined
-  return artifact.isProxied || isFetched || undefined
+  if (artifact.isProxied === undefined) return undefined
+  const isFetched = version.upstream !== undefined
+  return artifact.isProxied || isFetched ? true : undefined
 }
 
 /** Returns empty POM details with the error, so that the rest of the page can still be shown. */

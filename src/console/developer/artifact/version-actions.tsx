@@ -30,22 +30,21 @@ export function VersionActions({ shown, onChange }: ActionsProps) {
   const { groupId, artifactId } = version
   const hosted = repositories.filter(({ type }) => type === 'hosted').map(({ name }) => name)
   const sourceRepositories = hosted.filter((name) => version.repositories.includes(name))
-  const allowed = (action: 'deploy' | 'delete') => (repository: string) =>
+  const isAllowedTo = (action: 'deploy' | 'delete') => (repository: string) =>
     may(action, { repository, groupId, artifactId })
-  const deletable = version.repositories.filter(allowed('delete'))
+  const deletableRepositories = version.repositories.filter(isAllowedTo('delete'))
   const isFetched = repositories.some(
     ({ name, type }) => type === 'proxy' && shown.artifact.repositories.includes(name),
   )
   const targets = hosted
     .filter((name) => !sourceRepositories.includes(name))
-    .filter(allowed('deploy'))
+    .filter(isAllowedTo('deploy'))
   const isRelease = !version.version.endsWith('-SNAPSHOT')
+  const canPromote = isRelease && sourceRepositories.length > 0 && targets.length > 0
   return (
     <>
       {isFetched && maySomewhere('deploy') && <RefreshButton artifact={shown.name} />}
-      {isRelease && sourceRepositories.length > 0 && targets.length > 0 && (
-        <Button onClick={() => setPromoting(true)}>Promote</Button>
-      )}
+      {canPromote && <Button onClick={() => setPromoting(true)}>Promote</Button>}
       {isPromoting && (
         <PromoteDialog
           version={version}
@@ -55,7 +54,7 @@ export function VersionActions({ shown, onChange }: ActionsProps) {
           onClose={() => setPromoting(false)}
         />
       )}
-      <DeleteVersion shown={shown} repositories={deletable} onChange={onChange} />
+      <DeleteVersion shown={shown} repositories={deletableRepositories} onChange={onChange} />
     </>
   )
 }
@@ -73,7 +72,9 @@ function DeleteVersion({ shown, repositories, onChange }: DeleteProps) {
     else if (isVersionGone && isOneVersion) navigate(artifactHref(artifact))
     else onChange()
   }
-  const running = artifact.deployments.map((it) => `${it.name} (${it.version})`)
+  const running = artifact.deployments.map(
+    (deployment) => `${deployment.name} (${deployment.version})`,
+  )
   return (
     <DeleteButton
       title={version.artifactId}
