@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { parseSliceCoordinates } from '../../src/console/admin/applications/slice-coordinates.ts'
 import { timesOf, valuesOf } from '../../src/console/admin/cluster/request-series.ts'
 import { changesOf, formSettings } from '../../src/console/admin/repositories/settings.ts'
 import { belongsTo, fixedInput, valueAt } from '../../src/console/admin/services/panel-values.ts'
@@ -72,4 +73,16 @@ test('a row belongs to the blueprint that it names, or with which its name begin
     { blueprint: 'x', name: 'shop/a' },
   ]
   expect(rows.map((row) => belongsTo(row, 'shop'))).toEqual([true, true, false, false])
+})
+
+test.each([
+  'com.acme:shop:1.0',
+  'com.acme:shop:1.0:runner',
+  'com.acme:shop:1.0@war',
+  'com.acme:shop:1.0:exec@war',
+  'com.acme:shop:war:1.0',
+  'com.acme:shop:jar:runner:1.0',
+])('finds the version of the slice %s', (artifact) => {
+  const expected = { groupId: 'com.acme', artifactId: 'shop', version: '1.0' }
+  expect(parseSliceCoordinates(artifact)).toEqual(expected)
 })

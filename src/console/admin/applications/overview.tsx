@@ -12,6 +12,7 @@ import { StateBadge } from '../components/state-badge.tsx'
 import { RestartButton, ScaleButton } from './operation-buttons.tsx'
 import { CanaryButtons } from './rollout-buttons.tsx'
 import { NO_ROUTE, showRoute, showTarget } from './routes-card.tsx'
+import { parseSliceCoordinates } from './slice-coordinates.ts'
 import { AwaitedTask, TasksCard } from './tasks-card.tsx'
 
 type OverviewProps = { readonly status: BlueprintStatus; readonly onChange: () => void }
@@ -178,7 +179,7 @@ const SLICE_COLUMNS: readonly Column<SliceSummary>[] = [
 ]
 
 function ArtifactLink({ artifact }: { readonly artifact: string }) {
-  const [groupId = '', artifactId = '', version = ''] = artifact.split(':')
+  const { groupId, artifactId, version } = parseSliceCoordinates(artifact)
   return (
     <Link class="breakable" href={href`/artifacts/${groupId}/${artifactId}/${version}`}>
       {artifact}
@@ -215,7 +216,11 @@ const INSTANCE_COLUMNS: readonly Column<Instance>[] = [
     ),
   },
   { title: 'Node', sortBy: ({ node }) => node, cell: ({ node }) => node },
-  { title: 'Version', isOptional: true, cell: ({ artifact }) => artifact.split(':')[2] },
+  {
+    title: 'Version',
+    isOptional: true,
+    cell: ({ artifact }) => parseSliceCoordinates(artifact).version,
+  },
   { title: 'Started', isOptional: true, cell: (row) => <Time ms={row.startedMs || undefined} /> },
   {
     title: 'Restarts',
