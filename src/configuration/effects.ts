@@ -10,6 +10,11 @@ const PUBLIC = 'public'
 
 type NamedRepository = RepositoryEntry & { readonly name: string }
 
+/** Reports whether `limit` is lower than `previous`. A missing limit or 0 means unlimited. */
+function isLowerLimit(limit: number, previous: number | undefined): boolean {
+  return limit > 0 && limit < (previous || Infinity)
+}
+
 export class RepositoryEffects {
   readonly #plan: Plan
   readonly #before: readonly NamedRepository[]
@@ -21,17 +26,16 @@ export class RepositoryEffects {
     const { file, state, changes } = plan
     this.#plan = plan
     const removed = changes.filter(({ action }) => action === 'remove')
+    const isRemoved = (section: Change['section'], name: string) =>
+      removed.some((change) => change.section === section && change.name === name)
     const withoutRemoved = <T>(
       section: Change['section'],
       entries: Iterable<readonly [string, T]>,
-    ) =>
-      [...entries].filter(
-        ([key]) => !removed.some((it) => it.section === section && it.name === key),
-      )
+    ) => [...entries].filter(([name]) => !isRemoved(section, name))
     const after = new Map(
       withoutRemoved('repositories', [...state.repositories, ...file.repositories]),
     )
-    const joining = changes.filter((it) => this.#joinsPublic(it)).map(({ name }) => name)
+    const joining = changes.filter((change) => this.#joinsPublic(change)).map(({ name }) => name)
     const members = [...(after.get(PUBLIC)?.members ?? []), ...joining]
     after.set(PUBLIC, { type: 'group', members })
     this.#before = [...state.repositories].map(([name, entry]) => ({ name, ...entry }))
@@ -97,7 +101,7 @@ export class RepositoryEffects {
 
   #describeAnonymousAccess(): readonly string[] {
     const hasAnonymousGrant = this.#grants.some(
-      (it) => it.subject === 'anonymous' && !it.repository,
+      ({ subject, repository }) => subject === 'anonymous' && !repository,
     )
     return hasAnonymousGrant
       ? ['Permissions that anonymous users have on all repositories also apply to this repository.']
@@ -106,19 +110,19 @@ export class RepositoryEffects {
 
   #describeDeletions(name: string, settings: Readonly<Record<string, unknown>>): readonly string[] {
     const before = this.#plan.state.repositories.get(name)
-    const loweredLimit = (key: 'snapshotBuildsMax' | 'storageBytesMax') => {
-      const limit = Number(settings[key])
-      return limit > 0 && limit < (before?.[key] || Infinity) ? [limit] : []
+    const notes: string[] = []
+    const buildsMax = Number(settings['snapshotBuildsMax'])
+    if (isLowerLimit(buildsMax, before?.snapshotBuildsMax)) {
+      notes.push(
+        `The next deploy of a SNAPSHOT permanently deletes all but its newest ${buildsMax} builds.`,
+      )
     }
-    return [
-      ...loweredLimit('snapshotBuildsMax').map(
-        (limit) =>
-          `The next deploy of a SNAPSHOT permanently deletes all but its newest ${limit} builds.`,
-      ),
-      ...loweredLimit('storageBytesMax').map(
-        (limit) =>
-          `If the cache exceeds ${showBytes(limit)}, the least recently used files are permanently deleted.`,
-      ),
-    ]
+    const bytesMax = Number(settings['storageBytesMax'])
+    if (isLowerLimit(bytesMax, before?.storageBytesMax)) {
+      notes.push(
+        `If the cache exceeds ${showBytes(bytesMax)}, the least recently used files are permanently deleted.`,
+      )
+    }
+    return notes
   }
 }

@@ -62,20 +62,17 @@ export function planChanges(
   const prunable = (section: Section) => (prune ? prunableNames(section, desired, state) : [])
   const removals = (section: Section, kind: 'unblock' | 'distrust' | 'remove-webhook') =>
     prunable(section).map((name) => removal(section, name, { kind }))
-  const revocations = ({ ofAdmins }: { readonly ofAdmins: boolean }) =>
-    prunable('grants').flatMap((name) => {
-      const grant = state.grants.get(name) as Grant
-      const isAdminGrant = grant.action === 'administer'
-      return isAdminGrant === ofAdmins ? [removal('grants', name, { kind: 'revoke', grant })] : []
-    })
+  const revocations = prunable('grants').map((name) =>
+    removal('grants', name, { kind: 'revoke', grant: state.grants.get(name) as Grant }),
+  )
   const repositories = membersFirst(desired.repositories).flatMap((name) =>
     repositoryChanges(name, desired, state),
   )
-  const trust = trustChanges(desired, state, prune)
+  const trust = trustChanges(desired, state, { prune })
   const removed = new Set(prunable('repositories'))
   return [
     ...blockChanges(desired, state),
-    ...revocations({ ofAdmins: false }),
+    ...revocations.filter((change) => !revokesAdminGrant(change)),
     ...removals('trust', 'distrust'),
     ...removals('webhooks', 'remove-webhook'),
     ...trust.filter(({ calls }) => calls[0]?.kind === 'distrust'),
@@ -90,7 +87,7 @@ export function planChanges(
     ...removals('blocks', 'unblock'),
     ...repositories.filter(isCleanup),
     // Revoke admin grants last, because the user who applies the file may depend on one of them.
-    ...revocations({ ofAdmins: true }),
+    ...revocations.filter(revokesAdminGrant),
   ]
 }
 
@@ -106,6 +103,10 @@ export function prunableNames(
 
 export function isCleanup({ calls }: Change): boolean {
   return calls[0]?.kind === 'set-cleanup'
+}
+
+function revokesAdminGrant({ calls: [call] }: Change): boolean {
+  return call?.kind === 'revoke' && call.grant.action === 'administer'
 }
 
 function removal(section: Section, name: string, call: Call): Change {
@@ -124,13 +125,17 @@ function membersFirst(repositories: Configuration['repositories']): readonly str
   }
   const isGroup = (name: string) => repositories.get(name)?.type === 'group'
   const names = [...repositories.keys()]
-  for (const name of [...names.filter((each) => !isGroup(each)), ...names]) visit(name)
+  for (const name of names.filter((each) => !isGroup(each))) visit(name)
+  for (const name of names.filter(isGroup)) visit(name)
   return ordered
 }
 
 export const CLEANUP_SETTINGS = new Set<string>(
   ALL_SETTINGS.filter(({ field }) => field?.form === 'cleanup').map(({ name }) => name),
 )
+
+/** Placeholder for the old value of a secret, which the server does not return. */
+const STORED_SECRET = 'stored'
 
 function repositoryChanges(name: string, desired: Configuration, state: ServerState): Change[] {
   const after = desired.repositories.get(name) as RepositoryEntry
@@ -142,14 +147,14 @@ function repositoryChanges(name: string, desired: Configuration, state: ServerSt
     after.password !== undefined &&
     before.username === after.username &&
     URL.parse(before.url ?? '')?.origin === URL.parse(after.url ?? '')?.origin
-  const storedPassword = before?.password && 'stored'
+  const storedPassword = before?.password && STORED_SECRET
   const old = { ...before, password: keepsPassword ? after.password : storedPassword }
   const changes = changedFields(old, after)
   const cleanupSettings = Object.fromEntries(changes.filter(([key]) => CLEANUP_SETTINGS.has(key)))
   const otherSettings = Object.fromEntries(changes.filter(([key]) => !CLEANUP_SETTINGS.has(key)))
   const change = (kind: 'add-repository' | 'set-repository' | 'set-cleanup', settings: object) => {
     const action = kind === 'add-repository' ? 'add' : 'change'
-    const details = detailsOf(old, settings)
+    const details = describeFieldChanges(old, settings)
     const isOmittedFromPublic =
       desired.repositories.get('public')?.members?.includes(name) === false
     const skipsPublic = action === 'add' && after.type !== 'group' && isOmittedFromPublic
@@ -167,7 +172,7 @@ function blockChanges(desired: Configuration, state: ServerState): readonly Chan
     const before = state.blocks.get(name)
     if (before === reason) return []
     const action = before === undefined ? 'add' : 'change'
-    const details = detailsOf({ reason: before }, { reason })
+    const details = describeFieldChanges({ reason: before }, { reason })
     return [{ action, section: 'blocks', name, details, calls: [{ kind: 'block', reason }] }]
   })
 }
@@ -176,16 +181,19 @@ function blockChanges(desired: Configuration, state: ServerState): readonly Chan
  * Plans trust rule changes. A changed rule is removed, which also removes its grants. It is then
  * added again with the grants that should remain.
  */
-function trustChanges(desired: Configuration, state: ServerState, prune: boolean): Change[] {
+function trustChanges(
+  desired: Configuration,
+  state: ServerState,
+  { prune }: Pick<PlanOptions, 'prune'>,
+): Change[] {
   return [...desired.trust].flatMap(([name, rule]): Change[] => {
     const before = state.trust.get(name)
     const { name: _, ...fields } = Object.fromEntries(changedFields(before ?? {}, rule))
-    const details = detailsOf(before ?? {}, fields)
+    const details = describeFieldChanges(before ?? {}, fields)
     if (details.length === 0) return []
     const keptGrants = [...state.grants]
-      .filter(
-        ([key, { subject }]) => subject === `trust:${name}` && (!prune || desired.grants.has(key)),
-      )
+      .filter(([, { subject }]) => subject === `trust:${name}`)
+      .filter(([key]) => !prune || desired.grants.has(key))
       .map(([, grant]) => ({ kind: 'grant', grant }) as const)
     const calls = [{ kind: 'trust', rule } as const, ...keptGrants]
     if (before === undefined) return [{ action: 'add', section: 'trust', name, details, calls }]
@@ -217,9 +225,11 @@ function webhookChanges(
     const before = state.webhooks.get(name)
     const url = resolveSecret(webhook.url, variables)
     const digest = state.webhookDigests.get(name)
+    // A URL that cannot be compared counts as unchanged.
     const isSameUrl = url === undefined || digest === undefined || digest === hash('sha256', url)
-    const old = before === undefined ? {} : { ...before, url: isSameUrl ? webhook.url : 'stored' }
-    const details = detailsOf(old, Object.fromEntries(changedFields(old, webhook)))
+    const oldUrl = isSameUrl ? webhook.url : STORED_SECRET
+    const old = before === undefined ? {} : { ...before, url: oldUrl }
+    const details = describeFieldChanges(old, Object.fromEntries(changedFields(old, webhook)))
     if (details.length === 0) return []
     const add = { kind: 'add-webhook', webhook } as const
     const section = 'webhooks'
@@ -247,7 +257,7 @@ function changedFields(before: object, after: object): readonly [string, unknown
  */
 const VALUE_LENGTH_MAX = 200
 
-function detailsOf(before: object, changes: object): readonly string[] {
+function describeFieldChanges(before: object, changes: object): readonly string[] {
   const format = (value: unknown) => {
     const text = JSON.stringify(value)
     return text.length > VALUE_LENGTH_MAX ? `${text.slice(0, VALUE_LENGTH_MAX)}…` : text

@@ -52,6 +52,12 @@ const WebhookTable = z.strictObject({
   ...webhookFilters,
 })
 
+function tableHeaderOf(section: Section): string {
+  if (section === 'grants') return '[[grants]]'
+  if (section === 'blocks') return '[blocks]'
+  return `[${section}.<name>]`
+}
+
 const NAME_RULE = 'a name must consist of at most 63 lowercase letters, digits, - and _'
 const NO_PASSWORDS = `passwords are not allowed in this file: use an environment variable, such as "\${PASSWORD}"`
 const NO_PROXY_PASSWORDS =
@@ -77,8 +83,7 @@ export class ConfigurationFile implements Configuration {
         const hint = `valid sections are ${SECTIONS.join(', ')}${suggestion(key, SECTIONS)}`
         this.#addFault([key], `unknown section; ${hint}`)
       } else if (typeof value !== 'object' || Array.isArray(value) !== expectsArray) {
-        const header = { grants: '[[grants]]', blocks: '[blocks]' }[section as string]
-        this.#addFault([key], `must be written as ${header ?? `[${section}.<name>]`}`)
+        this.#addFault([key], `must be written as ${tableHeaderOf(section)}`)
       } else {
         for (const [name, entry] of Object.entries(value ?? {})) {
           this.#readEntry(section, name, entry, [key, name])
@@ -109,8 +114,10 @@ export class ConfigurationFile implements Configuration {
 
   /** Reports whether the value at `path` is resolved as a secret reference. */
   #isSecret([section, name, key]: Path): boolean {
-    const webhook = isSameName(String(section), 'webhooks') && this.webhooks.get(String(name))
-    if (webhook && isSameName(String(key), 'url')) return variableOf(webhook.url) !== undefined
+    if (isSameName(String(section), 'webhooks') && isSameName(String(key), 'url')) {
+      const webhook = this.webhooks.get(String(name))
+      return webhook !== undefined && variableOf(webhook.url) !== undefined
+    }
     return isSameName(String(section), 'repositories') && isSameName(String(key), 'password')
   }
 
@@ -137,8 +144,8 @@ export class ConfigurationFile implements Configuration {
   }
 
   #readRepository(name: string, entry: unknown, path: Path): void {
-    const given: RepositoryEntry | undefined = this.#read(RepositorySchema, entry, path)
-    if (given !== undefined) this.repositories.set(name, repositoryEntry(given))
+    const parsed: RepositoryEntry | undefined = this.#read(RepositorySchema, entry, path)
+    if (parsed !== undefined) this.repositories.set(name, repositoryEntry(parsed))
     for (const [key, value] of Object.entries(Object(entry))) {
       if (isSameName(key, 'password') && variableOf(String(value)) === undefined) {
         this.#addFault([...path, key], NO_PASSWORDS)
@@ -148,8 +155,8 @@ export class ConfigurationFile implements Configuration {
     }
   }
 
-  #readBlock(given: string, entry: unknown, path: Path): void {
-    const target = parseBlockTarget(given)
+  #readBlock(targetText: string, entry: unknown, path: Path): void {
+    const target = parseBlockTarget(targetText)
     const reason = z.safeParse(addBlock.input.shape.reason, entry)
     if (!target.ok) this.#addFault(path, target.error.detail)
     else if (!reason.success) {
@@ -176,13 +183,14 @@ export class ConfigurationFile implements Configuration {
   }
 
   #read<T>(schema: z.core.$ZodType<T>, entry: unknown, path: Path): T | undefined {
-    const read = readSettings(schema, entry)
-    if (read.issues === undefined) return read.value
-    for (const issue of read.issues) {
+    const result = readSettings(schema, entry)
+    if (result.issues === undefined) return result.value
+    for (const issue of result.issues) {
       // Redact the invalid value that the message quotes, because it may be a secret.
       const isPassword = /^password/i.test(String(issue.path?.[0]))
       const text = isPassword ? (issue.withoutValue ?? issue.message) : issue.message
-      const message = text.replace(/(:\/\/)[^/\s]*@/, '$1…@').replace(/^: /, '')
+      const withoutUrlCredentials = text.replace(/(:\/\/)[^/\s]*@/, '$1…@')
+      const message = withoutUrlCredentials.replace(/^: /, '')
       const subPath = (issue.path ?? []) as Path
       this.faults.push({ path: [...path, ...subPath], message: `${tableNameOf(path)}: ${message}` })
     }

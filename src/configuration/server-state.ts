@@ -21,7 +21,7 @@ export async function readServerState(server: Server): Promise<Result<ServerStat
   const listed = await callRepository(server, listRepositories, {})
   if (!listed.ok) return listed
   const { repositories } = listed.value
-  const [blocks, grants, trust, webhooks, tokens, filled] = await Promise.all([
+  const [blocks, grants, trust, webhooks, tokens, nonEmpty] = await Promise.all([
     callRepository(server, listBlocks, {}),
     callApi(server, listGrants),
     callApi(server, listTrustRules),
@@ -34,7 +34,7 @@ export async function readServerState(server: Server): Promise<Result<ServerStat
   if (!trust.ok) return trust
   if (!webhooks.ok) return webhooks
   if (!tokens.ok) return tokens
-  if (!filled.ok) return filled
+  if (!nonEmpty.ok) return nonEmpty
   const hooks = webhooks.value.webhooks
   return ok({
     repositories: new Map(repositories.map((each) => [each.name, entryOf(each)])),
@@ -49,7 +49,7 @@ export async function readServerState(server: Server): Promise<Result<ServerStat
     ),
     declared: namesOf(repositories.filter(({ isDeclared }) => isDeclared)),
     added: namesOf(repositories.filter(({ isAdded }) => isAdded)),
-    filled: filled.value,
+    filled: nonEmpty.value,
     tokens: namesOf(tokens.value.tokens),
     webhookDigests: new Map(hooks.map(({ name, urlSha256 }) => [name, urlSha256])),
   })
@@ -65,17 +65,20 @@ function entryOf(repository: Repository): RepositoryEntry {
   })
 }
 
+/** Matches a link to an entry in an HTML directory listing, but not the link to the parent. */
+const ENTRY_LINK = /<a href="[^.]/
+
 async function findNonEmptyRepositories(
   repositories: readonly Repository[],
   server: Server,
 ): Promise<Result<ReadonlySet<string>, Failure>> {
-  const filled = new Set<string>()
+  const names = new Set<string>()
   for (const { name } of repositories.filter(({ type }) => type === 'hosted')) {
     const listing = await server.read(server.urlOf(name, ''))
     if (!listing.ok) return listing
-    if (new TextDecoder().decode(listing.value).match(/<a href="[^.]/)) filled.add(name)
+    if (ENTRY_LINK.test(new TextDecoder().decode(listing.value))) names.add(name)
   }
-  return ok(filled)
+  return ok(names)
 }
 
 function namesOf(items: readonly { readonly name: string }[]): ReadonlySet<string> {

@@ -23,7 +23,8 @@ export function tablesOf(configuration: Configuration): object {
     webhooks: sortedTable(webhooks, fieldsOf),
     grants: grantTables([...grants.values()]),
   }
-  return Object.fromEntries(Object.entries(sections).filter(([, it]) => Object.keys(it).length > 0))
+  const nonEmpty = Object.entries(sections).filter(([, table]) => Object.keys(table).length > 0)
+  return Object.fromEntries(nonEmpty)
 }
 
 const SIZE_SETTINGS = ALL_SETTINGS.filter(({ type }) => type === 'size').map(
