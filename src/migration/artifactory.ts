@@ -28,17 +28,18 @@ export async function withArtifactorySettings(
   catalog: readonly CatalogItem[],
   remarks: string[],
 ): Promise<Result<readonly NamedEntry[], Failure>> {
-  const virtuals = catalog.flatMap(({ key, type, packageType }) =>
-    type === 'VIRTUAL' && isSupportedPackageType(packageType) ? (key ?? []) : [],
-  )
+  const virtuals = catalog
+    .filter(({ type, packageType }) => type === 'VIRTUAL' && isSupportedPackageType(packageType))
+    .flatMap(({ key }) => key ?? [])
   const descriptor = await server.get('api/system/configuration')
-  const settings = settingsInDescriptor(descriptor.ok ? descriptor.value.body : Buffer.alloc(0))
+  const settings = parseDescriptor(descriptor.ok ? descriptor.value.body : Buffer.alloc(0))
   for (const key of [...stores.map(({ name }) => name), ...virtuals]) {
     if (settings.has(key)) continue
     // Only the paid editions support this endpoint.
     const response = await server.get(`api/repositories/${encodeURIComponent(key)}`)
     if (!response.ok) return response
-    settings.set(key, z.safeParse(Settings, jsonIn(response.value.body)).data ?? {})
+    const parsed = z.safeParse(Settings, jsonIn(response.value.body))
+    settings.set(key, parsed.data ?? {})
   }
   // A virtual repository searches its local members first, regardless of their order in its list.
   const isLocal = (key: string) =>
@@ -100,7 +101,7 @@ function versionPolicyOf({
 /** Maximum size of the configuration descriptor. Enough for a thousand repositories. */
 const DESCRIPTOR_BYTES_MAX = 16 * 1_024 * 1_024
 
-function settingsInDescriptor(bytes: Uint8Array): Map<string, Settings> {
+function parseDescriptor(bytes: Uint8Array): Map<string, Settings> {
   const config = parseXml(bytes, { root: 'config', bytesMax: DESCRIPTOR_BYTES_MAX })
   const repositories = ['local', 'remote', 'virtual'].flatMap((kind) => {
     const [list] = childrenOf(config.ok ? config.value : undefined, `${kind}Repositories`)

@@ -33,8 +33,8 @@ export async function translateCatalog(
   const remarks = [NOT_MIGRATED_REMARK]
   const found = await discoverRepositories(server, target, remarks)
   if (!found.ok) return found
-  const { product, seen } = found.value
-  const migrated = withoutEmptyGroups(seen, ({ members = [] }) => members, remarks)
+  const { product, repositories } = found.value
+  const migrated = withoutEmptyGroups(repositories, ({ members = [] }) => members, remarks)
   const names = chooseNames(migrated, target, remarks)
   const entries = migrated.map(({ name, members, ...entry }): [string, RepositoryEntry] => {
     const targetName = names.get(name) ?? name
@@ -64,7 +64,7 @@ async function discoverRepositories(
   server: OtherServer,
   target: Target,
   remarks: string[],
-): Promise<Result<{ product: Product; seen: readonly NamedEntry[] }, Failure>> {
+): Promise<Result<{ product: Product; repositories: readonly NamedEntry[] }, Failure>> {
   let isDenied = false
   for (const { path, read } of CATALOGS) {
     const response = await server.get(path)
@@ -78,20 +78,24 @@ async function discoverRepositories(
       return { name, type: 'proxy', url: withoutLogin(url) }
     })
     if (stores.length === 0) continue
-    if (cataloged[0]?.details !== undefined) {
-      const seen = await withReposiliteMirrors(server, stores, target, remarks)
-      return ok({ product: 'Reposilite', seen })
+    const isReposilite = cataloged[0]?.details !== undefined
+    if (isReposilite) {
+      const repositories = await withReposiliteMirrors(server, stores, target, remarks)
+      return ok({ product: 'Reposilite', repositories })
     }
-    const seen = await withArtifactorySettings(server, stores, items, remarks)
-    return seen.ok ? ok({ product: 'Artifactory', seen: seen.value }) : seen
+    const repositories = await withArtifactorySettings(server, stores, items, remarks)
+    if (!repositories.ok) return repositories
+    return ok({ product: 'Artifactory', repositories: repositories.value })
   }
-  return err(await explainMissingCatalog(server, isDenied))
+  return err(isDenied ? explainDeniedCatalog(server) : await explainMissingCatalog(server))
 }
 
-async function explainMissingCatalog(server: OtherServer, isDenied: boolean): Promise<Failure> {
-  if (isDenied && server.user)
-    return refused(`${server.url} rejected the password of ${server.user}`)
-  if (isDenied) return refused(`${server.url} denied the request to list its repositories`, SIGN_IN)
+function explainDeniedCatalog({ url, user }: OtherServer): Failure {
+  if (user) return refused(`${url} rejected the password of ${user}`)
+  return refused(`${url} denied the request to list its repositories`, SIGN_IN)
+}
+
+async function explainMissingCatalog(server: OtherServer): Promise<Failure> {
   const message = `${server.url} is not Nexus 3, Artifactory or Reposilite`
   for (const path of ['nexus/service/rest/v1/status', 'artifactory/api/system/ping']) {
     const response = await server.get(path)

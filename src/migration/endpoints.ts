@@ -22,13 +22,14 @@ export function endpointsOf(
   isCopied: (name: string) => boolean,
 ): readonly Endpoint[] {
   const sourceNames = new Map([...names].map(([there, here]) => [here, there]))
-  const storesOf = (here: string, seen: Set<string>): readonly Store[] => {
+  const storesOf = (here: string, visited: Set<string>): readonly Store[] => {
     const entry = repositories.get(here)
     const there = sourceNames.get(here)
     if (entry === undefined || there === undefined) return []
-    if (seen.has(here) || !isCopied(here)) return []
-    seen.add(here)
-    if (entry.members !== undefined) return entry.members.flatMap((it) => storesOf(it, seen))
+    if (visited.has(here) || !isCopied(here)) return []
+    visited.add(here)
+    if (entry.members !== undefined)
+      return entry.members.flatMap((member) => storesOf(member, visited))
     return [{ there, here, isProxy: entry.type === 'proxy', holdings: inventory.of(there) }]
   }
   const members = new Set([...repositories.values()].flatMap((entry) => entry.members ?? []))

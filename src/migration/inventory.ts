@@ -39,7 +39,7 @@ export class Inventory {
   readonly #holdings = new Map<string, Holdings>()
   /** Paths with a hash below this are sampled, so a path is sampled in all repositories or none. */
   #sampleThreshold = 2 ** 32
-  #sampled = 0
+  #sampleSize = 0
 
   /**
    * Scans the source. `existing` maps source repository names to their names in Aether, for the
@@ -57,7 +57,8 @@ export class Inventory {
     const countDownload = async ({ repository: sourceName = '', path }: SourceFile) => {
       const repository = existing.get(sourceName)
       const found = repository === undefined ? undefined : await stored?.find({ repository, path })
-      if (!found?.ok || found.value.sha1 === undefined) inventory.downloads += 1
+      const isStored = found?.ok && found.value.sha1 !== undefined
+      if (!isStored) inventory.downloads += 1
     }
     for (const each of source.leftOut ?? []) inventory.#leaveOut(each)
     for await (const finding of source.findings()) {
@@ -92,12 +93,14 @@ export class Inventory {
     this.files += 1
     const holdings = this.of(repository)
     const layout = parseLayout(path)
+    // Each server generates its own metadata and archetype catalog, so the bytes differ.
+    const isGenerated = layout.kind === 'metadata' || isArchetypeCatalog(layout)
+    if (!isGenerated) this.#offerToSample(holdings, file)
     if (layout.kind === 'metadata') holdings.metadata.add(path)
-    // Each server generates its own archetype catalog, so the bytes differ.
-    else if (!isArchetypeCatalog(layout)) this.#offerToSample(holdings, file)
     if (layout.kind === 'artifact') {
       holdings.artifacts.add(layout.artifactDirectory)
-      holdings.examples[isSnapshot(layout.baseVersion) ? 'snapshot' : 'release'] ??= path
+      const versionKind = isSnapshot(layout.baseVersion) ? 'snapshot' : 'release'
+      holdings.examples[versionKind] ??= path
     }
     return true
   }
@@ -110,14 +113,14 @@ export class Inventory {
   #offerToSample({ sample }: Holdings, file: SourceFile): void {
     if (hashOf(file.path) >= this.#sampleThreshold) return
     sample.set(file.path, file)
-    this.#sampled += 1
-    if (this.#sampled <= SAMPLE_MAX) return
+    this.#sampleSize += 1
+    if (this.#sampleSize <= SAMPLE_MAX) return
     this.#sampleThreshold /= 2
     for (const each of this.#holdings.values()) {
       for (const path of each.sample.keys()) {
         if (hashOf(path) < this.#sampleThreshold) continue
         each.sample.delete(path)
-        this.#sampled -= 1
+        this.#sampleSize -= 1
       }
     }
   }

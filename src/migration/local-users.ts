@@ -15,6 +15,9 @@ import { plain } from '../client/plain.ts'
 import type { Server } from '../client/server.ts'
 import { describeGroups, remarksOnAddress } from '../safeguards/user-text.ts'
 
+/** Maximum length of a token name before a numeric suffix. A name has at most 63 characters. */
+const TOKEN_STEM_LENGTH_MAX = 60
+
 export type MigratedUser = { readonly name: string; readonly groups: readonly string[] }
 
 type UserChange = MigratedUser & { readonly action: 'add' | 'change' }
@@ -55,10 +58,13 @@ export async function planUsers(
       continue
     }
     record.set(user.name, user.groups.join('\n'))
-    if (before === undefined && current === undefined) changes.push({ action: 'add', ...user })
-    if (before === undefined || !current?.isLocal) continue
+    if (before === undefined) {
+      if (current === undefined) changes.push({ action: 'add', ...user })
+      continue
+    }
+    if (!current?.isLocal) continue
     const earlierGroups = before.split('\n')
-    const hasLostGroup = earlierGroups.some((it) => it !== '' && !user.groups.includes(it))
+    const hasLostGroup = earlierGroups.some((group) => group !== '' && !user.groups.includes(group))
     if (hasLostGroup) demoted.push(user.name)
     const groups = mergeGroups(earlierGroups, user.groups, current.groups)
     if (!isSameUser(current, { ...user, groups }))
@@ -75,8 +81,8 @@ export async function planUsers(
   const tokenRemarks = await remarksOnTokens(demoted, server)
   if (!tokenRemarks.ok) return tokenRemarks
   remarks.push(...tokenRemarks.value)
-  const lines = changes.map((it) =>
-    plain(`${it.action} user ${it.name}, ${describeGroups(it.groups)}`),
+  const lines = changes.map(({ action, name, groups }) =>
+    plain(`${action} user ${name}, ${describeGroups(groups)}`),
   )
   return ok({ changes, lines, remarks, record })
 }
@@ -105,7 +111,7 @@ async function remarksOnTokens(
 /** Returns the preferred token name for a user. It gets a numeric suffix if it is already taken. */
 export function tokenStemOf(userName: string): string {
   const valid = userName.toLowerCase().replace(/[^a-z0-9_-]/g, '-')
-  return valid.replace(/^[_-]+/, '').slice(0, 60) || 'user'
+  return valid.replace(/^[_-]+/, '').slice(0, TOKEN_STEM_LENGTH_MAX) || 'user'
 }
 
 /**
@@ -118,7 +124,7 @@ export async function bringUsers(
   { server, environment }: Caller,
 ): Promise<Result<readonly string[], Failure>> {
   const lines: string[] = []
-  let links = 0
+  let linkCount = 0
   let serverUrl = server.url
   for (const { action, name, groups } of changes) {
     if (action === 'change') {
@@ -143,10 +149,10 @@ export async function bringUsers(
       const next = `For a new link: aether user reset ${shellWord(name)}`
       return err({ ...fileFailure(linksPath, cause), next })
     }
-    links += 1
+    linkCount += 1
   }
-  const summary = `Added ${showCount(links, 'user')}. Send each user their password link from ${linksPath}, then delete that file. The links are valid for seven days.`
-  return ok(links === 0 ? lines : [...lines, summary, ...remarksOnAddress(serverUrl)])
+  const summary = `Added ${showCount(linkCount, 'user')}. Send each user their password link from ${linksPath}, then delete that file. The links are valid for seven days.`
+  return ok(linkCount === 0 ? lines : [...lines, summary, ...remarksOnAddress(serverUrl)])
 }
 
 /** Applies the source's group changes, from `before` to `now`, to the user's groups in Aether. */

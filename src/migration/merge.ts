@@ -12,7 +12,7 @@ export type MergedEntry = {
 /** Applies the changes from `base` to `theirs` onto `ours`. On a conflict, `ours` wins. */
 export function mergeEntry(base: Fields, theirs: Fields, ours: Fields): MergedEntry {
   const conflicts: string[] = []
-  const merged = (key: string) => {
+  const mergeField = (key: string) => {
     const before = base[key]
     const their = theirs[key]
     const our = ours[key]
@@ -25,19 +25,23 @@ export function mergeEntry(base: Fields, theirs: Fields, ours: Fields): MergedEn
     return our
   }
   const keys = new Set([...Object.keys(theirs), ...Object.keys(ours)])
-  const fields = [...keys].map((key) => [key, merged(key)])
-  return { entry: Object.fromEntries(fields.filter(([, it]) => it !== undefined)), conflicts }
+  const fields = [...keys].map((key) => [key, mergeField(key)])
+  const definedFields = fields.filter(([, value]) => value !== undefined)
+  return { entry: Object.fromEntries(definedFields), conflicts }
 }
 
 /**
  * Merges lists, applying both sides' additions and removals. Uses their order unless we reordered.
  */
 export function mergeList<T>(base: readonly T[], theirs: readonly T[], ours: readonly T[]): T[] {
-  const isKept = (item: T) => !base.includes(item) || (theirs.includes(item) && ours.includes(item))
-  const common = (list: readonly T[]) => list.filter((it) => base.includes(it) && ours.includes(it))
+  const isInBoth = (item: T) => theirs.includes(item) && ours.includes(item)
+  const isKept = (item: T) => !base.includes(item) || isInBoth(item)
+  const common = (list: readonly T[]) =>
+    list.filter((item) => base.includes(item) && ours.includes(item))
   const isReordered = !isSame(common(base), common(ours))
   const [first, second] = isReordered ? [ours, theirs] : [theirs, ours]
   const merged = first.filter(isKept)
+  // An item that only the second list has is inserted after all items that precede it there.
   let insertIndex = 0
   for (const item of second.filter(isKept)) {
     if (!merged.includes(item)) merged.splice(insertIndex, 0, item)
@@ -64,7 +68,8 @@ export function withExistingMembers(
   const kept = new Map<string, RepositoryEntry>()
   for (const [name, entry] of repositories) {
     const members = entry.members?.filter(exists)
-    if (members?.length !== 0) kept.set(name, members ? { ...entry, members } : entry)
+    if (members === undefined) kept.set(name, entry)
+    else if (members.length > 0) kept.set(name, { ...entry, members })
   }
   return kept.size === repositories.size ? kept : withExistingMembers(kept, existing)
 }

@@ -34,7 +34,7 @@ export class OtherServer {
       const next = 'Example: https://nexus.example.com. For a directory: aether import'
       return err(badUsage('the source server needs an http or https URL', next))
     }
-    if (url.username + url.password + url.search !== '') {
+    if (url.username || url.password || url.search) {
       return err(
         badUsage('the URL must be a plain address, without credentials or a query', SIGN_IN),
       )
@@ -42,9 +42,8 @@ export class OtherServer {
     // Drop the fragment of a URL from a browser, and the repository path of a URL from a POM.
     const root = url.origin + url.pathname.replace(/(?:\/repository\/.*|\/*)$/, '/')
     if (user === undefined) {
-      return ok(
-        new OtherServer(root, await netrcAuthorization(url.hostname, environment.env), environment),
-      )
+      const authorization = await netrcAuthorization(url.hostname, environment.env)
+      return ok(new OtherServer(root, authorization, environment))
     }
     const question = `Password for ${user} at ${url.host}: `
     const password = await promptSecret(question)

@@ -40,7 +40,7 @@ export async function updateRecord(
   after: MigrationRecord,
 ): Promise<Result<void, Failure>> {
   const requests: [string, string | null][][] = []
-  let length = 0
+  let requestLength = 0
   for (const key of new Set([...before.keys(), ...after.keys()])) {
     const value = after.get(key)
     if (value === before.get(key)) continue
@@ -49,13 +49,13 @@ export async function updateRecord(
     const hasRoom =
       current !== undefined &&
       current.length < MIGRATION_ENTRIES_MAX &&
-      length + entryLength <= REQUEST_LENGTH_MAX
+      requestLength + entryLength <= REQUEST_LENGTH_MAX
     if (!hasRoom) {
       requests.push([])
-      length = 0
+      requestLength = 0
     }
     requests.at(-1)?.push([key, value ?? null])
-    length += entryLength
+    requestLength += entryLength
   }
   for (const entries of requests) {
     const written = await callRepository(server, updateMigrationRecord, { source, entries })

@@ -55,12 +55,14 @@ function remarksOnRemoteMirrors(serverUrl: string, mirrors: Mirrors): string[] {
     const urls = references.filter((reference) => !mirrors.has(reference)).map(withoutLogin)
     return urls.length === 0 ? [] : `${name} mirrors ${urls.join(', ')}.`
   })
-  if (mirrors.size > 0 && mirrorLines.length === 0) return []
+  const areSettingsReadable = mirrors.size > 0
+  if (areSettingsReadable && mirrorLines.length === 0) return []
+  const introduction = areSettingsReadable
+    ? mirrorLines
+    : ["Listing Reposilite's mirrors requires a management token."]
   return [
     [
-      ...(mirrors.size > 0
-        ? mirrorLines
-        : ["Listing Reposilite's mirrors requires a management token."]),
+      ...introduction,
       'Add a proxy for each mirror: aether repo add <name> --url <its address>',
       'Files that Reposilite cached from a mirror are imported as if you had deployed them. Aether then treats the artifacts as yours, so builds cannot get other versions of those artifacts from upstreams.',
       `To avoid this, import those files as cached files. First add your own groupIds to the private_groups setting. Then run: aether import ${shellWord(serverUrl)} --as-cached`,

@@ -48,6 +48,18 @@ export function planAfter(input: RunInput, first: RunPlan, confirmed: Confirmabl
 
 const LOGIN_SETTINGS: ReadonlySet<string> = new Set(['username', 'bearer', 'header', 'password'])
 
+/** Length of the password digest in the record, which is used to detect a changed password. */
+const PASSWORD_DIGEST_BYTES = 16
+
+/** Replaces the entry's password with `reference`, if both are set. */
+function withPasswordReference<T extends Partial<RepositoryEntry>>(
+  entry: T,
+  reference: string | undefined,
+): T {
+  if (!entry.password || reference === undefined) return entry
+  return { ...entry, password: reference }
+}
+
 /**
  * Record values for grants. The migration may revoke a grant that it `added`, but not a grant that
  * it `found` on the server.
@@ -79,15 +91,15 @@ class RunPlanner {
     const repositories = withExistingMembers(new Map(merged), state.repositories)
     const file = {
       repositories,
-      grants: this.#grants(repositories),
-      blocks: this.#changed('blocks', wanted.blocks),
-      trust: this.#changed('trust', wanted.trust),
-      webhooks: this.#changed('webhooks', wanted.webhooks),
+      grants: this.#planGrants(repositories),
+      blocks: this.#recordChangedEntries('blocks', wanted.blocks),
+      trust: this.#recordChangedEntries('trust', wanted.trust),
+      webhooks: this.#recordChangedEntries('webhooks', wanted.webhooks),
     }
     const compared = { ...state, repositories: this.#compared }
     const changes = planChanges(file, compared, { prune: false, variables })
     // Revoke last, because the current user may be an administrator through one of these grants.
-    const all = [...changes, ...this.#revocations(repositories)]
+    const all = [...changes, ...this.#planRevocations(repositories)]
     return { file, state, changes: all, record: this.#record, remarks: this.#remarks }
   }
 
@@ -107,11 +119,14 @@ class RunPlanner {
     const theirs = this.#withLogin(name, allowed, lastMigrated)
     this.#record.set(key, JSON.stringify(theirs))
     if (current === undefined) return theirs
-    // The server does not know the password's variable name, so use theirs to avoid a false change.
-    const ours = { ...current, password: current.password && (theirs.password ?? current.password) }
-    const base = lastMigrated ?? this.#firstBase(theirs, ours)
-    const password = base.password && (theirs.password ?? base.password)
-    const { entry, conflicts } = mergeEntry({ ...base, password }, theirs, ours)
+    // The server does not know the password's variable name. Use the source's secret reference in
+    // all three versions, so that the merge finds no false change.
+    const ours = withPasswordReference(current, theirs.password)
+    const base = withPasswordReference(
+      lastMigrated ?? this.#firstBase(theirs, ours),
+      theirs.password,
+    )
+    const { entry, conflicts } = mergeEntry(base, theirs, ours)
     for (const setting of conflicts) {
       const value = JSON.stringify(theirs[setting as keyof RepositoryEntry]) ?? 'removed'
       this.#remarks.push(
@@ -171,8 +186,9 @@ class RunPlanner {
     const current = this.#input.state.repositories.get(name)
     const hasOwnPassword = Boolean(current?.passwordFile ?? current?.passwordVariable)
     const password = resolveSecret(wanted.password, this.#input.variables)
-    if (password === undefined || hasOwnPassword) {
-      if (!hasOwnPassword && current?.password === undefined) {
+    if (hasOwnPassword) return withSettingsOf(lastMigrated, wanted, LOGIN_SETTINGS)
+    if (password === undefined) {
+      if (current?.password === undefined) {
         this.#remarks.push(
           `${name}: no credentials are sent to the upstream yet. Set the environment variable ${variableOf(wanted.password)} to the password, and run the command again.`,
         )
@@ -180,7 +196,8 @@ class RunPlanner {
       return withSettingsOf(lastMigrated, wanted, LOGIN_SETTINGS)
     }
     const key = `passwords ${name}`
-    const digest = scryptSync(password, `${name} ${wanted.url}`, 16).toString('hex')
+    const salt = `${name} ${wanted.url}`
+    const digest = scryptSync(password, salt, PASSWORD_DIGEST_BYTES).toString('hex')
     if (current !== undefined && this.#record.get(key) !== digest) {
       this.#compared.set(name, { ...current, password: undefined })
     }
@@ -189,19 +206,19 @@ class RunPlanner {
   }
 
   /** Returns the grants to apply: new grants, and migrated grants that still exist in Aether. */
-  #grants(repositories: Configuration['repositories']): Configuration['grants'] {
+  #planGrants(repositories: Configuration['repositories']): Configuration['grants'] {
     const { wanted, state } = this.#input
     const grants = new Map<string, Grant>()
     for (const [name, grant] of wanted.grants) {
       const { repository } = grant
       const key = `grants ${name}`
-      const isHere = state.grants.has(name)
-      const exists =
+      const isGrantedHere = state.grants.has(name)
+      const repositoryExists =
         !repository || repositories.has(repository) || state.repositories.has(repository)
-      const wasRevokedHere = this.#record.has(key) && !isHere
-      if (!exists || wasRevokedHere) continue
+      const wasRevokedHere = this.#record.has(key) && !isGrantedHere
+      if (!repositoryExists || wasRevokedHere) continue
       grants.set(name, grant)
-      if (!this.#record.has(key)) this.#record.set(key, isHere ? FOUND : ADDED)
+      if (!this.#record.has(key)) this.#record.set(key, isGrantedHere ? FOUND : ADDED)
     }
     return grants
   }
@@ -210,23 +227,31 @@ class RunPlanner {
    * Returns the revocations for migrated grants that the source has dropped. A repository that is
    * only skipped in this run, such as an offline repository, keeps its grants.
    */
-  #revocations(repositories: Configuration['repositories']): readonly Change[] {
+  #planRevocations(repositories: Configuration['repositories']): readonly Change[] {
     const { wanted, state, record } = this.#input
     return [...record].flatMap(([key, origin]): Change[] => {
       const name = /^grants (.*)/s.exec(key)?.[1]
       if (name === undefined || wanted.grants.has(name)) return []
       const grant = origin === ADDED ? state.grants.get(name) : undefined
-      if (grant?.repository !== undefined && !repositories.has(grant.repository)) return []
-      if (grant && grant.action !== 'read' && this.#confirmed !== 'restrictions') return []
+      if (grant === undefined) {
+        this.#record.delete(key)
+        return []
+      }
+      const isRepositorySkipped =
+        grant.repository !== undefined && !repositories.has(grant.repository)
+      const needsConfirmation = grant.action !== 'read' && this.#confirmed !== 'restrictions'
+      if (isRepositorySkipped || needsConfirmation) return []
       this.#record.delete(key)
-      if (grant === undefined) return []
       const calls = [{ kind: 'revoke', grant }] as const
       return [{ action: 'remove', section: 'grants', name, details: [], calls }]
     })
   }
 
   /** Returns the section's entries that are new or edited since the last run, and records them. */
-  #changed<T>(section: string, entries: ReadonlyMap<string, T>): ReadonlyMap<string, T> {
+  #recordChangedEntries<T>(
+    section: string,
+    entries: ReadonlyMap<string, T>,
+  ): ReadonlyMap<string, T> {
     const changed = [...entries].filter(
       ([name, entry]) => this.#record.get(`${section} ${name}`) !== JSON.stringify(entry),
     )

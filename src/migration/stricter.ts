@@ -31,12 +31,12 @@ export function fittedToContent(translation: Translation, inventory: Inventory):
   for (const [there, here] of translation.names) {
     const entry = repositories.get(here)
     if (entry?.type !== 'hosted' || entry.versions === 'any' || !entry.versions) continue
-    const other = entry.versions === 'release' ? 'snapshot' : 'release'
-    const example = inventory.of(there).examples[other]
+    const rejectedKind = entry.versions === 'release' ? 'snapshot' : 'release'
+    const example = inventory.of(there).examples[rejectedKind]
     if (example === undefined) continue
     repositories.set(here, { ...entry, versions: 'any' })
     remarks.push(
-      `${here} accepts both releases and snapshots in Aether, because the source repository ${there} contains ${other} files, such as ${example}.\nTo restore its version policy after the copy: aether repo set ${shellWord(here)} --versions ${shellWord(entry.versions)}`,
+      `${here} accepts both releases and snapshots in Aether, because the source repository ${there} contains ${rejectedKind} files, such as ${example}.\nTo restore its version policy after the copy: aether repo set ${shellWord(here)} --versions ${shellWord(entry.versions)}`,
     )
   }
   return { ...translation, repositories, remarks }
@@ -55,7 +55,7 @@ export async function remarksOnClaims(
   const proxies = stores.filter(({ isProxy }) => isProxy)
   if (proxies.length === 0) return []
   const hostedArtifacts = new Set(
-    stores.flatMap((it) => (it.isProxy ? [] : [...it.holdings.artifacts])),
+    stores.filter(({ isProxy }) => !isProxy).flatMap(({ holdings }) => [...holdings.artifacts]),
   )
   const fetchedGroups = new Set(
     proxies.flatMap(({ holdings }) => [...holdings.artifacts].map(groupAt)),

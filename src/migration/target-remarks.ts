@@ -8,6 +8,9 @@ import type { Plan } from '../configuration/plan.ts'
 import { describePermission } from '../slice/index.ts'
 import { someLines } from './stricter.ts'
 
+/** The `source` values of the anonymous permissions that come from settings instead of grants. */
+const SETTING_SOURCES: readonly string[] = ['loopback', 'anonymous_read']
+
 /**
  * Warns about existing permissions in Aether that will cover the copied files, and about existing
  * files that the new permissions and rules will cover.
@@ -25,35 +28,34 @@ export async function remarksOnTarget(
     name === undefined || file.repositories.has(name)
   const roleCoversMigrated = ({ role, repositories }: ScopedRole) =>
     role !== 'admin' && (repositories?.some(coversMigrated) ?? true)
+  const existingGrants = [...state.grants]
+    .filter(([key]) => !file.grants.has(key))
+    .filter(([, { action, repository }]) => action !== 'administer' && coversMigrated(repository))
   const descriptions = [
     ...anonymous.value.permissions
-      .filter(({ source }) => !source.includes('grant'))
+      .filter(({ source }) => SETTING_SOURCES.includes(source))
       .map((each) => `anybody may ${describePermission(each)}, via ${each.source}`),
-    ...[...state.grants]
-      .filter(
-        ([key, it]) =>
-          !file.grants.has(key) && it.action !== 'administer' && coversMigrated(it.repository),
-      )
-      .map(([key, { subject }]) =>
-        subject.startsWith('token:')
-          ? `the token ${subject.slice('token:'.length)}`
-          : `the grant ${key}`,
-      ),
+    ...existingGrants.map(([key, { subject }]) =>
+      subject.startsWith('token:')
+        ? `the token ${subject.slice('token:'.length)}`
+        : `the grant ${key}`,
+    ),
     ...tokens.value.tokens.filter(roleCoversMigrated).map(({ name }) => `the token ${name}`),
     ...[...state.trust.values()]
       .filter(roleCoversMigrated)
       .map(({ name }) => `the trust rule ${name}`),
   ]
   const distinct = [...new Set(descriptions)]
-  const filled = [...state.filled].filter((name) => file.repositories.has(name))
-  const remarks = [
-    distinct.length > 0 &&
-      [
-        "This server's existing permissions also apply to the copied files:",
-        ...someLines(distinct),
-      ].join('\n'),
-    filled.length > 0 &&
-      `The new permissions and rules also apply to the existing files in: ${filled.join(', ')}.`,
-  ]
-  return ok(remarks.filter((each) => each !== false))
+  const nonEmptyTargets = [...state.filled].filter((name) => file.repositories.has(name))
+  const remarks: string[] = []
+  if (distinct.length > 0) {
+    const heading = "This server's existing permissions also apply to the copied files:"
+    remarks.push([heading, ...someLines(distinct)].join('\n'))
+  }
+  if (nonEmptyTargets.length > 0) {
+    remarks.push(
+      `The new permissions and rules also apply to the existing files in: ${nonEmptyTargets.join(', ')}.`,
+    )
+  }
+  return ok(remarks)
 }

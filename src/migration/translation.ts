@@ -27,8 +27,11 @@ export type Target = Pick<ServerState, 'repositories' | 'declared'>
 /** Reserved repository name. Nodes run the artifacts in this repository. */
 const RESERVED = 'infra'
 
-/** Maximum name length before a numeric suffix is added. A name has at most 63 characters. */
+/** Maximum name length before a numeric suffix is added. */
 const STEM_LENGTH_MAX = 60
+
+/** Maximum length of a repository name in Aether. */
+const NAME_LENGTH_MAX = 63
 
 /**
  * Chooses an Aether name for each source repository. Old URLs keep working if a name is only
@@ -52,9 +55,12 @@ export function chooseNames(
       repositoryNameFor(name)
         .replace(/[^a-z0-9_-]/g, '-')
         .replace(/^[_-]+/, '') || 'repository'
-    const isFree = (each: string) =>
-      !taken.has(each) && (target.repositories.get(each)?.type ?? type) === type
-    let chosen = valid.slice(0, STEM_LENGTH_MAX + 3)
+    const isFree = (candidate: string) => {
+      if (taken.has(candidate)) return false
+      const existing = target.repositories.get(candidate)
+      return existing === undefined || existing.type === type
+    }
+    let chosen = valid.slice(0, NAME_LENGTH_MAX)
     for (let n = 2; !isFree(chosen); n += 1) chosen = `${valid.slice(0, STEM_LENGTH_MAX)}-${n}`
     taken.add(chosen)
     names.set(name, chosen)

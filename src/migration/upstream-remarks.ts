@@ -14,8 +14,10 @@ import { type Endpoint, storesIn } from './endpoints.ts'
 type Repositories = Configuration['repositories']
 
 /**
- * A failed upstream request. A group skips an upstream without credentials during an `outage`. A
- * `denial` is a denied request, and an `error` is any other failure.
+ * A failed upstream request.
+ * - `outage`: the upstream is unavailable. A group skips it, unless it has credentials.
+ * - `denial`: the upstream denied the request.
+ * - `error`: any other failure.
  */
 type UpstreamFailure = { readonly kind: 'outage' | 'denial' | 'error'; readonly why: string }
 
@@ -42,18 +44,18 @@ export async function remarksOnUpstreams(
     const entry = repositories.get(here)
     if (entry?.type !== 'proxy' || entry.offline) return []
     const path = holdings.examples.release ?? holdings.examples.snapshot ?? NEUTRAL_PATH
-    const isKnown = existing.get(here)?.url === entry.url
-    const serverFailure = isKnown ? await failureOnServer(server, here, path) : undefined
-    if (isKnown && serverFailure === undefined) return []
+    const isOnServer = existing.get(here)?.url === entry.url
+    const serverFailure = isOnServer ? await probeFromServer(server, here, path) : undefined
+    if (isOnServer && serverFailure === undefined) return []
     // Probe locally too, because the server's error does not include the kind of failure.
-    const local = await localFailure(remotes, entry, path)
-    const why = serverFailure ?? local?.why
+    const localFailure = await probeLocally(remotes, entry, path)
+    const why = serverFailure ?? localFailure?.why
     if (why === undefined) return []
     const affected = endpoints.filter(({ stores }) => stores.some((store) => store.here === here))
     const groups = affected.map((endpoint) => endpoint.here).join(', ')
     return [
-      `Requests to the upstream of ${here} fail (${why}). ${consequenceOf(local?.kind, entry, groups)}`,
-      ...(local?.kind === 'denial' ? remediesForDenial(here) : []),
+      `Requests to the upstream of ${here} fail (${why}). ${consequenceOf(localFailure?.kind, entry, groups)}`,
+      ...(localFailure?.kind === 'denial' ? remediesForDenial(here) : []),
       `If the upstream is permanently gone, serve only the cached files: aether repo set ${shellWord(here)} --offline`,
     ].join('\n')
   })
@@ -88,14 +90,14 @@ function remediesForDenial(proxy: string): readonly string[] {
   ]
 }
 
-async function failureOnServer(server: Server, repository: string, path: string) {
+async function probeFromServer(server: Server, repository: string, path: string) {
   const response = await callRepository(server, getUpstreamChecksum, { repository, path })
   if (response.ok) return undefined
   return response.error.problem?.detail.replace(/\.$/, '') ?? response.error.message
 }
 
 /** Probes the upstream from this machine, without credentials, which may be unavailable here. */
-async function localFailure(
+async function probeLocally(
   remotes: HttpRemotes,
   entry: RepositoryEntry,
   path: string,

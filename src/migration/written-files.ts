@@ -65,26 +65,41 @@ async function writeUnlessEdited(
   path: string,
   body: string,
   cwd: string,
-  copy?: string,
+  copyPath?: string,
 ): Promise<Result<string, Failure>> {
-  const stamped = (text: string) =>
-    `# Written by aether migrate, which leaves it alone once you edit it (${hash('sha256', text).slice(0, 8)}).\n${text}`
   try {
-    const old = await readFile(resolve(cwd, path), 'utf8').catch((error) =>
-      error.code === 'ENOENT' ? undefined : Promise.reject(error),
-    )
-    const withoutFirstLine = (text: string) => text.slice(text.indexOf('\n') + 1)
-    const isEdited = old !== undefined && old !== stamped(withoutFirstLine(old))
-    if (isEdited) {
-      const effect = copy
+    const old = await readFile(resolve(cwd, path), 'utf8').catch((error) => {
+      if (error.code === 'ENOENT') return undefined
+      throw error
+    })
+    if (old !== undefined && isEdited(old)) {
+      const effect = copyPath
         ? "Your edits are applied on top of the source server's current configuration."
         : ''
       return ok(`${path} was modified locally and was not overwritten. ${effect}`.trim())
     }
-    await writeFile(resolve(cwd, path), stamped(body), { flush: true })
-    if (copy) await writeFile(resolve(cwd, copy), `${ORIGINAL_HEADER}\n${body}`, { flush: true })
+    await writeFile(resolve(cwd, path), withChecksumLine(body), { flush: true })
+    if (copyPath)
+      await writeFile(resolve(cwd, copyPath), `${ORIGINAL_HEADER}\n${body}`, { flush: true })
     return ok(`Wrote ${path}.`)
   } catch (error) {
     return err(fileFailure(path, error))
   }
+}
+
+/** Number of hex digits in a file's checksum. It only has to detect edits, not forgery. */
+const CHECKSUM_LENGTH = 8
+
+/**
+ * Prepends the checksum line. The whole line is part of the file format: with any other text, the
+ * files of earlier runs would count as edited.
+ */
+function withChecksumLine(body: string): string {
+  const checksum = hash('sha256', body).slice(0, CHECKSUM_LENGTH)
+  return `# Written by aether migrate, which leaves it alone once you edit it (${checksum}).\n${body}`
+}
+
+function isEdited(content: string): boolean {
+  const body = content.slice(content.indexOf('\n') + 1)
+  return content !== withChecksumLine(body)
 }

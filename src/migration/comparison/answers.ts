@@ -25,6 +25,12 @@ import { type ComparisonPaths, comparisonPathsFor, repositoriesToQuery } from '.
 /** Maximum differences listed in the JSON output. Further differences are only counted. */
 const LISTED_MAX = 1_000
 
+/**
+ * Maximum concurrent comparisons of metadata or files. It exceeds the source server's request limit,
+ * because each comparison also waits for Aether.
+ */
+const COMPARISONS_MAX = 2 * REQUESTS_MAX
+
 export type ResponseDifference = {
   readonly repository: string
   readonly path: string
@@ -82,7 +88,7 @@ export class AnswerComparison {
         ),
         ({ path }) => path,
       )
-    await concurrently(byPath('metadata'), 2 * REQUESTS_MAX, async ([path, requests]) => {
+    await concurrently(byPath('metadata'), COMPARISONS_MAX, async ([path, requests]) => {
       // Groups can share members, so cache each member's metadata to read it only once.
       const documents = new Map<string, readonly Metadata[]>()
       for (const { endpoint } of requests) {
@@ -93,7 +99,7 @@ export class AnswerComparison {
     })
     await concurrently(
       [...byPath('files').values()].flat(),
-      2 * REQUESTS_MAX,
+      COMPARISONS_MAX,
       ({ endpoint, path }) =>
         this.#runComparison('files', endpoint, path, () => this.#compareFile(endpoint, path)),
     )
@@ -144,16 +150,15 @@ export class AnswerComparison {
   ) {
     const theirs: Metadata[] = []
     for (const name of repositoriesToQuery(endpoint, path)) {
-      const read = documents.get(name) ?? (await this.#fetchSourceMetadata(name, path))
-      documents.set(name, read)
-      theirs.push(...read)
+      const metadata = documents.get(name) ?? (await this.#fetchSourceMetadata(name, path))
+      documents.set(name, metadata)
+      theirs.push(...metadata)
     }
     if (theirs.length === 0) return
     const response = await this.#fetchFromAether(endpoint, path)
-    const ours = response.status === 200 ? parseMetadataHint(response.body) : undefined
-    if (!ours?.ok && response.status !== 404)
-      return this.#reportErrorResponse(endpoint, path, response)
-    for (const difference of metadataDifferences(theirs, ours?.ok ? ours.value : NO_METADATA)) {
+    const ours = parseOwnMetadata(response)
+    if (ours === undefined) return this.#reportErrorResponse(endpoint, path, response)
+    for (const difference of metadataDifferences(theirs, ours)) {
       const { why, next } = await this.#describe(endpoint, path, difference)
       this.#report(endpoint.here, path, why, next)
     }
@@ -178,7 +183,9 @@ export class AnswerComparison {
     })
     const response = await this.#fetchFromAether(endpoint, `${path}.sha1`)
     if (response.status !== 200) return this.#reportErrorResponse(endpoint, path, response)
-    if (first === undefined || (await sha1Of(first.file)).sha1 === String(response.body)) return
+    if (first === undefined) return
+    const { sha1: sourceSha1 } = await sha1Of(first.file)
+    if (sourceSha1 === String(response.body)) return
     const why = `the file in Aether differs from the file in ${first.there} on the source server`
     this.#report(endpoint.here, path, why, whyCommand(endpoint, path))
   }
@@ -188,7 +195,7 @@ export class AnswerComparison {
     const requestPath = isMetadata ? path : `${path}.sha1`
     const options = { method: 'HEAD', isAnonymous: true } as const
     const source = await this.#parts.remote.ask(this.#sourceUrl(endpoint.there, path), options)
-    const anonymous = await this.#fetchFromAether(endpoint, requestPath, true)
+    const anonymous = await this.#fetchFromAether(endpoint, requestPath, { isAnonymous: true })
     const signedIn = await this.#fetchFromAether(endpoint, requestPath)
     const isServed = anonymous.status === 200
     const isPartial = isServed && !anonymous.body.equals(signedIn.body)
@@ -198,8 +205,8 @@ export class AnswerComparison {
     if (!allowsMore && !allowsLess) return
     if (signedIn.status !== 200 || this.#anonymousDifferences.has(endpoint.here)) return
     this.#anonymousDifferences.add(endpoint.here)
-    const got = isPartial ? 'different content than a signed-in user' : anonymous.status
-    const why = `an anonymous build gets ${source.status} from the source server, but Aether gives it ${got}`
+    const aetherResult = isPartial ? 'different content than a signed-in user' : anonymous.status
+    const why = `an anonymous build gets ${source.status} from the source server, but Aether gives it ${aetherResult}`
     const challenge = `aether repo set ${shellWord(endpoint.here)} --challenge-anonymous`
     const isGroup = endpoint.stores[0]?.here !== endpoint.here
     const next = isDenied && isGroup ? challenge : 'aether access check anonymous read'
@@ -212,7 +219,7 @@ export class AnswerComparison {
     const withVersion = (version = '') => `${artifact}:${version}`
     switch (difference.kind) {
       case 'lacks': {
-        const next = await this.#remedyFor(endpoint, artifactDirectory, difference.versions.at(-1))
+        const next = await this.#findRemedy(endpoint, artifactDirectory, difference.versions.at(-1))
         return { why: `it is missing ${abbreviateNames(difference.versions)}`, next }
       }
       case 'adds': {
@@ -237,27 +244,31 @@ export class AnswerComparison {
     }
   }
 
-  async #remedyFor(
+  async #findRemedy(
     { here: repository, stores }: Endpoint,
     directory: string,
     version = '',
   ): Promise<string> {
     const artifact = `${artifactAt(directory)}:${version}`
     const { server } = this.#parts.reads
-    const why = `aether why ${shellWord(artifact)} --repository ${shellWord(repository)}`
-    const source = await callRepository(server, explainArtifact, { artifact, repository })
-    if (!source.ok) return why
-    const { blocked, spared } = source.value
+    const fallback = `aether why ${shellWord(artifact)} --repository ${shellWord(repository)}`
+    const explanation = await callRepository(server, explainArtifact, { artifact, repository })
+    if (!explanation.ok) return fallback
+    const { blocked, spared } = explanation.value
     if (blocked) return `aether unblock ${shellWord(blocked.target)}`
     // Suggest only a proxy that has the artifact. Sharing it with any other upstream could leak an
     // internal name.
     const supplier = spared.find(({ repository }) =>
       stores.some((store) => store.here === repository && holdsArtifact(store, directory)),
     )
-    return supplier?.remedy ?? why
+    return supplier?.remedy ?? fallback
   }
 
-  #fetchFromAether({ here }: Endpoint, path: string, isAnonymous = false): Promise<OwnResponse> {
+  #fetchFromAether(
+    { here }: Endpoint,
+    path: string,
+    { isAnonymous = false } = {},
+  ): Promise<OwnResponse> {
     const { reads } = this.#parts
     return reads.get(reads.server.urlOf(here, path), isAnonymous)
   }
@@ -283,6 +294,14 @@ export class AnswerComparison {
 }
 
 const NO_METADATA: Metadata = { versions: [], snapshotVersions: [], plugins: [] }
+
+/** Parses Aether's metadata. A 404 counts as empty metadata. Returns undefined on other errors. */
+function parseOwnMetadata({ status, body }: OwnResponse): Metadata | undefined {
+  if (status === 404) return NO_METADATA
+  if (status !== 200) return undefined
+  const metadata = parseMetadataHint(body)
+  return metadata.ok ? metadata.value : undefined
+}
 
 function whyCommand({ here }: Endpoint, path: string): string {
   const layout = parseLayout(path)

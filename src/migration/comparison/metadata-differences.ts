@@ -31,8 +31,8 @@ export function metadataDifferences(
   }
   const prefixes = without(prefixesIn(theirs), prefixesIn([ours]))
   if (prefixes.length > 0) differences.push({ kind: 'lacks-plugins', prefixes })
-  const ourBuilds = buildsIn([ours])
-  for (const [file, there] of buildsIn(theirs)) {
+  const ourBuilds = newestBuildsByFile([ours])
+  for (const [file, there] of newestBuildsByFile(theirs)) {
     const here = ourBuilds.get(file) ?? 'none'
     if (here !== there) return [...differences, { kind: 'build', there, here }]
   }
@@ -53,7 +53,7 @@ function prefixesIn(documents: readonly Metadata[]): readonly string[] {
  * Returns the newest SNAPSHOT build, such as `20240102.030405-6`, for each `classifier.extension`.
  * The key `''` holds the newest build of the version as a whole.
  */
-function buildsIn(documents: readonly Metadata[]): ReadonlyMap<string, string> {
+function newestBuildsByFile(documents: readonly Metadata[]): ReadonlyMap<string, string> {
   const builds = new Map<string, string>()
   const keepNewest = (file: string, version: string) => {
     const build = /\d{8}\.\d{6}-\d+$/.exec(version)?.[0]

@@ -94,28 +94,30 @@ export class OwnReads {
   }
 
   /**
-   * Decides by the hosted metadata: a directory is a claimed artifact only if it lists versions.
+   * Determines the reach from the hosted repositories' metadata. A directory is a claimed artifact
+   * only if its metadata lists versions.
    */
   async #reachByMetadata(
     hosted: readonly string[],
     directory: string,
     path: string,
   ): Promise<Reach> {
-    const listPath = `${directory}/maven-metadata.xml`
+    const metadataPath = `${directory}/maven-metadata.xml`
     let reach: Reach = 'unknown'
     for (const name of hosted) {
-      const { status, body } = await this.get(this.server.urlOf(name, listPath))
+      const { status, body } = await this.get(this.server.urlOf(name, metadataPath))
       const metadata = status === 200 ? parseMetadataHint(body) : undefined
-      if (metadata?.ok && metadata.value.versions.length > 0) return 'safe'
-      if (metadata?.ok && path === listPath) reach = 'hosted'
+      if (!metadata?.ok) continue
+      if (metadata.value.versions.length > 0) return 'safe'
+      if (path === metadataPath) reach = 'hosted'
     }
     return reach
   }
 
   async #isStored(stores: readonly string[], path: string): Promise<boolean> {
-    const found = await Promise.all(
+    const lookups = await Promise.all(
       stores.map((repository) => this.#stored.find({ repository, path })),
     )
-    return found.some((each) => each.ok && each.value.sha1 !== undefined)
+    return lookups.some((lookup) => lookup.ok && lookup.value.sha1 !== undefined)
   }
 }

@@ -54,10 +54,12 @@ export function comparisonPathsFor(endpoint: Endpoint): ComparisonPaths {
   const files = [...new Set(stores.flatMap(({ holdings }) => [...holdings.sample.keys()]))]
   // A group searches its members in order, and stops at the first member that has the file.
   const isSafeToRequest = (path: string) => {
-    const first = stores.find((it) => it.isProxy || it.holdings.sample.has(path))
+    const first = stores.find((store) => store.isProxy || store.holdings.sample.has(path))
     return first?.holdings.sample.has(path) || isPublic(endpoint, path)
   }
-  const artifacts = files.filter((it) => parseLayout(it).kind === 'artifact' && isSafeToRequest(it))
+  const artifacts = files.filter(
+    (path) => parseLayout(path).kind === 'artifact' && isSafeToRequest(path),
+  )
   const publicMetadata = metadata.filter(
     (path) => repositoriesToQuery(endpoint, path)[0] === endpoint.there,
   )
@@ -71,9 +73,11 @@ export function comparisonPathsFor(endpoint: Endpoint): ComparisonPaths {
 /** Reports whether the store contributes to the metadata file at `path`. */
 function contributesTo(store: Store, path: string): boolean {
   if (store.holdings.metadata.has(path)) return true
-  return store.holdings.artifacts.has(path.slice(0, -METADATA_FILE.length - 1))
+  const directory = path.slice(0, -`/${METADATA_FILE}`.length)
+  return store.holdings.artifacts.has(directory)
 }
 
+/** Reports whether a proxy has cached the path's artifact, so that its name is not confidential. */
 function isPublic({ stores }: Endpoint, path: string): boolean {
   const { artifactDirectory } = parseLayout(path)
   return stores.some((store) => store.isProxy && holdsArtifact(store, artifactDirectory))

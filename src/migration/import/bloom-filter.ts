@@ -1,27 +1,52 @@
 import { hash } from 'node:crypto'
 
+/** Number of bits in the filter. */
+const BIT_COUNT = 2 ** 27
+
+/** Number of bits set per name: one for each 32-bit word of its SHA-256 digest. */
+const POSITIONS_PER_NAME = 8
+const WORD_BYTES = 4
+const BITS_PER_BYTE = 8
+
 /**
  * A probabilistic set of names with a fixed size of 16 MB. The false positive rate is below one in
  * a billion for a million names, and two in a thousand for ten million.
  */
 export class BloomFilter {
-  readonly #bits = new Uint8Array(2 ** 24)
+  readonly #bytes = new Uint8Array(BIT_COUNT / BITS_PER_BYTE)
 
   add(name: string): void {
-    for (const bit of bitsOf(name)) this.#bits[bit >> 3] = this.#byte(bit) | (1 << (bit & 7))
+    for (const position of hashToPositions(name)) {
+      const index = byteIndexOf(position)
+      this.#bytes[index] = this.#byteAt(index) | maskOf(position)
+    }
   }
 
   has(name: string): boolean {
-    return bitsOf(name).every((bit) => (this.#byte(bit) & (1 << (bit & 7))) !== 0)
+    return hashToPositions(name).every((position) => {
+      const byte = this.#byteAt(byteIndexOf(position))
+      return (byte & maskOf(position)) !== 0
+    })
   }
 
-  #byte(bit: number): number {
-    return this.#bits[bit >> 3] ?? 0
+  #byteAt(index: number): number {
+    return this.#bytes[index] ?? 0
   }
 }
 
-/** Hashes a name to eight bit positions of 27 bits each. */
-function bitsOf(name: string): readonly number[] {
+function byteIndexOf(position: number): number {
+  return Math.floor(position / BITS_PER_BYTE)
+}
+
+function maskOf(position: number): number {
+  return 1 << (position % BITS_PER_BYTE)
+}
+
+/** Hashes a name to its bit positions in the filter. */
+function hashToPositions(name: string): readonly number[] {
   const digest = hash('sha256', name, 'buffer')
-  return Array.from({ length: 8 }, (_, index) => digest.readUInt32LE(4 * index) >>> 5)
+  return Array.from({ length: POSITIONS_PER_NAME }, (_, index) => {
+    const word = digest.readUInt32LE(index * WORD_BYTES)
+    return word % BIT_COUNT
+  })
 }

@@ -56,7 +56,8 @@ export const NEXUS_FORMATS: readonly string[] = ['maven2', 'raw']
 /** Parses a Nexus catalog. Groups are skipped, because they store no files. */
 function readNexus(list: readonly CatalogItem[]): readonly CatalogRepository[] {
   return list.flatMap(({ name, type, format, attributes }) => {
-    if (name === undefined || !NEXUS_FORMATS.includes(format ?? '') || type === 'group') return []
+    const isSupported = NEXUS_FORMATS.includes(format ?? '')
+    if (name === undefined || !isSupported || type === 'group') return []
     const url = attributes?.proxy?.remoteUrl
     const origin = type === 'proxy' ? { remote: name, ...(url && { url }) } : 'deployed'
     return [

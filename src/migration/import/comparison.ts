@@ -40,20 +40,22 @@ export class Comparison {
     extraFiles: 0,
     extra: [],
   }
-  readonly #seen = new BloomFilter()
-  readonly #hosted = new Set<string>()
+  /** The source server's files and SNAPSHOT directories, as `repository/path`. */
+  readonly #expected = new BloomFilter()
+  readonly #hostedRepositories = new Set<string>()
 
   /** Records that the source server has a file that belongs in the hosted `repository`. */
   expect(repository: string, path: string): void {
-    this.#hosted.add(repository)
+    this.#hostedRepositories.add(repository)
     const layout = parseLayout(path)
     // Aether stores a file with a literal SNAPSHOT name as a timestamped build, so expect the whole
     // directory instead.
     const isRenamed = layout.kind === 'artifact' && layout.snapshot?.kind === 'literal'
-    this.#seen.add(`${repository}/${isRenamed ? layout.directory : path}`)
+    this.#expected.add(`${repository}/${isRenamed ? layout.directory : path}`)
   }
 
-  add(difference: Difference | undefined, isExcused: boolean): void {
+  /** Counts a compared file. `difference` is undefined if the file is the same on both servers. */
+  add(difference: Difference | undefined, { isExcused }: { readonly isExcused: boolean }): void {
     const { result } = this
     result.files += 1
     if (difference === undefined) return
@@ -69,7 +71,7 @@ export class Comparison {
    * Finds files that only Aether has, such as a version deleted at the source since an earlier run.
    */
   async findExtra(server: Server): Promise<Result<void, Failure>> {
-    for (const repository of this.#hosted) {
+    for (const repository of this.#hostedRepositories) {
       const query = new URLSearchParams({ repository })
       for (let hasMore = true; hasMore; ) {
         const response = await server.request('GET', `/service/rest/v1/assets?${query}`)
@@ -84,7 +86,8 @@ export class Comparison {
   }
 
   #recordIfExtra(name: string): void {
-    if (this.#seen.has(name) || this.#seen.has(name.slice(0, name.lastIndexOf('/')))) return
+    const directory = name.slice(0, name.lastIndexOf('/'))
+    if (this.#expected.has(name) || this.#expected.has(directory)) return
     this.result.extraFiles += 1
     if (this.result.extra.length < LISTED_MAX) this.result.extra.push(name)
   }

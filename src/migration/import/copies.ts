@@ -54,12 +54,13 @@ export class Copies {
   readonly #parts: CopiesParts
   readonly #checksums: UpstreamChecksums
   /** Proxy repository whose upstream has the POM, by `group:name` and then by version. */
-  readonly #sources = new Map<string, Map<string, Promise<string | undefined>>>()
-  readonly #published = new Map<string, string>()
+  readonly #proxyByVersion = new Map<string, Map<string, Promise<string | undefined>>>()
+  /** Proxy repository whose upstream has some version of the artifact, by `group:name`. */
+  readonly #proxyByArtifact = new Map<string, string>()
   /** Directory of each deployed artifact, by `group:name`. */
   readonly #deployed = new Map<string, string>()
   /** Directory of each artifact and groupId from which a duplicate was deleted, by claim target. */
-  readonly #moved = new Map<string, string>()
+  readonly #claimCandidates = new Map<string, string>()
   readonly #ownGroups = new Map<string, Promise<boolean>>()
 
   constructor(parts: CopiesParts) {
@@ -76,7 +77,7 @@ export class Copies {
     const target = this.#parts.targets.of(file)
     if ('missing' in target || target.origin !== undefined) return { file }
     const { asCached } = this.#parts
-    const remote = asCached ? await this.#sourceOf(coordinates) : undefined
+    const remote = asCached ? await this.#findProxy(coordinates) : undefined
     const sha1 = remote && (await this.#checksums.of(remote, file.path))
     // Ignore read errors here. The upload reports them.
     const local = sha1 ? await sha1Of(file).catch(() => undefined) : undefined
@@ -104,8 +105,8 @@ export class Copies {
     const layout = parseLayout(file.path)
     if (layout.kind === 'artifact') {
       const { coordinates, artifactDirectory } = layout
-      this.#moved.set(nameOf(coordinates), artifactDirectory)
-      this.#moved.set(coordinates.groupId, coordinates.groupId.replaceAll('.', '/'))
+      this.#claimCandidates.set(nameOf(coordinates), artifactDirectory)
+      this.#claimCandidates.set(coordinates.groupId, coordinates.groupId.replaceAll('.', '/'))
     }
     return server.request('DELETE', `/repository/${earlier.repository}/${encodePath(file.path)}`)
   }
@@ -113,11 +114,12 @@ export class Copies {
   /** Removes the claims created by deleted duplicates, wherever no deployed file remains. */
   async removeUnusedClaims(): Promise<Failure | undefined> {
     const { server, targets } = this.#parts
-    for (const [target, directory] of this.#moved) {
+    for (const [target, directory] of this.#claimCandidates) {
       const found = await Promise.all(
         targets.hosted().map((name) => server.stat(server.urlOf(name, `${directory}/`))),
       )
-      if (found.some((each) => !each.ok || each.value !== undefined)) continue
+      const isDirectoryGone = found.every((stat) => stat.ok && stat.value === undefined)
+      if (!isDirectoryGone) continue
       const removed = await callRepository(server, removeClaim, { target })
       // A 404 means that there is no claim, or that the server is too old to store claims.
       if (!removed.ok && removed.error.statusCode !== 404) return removed.error
@@ -133,30 +135,31 @@ export class Copies {
     const { stored, proxies, asCached } = this.#parts
     await concurrently(this.#deployed, LOOKUP_FILES_MAX, async ([artifact, directory]) => {
       const [holder] = (await stored?.holdersOf(directory, proxies)) ?? []
-      if (holder && !this.#published.has(artifact)) this.#published.set(artifact, holder)
+      if (holder && !this.#proxyByArtifact.has(artifact))
+        this.#proxyByArtifact.set(artifact, holder)
     })
     const deployed = [...this.#deployed.keys()].sort()
     const artifacts = deployed.flatMap((artifact) => {
-      const repository = this.#published.get(artifact)
+      const repository = this.#proxyByArtifact.get(artifact)
       return repository === undefined ? [] : [{ artifact, repository }]
     })
     const uncheckedProxies = asCached ? this.#checksums.unanswered : proxies
     const repositories = [...uncheckedProxies].sort()
-    const unknown =
-      repositories.length === 0 ? [] : deployed.filter((it) => !this.#published.has(it))
-    const groups = [...new Set(unknown.map((artifact) => artifact.replace(/:.*/, '')))]
+    const notFoundUpstream = deployed.filter((artifact) => !this.#proxyByArtifact.has(artifact))
+    const unverified = repositories.length === 0 ? [] : notFoundUpstream
+    const groups = [...new Set(unverified.map((artifact) => artifact.replace(/:.*/, '')))]
     return { artifacts, unchecked: { repositories, groups } }
   }
 
   /** Determines the origin of a file that a build fetched from an unknown repository. */
   async #withOrigin(file: SourceFile, coordinates: Coordinates): Promise<SourceFile> {
-    const { proxies, isNamed } = this.#parts
-    if (isNamed) return { ...file, origin: undefined }
-    const [only] = proxies
-    if (only === undefined || (await this.#isOwnGroup(coordinates.groupId))) {
+    if (this.#parts.isNamed) return { ...file, origin: undefined }
+    const { proxies } = this.#parts
+    const [firstProxy] = proxies
+    if (firstProxy === undefined || (await this.#isOwnGroup(coordinates.groupId))) {
       return { ...file, origin: 'deployed' }
     }
-    const remote = proxies.length === 1 ? only : await this.#sourceOf(coordinates)
+    const remote = proxies.length === 1 ? firstProxy : await this.#findProxy(coordinates)
     return { ...file, origin: { remote: remote ?? 'central' } }
   }
 
@@ -171,17 +174,18 @@ export class Copies {
       return Boolean(holders?.length)
     }
     const isOwn = async () => (await existsIn(targets.hosted())) && !(await existsIn(proxies))
-    const known = this.#ownGroups.get(groupId) ?? isOwn()
-    this.#ownGroups.set(groupId, known)
-    return known
+    const result = this.#ownGroups.get(groupId) ?? isOwn()
+    this.#ownGroups.set(groupId, result)
+    return result
   }
 
   /** Returns the proxy repository whose upstream has this version. The result is cached. */
-  async #sourceOf(coordinates: Coordinates): Promise<string | undefined> {
+  async #findProxy(coordinates: Coordinates): Promise<string | undefined> {
     const { version } = coordinates
     const name = nameOf(coordinates)
-    const versions = this.#sources.get(name) ?? new Map<string, Promise<string | undefined>>()
-    this.#sources.set(name, versions)
+    const versions =
+      this.#proxyByVersion.get(name) ?? new Map<string, Promise<string | undefined>>()
+    this.#proxyByVersion.set(name, versions)
     if (!versions.has(version)) versions.set(version, this.#queryUpstreams(coordinates))
     return versions.get(version)
   }
@@ -194,7 +198,7 @@ export class Copies {
     const pom = { groupId, artifactId, version, extension: 'pom' }
     for (const repository of this.#parts.proxies) {
       if ((await this.#checksums.of(repository, artifactPath(pom))) === undefined) continue
-      this.#published.set(nameOf(pom), repository)
+      this.#proxyByArtifact.set(nameOf(pom), repository)
       return repository
     }
     return undefined

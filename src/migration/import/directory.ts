@@ -1,4 +1,4 @@
-import { createReadStream, readFile as readFileThen } from 'node:fs'
+import { createReadStream, readFile as readFileWithCallback } from 'node:fs'
 import { readdir, realpath, stat } from 'node:fs/promises'
 import { sep } from 'node:path'
 import { promisify } from 'node:util'
@@ -15,7 +15,8 @@ type LocalAddress = {
   readonly links: readonly string[]
 }
 
-type Kind = 'directory' | 'file' | LeftOut
+/** A directory entry after its symbolic link, if any, has been followed. */
+type ResolvedEntry = { readonly kind: Entry['kind']; readonly at: LocalAddress } | LeftOut
 
 /** Maximum size of a file that is read in one call, which is much faster than a stream. */
 const WHOLE_BYTES_MAX = 256 * 1_024
@@ -24,7 +25,7 @@ const WHOLE_BYTES_MAX = 256 * 1_024
  * Wraps the callback API, because `node:fs/promises` creates a file handle, which costs more than
  * reading a small file.
  */
-const readFile = promisify(readFileThen)
+const readFile = promisify(readFileWithCallback)
 
 /** A file tree in the local file system. */
 export class DirectoryTree implements FileTree<LocalAddress> {
@@ -41,16 +42,19 @@ export class DirectoryTree implements FileTree<LocalAddress> {
       leftOut: [] as LeftOut[],
     }
     try {
-      for (const { name, isLink, kind } of await entriesOf(directory.at.path)) {
+      for (const { name, isLink, kind } of await readEntries(directory.at.path)) {
         const child = childOf(directory, name)
-        const [found, at] = isLink ? await followLink(directory, child) : [kind, child.at]
-        if (found === 'directory') {
-          listed.directories.push({ ...child, at })
-        } else if (found === 'file') {
+        const target: ResolvedEntry = isLink
+          ? await followLink(directory, child)
+          : { kind, at: child.at }
+        if ('why' in target) {
+          listed.leftOut.push(target)
+        } else if (target.kind === 'directory') {
+          listed.directories.push({ ...child, at: target.at })
+        } else if (target.kind === 'file') {
           listed.files.push(child)
         } else {
-          const why = 'it is neither a file nor a directory'
-          listed.leftOut.push(found ?? { place: child.place, why })
+          listed.leftOut.push({ place: child.place, why: 'it is neither a file nor a directory' })
         }
       }
     } catch (error) {
@@ -69,7 +73,7 @@ export class DirectoryTree implements FileTree<LocalAddress> {
 
   async open({ at }: Child<LocalAddress>): Promise<Opened> {
     const { size: sizeBytes, mtimeMs: modifiedMs } = await stat(at.path)
-    return { sizeBytes, sum: undefined, modifiedMs, bytes: () => bytesOf(at.path, sizeBytes) }
+    return { sizeBytes, sum: undefined, modifiedMs, bytes: () => streamFile(at.path, sizeBytes) }
   }
 }
 
@@ -79,10 +83,11 @@ type Entry = {
   readonly kind: 'directory' | 'file' | undefined
 }
 
-async function entriesOf(path: Path): Promise<readonly Entry[]> {
+async function readEntries(path: Path): Promise<readonly Entry[]> {
   const entries = await readdir(path, { withFileTypes: true })
-  const isText = entries.every(({ name }) => !name.includes('\uFFFD'))
-  const found = isText ? entries : await readdir(path, { withFileTypes: true, encoding: 'buffer' })
+  // Names that are not valid UTF-8 are decoded with a replacement character, so read them as bytes.
+  const isUtf8 = entries.every(({ name }) => !name.includes('\uFFFD'))
+  const found = isUtf8 ? entries : await readdir(path, { withFileTypes: true, encoding: 'buffer' })
   return found
     .map((entry) => ({
       name: entry.name,
@@ -120,22 +125,22 @@ function decodeName(name: Path): string {
 async function followLink(
   from: Child<LocalAddress>,
   link: Child<LocalAddress>,
-): Promise<[Kind | undefined, LocalAddress]> {
+): Promise<ResolvedEntry> {
   const { path, links } = link.at
   try {
     const target = await stat(path)
-    if (!target.isDirectory()) return [target.isFile() ? 'file' : undefined, link.at]
+    if (!target.isDirectory()) return { kind: kindOf(target), at: link.at }
     const real = await realpath(path)
     const parent = `${await realpath(from.at.path)}${sep}`
     const isCycle = links.includes(real) || parent.startsWith(`${real}${sep}`)
-    if (!isCycle) return ['directory', { path, links: [...links, real] }]
-    return [{ place: link.place, why: `it links back to ${real}` }, link.at]
+    if (isCycle) return { place: link.place, why: `it links back to ${real}` }
+    return { kind: 'directory', at: { path, links: [...links, real] } }
   } catch (error) {
-    return [{ place: link.place, why: describeFileError(error) }, link.at]
+    return { place: link.place, why: describeFileError(error) }
   }
 }
 
-async function* bytesOf(path: Path, sizeBytes: number): AsyncGenerator<Uint8Array> {
+async function* streamFile(path: Path, sizeBytes: number): AsyncGenerator<Uint8Array> {
   if (sizeBytes <= WHOLE_BYTES_MAX) yield await readFile(path)
   else yield* createReadStream(path) as AsyncIterable<Buffer>
 }

@@ -35,7 +35,10 @@ export class FileBatches {
     const body = Buffer.concat([head, ...uploads.map(({ bytes }) => bytes)])
     const response = await callRepository(this.#server, importFiles, {}, body)
     if (response.ok) {
-      return response.value.outcomes.map((it) => (it === 'skipped' ? undefined : it === 'created'))
+      return response.value.outcomes.map((outcome) => {
+        if (outcome === 'skipped') return undefined
+        return outcome === 'created'
+      })
     }
     // An older node, or a proxy with a lower body size limit, would reject every batch.
     const { statusCode } = response.error

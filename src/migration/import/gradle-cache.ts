@@ -21,6 +21,7 @@ const LEVELS = 3
 /** Subdirectories probed per level. One is too few, since Gradle's cleanup leaves empty ones. */
 const SAMPLES_MAX = 3
 
+/** Maximum size of a `.module` file, which is read into memory. */
 const MODULE_BYTES_MAX = 4 * 1_024 * 1_024
 
 /**
@@ -38,16 +39,18 @@ export async function gradleCacheIn<At>(
     if (next !== undefined && name === CACHE_PATH.at(-1)) return { directory: next, names: [] }
     directory = next ?? directory
   }
-  const depth = await versionDepth(tree, tree.root, 0)
+  const depth = await findVersionDepth(tree, tree.root, 0)
   if (depth === undefined) return undefined
-  return { directory: tree.root, names: rootPath.slice(rootPath.length - (LEVELS - depth)) }
+  // The levels that are not below the root are the last segments of the root's own path.
+  const levelsInRootPath = LEVELS - depth
+  return { directory: tree.root, names: rootPath.slice(rootPath.length - levelsInRootPath) }
 }
 
 /**
  * Returns the depth at which version directories contain checksum directories, or undefined if the
  * layout is not Gradle's.
  */
-async function versionDepth<At>(
+async function findVersionDepth<At>(
   tree: FileTree<At>,
   directory: Child<At>,
   depth: number,
@@ -60,7 +63,7 @@ async function versionDepth<At>(
       const { files } = await tree.list(child)
       if (files.length > 0 && !files.some(({ name }) => name.includes(child.name))) return depth
     }
-    const found = depth < LEVELS ? await versionDepth(tree, child, depth + 1) : undefined
+    const found = depth < LEVELS ? await findVersionDepth(tree, child, depth + 1) : undefined
     if (found !== undefined) return found
   }
   return undefined
@@ -74,7 +77,7 @@ export async function* filesOfCache<At>(
   const { directories, leftOut } = await tree.list(directory)
   yield* leftOut
   if (names.length === LEVELS) {
-    yield* await filesOfVersion(tree, names, directories)
+    yield* await listVersionFiles(tree, names, directories)
     return
   }
   for (const child of directories) {
@@ -84,7 +87,7 @@ export async function* filesOfCache<At>(
 
 type Cached<At> = { readonly file: Child<At>; readonly sha1: string }
 
-async function filesOfVersion<At>(
+async function listVersionFiles<At>(
   tree: FileTree<At>,
   [group = '', name = '', version = '']: readonly string[],
   directories: readonly Child<At>[],
@@ -96,7 +99,7 @@ async function filesOfVersion<At>(
     found.push(...leftOut)
     for (const file of files) cached.push({ file, sha1: directory.name.padStart(40, '0') })
   }
-  const urls = await publishedNames(tree, cached)
+  const urls = await readPublishedNames(tree, cached)
   const base = `${group.replaceAll('.', '/')}/${name}/${version}`
   for (const { file, sha1 } of cached) {
     const { place } = file
@@ -125,7 +128,7 @@ type Module = {
  * Maps cached file names to published names. Gradle caches a file under the `name` in the version's
  * `.module` file, which may differ from its `url`.
  */
-async function publishedNames<At>(
+async function readPublishedNames<At>(
   tree: FileTree<At>,
   cached: readonly Cached<At>[],
 ): Promise<ReadonlyMap<string, string>> {

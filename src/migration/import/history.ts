@@ -19,6 +19,13 @@ const BYTES_MAX = 64 * 1_024
  */
 const EARLIEST_MS = Date.UTC(2001, 0)
 
+type DateOptions = {
+  /** The file's modification time. */
+  readonly modifiedMs?: number | undefined
+  /** Whether the file is a cached copy of an upstream's file. */
+  readonly isCopy?: boolean
+}
+
 /**
  * Returns the date to store for a file, or undefined if no date is plausible. A cached copy gets
  * the earlier of the two dates: the source server records the fetch time, but sets the modification
@@ -26,8 +33,7 @@ const EARLIEST_MS = Date.UTC(2001, 0)
  */
 export function dateOf(
   { deployedMs }: FileHistory,
-  modifiedMs: number | undefined,
-  isCopy: boolean,
+  { modifiedMs, isCopy = false }: DateOptions = {},
 ): number | undefined {
   const times = [deployedMs ?? 0, modifiedMs ?? 0].filter((each) => each >= EARLIEST_MS)
   if (isCopy) times.sort((a, b) => a - b)
@@ -41,19 +47,17 @@ export function dateOf(
  */
 export function historyHeaders(
   history: FileHistory,
-  modifiedMs: number | undefined,
-  isCopy: boolean,
+  options: DateOptions,
 ): Readonly<Record<string, string>> {
   const { deployedBy = '', downloadedMs } = history
-  const timeMs = dateOf(history, modifiedMs, isCopy) ?? Date.now()
+  const timeMs = dateOf(history, options) ?? Date.now()
   const format = (epochMs: number) => new Date(Math.min(epochMs, Date.now())).toISOString()
   const name = deployedBy.slice(0, DEPLOYED_BY_LENGTH_MAX).replace(/\p{C}/gu, '')
-  const downloaded = downloadedMs === 0 ? 'never' : downloadedMs && format(downloadedMs)
-  return {
-    [HISTORY_HEADERS.deployedMs]: format(timeMs),
-    ...(name && { [HISTORY_HEADERS.deployedBy]: encodeURIComponent(name) }),
-    ...(downloaded && { [HISTORY_HEADERS.downloadedMs]: downloaded }),
-  }
+  const headers: Record<string, string> = { [HISTORY_HEADERS.deployedMs]: format(timeMs) }
+  if (name) headers[HISTORY_HEADERS.deployedBy] = encodeURIComponent(name)
+  if (downloadedMs === 0) headers[HISTORY_HEADERS.downloadedMs] = 'never'
+  else if (downloadedMs) headers[HISTORY_HEADERS.downloadedMs] = format(downloadedMs)
+  return headers
 }
 
 /** Parses a decimal Unix time in milliseconds. Returns undefined for 0 and for invalid text. */

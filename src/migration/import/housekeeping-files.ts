@@ -55,7 +55,8 @@ export async function originsIn<At>(
   for (const line of parseProperties(bytes).keys()) {
     const [, name = line, remote] = /^(.*)>(.*)$/.exec(line) ?? []
     // An install overwrites a downloaded file, so the install entry takes precedence.
-    if (remote === '' || !origins.has(name)) origins.set(name, remote ? { remote } : 'deployed')
+    const isInstalled = remote === ''
+    if (isInstalled || !origins.has(name)) origins.set(name, remote ? { remote } : 'deployed')
   }
   return origins
 }

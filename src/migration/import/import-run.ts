@@ -1,6 +1,6 @@
 import { tmpdir } from 'node:os'
 import { BATCH_FILES_MAX } from '../../api-types/import.ts'
-import { err, ok, type Result } from '../../base/result.ts'
+import { ok, type Result } from '../../base/result.ts'
 import { type Failure, fileFailure } from '../../client/failure.ts'
 import type { Server } from '../../client/server.ts'
 import { checkPath, METADATA_FILE } from '../../maven/index.ts'
@@ -10,7 +10,7 @@ import type { Copies } from './copies.ts'
 import type { IsAccepted } from './leftovers.ts'
 import type { Progress, Results } from './observers.ts'
 import type { Finding, LeftOut, Skipped, Source, SourceFile } from './source.ts'
-import { mayBeCopy, type Targets } from './target.ts'
+import { isProxyTarget, mayBeCopy, type Targets } from './target.ts'
 import { type ImportUpload, type Taken, UPLOADS_MAX } from './upload.ts'
 
 /**
@@ -88,7 +88,8 @@ export class ImportRun {
     let done = 0
     const onNotImported = (finding: LeftOut | Skipped) => {
       if ('skipped' in finding) return
-      comparison.add({ file: finding.place, why: finding.why }, isAccepted(finding.place))
+      const { place, why } = finding
+      comparison.add({ file: place, why }, { isExcused: isAccepted(place) })
     }
     source.leftOut?.forEach(onNotImported)
     const failure = await forEachFile(findings, UPLOADS_MAX, onNotImported, async (found) => {
@@ -96,16 +97,19 @@ export class ImportRun {
       const target = targets.of(file)
       done += 1
       progress.show(done)
-      const isCopy = 'repository' in target && target.origin !== undefined
-      if (!isCopy && file.path.endsWith(METADATA_FILE)) return ok(undefined)
-      if (!isCopy && 'repository' in target) comparison.expect(target.repository, file.path)
+      if (!isProxyTarget(target)) {
+        // Each server generates its own hosted metadata.
+        if (file.path.endsWith(METADATA_FILE)) return ok(undefined)
+        if ('repository' in target) comparison.expect(target.repository, file.path)
+      }
       const compared =
         'missing' in target
-          ? ok({ why: target.missing, isKept: false })
+          ? ok({ why: target.missing, isLocalChange: false })
           : await upload.difference(file, target)
       if (!compared.ok) return compared
       const difference = compared.value && { file: file.place, why: compared.value.why }
-      comparison.add(difference, compared.value?.isKept || isAccepted(file.place))
+      const isExcused = compared.value?.isLocalChange || isAccepted(file.place)
+      comparison.add(difference, { isExcused })
       return compared
     })
     if (failure !== undefined) return failure
@@ -154,10 +158,11 @@ async function forEachFile(
   onNotImported: (finding: LeftOut | Skipped) => void,
   work: (file: SourceFile) => Promise<Result<unknown, Failure>>,
 ): Promise<Failure | undefined> {
+  /** The path of each file that is being processed, by the promise of its completion. */
   const inFlight = new Map<Promise<void>, string>()
   let slotFreed = Promise.withResolvers<void>()
   let failure: Failure | undefined
-  let last: SourceFile | undefined
+  let previous: SourceFile | undefined
   const run = async (file: SourceFile) => {
     const { path } = file
     if (path.endsWith(METADATA_FILE)) {
@@ -165,7 +170,8 @@ async function forEachFile(
       const inside = [...inFlight].filter(([, other]) => other.startsWith(directory))
       await Promise.all(inside.map(([done]) => done))
     }
-    const result = failure === undefined ? await work(file) : err(failure)
+    if (failure !== undefined) return
+    const result = await work(file)
     if (!result.ok) failure ??= result.error
   }
   for await (const finding of findings) {
@@ -174,9 +180,9 @@ async function forEachFile(
       onNotImported(finding)
       continue
     }
-    if (last?.repository !== finding.repository && mayBeCopy(last))
-      await Promise.all(inFlight.keys())
-    last = finding
+    const isLeavingProxy = previous?.repository !== finding.repository && mayBeCopy(previous)
+    if (isLeavingProxy) await Promise.all(inFlight.keys())
+    previous = finding
     const done = run(finding).finally(() => {
       inFlight.delete(done)
       slotFreed.resolve()

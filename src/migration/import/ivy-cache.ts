@@ -3,6 +3,7 @@ import type { Child, FileTree } from './file-tree.ts'
 /** Maximum search depth: from `~/.ivy2` through `cache` and an organisation to a module. */
 const DEPTH_MAX = 3
 
+/** Subdirectories probed per level, so that a large tree is not listed in full. */
 const SAMPLES_MAX = 2
 
 /** Reports whether the tree is the cache of Ivy or an old sbt, by looking for `ivydata-` files. */

@@ -64,7 +64,7 @@ export class ListingTree implements FileTree<ListingAddress> {
   static async open(
     from: string,
     env: Readonly<Record<string, string | undefined>>,
-    signedIn?: RemoteServer,
+    authenticatedRemote?: RemoteServer,
   ): Promise<Result<ListingTree, Failure>> {
     const url = URL.parse(from)
     if (url === null || url.search !== '' || url.username !== '') {
@@ -73,11 +73,12 @@ export class ListingTree implements FileTree<ListingAddress> {
       )
     }
     const address = url.href.replace(/\/*$/, '/')
-    const remote = signedIn ?? new RemoteServer(await netrcAuthorization(url.hostname, env), env)
+    const remote =
+      authenticatedRemote ?? new RemoteServer(await netrcAuthorization(url.hostname, env), env)
     try {
       // Check for a catalog first, because such a server's base URL may redirect to its web UI.
-      const catalog = await catalogAt(address, remote)
-      const root = catalog.length > 0 ? rootAt(address) : await directoryAt(address, remote)
+      const catalog = await fetchCatalog(address, remote)
+      const root = catalog.length > 0 ? rootAt(address) : await findRootDirectory(address, remote)
       return ok(new ListingTree(remote, root, catalog))
     } catch (error) {
       return err(refused(`${address}: ${errorMessage(error)}`, LOGIN_HINT))
@@ -89,21 +90,25 @@ export class ListingTree implements FileTree<ListingAddress> {
    * undefined if the URL points to a single repository.
    */
   async repositories(wanted?: readonly string[]): Promise<Repositories | undefined> {
-    const found = this.#catalog
-    if (found.length === 0 && wanted === undefined) return undefined
+    const catalog = this.#catalog
+    if (catalog.length === 0 && wanted === undefined) return undefined
     const rootUrl = this.root.at.files
     const positions: Position<ListingAddress>[] = []
     const leftOut = (wanted ?? [])
-      .filter((name) => !found.some((each) => each.name === name))
+      .filter((name) => !catalog.some((each) => each.name === name))
       .map((name) => ({
         place: name,
         why: `the repository does not exist on ${rootUrl}, or is not visible to this account`,
       }))
-    const settings = found[0]?.details && this.remote.read(rootUrl + REPOSILITE_SETTINGS)
-    const mirrors = mirrorsIn(settings ? await settings.catch(() => undefined) : undefined)
-    for (const { name, path, origin, plainFormat, details } of found) {
+    const isReposilite = catalog[0]?.details !== undefined
+    const settings = isReposilite
+      ? await this.remote.read(rootUrl + REPOSILITE_SETTINGS).catch(() => undefined)
+      : undefined
+    const mirrors = mirrorsIn(settings)
+    for (const { name, path, origin, plainFormat, details } of catalog) {
       const isWanted = wanted === undefined ? plainFormat === undefined : wanted.includes(name)
       if (!isWanted) continue
+      // Metadata is requested only from a repository that is known to have no mirrors.
       const skipsMetadata = mirrors.get(name)?.length !== 0
       try {
         const url = rootUrl + path
@@ -113,7 +118,7 @@ export class ListingTree implements FileTree<ListingAddress> {
         } else if (details) {
           directory = rootAt(url, { listing: rootUrl + details, isDetails: true, skipsMetadata })
         } else {
-          directory = await directoryAt(url, this.remote)
+          directory = await findRootDirectory(url, this.remote)
         }
         positions.push({ repository: name, directory, path: [], origin })
       } catch (error) {
@@ -122,7 +127,7 @@ export class ListingTree implements FileTree<ListingAddress> {
     }
     const others = wanted
       ? []
-      : found.filter(({ plainFormat }) => plainFormat).map(({ path }) => rootUrl + path)
+      : catalog.filter(({ plainFormat }) => plainFormat).map(({ path }) => rootUrl + path)
     return { positions, leftOut, others }
   }
 
@@ -192,7 +197,7 @@ const NEXUS_LISTING = /\/service\/rest\/repository\/browse\/[^/]+\/$/
 /**
  * Returns the repositories in the catalog at `address`, or an empty list if there is no catalog.
  */
-async function catalogAt(
+async function fetchCatalog(
   address: string,
   remote: RemoteServer,
 ): Promise<readonly CatalogRepository[]> {
@@ -200,8 +205,8 @@ async function catalogAt(
   if (nexusRepositoryAt(address) !== undefined) return []
   for (const { path, read } of CATALOGS) {
     const { status, body } = await remote.ask(address + path)
-    const found = status === 200 ? read(itemsOf(body)) : []
-    if (found.length > 0) return found
+    const repositories = status === 200 ? read(itemsOf(body)) : []
+    if (repositories.length > 0) return repositories
   }
   return []
 }
@@ -228,9 +233,13 @@ function rootAt(address: string, overrides: Partial<ListingAddress> = {}): Child
  * repository's own URL only links to that listing, and a raw repository's URL serves its
  * `index.html` or nothing.
  */
-async function directoryAt(address: string, remote: RemoteServer): Promise<Child<ListingAddress>> {
+async function findRootDirectory(
+  address: string,
+  remote: RemoteServer,
+): Promise<Child<ListingAddress>> {
   const page = await remote.read(address).then(ok, err)
-  const listing = page.ok && linksIn(page.value, address).find((link) => NEXUS_LISTING.test(link))
+  const listing =
+    page.ok && parseLinks(page.value, address).find((link) => NEXUS_LISTING.test(link))
   if (listing) return rootAt(address, { listing })
   const nexus = nexusRepositoryAt(address)
   if (nexus !== undefined && (await hasAssets(remote, nexus, 'raw'))) {
@@ -245,7 +254,7 @@ function parseHtmlListing(
   parentPlace: string,
   at: ListingAddress,
 ): readonly Child<ListingAddress>[] {
-  return linksIn(page, at.listing).flatMap((link) => childAt(link, parentPlace, at) ?? [])
+  return parseLinks(page, at.listing).flatMap((link) => linkToChild(link, parentPlace, at) ?? [])
 }
 
 function parseJsonListing(
@@ -267,26 +276,28 @@ function parseJsonListing(
 /**
  * Returns the absolute URLs of a page's links, except links with a query or fragment (sort links).
  */
-function linksIn(page: Buffer, base: string): readonly string[] {
+function parseLinks(page: Buffer, base: string): readonly string[] {
   const anchors = String(page).matchAll(/<a\s[^>]*?href\s*=\s*(?:"([^"]*)"|'([^']*)'|([^\s>]+))/gi)
   return [...anchors].flatMap(([, double, single, bare]) => {
-    const href = (double ?? single ?? bare ?? '').replaceAll('&amp;', '&').replaceAll('&#x27;', "'")
-    const url = URL.parse(href, base)
-    return url === null || url.search !== '' || url.hash !== '' ? [] : [url.href]
+    const escaped = double ?? single ?? bare ?? ''
+    const url = URL.parse(escaped.replaceAll('&amp;', '&').replaceAll('&#x27;', "'"), base)
+    if (url === null || url.search !== '' || url.hash !== '') return []
+    return [url.href]
   })
 }
 
 /**
  * Converts a link in a listing to a directory entry. Returns undefined if it is no direct child.
  */
-function childAt(
+function linkToChild(
   link: string,
   parentPlace: string,
   at: ListingAddress,
 ): Child<ListingAddress> | undefined {
   const base = [at.listing, at.files].find((each) => link.startsWith(each))
-  const [, encoded, slash = ''] = /^([^/]+)(\/?)$/.exec(link.slice(base?.length)) ?? []
-  if (base === undefined || encoded === undefined) return undefined
+  if (base === undefined) return undefined
+  const [, encoded, slash = ''] = /^([^/]+)(\/?)$/.exec(link.slice(base.length)) ?? []
+  if (encoded === undefined) return undefined
   const name = decodeSegment(encoded)
   const listing = at.listing + encoded + slash
   const files = at.files + encoded + slash

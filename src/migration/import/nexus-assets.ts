@@ -46,7 +46,7 @@ export async function hasAssets(
   repository: NexusRepository,
   format?: string,
 ) {
-  const { value: first } = await pagesOf(remote, repository).next()
+  const { value: first } = await fetchPages(remote, repository).next()
   return 'assets' in first && (format === undefined || first.assets[0]?.format === format)
 }
 
@@ -69,9 +69,9 @@ export class NexusAssets implements Pick<Source, 'findings' | 'list' | 'findAgai
     return this.#count
   }
 
-  readonly findings = () => this.#findings(false)
+  readonly findings = () => this.#findings({ includesNew: false })
 
-  readonly findAgain = () => this.#findings(true)
+  readonly findAgain = () => this.#findings({ includesNew: true })
 
   readonly close = (): void => {
     for (const list of this.#lists) list.close()
@@ -87,10 +87,10 @@ export class NexusAssets implements Pick<Source, 'findings' | 'list' | 'findAgai
     return count
   }
 
-  async *#findings(withNew: boolean): AsyncGenerator<Finding> {
+  async *#findings({ includesNew }: { readonly includesNew: boolean }): AsyncGenerator<Finding> {
     for (const list of this.#lists) {
       yield* list.findings()
-      if (withNew) yield* list.newFindings()
+      if (includesNew) yield* list.newFindings()
     }
   }
 }
@@ -107,15 +107,16 @@ class AssetList {
   readonly #checksums = new Spool<string>()
   #lastPage: AssetPage | LeftOut = { assets: [], token: undefined }
 
-  constructor(remote: RemoteServer, repository: NexusRepository, others: BloomFilter) {
+  constructor(remote: RemoteServer, repository: NexusRepository, pathsOutsideLayout: BloomFilter) {
     this.#remote = remote
     this.#repository = repository
-    this.#pathsOutsideLayout = others
+    this.#pathsOutsideLayout = pathsOutsideLayout
   }
 
   async read(onListed: () => void): Promise<void> {
     const { url, origin } = this.#repository
-    for await (const page of pagesOf(this.#remote, this.#repository)) {
+    const isProxy = typeof origin === 'object'
+    for await (const page of fetchPages(this.#remote, this.#repository)) {
       this.#lastPage = page
       if (!('assets' in page)) continue
       for (const asset of page.assets) {
@@ -127,7 +128,7 @@ class AssetList {
           const spool = path.endsWith(METADATA_FILE) ? this.#metadata : this.#files
           spool.add(asset)
           onListed()
-        } else if (isOutsideLayout && typeof origin !== 'object' && !isNexusInternal(path)) {
+        } else if (isOutsideLayout && !isProxy && !isNexusInternal(path)) {
           this.#checksums.add(path)
         }
       }
@@ -137,7 +138,8 @@ class AssetList {
   async *findings(): AsyncGenerator<Finding> {
     const { url } = this.#repository
     for (const spool of [this.#files, this.#metadata]) {
-      for await (const asset of spool.values()) yield fileOf(this.#remote, this.#repository, asset)
+      for await (const asset of spool.values())
+        yield toSourceFile(this.#remote, this.#repository, asset)
     }
     for await (const path of this.#checksums.values()) {
       const target = checksumExtension(path)?.target
@@ -156,11 +158,15 @@ class AssetList {
    */
   async *newFindings(): AsyncGenerator<Finding> {
     if ('why' in this.#lastPage) return
-    const known = new Set(this.#lastPage.assets.map(({ path }) => path))
-    for await (const page of pagesOf(this.#remote, this.#repository, this.#lastPage.token)) {
-      if ('why' in page) return yield page
-      for (const asset of page.assets.filter((it) => isWanted(it) && !known.has(it.path))) {
-        yield fileOf(this.#remote, this.#repository, asset)
+    const listedPaths = new Set(this.#lastPage.assets.map(({ path }) => path))
+    for await (const page of fetchPages(this.#remote, this.#repository, this.#lastPage.token)) {
+      if ('why' in page) {
+        yield page
+        return
+      }
+      for (const asset of page.assets) {
+        if (!isWanted(asset) || listedPaths.has(asset.path)) continue
+        yield toSourceFile(this.#remote, this.#repository, asset)
       }
     }
   }
@@ -171,12 +177,12 @@ class AssetList {
 }
 
 /** Yields the pages of a repository's assets. An error is yielded as a final `LeftOut`. */
-async function* pagesOf(
+async function* fetchPages(
   remote: RemoteServer,
   { name, rootUrl, url }: NexusRepository,
-  first?: string,
+  startToken?: string,
 ): AsyncGenerator<AssetPage | LeftOut> {
-  let token = first
+  let token = startToken
   try {
     do {
       const query = new URLSearchParams({
@@ -208,7 +214,7 @@ function isWanted(asset: Asset): boolean {
   return checksumExtension(asset.path) === undefined && !isNexusInternal(pathOf(asset))
 }
 
-function fileOf(remote: RemoteServer, repository: NexusRepository, asset: Asset): SourceFile {
+function toSourceFile(remote: RemoteServer, repository: NexusRepository, asset: Asset): SourceFile {
   const { name, origin } = repository
   const assetPath = pathOf(asset)
   const url = repository.url + encodePath(assetPath)
@@ -217,11 +223,12 @@ function fileOf(remote: RemoteServer, repository: NexusRepository, asset: Asset)
   const sha1 = assetPath.endsWith(METADATA_FILE) ? undefined : asset.checksum?.sha1
   const sum = sha1 === undefined ? undefined : ({ algorithm: 'sha1', value: sha1 } as const)
   // Nexus cleanup policies use the later of the two times.
-  const storedMs = Math.max(timeOf(asset.lastModified), timeOf(asset.blobCreated)) || undefined
+  const storedMs =
+    Math.max(parseTimeMs(asset.lastModified), parseTimeMs(asset.blobCreated)) || undefined
   const history = {
     deployedMs: storedMs,
     deployedBy: asset.uploader ?? undefined,
-    downloadedMs: asset.lastDownloaded === null ? 0 : timeOf(asset.lastDownloaded) || undefined,
+    downloadedMs: lastDownloadMsOf(asset),
   }
   return {
     repository: name,
@@ -238,6 +245,13 @@ function fileOf(remote: RemoteServer, repository: NexusRepository, asset: Asset)
   }
 }
 
-function timeOf(text: string | null | undefined): number {
+/** Returns the last download time: 0 if the asset was never downloaded, undefined if unknown. */
+function lastDownloadMsOf({ lastDownloaded }: Asset): number | undefined {
+  if (lastDownloaded === null) return 0
+  return parseTimeMs(lastDownloaded) || undefined
+}
+
+/** Parses a timestamp. Returns 0 if it is missing or invalid. */
+function parseTimeMs(text: string | null | undefined): number {
   return Date.parse(text ?? '') || 0
 }

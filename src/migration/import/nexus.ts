@@ -30,15 +30,15 @@ export async function blobStoresIn<At>(tree: FileTree<At>): Promise<readonly Chi
   const found: Child<At>[] = []
   for (const contentPath of CONTENT_PATHS) {
     let reached = [tree.root]
-    for (const name of contentPath) reached = await childrenOf(tree, reached, name)
+    for (const name of contentPath) reached = await findSubdirectories(tree, reached, name)
     for (const each of reached) {
-      if ((await childrenOf(tree, [each], BLOB_DIRECTORY)).length > 0) found.push(each)
+      if ((await findSubdirectories(tree, [each], BLOB_DIRECTORY)).length > 0) found.push(each)
     }
   }
   return found
 }
 
-async function childrenOf<At>(
+async function findSubdirectories<At>(
   tree: FileTree<At>,
   parents: readonly Child<At>[],
   name: RegExp,
@@ -56,7 +56,7 @@ export async function* blobsIn<At>(
 ): AsyncGenerator<Finding> {
   const metadata: Finding[] = []
   for (const store of stores) {
-    for await (const found of blobsBelow(tree, store)) {
+    for await (const found of walkBlobDirectory(tree, store)) {
       if ('path' in found && found.path.endsWith(METADATA_FILE)) metadata.push(found)
       else yield found
     }
@@ -64,17 +64,20 @@ export async function* blobsIn<At>(
   yield* metadata
 }
 
-async function* blobsBelow<At>(tree: FileTree<At>, directory: Child<At>): AsyncGenerator<Finding> {
+async function* walkBlobDirectory<At>(
+  tree: FileTree<At>,
+  directory: Child<At>,
+): AsyncGenerator<Finding> {
   const { directories, files, leftOut } = await tree.list(directory)
   yield* leftOut
   for (const child of directories) {
-    if (!IGNORED_DIRECTORIES.has(child.name)) yield* blobsBelow(tree, child)
+    if (!IGNORED_DIRECTORIES.has(child.name)) yield* walkBlobDirectory(tree, child)
   }
   const filesByName = new Map(files.map((file) => [file.name, file]))
   const propertiesFiles = files.filter(({ name }) => name.endsWith('.properties'))
   for (let at = 0; at < propertiesFiles.length; at += CONCURRENT_READS_MAX) {
     const batch = propertiesFiles.slice(at, at + CONCURRENT_READS_MAX)
-    const blobs = await Promise.all(batch.map((file) => blobOf(tree, file, filesByName)))
+    const blobs = await Promise.all(batch.map((file) => readBlob(tree, file, filesByName)))
     for (const found of blobs) {
       if (found !== undefined) yield found
     }
@@ -85,7 +88,7 @@ async function* blobsBelow<At>(tree: FileTree<At>, directory: Child<At>): AsyncG
  * Reads a blob's properties. Returns undefined for deleted blobs, and for checksum files, which
  * Aether computes itself.
  */
-async function blobOf<At>(
+async function readBlob<At>(
   tree: FileTree<At>,
   propertiesFile: Child<At>,
   files: ReadonlyMap<string, Child<At>>,
@@ -104,19 +107,19 @@ async function blobOf<At>(
       why: 'the Nexus properties file is missing the repository name or the file path',
     }
   }
-  const bytes = files.get(name.replace(/properties$/, 'bytes'))
-  if (bytes === undefined)
+  const contentFile = files.get(name.replace(/properties$/, 'bytes'))
+  if (contentFile === undefined)
     return { place, why: `the contents of ${repository}/${path} are missing` }
-  const value = properties.get('sha1')
+  const sha1 = properties.get('sha1')
   const open: SourceFile['open'] = async () => {
-    const sum = value === undefined ? undefined : ({ algorithm: 'sha1', value } as const)
-    return { ...(await tree.open(bytes)), sum }
+    const sum = sha1 === undefined ? undefined : ({ algorithm: 'sha1', value: sha1 } as const)
+    return { ...(await tree.open(contentFile)), sum }
   }
   return {
     repository,
     path,
     origin: undefined,
-    place: `${repository}/${path} (${bytes.place})`,
+    place: `${repository}/${path} (${contentFile.place})`,
     open,
     history: async () => ({
       deployedMs: parseEpochMs(properties.get('creationTime')),

@@ -55,7 +55,7 @@ export class RemoteServer {
   requests = 0
   readonly #remotes: HttpRemotes
   readonly #authorization: string | undefined
-  readonly #limited = concurrencyLimit(REQUESTS_MAX)
+  readonly #limitRequests = concurrencyLimit(REQUESTS_MAX)
   #consecutiveFailures = 0
   /** End of a pause requested by `Retry-After`. The pause applies to all requests. */
   #pausedUntilMs = 0
@@ -67,7 +67,7 @@ export class RemoteServer {
 
   /** Sends a request and returns the buffered response, regardless of its status. */
   ask(url: string, options: RequestOptions = {}): Promise<BufferedResponse> {
-    return this.#limited(async () => {
+    return this.#limitRequests(async () => {
       const response = await this.#send(url, options)
       return { ...response, body: await readAll(response.body) }
     })
@@ -89,14 +89,17 @@ export class RemoteServer {
     const response = await this.ask(url, { method: 'HEAD' })
     const problem = whyNotFile(url, response)
     if (problem !== undefined) throw new Error(problem)
-    return { sizeBytes: Number(response.headers['content-length'] ?? 0), sum: checksumIn(response) }
+    return {
+      sizeBytes: Number(response.headers['content-length'] ?? 0),
+      sum: parseChecksumHeaders(response),
+    }
   }
 
   open(url: string): Promise<Opened> {
-    return this.#limited(async () => {
+    return this.#limitRequests(async () => {
       const response = await this.#download(url)
       const sizeBytes = Number(response.headers['content-length'] ?? Number.NaN)
-      const sum = checksumIn(response)
+      const sum = parseChecksumHeaders(response)
       const modifiedMs = Date.parse(response.headers['last-modified'] ?? '') || undefined
       if (sizeBytes > WHOLE_BYTES_MAX) {
         // Download the body later: Aether may already have the file, or its upload may be queued.
@@ -131,9 +134,7 @@ export class RemoteServer {
       if (result.ok) {
         this.#consecutiveFailures = 0
         const response = result.value
-        if (isLast) return response
-        const isRetryable = isRateLimit(response) || BUSY_STATUSES.has(response.status)
-        if (!isRetryable) return response
+        if (isLast || !isRetryable(response)) return response
         const pauseMs = retryAfterMsOf(response, Date.now()) ?? 0
         if (pauseMs > PAUSE_MS_MAX) return response
         response.discard()
@@ -172,6 +173,10 @@ function withoutQuery(url: string): string {
   return url.replace(/[?#].*/, '')
 }
 
+function isRetryable(response: RemoteResponse): boolean {
+  return isRateLimit(response) || BUSY_STATUSES.has(response.status)
+}
+
 async function readAll(body: AsyncIterable<Uint8Array>): Promise<Buffer> {
   const pieces: Uint8Array[] = []
   let sizeBytes = 0
@@ -186,8 +191,10 @@ async function readAll(body: AsyncIterable<Uint8Array>): Promise<Buffer> {
 }
 
 /** Reads the SHA-1 from `x-checksum-sha1` (Artifactory and others) or from the ETag (Nexus). */
-function checksumIn({ headers }: Pick<BufferedResponse, 'headers'>): KnownSum | undefined {
-  const value =
-    headers['x-checksum-sha1'] || /\{SHA1\{([0-9a-f]+)\}\}/.exec(headers['etag'] ?? '')?.[1]
+function parseChecksumHeaders({
+  headers,
+}: Pick<BufferedResponse, 'headers'>): KnownSum | undefined {
+  const etagSha1 = /\{SHA1\{([0-9a-f]+)\}\}/.exec(headers['etag'] ?? '')?.[1]
+  const value = headers['x-checksum-sha1'] || etagSha1
   return value && /^[0-9a-f]{40}$/i.test(value) ? { algorithm: 'sha1', value } : undefined
 }

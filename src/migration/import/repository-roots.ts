@@ -26,14 +26,14 @@ export type RepositoryRoots<At> = {
 export async function findRepositoryRoots<At>(tree: FileTree<At>): Promise<RepositoryRoots<At>> {
   const root = { repository: undefined, directory: tree.root }
   let count = 0
-  for await (const { path, facts } of pomsIn(tree)) {
+  for await (const { path, facts } of findPoms(tree)) {
     const expected = expectedPathOf(path, facts)
-    const [longer, shorter] = expected.length > path.length ? [expected, path] : [path, expected]
-    const above = longer.slice(0, longer.length - shorter.length)
-    const isMatch = [...above, ...shorter].join('/') === longer.join('/')
-    const isRepositoryBelowRoot = path.length > expected.length
-    if (isMatch && isRepositoryBelowRoot) return siblingRepositories(tree, above)
-    if (isMatch) return { positions: [{ ...root, path: above }], others: [] }
+    const rootInRepository = withoutSuffix(expected, path)
+    if (rootInRepository !== undefined) {
+      return { positions: [{ ...root, path: rootInRepository }], others: [] }
+    }
+    const repositoryInTree = withoutSuffix(path, expected)
+    if (repositoryInTree !== undefined) return listSiblingRepositories(tree, repositoryInTree)
     count += 1
     if (count === POMS_MAX) break
   }
@@ -49,9 +49,20 @@ function expectedPathOf(path: readonly string[], facts: PomFacts): readonly stri
   return [...groupId.split('.'), artifactId, version, name]
 }
 
+/** Returns the segments of `path` before `suffix`, or undefined if it does not end with `suffix`. */
+function withoutSuffix(
+  path: readonly string[],
+  suffix: readonly string[],
+): readonly string[] | undefined {
+  const prefixLength = path.length - suffix.length
+  if (prefixLength < 0) return undefined
+  const hasSuffix = path.slice(prefixLength).join('/') === suffix.join('/')
+  return hasSuffix ? path.slice(0, prefixLength) : undefined
+}
+
 type Pom = { readonly path: readonly string[]; readonly facts: PomFacts }
 
-async function* pomsIn<At>(tree: FileTree<At>): AsyncGenerator<Pom> {
+async function* findPoms<At>(tree: FileTree<At>): AsyncGenerator<Pom> {
   const stack = [{ directory: tree.root, path: [] as readonly string[] }]
   for (let count = 0; count < LISTINGS_MAX; count++) {
     const next = stack.pop()
@@ -68,14 +79,14 @@ async function* pomsIn<At>(tree: FileTree<At>): AsyncGenerator<Pom> {
   }
 }
 
-/** Returns the repository at the path `above` and its sibling directories as repository roots. */
-async function siblingRepositories<At>(
+/** Returns the repository at `repositoryPath` and its sibling directories as repository roots. */
+async function listSiblingRepositories<At>(
   tree: FileTree<At>,
-  above: readonly string[],
+  repositoryPath: readonly string[],
 ): Promise<RepositoryRoots<At>> {
   const others: string[] = []
   let parent: Child<At> = tree.root
-  for (const name of above.slice(0, -1)) {
+  for (const name of repositoryPath.slice(0, -1)) {
     const { directories, files } = await tree.list(parent)
     for (const child of [...directories, ...files])
       if (child.name !== name) others.push(child.place)

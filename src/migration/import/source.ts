@@ -7,7 +7,7 @@ export type Source = {
   readonly kind: string
   /** Whether the source is a single repository, whose name may be arbitrary. */
   readonly isSingle: boolean
-  /** Whether the files are local, and therefore not held open while they are queued. */
+  /** Whether the files are local. A queued local file holds no connection or file handle. */
   readonly isLocal?: boolean
   /**
    * Whether the source has complete repositories, so that an extra file in Aether is a difference.

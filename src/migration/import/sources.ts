@@ -42,19 +42,20 @@ async function openServer(
   const root = { repository: basename(from), directory: tree.root, path: [] }
   const { leftOut, others } = catalog ?? { leftOut: [], others: [] }
   const positions = proxiesFirst(catalog?.positions ?? [root])
-  const kind = kindOf(isSingle ? [] : positions)
+  const kind = describeRepositories(isSingle ? [] : positions)
   const nexusRepositories = positions.flatMap((position) => tree.nexusRepositoryAt(position) ?? [])
-  const [first] = nexusRepositories
+  const [firstNexusRepository] = nexusRepositories
   const isAllNexus = nexusRepositories.length === positions.length
-  if (first && isAllNexus && (await hasAssets(tree.remote, first))) {
+  if (firstNexusRepository && isAllNexus && (await hasAssets(tree.remote, firstNexusRepository))) {
     const { list, findings, findAgain, close } = new NexusAssets(tree.remote, nexusRepositories)
     return ok({ kind, isSingle, isWhole: true, leftOut, others, list, findings, findAgain, close })
   }
-  const findings = () => filesOf(tree, positions)
+  const findings = () => walkRepositories(tree, positions)
   const source = isSingle
-    ? await repositoriesIn(tree, from)
+    ? await openRepositories(tree, from)
     : { kind, isSingle, isWhole: true, leftOut, others, findings }
-  return ok({ ...source, findAgain: source.findings, warning: first && NO_ASSETS_API_WARNING })
+  const warning = firstNexusRepository === undefined ? undefined : NO_ASSETS_API_WARNING
+  return ok({ ...source, findAgain: source.findings, warning })
 }
 
 const NO_ASSETS_API_WARNING =
@@ -80,15 +81,20 @@ async function openDirectory(from: string, directory: string): Promise<Result<So
       'Run the build through the server instead, so that Aether downloads and caches the dependencies.'
     return err(refused(`${from} is Ivy's cache, which does not have Maven's layout`, next))
   }
-  return ok(await repositoriesIn(tree, directory))
+  return ok(await openRepositories(tree, directory))
 }
 
-async function repositoriesIn<At>(tree: FileTree<At>, from: string): Promise<Source> {
+async function openRepositories<At>(tree: FileTree<At>, from: string): Promise<Source> {
   const { positions, others } = await findRepositoryRoots(tree)
   const [only] = positions
   const isSingle = only !== undefined && only.repository === undefined
   const named = isSingle ? [{ ...only, repository: basename(from) }] : proxiesFirst(positions)
-  return { kind: kindOf(positions), isSingle, findings: () => filesOf(tree, named), others }
+  return {
+    kind: describeRepositories(positions),
+    isSingle,
+    findings: () => walkRepositories(tree, named),
+    others,
+  }
 }
 
 /**
@@ -98,12 +104,12 @@ function proxiesFirst<At>(positions: readonly Position<At>[]): readonly Position
   return positions.toSorted((a, b) => Number(mayBeCopy(b)) - Number(mayBeCopy(a)))
 }
 
-function kindOf(positions: readonly Position<unknown>[]): string {
+function describeRepositories(positions: readonly Position<unknown>[]): string {
   const names = positions.flatMap(({ repository }) => repository ?? [])
   return names.length === 0 ? 'a Maven repository' : `the repositories ${names.sort().join(', ')}`
 }
 
-async function* filesOf<At>(
+async function* walkRepositories<At>(
   tree: FileTree<At>,
   positions: readonly Position<At>[],
 ): AsyncGenerator<Finding> {

@@ -55,10 +55,13 @@ export class StoredFiles {
    */
   async holdersOf(directory: string, repositories: readonly string[]): Promise<readonly string[]> {
     const path = `${directory}/`
-    const found = await Promise.all(
+    const lookups = await Promise.all(
       repositories.map((repository) => this.find({ repository, path })),
     )
-    return repositories.filter((_, index) => found[index]?.ok && found[index].value.isDirectory)
+    return repositories.filter((_, index) => {
+      const lookup = lookups[index]
+      return lookup?.ok && lookup.value.isDirectory
+    })
   }
 
   async #lookUpBatch(files: readonly Lookup[]): Promise<readonly LookupResult[]> {

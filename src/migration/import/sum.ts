@@ -48,13 +48,15 @@ export async function sha1Of(file: SourceFile): Promise<{ sizeBytes: number; sha
     sum?.algorithm === 'sha1' ? { sizeBytes, sha1: sum.value.toLowerCase() } : undefined
   // Some servers reject HEAD requests.
   const summary = await file.summary?.().catch(() => undefined)
-  const known = summary && providedSha1(summary)
-  if (known !== undefined) return known
+  const fromSummary = summary && providedSha1(summary)
+  if (fromSummary !== undefined) return fromSummary
   const opened = await file.open()
-  return providedSha1(opened) ?? { sizeBytes: opened.sizeBytes, sha1: await hashOf(opened.bytes()) }
+  return (
+    providedSha1(opened) ?? { sizeBytes: opened.sizeBytes, sha1: await computeSha1(opened.bytes()) }
+  )
 }
 
-async function hashOf(bytes: AsyncIterable<Uint8Array>): Promise<string> {
+async function computeSha1(bytes: AsyncIterable<Uint8Array>): Promise<string> {
   const hash = createHash('sha1')
   for await (const piece of bytes) hash.update(piece)
   return hash.digest('hex')

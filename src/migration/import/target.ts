@@ -27,70 +27,86 @@ export const DEFAULT_REPOSITORIES: readonly KnownRepository[] = [
 const HOSTED_NAME = /release|snapshot|^internal$|^private$|local|third.?party/i
 const PROXY_NAME = /central|jcenter|(?:cache|remote|proxy)$/i
 
+type TargetOptions = {
+  /** The user's choice for files whose source repository has no namesake in Aether. */
+  readonly requestedName: string | undefined
+  /** Whether the source's name may be arbitrary, so that `requestedName` is preferred. */
+  readonly isSingle: boolean
+  /** Target repository by source repository name. It overrides everything else. */
+  readonly targetBySource?: ReadonlyMap<string, string> | undefined
+}
+
+/** Reports whether the target is a proxy repository, which stores the file as a cached copy. */
+export function isProxyTarget(target: Target): boolean {
+  return 'repository' in target && target.origin !== undefined
+}
+
 /** Reports whether a source repository looks like a proxy, by its origin or else by its name. */
-export function mayBeCopy(of: Partial<Pick<SourceFile, 'repository' | 'origin'>> = {}): boolean {
-  const { repository = '', origin } = of
+export function mayBeCopy(
+  source: Partial<Pick<SourceFile, 'repository' | 'origin'>> = {},
+): boolean {
+  const { repository = '', origin } = source
   return origin === undefined ? PROXY_NAME.test(repository) : typeof origin === 'object'
 }
 
 /** Chooses the target repository for each imported file. */
 export class Targets {
-  readonly #known: readonly KnownRepository[]
-  readonly #named: KnownRepository | undefined
+  readonly #repositories: readonly KnownRepository[]
+  readonly #requested: KnownRepository | undefined
   readonly #isSingle: boolean
-  readonly #chosen: ReadonlyMap<string, string>
+  readonly #targetBySource: ReadonlyMap<string, string>
 
-  /**
-   * Creates the mapping from source files to the `known` repositories.
-   * - `named` is the user's choice for files whose source repository has no namesake in Aether.
-   * - `isSingle` means that the source's name may be arbitrary, so `named` is preferred.
-   * - `chosen` maps source repository names to targets, and overrides everything else.
-   */
+  /** Creates the mapping from source files to Aether's `repositories`. */
   constructor(
-    known: readonly KnownRepository[],
-    named: string | undefined,
-    isSingle: boolean,
-    chosen: ReadonlyMap<string, string> = new Map(),
+    repositories: readonly KnownRepository[],
+    { requestedName, isSingle, targetBySource = new Map() }: TargetOptions,
   ) {
-    this.#chosen = chosen
-    this.#known = known
-    const found = known.find(({ name }) => name === named)
-    this.#named = found ?? (named === undefined ? undefined : { name: named, type: 'hosted' })
+    this.#repositories = repositories
     this.#isSingle = isSingle
+    this.#targetBySource = targetBySource
+    if (requestedName !== undefined) {
+      const listed = repositories.find(({ name }) => name === requestedName)
+      this.#requested = listed ?? { name: requestedName, type: 'hosted' }
+    }
   }
 
   /** Returns the names of the hosted repositories. */
   hosted(): readonly string[] {
-    return this.#known.filter(({ type }) => type === 'hosted').map(({ name }) => name)
+    return this.#repositories.filter(({ type }) => type === 'hosted').map(({ name }) => name)
   }
 
   /**
    * Returns the target of a file. For a metadata file, `versions` are the versions that it lists.
    */
   of({ path, repository, origin }: SourceFile, versions: readonly string[] = []): Target {
-    const explicit = this.#known.find(({ name }) => name === this.#chosen.get(repository ?? ''))
-    if (explicit?.type === 'proxy') return copyIn(explicit)
+    const explicitName = this.#targetBySource.get(repository ?? '')
+    const explicit = this.#repositories.find(({ name }) => name === explicitName)
+    if (explicit?.type === 'proxy') return proxyTarget(explicit)
     if (explicit !== undefined) return { repository: explicit.name }
     if (typeof origin === 'object') return this.#proxyTargetFor(origin)
     const kind = belongsToSnapshot(path, versions) ? 'snapshot' : 'release'
-    const ownName = repositoryNameFor(repository ?? '')
-    const namesake = this.#known.find(({ name }) => name === ownName)
-    const candidates = this.#isSingle && this.#named ? [this.#named] : [namesake, this.#named]
-    const chosen = candidates.find((each) => each?.type === 'hosted' && acceptsVersions(each, kind))
+    const aetherName = repositoryNameFor(repository ?? '')
+    const namesake = this.#repositories.find(({ name }) => name === aetherName)
+    const candidates =
+      this.#isSingle && this.#requested ? [this.#requested] : [namesake, this.#requested]
+    const hostedCandidate = candidates.find(
+      (each) => each?.type === 'hosted' && acceptsVersions(each, kind),
+    )
     if (origin === undefined) {
       const proxy = candidates.find((each) => each?.type === 'proxy')
-      if (proxy !== undefined) return copyIn(proxy)
-      if (chosen === undefined && repository && PROXY_NAME.test(repository))
+      if (proxy !== undefined) return proxyTarget(proxy)
+      if (hostedCandidate === undefined && repository && PROXY_NAME.test(repository))
         return this.#proxyTargetFor({ remote: repository })
     }
-    const isOwn = origin === 'deployed' || this.#isSingle || HOSTED_NAME.test(repository ?? '')
-    const found = chosen ?? (isOwn ? this.#defaultRepository(kind) : undefined)
+    const isFromHosted =
+      origin === 'deployed' || this.#isSingle || HOSTED_NAME.test(repository ?? '')
+    const found = hostedCandidate ?? (isFromHosted ? this.#defaultRepository(kind) : undefined)
     if (found !== undefined) return { repository: found.name }
     if (namesake?.type === 'group')
       return { missing: `${repository} is a group here`, next: IMPORT_MEMBERS_HINT }
     return {
       missing: `the server has no repository ${repository}`,
-      next: `Add it with aether repo add ${shellWord(ownName)} --type hosted. For a proxy of another server, use --url <its address> instead of --type.`,
+      next: `Add it with aether repo add ${shellWord(aetherName)} --type hosted. For a proxy of another server, use --url <its address> instead of --type.`,
     }
   }
 
@@ -100,31 +116,35 @@ export class Targets {
    */
   #defaultRepository(kind: string): KnownRepository | undefined {
     const names = [`maven-${kind}s`, `${kind}s`]
-    const own = this.#known.filter((each) => each.type === 'hosted' && acceptsVersions(each, kind))
-    return names.map((name) => own.find((each) => each.name === name)).find(Boolean)
+    const eligible = this.#repositories.filter(
+      (each) => each.type === 'hosted' && acceptsVersions(each, kind),
+    )
+    return names.map((name) => eligible.find((each) => each.name === name)).find(Boolean)
   }
 
   #proxyTargetFor({ remote, url }: Remote): Target {
-    const plain = normalizeProxyName(remote)
-    const proxies = this.#known.filter(({ type }) => type === 'proxy')
+    const normalizedName = normalizeProxyName(remote)
+    const proxies = this.#repositories.filter(({ type }) => type === 'proxy')
     const found =
       proxies.find((each) => url !== undefined && isSameAddress(each.url, url)) ??
       proxies.find(({ name }) => name === remote) ??
-      proxies.find(({ name }) => normalizeProxyName(name) === plain)
-    if (found !== undefined) return copyIn(found)
-    if (this.#named?.type === 'proxy') return copyIn(this.#named)
-    const address = url ?? (plain === 'central' ? undefined : '<its address>')
+      proxies.find(({ name }) => normalizeProxyName(name) === normalizedName)
+    if (found !== undefined) return proxyTarget(found)
+    if (this.#requested?.type === 'proxy') return proxyTarget(this.#requested)
+    // `aether repo add central` needs no URL.
+    const placeholder = normalizedName === 'central' ? undefined : '<its address>'
+    const address = url ?? placeholder
     const quotedUrlFlag = address === undefined ? '' : ` --url ${shellWord(address)}`
     return {
       missing: `they were cached from ${remote}, which is not configured on this server`,
-      next: `aether repo add ${shellWord(plain)}${quotedUrlFlag}, or specify the correct repository with --repository.`,
+      next: `aether repo add ${shellWord(normalizedName)}${quotedUrlFlag}, or specify the correct repository with --repository.`,
     }
   }
 }
 
 const IMPORT_MEMBERS_HINT = 'Its files are imported through its member repositories.'
 
-function copyIn({ name, url = '' }: KnownRepository): Target {
+function proxyTarget({ name, url = '' }: KnownRepository): Target {
   return { repository: name, origin: url }
 }
 
@@ -148,7 +168,7 @@ function belongsToSnapshot(path: string, versions: readonly string[]): boolean {
   if (versions.length > 0) return versions.every(isSnapshot)
   const layout = parseLayout(path)
   if (layout.kind === 'artifact') return isSnapshot(layout.baseVersion)
-  return layout.kind === 'metadata'
-    ? layout.level.kind === 'version'
-    : isSnapshot(layout.artifactDirectory)
+  // Only a SNAPSHOT has metadata at the version level.
+  if (layout.kind === 'metadata') return layout.level.kind === 'version'
+  return isSnapshot(layout.artifactDirectory)
 }

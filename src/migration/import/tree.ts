@@ -29,7 +29,7 @@ export async function* filesBelow<At>(
 ): AsyncGenerator<Finding> {
   const listed = await listing
   yield* listed.leftOut
-  const attributes = await attributesOf(tree, position, listed)
+  const attributes = await listNexusAttributes(tree, position, listed)
   const attributeDirectories = byName(attributes?.directories ?? [])
   const directories = listed.directories.filter(({ name }) => !isHousekeepingFile(name))
   const listings = directories.slice(0, PREFETCHED_LISTINGS).map((each) => tree.list(each))
@@ -45,10 +45,10 @@ export async function* filesBelow<At>(
     }
     yield* filesBelow(tree, below, listings.shift())
   }
-  yield* await filesIn(tree, position, listed, byName(attributes?.files ?? []))
+  yield* await collectFiles(tree, position, listed, byName(attributes?.files ?? []))
 }
 
-async function attributesOf<At>(
+async function listNexusAttributes<At>(
   tree: FileTree<At>,
   { attributes }: Position<At>,
   { directories }: Listed<At>,
@@ -63,7 +63,7 @@ function byName<At>(children: readonly Child<At>[]): ReadonlyMap<string, Child<A
   return new Map(children.map((child) => [child.name, child]))
 }
 
-async function filesIn<At>(
+async function collectFiles<At>(
   tree: FileTree<At>,
   { repository, path, origin: defaultOrigin }: Position<At>,
   listed: Listed<At>,
@@ -71,7 +71,7 @@ async function filesIn<At>(
 ): Promise<readonly Finding[]> {
   const files = byName(listed.files)
   const directories = byName(listed.directories)
-  const summaryOf = tree.summary?.bind(tree)
+  const readSummary = tree.summary?.bind(tree)
   const origins = await originsIn(tree, files)
   const found: Finding[] = []
   const metadata: SourceFile[] = []
@@ -84,12 +84,13 @@ async function filesIn<At>(
       found.push({ place, why: `it is a checksum for ${target}, which is missing` })
       continue
     }
-    const [isMetadata, remote] = METADATA.exec(name) ?? []
+    const metadataMatch = METADATA.exec(name)
+    const isMetadata = metadataMatch !== null
     const artifactoryMetadata = directories.get(`${name}.artifactory-metadata`)
     const nexusAttributes = attributes.get(name)
-    const withSum = async <Known extends Summary>(known: Known): Promise<Known> => {
-      if (known.sum !== undefined || isMetadata) return known
-      return { ...known, sum: await readSidecarChecksum(tree, file, files, artifactoryMetadata) }
+    const withSum = async <T extends Summary>(summary: T): Promise<T> => {
+      if (summary.sum !== undefined || isMetadata) return summary
+      return { ...summary, sum: await readSidecarChecksum(tree, file, files, artifactoryMetadata) }
     }
     const toSourceFile = (origin: Origin, targetName = name): SourceFile => ({
       repository,
@@ -97,16 +98,28 @@ async function filesIn<At>(
       origin,
       place,
       open: async () => withSum(await tree.open(file)),
-      summary: summaryOf && (async () => withSum(await summaryOf(file))),
-      history: artifactoryMetadata
-        ? () => historyOfArtifactory(tree, artifactoryMetadata)
-        : nexusAttributes && (() => historyOfNexus2(tree, nexusAttributes)),
+      summary: readSummary && (async () => withSum(await readSummary(file))),
+      history: historyReader(tree, artifactoryMetadata, nexusAttributes),
     })
-    if (isMetadata) metadata.push(toSourceFile(originOf(remote) ?? defaultOrigin, METADATA_FILE))
-    else if (!isCopyOfBuild(name, files, origins))
+    if (isMetadata) {
+      const [, remote] = metadataMatch
+      metadata.push(toSourceFile(originOf(remote) ?? defaultOrigin, METADATA_FILE))
+    } else if (!isCopyOfBuild(name, files, origins)) {
       found.push(toSourceFile(origins?.get(name) ?? defaultOrigin))
+    }
   }
   return [...found, ...metadata]
+}
+
+/** Returns a function that reads a file's history, if Artifactory or Nexus 2 recorded it. */
+function historyReader<At>(
+  tree: FileTree<At>,
+  artifactoryMetadata: Child<At> | undefined,
+  nexusAttributes: Child<At> | undefined,
+): SourceFile['history'] {
+  if (artifactoryMetadata) return () => historyOfArtifactory(tree, artifactoryMetadata)
+  if (nexusAttributes) return () => historyOfNexus2(tree, nexusAttributes)
+  return undefined
 }
 
 /** Matches metadata file names. Local repositories and caches append the origin repository's id. */

@@ -22,7 +22,7 @@ import { ServerGone } from './remote-server.ts'
 import type { KnownSum, Opened, SourceFile } from './source.ts'
 import type { StoredFile, StoredFiles } from './stored-files.ts'
 import { sha1Of } from './sum.ts'
-import type { Target, Targets } from './target.ts'
+import { isProxyTarget, type Target, type Targets } from './target.ts'
 
 /**
  * Maximum size of a buffered upload. Larger files are streamed, and only if the server needs them.
@@ -53,15 +53,30 @@ const CHANGED_HERE = 'they were previously imported, then replaced on this serve
 
 export const LOCAL_CHANGES: readonly string[] = [DELETED_HERE, CHANGED_HERE]
 
-/** A difference between source and Aether. `isKept` is true for a deliberate change in Aether. */
-type FileDifference = { readonly why: string; readonly isKept?: boolean }
+/**
+ * A difference between the source and Aether. `isLocalChange` marks a deliberate change in Aether.
+ */
+type FileDifference = { readonly why: string; readonly isLocalChange?: boolean }
 
 type ResolvedTarget = Extract<Target, { repository: string }>
+
+type UploadParts = {
+  readonly server: Server
+  readonly smallUploads: SmallUploads
+  readonly targets: Targets
+  /**
+   * Lookup of the files in Aether. Without it, files are uploaded individually and without history,
+   * and small files are uploaded again in every run.
+   */
+  readonly stored: StoredFiles | undefined
+  /** Whether `--overwrite` was given. */
+  readonly overwrites: boolean
+}
 
 /** Uploads each source file to its target repository. */
 export class ImportUpload {
   readonly #server: Server
-  readonly #small: SmallUploads
+  readonly #smallUploads: SmallUploads
   readonly #targets: Targets
   readonly #stored: StoredFiles | undefined
   readonly #overwrites: boolean
@@ -72,22 +87,12 @@ export class ImportUpload {
   /** The failure that stopped the import, if any. */
   #failure: Failure | undefined
 
-  /**
-   * Without `stored`, files are uploaded individually and without history, and small files are
-   * uploaded again in every run.
-   */
-  constructor(
-    server: Server,
-    small: SmallUploads,
-    targets: Targets,
-    stored: StoredFiles | undefined,
-    overwrites: boolean,
-  ) {
+  constructor({ server, smallUploads, targets, stored, overwrites }: UploadParts) {
     this.#overwrites = overwrites
     this.#stored = stored
     this.#batches = stored && new FileBatches(server)
     this.#server = server
-    this.#small = small
+    this.#smallUploads = smallUploads
     this.#targets = targets
   }
 
@@ -97,8 +102,8 @@ export class ImportUpload {
     if (!validPath.ok) return ok({ missing: validPath.error.detail })
     try {
       const target = this.#targets.of(file)
-      const isCopy = 'repository' in target && target.origin !== undefined
-      if (file.path.endsWith(METADATA_FILE) && !isCopy) return await this.#importMetadata(file)
+      const isHostedMetadata = file.path.endsWith(METADATA_FILE) && !isProxyTarget(target)
+      if (isHostedMetadata) return await this.#importMetadata(file)
       return 'missing' in target ? ok(target) : await this.#importFile(file, target)
     } catch (error) {
       return error instanceof ServerGone
@@ -120,14 +125,16 @@ export class ImportUpload {
     const stored = (await this.#stored?.find({ repository, path: file.path })) ?? ok(NOT_STORED)
     if (!stored.ok) return stored
     const storedSha1 = stored.value.sha1
-    if (storedSha1 !== undefined && isRefreshed(file, target)) return ok(undefined)
     try {
-      const sourceSha1 = storedSha1 && (await sha1Of(file)).sha1
-      if (storedSha1 !== undefined && sourceSha1 === storedSha1) return ok(undefined)
-      const why = storedSha1
-        ? `its SHA-1 is ${sourceSha1} at the source, and ${storedSha1} in ${repository}`
-        : `it is not in ${repository}`
-      return ok({ why, isKept: (await this.#localChange(file, stored.value)) !== undefined })
+      let why = `it is not in ${repository}`
+      if (storedSha1 !== undefined) {
+        if (isMutableCopy(file, target)) return ok(undefined)
+        const { sha1: sourceSha1 } = await sha1Of(file)
+        if (sourceSha1 === storedSha1) return ok(undefined)
+        why = `its SHA-1 is ${sourceSha1} at the source, and ${storedSha1} in ${repository}`
+      }
+      const localChange = await this.#findLocalChange(file, stored.value)
+      return ok({ why, isLocalChange: localChange !== undefined })
     } catch (error) {
       return error instanceof ServerGone
         ? err(toConnectionFailure(error))
@@ -143,11 +150,11 @@ export class ImportUpload {
     const stored = await this.#stored.find({ repository, path, downloadedMs: history.downloadedMs })
     if (!stored.ok) return stored
     if (stored.value.sha1 !== undefined) {
-      if (isRefreshed(file, target)) return ok({ repository, isNew: false, sizeBytes: 0 })
+      if (isMutableCopy(file, target)) return ok({ repository, isNew: false, sizeBytes: 0 })
       const { sha1, sizeBytes } = await this.#limitSingle(() => sha1Of(file))
       if (sha1 === stored.value.sha1) return ok({ repository, isNew: false, sizeBytes })
     }
-    const skipped = await this.#localChange(file, stored.value)
+    const skipped = await this.#findLocalChange(file, stored.value)
     if (skipped !== undefined) return ok({ skipped })
     const sent = await this.#send(path, await file.open(), target, history)
     const isConflict = stored.value.sha1 !== undefined && sent.ok && 'missing' in sent.value
@@ -158,16 +165,16 @@ export class ImportUpload {
    * Describes the delete or deploy in Aether that importing the file would undo, if any. A source
    * file that is newer than the removed file counts as new.
    */
-  async #localChange(file: SourceFile, stored: StoredFile): Promise<string | undefined> {
+  async #findLocalChange(file: SourceFile, stored: StoredFile): Promise<string | undefined> {
     const { isDeployedHere, removedUpToMs } = stored
     if (this.#overwrites) return undefined
     if (isDeployedHere && !isImmutable(parseLayout(file.path))) return CHANGED_HERE
     if (removedUpToMs === undefined) return undefined
     const history = (await file.history?.()) ?? {}
-    let timeMs = dateOf(history, undefined, false)
+    let timeMs = dateOf(history)
     if (timeMs === undefined) {
       const { modifiedMs } = await file.open()
-      timeMs = dateOf({}, modifiedMs, false) ?? 0
+      timeMs = dateOf({}, { modifiedMs }) ?? 0
     }
     if (timeMs > removedUpToMs) return undefined
     return isDeployedHere ? CHANGED_HERE : DELETED_HERE
@@ -207,37 +214,39 @@ export class ImportUpload {
     { repository, origin }: ResolvedTarget,
     history?: FileHistory,
   ): Promise<Result<Taken, Failure>> {
-    const { sizeBytes, sum } = opened
+    const { sizeBytes, sum, modifiedMs } = opened
+    const isCopy = origin !== undefined
     if (sizeBytes === 0 && sum === undefined) return ok({ missing: 'it is empty' })
     const headers = {
       ...headersOf(sum),
-      ...(history && historyHeaders(history, opened.modifiedMs, origin !== undefined)),
-      ...(origin === undefined ? {} : { 'aether-origin': origin }),
+      ...(history && historyHeaders(history, { modifiedMs, isCopy })),
+      ...(isCopy && { 'aether-origin': origin }),
     }
-    const isBatched =
-      sizeBytes <= BATCH_FILE_BYTES_MAX && origin === undefined && isVersionFile(path)
-    const batches = isBatched ? this.#batches : undefined
-    const bytes = batches && (await readAll(opened))
-    const isNew = bytes && (await batches.put({ repository, path, headers }, bytes))
-    if (isNew !== undefined) return ok({ repository, isNew, sizeBytes })
+    const fitsInBatch = sizeBytes <= BATCH_FILE_BYTES_MAX && !isCopy && isVersionFile(path)
+    let bytes: Uint8Array | undefined
+    if (fitsInBatch && this.#batches !== undefined) {
+      bytes = await readAll(opened)
+      const isNew = await this.#batches.put({ repository, path, headers }, bytes)
+      if (isNew !== undefined) return ok({ repository, isNew, sizeBytes })
+    }
     const url = this.#server.urlOf(repository, path)
     const isLarge = sizeBytes > SMALL_BYTES_MAX
     // Never probe a proxy repository, because it would fetch the file from its upstream.
-    const shouldProbe =
-      this.#stored === undefined && origin === undefined && (isLarge || isLiteralSnapshot(path))
-    if (shouldProbe) {
-      const known = await this.#limitSingle(() =>
+    const mayProbe = this.#stored === undefined && !isCopy
+    const isCostlyToRepeat = isLarge || isLiteralSnapshot(path)
+    if (mayProbe && isCostlyToRepeat) {
+      const isIdentical = await this.#limitSingle(() =>
         this.#unlessFailed(() => this.#hasSameContent(url, opened)),
       )
-      if (!known.ok) return known
-      if (known.value) return ok({ repository, isNew: false, sizeBytes })
+      if (!isIdentical.ok) return isIdentical
+      if (isIdentical.value) return ok({ repository, isNew: false, sizeBytes })
     }
     const put = async () =>
       isLarge
         ? this.#stream(url, path, opened, headers)
-        : this.#small.put(url, bytes ?? (await readAll(opened)), headers)
-    const limited = isLarge ? this.#limitLarge : this.#limitSingle
-    const sent = await limited(() => this.#unlessFailed(put))
+        : this.#smallUploads.put(url, bytes ?? (await readAll(opened)), headers)
+    const limit = isLarge ? this.#limitLarge : this.#limitSingle
+    const sent = await limit(() => this.#unlessFailed(put))
     if (sent.ok) return ok({ repository, isNew: sent.value, sizeBytes })
     return isFileSpecific(sent.error) ? ok({ missing: reasonIn(sent.error) }) : sent
   }
@@ -253,17 +262,20 @@ export class ImportUpload {
     return response
   }
 
-  /** Streams a large file. Rejects if the file is unreadable, which does not affect other files. */
+  /**
+   * Streams a large file, and returns whether the server requested its content. Rejects if the file
+   * is unreadable, which does not affect other files.
+   */
   async #stream(
     url: string,
     path: string,
     { sizeBytes, bytes }: Opened,
     headers: Readonly<Record<string, string>>,
   ): Promise<Result<boolean, Failure>> {
-    let isWanted = false
+    let wasRequested = false
     let readError: unknown
     async function* open() {
-      isWanted = true
+      wasRequested = true
       try {
         yield* bytes()
       } catch (error) {
@@ -274,7 +286,7 @@ export class ImportUpload {
     const upload = { file: path, sizeBytes, open, onProgress: () => {}, headers }
     const sent = await this.#server.upload(url, upload)
     if (!sent.ok && readError !== undefined) throw readError
-    return sent.ok ? ok(isWanted) : sent
+    return sent.ok ? ok(wasRequested) : sent
   }
 
   /** Reports whether the server already has identical content at `url`. */
@@ -296,7 +308,7 @@ const NOT_STORED: StoredFile = { sha1: undefined }
  * Reports whether the file is a mutable cached copy. The proxy refreshes such a file from its
  * upstream, so any version is acceptable.
  */
-function isRefreshed({ path }: SourceFile, { origin }: ResolvedTarget): boolean {
+function isMutableCopy({ path }: SourceFile, { origin }: ResolvedTarget): boolean {
   return origin !== undefined && !isImmutable(parseLayout(path))
 }
 

@@ -15,7 +15,7 @@ export class UpstreamChecksums {
   readonly unanswered = new Set<string>()
   readonly #server: Server
   readonly #requests = new Semaphore(REQUESTS_MAX, Number.POSITIVE_INFINITY)
-  readonly #failures = new Map<string, number>()
+  readonly #consecutiveFailures = new Map<string, number>()
 
   constructor(server: Server) {
     this.#server = server
@@ -27,16 +27,16 @@ export class UpstreamChecksums {
    */
   of(repository: string, path: string): Promise<string | undefined> {
     return this.#requests.run(async () => {
-      const failures = () => this.#failures.get(repository) ?? 0
+      const failures = () => this.#consecutiveFailures.get(repository) ?? 0
       if (failures() >= FAILURES_MAX) return undefined
       const file = { repository, path }
       const response = await callRepository(this.#server, getUpstreamChecksum, file)
       if (!response.ok) {
-        this.#failures.set(repository, failures() + 1)
+        this.#consecutiveFailures.set(repository, failures() + 1)
         this.unanswered.add(repository)
         return undefined
       }
-      this.#failures.set(repository, 0)
+      this.#consecutiveFailures.set(repository, 0)
       return response.value.sha1 || undefined
     })
   }

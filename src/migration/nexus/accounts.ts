@@ -47,12 +47,15 @@ export class NexusAccounts {
 
   grants(): readonly Grant[] {
     const { roles, ldapServers, ldapUsers } = this.#nexus
-    const anonymous = this.#rightsOf('Anonymous users', this.#anonymousRoles).permissions
+    const anonymous = this.#translateRoles('Anonymous users', this.#anonymousRoles).permissions
     const assignedRoles = new Set(this.#localUsers.flatMap((user) => user.roles))
     const groupGrants = roles
-      .filter(({ id, readOnly }) => assignedRoles.has(id) || (this.#areRolesGroups && !readOnly))
+      .filter(({ id, readOnly }) => {
+        const mayBeDirectoryGroup = this.#areRolesGroups && !readOnly
+        return assignedRoles.has(id) || mayBeDirectoryGroup
+      })
       .flatMap(({ id }) =>
-        grantsTo(`group:${this.#groupOf(id)}`, this.#rightsOf(`The role ${id}`, [id])),
+        grantsTo(`group:${this.#groupOf(id)}`, this.#translateRoles(`The role ${id}`, [id])),
       )
     const combinationGrants = this.#localUsers.flatMap((user) => {
       const { group, permissions } = this.#combinationOf(user.roles)
@@ -63,7 +66,7 @@ export class NexusAccounts {
       const directRoles = (roles ?? []).filter((role) => !externalRoles?.includes(role))
       return grantsTo(
         `user:${normalUserName(userId)}`,
-        this.#rightsOf(`The user ${userId}`, directRoles),
+        this.#translateRoles(`The user ${userId}`, directRoles),
       )
     })
     if (groupGrants.length > 0 && ldapServers.length === 0)
@@ -84,7 +87,7 @@ export class NexusAccounts {
   }
 
   /**
-   * Returns the local users, each in the groups to which `grants` gives their roles' permissions.
+   * Returns the local users. Each user is a member of the groups that stand for their Nexus roles.
    */
   users(): readonly MigratedUser[] {
     const taken = new Set(this.#nexus.ldapUsers.map(({ userId }) => normalUserName(userId)))
@@ -108,14 +111,14 @@ export class NexusAccounts {
   tokenCommands(): readonly string[] {
     const taken = new Set(['admin', 'anonymous'])
     const commands = this.#localUsers.flatMap(({ userId, roles }) => {
-      const { isAdmin, permissions } = this.#rightsOf(`The user ${userId}`, roles)
+      const { isAdmin, permissions } = this.#translateRoles(`The user ${userId}`, roles)
       if (userId === BUILT_IN_ADMIN || permissions.length === 0) return []
       const adminNote = isAdmin
         ? ' is an administrator in Nexus, but the token created for this user below gets only the deploy permission'
         : ''
       const title = `# ${plain(userId)}${adminNote}`
       const granted = isAdmin ? [{ action: 'deploy' } as const] : permissions
-      return ['', title, ...commandsFor(tokenNameOf(userId, taken), granted)]
+      return ['', title, ...commandsFor(reserveTokenName(userId, taken), granted)]
     })
     return commands.length === 0 ? [] : [...SCRIPT_HEAD, ...commands]
   }
@@ -141,7 +144,8 @@ export class NexusAccounts {
     return { group: this.#groupOf(roles.join('+')), permissions }
   }
 
-  #rightsOf(who: string, roles: readonly string[]): Rights {
+  /** Translates roles into permissions, and adds remarks about `who` for anything not migrated. */
+  #translateRoles(who: string, roles: readonly string[]): Rights {
     const rights = this.#rights.of(roles, this.#anonymousRoles)
     if (rights.withheld.length > 0) {
       this.#remarks.push(
@@ -167,8 +171,9 @@ export class NexusAccounts {
     for (const { name, expression } of selectors) {
       const { directories, fit } = matchOfSelector(expression)
       if (fit === 'exact' || !used.some((each) => each.contentSelector === name)) continue
-      const effect =
-        directories.length === 0 ? 'nothing' : `only ${directories.join(', ') || 'all'}`
+      // The root directory has an empty name.
+      const allowed = directories.join(', ') || 'all'
+      const effect = directories.length === 0 ? 'nothing' : `only ${allowed}`
       this.#remarks.push(
         `The content selector ${name} cannot be converted exactly to a list of groupIds: ${expression}\nIn Aether, the converted selector allows ${effect}. If users need other groupIds or artifacts, add grants for them.`,
       )
@@ -213,7 +218,8 @@ function grantsTo(subject: string, { isAdmin, permissions }: Rights): readonly G
   return permissions.map((permission) => ({ subject, ...permission }))
 }
 
-function tokenNameOf(userId: string, taken: Set<string>): string {
+/** Returns a token name for the user that is not in `taken`, and adds it to `taken`. */
+function reserveTokenName(userId: string, taken: Set<string>): string {
   const stem = tokenStemOf(userId)
   let name = stem
   for (let n = 2; taken.has(name); n += 1) name = `${stem}-${n}`

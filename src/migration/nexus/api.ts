@@ -134,7 +134,8 @@ export async function readNexus(server: OtherServer): Promise<Result<Nexus, Fail
     const { status } = response.value
     if (status === 401 || status === 403) {
       const who = server.user ?? 'an anonymous user'
-      const why = status === 401 && server.user ? 'rejected the password of' : `hides ${path} from`
+      const isWrongPassword = status === 401 && server.user !== undefined
+      const why = isWrongPassword ? 'rejected the password of' : `hides ${path} from`
       return err(refused(`Nexus ${why} ${who}`, SIGN_IN))
     }
     if (status === 200) responses[name] = jsonIn(response.value.body) ?? null
@@ -143,11 +144,11 @@ export async function readNexus(server: OtherServer): Promise<Result<Nexus, Fail
   const nexus = z.safeParse(Responses, responses)
   if (nexus.success) return ok(nexus.data)
   const [name, ...field] = nexus.error.issues[0]?.path ?? []
-  const what = `${NEXUS_PATHS[name as keyof Nexus]} ${field.join('.')}`.trim()
+  const location = `${NEXUS_PATHS[name as keyof Nexus]} ${field.join('.')}`.trim()
   const next = `Its files can still be copied: aether import ${shellWord(server.url)}`
   return err(
     refused(
-      `${server.url} returned an unexpected response for ${what}; migration needs Nexus 3.26 or later`,
+      `${server.url} returned an unexpected response for ${location}; migration needs Nexus 3.26 or later`,
       next,
     ),
   )

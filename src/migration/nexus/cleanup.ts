@@ -8,8 +8,8 @@ type Versions = NonNullable<SettingValues['versions']>
 
 /**
  * Returns the cleanup settings for a repository. Nexus deletes a version if it meets all criteria
- * of any one policy. Aether's rules equal a single policy, so only one is migrated, which deletes
- * less than all policies together.
+ * of any one policy. Aether's rules can express only a single policy, so only the first supported
+ * policy is migrated. That policy deletes no more than all policies together.
  */
 export function cleanupRulesOf(
   policyNames: readonly string[],
@@ -21,13 +21,7 @@ export function cleanupRulesOf(
   // Old Nexus versions use the name `None` for no policy.
   for (const name of policyNames.filter((each) => each !== 'None').sort()) {
     const policy = cleanupPolicies.find((each) => each.name === name)
-    const onlyOneReason =
-      migrated &&
-      `an Aether repository can have only one cleanup policy, and ${migrated.name} was migrated instead`
-    const reason =
-      policy === undefined
-        ? 'Nexus does not return the policy definition'
-        : (whyUnsupported(policy, versions) ?? onlyOneReason)
+    const reason = whySkipped(policy, versions, migrated)
     if (reason === undefined) migrated = policy
     else {
       const next = 'To preview your own cleanup rules: aether repo set --dry-run'
@@ -40,6 +34,19 @@ export function cleanupRulesOf(
     keepUsed: days(migrated?.criteriaLastDownloaded),
     keepVersions: migrated?.retain || undefined,
   }
+}
+
+/** Returns why a policy is skipped, if it is. `migrated` is the policy that was already chosen. */
+function whySkipped(
+  policy: NexusCleanupPolicy | undefined,
+  versions: Versions,
+  migrated: NexusCleanupPolicy | undefined,
+): string | undefined {
+  if (policy === undefined) return 'Nexus does not return the policy definition'
+  const unsupported = whyUnsupported(policy, versions)
+  if (unsupported !== undefined) return unsupported
+  if (migrated === undefined) return undefined
+  return `an Aether repository can have only one cleanup policy, and ${migrated.name} was migrated instead`
 }
 
 function whyUnsupported(policy: NexusCleanupPolicy, versions: Versions): string | undefined {

@@ -10,6 +10,7 @@ import {
   UNKNOWN,
 } from './path-patterns.ts'
 
+/** Matches a quoted string, a word, an operator, or any other single character. */
 const TOKEN = /"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|[\w.]+|[=!][=~^$]|&&|\|\||\S/g
 
 /**
@@ -41,12 +42,14 @@ export function matchOfSelector(expression: string): PathMatch {
   function operand(): PathMatch {
     if (accept('(')) {
       const match = disjunction()
-      isValid &&= accept(')')
+      if (!accept(')')) isValid = false
       return match
     }
-    const [field = '', operator = '', text = ''] = tokens.splice(0, 3)
-    isValid &&= /^[=!]/.test(operator) && /^["']/.test(text)
-    return matchOfComparison(`${field} ${operator}`, text.slice(1, -1).replaceAll('\\\\', '\\'))
+    const [field = '', operator = '', literal = ''] = tokens.splice(0, 3)
+    const isComparison = /^[=!]/.test(operator) && /^["']/.test(literal)
+    if (!isComparison) isValid = false
+    const unquoted = literal.slice(1, -1).replaceAll('\\\\', '\\')
+    return matchOfComparison(`${field} ${operator}`, unquoted)
   }
 
   const match = disjunction()

@@ -7,29 +7,46 @@ import type { NexusLdapServer } from './api.ts'
  */
 export function remarksOnLdap([server, ...others]: readonly NexusLdapServer[]): readonly string[] {
   if (server === undefined) return []
-  const { protocol, authScheme, groupIdAttribute, ldapGroupsAsRoles, userSubtree } = server
   const section = stringify({ sign_in: { ldap: settingsOf(server) } }).trim()
-  const differences = [
-    hasBindUser(server) &&
-      'Nexus does not reveal the LDAP bind password. Write that password into the file specified by bind_password_file.',
-    hasBindUser(server) &&
-      authScheme?.toLowerCase() !== 'simple' &&
-      `Aether sends the password with an LDAP simple bind instead of ${authScheme}.`,
-    protocol.toLowerCase() === 'ldap' && 'The LDAP server must support StartTLS.',
-    server.useTrustStore &&
-      'Set certificate_authority to the CA that issued the LDAP server certificate.',
-    userSubtree === false && 'Users anywhere in the subtree of the base DN can sign in.',
-    ldapGroupsAsRoles &&
-      'Group membership includes the primary group and nested groups, anywhere in the subtree of group_base.',
-    ldapGroupsAsRoles &&
-      hasStaticGroups(server) &&
-      groupIdAttribute?.toLowerCase() !== 'cn' &&
-      `Aether identifies LDAP groups by cn instead of ${groupIdAttribute}: check the group names in the grants.`,
-    others.length > 0 &&
-      `Aether supports only one LDAP directory. Skipped: ${others.map(({ host }) => host).join(', ')}.`,
+  const lines = [
+    'To let users sign in, add this to the aether.toml of every node:',
+    section,
+    ...describeDifferences(server),
   ]
-  const lines = ['To let users sign in, add this to the aether.toml of every node:', section]
-  return [[...lines, ...differences.filter((each) => typeof each === 'string')].join('\n')]
+  if (others.length > 0) {
+    const hosts = others.map(({ host }) => host).join(', ')
+    lines.push(`Aether supports only one LDAP directory. Skipped: ${hosts}.`)
+  }
+  return [lines.join('\n')]
+}
+
+function describeDifferences(server: NexusLdapServer): readonly string[] {
+  const { protocol, authScheme, groupIdAttribute, ldapGroupsAsRoles, userSubtree } = server
+  const lines: string[] = []
+  if (hasBindUser(server)) {
+    lines.push(
+      'Nexus does not reveal the LDAP bind password. Write that password into the file specified by bind_password_file.',
+    )
+    if (authScheme?.toLowerCase() !== 'simple') {
+      lines.push(`Aether sends the password with an LDAP simple bind instead of ${authScheme}.`)
+    }
+  }
+  if (protocol.toLowerCase() === 'ldap') lines.push('The LDAP server must support StartTLS.')
+  if (server.useTrustStore) {
+    lines.push('Set certificate_authority to the CA that issued the LDAP server certificate.')
+  }
+  if (userSubtree === false) lines.push('Users anywhere in the subtree of the base DN can sign in.')
+  if (ldapGroupsAsRoles) {
+    lines.push(
+      'Group membership includes the primary group and nested groups, anywhere in the subtree of group_base.',
+    )
+    if (hasStaticGroups(server) && groupIdAttribute?.toLowerCase() !== 'cn') {
+      lines.push(
+        `Aether identifies LDAP groups by cn instead of ${groupIdAttribute}: check the group names in the grants.`,
+      )
+    }
+  }
+  return lines
 }
 
 function settingsOf(server: NexusLdapServer): object {

@@ -5,7 +5,9 @@ import type { OtherServer } from '../other-server.ts'
 /** Lists the visible Nexus repositories that have unsupported formats, such as npm and Docker. */
 export async function listOtherFormats(nexus: OtherServer): Promise<readonly string[]> {
   const response = await nexus.get('service/rest/v1/repositories')
-  return itemsOf(response.ok ? response.value.body : undefined).flatMap(({ name, format }) =>
-    name && format && !NEXUS_FORMATS.includes(format) ? repositoryNameFor(name) : [],
-  )
+  if (!response.ok) return []
+  return itemsOf(response.value.body).flatMap(({ name, format }) => {
+    if (!name || !format || NEXUS_FORMATS.includes(format)) return []
+    return [repositoryNameFor(name)]
+  })
 }

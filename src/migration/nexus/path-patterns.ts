@@ -34,8 +34,10 @@ export function matchOfPath(path: string): PathMatch {
 
 /** Converts a regular expression that matches a whole path, such as `^/com/(acme|example)/.*`. */
 export function matchOfRegex(regex: string): PathMatch {
-  const matches = alternativesOf(regex)?.map((alternative) => {
-    const text = alternative.replace(/^\^|\$$/g, '').replace(/\\([/-])/g, '$1')
+  const matches = expandAlternatives(regex)?.map((alternative) => {
+    const unanchored = alternative.replace(/^\^|\$$/g, '')
+    const text = unanchored.replace(/\\([/-])/g, '$1')
+    // A pattern that ends with `.*` or `.+` matches a prefix.
     const prefix = /^(.*?)\.[*+]$/.exec(text)?.[1]
     return prefix === undefined ? matchOfPath(text) : matchOfPrefix(prefix)
   })
@@ -49,8 +51,12 @@ export function anyOf(matches: readonly PathMatch[]): PathMatch {
 
 export function bothOf(a: PathMatch, b: PathMatch): PathMatch {
   const inside = (inner: PathMatch, outer: PathMatch) =>
-    inner.directories.filter((each) => outer.directories.some((it) => isWithin(each, it)))
-  const isNothing = [a, b].some((it) => it.fit === 'exact' && it.directories.length === 0)
+    inner.directories.filter((directory) =>
+      outer.directories.some((parent) => isWithin(directory, parent)),
+    )
+  const isNothing = [a, b].some(
+    ({ fit, directories }) => fit === 'exact' && directories.length === 0,
+  )
   const directories = [...new Set([...inside(a, b), ...inside(b, a)])]
   return { directories, fit: isNothing ? 'exact' : loosestOf([a, b]) }
 }
@@ -61,7 +67,8 @@ function isWithin(directory: string, outer: string): boolean {
 
 function loosestOf(matches: readonly PathMatch[]): PathMatch['fit'] {
   const fits = matches.map(({ fit }) => fit)
-  return (['unknown', 'open-ended'] as const).find((fit) => fits.includes(fit)) ?? 'exact'
+  if (fits.includes('unknown')) return 'unknown'
+  return fits.includes('open-ended') ? 'open-ended' : 'exact'
 }
 
 /**
@@ -77,7 +84,7 @@ const UNSUPPORTED_SYNTAX = /\(\?(?!:)|\)(?:[*+{]|\?[?+])|\[|\\[^/.-]/
  * Expands the groups of a regular expression into a list of alternatives. Returns undefined if it
  * uses anything beyond simple alternation, or has too many alternatives.
  */
-function alternativesOf(regex: string): readonly string[] | undefined {
+function expandAlternatives(regex: string): readonly string[] | undefined {
   if (UNSUPPORTED_SYNTAX.test(regex)) return undefined
   const pending = [`(${regex})`]
   const expanded: string[] = []

@@ -44,8 +44,8 @@ export function entryOfRepository(
         'Aether proxies have no cleanup policies. Limit the cache size with storage_bytes_max.',
       )
     }
-    const connection = connectionOf(repository, names.get(name) ?? name, remark)
-    const routing = routingOf(repository, nexus, remark)
+    const connection = translateConnection(repository, names.get(name) ?? name, remark)
+    const routing = translateRoutingRule(repository, nexus, remark)
     return repositoryEntry({ type, versions, ...connection, ...routing })
   }
   if (format === 'raw') {
@@ -87,7 +87,7 @@ export function isReadOnly({ type, storage }: NexusRepository): boolean {
   return type !== 'hosted' || storage?.writePolicy === 'DENY'
 }
 
-function connectionOf(
+function translateConnection(
   { proxy, httpClient }: NexusRepository,
   name: string,
   remark: (text: string) => void,
@@ -108,18 +108,25 @@ function connectionOf(
   }
   if (authentication?.type === 'ntlm')
     remark('Aether does not support NTLM, so no credentials are sent to the upstream.')
-  const password = secretReference('PASSWORD', name)
-  const logins = {
-    username: authentication?.username ? { username: authentication.username, password } : {},
-    bearerToken: { bearer: true, password },
-  }
   return {
     url,
     offline: blocked === true,
     metadataMaxAgeMinutes: minutes == null ? undefined : Math.min(minutes, minutesMax),
     timeoutSeconds: connection?.timeout ? Math.min(connection.timeout, secondsMax) : undefined,
-    ...logins[authentication?.type as keyof typeof logins],
+    ...loginSettings(httpClient, name),
   }
+}
+
+/** Returns a proxy's credentials. The password is a secret reference, since Nexus hides it. */
+function loginSettings(
+  httpClient: NexusRepository['httpClient'],
+  name: string,
+): Omit<RepositoryEntry, 'type'> {
+  const { type, username } = httpClient?.authentication ?? {}
+  const password = secretReference('PASSWORD', name)
+  if (type === 'bearerToken') return { bearer: true, password }
+  if (type === 'username' && username) return { username, password }
+  return {}
 }
 
 /**
@@ -127,7 +134,7 @@ function connectionOf(
  * from upstreams. If the rule cannot be translated safely, the proxy is set to offline until an
  * administrator decides.
  */
-function routingOf(
+function translateRoutingRule(
   { routingRuleName }: NexusRepository,
   { routingRules }: Nexus,
   remark: (text: string) => void,

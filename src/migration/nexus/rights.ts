@@ -74,10 +74,18 @@ export class NexusRights {
       .filter((each) => index.find(each.action, targetOf(each)) === undefined)
       .map(describePermission)
     const isAdmin = privileges.some(({ pattern }) => implies(pattern, 'nexus', '*', '*', '*', '*'))
-    const missesLater = [ALL_OF_MAVEN, ...this.#repositories.filter(({ type }) => type === 'group')]
-      .flatMap((repository) => this.#groupIdsIn(repository, 'read', privileges))
-      .some((groupId) => index.find('read', targetOf({ groupId })) === undefined)
-    return { isAdmin, permissions, withheld: [...new Set(withheld)], missesLater }
+    const groups = this.#repositories.filter(({ type }) => type === 'group')
+    const groupIdsInFutureRepositories = [ALL_OF_MAVEN, ...groups].flatMap((repository) =>
+      this.#groupIdsIn(repository, 'read', privileges),
+    )
+    const isReadableEverywhere = (groupId: string | undefined) =>
+      index.find('read', targetOf({ groupId })) !== undefined
+    return {
+      isAdmin,
+      permissions,
+      withheld: [...new Set(withheld)],
+      missesLater: !groupIdsInFutureRepositories.every(isReadableEverywhere),
+    }
   }
 
   /**
@@ -86,7 +94,8 @@ export class NexusRights {
   readsAt(name: string, roles: readonly string[]): boolean {
     const repository = this.#repositories.find((each) => each.name === name)
     const privileges = this.privilegesOf(roles)
-    return repository !== undefined && privileges.some((it) => allows(it, repository, 'read'))
+    if (repository === undefined) return false
+    return privileges.some((privilege) => allows(privilege, repository, 'read'))
   }
 
   /**
@@ -96,11 +105,10 @@ export class NexusRights {
     const privileges = this.privilegesOf(roles)
     const allowsEverywhere = (repository: RepositoryRef, action: NexusAction) =>
       privileges.some((each) => !each.contentSelector && allows(each, repository, action))
+    const isFullyVisible = (repository: RepositoryRef) =>
+      allowsEverywhere(repository, 'read') && allowsEverywhere(repository, 'browse')
     return this.#repositories
-      .filter(
-        (it) =>
-          it.type !== 'group' && !(allowsEverywhere(it, 'read') && allowsEverywhere(it, 'browse')),
-      )
+      .filter((repository) => repository.type !== 'group' && !isFullyVisible(repository))
       .map(({ name }) => name)
   }
 
@@ -130,9 +138,11 @@ export class NexusRights {
       )
     })
     // In Aether, a permission on all repositories includes raw ones, where Nexus may deny it.
-    const others = this.#repositories.filter((it) => it.format !== MAVEN && it.type !== 'group')
+    const rawRepositories = this.#repositories.filter(
+      ({ format, type }) => format !== MAVEN && type !== 'group',
+    )
     const everywhere = this.#groupIdsIn(ALL_OF_MAVEN, action, privileges).filter((groupId) =>
-      others.every((repository) => {
+      rawRepositories.every((repository) => {
         const allowed = this.#groupIdsIn(repository, action, privileges)
         return allowed.includes(undefined) || allowed.includes(groupId)
       }),
@@ -160,11 +170,11 @@ export class NexusRights {
   #storesBehind(name: string): readonly string[] {
     const reached = new Set([name])
     const stores: string[] = []
-    for (const each of reached) {
-      const here = this.#names.get(each)
-      const repository = this.#nexus.repositories.find((it) => it.name === each)
-      if (here === undefined) continue
-      if (repository?.type !== 'group') stores.push(here)
+    for (const nexusName of reached) {
+      const aetherName = this.#names.get(nexusName)
+      const repository = this.#nexus.repositories.find((each) => each.name === nexusName)
+      if (aetherName === undefined) continue
+      if (repository?.type !== 'group') stores.push(aetherName)
       for (const member of repository?.group?.memberNames ?? []) reached.add(member)
     }
     return stores
@@ -189,17 +199,17 @@ export class NexusRights {
 /** Matches names such as `com.acme`, which cannot be artifacts because `com` is not a groupId. */
 const SECOND_LEVEL_DOMAIN = /^(?:com|org|net|[a-z]{2})\.[^.]+$/
 
-function allows(privilege: NexusPrivilege, of: RepositoryRef, action: NexusAction): boolean {
+function allows(privilege: NexusPrivilege, target: RepositoryRef, action: NexusAction): boolean {
   const { type, format, repository, actions, pattern } = privilege
   if (type === 'wildcard')
-    return implies(pattern, 'nexus', 'repository-view', of.format, of.name, action)
+    return implies(pattern, 'nexus', 'repository-view', target.format, target.name, action)
   if (type !== 'repository-view' && type !== 'repository-content-selector') return false
   const actionNames = (actions ?? []).map((each) => (each === 'ALL' ? '*' : each.toLowerCase()))
-  const matches = (given: unknown, wanted: string) => given === '*' || given === wanted
+  const matches = (allowed: unknown, wanted: string) => allowed === '*' || allowed === wanted
   return (
-    matches(format, of.format) &&
-    matches(repository, of.name) &&
-    actionNames.some((it) => matches(it, action))
+    matches(format, target.format) &&
+    matches(repository, target.name) &&
+    actionNames.some((actionName) => matches(actionName, action))
   )
 }
 

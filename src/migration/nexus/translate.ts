@@ -40,7 +40,7 @@ export function translateNexus(
   const online = supported.filter((repository) => repository.online)
   const migrated = withoutEmptyGroups(online, ({ group }) => group?.memberNames ?? [], remarks)
   const names = chooseNames(migrated, target, remarks)
-  const rights = new NexusRights(withDeploysOfTarget(nexus, names, target), names)
+  const rights = new NexusRights(withTargetWritePolicies(nexus, names, target), names)
   const account = [...nexus.localUsers, ...nexus.ldapUsers].find(({ userId }) => userId === user)
   if (account === undefined) remarks.push(UNKNOWN_ACCOUNT_REMARK)
   const unreadable = account === undefined ? [] : rights.hiddenFrom(account.roles ?? [])
@@ -77,7 +77,7 @@ export function translateNexus(
  * repository may be read-only only for the cutover, and CI accounts must keep their deploy
  * permissions.
  */
-function withDeploysOfTarget(
+function withTargetWritePolicies(
   nexus: Nexus,
   names: ReadonlyMap<string, string>,
   target: Target,
@@ -96,11 +96,11 @@ function withDeploysOfTarget(
  * repository list, but its privilege list is unfiltered and has entries for every repository.
  */
 function unlistedRepositories(nexus: Nexus): readonly string[] {
-  const shown = new Set(nexus.repositories.map(({ name }) => name))
+  const listed = new Set(nexus.repositories.map(({ name }) => name))
   const existing = nexus.privileges.flatMap(({ type, readOnly, format, repository }) => {
     const isBuiltInView = type === 'repository-view' && readOnly
     if (!isBuiltInView || !NEXUS_FORMATS.includes(format ?? '')) return []
     return repository ?? []
   })
-  return existing.filter((name) => name !== '*' && !shown.has(name))
+  return existing.filter((name) => name !== '*' && !listed.has(name))
 }

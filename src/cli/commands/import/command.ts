@@ -72,7 +72,11 @@ export async function importSource(
       ),
     )
   }
-  const targets = new Targets(known.value, repository, source.isSingle, flags.repositories)
+  const targets = new Targets(known.value, {
+    requestedName: repository,
+    isSingle: source.isSingle,
+    targetBySource: flags.repositories,
+  })
   const progress = new ImportProgress(session)
   const report = new ImportReport(from, source, session, progress, isAccepted)
   if (importsCachedFiles && proxies.length === 0) report.warn(NO_PROXY_WARNING)
@@ -96,7 +100,8 @@ export async function importSource(
     isNamed: repository !== undefined,
   })
   const smallUploads = server.smallUploads(UPLOADS_MAX)
-  const upload = new ImportUpload(server, smallUploads, targets, stored, flags.overwrite === true)
+  const overwrites = flags.overwrite === true
+  const upload = new ImportUpload({ server, smallUploads, targets, stored, overwrites })
   const parts = { server, source, targets, copies, upload, report, progress, isAccepted }
   const run = new ImportRun(parts)
   try {
