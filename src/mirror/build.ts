@@ -31,7 +31,7 @@ export type RecordingTarget = {
 }
 
 export type Command = BuildCommand & {
-  /** For a Maven command: the same command for the same project, without its goals. */
+  /** The Maven command with only its settings and project flags. Undefined for other tools. */
   readonly maven: readonly string[] | undefined
   /** Path of the build's local Maven repository. */
   readonly localRepository: string
@@ -53,7 +53,7 @@ const SKIP_CACHE = '-Dmaven.build.cache.skipCache=true'
 export async function redirectBuild(
   words: readonly string[],
   env: Variables,
-  recorded: RecordingTarget,
+  target: RecordingTarget,
   directory: string,
   cwd = '.',
 ): Promise<Result<Command, Failure>> {
@@ -65,20 +65,22 @@ export async function redirectBuild(
   if (conflict !== undefined) return err(conflict)
   const environmentFlags = withoutOverriddenFlags(wordsIn(env['MAVEN_ARGS']))
   const localRepository = join(directory, 'repository')
-  const settings = await settingsFlags(parsed.value, recorded, directory)
-  const maven = [...settings, SKIP_CACHE, `-Dmaven.repo.local=${localRepository}`]
-  const url = `${recorded.baseUrl}/repository/${recorded.repository}`
-  const script = gradleScript(url, recorded.token)
+  const settings = await writeSettingsCopies(parsed.value, target, directory)
+  const mavenFlags = [...settings, SKIP_CACHE, `-Dmaven.repo.local=${localRepository}`]
+  const url = `${target.baseUrl}/repository/${target.repository}`
+  const script = gradleScript(url, target.token)
   return ok({
-    words: isMaven ? [program, ...maven, ...withoutOverriddenFlags(args)] : words,
-    maven: isMaven ? [program, ...maven, ...projectFlags(withoutOverriddenFlags(args))] : undefined,
+    words: isMaven ? [program, ...mavenFlags, ...withoutOverriddenFlags(args)] : words,
+    maven: isMaven
+      ? [program, ...mavenFlags, ...projectFlags(withoutOverriddenFlags(args))]
+      : undefined,
     localRepository,
     env: {
       ...env,
-      ...(await sbtVariables(env, { ...recorded, id: MIRROR_ID }, directory)),
+      ...(await sbtVariables(env, { ...target, id: MIRROR_ID }, directory)),
       GRADLE_USER_HOME: await createGradleHome(directory, env, script, isGradleSetting),
       // Maven 3.9 and later read this variable, which covers a Maven that is started by a script.
-      MAVEN_ARGS: (isMaven ? environmentFlags : [...maven, ...environmentFlags]).join(' '),
+      MAVEN_ARGS: (isMaven ? environmentFlags : [...mavenFlags, ...environmentFlags]).join(' '),
     },
   })
 }
@@ -87,7 +89,7 @@ export async function redirectBuild(
  * Writes copies of the Maven settings in which our mirror replaces all others. Returns the flags
  * that select those copies.
  */
-async function settingsFlags(
+async function writeSettingsCopies(
   { userSettings, globalSettings }: MavenCommand,
   { baseUrl, repository, token }: RecordingTarget,
   directory: string,
@@ -116,8 +118,12 @@ function withoutOverriddenFlags(args: readonly string[]): readonly string[] {
 /** Returns only the flags that select the POM, its profiles and its properties. */
 function projectFlags(args: readonly string[]): readonly string[] {
   const takesValue = (arg = '') => /^(?:-[fPD]|--(?:file|activate-profiles|define))$/.test(arg)
-  const hasValue = (arg: string) => /^(?:-[PD]|--(?:file|activate-profiles|define)=)/.test(arg)
-  return args.filter((arg, at) => takesValue(arg) || takesValue(args[at - 1]) || hasValue(arg))
+  const hasInlineValue = (arg: string) =>
+    /^(?:-[PD]|--(?:file|activate-profiles|define)=)/.test(arg)
+  return args.filter((arg, index) => {
+    const isValueOfFlag = takesValue(args[index - 1])
+    return takesValue(arg) || isValueOfFlag || hasInlineValue(arg)
+  })
 }
 
 /**

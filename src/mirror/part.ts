@@ -40,6 +40,7 @@ export async function withPart<T>(
     const part = await readPart(path, zip.value)
     return part.ok ? await work(part.value) : part
   } catch (cause) {
+    // File system errors have a `code`. The errors that `StoredZip` throws for damage have none.
     if (cause instanceof Error && !('code' in cause)) return damaged(path, cause.message)
     throw cause
   } finally {
@@ -76,8 +77,8 @@ export async function findDamage(
     const { sha256, notice } = manifest.advisories
     expected.set(ADVISORIES, sha256).set(NOTICE, sha256Hex(notice))
   }
-  const known = new Set([...expected.keys(), MANIFEST, SIGNATURE])
-  const unlisted = [...zip.entries.keys()].find((name) => !known.has(name))
+  const allowedNames = new Set([...expected.keys(), MANIFEST, SIGNATURE])
+  const unlisted = [...zip.entries.keys()].find((name) => !allowedNames.has(name))
   if (unlisted !== undefined)
     return `the part contains ${unlisted}, which its manifest does not list`
   let doneBytes = 0

@@ -35,14 +35,16 @@ export async function sbtVariables(
     'sbt.global.zinc': sbtPath('zinc'),
     'sbt.coursier.home': sbtPath('coursier'),
   }).map(([name, value]) => `-D${name}=${value}`)
+  const userOptions = env['SBT_OPTS']
+  const options = userOptions === undefined ? properties : [userOptions, ...properties]
   return {
-    SBT_OPTS: [env['SBT_OPTS'] ?? [], properties].flat().join(' '),
+    SBT_OPTS: options.join(' '),
     SBT_CREDENTIALS: sbtPath('credentials'),
-    COURSIER_CACHE: cacheIn(directory),
+    COURSIER_CACHE: coursierCachePath(directory),
   }
 }
 
-function cacheIn(directory: string): string {
+function coursierCachePath(directory: string): string {
   return join(directory, 'sbt', 'coursier', 'cache')
 }
 
@@ -54,13 +56,15 @@ function cacheIn(directory: string): string {
 export async function recordSbtCache(directory: string, recorder: Recorder): Promise<void> {
   const { server, repository } = recorder
   const root = `/repository/${repository}/`
-  const cwd = cacheIn(directory)
+  const cwd = coursierCachePath(directory)
   for await (const file of glob(['**/*.*', '**/.*.error'], { cwd, withFileTypes: true })) {
     const folder = `${file.parentPath.slice(cwd.length).replaceAll(sep, '/')}/`
     if (!file.isFile() || !folder.includes(root)) continue
+    // Coursier marks a missing file as `.<name>.error`, and has its own files such as `…__sha1`.
     const name = file.name.replace(/^\.(.*)\.error$/, '$1')
+    if (name.includes('__')) continue
     const path = folder.slice(folder.indexOf(root) + root.length) + name
     // Coursier percent-encodes some characters in its file names, such as the plus sign.
-    if (!name.includes('__')) await recordFile(server, repository, decodeURIComponent(path))
+    await recordFile(server, repository, decodeURIComponent(path))
   }
 }

@@ -27,12 +27,12 @@ export async function recordWrappers(
 ): Promise<Wrappers> {
   const name = basename(program)
   const root = /^(?:mvn|gradle)w/.test(name) ? dirname(resolve(cwd, program)) : cwd
-  const maven = name.startsWith('gradle') ? undefined : await propertiesIn(root, MAVEN_PROPERTIES)
-  const gradle = name.startsWith('mvn') ? undefined : await propertiesIn(root, GRADLE_PROPERTIES)
+  const maven = name.startsWith('gradle') ? undefined : await readProperties(root, MAVEN_PROPERTIES)
+  const gradle = name.startsWith('mvn') ? undefined : await readProperties(root, GRADLE_PROPERTIES)
   const mavenResult = maven && (await recordMaven(maven, recorder))
   const gradleUrl = gradle?.get('distributionUrl')?.trim()
-  const gradleNote = gradleUrl && (await recordGradle(gradleUrl, recorder))
-  const notes = [mavenResult?.note, gradleNote].flatMap((note) => note || [])
+  const gradleNote = gradleUrl ? await recordGradle(gradleUrl, recorder) : undefined
+  const notes = [mavenResult?.note, gradleNote].filter((note) => note !== undefined)
   return { hasMaven: mavenResult?.isRecorded === true, notes }
 }
 
@@ -50,7 +50,9 @@ async function recordMaven(
     (key) => /\/((?:org\/apache\/maven|io\/takari)\/\S+)/.exec(properties.get(key) ?? '')?.[1],
   )
   if (!properties.has('distributionUrl')) return undefined
-  if (distribution === undefined || !(await recordFile(server, repository, distribution))) {
+  const isRecorded =
+    distribution !== undefined && (await recordFile(server, repository, distribution))
+  if (!isRecorded) {
     const why = `'${repository}' does not have the file specified by distributionUrl in ${MAVEN_PROPERTIES}`
     return {
       isRecorded: false,
@@ -81,12 +83,14 @@ async function recordGradle(
   if (name !== undefined && path !== undefined) candidates.push({ name, path })
   candidates.push({ name: repository, path: basename(url.pathname) })
   for (const candidate of candidates) {
-    if (!(await recordFile(server, candidate.name, candidate.path))) continue
+    const isRecorded = await recordFile(server, candidate.name, candidate.path)
+    if (!isRecorded) continue
     const setting = `distributionUrl=${AIR_GAPPED_URL}/${candidate.name}/${candidate.path}`
     return `The Gradle distribution for gradlew was recorded for export. In the air-gapped network, set this in ${GRADLE_PROPERTIES}: ${setting}`
   }
-  const add = `aether repo add gradle --url ${shellWord(plainUrl.slice(0, plainUrl.lastIndexOf('/')))}`
-  return `The Gradle distribution for gradlew was not recorded for export. The file ${plainUrl} is not in any repository. Repeat this command after you add a proxy for it: ${add}`
+  const directoryUrl = plainUrl.slice(0, plainUrl.lastIndexOf('/'))
+  const addCommand = `aether repo add gradle --url ${shellWord(directoryUrl)}`
+  return `The Gradle distribution for gradlew was not recorded for export. The file ${plainUrl} is not in any repository. Repeat this command after you add a proxy for it: ${addCommand}`
 }
 
 /** Requests a file, which records it for the site, and reports whether the file exists. */
@@ -100,6 +104,6 @@ export async function recordFile(
   return found.ok && found.value !== undefined
 }
 
-function propertiesIn(root: string, path: string) {
+function readProperties(root: string, path: string) {
   return readFile(join(root, path)).then(parseProperties, () => undefined)
 }

@@ -16,6 +16,10 @@ const LOCAL_HEADER_BYTES = 30
 
 const LOCAL_HEADER_SIGNATURE = 0x04034b50
 
+/** Offsets of the two length fields in a local header. */
+const NAME_LENGTH_OFFSET = 26
+const EXTRA_FIELD_LENGTH_OFFSET = 28
+
 /** Reads a zip file with uncompressed (stored) entries, one entry at a time. */
 export class StoredZip {
   readonly entries: ReadonlyMap<string, ZipEntry>
@@ -28,7 +32,7 @@ export class StoredZip {
   }
 
   static async open(path: string): Promise<Result<StoredZip, Failure>> {
-    const entries = await entriesOf(path)
+    const entries = await readCentralDirectory(path)
     return entries.ok ? ok(new StoredZip(await open(path, 'r'), entries.value)) : entries
   }
 
@@ -43,12 +47,12 @@ export class StoredZip {
     if (header.readUInt32LE(0) !== LOCAL_HEADER_SIGNATURE) {
       throw new Error(`${name} has an invalid ZIP header`)
     }
-    const nameBytes = header.readUInt16LE(26)
-    const extraFieldBytes = header.readUInt16LE(28)
-    const start = LOCAL_HEADER_BYTES + nameBytes + extraFieldBytes
-    for (let at = 0; at < entry.sizeBytes; ) {
-      const piece = await this.#readAt(entry.offset + start + at, 1, entry.sizeBytes - at)
-      at += piece.length
+    const nameBytes = header.readUInt16LE(NAME_LENGTH_OFFSET)
+    const extraFieldBytes = header.readUInt16LE(EXTRA_FIELD_LENGTH_OFFSET)
+    const contentOffset = entry.offset + LOCAL_HEADER_BYTES + nameBytes + extraFieldBytes
+    for (let doneBytes = 0; doneBytes < entry.sizeBytes; ) {
+      const piece = await this.#readAt(contentOffset + doneBytes, 1, entry.sizeBytes - doneBytes)
+      doneBytes += piece.length
       yield piece
     }
   }
@@ -86,7 +90,9 @@ export class StoredZip {
  * Reads the central directory. Rejects duplicate names, names that escape the archive, and
  * compressed entries, which indicate that another program repacked the file.
  */
-async function entriesOf(path: string): Promise<Result<ReadonlyMap<string, ZipEntry>, Failure>> {
+async function readCentralDirectory(
+  path: string,
+): Promise<Result<ReadonlyMap<string, ZipEntry>, Failure>> {
   const entries = new Map<string, ZipEntry>()
   try {
     const zip = await openPromise(path, { autoClose: false, lazyEntries: true })
