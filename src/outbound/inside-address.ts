@@ -30,5 +30,6 @@ for (const [network, prefix] of [
 export function isInternalAddress(host: string): boolean | undefined {
   const address = host.replace(/^\[(.*)\]$/, '$1')
   const family = isIP(address)
-  return family === 0 ? undefined : INTERNAL_RANGES.check(address, family === 6 ? 'ipv6' : 'ipv4')
+  if (family === 0) return undefined
+  return INTERNAL_RANGES.check(address, family === 6 ? 'ipv6' : 'ipv4')
 }

@@ -21,6 +21,9 @@ export function isExemptFromProxy(noProxy: string, { protocol, hostname, port }:
 /** Matches `host:port`. An IPv6 address must be in brackets to have a port. */
 const WITH_PORT = /^(\[.*\]|[^:]*):(\d+)$/
 
+/** Matches `address`, `address/prefix` and `first-last`. */
+const ADDRESS_PATTERN = /^([^/-]+)(?:\/(\d+)|-(.+))?$/
+
 function coversName(pattern: string, host: string): boolean {
   const domain = pattern.replace(/^\*?\.|\.$/g, '')
   return domain !== '' && (host === domain || host.endsWith(`.${domain}`))
@@ -29,8 +32,7 @@ function coversName(pattern: string, host: string): boolean {
 function coversAddress(pattern: string, address: string): boolean {
   const version = isIP(address)
   const family = version === 6 ? 'ipv6' : 'ipv4'
-  const [, first = '', prefix, last = first] =
-    /^([^/-]+)(?:\/(\d+)|-(.+))?$/.exec(withoutBrackets(pattern)) ?? []
+  const [, first = '', prefix, last = first] = ADDRESS_PATTERN.exec(withoutBrackets(pattern)) ?? []
   if (isIP(first) !== version || isIP(last) !== version) return false
   const covered = new BlockList()
   try {

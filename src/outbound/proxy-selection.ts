@@ -31,9 +31,9 @@ export function selectProxy({ client, env, httpProxy }: ProxyRules, target: URL)
   if (httpProxy !== undefined) return parseProxy('http_proxy', httpProxy)
   const name = target.protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY'
   const value = readVariable(env, name)
-  if (value === '' || isExemptFromProxy(`${LOOPBACK},${readVariable(env, 'NO_PROXY')}`, target)) {
-    return { kind: 'direct' }
-  }
+  if (value === '') return { kind: 'direct' }
+  const noProxy = `${LOOPBACK},${readVariable(env, 'NO_PROXY')}`
+  if (isExemptFromProxy(noProxy, target)) return { kind: 'direct' }
   if (usesVariables(client, env)) return parseProxy(name, value)
   return { kind: 'direct', hint: `To connect through ${name}, set ${OPT_IN}=1` }
 }

@@ -32,6 +32,13 @@ export type Agents = { readonly http: http.Agent; readonly https: https.Agent }
 
 type ConnectionError = { readonly code?: string | undefined; readonly message: string }
 
+function describeConnectionError({ code, message }: ConnectionError): string {
+  if (isUnknownAuthority(code)) {
+    return `its certificate is signed by an unknown CA (${code}); add that CA to NODE_EXTRA_CA_CERTS`
+  }
+  return message || code || 'the connection failed'
+}
+
 export class Transport {
   readonly rules: ProxyRules
   readonly #options: TransportOptions
@@ -76,10 +83,8 @@ export class Transport {
   }
 
   /** Describes a failed connection, with the CA or proxy setting that may fix it. */
-  explain(url: string | URL, { code, message }: ConnectionError): string {
-    const reason = isUnknownAuthority(code)
-      ? `its certificate is signed by an unknown CA (${code}); add that CA to NODE_EXTRA_CA_CERTS`
-      : message || code || 'the connection failed'
+  explain(url: string | URL, error: ConnectionError): string {
+    const reason = describeConnectionError(error)
     const hint = describeRoute(this.rules, url)
     return hint === undefined ? reason : `${reason}. ${hint}`
   }

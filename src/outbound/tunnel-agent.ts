@@ -42,6 +42,7 @@ export class TunnelAgent extends Agent {
       this.#freeSlots -= 1
       // Node returns the socket to the pool immediately after this event.
       request.once('close', () => process.nextTick(() => this.#releaseSlot()))
+      // A request that was destroyed in the queue emits `close` only after `onSocket` is called.
       if (request.destroyed) request.onSocket(undefined)
       else super.addRequest(request, options)
     }
