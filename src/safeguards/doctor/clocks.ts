@@ -2,7 +2,10 @@ import type { ClusterStatus } from '../../api-types/cluster.ts'
 import { CLOCK_OFFSET_MAX_MS } from '../../base/deletion-clock.ts'
 import { roughDuration } from '../../base/duration.ts'
 
-/** Returns a status line about clock skew or a clock jump, or no line if the known clocks agree. */
+/**
+ * Returns a status line about clock skew, a clock jump or unknown clocks. Returns no line
+ * otherwise.
+ */
 export function describeClocks(status: ClusterStatus): string[] {
   const found = clockProblemOf(status)
   return found === undefined ? [] : [`${found.label}: ${found.text}`]
@@ -21,12 +24,12 @@ export function clockProblemOf({ clocks, hasQuorum }: ClusterStatus): ClockProbl
   }
   if (jump !== undefined) {
     const jumped = `JUMPED ${roughDuration(Math.abs(jump.byMs))}`
-    const how =
+    const description =
       jump.byMs > 0 ? `${jumped} forward (or the machine was off for that long)` : `${jumped} back`
     const wait = `for another ${roughDuration(jump.waitMs)}`
     return {
       label: 'clock',
-      text: `${how}. Aether tracks the time both with and without the jump ${wait}. It uses the earlier time to decide which data has expired. Check the machine's date.`,
+      text: `${description}. Aether tracks the time both with and without the jump ${wait}. It uses the earlier time to decide which data has expired. Check the machine's date.`,
     }
   }
   const skewed = offsets

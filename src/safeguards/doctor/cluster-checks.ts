@@ -3,6 +3,7 @@ import { describeSettingDifferences } from '../../api-types/member-causes.ts'
 import type { Facts } from './facts.ts'
 import { type Finding, OLD_SERVER, onEachNode, orGood, problem, THEN_RESTART } from './finding.ts'
 
+/** Checks that no node would start a second cluster if its data directory were emptied. */
 export function checkFounding(facts: Facts): Finding[] {
   const members = facts.cluster.ok ? facts.cluster.value.members : []
   if (members.length < 2) return []

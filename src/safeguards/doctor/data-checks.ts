@@ -23,8 +23,11 @@ import { failuresOf } from './storage.ts'
 
 const STATUS_COMMAND = 'aether cluster status'
 
-/** Backup interval assumed without a schedule. A backup is overdue after two intervals. */
+/** Backup interval assumed without a schedule. */
 const DEFAULT_BACKUP_INTERVAL_MS = 86_400_000
+
+/** Age, in backup intervals, after which the last backup is overdue. */
+const OVERDUE_AFTER_INTERVALS = 2
 
 /** Minimum replicas. With fewer, losing one node leaves no majority. */
 const COPIES_MIN = 3
@@ -62,7 +65,8 @@ export function checkBackup(facts: Facts): Finding[] {
     const summary = `the last backup started ${roughDuration(ageMs)} ago`
     const intervals = schedules.map(({ everyMs }) => everyMs)
     const everyMs = intervals.length > 0 ? Math.min(...intervals) : DEFAULT_BACKUP_INTERVAL_MS
-    return [ageMs > 2 * everyMs ? problem(summary, create) : good(summary), ...findings]
+    const isOverdue = ageMs > OVERDUE_AFTER_INTERVALS * everyMs
+    return [isOverdue ? problem(summary, create) : good(summary), ...findings]
   })
 }
 
@@ -103,7 +107,8 @@ export function checkCopies({ cluster }: Facts): Finding[] {
     const holders = status.members.filter(({ replicas }) => replicas > 0).length
     const copies = Math.min(holders, status.partitions?.replicas ?? COPIES_MIN)
     if (copies >= COPIES_MIN) return [good(`all data has ${copies} copies`)]
-    const summary = `the data has only ${copies === 1 ? 'one copy' : `${copies} copies`}`
+    const count = copies === 1 ? 'one copy' : `${copies} copies`
+    const summary = `the data has only ${count}`
     return [warning(summary, 'for each additional node: aether cluster invite')]
   })
 }
@@ -170,8 +175,12 @@ export function checkLimits(facts: Facts): Finding[] {
     return warning(`the open file limit is only ${openFilesMax}, which limits connections`, next)
   })
   const growth = given(facts.repositories, ({ repositories }) => {
-    const hosted = repositories.filter((it) => it.type === 'hosted' && !it.adminOnly && !it.quota)
-    const proxies = repositories.filter((it) => it.type === 'proxy' && !it.storageBytesMax)
+    const hosted = repositories.filter(
+      ({ type, adminOnly, quota }) => type === 'hosted' && !adminOnly && !quota,
+    )
+    const proxies = repositories.filter(
+      ({ type, storageBytesMax }) => type === 'proxy' && !storageBytesMax,
+    )
     return [
       ...warnIfUnlimited(hosted, '--quota'),
       ...warnIfUnlimited(proxies, '--storage-bytes-max'),
