@@ -28,11 +28,11 @@ export async function findRepositoryRoots<At>(tree: FileTree<At>): Promise<Repos
   let count = 0
   for await (const { path, facts } of findPoms(tree)) {
     const expected = expectedPathOf(path, facts)
-    const rootInRepository = withoutSuffix(expected, path)
+    const rootInRepository = expected && withoutSuffix(expected, path)
     if (rootInRepository !== undefined) {
       return { positions: [{ ...root, path: rootInRepository }], others: [] }
     }
-    const repositoryInTree = withoutSuffix(path, expected)
+    const repositoryInTree = expected && withoutSuffix(path, expected)
     if (repositoryInTree !== undefined) return listSiblingRepositories(tree, repositoryInTree)
     count += 1
     if (count === POMS_MAX) break
@@ -40,12 +40,15 @@ export async function findRepositoryRoots<At>(tree: FileTree<At>): Promise<Repos
   return { positions: [{ ...root, path: [] }], others: [] }
 }
 
-/** Returns a POM's expected path in its repository, or an empty path if coordinates are missing. */
-function expectedPathOf(path: readonly string[], facts: PomFacts): readonly string[] {
+/**
+ * Returns a POM's expected path in its repository. Returns undefined if a coordinate is missing or
+ * contains a property.
+ */
+function expectedPathOf(path: readonly string[], facts: PomFacts): readonly string[] | undefined {
   const { groupId, artifactId } = facts
   const version = path.at(-2) ?? facts.version
   const name = path.at(-1) ?? ''
-  if (groupId === undefined || artifactId === undefined || version === undefined) return []
+  if (groupId === undefined || artifactId === undefined || version === undefined) return undefined
   return [...groupId.split('.'), artifactId, version, name]
 }
 

@@ -79,6 +79,18 @@ test('brings a repository over, and repeats nothing', async () => {
   expect(again.stdout).toMatch(/releases +4 files +0 are new/)
 })
 
+test('finds the repository root even if the first POM has a property in its coordinates', async () => {
+  const pom = pomOf('com.rooted', 'second', '1.0')
+  const root = treeOf({
+    'com/rooted/first/1.0/first-1.0.pom': pomOf('${group}', 'first', '1.0'),
+    'com/rooted/second/1.0/second-1.0.pom': pom,
+  })
+  const imported = await run('import', root, '--json')
+  expect(imported).toMatchObject({ exitCode: 0 })
+  expect(JSON.parse(imported.stdout).repositories.releases).toMatchObject({ newFiles: 2 })
+  expect(await got('com/rooted/second/1.0/second-1.0.pom')).toBe(pom)
+})
+
 test('lists each file that cannot be taken, and takes the others', async () => {
   const root = treeOf({
     'com/b/lib/1.0/lib-1.0.pom': pomOf('com.b', 'lib', '1.0'),
