@@ -13,15 +13,6 @@ import { artifactAt, type Endpoint, holdsArtifact, storesIn } from './endpoints.
 import type { Inventory } from './inventory.ts'
 import type { Translation } from './translation.ts'
 
-/** Maximum lines shown, about one screen. */
-const SHOWN_MAX = 20
-
-/** Indents the first lines, and appends the number of omitted lines. `count` is the total. */
-export function someLines(lines: readonly string[], count = lines.length): readonly string[] {
-  const more = count > SHOWN_MAX ? [`and ${count - SHOWN_MAX} more`] : []
-  return [...lines.slice(0, SHOWN_MAX), ...more].map((line) => `  ${line}`)
-}
-
 /**
  * Relaxes the version policy of each repository that contains versions which Aether would reject.
  */

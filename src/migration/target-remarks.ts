@@ -6,7 +6,7 @@ import type { Failure } from '../client/failure.ts'
 import type { Server } from '../client/server.ts'
 import type { Plan } from '../configuration/plan.ts'
 import { describePermission } from '../slice/index.ts'
-import { someLines } from './stricter.ts'
+import { someLines } from './some-lines.ts'
 
 /** The `source` values of the anonymous permissions that come from settings instead of grants. */
 const SETTING_SOURCES: readonly string[] = ['loopback', 'anonymous_read']

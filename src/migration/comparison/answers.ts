@@ -17,7 +17,7 @@ import {
 import { artifactAt, type Endpoint, holdsArtifact } from '../endpoints.ts'
 import { REQUESTS_MAX, type RemoteServer } from '../import/remote-server.ts'
 import { sha1Of } from '../import/sum.ts'
-import { someLines } from '../stricter.ts'
+import { someLines } from '../some-lines.ts'
 import { type MetadataDifference, metadataDifferences } from './metadata-differences.ts'
 import type { OwnReads, OwnResponse } from './own-reads.ts'
 import { type ComparisonPaths, comparisonPathsFor, repositoriesToQuery } from './questions.ts'

@@ -26,12 +26,8 @@ import { readNexus } from '../../../migration/nexus/api.ts'
 import { listOtherFormats } from '../../../migration/nexus/other-formats.ts'
 import { translateNexus } from '../../../migration/nexus/translate.ts'
 import { OtherServer } from '../../../migration/other-server.ts'
-import {
-  fittedToContent,
-  remarksOnClaims,
-  remarksOnRealm,
-  someLines,
-} from '../../../migration/stricter.ts'
+import { someLines } from '../../../migration/some-lines.ts'
+import { fittedToContent, remarksOnClaims, remarksOnRealm } from '../../../migration/stricter.ts'
 import { remarksOnTarget } from '../../../migration/target-remarks.ts'
 import type { Translation } from '../../../migration/translation.ts'
 import { remarksOnExclusive, remarksOnUpstreams } from '../../../migration/upstream-remarks.ts'

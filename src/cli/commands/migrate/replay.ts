@@ -15,7 +15,7 @@ import { parseLayout, repositoryNameFor } from '../../../maven/index.ts'
 import { OwnReads } from '../../../migration/comparison/own-reads.ts'
 import { BloomFilter } from '../../../migration/import/bloom-filter.ts'
 import { StoredFiles } from '../../../migration/import/stored-files.ts'
-import { someLines } from '../../../migration/stricter.ts'
+import { someLines } from '../../../migration/some-lines.ts'
 import { TaskProgress } from '../../output/task-progress.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 
