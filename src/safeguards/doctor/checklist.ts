@@ -1,20 +1,12 @@
+import { checkBackup, checkBackupKey } from './backup-checks.ts'
 import { checkClaims, checkStoppedCopies } from './claim-checks.ts'
 import { checkFounding, checkSharedSettings } from './cluster-checks.ts'
 import { checkCpu } from './cpu-check.ts'
-import {
-  checkBackup,
-  checkBackupKey,
-  checkClocks,
-  checkCopies,
-  checkDisks,
-  checkJobs,
-  checkLimits,
-  checkObjectStore,
-  checkVersions,
-} from './data-checks.ts'
+import { checkCopies, checkDisks, checkObjectStore } from './data-checks.ts'
 import type { Facts } from './facts.ts'
 import type { Check, Finding } from './finding.ts'
 import { checkLinkEncryption, checkLinks } from './link-checks.ts'
+import { checkClocks, checkJobs, checkLimits, checkVersions } from './operation-checks.ts'
 import {
   checkAnonymousAccess,
   checkClusterTls,

@@ -1,6 +1,6 @@
 import { showCount } from '../../../base/text.ts'
+import { NO_BACKUP } from '../../../safeguards/doctor/backup-checks.ts'
 import { type NamedFinding, runChecklist } from '../../../safeguards/doctor/checklist.ts'
-import { NO_BACKUP } from '../../../safeguards/doctor/data-checks.ts'
 import { REQUIRE_TOKENS } from '../../../safeguards/doctor/security-checks.ts'
 import { supportBundle } from '../../../safeguards/doctor/support-bundle.ts'
 import { Advice } from '../../components/advice.tsx'

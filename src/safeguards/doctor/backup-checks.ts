@@ -1,0 +1,80 @@
+/** Checks that backups are recent, and that their key can restore them. */
+
+import { roughDuration } from '../../base/duration.ts'
+import { shellWord } from '../../base/shell-word.ts'
+import type { Facts } from './facts.ts'
+import {
+  type Finding,
+  given,
+  good,
+  notChecked,
+  onEachNode,
+  problem,
+  unanswered,
+  warning,
+} from './finding.ts'
+
+/** Backup interval assumed without a schedule. */
+const DEFAULT_BACKUP_INTERVAL_MS = 86_400_000
+
+/** Age, in backup intervals, after which the last backup is overdue. */
+const OVERDUE_AFTER_INTERVALS = 2
+
+const SET_UP_BACKUPS = 'aether backup setup <directory on another disk, or s3://bucket>'
+
+export const NO_BACKUP = problem('no backup has been created', SET_UP_BACKUPS)
+
+export function checkBackup(facts: Facts): Finding[] {
+  const create = 'aether backup create <directory on another machine>'
+  return given(facts.backup, ({ lastMs, schedules, silent }) => {
+    const findings = schedules.flatMap(({ node, directory, failure }) =>
+      failure === undefined
+        ? []
+        : problem(`${node}: ${failure}`, `aether backup verify ${shellWord(directory)}`),
+    )
+    const diagnosed = facts.diagnostics.ok ? facts.diagnostics.value.nodes : []
+    for (const { node, backup } of diagnosed) {
+      if (!backup?.isOnDataDisk) continue
+      const next = `on ${node}: ${SET_UP_BACKUPS}`
+      findings.push(warning(`${node}: ${backup.directory} is on the same disk as the data`, next))
+    }
+    findings.push(...unanswered(silent))
+    if (lastMs === undefined) return [NO_BACKUP, ...findings]
+    const ageMs = facts.nowMs - lastMs
+    const summary = `the last backup started ${roughDuration(ageMs)} ago`
+    const intervals = schedules.map(({ everyMs }) => everyMs)
+    const everyMs = intervals.length > 0 ? Math.min(...intervals) : DEFAULT_BACKUP_INTERVAL_MS
+    const isOverdue = ageMs > OVERDUE_AFTER_INTERVALS * everyMs
+    return [isOverdue ? problem(summary, create) : good(summary), ...findings]
+  })
+}
+
+export function checkBackupKey(facts: Facts): Finding[] {
+  const schedules = facts.backup.ok ? facts.backup.value.schedules : []
+  const findings = onEachNode(facts, ({ node, backup }) => {
+    if (backup === undefined) return []
+    const { directory, keyFile, keyId, isKeyInData } = backup
+    const verify = `aether backup verify ${shellWord(directory)} --key ${shellWord(keyFile)}`
+    if (isKeyInData) {
+      const next =
+        'move the key file out of the data directory, and set key_file in [backup] to the new path'
+      return problem(`${keyFile} is inside the data directory, and would be lost with it`, next)
+    }
+    const expectedKeyId = schedules.find((schedule) => schedule.node === node)?.keyId
+    if (expectedKeyId === undefined)
+      return notChecked(
+        `the backup key was not checked, because the node has not read any backup in ${directory}`,
+        verify,
+      )
+    if (keyId === expectedKeyId) return good(`${keyFile} matches the key of the latest backup`)
+    return problem(
+      `${keyFile} does not match the key of the latest backup`,
+      `replace ${keyFile} with your saved copy of the backup key, then run: ${verify}`,
+    )
+  })
+  const next = 'on another machine: aether backup verify <directory> --key <your copy>'
+  return [
+    ...findings,
+    notChecked('Aether cannot tell whether you have a copy of the key elsewhere', next),
+  ]
+}
