@@ -31,7 +31,9 @@ export function useQueryParameter(name: string): readonly [string, (value: strin
     const query = new URLSearchParams(location.search)
     if (value === '') query.delete(name)
     else query.set(name, value)
-    navigate(`~${location.pathname}${query.size === 0 ? '' : `?${query}`}`, { replace: true })
+    const search = query.size === 0 ? '' : `?${query}`
+    // The `~` marks the path as absolute, so that the router does not prepend its base.
+    navigate(`~${location.pathname}${search}`, { replace: true })
   }
   return [new URLSearchParams(location.search).get(name) ?? '', set]
 }

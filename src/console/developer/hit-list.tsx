@@ -30,7 +30,8 @@ function Hit({ hit }: { readonly hit: SearchHit }) {
   const { groupId, artifactId, version, versions, description, name, missingVersion } = hit
   const isCached = hit.isHighestCached === true
   const matches = hit.path === undefined ? (hit.classes ?? []) : [hit.path]
-  const summary = description ?? (name === artifactId ? undefined : name)
+  const displayName = name === artifactId ? undefined : name
+  const summary = description ?? displayName
   return (
     <li>
       <div class="row">

@@ -19,7 +19,8 @@ const REFRESH_MS = 10_000
 
 export function Home() {
   const { may, isAnonymous } = useSession()
-  // Each change reloads the build settings, which need credentials once sign-in is required.
+  // Counts the changes made on this page. Each reloads the build settings, which need credentials
+  // once sign-in is required.
   const [changeCount, setChangeCount] = useState(0)
   const isAdministrator = may('administer')
   const admin = useLoad(
@@ -74,9 +75,9 @@ function CopyUrl({ name }: { readonly name: string }) {
 
 /** Finds the most recently updated artifacts in hosted repositories. */
 function findDeployed(signal: AbortSignal) {
-  const find = (hostedOnly?: true) =>
-    callRepository<typeof findArtifacts>('find', { q: '', limit: RECENT_COUNT, hostedOnly }, signal)
-  return find(true).catch((cause) => {
+  const find = (filter: { readonly hostedOnly?: true } = {}) =>
+    callRepository<typeof findArtifacts>('find', { q: '', limit: RECENT_COUNT, ...filter }, signal)
+  return find({ hostedOnly: true }).catch((cause) => {
     // Older versions of `artifact-repo` reject the `hostedOnly` filter.
     if (problemOf(cause).status === 400) return find()
     throw cause

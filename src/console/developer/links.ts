@@ -9,9 +9,16 @@ export function artifactHref(
   version?: string,
   repository = '',
 ): string {
-  const query = repository === '' ? '' : href`?repository=${repository}`
-  return href`/artifacts/${groupId}/${artifactId}` + (version ? href`/${version}` : '') + query
+  const versionSegment = version ? href`/${version}` : ''
+  return href`/artifacts/${groupId}/${artifactId}` + versionSegment + repositoryQuery(repository)
 }
+
+function repositoryQuery(repository: string): string {
+  return repository === '' ? '' : href`?repository=${repository}`
+}
+
+/** Matches the opening bracket of a Maven version range, such as `[1.0,2.0)`. */
+const VERSION_RANGE = /^[[(]/
 
 /** Returns the page URL of `group:artifact` or `group:artifact:version`. */
 export function coordinatesHref(coordinates: string, repository = ''): string {
@@ -27,15 +34,15 @@ export function blockedHref(target: string): string {
   const [, checksum] = /^sha(?:1|256):([0-9a-f]+)$/.exec(target) ?? []
   if (checksum !== undefined) return href`/search?q=${checksum}`
   const [groupId = '', artifactId = '', version] = target.split(':')
-  const isExactVersion = version !== undefined && !/^[[(]/.test(version)
+  const isExactVersion = version !== undefined && !VERSION_RANGE.test(version)
   return isExactVersion
     ? coordinatesHref(target)
     : `${artifactHref({ groupId, artifactId })}?tab=versions`
 }
 
 export function browseHref(path: string, repository = ''): string {
-  const query = repository === '' ? '' : href`?repository=${repository}`
-  return `/browse${path === '' ? '' : `/${encodePath(path)}`}${query}`
+  const page = path === '' ? '/browse' : `/browse/${encodePath(path)}`
+  return page + repositoryQuery(repository)
 }
 
 /** Returns breadcrumbs for the root and for each directory in `segments`. */

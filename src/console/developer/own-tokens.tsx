@@ -27,7 +27,7 @@ import { WarningList } from '../components/warning-list.tsx'
 import { BuildSetup } from './build-setup.tsx'
 import { ChangePassword } from './change-password.tsx'
 
-type Created = ApiResponse<typeof createOwnToken>
+type CreatedTokenResponse = ApiResponse<typeof createOwnToken>
 
 export function OwnTokens() {
   const { name, me, may } = useSession()
@@ -54,14 +54,14 @@ export function OwnTokens() {
 
 /** Lists the user's personal tokens. `current` is the name of this browser's sign-in token. */
 function PersonalTokens({ current }: { readonly current: string }) {
-  const listed = useLoad(
+  const tokenList = useLoad(
     (signal) => call<typeof listOwnTokens>('GET', '/me/tokens', { signal }),
     [],
   )
-  const [created, setCreated] = useState<Created>()
-  const showCreated = (token: Created) => {
+  const [created, setCreated] = useState<CreatedTokenResponse>()
+  const showCreated = (token: CreatedTokenResponse) => {
     setCreated(token)
-    listed.reload()
+    tokenList.reload()
   }
   return (
     <Page
@@ -69,17 +69,17 @@ function PersonalTokens({ current }: { readonly current: string }) {
       description="Tokens for your builds. They never have more permissions than you, and stop working when your account is disabled or removed."
       actions={
         <>
-          {listed.value?.isLocalUser && <ChangePassword onChanged={listed.reload} />}
+          {tokenList.value?.isLocalUser && <ChangePassword onChanged={tokenList.reload} />}
           <NewToken onCreated={showCreated} />
         </>
       }
     >
-      <Loaded from={listed}>
+      <Loaded from={tokenList}>
         {({ tokens }) => (
           <Card>
             <Table
               label="Tokens"
-              columns={columnsOf(current, listed.reload)}
+              columns={tokenColumns(current, tokenList.reload)}
               rows={tokens}
               isStacked
               keyOf={({ name }) => name}
@@ -93,7 +93,7 @@ function PersonalTokens({ current }: { readonly current: string }) {
   )
 }
 
-function columnsOf(current: string, onRevoked: () => void): readonly Column<Token>[] {
+function tokenColumns(current: string, onRevoked: () => void): readonly Column<Token>[] {
   const revoke = async (name: string) => {
     await call<typeof revokeOwnToken>('DELETE', '/me/tokens/{name}', { params: { name } })
     toast(`Revoked ${name}`)
@@ -142,12 +142,12 @@ function describeTokenPermissions({ isLogin, role, groupIds, repositories }: Tok
 
 const DAY_MS = 86_400_000
 
-function NewToken({ onCreated }: { readonly onCreated: (token: Created) => void }) {
+function NewToken({ onCreated }: { readonly onCreated: (token: CreatedTokenResponse) => void }) {
   const { maySomewhere } = useSession()
   const roles = [
-    { value: 'read', label: 'Read: resolve artifacts', isHeld: true },
-    { value: 'deploy', label: 'Deploy: resolve and publish', isHeld: maySomewhere('deploy') },
-    { value: 'admin', label: 'All your permissions', isHeld: maySomewhere('delete') },
+    { value: 'read', label: 'Read: resolve artifacts', isAvailable: true },
+    { value: 'deploy', label: 'Deploy: resolve and publish', isAvailable: maySomewhere('deploy') },
+    { value: 'admin', label: 'All your permissions', isAvailable: maySomewhere('delete') },
   ]
   const create = async (values: FormValues) => {
     const days = values.optional('days')
@@ -181,7 +181,7 @@ function NewToken({ onCreated }: { readonly onCreated: (token: Created) => void 
         label="Role"
         name="role"
         value="deploy"
-        options={roles.filter(({ isHeld }) => isHeld)}
+        options={roles.filter(({ isAvailable }) => isAvailable)}
       />
       <Field
         label="Only for these Maven groups"
@@ -204,7 +204,7 @@ function CreatedToken({
   created: { token, role, warning },
   onClose,
 }: {
-  readonly created: Created
+  readonly created: CreatedTokenResponse
   readonly onClose: () => void
 }) {
   const { publicUrl, may } = useSession()

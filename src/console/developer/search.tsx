@@ -38,7 +38,7 @@ function ArtifactSearch({ q }: { readonly q: string }) {
   const repository = useQueryParameter('repository')[0] || undefined
   const [expandedQuery, setExpandedQuery] = useState<string>()
   const limit = expandedQuery === q ? HITS_MAX : INITIAL_HITS
-  const found = useLoad(
+  const results = useLoad(
     async (signal) => {
       await new Promise((resolve) => setTimeout(resolve, DEBOUNCE_MS))
       const response = await callRepository<typeof findArtifacts>(
@@ -56,12 +56,12 @@ function ArtifactSearch({ q }: { readonly q: string }) {
       title="Search"
       description={
         <span role="status">
-          {found.value ? summaryOf(found.value, found.value.q) : 'Searching…'}
+          {results.value ? describeResults(results.value, results.value.q) : 'Searching…'}
         </span>
       }
       actions={<RepositoryFilter />}
     >
-      <Loaded from={found}>
+      <Loaded from={results}>
         {(response) => (
           <>
             <IndexingNotice isIndexing={response.isIndexing} />
@@ -69,7 +69,7 @@ function ArtifactSearch({ q }: { readonly q: string }) {
               query={response.q}
               repository={repository}
               hasHits={response.hits.length > 0}
-              onChange={found.reload}
+              onChange={results.reload}
             />
             <Card>
               {response.hits.length > 0 ? (
@@ -101,7 +101,7 @@ const QUERY_KIND_SUFFIXES = {
   class: ' by class name',
 }
 
-function summaryOf({ hits, hasMore, kind }: SearchResponse, q: string): string {
+function describeResults({ hits, hasMore, kind }: SearchResponse, q: string): string {
   if (q === '') return 'The most recently updated artifacts'
   const prefix = hasMore ? 'More than ' : ''
   return `${prefix}${showCount(hits.length, 'artifact')} found${QUERY_KIND_SUFFIXES[kind]}`

@@ -22,7 +22,7 @@ const SECONDARY_WEIGHT = 0.4
 /** Weight of a synonym, compared with the reader's own word. */
 const SYNONYM_WEIGHT = 0.6
 
-/** Length from which a word that the manual does not contain may have one typing error. */
+/** Minimum length of an unknown word for fuzzy matching, which tolerates one typo. */
 const FUZZY_LENGTH_MIN = 5
 
 /**
@@ -37,7 +37,7 @@ export function indexSections(sections: readonly Section[]): (query: string) => 
     tokenize: splitWords,
     processTerm: termOf,
     searchOptions: {
-      // `search` passes stems.
+      // Query terms are already stemmed by `queriesFor`, and must not be stemmed twice.
       processTerm: (term) => term,
       boost: { page: 2, heading: 3 },
       boostDocument: (href) => (SECONDARY_PAGE.test(href) ? SECONDARY_WEIGHT : 1),
@@ -53,7 +53,10 @@ export function indexSections(sections: readonly Section[]): (query: string) => 
   }
 }
 
-/** Searches for a word and its synonyms. An unknown word may be incomplete or misspelled. */
+/**
+ * Builds the queries for a word and its synonyms. A word that is not in the index may be incomplete
+ * or misspelled, so it gets prefix and fuzzy matching.
+ */
 function queriesFor(index: MiniSearch<Section>, word: string): Query[] {
   const term = termOf(word)
   if (!term) return []

@@ -3,20 +3,26 @@ import { render } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { indexSections, type Section } from './search-index.ts'
 
-type Index = { readonly search?: (query: string) => Section[]; readonly status: string }
+type Index = {
+  /** The search function. It is missing while the index loads, or if loading failed. */
+  readonly search?: (query: string) => Section[]
+  /** The text to show when there are no results. */
+  readonly emptyMessage: string
+}
 
 async function loadIndex(): Promise<Index> {
   try {
     const response = await fetch('sections.json')
-    return { search: indexSections(await response.json()), status: 'No results. Try fewer words.' }
+    const search = indexSections(await response.json())
+    return { search, emptyMessage: 'No results. Try fewer words.' }
   } catch {
-    return { status: 'The search index could not be loaded. Reload the page.' }
+    return { emptyMessage: 'The search index could not be loaded. Reload the page.' }
   }
 }
 
 function SearchBox() {
   const [query, setQuery] = useState('')
-  const [index, setIndex] = useState<Index>({ status: 'Loading…' })
+  const [index, setIndex] = useState<Index>({ emptyMessage: 'Loading…' })
   const isOpen = query.trim() !== ''
   useEffect(() => {
     if (isOpen && index.search === undefined) void loadIndex().then(setIndex)
@@ -39,7 +45,7 @@ function SearchBox() {
       />
       {isOpen && (
         <section class="results" aria-label="Search results">
-          {results.length === 0 && <p role="status">{index.status}</p>}
+          {results.length === 0 && <p role="status">{index.emptyMessage}</p>}
           {results.map(({ href, page, heading, text }) => (
             <a key={href} href={href} onClick={() => setQuery('')}>
               <strong>{page === heading ? page : `${page} › ${heading}`}</strong>

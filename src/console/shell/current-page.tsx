@@ -41,10 +41,16 @@ function decodeParams(
 ): Record<string, string> {
   const pairs = Object.entries(params).map(([name, value = '']) => [
     name === '*' ? 'rest' : name,
-    // Unlike `decodeURIComponent`, this does not throw for a stray percent sign.
-    new URLSearchParams(`v=${value.replace(/[+&]/g, encodeURIComponent)}`).get('v'),
+    decodeLeniently(value),
   ])
   return Object.fromEntries(pairs)
+}
+
+/** Decodes percent escapes. Unlike `decodeURIComponent`, it accepts a stray percent sign. */
+function decodeLeniently(text: string): string {
+  // Escape the two characters that have a special meaning in a query value.
+  const escaped = text.replace(/[+&]/g, encodeURIComponent)
+  return new URLSearchParams(`value=${escaped}`).get('value') ?? ''
 }
 
 function LazyPage({ route, params }: PageProps<string> & { readonly route: PageRoute }) {

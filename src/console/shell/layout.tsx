@@ -21,6 +21,7 @@ export function Layout({ routes, children }: LayoutProps) {
   const main = useRef<HTMLElement>(null)
   const links = routes.flatMap(({ link, isAllowed }) => (link && isAllowed(session) ? [link] : []))
 
+  // The effect skips the initial page load. Clearing the path lets it run on a return to that page.
   const firstPath = useRef<string | undefined>(path)
   useEffect(() => {
     if (path === firstPath.current) return

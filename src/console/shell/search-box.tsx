@@ -4,6 +4,7 @@ import type { QUERY_LENGTH_MAX } from '../../api-types/catalog.ts'
 import { Icon } from '../components/icon.tsx'
 import { href, useQueryParameter } from '../location.ts'
 
+/** Copy of the API's limit, which keeps the API's schemas out of the bundle. The type checks it. */
 const QUERY_MAX: typeof QUERY_LENGTH_MAX = 4_096
 
 /** Renders the search box on every page. Typing shows the results, and `/` focuses the box. */
@@ -19,7 +20,8 @@ export function SearchBox() {
   useEffect(() => {
     const focusOnSlash = (event: KeyboardEvent) => {
       const isTyping = (event.target as Element).closest('input, textarea, select, dialog')
-      if (event.key !== '/' || event.ctrlKey || event.metaKey || isTyping) return
+      const isShortcut = event.key === '/' && !event.ctrlKey && !event.metaKey
+      if (!isShortcut || isTyping) return
       event.preventDefault()
       input.current?.focus()
       input.current?.select()
@@ -30,7 +32,8 @@ export function SearchBox() {
 
   const focusFirstResult = (event: KeyboardEvent) => {
     const first = document.querySelector<HTMLElement>('[data-result]')
-    if (first === null || (event.key !== 'ArrowDown' && event.key !== 'Enter')) return
+    const movesToResults = event.key === 'ArrowDown' || event.key === 'Enter'
+    if (first === null || !movesToResults) return
     event.preventDefault()
     first.focus()
   }

@@ -34,11 +34,12 @@ function signInOptions({
 export function SignIn() {
   const [path, navigate] = useLocation()
   const [chosen, setChosen] = useState<SignInOption>()
-  const offered = useLoad(() => call<typeof signInMethod>('GET', '/sign-in', { token: null }), [])
-  const returnTo: string =
-    path === '/sign-in'
-      ? (history.state?.from ?? `${CONSOLE_PATH}/`)
-      : location.pathname + location.search
+  const methodInfo = useLoad(
+    () => call<typeof signInMethod>('GET', '/sign-in', { token: null }),
+    [],
+  )
+  const previousPage: string = history.state?.from ?? `${CONSOLE_PATH}/`
+  const returnTo = path === '/sign-in' ? previousPage : location.pathname + location.search
 
   const completeSignIn = (token: string, target = returnTo) => {
     navigate(`~${target}`, { replace: true })
@@ -56,9 +57,9 @@ export function SignIn() {
   return (
     <div class="sign-in">
       <Page title="Sign in">
-        <Loaded from={offered}>
-          {(offer) => {
-            const available = signInOptions(offer)
+        <Loaded from={methodInfo}>
+          {(info) => {
+            const available = signInOptions(info)
             const selected = chosen ?? available[0]
             return (
               <Card>

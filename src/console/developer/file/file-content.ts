@@ -32,7 +32,8 @@ export async function loadFile(path: string, signal: AbortSignal): Promise<FileC
     if (start >= end) return new Uint8Array()
     const part = await request(path, { headers: { Range: `bytes=${start}-${end - 1}` }, signal })
     const bytes = new Uint8Array(await part.arrayBuffer())
-    return part.status === 206 ? bytes : bytes.subarray(start, end)
+    const isPartialContent = part.status === 206
+    return isPartialContent ? bytes : bytes.subarray(start, end)
   }
   const directory = await readDirectory({ sizeBytes, read }, { bytesMax: DIRECTORY_BYTES_MAX })
   if (!directory.ok) return { sizeBytes }
@@ -45,16 +46,18 @@ export async function loadFile(path: string, signal: AbortSignal): Promise<FileC
  * reading, since a compressing proxy removes `Content-Length`.
  */
 async function readSmallBody({ body }: Response): Promise<Uint8Array | undefined> {
+  if (body === null) return new Uint8Array()
   const bytes = new Uint8Array(TEXT_BYTES_MAX)
-  const reader = body?.getReader()
+  const reader = body.getReader()
   let length = 0
-  for (let chunk = await reader?.read(); chunk?.value; chunk = await reader?.read()) {
-    if (length + chunk.value.length > bytes.length) {
-      await reader?.cancel()
+  while (true) {
+    const { done, value: chunk } = await reader.read()
+    if (done) return bytes.subarray(0, length)
+    if (length + chunk.length > bytes.length) {
+      await reader.cancel()
       return undefined
     }
-    bytes.set(chunk.value, length)
-    length += chunk.value.length
+    bytes.set(chunk, length)
+    length += chunk.length
   }
-  return bytes.subarray(0, length)
 }

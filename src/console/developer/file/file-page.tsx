@@ -18,8 +18,8 @@ import { type FileContent, loadFile } from './file-content.ts'
  * executed.
  */
 export function FilePage({ params: { repository, rest } }: PageProps<'repository' | 'rest'>) {
-  // Drop `.` and `..` segments, which would send the token to other routes of the node.
-  const segments = rest.split('/').filter((segment) => !/^\.{0,2}$/.test(segment))
+  // Drop empty segments, and `.` and `..`, which would send the token to other routes of the node.
+  const segments = rest.split('/').filter((segment) => !['', '.', '..'].includes(segment))
   if (segments.length === 0 || location.pathname.endsWith('/')) {
     return <Redirect to={browseHref(segments.join('/'), repository)} replace />
   }
@@ -93,7 +93,7 @@ const COLUMNS: readonly Column<NonNullable<FileContent['entries']>[number]>[] = 
   {
     title: 'Size',
     kind: 'number',
-    sortBy: (it) => it.sizeBytes,
-    cell: (it) => showBytes(it.sizeBytes),
+    sortBy: ({ sizeBytes }) => sizeBytes,
+    cell: ({ sizeBytes }) => showBytes(sizeBytes),
   },
 ]

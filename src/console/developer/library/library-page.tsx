@@ -27,17 +27,18 @@ export function LibraryPage({ shown, onChange }: PageProps) {
   const [selectedTab] = useQueryParameter('tab')
   const [repository] = useQueryParameter('repository')
   const library = useLibrary(shown)
-  const count = library.isQuerying ? undefined : library.value?.versions.length
+  const versionCount = library.isQuerying ? undefined : library.value?.versions.length
   const tabs = [
     { id: '', label: 'Overview', Content: LibraryOverview },
-    { id: 'versions', label: 'Versions', Content: AllVersions, count },
+    { id: 'versions', label: 'Versions', Content: AllVersions, count: versionCount },
     { id: 'used-by', label: 'Used by', Content: Dependents },
   ]
   const tab = tabs.find(({ id }) => id === selectedTab)
-  const { id: current = '', Content = LibraryOverview } = tab ?? {}
+  const currentId = tab?.id ?? ''
+  const Content = tab?.Content ?? LibraryOverview
   const links = tabs.map(({ id, label, count }) => {
     const query = queryOf({ tab: id || undefined, repository: repository || undefined })
-    return { label, count, href: artifactHref(artifact) + query, isCurrent: id === current }
+    return { label, count, href: artifactHref(artifact) + query, isCurrent: id === currentId }
   })
   const reload = () => {
     onChange()
@@ -81,9 +82,8 @@ function UpstreamNotice({ library }: Pick<Props, 'library'>) {
 function LibraryOverview({ shown, library }: Props) {
   const [requestedVersion] = useQueryParameter('version')
   const { value, isQuerying } = library
-  const chosen = value?.versions.find(
-    ({ version }) => version === (requestedVersion || value.newest),
-  )
+  const preferredVersion = requestedVersion || value?.newest
+  const chosen = value?.versions.find(({ version }) => version === preferredVersion)
   const version = chosen?.version ?? shown.version.version
   // The snippet uses the packaging of the highest cached version, even for an uncached version.
   const snippets = dependencySnippets({ ...shown.version, version, pom: shown.pom })

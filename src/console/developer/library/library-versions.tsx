@@ -31,11 +31,11 @@ export function LibraryVersions({ label, shown, library, versions }: Props) {
   const columns: Column<LibraryVersion>[] = [
     {
       title: 'Version',
-      cell: (it) => (
+      cell: (row) => (
         <span class="row">
-          <Link href={hrefOf(it)}>{it.version}</Link>
-          {it.version === library.newest && <Badge tone="good">newest</Badge>}
-          <BlockedBadge blocked={it.blocked} />
+          <Link href={hrefOf(row)}>{row.version}</Link>
+          {row.version === library.newest && <Badge tone="good">newest</Badge>}
+          <BlockedBadge blocked={row.blocked} />
         </span>
       ),
     },
@@ -58,11 +58,15 @@ export function LibraryVersions({ label, shown, library, versions }: Props) {
   )
 }
 
+/** Number of dependents that a table cell names. The others are only counted. */
+const NAMED_DEPENDENTS_MAX = 3
+
 const USED_BY_COLUMN: Column<LibraryVersion> = {
   title: 'Used by',
   cell: ({ usedBy, totalUsedBy }) => {
-    const names = usedBy.map((name) => name.slice(name.indexOf(':') + 1))
-    return <span title={usedBy.join(', ')}>{abbreviateList(names, 3, totalUsedBy)}</span>
+    const withoutGroupIds = usedBy.map((name) => name.slice(name.indexOf(':') + 1))
+    const text = abbreviateList(withoutGroupIds, NAMED_DEPENDENTS_MAX, totalUsedBy)
+    return <span title={usedBy.join(', ')}>{text}</span>
   },
 }
 

@@ -18,10 +18,10 @@ export type ShownLibrary = Loading<Library> & {
 export function useLibrary({ name: artifact, artifact: { total } }: ShownArtifact): ShownLibrary {
   const repository = useQueryParameter('repository')[0] || undefined
   const keys = [artifact, repository, total]
-  const load = (offline: boolean) => (signal: AbortSignal) =>
+  const load = ({ offline }: { readonly offline: boolean }, signal: AbortSignal) =>
     callRepository<typeof getLibrary>('library', { artifact, repository, offline }, signal)
-  const stored = useLoad(load(true), keys)
-  const withUpstream = useLoad(load(false), keys)
+  const stored = useLoad((signal) => load({ offline: true }, signal), keys)
+  const withUpstream = useLoad((signal) => load({ offline: false }, signal), keys)
   return {
     ...(withUpstream.value === undefined ? stored : withUpstream),
     isQuerying: withUpstream.isPending,

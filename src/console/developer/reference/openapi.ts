@@ -49,7 +49,11 @@ export type Operation = DeclaredOperation & { readonly method: string; readonly 
 
 export function operationsOf({ paths }: OpenApi): Operation[] {
   return Object.entries(paths).flatMap(([path, methods]) =>
-    Object.entries(methods).map(([method, it]) => ({ ...it, method: method.toUpperCase(), path })),
+    Object.entries(methods).map(([method, operation]) => ({
+      ...operation,
+      method: method.toUpperCase(),
+      path,
+    })),
   )
 }
 
@@ -80,7 +84,8 @@ export function showSchema(
   if (schema.type !== 'object') return [schema.type ?? 'any'].flat().join(' | ')
   const fields = Object.entries(properties).map(([name, field]) => {
     const defaultSuffix = 'default' in field ? ` = ${JSON.stringify(field.default)}` : ''
-    return `${name}${required.includes(name) ? '' : '?'}: ${show(field)}${defaultSuffix}`
+    const optionalMark = required.includes(name) ? '' : '?'
+    return `${name}${optionalMark}: ${show(field)}${defaultSuffix}`
   })
   if (typeof values === 'object') fields.push(`[name]: ${show(values)}`)
   if (fields.length === 0) return '{}'
@@ -94,10 +99,12 @@ function isUnion(type: string): boolean {
   return /^[^{]* \| |^\} \| /m.test(topLevel)
 }
 
+/** Looks up a reference such as `#/components/schemas/Problem`. Returns `{}` if it is dangling. */
 function resolve($ref: string, document: OpenApi): Schema {
-  const step = (part: unknown, name: string) =>
-    (part as Record<string, unknown> | undefined)?.[name]
-  return $ref.split('/').slice(1).reduce<unknown>(step, document) ?? {}
+  const [, ...keys] = $ref.split('/')
+  let target: unknown = document
+  for (const key of keys) target = (target as Record<string, unknown> | undefined)?.[key]
+  return target ?? {}
 }
 
 /** Returns a curl command for the operation, with `<name>` placeholders for required values. */
@@ -105,15 +112,13 @@ export function curlOf(
   { method, path, parameters, requestBody }: Operation,
   baseUrl: string,
 ): string {
-  const requiredQuery = parameters.filter((it) => it.in === 'query' && it.required)
+  const requiredQuery = parameters.filter((each) => each.in === 'query' && each.required)
   const query = requiredQuery.map(({ name }) => `${name}=<${name}>`).join('&')
   const pathWithPlaceholders = path.replace(/\{(\w+)\}/g, '<$1>')
-  const url = `${baseUrl}${pathWithPlaceholders}${query && `?${query}`}`
+  const url = baseUrl + pathWithPlaceholders + (query === '' ? '' : `?${query}`)
   const [mediaType] = Object.keys(requestBody?.content ?? {})
-  const lines = [
-    `curl ${method === 'GET' ? '' : `-X ${shellWord(method)} `}${shellWord(url)}`,
-    '-H "Authorization: Bearer $AETHER_TOKEN"',
-  ]
+  const methodFlag = method === 'GET' ? '' : `-X ${shellWord(method)} `
+  const lines = [`curl ${methodFlag}${shellWord(url)}`, '-H "Authorization: Bearer $AETHER_TOKEN"']
   if (mediaType) lines.push(`-H ${shellWord(`Content-Type: ${mediaType}`)} --data-binary @request`)
   return lines.join(' \\\n  ')
 }

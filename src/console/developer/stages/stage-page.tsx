@@ -20,8 +20,8 @@ import { StageState, useStage } from './shown-stage.tsx'
 
 export function StagePage({ params: { id } }: PageProps<'id'>) {
   const [checks, setChecks] = useState<StageChecks>({})
-  const shown = useStage(id, checks)
-  const { value: stage, isPending, problem, reload } = shown
+  const loading = useStage(id, checks)
+  const { value: stage, isPending, problem, reload } = loading
   const isChecked = !isPending && problem === undefined
   const placeholder = isPending && <Spinner />
   const actions = stage?.state === 'open' && (
@@ -34,17 +34,17 @@ export function StagePage({ params: { id } }: PageProps<'id'>) {
       crumbs={[{ label: 'Stages', href: '/stages' }]}
       actions={actions}
     >
-      <Loaded from={shown}>
-        {(found) => (
+      <Loaded from={loading}>
+        {(loaded) => (
           <>
-            <Overview stage={found} />
-            {found.state === 'open' && (
+            <Overview stage={loaded} />
+            {loaded.state === 'open' && (
               <>
                 <Card title="Checks" actions={<Button onClick={reload}>Check again</Button>}>
                   <CheckFields checks={checks} onChange={setChecks} />
-                  {isChecked ? <Results stage={found} /> : placeholder}
+                  {isChecked ? <Results stage={loaded} /> : placeholder}
                 </Card>
-                <Modules stage={found} />
+                <Modules stage={loaded} />
               </>
             )}
           </>
@@ -66,9 +66,9 @@ type ActionsProps = StageProps & {
 function Actions({ stage, checks, isChecked, onDone }: ActionsProps) {
   const { id, repository, artifacts, faults } = stage
   const publish = async () => {
-    const done = await callRepository<typeof publishStage>('publish-stage', { id, ...checks })
-    announceWarnings(done.warnings)
-    toast(`Published ${showCount(done.artifacts.length, 'module')} in ${repository}.`)
+    const published = await callRepository<typeof publishStage>('publish-stage', { id, ...checks })
+    announceWarnings(published.warnings)
+    toast(`Published ${showCount(published.artifacts.length, 'module')} in ${repository}.`)
     onDone()
   }
   const drop = async () => {
@@ -134,7 +134,9 @@ function CheckFields({ checks, onChange }: FieldsProps) {
         hint="Applies to advisories of this severity or higher."
         options={SEVERITIES}
         value={checks.failOn ?? ''}
-        onChange={(text) => onChange({ ...checks, failOn: REFUSABLE.find((it) => it === text) })}
+        onChange={(text) =>
+          onChange({ ...checks, failOn: REFUSABLE.find((severity) => severity === text) })
+        }
       />
       {checks.failOn && (
         <Checkbox
@@ -164,11 +166,7 @@ function Results({ stage: { faults, warnings } }: StageProps) {
   return (
     <>
       {faults.length === 0 ? (
-        <Notice tone={warnings.length === 0 ? 'good' : 'neutral'}>
-          {warnings.length === 0
-            ? 'No errors found.'
-            : 'The stage can be published, but read the warnings first.'}
-        </Notice>
+        <PublishableNotice hasWarnings={warnings.length > 0} />
       ) : (
         <Notice tone="bad">
           <strong>The stage has {showCount(faults.length, 'error')}:</strong>
@@ -178,6 +176,11 @@ function Results({ stage: { faults, warnings } }: StageProps) {
       {warnings.length > 0 && <Notice tone="warning">{paragraphs(warnings)}</Notice>}
     </>
   )
+}
+
+function PublishableNotice({ hasWarnings }: { readonly hasWarnings: boolean }) {
+  if (!hasWarnings) return <Notice tone="good">No errors found.</Notice>
+  return <Notice tone="neutral">The stage can be published, but read the warnings first.</Notice>
 }
 
 function Modules({ stage }: StageProps) {

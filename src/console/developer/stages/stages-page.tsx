@@ -15,7 +15,7 @@ import { StageState, useStage } from './shown-stage.tsx'
 const ROWS_MAX = 20
 
 export function StagesPage() {
-  const listed = useLoad(
+  const stageList = useLoad(
     (signal) => callRepository<typeof listStages>('stages', { all: true }, signal),
     [],
     REGULARLY,
@@ -25,7 +25,7 @@ export function StagesPage() {
       title="Stages"
       description="A stage holds a release until all its files are published together. Closed stages stay listed for a day."
     >
-      <Loaded from={listed}>
+      <Loaded from={stageList}>
         {({ stages }) => (
           <Card>
             <Table

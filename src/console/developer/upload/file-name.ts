@@ -23,9 +23,11 @@ export function readFileName(name: string, version = ''): FileName {
   if (name === 'pom.xml') return { artifactId: '', version, classifier: '', extension: 'pom' }
   const [suffix = '', extension = ''] = EXTENSION.exec(name) ?? []
   const stem = name.slice(0, name.length - suffix.length)
-  const versionIndex = version === '' ? -1 : `${stem}-`.lastIndexOf(`-${version}-`)
-  if (versionIndex >= 0) {
-    const classifier = stem.slice(versionIndex + version.length + 2)
+  // Append a dash to the stem, so that the version is also found if no classifier follows it.
+  const delimitedVersion = `-${version}-`
+  const versionIndex = `${stem}-`.lastIndexOf(delimitedVersion)
+  if (version !== '' && versionIndex >= 0) {
+    const classifier = stem.slice(versionIndex + delimitedVersion.length)
     return { artifactId: stem.slice(0, versionIndex), version, classifier, extension }
   }
   const [classifierSuffix = '', classifier = ''] = COMMON_CLASSIFIER.exec(stem) ?? []

@@ -33,8 +33,8 @@ export async function guessProject(files: readonly File[]): Promise<Guess> {
   const { artifactId, version } = readFileName(source?.name ?? files[0]?.name ?? '')
   const fromFileName = { groupId: '', artifactId, version }
   if (source === undefined) return { project: fromFileName }
-  const stated = { pom: source.isPom ? source.name : undefined }
-  const chosen = chooseProject(splitFileName(source.name).stem, source.projects, stated)
+  const flags = { pom: source.isPom ? source.name : undefined }
+  const chosen = chooseProject(splitFileName(source.name).stem, source.projects, flags)
   if (!chosen.ok) return { project: fromFileName, source, doubt: chosen.error.message }
   const found = chosen.value ?? fromFileName
   const project = {
@@ -52,23 +52,29 @@ export function matchingProject(
 ): EmbeddedProject | undefined {
   // An id that the POM builds from properties is empty here, and matches any value.
   return source?.projects.find(
-    (it) => (it.groupId || groupId) === groupId && (it.artifactId || artifactId) === artifactId,
+    (project) => isEmptyOr(project.groupId, groupId) && isEmptyOr(project.artifactId, artifactId),
   )
+}
+
+function isEmptyOr(id: string, expected: string): boolean {
+  return id === '' || id === expected
 }
 
 async function describeFile(file: File): Promise<DescribedFile> {
   const { name } = file
   if (readFileName(name).extension !== 'pom') {
-    return { name, isPom: false, projects: ARCHIVE.test(name) ? await projectsIn(file) : [] }
+    const projects = ARCHIVE.test(name) ? await readEmbeddedProjects(file) : []
+    return { name, isPom: false, projects }
   }
-  const pom = await bytesOf(file.slice(0, POM_BYTES_MAX + 1))
+  // Read one byte more than the limit, so that `parsePom` rejects an oversized POM.
+  const pom = await readBytes(file.slice(0, POM_BYTES_MAX + 1))
   const facts = parsePom(pom)
   if (!facts.ok) throw new Error(`${name} is not a POM: ${facts.error.detail}`)
   const { groupId = '', artifactId = '', version } = facts.value
   return { name, isPom: true, projects: [{ groupId, artifactId, version, pom }] }
 }
 
-async function projectsIn(jar: File): Promise<readonly EmbeddedProject[]> {
+async function readEmbeddedProjects(jar: File): Promise<readonly EmbeddedProject[]> {
   const entries = await zipEntries(jar, DESCRIPTOR)
   if (entries === undefined)
     throw new Error(`${jar.name} is not a jar: it cannot be read as a ZIP archive.`)
@@ -77,7 +83,7 @@ async function projectsIn(jar: File): Promise<readonly EmbeddedProject[]> {
     read: async () => {
       const content = await read()
       if (content === undefined) throw new Error(`${jar.name} is damaged: ${name} cannot be read.`)
-      return bytesOf(content)
+      return readBytes(content)
     },
   }))
   const projects = await embeddedProjects(files)
@@ -85,6 +91,6 @@ async function projectsIn(jar: File): Promise<readonly EmbeddedProject[]> {
   return projects.value
 }
 
-async function bytesOf(blob: Blob): Promise<Uint8Array> {
+async function readBytes(blob: Blob): Promise<Uint8Array> {
   return new Uint8Array(await blob.arrayBuffer())
 }

@@ -75,7 +75,9 @@ async function checkedPom({
 }
 
 const readFile: ReadFile = async (repository, path) => {
-  const read = await attempt(request(filePath(repository, path)).then((it) => it.arrayBuffer()))
+  const read = await attempt(
+    request(filePath(repository, path)).then((response) => response.arrayBuffer()),
+  )
   if (read.ok) return ok(new Uint8Array(read.value))
   return read.error.statusCode === 404 ? ok(undefined) : read
 }

@@ -67,7 +67,7 @@ export function Upload() {
           <Card>
             <Table
               label="Files"
-              columns={columnsOf(correct, remove)}
+              columns={fileColumns(correct, remove)}
               rows={rows}
               keyOf={({ content }) => content.name}
             />
@@ -93,7 +93,7 @@ export function Upload() {
   )
 }
 
-function columnsOf(
+function fileColumns(
   correct: (file: File, change: Omit<ChosenFile, 'file'>) => void,
   remove: (file: File) => void,
 ): readonly Column<Row>[] {
@@ -145,7 +145,7 @@ type TargetFormProps = {
 function TargetForm({ project, repositories, rows, source, onChange }: TargetFormProps) {
   const [, navigate] = useLocation()
   const { maySomewhere } = useSession()
-  const [picked, pick] = useState<string>()
+  const [selectedRepository, selectRepository] = useState<string>()
   const [fractionSent, setFractionSent] = useState<number>()
   const writable = (repositories.value ?? [])
     .filter(({ name, type }) => type === 'hosted' && maySomewhere('deploy', { repository: name }))
@@ -164,10 +164,12 @@ function TargetForm({ project, repositories, rows, source, onChange }: TargetFor
     })
   const send = async (values: FormValues) => {
     const addsPom = values.isChecked('pom')
-    const added =
-      addsPom && embeddedPom ? [{ content: embeddedPom, classifier: '', extension: 'pom' }] : []
-    const generatesPom = addsPom && added.length === 0
-    const form = uploadForm(project, [...rows, ...added], generatesPom)
+    const assets: Asset[] = [...rows]
+    if (addsPom && embeddedPom) {
+      assets.push({ content: embeddedPom, classifier: '', extension: 'pom' })
+    }
+    const generatesPom = addsPom && embeddedPom === undefined
+    const form = uploadForm(project, assets, generatesPom)
     const repository = values.text('repository')
     const path = href`/service/rest/v1/components?repository=${repository}`
     await sendForm(path, form, setFractionSent)
@@ -196,8 +198,8 @@ function TargetForm({ project, repositories, rows, source, onChange }: TargetFor
           label="Repository"
           name="repository"
           options={writable}
-          value={picked ?? defaultRepository}
-          onChange={pick}
+          value={selectedRepository ?? defaultRepository}
+          onChange={selectRepository}
         />
       </div>
       {!rows.some(isPom) && (
@@ -219,9 +221,10 @@ function withFileNames({ problem }: ApiError, rows: readonly Row[]): ApiError {
   const detail = problem.detail.replace(
     /maven2\.(?:asset(\d+)|generate-pom)?/g,
     (field, assetNumber) => {
-      const row = rows[assetNumber - 1]
-      if (row !== undefined) return row.content.name
-      return field === 'maven2.' ? '' : 'the added POM'
+      // In other fields, such as `maven2.version`, only the prefix is matched and removed.
+      if (field === 'maven2.') return ''
+      const row = assetNumber === undefined ? undefined : rows[Number(assetNumber) - 1]
+      return row?.content.name ?? 'the added POM'
     },
   )
   return new ApiError({ ...problem, detail })

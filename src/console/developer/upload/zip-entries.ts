@@ -25,11 +25,11 @@ export async function zipEntries(
     .filter(([name]) => pattern.test(name))
     .map(([name, entry]) => ({
       name,
-      read: () => contentOf(archive, entry).catch(() => undefined),
+      read: () => extractEntry(archive, entry).catch(() => undefined),
     }))
 }
 
-async function contentOf(archive: Blob, entry: ZipEntry): Promise<Blob | undefined> {
+async function extractEntry(archive: Blob, entry: ZipEntry): Promise<Blob | undefined> {
   const data = await locateData(zipSourceOf(archive), entry)
   if (data === undefined) return undefined
   const stored = archive.slice(data.start, data.end).stream()

@@ -49,10 +49,11 @@ export async function loadExplanation(
     return { reasons, reachesUpstream }
   }
   const text = `If ${repository} is missing a version of ${name}, ${describeUpstreams(source)}.`
+  const withRemedies = deletions.length === 0
   const reasons: readonly Reason[] = [
     ...deletions.map(deletionReason),
     { kind: 'missing', text },
-    ...skipReasons(source, deletions.length === 0),
+    ...skipReasons(source, withRemedies),
   ]
   return { reasons, reachesUpstream }
 }

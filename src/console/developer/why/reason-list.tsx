@@ -21,9 +21,9 @@ type ListProps = {
 export function ReasonList({ reasons, versionHref, onRestored }: ListProps) {
   return (
     <>
-      {reasons.map((reason, at) => (
-        <div key={`${at} ${reason.text}`} class="advice">
-          {at === 0 ? <strong>{reason.text}</strong> : <span>{reason.text}</span>}
+      {reasons.map((reason, index) => (
+        <div key={`${index} ${reason.text}`} class="advice">
+          {index === 0 ? <strong>{reason.text}</strong> : <span>{reason.text}</span>}
           <Remedy reason={reason} versionHref={versionHref} onRestored={onRestored} />
         </div>
       ))}

@@ -14,7 +14,7 @@ import { Card } from '../../components/page.tsx'
 import { artifactHref } from '../links.ts'
 import { AccessReasons } from './access-reasons.tsx'
 import { DownloadCheck } from './download-check.tsx'
-import { loadDeletions, loadExplanation } from './load-reasons.ts'
+import { type Explanation, loadDeletions, loadExplanation } from './load-reasons.ts'
 import { ReasonList } from './reason-list.tsx'
 
 type ChangeProps = {
@@ -41,37 +41,35 @@ export function WhyCard({ request, onChange, children }: WhyProps) {
     onChange?.()
   }
   const isDeleted = explanation.value?.reasons.some(({ kind }) => kind === 'deleted')
+  const coordinates = [groupId, artifactId, version].filter((part) => part !== undefined).join(':')
+  const renderExplanation = ({ reasons, reachesUpstream }: Explanation) => (
+    <>
+      <ReasonList
+        reasons={reasons}
+        versionHref={artifactHref(request, version)}
+        onRestored={reload}
+      />
+      {(!isDeleted || reachesUpstream) && (
+        <DownloadCheck
+          key={JSON.stringify(request)}
+          request={request}
+          reachesUpstream={reachesUpstream}
+          onServed={reload}
+        />
+      )}
+    </>
+  )
   return (
     <>
       <Card title={`Why ${isDeploy ? 'a deploy' : 'a download'} fails`}>
         <div class="stack tight anywhere">
           <p>
-            <code>{[groupId, artifactId, version ?? []].flat().join(':')}</code>
+            <code>{coordinates}</code>
           </p>
           <OtherHostNotice host={request.host} />
           <AccessReasons request={request} />
           {hasDownloadReasons && (
-            <Loaded from={explanation}>
-              {(loaded) =>
-                loaded && (
-                  <>
-                    <ReasonList
-                      reasons={loaded.reasons}
-                      versionHref={artifactHref(request, version)}
-                      onRestored={reload}
-                    />
-                    {(!isDeleted || loaded.reachesUpstream) && (
-                      <DownloadCheck
-                        key={JSON.stringify(request)}
-                        request={request}
-                        reachesUpstream={loaded.reachesUpstream}
-                        onServed={reload}
-                      />
-                    )}
-                  </>
-                )
-              }
-            </Loaded>
+            <Loaded from={explanation}>{(loaded) => loaded && renderExplanation(loaded)}</Loaded>
           )}
         </div>
       </Card>
@@ -128,8 +126,9 @@ type SearchProps = ChangeProps & {
 /** Explains a pasted URL or build error, or coordinates for which a search has no hits. */
 export function WhyForSearch({ query, repository, hasHits, onChange }: SearchProps) {
   const parsed = readFailedRequest(query)
-  const isFromBuild = parsed?.host !== undefined || /\s/.test(query)
-  if (parsed === undefined || (hasHits && !isFromBuild)) return null
+  if (parsed === undefined) return null
+  const isUrlOrBuildError = parsed.host !== undefined || /\s/.test(query)
+  if (hasHits && !isUrlOrBuildError) return null
   const request = { ...parsed, repository: parsed.repository ?? repository }
   return <WhyCard request={request} onChange={onChange} />
 }

@@ -13,10 +13,12 @@ const NO_ARTIFACT =
  * the browser history, because a log may contain secrets.
  */
 export function WhyPage() {
-  const [question, setQuestion] = useState<{ request: FailedRequest; count: number }>()
+  // The count is the card's key, so that submitting the same text again reloads the explanation.
+  const [submission, setSubmission] = useState<{ request: FailedRequest; count: number }>()
   const explain = ({ text }: FormValues) => {
     const request = readFailedRequest(text('error'))
-    setQuestion(request && { request, count: (question?.count ?? 0) + 1 })
+    const count = (submission?.count ?? 0) + 1
+    setSubmission(request && { request, count })
     if (request === undefined) throw new FieldError('error', NO_ARTIFACT)
   }
   return (
@@ -33,7 +35,7 @@ export function WhyPage() {
           />
         </Form>
       </Card>
-      {question && <WhyCard key={question.count} request={question.request} />}
+      {submission && <WhyCard key={submission.count} request={submission.request} />}
     </Page>
   )
 }
