@@ -89,7 +89,11 @@ export class AccessControl {
       this.#publish()
     })
     this.tokenRequirement = new TokenRequirement(control, () => this.#publish())
-    const users = new UserStore({ map, newRequestId, onChange: (it) => this.#onUserChange(it) })
+    const users = new UserStore({
+      map,
+      newRequestId,
+      onChange: (change) => this.#onUserChange(change),
+    })
     this.users = users
     this.lastUse = new LastUse({ map, newRequestId, canWrite: () => isKnownByAll('access') })
     const policy = () => this.#policy
@@ -194,10 +198,12 @@ export class AccessControl {
     })
   }
 
+  /** Stores and audits a lockout. It is not stored if the user has been unlocked in the meantime. */
   async #recordLock({ name, unlockedMs }: UserRecord, lockedUntilMs: number): Promise<void> {
-    await this.users.change<never>(name, (user) =>
-      ok(user && user.unlockedMs === unlockedMs ? { ...user, lockedUntilMs } : user),
-    )
+    await this.users.change<never>(name, (user) => {
+      if (user === undefined || user.unlockedMs !== unlockedMs) return ok(user)
+      return ok({ ...user, lockedUntilMs })
+    })
     await this.#options.audit('lock', `user:${name}`)
   }
 

@@ -133,7 +133,8 @@ export class Authenticator {
   }
 
   async verifyAnonymous(headers: IncomingHttpHeaders, socket: Socket): Promise<Principal> {
-    return (await this.#instances?.findIsInstance(socket)) ? NOBODY : this.anonymous(headers)
+    const isInstance = await this.#instances?.findIsInstance(socket)
+    return isInstance ? NOBODY : this.anonymous(headers)
   }
 
   /**
@@ -184,12 +185,16 @@ export class Authenticator {
     const cache = this.#byDigest
     const verifier = this.#state.verifiers?.find((each) => each.recognises(token))
     const verified = (await verifier?.verify(token)) ?? ok(undefined)
-    if (verified.ok && verified.value !== undefined) cache.set(sha256, verified.value)
-    const isUnknown = verified.ok && verified.value === undefined
-    return isUnknown && this.#isOutdated() ? err(NO_QUORUM) : verified
+    if (!verified.ok) return verified
+    if (verified.value === undefined) return this.#isOutdated() ? err(NO_QUORUM) : verified
+    cache.set(sha256, verified.value)
+    return verified
   }
 
-  /** Reports whether a previously accepted header has a cluster token that has become invalid. */
+  /**
+   * Reports whether the cluster token in a previously accepted header has been revoked or has
+   * expired. Personal and CI job tokens are not checked.
+   */
   isRevoked(header: string): boolean {
     const token = tokenOf(header) ?? ''
     if (this.#state?.verifiers?.some((each) => each.recognises(token))) return false
@@ -200,9 +205,10 @@ export class Authenticator {
     const text = tokenOf(header)
     if (text === undefined) return undefined
     const credential = this.#lookUp(text, nowMs)
-    const login = credential === undefined ? loginOf(header) : undefined
+    if (credential !== undefined) return credential
+    const login = loginOf(header)
     const imported = login && this.#passwords.verifiedToken(login)
-    return imported ? this.#lookUpDigest(imported.sha256, nowMs) : credential
+    return imported && this.#lookUpDigest(imported.sha256, nowMs)
   }
 
   /** Looks a token up by its digest, so that the timing reveals nothing about the token text. */
@@ -235,7 +241,7 @@ export class Authenticator {
    */
   #instancePrincipal(owner: string): Principal {
     const currentPrincipal = () =>
-      this.#instances?.requiresRepository(owner) ? this.#grantedTo(owner) : NOBODY
+      this.#instances?.requiresRepository(owner) ? this.#blueprintPrincipal(owner) : NOBODY
     return {
       name: `instance of ${owner}`,
       isAnonymous: false,
@@ -247,7 +253,7 @@ export class Authenticator {
     }
   }
 
-  #grantedTo(blueprint: string): Principal {
+  #blueprintPrincipal(blueprint: string): Principal {
     const granted =
       this.#byBlueprint.get(blueprint) ??
       createPrincipal({ ...ANONYMOUS, permissions: this.#policy.ofBlueprint(blueprint) })
@@ -322,9 +328,9 @@ const PROXY_HEADERS = [
  * Compares two headers in a time that depends only on their length. Timing matters because a proxy
  * sends the requests of many clients over one connection.
  */
-function constantTimeEquals(known: string, given: string): boolean {
-  let difference = known.length ^ given.length
-  for (let at = 0; at < given.length; at++)
-    difference |= known.charCodeAt(at) ^ given.charCodeAt(at)
+function constantTimeEquals(expected: string, actual: string): boolean {
+  let difference = expected.length ^ actual.length
+  for (let index = 0; index < actual.length; index++)
+    difference |= expected.charCodeAt(index) ^ actual.charCodeAt(index)
   return difference === 0
 }

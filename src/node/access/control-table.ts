@@ -72,7 +72,8 @@ export class ControlTable<T> {
       return value === undefined ? [] : [{ key, revision, value }]
     })
     this.#rows = rows
-    const isSame = before?.length === rows.length && rows.every((row, at) => row === before[at])
+    const isSame =
+      before?.length === rows.length && rows.every((row, index) => row === before[index])
     if (!isSame) onChange(rows)
     return ok(rows)
   }

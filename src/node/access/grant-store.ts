@@ -34,8 +34,9 @@ export class GrantStore {
   async list(): Promise<Result<readonly Grant[], Unavailable>> {
     const rows = await this.#table.read()
     if (!rows.ok) return rows
-    const grants = rows.value.map(({ value }) => ({ value, order: identityOf(value) }))
-    return ok(grants.sort((a, b) => (a.order < b.order ? -1 : 1)).map(({ value }) => value))
+    const keyed = rows.value.map(({ value: grant }) => ({ grant, sortKey: identityOf(grant) }))
+    keyed.sort((a, b) => (a.sortKey < b.sortKey ? -1 : 1))
+    return ok(keyed.map(({ grant }) => grant))
   }
 
   /** Adds a grant. Returns false if it already exists. */
@@ -66,15 +67,15 @@ export class GrantStore {
   }
 
   async #removeWhere(
-    isRemoved: (row: Row<Grant>) => boolean,
+    shouldRemove: (row: Row<Grant>) => boolean,
   ): Promise<Result<number, Unconfirmed>> {
     const rows = await this.#table.read()
     if (!rows.ok) return rows
     const deletes = rows.value
-      .filter(isRemoved)
+      .filter(shouldRemove)
       .map(({ key }) => ({ kind: 'delete' as const, key }))
-    for (let at = 0; at < deletes.length; at += OPERATIONS_MAX) {
-      const written = await this.#table.write(deletes.slice(at, at + OPERATIONS_MAX))
+    for (let start = 0; start < deletes.length; start += OPERATIONS_MAX) {
+      const written = await this.#table.write(deletes.slice(start, start + OPERATIONS_MAX))
       if (!written.ok && written.error.kind !== 'conflict') return err(written.error)
     }
     return ok(deletes.length)

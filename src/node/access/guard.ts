@@ -27,13 +27,13 @@ export class Guard {
    * because DNS rebinding needs a host name.
    */
   readonly #acceptsIpAddresses: boolean
-  readonly #configured: ReadonlySet<string>
+  readonly #configuredNames: ReadonlySet<string>
   readonly #acceptedHosts = new Set<string>()
 
   constructor(listenHost: string, extraNames: readonly string[]) {
-    this.#configured = new Set(extraNames.map(canonical))
+    this.#configuredNames = new Set(extraNames.map(canonical))
     this.#acceptsIpAddresses = !isLoopback(listenHost)
-    const names = [...this.#configured, canonical(listenHost)]
+    const names = [...this.#configuredNames, canonical(listenHost)]
     if (this.#acceptsIpAddresses) names.push(canonical(hostname()))
     this.#names = new Set(names)
   }
@@ -48,7 +48,7 @@ export class Guard {
     if (!this.isKnownHost(host)) {
       return {
         kind: 'unknown-host',
-        detail: `This server does not accept the host name '${nameOf(host)}'. ${ADD_NAME}`,
+        detail: `This server does not accept the host name '${hostNameOf(host)}'. ${ADD_NAME}`,
       }
     }
     if (origin === undefined || SAFE_METHODS.has(method ?? '')) return undefined
@@ -62,7 +62,7 @@ export class Guard {
   /** Reports whether `host`, which may include a port, is one of this node's names. */
   isKnownHost(host: string): boolean {
     if (this.#acceptedHosts.has(host)) return true
-    const name = nameOf(host)
+    const name = hostNameOf(host)
     const isOurs =
       this.#names.has(name) || isLoopback(name) || (this.#acceptsIpAddresses && isAddress(name))
     if (!isOurs) return false
@@ -77,7 +77,7 @@ export class Guard {
   #isOwnOrigin(origin: string, host: string): boolean {
     if (!URL.canParse(origin)) return false
     const { protocol, hostname, host: originHost } = new URL(origin)
-    if (this.#configured.has(canonical(hostname))) return true
+    if (this.#configuredNames.has(canonical(hostname))) return true
     const requested = `${protocol}//${host}`
     return URL.canParse(requested) && new URL(requested).host === originHost
   }
@@ -108,7 +108,7 @@ function isAddress(name: string): boolean {
 }
 
 /** Returns the canonical host name, without the port. */
-function nameOf(host: string): string {
+function hostNameOf(host: string): string {
   return canonical(host.replace(/:\d*$/, ''))
 }
 

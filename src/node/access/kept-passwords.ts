@@ -19,7 +19,7 @@ import { type RateLimited, SignInLimits } from './users/sign-in-limits.ts'
  */
 const WRONG_PASSWORDS_MAX = 1_000
 
-/** Verifies imported passwords. Each password is hashed once, and the result is cached. */
+/** Verifier of imported passwords. Each password is hashed once, and the result is cached. */
 export class KeptPasswords {
   /** HMAC key for the cached fingerprints. An unkeyed fast hash could be brute-forced. */
   readonly #key = randomBytes(32)
@@ -33,11 +33,11 @@ export class KeptPasswords {
   #verified = new Map<string, string>()
 
   setTokens(tokens: readonly TokenRecord[]): void {
-    const kept = tokens.flatMap((token) =>
+    const entries = tokens.flatMap((token) =>
       token.userName ? [[token.userName, token] as const] : [],
     )
-    const digests = new Set(kept.map(([, token]) => token.sha256))
-    this.#byUserName = new Map(kept)
+    const digests = new Set(entries.map(([, token]) => token.sha256))
+    this.#byUserName = new Map(entries)
     this.#verified = new Map([...this.#verified].filter(([sha256]) => digests.has(sha256)))
   }
 

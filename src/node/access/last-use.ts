@@ -45,12 +45,14 @@ export class LastUse {
     if (this.#options.canWrite()) this.#write({ kind: 'delete', sortKey: sha256 })
   }
 
+  /** Returns each token's last use by digest, including this node's pending writes. */
   async all(): Promise<Result<ReadonlyMap<string, number>, Unavailable>> {
     const times = new Map(this.#writtenMs)
     const entries = await scanAll(this.#options.map.space(LAST_USE_SPACE), PARTITION_KEY)
     if (!entries.ok) return entries
     for (const { sortKey, value } of entries.value) {
-      times.set(sortKey, Math.max(times.get(sortKey) ?? 0, Number(Buffer.from(value).toString())))
+      const storedMs = Number(Buffer.from(value).toString())
+      times.set(sortKey, Math.max(times.get(sortKey) ?? 0, storedMs))
     }
     return ok(times)
   }

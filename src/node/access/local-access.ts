@@ -25,9 +25,10 @@ export type LocalAccess = {
 /** Returns undefined if the unit's node is not running, or this user may not administer it. */
 export function readLocalAccess(directory = RUNTIME_DIRECTORY): LocalAccess | undefined {
   try {
-    const { url, address, token } = parseJson(readFileSync(join(directory, FILE), 'utf8')) as never
-    const isValid = [url, address, token].every((it) => typeof it === 'string') && URL.canParse(url)
-    return isValid ? { url, address, token } : undefined
+    const text = readFileSync(join(directory, FILE), 'utf8')
+    const { url, address, token } = parseJson(text) as LocalAccess
+    const hasAllFields = [url, address, token].every((field) => typeof field === 'string')
+    return hasAllFields && URL.canParse(url) ? { url, address, token } : undefined
   } catch {
     return undefined
   }

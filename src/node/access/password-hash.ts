@@ -14,10 +14,10 @@ export async function hashPassword(password: string): Promise<string> {
  * Reports whether the password matches the hash. Without a hash it returns false, but takes the
  * same time.
  */
-export async function matchesHash(given: string, passwordHash = ''): Promise<boolean> {
+export async function matchesHash(password: string, passwordHash = ''): Promise<boolean> {
   const [, salt = '', hash = ''] = passwordHash.split(':')
   const expected = Buffer.from(hash, 'base64url')
-  const derived = await derive(given, salt)
+  const derived = await derive(password, salt)
   return expected.length === HASH_BYTES && timingSafeEqual(derived, expected)
 }
 

@@ -16,7 +16,7 @@ export class AccessPolicy {
   readonly #bySubject: ReadonlyMap<string, readonly Grant[]>
   readonly #isReadableByAll: boolean
 
-  /** `isReadableByAll` is the setting `anonymous_read`. */
+  /** Indexes the grants by subject. `isReadableByAll` is the setting `anonymous_read`. */
   constructor(grants: readonly Grant[] = [], isReadableByAll = false) {
     this.#bySubject = Map.groupBy(grants, ({ subject }) => subject)
     this.#isReadableByAll = isReadableByAll
@@ -80,9 +80,9 @@ function restrict(
   limits: readonly Permission[],
 ): ExplainedPermission[] {
   return permissions.flatMap((permission) =>
-    limits.flatMap((each) => {
-      const both = intersect(permission, each)
-      return both === undefined ? [] : [{ ...both, source: permission.source }]
+    limits.flatMap((limit) => {
+      const overlap = intersect(permission, limit)
+      return overlap === undefined ? [] : [{ ...overlap, source: permission.source }]
     }),
   )
 }

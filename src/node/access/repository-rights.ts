@@ -44,8 +44,8 @@ export function rightOfGrant({
   repository = '',
   groupId,
 }: Grant): RepositoryRight {
-  const scope =
-    groupId === undefined ? [] : [groupId.includes(':') ? '--artifact' : '--group', groupId]
+  const scopeFlag = groupId?.includes(':') ? '--artifact' : '--group'
+  const scope = groupId === undefined ? [] : [scopeFlag, groupId]
   const words = [
     'aether',
     'access',

@@ -13,13 +13,13 @@ export function validateRole(scoped: ScopedRole): string | undefined {
   const needsBlueprint = role === 'release'
   const hasBlueprint = blueprint !== undefined
   if (needsBlueprint !== hasBlueprint) return BLUEPRINT_MISMATCH
-  const isScoped = (repositories ?? groupIds) !== undefined
+  const isScoped = repositories !== undefined || groupIds !== undefined
   return role === 'admin' && isScoped ? ADMIN_IS_GLOBAL : undefined
 }
 
 export function validateGrant({ subject, action, repository, groupId }: Grant): string | undefined {
   if (action !== 'administer') return undefined
-  if ((repository ?? groupId) !== undefined) return ADMIN_IS_GLOBAL
+  if (repository !== undefined || groupId !== undefined) return ADMIN_IS_GLOBAL
   return /^(?:user|group):/.test(subject) ? undefined : ADMIN_IS_FOR_USERS
 }
 

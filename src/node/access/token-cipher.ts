@@ -1,6 +1,7 @@
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto'
 import type { ControlAccess } from './control-table.ts'
 
+const KEY_BYTES = 32
 const IV_BYTES = 12
 const TAG_BYTES = 16
 
@@ -37,9 +38,9 @@ export class TokenCipher {
     if (bytes.length < IV_BYTES + TAG_BYTES) return undefined
     const decipher = createDecipheriv('aes-256-gcm', key, bytes.subarray(0, IV_BYTES))
     decipher.setAuthTag(bytes.subarray(IV_BYTES, IV_BYTES + TAG_BYTES))
-    const start = decipher.update(bytes.subarray(IV_BYTES + TAG_BYTES))
+    const plaintext = decipher.update(bytes.subarray(IV_BYTES + TAG_BYTES))
     try {
-      return Buffer.concat([start, decipher.final()]).toString()
+      return Buffer.concat([plaintext, decipher.final()]).toString()
     } catch {
       return undefined
     }
@@ -61,7 +62,7 @@ export class TokenCipher {
   /** Creates the key. If several nodes race, the first write wins and all of them use that key. */
   async #createKey(): Promise<Buffer> {
     const { control, newRequestId } = this.#access
-    const value = randomBytes(32).toString('base64')
+    const value = randomBytes(KEY_BYTES).toString('base64')
     await control.write([{ kind: 'put', key: this.#controlKey, value }], {
       preconditions: [{ key: this.#controlKey, revision: 'absent' }],
       requestId: newRequestId(),

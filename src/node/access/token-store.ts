@@ -23,7 +23,9 @@ export class TokenStore {
   all: readonly TokenRecord[] = []
   readonly #table: ControlTable<TokenRecord>
 
-  /** `onChange` receives all tokens after the first read and after every change. */
+  /**
+   * Creates the store. `onChange` receives all tokens after the first read and after every change.
+   */
   constructor(access: ControlAccess, onChange: (tokens: readonly TokenRecord[]) => void) {
     this.#table = new ControlTable({
       access,
@@ -99,10 +101,15 @@ export class TokenStore {
       if (found === undefined) {
         return err({ kind: 'unknown-token', names: rows.value.map(({ value }) => value.name) })
       }
-      const administrator = rows.value.find((row) => row !== found && isPermanentAdministrator(row))
-      if (administrator === undefined) return err({ kind: 'last-administrator' })
+      const otherAdministrator = rows.value.find(
+        (row) => row !== found && isPermanentAdministrator(row),
+      )
+      if (otherAdministrator === undefined) return err({ kind: 'last-administrator' })
       // If two administrators revoke each other's tokens concurrently, only one may succeed.
-      const preconditions = [found, administrator].map(({ key, revision }) => ({ key, revision }))
+      const preconditions = [found, otherAdministrator].map(({ key, revision }) => ({
+        key,
+        revision,
+      }))
       const written = await this.#table.write([{ kind: 'delete', key: found.key }], preconditions)
       if (written.ok) return ok(found.value)
       return written.error.kind === 'conflict' ? 'conflict' : err(written.error)
@@ -116,7 +123,8 @@ export class TokenStore {
     const sha256 = digestOf(text)
     const value = formatToken({ name: ADMIN, role: 'admin', createdMs: Date.now(), sha256 })
     const operations = [{ kind: 'put' as const, key: PREFIX + ADMIN, value }]
-    return (await this.#table.writeWhenAvailable(operations, preconditions)) ? text : undefined
+    const isWritten = await this.#table.writeWhenAvailable(operations, preconditions)
+    return isWritten ? text : undefined
   }
 }
 

@@ -27,7 +27,8 @@ export function isExpired({ expiresMs }: Token, nowMs: number): boolean {
 export function isRestricted(
   token: Pick<Token, 'repositories' | 'groupIds' | 'expiresMs'>,
 ): boolean {
-  return (token.repositories ?? token.groupIds ?? token.expiresMs) !== undefined
+  const { repositories, groupIds, expiresMs } = token
+  return repositories !== undefined || groupIds !== undefined || expiresMs !== undefined
 }
 
 /** Returns the API view of a token, without secrets. `lastUses` is keyed by token digest. */

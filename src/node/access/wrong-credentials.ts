@@ -12,9 +12,9 @@ export function wrongCredentials(
   anonymous: Principal,
   hasSignIn = false,
 ): Problem {
-  const sent = tokenOf(authorization) ?? authorization
-  const isUnset = UNSET.test(sent)
-  const isPassword = hasSignIn && !isUnset && !looksLikeToken(sent)
+  const token = tokenOf(authorization) ?? authorization
+  const isUnset = UNSET.test(token)
+  const isPassword = hasSignIn && !isUnset && !looksLikeToken(token)
   const openActions = (['read', 'deploy'] as const)
     .filter((action) => anonymous.may(action))
     .join(' or ')

@@ -22,13 +22,13 @@ export function createApi(parts: ApiParts): (exchange: Exchange) => Promise<void
   ]
   const nodeEndpoints = routes.map(({ endpoint }) => endpoint)
   const build = (services: readonly AdminService[]) => {
-    const routes = adminRoutes(services, parts.platform.stopping)
-    const endpoints = [...nodeEndpoints, ...routes.map(({ endpoint }) => endpoint)]
+    const serviceRoutes = adminRoutes(services, parts.platform.stopping)
+    const endpoints = [...nodeEndpoints, ...serviceRoutes.map(({ endpoint }) => endpoint)]
     const explain = createExplainer(endpoints)
     const outdated = services.flatMap((service) => service.outdated ?? [])
     const otherwise = (exchange: Exchange) =>
       withUnknownPathAdvice(explain(exchange), pathOf(exchange), outdated)
-    return { services, endpoints, serve: createRouter({ routes, audit, otherwise }) }
+    return { services, endpoints, serve: createRouter({ routes: serviceRoutes, audit, otherwise }) }
   }
   let built: ReturnType<typeof build> | undefined
   const serviceApi = () => {
@@ -40,7 +40,7 @@ export function createApi(parts: ApiParts): (exchange: Exchange) => Promise<void
 }
 
 function areSameServices(a: readonly AdminService[], b: readonly AdminService[]): boolean {
-  const isSame = ({ name, methods }: AdminService, at: number) =>
-    name === b[at]?.name && methods === b[at].methods
+  const isSame = ({ name, methods }: AdminService, index: number) =>
+    name === b[index]?.name && methods === b[index].methods
   return a.length === b.length && a.every(isSame)
 }

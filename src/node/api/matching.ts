@@ -24,6 +24,8 @@ export function patternsOf({ path }: Endpoint): string[] {
   const pattern = `${API_ROOT}${path}`.replace(PATH_PARAMETER, (_, name, quantifier) =>
     quantifier === '' ? `:${name}` : `:${name}{.${quantifier}}`,
   )
-  const isLenient = IGNORES_TRAILING_SLASHES.test(path) && !pattern.endsWith('}')
-  return isLenient ? [pattern, `${pattern}/:_slashes{/*}`] : [pattern]
+  // A final wildcard parameter already matches trailing slashes.
+  const endsWithWildcard = pattern.endsWith('}')
+  if (endsWithWildcard || !IGNORES_TRAILING_SLASHES.test(path)) return [pattern]
+  return [pattern, `${pattern}/:_slashes{/*}`]
 }

@@ -27,7 +27,7 @@ export function openApiDocument(endpoints: readonly Endpoint[], version: string)
   for (const endpoint of endpoints.filter(({ isInternal }) => !isInternal)) {
     const path = API_ROOT + endpoint.path.replace(PATH_PARAMETER, '{$1}')
     paths[path] ??= {}
-    paths[path][endpoint.method.toLowerCase()] ??= operationOf(endpoint, schemas)
+    paths[path][endpoint.method.toLowerCase()] ??= describeOperation(endpoint, schemas)
   }
   return {
     openapi: '3.1.0',
@@ -59,23 +59,24 @@ const REFUSAL = {
   content: { 'application/problem+json': { schema: { $ref: '#/components/schemas/Problem' } } },
 }
 
-function operationOf(endpoint: Endpoint, schemas: Components): object {
+function describeOperation(endpoint: Endpoint, schemas: Components): object {
   const { path, summary, audit, body, response, otherStatuses = {} } = endpoint
   const operationId = operationIdOf(endpoint)
-  const content = response && contentOf(response, `${operationId}Response`, schemas)
-  const successes = Object.entries({ [successStatusOf(endpoint)]: 'Success', ...otherStatuses })
-  const responses = successes.map(([status, description]) => {
+  const [, resourceName] = path.split(/[/.]/)
+  const content = response && registerContent(response, `${operationId}Response`, schemas)
+  const statuses = Object.entries({ [successStatusOf(endpoint)]: 'Success', ...otherStatuses })
+  const responses = statuses.map(([status, description]) => {
     const hasContent = status.startsWith('2') && status !== '204'
     return [status, { description, content: hasContent ? content : undefined }]
   })
   return {
     operationId,
     summary,
-    tags: [path.split(/[/.]/)[1]],
+    tags: [resourceName],
     'x-aether-right': rightsOf(endpoint),
     'x-aether-audit': audit ? audit.action : undefined,
     parameters: parametersOf(endpoint),
-    requestBody: body && { content: contentOf(body, `${operationId}Request`, schemas) },
+    requestBody: body && { content: registerContent(body, `${operationId}Request`, schemas) },
     responses: { ...Object.fromEntries(responses), default: REFUSAL },
   }
 }
@@ -99,7 +100,7 @@ function parametersOf({ path, query }: Endpoint): object[] {
 }
 
 /** Adds the schema to the components as `name`, and returns a content object that refers to it. */
-function contentOf(content: Content, name: string, schemas: Components): object {
+function registerContent(content: Content, name: string, schemas: Components): object {
   const mediaType = isPayload(content) ? content.mediaType : 'application/json'
   const schema = schemaOf(content)
   if (schema === undefined) return { [mediaType]: {} }

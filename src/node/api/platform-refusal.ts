@@ -14,9 +14,11 @@ const STATUS: Readonly<Record<PlatformRefusal['kind'], readonly [number, string]
 
 const SEE_CLUSTER_STATUS = 'aether cluster status shows which nodes are responding.'
 
-export function platformRefusal({ kind, detail, faults, ...more }: PlatformRefusal): ApiRefusal {
+export function platformRefusal(refusal: PlatformRefusal): ApiRefusal {
+  const { kind, detail, faults } = refusal
   const [status, title] = STATUS[kind]
-  const next = more.next ?? (status >= 500 ? SEE_CLUSTER_STATUS : undefined)
+  const defaultNext = status >= 500 ? SEE_CLUSTER_STATUS : undefined
+  const next = refusal.next ?? defaultNext
   const problem = { status, title, detail, kind, ...(next && { next }), ...(faults && { faults }) }
   return status === 503 ? { problem, headers: RETRY_SOON } : { problem }
 }

@@ -44,7 +44,7 @@ export class RestartRequests {
     return retryOnConflict(CONTENDED, async () => {
       const found = await control.get(KEY)
       if (!found.ok) return found
-      const pending = requestOf(found.value)
+      const pending = parseRequest(found.value)
       if (pending?.node === node && pending.boot === boot) return ok(undefined)
       const other = members.find((id) => id !== node && id === pending?.node)
       if (other !== undefined) return err({ kind: 'other-restart', node: other })
@@ -74,7 +74,7 @@ export class RestartRequests {
   async wasRestartRequested(): Promise<boolean> {
     const { self, boot } = this.#options
     const read = await this.#follower.requestWithRetry((control) => control.get(KEY))
-    const request = read?.ok ? requestOf(read.value) : undefined
+    const request = read?.ok ? parseRequest(read.value) : undefined
     return request?.node === self && request.boot !== boot
   }
 
@@ -93,7 +93,7 @@ export class RestartRequests {
     const { self, boot } = this.#options
     const read = await this.#follower.requestWithRetry((control) => control.get(KEY))
     if (!read?.ok) return
-    const request = requestOf(read.value)
+    const request = parseRequest(read.value)
     if (read.value === undefined || request?.node !== self) return
     if (request.boot === boot) this.#grant()
     else if (this.#isReady) await this.#remove(read.value)
@@ -130,7 +130,7 @@ export type StartupCheckResult = Promise<
 
 export type WouldNotStart = { readonly kind: 'would-not-start'; readonly reason: string }
 
-/** Another `node` has been told to restart and is not back yet. */
+/** Error for a restart request while another `node` is still restarting. */
 export type OtherRestart = { readonly kind: 'other-restart'; readonly node: NodeId }
 
 const KEY = 'cluster/restart'
@@ -143,10 +143,10 @@ const RestartRequest = z.object({ format: z.literal(FORMAT), node: z.string(), b
 export function restartingNode(
   read: (key: string) => ControlEntry | undefined,
 ): string | undefined {
-  return requestOf(read(KEY))?.node
+  return parseRequest(read(KEY))?.node
 }
 
 /** Parses a restart request. Returns undefined if it is missing or has an unknown format. */
-function requestOf(entry: ControlEntry | undefined): z.infer<typeof RestartRequest> | undefined {
+function parseRequest(entry: ControlEntry | undefined): z.infer<typeof RestartRequest> | undefined {
   return entry && RestartRequest.safeParse(parseJson(entry.value)).data
 }

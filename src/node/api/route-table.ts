@@ -117,8 +117,8 @@ function requireBlueprints(routes: readonly Route[], { isOutdated, platform }: A
       if (isOutdated()) return refusal
       // Writes read the control state directly, so they need not wait.
       if (endpoint.method !== 'GET') return serve(request)
-      const isKnown = await platform.changes.until(() => platform.isKnown, START_WAIT_MS)
-      return isKnown ? serve(request) : STARTING
+      const isLoaded = await platform.changes.until(() => platform.isKnown, START_WAIT_MS)
+      return isLoaded ? serve(request) : STARTING
     },
   }))
 }

@@ -44,11 +44,11 @@ function matches(pattern: string, text: string): boolean {
   const last = middle.pop()
   if (last === undefined) return text === first
   if (!text.startsWith(first)) return false
-  let at = first.length
+  let position = first.length
   for (const part of middle) {
-    const found = text.indexOf(part, at)
-    if (found < 0) return false
-    at = found + part.length
+    const partIndex = text.indexOf(part, position)
+    if (partIndex < 0) return false
+    position = partIndex + part.length
   }
-  return text.slice(at).endsWith(last)
+  return text.slice(position).endsWith(last)
 }

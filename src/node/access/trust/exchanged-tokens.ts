@@ -14,6 +14,9 @@ export type Job = { readonly rules: readonly TrustRule[]; readonly expiresMs: nu
 /** Lifetime of an exchanged token: long enough to compile, test and upload in one step. */
 const LIFETIME_MS = 3_600_000
 
+/** Length of a rule digest in base64url characters. It has 132 bits, and keeps tokens short. */
+const RULE_DIGEST_LENGTH = 22
+
 const PREFIX = 'aether_job_'
 
 /**
@@ -80,7 +83,7 @@ export class ExchangedTokens {
 
 /** Hashes the whole rule, so that a new rule with the same name does not apply to old tokens. */
 function digestOfRule(rule: TrustRule): string {
-  return hash('sha256', JSON.stringify(rule), 'base64url').slice(0, 22)
+  return hash('sha256', JSON.stringify(rule), 'base64url').slice(0, RULE_DIGEST_LENGTH)
 }
 
 const EXCHANGE_ANOTHER =

@@ -44,12 +44,21 @@ export class IssuerKeys {
    * sentence fragment that gives the reason.
    */
   async keysFor(keyId: string | undefined): Promise<Result<Keys, string>> {
-    const isKnown = () => this.#keys.some((key) => keyId === undefined || key['kid'] === keyId)
     const nowMs = Date.now()
-    const isDue = !isKnown() || nowMs - this.#fetchedMs > REFRESH_MS
-    if (isDue && nowMs - this.#attemptedMs > COOLDOWN_MS) this.#fetching ??= this.#fetch()
-    if (!isKnown()) await this.#fetching
-    return isKnown() || this.#failure === undefined ? ok(this.#keys) : err(this.#failure)
+    const isCached = this.#hasKey(keyId)
+    const needsFetch = !isCached || nowMs - this.#fetchedMs > REFRESH_MS
+    const mayFetch = nowMs - this.#attemptedMs > COOLDOWN_MS
+    if (needsFetch && mayFetch) this.#fetching ??= this.#fetch()
+    if (isCached) return ok(this.#keys)
+
+    await this.#fetching
+    if (!this.#hasKey(keyId) && this.#failure !== undefined) return err(this.#failure)
+    return ok(this.#keys)
+  }
+
+  /** Reports whether the key is cached. Without a `keyId`, any key counts. */
+  #hasKey(keyId: string | undefined): boolean {
+    return this.#keys.some((key) => keyId === undefined || key['kid'] === keyId)
   }
 
   async #fetch(): Promise<void> {
@@ -78,15 +87,15 @@ const NO_KEYS = 'the signing keys of a trusted issuer cannot be fetched'
 async function fetchJson<T>(url: string, schema: z.ZodMiniType<T>): Promise<T> {
   if (!isSecureUrl(url)) throw new Error(`${url} is not an https URL`)
   const response = await fetchAs('openid', url, { signal: AbortSignal.timeout(TIMEOUT_MS) })
-  const pieces: Uint8Array[] = []
+  const chunks: Uint8Array[] = []
   let sizeBytes = 0
-  for await (const piece of response.body ?? []) {
-    sizeBytes += piece.length
+  for await (const chunk of response.body ?? []) {
+    sizeBytes += chunk.length
     if (sizeBytes > DOCUMENT_BYTES_MAX) throw new Error(`${url} is too large`)
-    pieces.push(piece)
+    chunks.push(chunk)
   }
   if (!response.ok) throw new Error(`${url} responded with status ${response.status}`)
-  const parsed = schema.safeParse(JSON.parse(Buffer.concat(pieces).toString()))
+  const parsed = schema.safeParse(JSON.parse(Buffer.concat(chunks).toString()))
   if (!parsed.success) throw new Error(`${url} is not an OpenID Connect document`)
   return parsed.data
 }

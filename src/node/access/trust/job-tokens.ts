@@ -58,6 +58,7 @@ export class JobTokens implements TokenVerifier {
     const issuerRules = this.#options.rules().filter(({ issuer }) => issuer === claims['iss'])
     const candidates = issuerRules.filter((rule) => matchesClaims(rule, claims))
     const matched: TrustRule[] = []
+    // A 503 takes precedence over other errors, since the token may be accepted on a retry.
     let problem: Problem | undefined
     for (const rule of candidates) {
       const verified = await this.#verifySignature(token, rule, keyId)
@@ -89,7 +90,9 @@ export class JobTokens implements TokenVerifier {
     keyId: string | undefined,
   ): Promise<Result<void, Problem>> {
     const keys =
-      configuredKeys === undefined ? await this.#keysOf(issuer).keysFor(keyId) : ok(configuredKeys)
+      configuredKeys === undefined
+        ? await this.#issuerKeys(issuer).keysFor(keyId)
+        : ok(configuredKeys)
     if (!keys.ok) {
       const detail = `The keys of ${issuer} cannot be fetched right now: ${keys.error}.`
       return err({ status: 503, title: 'Issuer unavailable', detail })
@@ -104,21 +107,21 @@ export class JobTokens implements TokenVerifier {
       return ok(undefined)
     } catch (cause) {
       if (cause instanceof errors.JWTExpired) {
-        return err(expiredToken(Number(cause.payload.exp) * 1_000, EXCHANGE_IT))
+        return err(expiredToken(Number(cause.payload.exp) * 1_000, EXCHANGE_ADVICE))
       }
       const detail = `The CI job token is not valid: ${reasonOf(cause)}.`
       return err({ status: 401, title: 'Invalid job token', detail })
     }
   }
 
-  #keysOf(issuer: string): IssuerKeys {
+  #issuerKeys(issuer: string): IssuerKeys {
     const keys = this.#issuers.get(issuer) ?? new IssuerKeys(issuer, this.#options.log)
     this.#issuers.set(issuer, keys)
     return keys
   }
 }
 
-const EXCHANGE_IT =
+const EXCHANGE_ADVICE =
   'Have the job exchange its OIDC token for a one-hour token first: aether token exchange'
 
 /** Decodes a JSON Web Token without verifying it. Returns undefined if the text is not a JWT. */
@@ -137,7 +140,9 @@ async function decode(token: string) {
  */
 function noRuleFor(claims: Claims, isIssuerKnown: boolean): Problem {
   const show = (name: string) => `${name} ${JSON.stringify(valuesOf(claims, name).join(' '))}`
-  const what = isIssuerKnown ? `matches ${show('aud')} and ${show('sub')}` : `has ${show('iss')}`
-  const detail = `No trust rule ${what}. An administrator can list the rules with aether trust list.`
+  const condition = isIssuerKnown
+    ? `matches ${show('aud')} and ${show('sub')}`
+    : `has ${show('iss')}`
+  const detail = `No trust rule ${condition}. An administrator can list the rules with aether trust list.`
   return { status: 401, title: 'No trust rule matches this job', detail }
 }

@@ -4,6 +4,7 @@
  */
 
 import type { TrustRule } from '../../../api-types/trust.ts'
+import { ownValue } from '../../../base/own-value.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 
 /** Matches a value without `*`. A wildcard is unsafe: `acme*` also matches `acme-evil`. */
@@ -111,14 +112,14 @@ const GENERIC_PREFIX = /^(?:repo|project_path|system:serviceaccount):/
  * rule identifies a project or an owner.
  */
 export function whyOpenToStrangers({ issuer, claims }: TrustRule): string | undefined {
-  const known = PUBLIC_ISSUERS.get(issuer.replace(/\/$/, ''))
+  const publicIssuer = PUBLIC_ISSUERS.get(issuer.replace(/\/$/, ''))
   const isIdentifying = ([name, pattern]: [string, string]) => {
-    if (known === undefined) return isSelective(name, pattern)
-    return Object.hasOwn(known.identifying, name) && known.identifying[name]?.test(pattern) === true
+    if (publicIssuer === undefined) return isSelective(name, pattern)
+    return ownValue(publicIssuer.identifying, name)?.test(pattern) === true
   }
   if (Object.entries(claims).some(isIdentifying)) return undefined
-  const quotedExample = known
-    ? shellWord(known.example)
+  const quotedExample = publicIssuer
+    ? shellWord(publicIssuer.example)
     : 'repository=acme/shop (GitHub) or project_path=acme/shop (GitLab)'
   return (
     "every job whose token has the specified OIDC claims, possibly including other people's jobs. " +

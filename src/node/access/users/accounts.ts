@@ -162,7 +162,8 @@ export class Accounts {
 
   /** Revokes a personal token, even a suspended one, by its text. Returns undefined if unknown. */
   async revokeByText(text: string): Promise<Result<RevokedToken | undefined, AccountRefusal>> {
-    const user = await this.#options.users.get(PERSONAL_TOKEN.exec(text)?.[1] ?? '')
+    const userId = PERSONAL_TOKEN.exec(text)?.[1] ?? ''
+    const user = await this.#options.users.get(userId)
     if (!user.ok) return user
     const sha256 = digestOf(text)
     const token = user.value?.tokens.find((each) => each.sha256 === sha256)
@@ -172,15 +173,15 @@ export class Accounts {
   }
 
   async #signIn(
-    sender: SignInOrigin,
+    origin: SignInOrigin,
     authenticate: () => Promise<SignInResult>,
   ): Promise<Result<SignedIn, AccountRefusal>> {
-    const account = await this.#options.attempts.run(sender, authenticate)
+    const account = await this.#options.attempts.run(origin, authenticate)
     if (!account.ok) {
       const { error } = account
       if (error.kind === 'rate-limited') return err(error)
-      const { kind, reason } = error
-      return err(kind === 'rejected' ? { kind, reason } : this.#providerFailure(reason))
+      if (error.kind === 'rejected') return err({ kind: 'rejected', reason: error.reason })
+      return err(this.#providerFailure(error.reason))
     }
     return this.#issueLoginToken(account.value)
   }
@@ -222,7 +223,11 @@ async function loadProvider({
   cipher,
 }: AccountsOptions): Promise<LdapProvider | OidcProvider> {
   const { ldap, oidc } = settings
-  if (ldap !== undefined) return new (await import('./ldap.ts')).LdapProvider(ldap)
+  if (ldap !== undefined) {
+    const { LdapProvider } = await import('./ldap.ts')
+    return new LdapProvider(ldap)
+  }
   assert(oidc !== undefined, 'no identity provider is configured')
-  return new (await import('./oidc.ts')).OidcProvider(oidc, cipher)
+  const { OidcProvider } = await import('./oidc.ts')
+  return new OidcProvider(oidc, cipher)
 }

@@ -17,7 +17,9 @@ export function clientAddressOf({ headers, socket }: IncomingMessage): ClientAdd
   const peer = socket.remoteAddress ?? ''
   const list = headers['x-forwarded-for'] ?? headers['x-real-ip'] ?? headers.forwarded ?? ''
   const last = String(list).split(',').at(-1)?.trim() ?? ''
-  const client = withoutPort(/\bfor="?([^";]*)/i.exec(last)?.[1] ?? last)
+  // An entry of `Forwarded` has the address in its `for` parameter (RFC 7239 §5.2).
+  const forParameter = /\bfor="?([^";]*)/i.exec(last)?.[1]
+  const client = withoutPort(forParameter ?? last)
   return { peer, client: isIP(client) === 0 ? peer : client }
 }
 
@@ -28,17 +30,18 @@ export function clientAddressOf({ headers, socket }: IncomingMessage): ClientAdd
 export function trustedAddressOf({ headers, socket }: IncomingMessage, proxies?: Networks): string {
   // Despite its types, Node detaches the socket from a request whose body was not fully read.
   let address = socket?.remoteAddress ?? ''
-  const list = proxies && headers['x-forwarded-for']
+  if (proxies === undefined) return address
+  const list = headers['x-forwarded-for']
   if (list === undefined) return address
   for (const entry of String(list).split(',').reverse()) {
     const previousHop = withoutPort(entry.trim())
-    if (!proxies?.has(address) || isIP(previousHop) === 0) break
+    if (!proxies.has(address) || isIP(previousHop) === 0) break
     address = previousHop
   }
   return address
 }
 
 /** Strips the port, which some proxies include and which differs for each connection. */
-function withoutPort(node: string): string {
-  return node.replace(/^\[(.*)\](?::\d+)?$|^([\d.]+):\d+$/, '$1$2')
+function withoutPort(address: string): string {
+  return address.replace(/^\[(.*)\](?::\d+)?$|^([\d.]+):\d+$/, '$1$2')
 }

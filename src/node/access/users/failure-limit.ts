@@ -29,15 +29,16 @@ export class FailureLimit {
 
   /** Counts an attempt. Call the returned function if it does not fail. */
   begin(key: string, nowMs: number): () => void {
-    const known = this.#windows.get(key)
-    const window = known !== undefined && nowMs < known.endMs ? known : this.#open(key, nowMs)
+    const latest = this.#windows.get(key)
+    const isOpen = latest !== undefined && nowMs < latest.endMs
+    const window = isOpen ? latest : this.#openWindow(key, nowMs)
     window.attempts += 1
     return () => {
       window.attempts -= 1
     }
   }
 
-  #open(key: string, nowMs: number): Window {
+  #openWindow(key: string, nowMs: number): Window {
     const window = { endMs: nowMs + WINDOW_MS, attempts: 0 }
     this.#windows.set(key, window)
     return window

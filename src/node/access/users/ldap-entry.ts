@@ -13,8 +13,11 @@ export const STATUS_ATTRIBUTES = [
 /** Active Directory's ACCOUNTDISABLE flag in `userAccountControl`. */
 const ACCOUNT_DISABLED = 0x2
 
-/** Offset of the Unix epoch. Active Directory counts time in units of 100 ns since 1601. */
+/** Offset of the Unix epoch from 1601, the epoch of Active Directory. */
 const MS_FROM_1601_TO_1970 = 11_644_473_600_000
+
+/** Resolution of Active Directory times, which count ticks of 100 ns. */
+const TICKS_PER_MS = 10_000
 
 /** Lock time with which OpenLDAP locks an account until an administrator unlocks it. */
 const PERMANENTLY_LOCKED = '000001010000Z'
@@ -50,10 +53,13 @@ export function isLdapAccountId(subject: string): boolean {
  */
 export function isDisabled(entry: Entry, nowMs: number): boolean {
   const first = (attribute: string) => attributeValues(entry, attribute)[0] ?? ''
-  const expires = Number(first('accountExpires'))
-  const hasExpired = expires > 0 && expires / 10_000 - MS_FROM_1601_TO_1970 <= nowMs
+  const expiresTicks = Number(first('accountExpires'))
+  const expiresMs = expiresTicks / TICKS_PER_MS - MS_FROM_1601_TO_1970
+  // Zero means that the account never expires.
+  const hasExpired = expiresTicks > 0 && expiresMs <= nowMs
+  const hasDisabledFlag = (Number(first('userAccountControl')) & ACCOUNT_DISABLED) !== 0
   return (
-    (Number(first('userAccountControl')) & ACCOUNT_DISABLED) !== 0 ||
+    hasDisabledFlag ||
     hasExpired ||
     first('nsAccountLock').toLowerCase() === 'true' ||
     first('pwdAccountLockedTime') === PERMANENTLY_LOCKED

@@ -28,14 +28,14 @@ export async function findGroups(
   user: Entry,
   name: string,
 ): Promise<string[]> {
-  const found = new Map<string, Entry>()
+  const groupsByDn = new Map<string, Entry>()
   /** Runs a search and returns only new DNs, so that cycles in the group hierarchy terminate. */
   const search = async (filter: string | Filter) => {
     const paged = { pageSize: GROUPS_PER_PAGE }
     const { searchEntries } = await client.search(groupBase, { filter, attributes: ['cn'], paged })
-    const added = searchEntries.filter(({ dn }) => !found.has(dn))
-    for (const group of added) found.set(group.dn, group)
-    if (found.size > GROUPS_MAX) throw new Error(`a user is in more than ${GROUPS_MAX} groups`)
+    const added = searchEntries.filter(({ dn }) => !groupsByDn.has(dn))
+    for (const group of added) groupsByDn.set(group.dn, group)
+    if (groupsByDn.size > GROUPS_MAX) throw new Error(`a user is in more than ${GROUPS_MAX} groups`)
     return added.map(({ dn }) => dn)
   }
 
@@ -44,8 +44,11 @@ export async function findGroups(
     (each) => normalUserName(each) === name,
   )
   const spellings = new Set([...storedNames, name])
-  const directFilters = [...spellings].map((it) => expandFilter(groupFilter, user.dn, it))
+  const directFilters = [...spellings].map((spelling) =>
+    expandFilter(groupFilter, user.dn, spelling),
+  )
   const direct = await search(anyOf(directFilters))
+  // Groups whose parents are still to be found. An `IN_CHAIN` search has already returned those.
   const pending = groupFilter.includes(IN_CHAIN) ? [] : direct
   for (const filter of primaryGroupFilters(user)) pending.push(...(await search(filter)))
   while (pending.length > 0) {
@@ -54,7 +57,7 @@ export async function findGroups(
     const parents = await search(anyOf(parentFilters))
     pending.push(...parents)
   }
-  return [...found.values()].flatMap((group) => attributeValues(group, 'cn'))
+  return [...groupsByDn.values()].flatMap((group) => attributeValues(group, 'cn'))
 }
 
 function expandFilter(groupFilter: string, dn: string, name: string): string {

@@ -29,7 +29,10 @@ import type { LdapSettings } from './settings.ts'
 /** Error for both a wrong password and an unknown name, to prevent user enumeration. */
 const WRONG_PASSWORD = { kind: 'rejected', reason: 'the name or the password is wrong' } as const
 
-/** Lists all three causes, because a directory hides unreadable entries as if they were missing. */
+/**
+ * Reason for a missing entry. It lists three causes, because the directory's response is the same
+ * for all of them.
+ */
 const NOT_FOUND =
   'the directory has no entry for this user, or the entry does not match user_filter, or bind_dn cannot read it'
 
@@ -44,7 +47,7 @@ export class LdapProvider implements IdentityProvider {
 
   /** Verifies a user's password and returns the account. `name` must be normalized. */
   async signIn(name: string, password: string): Promise<SignInResult> {
-    // A bind without a password succeeds as an anonymous one (RFC 4513 §5.1.2).
+    // A bind with an empty password succeeds as an anonymous bind (RFC 4513 §5.1.2).
     if (password === '') return err(WRONG_PASSWORD)
     try {
       return await this.#withConnection(async (client) => {
@@ -82,8 +85,9 @@ export class LdapProvider implements IdentityProvider {
 
   async #findUser(client: Client, name: string): Promise<Entry | undefined> {
     const { base, userAttribute, userFilter } = this.#settings
+    const nameFilter = escapeFilter`(${userAttribute}=${name})`
     const { searchEntries } = await client.search(base, {
-      filter: `(&${escapeFilter`(${userAttribute}=${name})`}${userFilter})`,
+      filter: `(&${nameFilter}${userFilter})`,
       attributes: [userAttribute, ...STATUS_ATTRIBUTES, ...PRIMARY_GROUP_ATTRIBUTES],
       explicitBufferAttributes: ['objectGUID', 'objectSid'],
     })
@@ -154,7 +158,8 @@ async function tlsOptionsFor(hostname: string, authority?: string): Promise<Conn
 /** Runs StartTLS with a timeout. The LDAP client's own timeouts do not cover this handshake. */
 async function startTls(client: Client, options: ConnectionOptions): Promise<void> {
   const started = client.startTLS(options).then(() => true)
-  const isStarted = await Promise.race([started, sleep(PROVIDER_TIMEOUT_MS, false, { ref: false })])
+  const timeout = sleep(PROVIDER_TIMEOUT_MS, false, { ref: false })
+  const isStarted = await Promise.race([started, timeout])
   if (!isStarted) throw new Error('StartTLS timed out')
 }
 

@@ -50,7 +50,10 @@ type UserUpdate = (user: UserRecord | undefined) => Result<UserRecord, LocalRefu
  */
 const IN_USE_KEY = 'access/local-users'
 
-/** Lifetime of an invitation link. It outlasts a week's holiday, but not an old mailbox. */
+/**
+ * Lifetime of an invitation link. It allows for a week's absence, but limits the risk from a link
+ * that is found later in an old email.
+ */
 const LINK_LIFETIME_MS = 7 * 86_400_000
 
 /** Length limit of the hash queue. The last request in a full queue waits a few seconds. */
@@ -119,15 +122,16 @@ export class LocalAccounts {
 
   /** Sets the password with an invitation code, which is then invalid, and signs the user in. */
   async setPassword(name: string, code: string, password: string): LocalResult<SignedIn> {
-    const withLink: UserUpdate = (user) => requireLink(user, digestOf(code), Date.now())
+    const checkLink: UserUpdate = (user) => requireLink(user, digestOf(code), Date.now())
     const read = await this.#options.users.get(userIdOf(name))
+    if (!read.ok) return read
     // Check the code first, so that a request without a valid link cannot trigger a slow hash.
-    const invited = read.ok ? withLink(read.value) : read
+    const invited = checkLink(read.value)
     if (!invited.ok) return invited
     const hash = await this.#queueHash(() => hashPassword(password))
     if (!hash.ok) return hash
     return this.#issueLoginToken(name, (current) => {
-      const user = withLink(current)
+      const user = checkLink(current)
       return user.ok ? ok(withPassword(user.value, hash.value)) : user
     })
   }
@@ -138,7 +142,8 @@ export class LocalAccounts {
     address: ClientAddress,
   ): LocalResult<UserRecord> {
     const read = await this.#options.users.get(userIdOf(login.user))
-    const local = read.ok ? requireLocal(read.value) : read
+    if (!read.ok) return read
+    const local = requireLocal(read.value)
     if (!local.ok) return local
     const precondition = await this.#checkPassword(login.user, local.value, oldPassword, address)
     if (!precondition.ok) return precondition

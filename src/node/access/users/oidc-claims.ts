@@ -19,7 +19,7 @@ export function userNameOf(
   const claim = claimAt(claims, usernameClaim)
   const name = typeof claim === 'string' ? normalUserName(claim) : ''
   if (!isPrintableName(name)) {
-    const remedy = `set username_claim to one of ${namesOf(claims)}`
+    const remedy = `set username_claim to one of ${listClaimNames(claims)}`
     return err(`the claim ${usernameClaim} contains no username; ${remedy}`)
   }
   return usernameClaim === 'email' && isUnverified(claims) ? err(UNVERIFIED) : ok(name)
@@ -57,6 +57,7 @@ function isUnverified(claims: Claims): boolean {
  * which case many providers omit the claim.
  */
 function whyNoGroups(claims: Claims, groupsClaim: string): string | undefined {
+  // `_claim_names` lists the claims that must be fetched elsewhere (OpenID Connect Core §5.6.2).
   const isDistributedClaim = Object.hasOwn(Object(claims['_claim_names']), groupsClaim)
   const hasOverageFlag = groupsClaim === DEFAULT_GROUPS_CLAIM && claims['hasgroups'] === true
   if (isDistributedClaim || hasOverageFlag) return OVERAGE
@@ -67,7 +68,7 @@ function whyNoGroups(claims: Claims, groupsClaim: string): string | undefined {
       'if this account has groups, configure the provider to include them in the ID token'
     return (
       `the provider did not send the claim ${groupsClaim} ` +
-      `(it sent only ${namesOf(claims)}); ${remedy}`
+      `(it sent only ${listClaimNames(claims)}); ${remedy}`
     )
   }
   const containsObjects = [claim].flat().some((value) => typeof value === 'object')
@@ -81,6 +82,6 @@ const OVERAGE =
   'Configure the provider to send only the groups assigned to the application, ' +
   'or use app roles with groups_claim = "roles"'
 
-function namesOf(claims: Claims): string {
+function listClaimNames(claims: Claims): string {
   return Object.keys(claims).sort().join(', ')
 }

@@ -38,9 +38,9 @@ export class OidcClient {
       connect(oidc.ClientSecretBasic(secret)),
       connect(oidc.ClientSecretPost(secret)),
     ])
-    const offered = inHeader.serverMetadata().token_endpoint_auth_methods_supported
-    if (offered?.includes('client_secret_basic') === false) return new OidcClient(inBody)
-    const hasFallback = offered?.includes('client_secret_post') ?? true
+    const authMethods = inHeader.serverMetadata().token_endpoint_auth_methods_supported
+    if (authMethods?.includes('client_secret_basic') === false) return new OidcClient(inBody)
+    const hasFallback = authMethods?.includes('client_secret_post') ?? true
     return new OidcClient(inHeader, hasFallback ? inBody : undefined)
   }
 
@@ -51,11 +51,12 @@ export class OidcClient {
    */
   async grant(send: (config: oidc.Configuration) => Promise<Tokens>): Promise<GrantResult> {
     const fallback = this.#fallback
-    if (fallback === undefined || !this.#prefersFallback) {
+    if (fallback === undefined) return { tokens: await send(this.config), usedFallback: false }
+    if (!this.#prefersFallback) {
       try {
         return { tokens: await send(this.config), usedFallback: false }
       } catch (cause) {
-        if (fallback === undefined || !isClientRejected(cause)) throw cause
+        if (!isClientRejected(cause)) throw cause
       }
     }
     const tokens = await send(fallback)

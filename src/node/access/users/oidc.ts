@@ -32,6 +32,9 @@ export type AuthorizationResponse = {
 /** Default scopes. Only advertised scopes are requested: some providers reject unknown scopes. */
 const DEFAULT_SCOPES = ['profile', 'email', 'groups', 'offline_access']
 
+/** Scopes that a provider is assumed to support if it advertises none. */
+const ASSUMED_SCOPES = ['profile', 'email']
+
 /** Cache lifetime of the provider's metadata and the client secret. */
 const DISCOVERY_CACHE_MS = 5 * 60_000
 
@@ -81,12 +84,13 @@ export class OidcProvider implements IdentityProvider {
       const { tokens, usedFallback } = await client.grant((config) =>
         oidc.authorizationCodeGrant(config, new URL(callbackUrl), checks),
       )
-      // Reject settings that let anyone sign in, but only if the fallback was needed. Without the
-      // fallback such settings work in released versions, so they only cause a warning.
+      // Settings that let anyone sign in normally cause only a warning, because released versions
+      // accept them. If the sign-in needed the client secret in the body, those settings have never
+      // worked, so rejecting them breaks no installation.
       const whyOpen = usedFallback ? whyOpenToAnyone(settings) : undefined
       if (whyOpen !== undefined) return err({ kind: 'unavailable', reason: whyOpen })
       const sub = tokens.claims()?.sub ?? ''
-      const claims = await this.#claimsOf(client, tokens, sub)
+      const claims = await this.#loadClaims(client, tokens, sub)
       const membership = admit(claims, settings)
       if (!membership.ok) return err({ kind: 'rejected', reason: membership.error })
       const name = userNameOf(claims, settings)
@@ -106,6 +110,7 @@ export class OidcProvider implements IdentityProvider {
   }
 
   canRecheck({ subject, refreshToken }: Account): boolean {
+    // `recheck` rejects the accounts of another provider, and needs no refresh token for that.
     return refreshToken !== undefined || !subject.startsWith(this.#subjectPrefix)
   }
 
@@ -120,8 +125,11 @@ export class OidcProvider implements IdentityProvider {
       if (previous === undefined) return { kind: 'refused', reason: OTHER_KEY }
       const { tokens } = await client.grant((config) => oidc.refreshTokenGrant(config, previous))
       refreshToken = await this.#encryptRefreshToken(tokens)
-      if ((tokens.claims()?.sub ?? sub) !== sub) return { kind: 'refused', reason: OTHER_ACCOUNT }
-      const claims = await this.#claimsOf(client, tokens, sub)
+      const returnedSub = tokens.claims()?.sub
+      if (returnedSub !== undefined && returnedSub !== sub) {
+        return { kind: 'refused', reason: OTHER_ACCOUNT }
+      }
+      const claims = await this.#loadClaims(client, tokens, sub)
       // Without an ID token or UserInfo endpoint there are no claims, so keep the known groups.
       const membership = 'sub' in claims ? admit(claims, this.#settings) : ok({ groups, warning })
       if (!membership.ok) return { kind: 'refused', reason: membership.error, refreshToken }
@@ -141,7 +149,7 @@ export class OidcProvider implements IdentityProvider {
   }
 
   /** Returns the ID token's claims, completed from the UserInfo endpoint if any are missing. */
-  async #claimsOf({ config }: OidcClient, tokens: Tokens, sub: string): Promise<Claims> {
+  async #loadClaims({ config }: OidcClient, tokens: Tokens, sub: string): Promise<Claims> {
     const claims: Claims = tokens.claims() ?? {}
     const hasUserInfo = config.serverMetadata().userinfo_endpoint !== undefined
     if (!hasUserInfo || hasConfiguredClaims(claims, this.#settings)) return claims
@@ -169,7 +177,7 @@ function accessParameters(
   provider: oidc.ServerMetadata,
   settings: OidcSettings,
 ): Record<string, string> {
-  const advertised = provider.scopes_supported ?? DEFAULT_SCOPES.slice(0, 2)
+  const advertised = provider.scopes_supported ?? ASSUMED_SCOPES
   const defaults = DEFAULT_SCOPES.filter((scope) => advertised.includes(scope))
   const scopes = new Set(['openid', ...(settings.scopes ?? defaults)])
   const issuer = new URL(settings.issuer).href

@@ -79,7 +79,8 @@ export class PersonalTokens implements TokenVerifier {
   }
 
   async verify(text: string): Promise<Result<Credential, Problem>> {
-    const { user, isCurrent } = await this.#read(PERSONAL_TOKEN.exec(text)?.[1] ?? '')
+    const userId = PERSONAL_TOKEN.exec(text)?.[1] ?? ''
+    const { user, isCurrent } = await this.#read(userId)
     const sha256 = digestOf(text)
     const token = user?.tokens.find((each) => each.sha256 === sha256)
     if (user === undefined || token === undefined) return err(isCurrent ? REVOKED : UNAVAILABLE)

@@ -68,7 +68,8 @@ export class Recheck {
   }
 
   async #checkWithProvider(due: readonly UserRecord[], signal: AbortSignal): Promise<JobResult> {
-    // Check the most overdue users first, so that a user whose check always fails blocks nobody.
+    // Check the most overdue users first, so that a user whose check always fails does not starve
+    // the others.
     for (const user of due.toSorted((a, b) => a.checkedMs - b.checkedMs)) {
       const provider = await this.#options.provider()
       if (signal.aborted) break
@@ -134,12 +135,12 @@ export class Recheck {
     signal: AbortSignal,
   ): Promise<void> {
     do {
-      // Discard the result if the user has signed in meanwhile, which stored newer data.
+      // Discard the result if the user has signed in meanwhile, since a sign-in stores newer data.
       const changed = await this.#options.users.change(name, (user) =>
         ok(user?.signedInMs === signedInMs ? afterCheck(user, status, Date.now()) : user),
       )
       if (changed.ok) return this.#audit(changed.value)
-    } while (await sleep(RETRY_MS, true, { signal, ref: false }).catch(() => false))
+    } while (await waitForRetry(signal))
   }
 
   async #audit({ before, after }: UserChange): Promise<void> {
@@ -169,6 +170,11 @@ export class Recheck {
     }
     this.#lastFailure = reason
   }
+}
+
+/** Waits for `RETRY_MS`. Resolves to false if `signal` aborts first. */
+function waitForRetry(signal: AbortSignal): Promise<boolean> {
+  return sleep(RETRY_MS, true, { signal, ref: false }).catch(() => false)
 }
 
 const PROVIDER_DOWN =

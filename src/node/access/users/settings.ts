@@ -49,8 +49,8 @@ const RequiredClaim = z
   .string()
   .regex(/^[^=]+=.+$/, 'must be name=value, such as "hd=example.com"')
   .transform((text) => {
-    const at = text.indexOf('=')
-    return { name: text.slice(0, at).trim(), pattern: text.slice(at + 1).trim() }
+    const separator = text.indexOf('=')
+    return { name: text.slice(0, separator).trim(), pattern: text.slice(separator + 1).trim() }
   })
 
 export const DEFAULT_GROUPS_CLAIM = 'groups'
@@ -113,7 +113,7 @@ export const SignInSection = z
   )
   .refine(
     ({ ldap, oidc, recheck }) =>
-      (ldap ?? oidc) !== undefined || recheck === Duration.parse(DEFAULT_RECHECK),
+      ldap !== undefined || oidc !== undefined || recheck === Duration.parse(DEFAULT_RECHECK),
     errorIfOtherwiseValid(
       'must include either [sign_in.oidc] or [sign_in.ldap] when "recheck" is set',
     ),

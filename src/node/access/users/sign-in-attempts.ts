@@ -33,9 +33,11 @@ export class SignInAttempts {
     attempt: () => Promise<Result<T, E>>,
   ): Promise<Result<T, E | RateLimited>> {
     // Each node counts in memory. An unlock changes the key, which resets the count on all nodes.
-    const key = name && `${name}\n${user?.unlockedMs ?? user?.nameReusedMs ?? 0}`
+    const countedSinceMs = user?.unlockedMs ?? user?.nameReusedMs ?? 0
+    const key = name && `${name}\n${countedSinceMs}`
     const refund = this.#limits.begin(address, key)
     if (!refund.ok) return refund
+    // This attempt is already counted, so `lockMs` is the lockout that starts if it is rejected.
     const lockMs = key === undefined ? 0 : this.#limits.lockMs(key)
     const untilMs = Date.now() + Math.round(lockMs)
     const result = await attempt()

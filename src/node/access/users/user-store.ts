@@ -121,24 +121,24 @@ export class UserStore {
     return retryOnConflict(CONTENDED, async () => {
       const entry = await this.#space.get(PARTITION_KEY, sortKey)
       if (!entry.ok) return entry
-      const before = entry.value && decode(entry.value.value)
+      const storedBytes = entry.value?.value
+      const before = storedBytes && decode(storedBytes)
       const decided = decide(before)
       if (!decided.ok) return decided
       if (decided.value === before) return ok({ before, after: before })
-      const nameReusedMs = before?.nameReusedMs ?? (entry.value && removalTimeOf(entry.value.value))
-      const change = { before, after: decided.value && { ...decided.value, nameReusedMs } }
-      const value = change.after
-        ? encode(change.after)
-        : Buffer.from(JSON.stringify({ removedMs: Date.now() }))
+      const nameReusedMs = before?.nameReusedMs ?? decodeRemovalTime(storedBytes)
+      const after = decided.value && { ...decided.value, nameReusedMs }
+      const value = after === undefined ? encodeTombstone(Date.now()) : encode(after)
       if (value.length > VALUE_BYTES_MAX) return err(TOO_LARGE)
       const condition = entry.value?.version ?? 'absent'
       const operation: MapOperation = { kind: 'put', sortKey, value, condition }
       let written = await this.#write(operation)
       // A full disk accepts only deletes. Remove the user without a tombstone in that case.
-      if (!written.ok && written.error.kind === 'no-space' && change.after === undefined) {
+      if (!written.ok && written.error.kind === 'no-space' && after === undefined) {
         written = await this.#write({ kind: 'delete', sortKey, condition })
       }
       if (written.ok) {
+        const change = { before, after }
         onChange(change)
         return ok(change)
       }
@@ -175,7 +175,13 @@ function decode(bytes: Uint8Array): UserRecord | undefined {
   return { ...user, tokens: suspendedTokens ?? user.tokens }
 }
 
-function removalTimeOf(bytes: Uint8Array): number | undefined {
+function encodeTombstone(removedMs: number): Buffer {
+  return Buffer.from(JSON.stringify({ removedMs }))
+}
+
+/** Returns the time in a tombstone, or undefined if `bytes` is not a tombstone. */
+function decodeRemovalTime(bytes: Uint8Array | undefined): number | undefined {
+  if (bytes === undefined) return undefined
   return Tombstone.safeParse(JSON.parse(Buffer.from(bytes).toString())).data?.removedMs
 }
 

@@ -99,6 +99,7 @@ export function clusterTokensOf(
   const createdBy = (creator: string, sinceMs = 0) =>
     all.filter((token) => token.createdBy === creator && (token.createdMs ?? 0) >= sinceMs)
   const found = new Set(createdBy(`user:${user.name}`, user.nameReusedMs))
+  // The loop also visits the tokens that it adds, so it follows chains of any length.
   for (const { name, createdMs } of found) {
     for (const token of createdBy(name, createdMs)) found.add(token)
   }

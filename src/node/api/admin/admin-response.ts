@@ -87,5 +87,7 @@ export class AdminResponse implements Disposable {
 }
 
 export function isDownload(result: unknown): result is Download {
-  return Symbol.asyncIterator in Object(Object(result).bytes)
+  // `Object` wraps primitives and turns undefined into `{}`, so that neither step can throw.
+  const { bytes } = Object(result)
+  return Symbol.asyncIterator in Object(bytes)
 }

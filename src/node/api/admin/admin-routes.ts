@@ -61,14 +61,14 @@ function adminRoute(
   const endpoint = endpointOf(info, alias)
   return rawRoute(endpoint, async (request) => {
     const { exchange, principal, audit } = request
-    const input = await inputOf(request, endpoint, info.input, alias)
+    const input = await readInput(request, endpoint, info.input, alias)
     if (!input.ok) return input.error
     using response = new AdminResponse(exchange, stopping)
     const { signal, progress } = response
     const body = () => acceptStream(exchange)
     const from = exchange.clientAddress ?? ''
-    const streamed = info.streams === 'request' && { body }
-    const call = { principal, from, signal, progress, audit, ...streamed }
+    const requestStream = info.streams === 'request' ? { body } : {}
+    const call = { principal, from, signal, progress, audit, ...requestStream }
     const result = await method.invoke(input.value, call)
     if (!result.ok) {
       return response.refuse(withInputAdvice(adminRefusal(result.error, principal), outdated))
@@ -82,8 +82,8 @@ function adminRoute(
 function endpointOf(info: AdminMethodInfo, alias: AdminAlias): Endpoint {
   const { method, path, status = 200, bodyField } = alias
   const json = (schema: JsonSchema) => ({ mediaType: 'application/json', schema })
-  const rest = withoutFields(info.input, parameterNamesOf(path))
-  const body = bodyField === undefined ? rest : (propertiesOf(rest)[bodyField] ?? {})
+  const fields = withoutFields(info.input, parameterNamesOf(path))
+  const body = bodyField === undefined ? fields : (propertiesOf(fields)[bodyField] ?? {})
   const hasJsonBody = method !== 'GET' && method !== 'DELETE' && info.streams !== 'request'
   return {
     method,
@@ -91,7 +91,7 @@ function endpointOf(info: AdminMethodInfo, alias: AdminAlias): Endpoint {
     summary: info.description,
     right: info.right,
     audit: info.audit ?? false,
-    ...(hasJsonBody ? { body: json(body) } : { query: json(rest) }),
+    ...(hasJsonBody ? { body: json(body) } : { query: json(fields) }),
     ...(info.streams === 'request' && { body: BYTES }),
     ...(info.usage !== undefined && { usage: info.usage }),
     status,
@@ -106,20 +106,21 @@ function withoutFields(schema: JsonSchema, names: readonly string[]): JsonSchema
 }
 
 /** Builds a method's input. Path parameters override the body, which overrides the query. */
-async function inputOf(
+async function readInput(
   { exchange, params }: ApiRequest,
   endpoint: Endpoint,
   schema: JsonSchema,
   { bodyField }: AdminAlias,
 ): Promise<Result<Record<string, unknown>, ApiRefusal>> {
-  const read = endpoint.query === undefined ? await readJson(exchange, endpoint) : ok(undefined)
+  const hasJsonBody = endpoint.query === undefined
+  const read = hasJsonBody ? await readJson(exchange, endpoint) : ok(undefined)
   if (!read.ok) return read
   const body = bodyField === undefined ? (read.value ?? {}) : { [bodyField]: read.value }
   if (typeof body !== 'object' || Array.isArray(body)) {
     return err(badRequest(endpoint.usage ?? 'The request body must be a JSON object.'))
   }
   // With a JSON body, ignore unknown query parameters: an open schema would accept them as input.
-  const isAccepted = (name: string) => endpoint.query || Object.hasOwn(propertiesOf(schema), name)
+  const isAccepted = (name: string) => !hasJsonBody || Object.hasOwn(propertiesOf(schema), name)
   const query = inputFromText(
     schema,
     [...queryOf(exchange)].filter(([name]) => isAccepted(name)),

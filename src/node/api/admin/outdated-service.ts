@@ -26,15 +26,16 @@ export function withUnknownPathAdvice(
   const { problem } = refusal
   if (problem.status !== 404 && problem.status !== 405) return refusal
   const prefixOf = (name: string) => API_ROOT + adminMethodPath(name, '')
-  const named = outdated.find(({ name }) => path.startsWith(prefixOf(name)))
-  if (named !== undefined && problem.status === 404) {
-    const { name, running, bundled } = named
+  const addressed = outdated.find(({ name }) => path.startsWith(prefixOf(name)))
+  if (addressed !== undefined && problem.status === 404) {
+    const { name, running, bundled } = addressed
     const detail = `${name} ${running} has no method ${path.slice(prefixOf(name).length)}.`
     const next = `Version ${bundled} is bundled with the nodes. To upgrade to it: aether infra upgrade ${shellWord(name)}`
     return { problem: { ...problem, detail, next } }
   }
-  const isServicePath = path.startsWith(`${API_ROOT}/services/`)
-  return withAdvice(refusal, isServicePath ? undefined : outdated.find(({ isInside }) => isInside))
+  if (path.startsWith(`${API_ROOT}/services/`)) return refusal
+  const inlineService = outdated.find(({ isInside }) => isInside)
+  return withAdvice(refusal, inlineService)
 }
 
 /** Adds upgrade advice to a 400, since an outdated service may not know an input field or value. */

@@ -16,7 +16,7 @@ export async function readMethod<Input extends z.ZodMiniType, Output extends z.Z
   input: z.input<Input>,
   principal = NODE_PRINCIPAL,
 ): Promise<z.output<Output> | undefined> {
-  const method = service.adminMethods.find((it) => it.describe().name === spec.name)
+  const method = service.adminMethods.find((each) => each.describe().name === spec.name)
   const { signal } = new AbortController()
   const call = { principal, signal, progress: () => {}, audit: async () => {} }
   const result = await method?.invoke(input, call)
