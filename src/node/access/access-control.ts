@@ -198,7 +198,7 @@ export class AccessControl {
     })
   }
 
-  /** Stores and audits a lockout. It is not stored if the user has been unlocked in the meantime. */
+  /** Stores and audits a lockout. It is not stored if the user was unlocked in the meantime. */
   async #recordLock({ name, unlockedMs }: UserRecord, lockedUntilMs: number): Promise<void> {
     await this.users.change<never>(name, (user) => {
       if (user === undefined || user.unlockedMs !== unlockedMs) return ok(user)

@@ -5,7 +5,7 @@ import type { Unavailable } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { Problem } from '../../../slice/index.ts'
 import { expiredToken } from '../credential.ts'
-import { reasonOf } from '../secure-url.ts'
+import { reasonOf } from '../error-reason.ts'
 import type { TokenCipher } from '../token-cipher.ts'
 
 /** A verified CI job token, with the trust rules that it matches (at least one). */

@@ -2,7 +2,8 @@ import * as z from 'zod/mini'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { fetchAs } from '../../../outbound/fetch.ts'
 import type { Log } from '../../../slice/index.ts'
-import { isSecureUrl, reasonOf } from '../secure-url.ts'
+import { reasonOf } from '../error-reason.ts'
+import { isSecureUrl } from '../secure-url.ts'
 
 /** Key refresh interval. A key that the issuer withdraws keeps working for about this long. */
 const REFRESH_MS = 10 * 60_000

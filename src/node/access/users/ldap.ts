@@ -4,8 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { type ConnectionOptions, connect as connectTls } from 'node:tls'
 import { Client, type Entry, escapeFilter, InvalidCredentialsError } from 'ldapts'
 import { err, ok } from '../../../base/result.ts'
+import { reasonOf } from '../error-reason.ts'
 import { isLoopback } from '../guard.ts'
-import { reasonOf } from '../secure-url.ts'
 import {
   type Account,
   type AccountStatus,

@@ -1,6 +1,6 @@
 /** Classifies and describes the errors of `openid-client`. */
 import * as oidc from 'openid-client'
-import { reasonOf } from '../secure-url.ts'
+import { reasonOf } from '../error-reason.ts'
 
 /** Token endpoint errors that concern this client or the provider, and not the user. */
 const NON_USER_ERRORS = [
