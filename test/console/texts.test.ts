@@ -90,6 +90,11 @@ test('writes a schema that refers to itself', () => {
   )
 })
 
+test('puts a union in parentheses if it begins with an empty object', () => {
+  const items = { anyOf: [{ type: 'object' }, { type: 'string' }] }
+  expect(showSchema({ type: 'array', items }, {})).toBe('({} | string)[]')
+})
+
 test.each([
   [3_000, 'just now'],
   [-90_000, '90 s ago'],

@@ -96,7 +96,7 @@ export function showSchema(
 /** Reports whether a formatted type is a union at its top level, ignoring its indented fields. */
 function isUnion(type: string): boolean {
   const topLevel = type.replace(/^ .*$/gm, '')
-  return /^[^{]* \| |^\} \| /m.test(topLevel)
+  return topLevel.includes(' | ')
 }
 
 /** Looks up a reference such as `#/components/schemas/Problem`. Returns `{}` if it is dangling. */
