@@ -77,7 +77,8 @@ export function createApplications(
   const { repository, bundled } = loaded
   services.useHttp(http)
   let queryHandlers: QueryHandlers | undefined
-  // The platform and `connections` need each other. The platform calls them only once it is open.
+  // The platform and `connections` need each other. The platform uses `connections` only after it
+  // is opened.
   const platform: Platform = new Platform({
     self: cluster.members.status().self,
     directory: config.data,
@@ -145,7 +146,8 @@ export function createApplications(
     localData: () => listLocalData(platform, connections),
     clusterFailed: cluster.failed.then(async (cause) => {
       if (cause instanceof AetherError && ['membership-lost', 'drained'].includes(cause.code)) {
-        // Otherwise a service without a lease would run forever, and keep its ports.
+        // Stop the runner too. Otherwise a service without a lease would run forever, and keep its
+        // ports.
         await platform.close(false)
         await stopRunner(config.data).catch(() => {})
       }

@@ -46,7 +46,7 @@ export class BringUp {
   readonly #parts: BringUpParts
   readonly #versions: SliceVersions
   #slicesStart: Promise<void> | undefined
-  #settled: Promise<void> | undefined
+  #versionsSettled: Promise<void> | undefined
 
   constructor(parts: BringUpParts) {
     const { cluster, wait, platform, loaded, isAlone, newRequestId, boot, log } = parts
@@ -75,11 +75,11 @@ export class BringUp {
   }
 
   /**
-   * Resolves when the node is serving. The result has the admin token if this node created one,
-   * which it always does with `newAdminToken`. Rejects if no slice starts. Never settles if `stop`
-   * is called first.
+   * Resolves when the node is serving. The result has the admin token if this node created it,
+   * which it always does if `renewsAdminToken` is set. Rejects if no slice starts. Never settles if
+   * `stop` is called first.
    */
-  async run(newAdminToken: boolean): Promise<{ readonly freshToken: string | undefined }> {
+  async run(renewsAdminToken: boolean): Promise<{ readonly freshToken: string | undefined }> {
     void this.restarts.follow()
     await this.#openAccess()
     const { cluster, wait, readiness, loaded, slicePlatform, platform, backups } = this.#parts
@@ -90,14 +90,16 @@ export class BringUp {
       )
       await this.#slicesStart
     }
-    await wait.until(() => (cluster.catchUpReason() ?? slices.notReadyReason()) === undefined)
+    await wait.until(
+      () => cluster.catchUpReason() === undefined && slices.notReadyReason() === undefined,
+    )
     if (!wait.isStopped) await platform.open(() => wait.untilAvailable())
     readiness.isOutdated = false
     await this.restarts.markReady()
     // Create the token last: it is shown only once, and would be lost if a later step failed.
-    const freshToken = await (newAdminToken ? this.#renewAdminToken() : this.#claimAdminToken())
+    const freshToken = await (renewsAdminToken ? this.#renewAdminToken() : this.#claimAdminToken())
     if (wait.isStopped) return new Promise(() => {})
-    this.#settled = this.#versions.settle(loaded.repository)
+    this.#versionsSettled = this.#versions.settle(loaded.repository)
     backups.start()
     return { freshToken }
   }
@@ -110,7 +112,7 @@ export class BringUp {
     this.restarts.close()
     this.#versions.close()
     await this.#slicesStart?.catch(() => {})
-    await this.#settled
+    await this.#versionsSettled
     await accessClosed
     await backups.close()
   }
@@ -127,7 +129,8 @@ export class BringUp {
     readiness.isOutdated = true
     this.#slicesStart = survivor.readLocally(async () => {
       await opened
-      const message = (await this.#startRepository()) ? NO_QUORUM : NO_QUORUM_NO_RELEASES
+      const servesReleases = await this.#startRepository()
+      const message = servesReleases ? NO_QUORUM : NO_QUORUM_NO_RELEASES
       log.warn({ reason: cluster.unavailableReason() }, message)
     })
     await this.#slicesStart
@@ -166,8 +169,9 @@ export class BringUp {
   async #renewAdminToken(): Promise<string | undefined> {
     const { access, audit } = this.#parts
     const text = await access.tokens.renew()
-    if (text !== undefined)
+    if (text !== undefined) {
       await audit.record({ by: 'aether', action: 'replace', subject: 'token admin' })
+    }
     return text
   }
 }

@@ -12,6 +12,7 @@ const DEFAULT_SHARE = 1 / 16
 /** Cap on the default size, enough for several large projects. The OS page cache holds the rest. */
 const DEFAULT_BYTES_MAX = 1_024 * MiB
 
+/** Share of the budget for the record cache. The blob cache gets the rest. */
 const ENTRY_SHARE = 1 / 4
 
 /**

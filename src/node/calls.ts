@@ -33,32 +33,34 @@ export function createPlatformCalls(
     changes: platform.changes,
     inside(service, caller) {
       if (service !== repository.name) return undefined
-      return targetOf((method, input) => callRepository(repository, method, input, caller))
+      return createTarget((method, input) => callRepository(repository, method, input, caller))
     },
     perBlueprint(service) {
       const { descriptor, version } = platform.services.versionHere(service) ?? {}
       if (descriptor?.blueprintMethods) {
         return (blueprint) =>
-          targetOf((method, input, waitMs) =>
+          createTarget((method, input, waitMs) =>
             connections.callMethod(service, { blueprint, method, input, waitMs }),
           )
       }
-      const newest = bundled.find(({ name }) => name === service)?.descriptor
+      const bundledDescriptor = bundled.find(({ name }) => name === service)?.descriptor
       // A 0.2.0 service has no descriptor, and receives admin calls on its port.
-      if (descriptor === undefined || !newest?.blueprintMethods) return undefined
+      if (descriptor === undefined || !bundledDescriptor?.blueprintMethods) return undefined
       // Reject the call here: a process started by an older node would report success for any call.
       const detail = `${service} ${version} is too old to support method calls. Upgrade it: aether infra upgrade ${shellWord(service)}`
-      return () => targetOf(async () => unsent('unknown', detail))
+      return () => createTarget(async () => unsent('unknown', detail))
     },
   })
 }
 
-function targetOf(
+function createTarget(
   run: (method: string, input: string, waitMs: number) => Promise<CallOutcome>,
 ): Target {
   return {
     waiting: 0,
-    call: (method, body, waitMs, answer) => void run(method, `${body}`, waitMs).then(answer),
+    call(method, body, waitMs, respond) {
+      void run(method, `${body}`, waitMs).then(respond)
+    },
   }
 }
 

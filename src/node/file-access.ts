@@ -15,7 +15,7 @@ const STORE_DIRECTORIES = ['engine', 'values', 'chunks', 'consensus']
 export function dataAccessError(data: string): AetherError | undefined {
   const stores = STORE_DIRECTORIES.map((name) => join(data, name))
   const accessError = existsSync(data)
-    ? firstAccessError([data, ...stores, ...stores.flatMap(entriesOf)], R_OK | W_OK)
+    ? firstAccessError([data, ...stores, ...stores.flatMap(listEntries)], R_OK | W_OK)
     : creationAccessError(data)
   if (accessError === undefined) return undefined
   const message = `${ownUser()} cannot use the data directory ${data}: ${accessError.message}`
@@ -29,7 +29,7 @@ export function writeProblem(directory: string): string | undefined {
     : creationAccessError(directory)
   if (accessError === undefined) return undefined
   const remedy =
-    accessError.code === 'EROFS' ? READ_ONLY_HINT : `As root, run: ${chownCommand(directory, '')}`
+    accessError.code === 'EROFS' ? READ_ONLY_HINT : `As root, run: ${chownCommand(directory)}`
   return `${ownUser()} cannot write to ${directory}. ${remedy}`
 }
 
@@ -44,16 +44,16 @@ function adviceOnDirectory(data: string, { code }: NodeJS.ErrnoException): strin
   if (code === 'EROFS') return READ_ONLY_HINT
   // Use `-R` only on a node's data. Another directory may hold unrelated files, whose owners must
   // not change.
-  const command = chownCommand(data, containsData(data) ? ' -R' : '')
+  const command = chownCommand(data, { isRecursive: containsData(data) })
   return (
     `Choose another directory with --data or the data setting, or run as root: ${command}\n` +
     'In a container, change the owner of the mounted folder on the host.'
   )
 }
 
-function chownCommand(directory: string, quotedOption: '' | ' -R'): string {
+function chownCommand(directory: string, { isRecursive = false } = {}): string {
   const owner = `${process.getuid?.()}:${process.getgid?.()}`
-  const quotedChown = `chown${quotedOption} ${shellWord(owner)} ${shellWord(directory)}`
+  const quotedChown = `chown${isRecursive ? ' -R' : ''} ${shellWord(owner)} ${shellWord(directory)}`
   return existsSync(directory) ? quotedChown : `mkdir -p ${shellWord(directory)} && ${quotedChown}`
 }
 
@@ -78,10 +78,11 @@ function firstAccessError(
 }
 
 export function isAccessDenied(error: unknown): boolean {
-  return ['EACCES', 'EPERM', 'EROFS'].includes((error as NodeJS.ErrnoException)?.code ?? '')
+  const code = (error as NodeJS.ErrnoException | undefined)?.code
+  return code === 'EACCES' || code === 'EPERM' || code === 'EROFS'
 }
 
-function entriesOf(directory: string): string[] {
+function listEntries(directory: string): string[] {
   try {
     return readdirSync(directory).map((name) => join(directory, name))
   } catch {

@@ -15,27 +15,27 @@ import { readConfig } from './config/config.ts'
 import type { Flags, Variables } from './config/given.ts'
 
 /**
- * Time allowed for the node to pick up the request. It polls five times a second, unless its
+ * Time allowed for the node to pick up the request. The node polls five times a second, unless its
  * machine is very busy.
  */
 const PICKUP_TIMEOUT_MS = 5_000
 const POLL_MS = 50
 
 /**
- * Tells the running node to form its cluster without `founders`, and resolves with the node's id
- * once it has picked up the request. Always removes the request files, so that they cannot affect a
- * later start. Rejects with an AetherError or a system error.
+ * Tells the running node to form its cluster without `absentFounders`, and resolves with the node's
+ * id once it has picked up the request. Always removes the request files, so that they cannot
+ * affect a later start. Rejects with an AetherError or a system error.
  */
 export async function formWithout(
-  founders: readonly NodeId[],
+  absentFounders: readonly NodeId[],
   flags: Flags,
   env: Variables,
 ): Promise<NodeId> {
   const config = readConfig(flags, env)
   if (!config.ok) throw new AetherError('settings-refused', config.error.detail, '')
-  const peering = checkFounders(config.value.cluster, founders)
+  const peering = checkFounders(config.value.cluster, absentFounders)
   const data = resolve(config.value.data)
-  const files = founders.map((id) => skipFile(data, id))
+  const files = absentFounders.map((id) => skipFile(data, id))
   try {
     await Promise.all(files.map((file) => writeFile(file, '')))
     for (let waitedMs = 0; waitedMs < PICKUP_TIMEOUT_MS; waitedMs += POLL_MS) {
@@ -43,6 +43,7 @@ export async function formWithout(
       if (!files.some((file) => existsSync(file))) return peering.id
     }
   } catch (cause) {
+    // A missing directory means that no node is waiting, which is reported below.
     if ((cause as NodeJS.ErrnoException).code !== 'ENOENT') throw cause
   } finally {
     await Promise.allSettled(files.map((file) => rm(file)))
@@ -84,7 +85,8 @@ function checkFounders(peering: Peering | undefined, absent: readonly NodeId[]):
     )
   }
   const needed = quorum(peers.size)
-  if (peers.size - new Set(absent).size >= needed) return peering
+  const remaining = peers.size - new Set(absent).size
+  if (remaining >= needed) return peering
   throw new AetherError(
     'settings-refused',
     `at least ${needed} of the ${peers.size} founding nodes are needed to form the cluster`,

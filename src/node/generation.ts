@@ -38,6 +38,8 @@ function computeGeneration(
   const record = decodeRecord<ServiceRecord>(entry.value)
   if (record === undefined) return undefined
   const { current, next = current } = record
-  const hasOlderVersion = [current, next].some((it) => compareVersions(it.version, version) < 0)
+  const hasOlderVersion = [current, next].some(
+    (release) => compareVersions(release.version, version) < 0,
+  )
   return hasOlderVersion ? undefined : `${entry.revision} ${restore?.value ?? 'not restored'}`
 }

@@ -40,11 +40,11 @@ export function hostingFor(
   const isKnownByAll = () => cluster.isKnownByAll('min-version')
   return {
     async freeSpace() {
-      const disks = await disksOf(cluster, data)
+      const disks = await readMemberDisks(cluster, data)
       return majorityDisk(disks.map(({ space }) => space))
     },
-    disks: () => disksOf(cluster, data),
-    reclaim: reclaimOf(cluster),
+    disks: () => readMemberDisks(cluster, data),
+    reclaim: createReclaim(cluster),
     artifactsInUse: () => artifactsInUse(control, cluster.blobs),
     runningJars: () => runningJars(control),
     runningBuilds: () => runningBuilds(control, cluster.blobs),
@@ -55,13 +55,19 @@ export function hostingFor(
     generation: generationOf(service, cluster),
     isBackupRunning: () => cluster.transfer.pause.isPaused(),
     async requireVersion(version) {
-      if (version !== undefined && !(await waitForFeature(isKnownByAll))) return err(OLDER_NODES)
+      if (version !== undefined) {
+        const isSupported = await waitForFeature(isKnownByAll)
+        if (!isSupported) return err(OLDER_NODES)
+      }
       return setMinVersion({ control, newRequestId, compare: compareVersions }, service, version)
     },
   }
 }
 
-async function disksOf(cluster: HostingParts['cluster'], data: string): Promise<MemberDisk[]> {
+async function readMemberDisks(
+  cluster: HostingParts['cluster'],
+  data: string,
+): Promise<MemberDisk[]> {
   const ownSpace = await localDisk.freeSpace(data)
   const { self, members } = cluster.members.status()
   return members.map(({ id: node, state, vitals }) => {
@@ -72,7 +78,7 @@ async function disksOf(cluster: HostingParts['cluster'], data: string): Promise<
   })
 }
 
-function reclaimOf({ members, transfer, offloadStatus }: HostingParts['cluster']): Reclaim {
+function createReclaim({ members, transfer, offloadStatus }: HostingParts['cluster']): Reclaim {
   return {
     isAllowed: async () => isLeader(members.status()) && !(await transfer.pause.isPaused()),
     async freesDisk(digest) {

@@ -62,7 +62,10 @@ export function rawRoute<E extends Endpoint>(
   return { endpoint, serve: (request) => handler(request as ApiRequest<E>) }
 }
 
-/** Writes the audit entry of a successful change, if the endpoint declares its subject. */
+/**
+ * Writes the audit entry of a successful change, if the endpoint declares its subject. Each
+ * `{name}` in the subject is replaced with that field of `input`, or with `*` if it is absent.
+ */
 export async function auditDeclared(
   { audit }: Endpoint,
   request: Pick<ApiRequest, 'audit'>,

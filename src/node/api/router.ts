@@ -32,8 +32,9 @@ export function createRouter(options: RouterOptions): (exchange: Exchange) => Pr
       const exchange = context.env
       const { _slashes, ...params }: Params = context.req.param()
       if (!mayUse(exchange.principal, route.endpoint, params)) return next()
-      const invalid = checkParams(context.req.path, params)
-      return finish(exchange, invalid ?? (await serve(route, exchange, params, options.audit)))
+      const paramRefusal = checkParams(context.req.path, params)
+      if (paramRefusal !== undefined) return finish(exchange, paramRefusal)
+      return finish(exchange, await validateAndServe(route, exchange, params, options.audit))
     })
   }
   app.notFound(async ({ env }) => finish(env, await options.otherwise(env)))
@@ -52,9 +53,10 @@ const REQUESTS = new Map<string, Request>(
   HttpMethod.options.map((method) => [method, new Request('http://api', { method })]),
 )
 const OTHER_REQUEST = new Request('http://api', { method: 'OPTIONS' })
+/** Placeholder for the response that Hono requires. Handlers respond through the exchange. */
 const ALREADY_SENT = new Response()
 
-async function serve(
+async function validateAndServe(
   { endpoint, serve }: Route,
   exchange: Exchange,
   params: Params,

@@ -27,7 +27,8 @@ export function createExplainer(
   return (exchange) => {
     const { principal } = exchange
     const path = pathOf(exchange)
-    const matching = byPath.match('ALL', path)[0].map(([endpoint]) => endpoint)
+    const [matches] = byPath.match('ALL', path)
+    const matching = matches.map(([endpoint]) => endpoint)
     const isUsable = (endpoint: Endpoint) => mayUse(principal, endpoint, {})
     if (matching.length > 0) {
       const methods = new Set<string>(matching.map(({ method }) => method))
@@ -40,9 +41,11 @@ export function createExplainer(
     const maySeePaths =
       depth > ROOT_DEPTH ? nearby.some(isUsable) : isAllowed(principal, 'read:somewhere', {})
     if (!maySeePaths) return challengeOf(principal)
+    // List the paths up to the first segment in which they differ from the request.
+    const segmentCount = Math.max(depth, ROOT_DEPTH) + 1
     const paths = nearby
       .filter((endpoint) => !endpoint.isInternal || isUsable(endpoint))
-      .map((endpoint) => segmentsOf(endpoint).slice(0, Math.max(depth, ROOT_DEPTH) + 1))
+      .map((endpoint) => segmentsOf(endpoint).slice(0, segmentCount))
       .map((segments) => segments.join('/').replace(PATH_PARAMETER, '<$1>'))
     return notFound(`Available paths: ${[...new Set(paths)].sort().join(', ')}.`)
   }
@@ -50,13 +53,16 @@ export function createExplainer(
 
 const ROOT_DEPTH = API_ROOT.split('/').length
 
-/** Returns the endpoints that share the most leading segments with the path, and that count. */
+/**
+ * Returns the endpoints that share the most leading segments with the path. `depth` is the number
+ * of shared segments.
+ */
 function nearestTo(path: string, endpoints: readonly Endpoint[]) {
   const segments = path.split('/')
   const depthOf = (endpoint: Endpoint) => {
-    const own = segmentsOf(endpoint)
-    const differsAt = own.findIndex((segment, at) => segment !== segments[at])
-    return differsAt === -1 ? own.length : differsAt
+    const endpointSegments = segmentsOf(endpoint)
+    const differsAt = endpointSegments.findIndex((segment, at) => segment !== segments[at])
+    return differsAt === -1 ? endpointSegments.length : differsAt
   }
   const depth = Math.max(...endpoints.map(depthOf))
   return { nearby: endpoints.filter((endpoint) => depthOf(endpoint) === depth), depth }
@@ -78,7 +84,9 @@ function permissionDenied(principal: Principal, endpoint: Endpoint): ApiRefusal 
 
 function tokenLimitOn(principal: Principal, endpoint: Endpoint): string | undefined {
   const rights: readonly string[] = rightsOf(endpoint)
-  const action = ACTIONS.find((it) => rights.includes(it) || rights.includes(`${it}:somewhere`))
+  const action = ACTIONS.find(
+    (name) => rights.includes(name) || rights.includes(`${name}:somewhere`),
+  )
   return action && principal.explainLimit?.({ action })
 }
 

@@ -1,5 +1,5 @@
 /**
- * Audit log entries and their keys in the map. Pure.
+ * Audit log entries and their keys in the map. Does no I/O.
  *
  *     space      partition key     sort key
  *     audit      2026-12           <TIME_MS_MAX - time> <id>     newest first
@@ -56,8 +56,9 @@ export function matches(entry: AuditEntry, filter: AuditFilter): boolean {
   if (subject === undefined) return true
   const { groupId, artifactId, version } = entry.artifact ?? {}
   const coordinates = [groupId, artifactId, version].filter((part) => part !== undefined).join(':')
-  const wanted = subject.toLowerCase()
-  return [entry.subject, entry.detail, coordinates].some((it) => it?.toLowerCase().includes(wanted))
+  const searchText = subject.toLowerCase()
+  const texts = [entry.subject, entry.detail, coordinates]
+  return texts.some((text) => text?.toLowerCase().includes(searchText))
 }
 
 /** Returns a key that sorts older entries first. */
@@ -75,7 +76,8 @@ export function descendingKey(timeMs: number, id = ''): string {
 
 /** Converts an ascending key to a descending key, or the reverse. */
 export function invertKey(key: string): string {
-  return descendingKey(timeOfKey(key), key.slice(TIME_DIGITS + 1))
+  const id = key.slice(TIME_DIGITS + 1)
+  return descendingKey(timeOfKey(key), id)
 }
 
 /** Returns the time in an ascending key. */
@@ -86,6 +88,6 @@ export function timeOfKey(key: string): number {
 /** Returns the UTC month, such as `2026-12`, that is `monthsAgo` months before `timeMs`. */
 export function monthOf(timeMs: number, monthsAgo = 0): string {
   const date = new Date(timeMs)
-  const first = Date.UTC(date.getUTCFullYear(), date.getUTCMonth() - monthsAgo)
-  return new Date(first).toISOString().slice(0, 7)
+  const monthStartMs = Date.UTC(date.getUTCFullYear(), date.getUTCMonth() - monthsAgo)
+  return new Date(monthStartMs).toISOString().slice(0, 'YYYY-MM'.length)
 }

@@ -85,7 +85,8 @@ export class AuditLog {
   async query(query: AuditQuery, nowMs: number): Promise<Result<AuditPage, Unavailable>> {
     await this.#options.writer.flush()
     const { sinceMs = 0, untilMs } = query
-    const after = query.after ?? (untilMs === undefined ? '' : descendingKey(untilMs))
+    const firstPageStart = untilMs === undefined ? '' : descendingKey(untilMs)
+    const after = query.after ?? firstPageStart
     const entries: AuditEntry[] = []
     let examined = 0
     for await (const page of this.#pages(after, sinceMs, nowMs)) {
@@ -137,18 +138,17 @@ export class AuditLog {
     nowMs: number,
   ): AsyncGenerator<Result<KeyedEntry[], Unavailable>> {
     const startMs = start === '' ? nowMs : Math.min(nowMs, timeOfKey(invertKey(start)))
-    const newest = monthOf(startMs)
-    for (
-      let monthsAgo = 0;
-      monthsAgo < MONTHS_KEPT && monthOf(nowMs, monthsAgo) >= monthOf(sinceMs);
-      monthsAgo++
-    ) {
+    const newestMonth = monthOf(startMs)
+    const oldestMonth = monthOf(sinceMs)
+    for (let monthsAgo = 0; monthsAgo < MONTHS_KEPT; monthsAgo++) {
       const month = monthOf(nowMs, monthsAgo)
-      if (month > newest) continue
-      const legacy = await this.#legacyEntries(month)
+      if (month < oldestMonth) return
+      if (month > newestMonth) continue
+      const legacy = await this.#readLegacyEntries(month)
       if (!legacy.ok) return yield legacy
       let remainingLegacy = legacy.value.filter(({ key }) => key > start)
-      for (let after: string | undefined = start; after !== undefined; ) {
+      let after: string | undefined = start
+      while (after !== undefined) {
         const page = await this.#space.scan(month, '', { after })
         if (!page.ok) return yield page
         const { entries, next }: typeof page.value = page.value
@@ -165,7 +165,7 @@ export class AuditLog {
   /**
    * Reads a whole month in the 0.2.0 format. That version recorded no deploys, so months are small.
    */
-  async #legacyEntries(month: string): Promise<Result<KeyedEntry[], Unavailable>> {
+  async #readLegacyEntries(month: string): Promise<Result<KeyedEntry[], Unavailable>> {
     const entries = await scanAll(this.#legacySpace, `audit ${month}`)
     if (!entries.ok) return entries
     return ok(entries.value.flatMap(({ sortKey, value }) => decodeKeyed(invertKey(sortKey), value)))

@@ -100,6 +100,7 @@ export class Auditor implements AuditRecorder {
 
   enqueue(event: AuditEvent, { timeMs, source, sequence } = this.#newStamp()): void {
     const entry = entryOf(event, timeMs)
+    // The audit log sorts newest first, so its ids count down. Webhook queues sort oldest first.
     this.log.append(entry, idOf(source, SEQUENCE_MAX - sequence))
     this.webhooks.publish(
       event.alert ? { ...entry, alert: event.alert } : entry,

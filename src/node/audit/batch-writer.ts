@@ -31,9 +31,10 @@ const PENDING_MAX = 20_000
 export class BatchWriter {
   readonly #options: BatchWriterOptions
   readonly #job: Job
-  readonly #writes = new Mutex()
+  readonly #writeLock = new Mutex()
   #pending: NewEntry[] = []
-  #queued: Promise<JobResult> | undefined
+  /** The flush that has not started yet. Concurrent callers of `flush` share it. */
+  #nextFlush: Promise<JobResult> | undefined
   #isClosed = false
 
   constructor(options: BatchWriterOptions) {
@@ -57,11 +58,11 @@ export class BatchWriter {
 
   /** Resolves when all entries added so far are stored, or a write has failed. */
   flush(): Promise<JobResult> {
-    this.#queued ??= this.#writes.run(() => {
-      this.#queued = undefined
+    this.#nextFlush ??= this.#writeLock.run(() => {
+      this.#nextFlush = undefined
       return this.#writePending()
     })
-    return this.#queued
+    return this.#nextFlush
   }
 
   /** Flushes one last time, and drops the entries that could not be written. */
@@ -72,6 +73,7 @@ export class BatchWriter {
   }
 
   async #writePending(): Promise<JobResult> {
+    // The spaces use different partition key formats, so each group belongs to a single space.
     const groups = Map.groupBy(this.#pending.splice(0), (entry) => entry.partitionKey)
     const unwritten = await Promise.all(
       [...groups.values()].map((group) => this.#writeGroup(group)),
@@ -88,7 +90,7 @@ export class BatchWriter {
   async #writeGroup(entries: readonly NewEntry[]): Promise<readonly NewEntry[]> {
     for (let start = 0; start < entries.length; start += OPERATIONS_MAX) {
       const { space, partitionKey } = entries[start] as NewEntry
-      const operations = entries.slice(start, start + OPERATIONS_MAX).map(putOf)
+      const operations = entries.slice(start, start + OPERATIONS_MAX).map(toPutOperation)
       const requestId = this.#options.newRequestId()
       const written = await space.write(partitionKey, operations, { requestId })
       if (!written.ok) return entries.slice(start)
@@ -97,7 +99,7 @@ export class BatchWriter {
   }
 }
 
-function putOf({ sortKey, value }: NewEntry): MapOperation {
+function toPutOperation({ sortKey, value }: NewEntry): MapOperation {
   return { kind: 'put', sortKey, value: encodeEntry(value) }
 }
 

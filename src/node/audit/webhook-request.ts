@@ -7,7 +7,8 @@ import { signedHeaders } from './webhook-signature.ts'
 export type DeliveryFailure = {
   readonly reason: string
   /**
-   * Whether the receiver rejected this specific message. A retry would only delay later messages.
+   * Whether the receiver rejected this specific message. Such a message is not retried, since that
+   * would only delay later messages.
    */
   readonly isFinal: boolean
 }

@@ -35,8 +35,10 @@ export function startSender(options: WebhookSenderOptions): Job {
     intervalMs: POLL_INTERVAL_MS,
     backOff: BACK_OFF,
     async run(signal) {
-      const head = isLeader() ? await queue.head() : undefined
-      if (!head?.ok || head.value.length === 0) return head
+      if (!isLeader()) return undefined
+      const head = await queue.head()
+      if (!head.ok || head.value.length === 0) return head
+      // The queue may have more pages, so run again without waiting for the poll interval.
       job.wake()
       return sendPage(head.value, options, signal)
     },
@@ -51,17 +53,21 @@ async function sendPage(
   signal: AbortSignal,
 ): Promise<Result<void, { readonly reason: string }>> {
   const { webhook, queue, isLeader, clock, log } = options
-  const done = page.filter(({ timeMs }) => clock.reachedMs() - timeMs > EXPIRY_MS)
-  if (done.length > 0) log.warn({ webhook: webhook.name, count: done.length }, DROPPED)
+  // The page is sorted oldest first, so the expired messages are at its start.
+  const expired = page.filter(({ timeMs }) => clock.reachedMs() - timeMs > EXPIRY_MS)
+  if (expired.length > 0) log.warn({ webhook: webhook.name, count: expired.length }, DROPPED)
+  const done = [...expired]
   let attempt: DeliveryAttempt | undefined
-  for (const queued of page.slice(done.length)) {
+  for (const queued of page.slice(expired.length)) {
     if (queued.message === undefined || !isLeader()) break
     const delivered = await deliver(webhook, queued.message, signal)
     if (signal.aborted && !delivered.ok) break
     const failure = delivered.ok ? undefined : delivered.error
     attempt = { timeMs: Date.now(), error: failure?.reason }
-    if (failure !== undefined) log.warn({ webhook: webhook.name, ...failure }, FAILED)
-    if (failure?.isFinal === false) break
+    if (failure !== undefined) {
+      log.warn({ webhook: webhook.name, ...failure }, FAILED)
+      if (!failure.isFinal) break
+    }
     done.push(queued)
   }
   const hasUpdates = done.length > 0 || attempt !== undefined

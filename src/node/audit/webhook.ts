@@ -28,12 +28,16 @@ export function isSubscribed(webhook: Webhook, artifact: ArtifactChange): boolea
   if (webhook.groupId === undefined) return true
   // Prefer coordinates: by path, `com.acme:payments` would match the group `com.acme.payments`.
   if (artifact.groupId !== undefined && artifact.version !== undefined) {
-    return `${artifact.groupId}.`.startsWith(`${webhook.groupId}.`)
+    return isSameOrSubgroup(artifact.groupId, webhook.groupId)
   }
   const group = `${webhook.groupId.replaceAll('.', '/')}/`
   const path = `${artifact.path}/`
   // Deleting a parent directory of the group also deletes the group.
   return path.startsWith(group) || group.startsWith(path)
+}
+
+function isSameOrSubgroup(groupId: string, parent: string): boolean {
+  return `${groupId}.`.startsWith(`${parent}.`)
 }
 
 export function messageOf(entry: AuditEntry, artifact: ArtifactChange): WebhookMessage {
@@ -43,7 +47,7 @@ export function messageOf(entry: AuditEntry, artifact: ArtifactChange): WebhookM
 }
 
 /**
- * Limit on the running hits, and on the released hits, in one message. Receivers and the queue both
+ * Limit on each of the lists `running` and `released` in one message. Receivers and the queue both
  * limit the message size.
  */
 const HITS_MAX = 100
@@ -64,8 +68,10 @@ export function alertMessageOf(
   timeMs: number,
 ): WebhookMessage | undefined {
   if (!events.includes('advisory')) return undefined
-  const isInGroup = ({ artifact }: { readonly artifact: string }) =>
-    groupId === undefined || artifact.replace(':', '.:').startsWith(`${groupId}.`)
+  const isInGroup = ({ artifact }: { readonly artifact: string }) => {
+    const [hitGroupId = ''] = artifact.split(':')
+    return groupId === undefined || isSameOrSubgroup(hitGroupId, groupId)
+  }
   const running = alert.running.filter(isInGroup)
   const released = alert.released
     .filter(isInGroup)
@@ -81,7 +87,10 @@ export function alertMessageOf(
   })
 }
 
-/** Returns the affected versions by `groupId:artifactId`, which is far smaller than the hits. */
+/**
+ * Groups the affected versions by `groupId:artifactId`, which is far smaller than the list of hits.
+ * Versions beyond `RELEASES_BYTES_MAX` are only counted.
+ */
 function affectedVersions(hits: AdvisoryAlert['released']) {
   const releases: Record<string, string[]> = {}
   let sizeBytes = 0
@@ -90,6 +99,7 @@ function affectedVersions(hits: AdvisoryAlert['released']) {
     const colon = name.lastIndexOf(':')
     const artifact = name.slice(0, colon)
     const version = name.slice(colon + 1)
+    // Estimate the growth of the JSON text: a new list element, or a new key with its list.
     const added = artifact in releases ? version : { [artifact]: [version] }
     sizeBytes += Buffer.byteLength(`${JSON.stringify(added)},`)
     if (sizeBytes > RELEASES_BYTES_MAX) omittedReleases++

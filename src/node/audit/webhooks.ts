@@ -54,8 +54,8 @@ export class Webhooks {
   readonly #running = new Map<string, ActiveWebhook>()
   readonly #follower: ControlFollower
   /**
-   * Events that are buffered until the definitions are first read, which takes no longer than a
-   * deploy. Undefined after that read.
+   * Events that were published before the definitions were first read. Undefined after that read,
+   * which takes no longer than a deploy.
    */
   #buffered: [AuditEntry, string][] | undefined = []
 

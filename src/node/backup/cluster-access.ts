@@ -95,7 +95,7 @@ export function requireFeature({ isKnownByAll }: BackupParts): void {
   )
 }
 
-/** Returns the state of the restore into this cluster, or undefined if none was started. */
+/** Returns the state of this cluster's restore, or undefined if no restore was started. */
 export async function readRestore({ control }: BackupParts) {
   const found = unwrap(await control.get(RESTORE))
   if (found === undefined) return undefined

@@ -48,7 +48,8 @@ export class ClusterSource implements BackupSource {
     const excluded = await this.#parts.localData()
     const lease = unwrap(await transfer.pause.acquire())
     const nowMs = deletionClock.stampMs()
-    // Audit events move from their artifact to the audit log, so read the log last to miss none.
+    // Audit events are first stored with their artifact, and then moved to the audit log. Read the
+    // log last, so that an event that moves during the backup is not missed.
     const lastPartitions = this.#parts.auditPartitions(nowMs)
     return { lease, origin, aetherVersion: version, nowMs, excluded, lastPartitions }
   }

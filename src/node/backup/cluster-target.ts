@@ -111,8 +111,8 @@ export class ClusterTarget implements RestoreTarget {
     if (restore?.backup === backup && restore.isFinished) return { renamedTokens: [] }
     await this.#requireRunning(backup)
     const { writes, renamedTokens } = planControl(saved, unwrap(await control.list('')))
-    const last = [{ kind: 'put', key: RESTORE, value: `${backup} finished` }] as const
-    for (const operations of [...writes, last]) {
+    const markFinished = [{ kind: 'put', key: RESTORE, value: `${backup} finished` }] as const
+    for (const operations of [...writes, markFinished]) {
       unwrap(await control.write(operations, { requestId: newRequestId() }))
     }
     return { renamedTokens }
@@ -163,7 +163,8 @@ export class ClusterTarget implements RestoreTarget {
     const { map } = this.#parts.transfer
     if (unwrap(await map.cursor(partition)) === '') return undefined
     const query = { ...spacesOf('records', this.#parts), since: undefined }
-    for (let after: string | undefined; ; ) {
+    let after: string | undefined
+    for (;;) {
       const page = unwrap(await map.page(partition, { ...query, after }))
       const found = page?.entries.find((entry) => !isWrittenByNodes(entry))
       // A missing page means that the primary has changed, so the scan restarts from the beginning.
@@ -185,9 +186,9 @@ function restoredEntry(entry: Entry): Entry {
  */
 function isWrittenByNodes(entry: Entry): boolean {
   const { space, partitionKey } = entry
-  // Event and removal entries only record the history of files.
-  if (space === 'artifacts' && /^(?:event|removal):/.test(entry.sortKey)) return true
   if (space === 'artifacts') {
+    // Event and removal entries only record the history of files.
+    if (/^(?:event|removal):/.test(entry.sortKey)) return true
     return partitionKey.startsWith('infra/') || isBundledLibraryEntry(entry)
   }
   if (space === 'claims') return isBuiltInClaim(entry)
@@ -198,7 +199,8 @@ function isWrittenByNodes(entry: Entry): boolean {
 function isBuiltInClaim({ sortKey, value }: Entry): boolean {
   const { groupId, artifactId } = JAVA_LIBRARY
   if (sortKey === groupId || sortKey === `${groupId}:${artifactId}`) return true
-  return (JSON.parse(text(value)) as { readonly repository: string }).repository === 'infra'
+  const { repository } = JSON.parse(text(value)) as { readonly repository: string }
+  return repository === 'infra'
 }
 
 /**

@@ -45,8 +45,8 @@ const BOUND_TO_NODES =
 const SERVICE_NODES = /^service\/[^/]+\/nodes\//
 
 export function isBackedUp(key: string): boolean {
-  if (SERVICE_NODES.test(key) || key === TICKET_KEY) return false
-  return !BOUND_TO_NODES.test(key) && key !== LAST_BACKUP && key !== RESTORE
+  if (BOUND_TO_NODES.test(key) || SERVICE_NODES.test(key)) return false
+  return key !== TICKET_KEY && key !== LAST_BACKUP && key !== RESTORE
 }
 
 /** Reports whether a cluster that has this key can still count as empty. */
@@ -67,8 +67,8 @@ export function planControl(
   saved: readonly ControlRecord[],
   present: readonly ControlRecord[],
 ): ControlPlan {
-  const values = new Map(present.map(({ key, value }) => [key, value]))
-  const taken = new Set([...saved, ...present].map(({ key }) => key))
+  const presentValues = new Map(present.map(({ key, value }) => [key, value]))
+  const takenKeys = new Set([...saved, ...present].map(({ key }) => key))
   const writes: ControlOperation[][] = []
   const renamedTokens: { from: string; to: string }[] = []
   const publicGroup = saved.find(({ key }) => key === PUBLIC)
@@ -77,19 +77,21 @@ export function planControl(
     const value = restoredValue(record)
     if (value === undefined || key.startsWith(OLD_SECRETS)) continue
     const write: ControlOperation[] = [{ kind: 'put', key, value }]
-    // A repository that is newer than `public` counts as its member. Rewrite `public` in the same
-    // write, so that the repository is not a member even briefly.
+    // A repository that was added after the last change of `public` is an implicit member of that
+    // group. Rewrite `public` in the same write, so that the repository is not a member even
+    // briefly.
     if (publicGroup !== undefined && needsListingIn(publicGroup, record)) {
       write.push({ kind: 'put', key: PUBLIC, value: restoredRepository(publicGroup.value) })
     }
-    if (key.startsWith(BLUEPRINTS))
-      write.push(...oldSecretsOf(value, saved), ...tasksOf(value, saved))
-    const replaced = values.get(key)
+    if (key.startsWith(BLUEPRINTS)) {
+      write.push(...oldSecretWrites(value, saved), ...taskWrites(value, saved))
+    }
+    const replaced = presentValues.get(key)
     // Keep an existing token under a new name, so that the restoring administrator is not locked
     // out.
     if (key.startsWith(TOKENS) && replaced !== undefined && replaced !== value) {
-      const to = unusedTokenKey(key, taken)
-      taken.add(to)
+      const to = unusedTokenKey(key, takenKeys)
+      takenKeys.add(to)
       write.push({ kind: 'put', key: to, value: replaced })
       renamedTokens.push({ from: key.slice(TOKENS.length), to: to.slice(TOKENS.length) })
     }
@@ -102,7 +104,7 @@ export function planControl(
  * Returns the writes for the old secret values that a blueprint uses. They must be written together
  * with the blueprint, because unused values are deleted.
  */
-function oldSecretsOf(blueprint: string, saved: readonly ControlRecord[]): ControlOperation[] {
+function oldSecretWrites(blueprint: string, saved: readonly ControlRecord[]): ControlOperation[] {
   const old = saved.filter(({ key }) => key.startsWith(OLD_SECRETS))
   if (old.length === 0) return []
   const pins = pinsIn(decodeBlueprintRecord(blueprint))
@@ -110,12 +112,13 @@ function oldSecretsOf(blueprint: string, saved: readonly ControlRecord[]): Contr
   return old.flatMap(({ key, value }) => (used.has(key) ? { kind: 'put', key, value } : []))
 }
 
-function tasksOf(blueprint: string, saved: readonly ControlRecord[]): ControlOperation[] {
+/** Returns the writes for the tasks that a blueprint's record refers to. */
+function taskWrites(blueprint: string, saved: readonly ControlRecord[]): ControlOperation[] {
   const tasks = saved.filter(({ key }) => key.startsWith(TASKS))
   if (tasks.length === 0) return []
-  const awaited = taskKeysOf(blueprint)
+  const taskKeys = taskKeysOf(blueprint)
   return tasks.flatMap(({ key, value }) =>
-    awaited.includes(key) ? { kind: 'put', key, value: restoredTask(value) } : [],
+    taskKeys.includes(key) ? { kind: 'put', key, value: restoredTask(value) } : [],
   )
 }
 
@@ -124,9 +127,12 @@ function tasksOf(blueprint: string, saved: readonly ControlRecord[]): ControlOpe
  * come last, because the leader deletes the tasks of blueprints that do not exist.
  */
 function compareWriteOrder(a: ControlRecord, b: ControlRecord): number {
-  const phase = ({ key }: ControlRecord) =>
-    [BLUEPRINTS, TASKS].findIndex((prefix) => key.startsWith(prefix))
-  return phase(a) - phase(b) || addedRevision(a) - addedRevision(b)
+  return writePhase(a) - writePhase(b) || addedRevision(a) - addedRevision(b)
+}
+
+function writePhase({ key }: ControlRecord): number {
+  if (key.startsWith(TASKS)) return 2
+  return key.startsWith(BLUEPRINTS) ? 1 : 0
 }
 
 /**
@@ -135,7 +141,8 @@ function compareWriteOrder(a: ControlRecord, b: ControlRecord): number {
  * members, in the order in which they were added.
  */
 function addedRevision({ key, value, revision }: ControlRecord): number {
-  const { since } = key.startsWith(REPOSITORIES) && key !== PUBLIC ? fieldsOf(value) : {}
+  if (!key.startsWith(REPOSITORIES) || key === PUBLIC) return revision
+  const { since } = parseFields(value)
   return typeof since === 'number' ? since : revision
 }
 
@@ -155,7 +162,7 @@ function needsListingIn(publicGroup: ControlRecord, record: ControlRecord): bool
  * replaces it. A `since` of 0 is kept: it means that membership in `public` was decided explicitly.
  */
 function restoredRepository(value: string): string {
-  const { since, ...settings } = fieldsOf(value)
+  const { since, ...settings } = parseFields(value)
   return since === undefined || since === 0 ? value : JSON.stringify(settings)
 }
 
@@ -165,21 +172,23 @@ function restoredValue({ key, value }: ControlRecord): string | undefined {
   if (key.startsWith(TASKS)) return restoredTask(value)
   if (!key.startsWith(SERVICES)) return value
   // Drop an unfinished version change, because it refers to nodes of the old cluster.
-  const { next, failure, ...service } = fieldsOf(value)
+  const { next, failure, ...service } = parseFields(value)
   // A service that runs inside the nodes keeps the version that the new nodes run.
   if (service['isInside'] === true) return undefined
   return next === undefined && failure === undefined ? value : JSON.stringify(service)
 }
 
-function unusedTokenKey(key: string, taken: ReadonlySet<string>): string {
-  // Truncate to leave room for the suffix, since a token name has at most 63 characters.
-  const stem = `${key.slice(0, TOKENS.length + 40)}-before-restore`
+/** Length to which a token name is truncated, so that it fits 63 characters with its suffix. */
+const TOKEN_STEM_LENGTH_MAX = 40
+
+function unusedTokenKey(key: string, takenKeys: ReadonlySet<string>): string {
+  const stem = `${key.slice(0, TOKENS.length + TOKEN_STEM_LENGTH_MAX)}-before-restore`
   for (let number = 1; ; number++) {
     const candidate = number === 1 ? stem : `${stem}-${number}`
-    if (!taken.has(candidate)) return candidate
+    if (!takenKeys.has(candidate)) return candidate
   }
 }
 
-function fieldsOf(value: string): Readonly<Record<string, unknown>> {
+function parseFields(value: string): Readonly<Record<string, unknown>> {
   return parseJsonObject(value) ?? {}
 }

@@ -93,13 +93,14 @@ export class NodeBackups {
     const schedule = this.#schedule
     if (schedule === undefined) return []
     const { directory, keyFile, every: everyMs, keep } = schedule
-    const isRequested = this.#requests.made > this.#requests.handled || undefined
+    const { made, handled } = this.#requests
+    const isRequested = made > handled ? true : undefined
     const { listBackups } = await import('./schedule.ts')
-    const found = await listBackups(schedule).then(
+    const listing = await listBackups(schedule).then(
       (listed) => ({ ...listed, failure: this.#failure }),
       (error: Error) => ({ backups: [], failure: this.#failure ?? error.message }),
     )
-    return [{ directory, keyFile, everyMs, keep, isRequested, ...found }]
+    return [{ directory, keyFile, everyMs, keep, isRequested, ...listing }]
   }
 
   /** Stops the schedule and interrupts a running backup. The next backup resumes it. */
@@ -107,7 +108,8 @@ export class NodeBackups {
     this.#state = 'closed'
     this.#follower.close()
     await this.#rereadJob?.close()
-    await (await this.#job)?.close()
+    const job = await this.#job
+    await job?.close()
   }
 
   /**
@@ -131,7 +133,8 @@ export class NodeBackups {
     const { parts, registry, audit, log, jobs } = this.#options
     const schedule = this.#schedule
     const requests = this.#requests
-    await (await this.#job)?.close()
+    const previousJob = await this.#job
+    await previousJob?.close()
     if (schedule === undefined) return undefined
     this.#failureCounter ??= new Counter({
       name: 'aether_backup_failures_total',

@@ -19,11 +19,12 @@ export async function requireOutsideStore(
 ): Promise<void> {
   const { accessKeyId: blueprint, secretAccessKey } = await store.credentials()
   if ((await read(BLUEPRINTS + blueprint)) === undefined) return
-  const key = await read(INSTANCE_KEY)
-  if (key === undefined) return
-  const keyRecord = await read(`${CLIENT_KEYS}files/${blueprint}`)
-  const { salt, previous } = (keyRecord && decodeRecord<ClientKeyRecord>(keyRecord)) || {}
-  const secrets = [salt, previous?.salt].map((it) => serviceSecretOf(key, 'files', blueprint, it))
+  const instanceKey = await read(INSTANCE_KEY)
+  if (instanceKey === undefined) return
+  const stored = await read(`${CLIENT_KEYS}files/${blueprint}`)
+  const record = stored ? decodeRecord<ClientKeyRecord>(stored) : undefined
+  const salts = [record?.salt, record?.previous?.salt]
+  const secrets = salts.map((salt) => serviceSecretOf(instanceKey, 'files', blueprint, salt))
   if (!secrets.includes(secretAccessKey)) return
   throw new AetherError(
     'object-store-failed',

@@ -32,9 +32,13 @@ export type ScheduleOptions = {
 }
 
 /**
- * Retry delay after a failure. Also the longest sleep, since timers pause on a suspended machine.
+ * Retry delay after a failure. It also limits every other wait, since timers pause on a suspended
+ * machine.
  */
 const RETRY_MS = 300_000
+
+/** How far in the future a backup may be dated, since the clocks of machines differ. */
+const CLOCK_SKEW_MS_MAX = 300_000
 
 /**
  * Poll interval until all members announce backup support, which takes a moment after an upgrade.
@@ -57,7 +61,8 @@ export function startSchedule(options: ScheduleOptions): Job {
     if (!parts.isKnownByAll('backup')) return job.wake(delayMs(POLL_MS))
     const { made } = requests
     try {
-      const dueInMs = await backUpIfDue(options, made > requests.handled, signal)
+      const isRequested = made > requests.handled
+      const dueInMs = await backUpIfDue(options, isRequested, signal)
       job.wake(delayMs(dueInMs))
       requests.handled = made
     } catch (error) {
@@ -137,8 +142,9 @@ async function backUpIfDue(
 async function newestAgeMs(directory: BackupDirectory, nowMs: number): Promise<number> {
   for (const id of (await directory.ids()).reverse()) {
     const backup = await directory.readBackup(id)
-    const ageMs = backup.ok ? nowMs - backup.value.createdMs : -Infinity
-    if (ageMs > -RETRY_MS) return ageMs
+    if (!backup.ok) continue
+    const { createdMs } = backup.value
+    if (createdMs < nowMs + CLOCK_SKEW_MS_MAX) return nowMs - createdMs
   }
   return Infinity
 }

@@ -17,11 +17,11 @@ const TOKEN_PATTERN = /^[!-~]{32,512}$/
 export const AdminTokenFile = z
   .string()
   .min(1)
-  .transform((given, { issues }): AdminTokenFile => {
-    const path = resolve(given)
+  .transform((configuredPath, { issues }): AdminTokenFile => {
+    const path = resolve(configuredPath)
     const reject = (problem: string) => {
       const message = `admin_token_file: ${problem}`
-      issues.push({ code: 'custom', message, input: given, params: { isSentence: true } })
+      issues.push({ code: 'custom', message, input: configuredPath, params: { isSentence: true } })
       return z.NEVER
     }
     try {

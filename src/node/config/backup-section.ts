@@ -18,7 +18,7 @@ export const BackupSection = z.strictObject({
   directory: z
     .string()
     .min(1)
-    .transform((given) => (isS3Url(given) ? given : resolve(given))),
+    .transform((location) => (isS3Url(location) ? location : resolve(location))),
   /** Required. The backup key file, which the first backup creates. Keep a copy of it. */
   keyFile: Path,
   /**
@@ -38,20 +38,20 @@ export function readBackupSection(
   config: string,
   cwd = '.',
 ): Result<BackupSchedule | undefined, ConfigRefusal> {
-  const given = GivenSettings.read({ config }, {})
-  if (!given.ok) return given
-  const [section] = Object.values(given.value.pick(['backup']))
+  const rawSettings = GivenSettings.read({ config }, {})
+  if (!rawSettings.ok) return rawSettings
+  const [section] = Object.values(rawSettings.value.pick(['backup']))
   const read = readSettings(OnlyBackup, { backup: resolvePaths(cwd, section) })
   if (read.issues === undefined) return ok(read.value.backup)
-  return refuse(...read.issues.map((issue) => given.value.explain(issue, 'aether', [])))
+  return refuse(...read.issues.map((issue) => rawSettings.value.explain(issue, 'aether', [])))
 }
 
 function resolvePaths(cwd: string, section: unknown): unknown {
   if (typeof section !== 'object' || section === null || Array.isArray(section)) return section
   const entries = Object.entries(section).map(([key, value]) => {
     const isPathKey = isSameName(key, 'directory') || isSameName(key, 'key_file')
-    const isPath = isPathKey && typeof value === 'string' && value !== '' && !isS3Url(value)
-    return [key, isPath ? resolve(cwd, value) : value]
+    const isLocalPath = typeof value === 'string' && value !== '' && !isS3Url(value)
+    return [key, isPathKey && isLocalPath ? resolve(cwd, value) : value]
   })
   return Object.fromEntries(entries)
 }

@@ -1,4 +1,4 @@
-import { readFileSync, statSync } from 'node:fs'
+import { constants, readFileSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import * as z from 'zod'
 import type { NodeId } from '../../base/ids.ts'
@@ -44,9 +44,9 @@ const Zone = z
  * `n1=10.0.0.1:8090,n2=10.0.0.2:8090`.
  */
 const Peers = z.preprocess(
-  (given, { issues }) => {
-    if (typeof given !== 'string') return given
-    const entries = given
+  (input, { issues }) => {
+    if (typeof input !== 'string') return input
+    const entries = input
       .split(/[\s,]+/)
       .filter(Boolean)
       .map((entry) => entry.split('='))
@@ -54,7 +54,7 @@ const Peers = z.preprocess(
     const hasUniqueIds = Object.keys(peers).length === entries.length
     if (hasUniqueIds && entries.every(({ length }) => length === 2)) return peers
     const message = 'must list each node once, like "n1=host1:8090,n2=host2:8090"'
-    issues.push({ code: 'custom', message, input: given })
+    issues.push({ code: 'custom', message, input })
     return z.NEVER
   },
   z.record(Name, Address),
@@ -127,7 +127,8 @@ export function readClusterConfig(
   file: string,
 ): Result<ClusterConfig, ClusterSettingError> {
   const { name, advertise, join, autoJoin, zone, replaceAfter } = section
-  if (section.peers === undefined && (advertise === undefined || autoJoin)) {
+  const needsPeers = advertise === undefined || autoJoin
+  if (needsPeers && section.peers === undefined) {
     const detail =
       'cluster.peers is missing: add it and list the nodes. ' +
       'Alternatively, remove [cluster]. Then run aether cluster init or aether cluster join'
@@ -200,7 +201,8 @@ function findPeerProblem(settings: PeerSettings): string | undefined {
   if (join && [...peers.keys()].every((peer) => peer === id)) {
     return 'cluster.peers lists no other node: with join = true, it must list at least one existing cluster member'
   }
-  if (!join && !autoJoin && !needsEnrollment && peers.size > FOUNDERS_MAX) {
+  const isFounder = !join && !autoJoin && !needsEnrollment
+  if (isFounder && peers.size > FOUNDERS_MAX) {
     return (
       `cluster.peers has ${peers.size} nodes; at most ${FOUNDERS_MAX} can form a new cluster, ` +
       'and the rest must join later'
@@ -243,7 +245,8 @@ function readSecret(setting: string, path: string): Result<Uint8Array, ClusterSe
  */
 export function isReadableByOthers(path: string): boolean {
   const { mode, uid } = statSync(path)
-  const forbiddenBits = uid === 0 ? 0o004 : 0o044
+  const { S_IRGRP, S_IROTH } = constants
+  const forbiddenBits = uid === 0 ? S_IROTH : S_IRGRP | S_IROTH
   return (mode & forbiddenBits) !== 0
 }
 
@@ -252,8 +255,8 @@ function readTls(
   directory: string,
 ): Result<Peering['tls'], ClusterSettingError> {
   const { tlsCertificate, tlsKey, tlsAuthority } = section
-  const given = [tlsCertificate, tlsKey, tlsAuthority].filter((path) => path !== undefined)
-  if (given.length === 0) return ok(undefined)
+  const paths = [tlsCertificate, tlsKey, tlsAuthority]
+  if (paths.every((path) => path === undefined)) return ok(undefined)
   if (tlsCertificate === undefined || tlsKey === undefined || tlsAuthority === undefined) {
     const detail =
       'cluster.tls_certificate, cluster.tls_key and cluster.tls_authority must be set together'

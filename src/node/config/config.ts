@@ -58,11 +58,11 @@ const Realm = z
     'must be up to 200 ASCII characters, without quotes, $ or backslashes',
   )
 
-const PublicKey = z.string().transform((given, { issues }) => {
-  const key = readPublicKey(given)
+const PublicKey = z.string().transform((input, { issues }) => {
+  const key = readPublicKey(input)
   if (key !== undefined) return key
   const message = 'must be a public key as printed by "aether mirror key <file>"'
-  issues.push({ code: 'custom', message, input: given })
+  issues.push({ code: 'custom', message, input })
   return z.NEVER
 })
 
@@ -186,9 +186,11 @@ export function readConfig(flags: Flags, env: Variables): Result<Config, ConfigR
   if (read.issues !== undefined) {
     return refuse(...read.issues.map((issue) => given.explain(issue, 'aether', SETTING_NAMES)))
   }
-  const { cluster: section, ...own } = read.value
-  const hosts = [own.hosts, publicHostOf(own) ?? []].flat()
-  const settings = { ...own, hosts: [...new Set(hosts)] }
+  const { cluster: section, ...nodeSettings } = read.value
+  const hosts = new Set(nodeSettings.hosts)
+  const publicHost = publicHostOf(nodeSettings)
+  if (publicHost !== undefined) hosts.add(publicHost)
+  const settings = { ...nodeSettings, hosts: [...hosts] }
   const { tlsCertificate, tlsKey } = settings
   if ((tlsCertificate === undefined) !== (tlsKey === undefined)) {
     const presentSetting = tlsKey === undefined ? 'tls_certificate' : 'tls_key'
@@ -206,7 +208,7 @@ export function readConfig(flags: Flags, env: Variables): Result<Config, ConfigR
   return refuse(given.locate(detail, ['cluster', setting]))
 }
 
-/** A slice that has loaded or has failed to load. */
+/** A slice to configure. `settings` is undefined if it has none, or has failed to load. */
 type Configurable = { readonly name: string; readonly settings: SliceSettings | undefined }
 
 /**

@@ -31,22 +31,27 @@ export function isSameDirectory(one: string, other: string): boolean {
 
 /** Explains why the node uses `used` instead of `configured`, and how to change that. */
 export function explainUnusedData(used: string, configured: string): string {
-  const [quotedUsed, quotedConfigured] = [shellWord(used), shellWord(configured)]
-  const quotedAside = shellWord(`${used}.old`)
-  const owner = `${process.getuid?.()}:${process.getgid?.()}`
   const reason = `data = ${JSON.stringify(configured)} is not in effect, because ${used} holds this node's data.`
-  const [purpose, ...steps] = containsData(configured)
-    ? [
-        `${configured} holds data too. If that is the data you want to serve, run as root:`,
-        `mkdir -m 700 ${quotedAside}`,
-        `mv ${quotedUsed}/* ${quotedAside}/`,
-      ]
-    : [
-        'To move the data, run as root:',
-        `mkdir -p ${quotedConfigured}`,
-        `chown ${shellWord(owner)} ${quotedConfigured}`,
-        `mv ${quotedUsed}/* ${quotedConfigured}/`,
-      ]
-  const command = ['systemctl stop aether', ...steps, 'systemctl start aether'].join(' && ')
-  return `${reason} ${purpose} ${command}`
+  const quotedUsed = shellWord(used)
+  if (containsData(configured)) {
+    const quotedAside = shellWord(`${used}.old`)
+    const command = commandWhileStopped([
+      `mkdir -m 700 ${quotedAside}`,
+      `mv ${quotedUsed}/* ${quotedAside}/`,
+    ])
+    return `${reason} ${configured} holds data too. If that is the data you want to serve, run as root: ${command}`
+  }
+  const quotedConfigured = shellWord(configured)
+  const owner = `${process.getuid?.()}:${process.getgid?.()}`
+  const command = commandWhileStopped([
+    `mkdir -p ${quotedConfigured}`,
+    `chown ${shellWord(owner)} ${quotedConfigured}`,
+    `mv ${quotedUsed}/* ${quotedConfigured}/`,
+  ])
+  return `${reason} To move the data, run as root: ${command}`
+}
+
+/** Returns a shell command that stops the unit, runs `steps`, and starts the unit again. */
+function commandWhileStopped(steps: readonly string[]): string {
+  return ['systemctl stop aether', ...steps, 'systemctl start aether'].join(' && ')
 }

@@ -21,10 +21,16 @@ type EncryptionSettings = {
 type Refusal = { readonly setting: string; readonly detail: string }
 
 /**
- * Minimum key length, the same as for the cluster secret. `openssl rand -hex 32` prints twice as
- * many.
+ * Minimum key length, the same as for the cluster secret. `openssl rand -hex 32` prints 64
+ * characters.
  */
 const KEY_CHARACTERS_MIN = 32
+
+/** The byte order mark of UTF-8 or UTF-16, in text that was decoded as Latin-1. */
+const BYTE_ORDER_MARK = /^(\xef\xbb\xbf|\xff\xfe|\xfe\xff)/
+
+/** White space, and the zero bytes that UTF-16 adds to ASCII characters. */
+const IGNORED_BYTES = /[\0\t\n\r ]/g
 
 /** Returns the configured keys, or undefined if there are none. `data` is the data directory. */
 export function readEncryptionKeys(
@@ -46,13 +52,14 @@ export function readEncryptionKeys(
 
 function readKey(
   name: string,
-  given: unknown,
+  inlineKey: unknown,
   file: string | undefined,
   data: string,
 ): Result<Uint8Array | undefined, Refusal> {
-  if (file === undefined) return given === undefined ? ok(undefined) : parseKey(name, given)
+  if (file === undefined) return inlineKey === undefined ? ok(undefined) : parseKey(name, inlineKey)
   const setting = `${name}_file`
-  if (given !== undefined) return err({ setting, detail: `set ${name} or ${setting}, not both` })
+  if (inlineKey !== undefined)
+    return err({ setting, detail: `set ${name} or ${setting}, not both` })
   try {
     if (!isInside(file, data)) return parseKey(setting, readFileSync(file))
   } catch (cause) {
@@ -68,12 +75,10 @@ function readKey(
  * Normalizes and validates a key. Editors and password managers may add a BOM or CRLF, or use
  * UTF-16.
  */
-function parseKey(setting: string, given: unknown): Result<Uint8Array, Refusal> {
-  const bytes =
-    typeof given === 'string' || given instanceof Buffer ? Buffer.from(given) : undefined
-  const key = (bytes?.toString('latin1') ?? '')
-    .replace(/^(\xef\xbb\xbf|\xff\xfe|\xfe\xff)/, '')
-    .replace(/[\0\t\n\r ]/g, '')
+function parseKey(setting: string, rawKey: unknown): Result<Uint8Array, Refusal> {
+  const isText = typeof rawKey === 'string' || rawKey instanceof Buffer
+  const text = isText ? Buffer.from(rawKey).toString('latin1') : ''
+  const key = text.replace(BYTE_ORDER_MARK, '').replace(IGNORED_BYTES, '')
   if (key.length >= KEY_CHARACTERS_MIN) return ok(Buffer.from(key, 'latin1'))
   const detail =
     `${setting}: the key must have at least ${KEY_CHARACTERS_MIN} characters; ` +

@@ -18,8 +18,8 @@ function chownIfRoot(path: string, owner: Owner | undefined): void {
 }
 
 /**
- * Creates a directory for `owner`. An existing root-owned directory, such as a new mount, is
- * transferred.
+ * Creates a directory for `owner`. If the directory exists and belongs to root, as a new mount
+ * does, its owner is changed.
  */
 export function makeOwnedDirectory(path: string, owner: Owner | undefined): void {
   mkdirSync(dirname(path), { recursive: true })
@@ -31,8 +31,8 @@ export function makeOwnedDirectory(path: string, owner: Owner | undefined): void
  * Runs `work` with a umask that makes new files private, and as `owner` if this process is root.
  */
 export async function asOwner<T>(owner: Owner | undefined, work: () => Promise<T>): Promise<T> {
-  const umask = process.umask(0o077)
-  const gid = process.getegid?.() ?? 0
+  const previousUmask = process.umask(0o077)
+  const previousGid = process.getegid?.() ?? 0
   const isSwitched = shouldSwitchTo(owner)
   if (isSwitched) {
     process.setegid?.(owner.gid)
@@ -41,10 +41,10 @@ export async function asOwner<T>(owner: Owner | undefined, work: () => Promise<T
   try {
     return await work()
   } finally {
-    process.umask(umask)
+    process.umask(previousUmask)
     if (isSwitched) {
       process.seteuid?.(0)
-      process.setegid?.(gid)
+      process.setegid?.(previousGid)
     }
   }
 }

@@ -59,12 +59,13 @@ export class GivenSettings {
   static read(flags: Flags, env: Variables): Result<GivenSettings, ConfigRefusal> {
     const { config, ...others } = flags
     const path = config ?? (env['AETHER_CONFIG'] || undefined)
-    const file = fromFile(path)
+    const file = readSettingsFile(path)
     if (!file.ok) return file
     const { variable, warning } = chooseData(env, file.value)
-    const given = fromVariables({ ...env, AETHER_DATA: variable })
-    const variables = withClusterVariables(given, file.value)
-    const all = [variables, fromFlags(others)].reduce(withOverrides, file.value)
+    const flatVariables = fromVariables({ ...env, AETHER_DATA: variable })
+    const variables = withClusterVariables(flatVariables, file.value)
+    const fileAndVariables = withOverrides(file.value, variables)
+    const all = withOverrides(fileAndVariables, fromFlags(others))
     const dataWarning = flags.data === undefined ? warning : undefined
     return ok(new GivenSettings(path ?? CONFIG_FILE, all, dataWarning))
   }
@@ -84,18 +85,18 @@ export class GivenSettings {
   unknownKeyErrors(names: readonly string[]): string[] {
     const unknown = this.#all.filter(({ key }) => !names.some((name) => isSameName(name, key)))
     return unknown.map(({ key, variable, placeOf }) => {
-      const known = `settings are ${names.join(', ')}${suggestion(key, names)}`
+      const hint = `settings are ${names.join(', ')}${suggestion(key, names)}`
       return variable === undefined
-        ? `${placeOf([key])}: unknown key ${key}; ${known}`
-        : `the variable ${variable} does not match any setting; ${known}`
+        ? `${placeOf([key])}: unknown key ${key}; ${hint}`
+        : `the variable ${variable} does not match any setting; ${hint}`
     })
   }
 
   /** Prefixes an error message with the setting's source. */
   locate(sentence: string, path: readonly PropertyKey[]): string {
     const [first] = path
-    const given = this.#all.find(({ key }) => key === first)
-    return given === undefined ? sentence : `${given.placeOf(path)}: ${sentence}`
+    const setting = this.#all.find(({ key }) => key === first)
+    return setting === undefined ? sentence : `${setting.placeOf(path)}: ${sentence}`
   }
 
   /**
@@ -128,7 +129,9 @@ function withOverrides(
   return [...kept, ...overrides]
 }
 
-function fromFile(path: string | undefined): Result<readonly GivenSetting[], ConfigRefusal> {
+function readSettingsFile(
+  path: string | undefined,
+): Result<readonly GivenSetting[], ConfigRefusal> {
   const name = path ?? CONFIG_FILE
   try {
     const file = TomlFile.read(readFileSync(name))
@@ -136,10 +139,11 @@ function fromFile(path: string | undefined): Result<readonly GivenSetting[], Con
     const placeOf = (place: readonly PropertyKey[]) => `${name}:${file.value.lineOf(place)}`
     return ok(Object.entries(file.value.table).map(([key, value]) => ({ key, value, placeOf })))
   } catch (cause) {
-    if ((cause as NodeJS.ErrnoException).code === 'ENOENT') {
+    const { code } = cause as NodeJS.ErrnoException
+    if (code === 'ENOENT') {
       return path === undefined ? ok([]) : refuse(`the configuration file ${name} does not exist`)
     }
-    const user = (cause as NodeJS.ErrnoException).code === 'EACCES' ? ` by ${ownUser()}` : ''
+    const user = code === 'EACCES' ? ` by ${ownUser()}` : ''
     return refuse(`${name} cannot be read${user}: ${errorMessage(cause)}`)
   }
 }
@@ -185,16 +189,21 @@ function withClusterVariables(
   file: readonly GivenSetting[],
 ): GivenSetting[] {
   const others = variables.filter(({ key }) => !key.startsWith(CLUSTER_PREFIX))
-  const keys = variables
+  const overrides = variables
     .filter(({ key, value }) => key.startsWith(CLUSTER_PREFIX) && value !== '')
-    .map((given) => ({ ...given, key: given.key.slice(CLUSTER_PREFIX.length) }))
-  if (keys.length === 0) return others
-  const variableOf = (name: PropertyKey) => keys.find(({ key }) => isSameName(key, String(name)))
+    .map((setting) => ({ ...setting, key: setting.key.slice(CLUSTER_PREFIX.length) }))
+  if (overrides.length === 0) return others
+  const findOverride = (name: PropertyKey) =>
+    overrides.find(({ key }) => isSameName(key, String(name)))
   const section = file.find(({ key }) => isSameName(key, 'cluster'))
-  const kept = Object.entries(section?.value ?? {}).filter(([key]) => !variableOf(key))
-  const value = Object.fromEntries([...kept, ...keys.map(({ key, value }) => [key, value])])
-  const placeOf = (path: readonly PropertyKey[]) =>
-    variableOf(path[1] ?? '')?.variable ?? section?.placeOf(path) ?? `${PREFIX}CLUSTER_*`
+  const kept = Object.entries(section?.value ?? {}).filter(([key]) => !findOverride(key))
+  const value = Object.fromEntries([...kept, ...overrides.map(({ key, value }) => [key, value])])
+  const placeOf = (path: readonly PropertyKey[]) => {
+    const [, keyInSection = ''] = path
+    const variable = findOverride(keyInSection)?.variable
+    if (variable !== undefined) return variable
+    return section === undefined ? `${PREFIX}CLUSTER_*` : section.placeOf(path)
+  }
   return [...others, { key: section?.key ?? 'cluster', value, placeOf }]
 }
 

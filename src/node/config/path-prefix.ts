@@ -13,7 +13,7 @@ const PATH = /^(?:\/(?!\.{1,2}(?:\/|$))[\w.~-]+)*$/
  */
 export const PathPrefix = z
   .string()
-  .transform((path) => path.replace(/^\/*(?=[^/])/, '/').replace(/\/+$/, ''))
+  .transform(normalizeSlashes)
   .refine(
     (path) => PATH.test(path),
     'must be a path such as /maven, using letters, digits and . _ ~ -',
@@ -23,3 +23,8 @@ export const PathPrefix = z
     'conflicts with a built-in path; choose another prefix',
   )
   .default('')
+
+function normalizeSlashes(path: string): string {
+  const trimmed = path.replace(/^\/+|\/+$/g, '')
+  return trimmed === '' ? '' : `/${trimmed}`
+}

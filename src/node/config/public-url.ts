@@ -24,5 +24,7 @@ export function publicHostOf({
  * built-in path.
  */
 export function publicPathOf({ publicUrl }: { publicUrl?: string | undefined }): string {
-  return PathPrefix.safeParse(publicUrl && new URL(publicUrl).pathname).data ?? ''
+  if (!publicUrl) return ''
+  const prefix = PathPrefix.safeParse(new URL(publicUrl).pathname)
+  return prefix.success ? prefix.data : ''
 }

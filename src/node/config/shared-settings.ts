@@ -10,22 +10,22 @@ import type { Config } from './config.ts'
 export type SettingValues = Readonly<Record<string, unknown>>
 
 /**
- * Extracts the part of each setting that must match across nodes, in normalized form. The
+ * Functions that extract the normalized part of each setting that must match across nodes. The
  * repository parses its own settings, so they are read from the raw values.
  */
-const SHARED: Readonly<Record<string, (config: Config, given: unknown) => unknown>> = {
-  private_groups: (_, given) => splitList(`${given ?? ''}`).sort(),
-  offline: (_, given) => `${given}`.toLowerCase() === 'true',
-  upload_bytes_max: (_, given) => given && parseBytes(`${given}`),
-  repositories: (_, given) => given,
+const SHARED: Readonly<Record<string, (config: Config, raw: unknown) => unknown>> = {
+  private_groups: (_, raw) => splitList(`${raw ?? ''}`).sort(),
+  offline: (_, raw) => `${raw}`.toLowerCase() === 'true',
+  upload_bytes_max: (_, raw) => raw && parseBytes(`${raw}`),
+  repositories: (_, raw) => raw,
   anonymous_read: ({ anonymousRead }) => anonymousRead,
   realm: ({ realm }) => realm,
   public_url: ({ publicUrl }) => publicUrl,
   path_prefix: ({ pathPrefix }) => pathPrefix,
   trusted_proxies: ({ trustedProxies }) => trustedProxies.toSorted(),
-  sign_in: (_, given) => given,
+  sign_in: (_, raw) => raw,
   storage: ({ storage }) => storage && [storage.s3, storage.moveBack],
-  mirror: (_, given) => given,
+  mirror: (_, raw) => raw,
 }
 
 /** Keys in shared settings whose value is a file path, which may differ between nodes. */
@@ -48,7 +48,7 @@ export function isShared(name: string): boolean {
 
 /** Returns the shared settings that are set on this node. */
 export function sharedSettingsOf(config: Config): SettingValues {
-  const entries = Object.keys(SHARED).map((name) => [name, givenValue(config, name)] as const)
+  const entries = Object.keys(SHARED).map((name) => [name, rawValue(config, name)] as const)
   return Object.fromEntries(entries.filter(([, value]) => value !== undefined))
 }
 
@@ -58,7 +58,7 @@ export function sharedSettingsOf(config: Config): SettingValues {
  */
 export function settingDigestsOf(config: Config): SettingDigest[] {
   return Object.entries(SHARED).map(([name, extract]) => {
-    const value = extract(config, givenValue(config, name)) ?? {}
+    const value = extract(config, rawValue(config, name)) ?? {}
     const digest = sha256(utf8(JSON.stringify(canonical(value))))
     return { name, digest: hex(digest.subarray(0, DIGEST_BYTES)) }
   })
@@ -77,7 +77,7 @@ export function isTable(value: unknown): value is SettingValues {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-function givenValue({ given }: Config, name: string): unknown {
+function rawValue({ given }: Config, name: string): unknown {
   return Object.values(given.pick([name]))[0]
 }
 
@@ -85,8 +85,10 @@ function isFileKey(key: string): boolean {
   return FILE_KEYS.some((name) => isSameName(name, key))
 }
 
+/** Normalizes a value for hashing: sorts the keys, and omits file paths. */
 function canonical(value: unknown): unknown {
-  if (!isTable(value)) return Array.isArray(value) ? value.map(canonical) : `${value}`
+  if (Array.isArray(value)) return value.map(canonical)
+  if (!isTable(value)) return `${value}`
   return Object.entries(value)
     .map(([key, inner]) => [snakeCase(key), isFileKey(key) ? '' : canonical(inner)] as const)
     .sort(([a], [b]) => compareText(a, b))

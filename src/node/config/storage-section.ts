@@ -8,10 +8,10 @@ import { parseS3Url } from '../../storage/s3-client/index.ts'
  */
 const CACHE_BYTES_MIN = 64 * 1_024 * 1_024
 
-const Location = z.string().transform((given, { issues }) => {
-  const location = parseS3Url(given)
+const Location = z.string().transform((url, { issues }) => {
+  const location = parseS3Url(url)
   if (location !== undefined) return location
-  issues.push({ code: 'custom', message: 'must be like "s3://bucket/prefix"', input: given })
+  issues.push({ code: 'custom', message: 'must be like "s3://bucket/prefix"', input: url })
   return z.NEVER
 })
 

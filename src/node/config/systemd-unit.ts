@@ -28,8 +28,8 @@ export function settingsPathOf({ flags, env, cwd }: LocalNode): string {
 export function dataDirectoryOf(node: LocalNode): string {
   const read = (config: string) => GivenSettings.read({ ...node.flags, config }, node.env)
   const withFile = read(settingsPathOf(node))
-  const given = withFile.ok ? withFile : read(devNull)
-  const [data] = given.ok ? Object.values(given.value.pick(['data'])) : []
+  const settings = withFile.ok ? withFile : read(devNull)
+  const data = settings.ok ? dataSetting(settings.value) : undefined
   return resolve(node.cwd, typeof data === 'string' && data !== '' ? data : DEFAULT_DATA)
 }
 
@@ -38,24 +38,27 @@ export function nodeOf({ env, cwd }: Unit): LocalNode {
   return { flags: {}, env, cwd }
 }
 
-/** Reports whether the command refers to the unit's settings file, or at least to no other node. */
-export function usesSettingsOf(unit: Unit, given: LocalNode): boolean {
-  const path = settingsPathOf(given)
+/**
+ * Reports whether the unit's settings apply to the command: it uses the unit's settings file, or it
+ * has no settings file and no data directory other than the unit's.
+ */
+export function usesSettingsOf(unit: Unit, command: LocalNode): boolean {
+  const path = settingsPathOf(command)
   if (path === settingsPathOf(nodeOf(unit))) return true
-  if (given.flags.config || given.env['AETHER_CONFIG'] || existsSync(path)) return false
-  if (usesDataOf(unit, given)) return true
-  return explicitDataPath(given) === undefined && !containsData(dataDirectoryOf(given))
+  if (command.flags.config || command.env['AETHER_CONFIG'] || existsSync(path)) return false
+  if (usesDataOf(unit, command)) return true
+  return explicitDataPath(command) === undefined && !containsData(dataDirectoryOf(command))
 }
 
-export function usesDataOf(unit: Unit, given: LocalNode): boolean {
-  return isSameDirectory(dataDirectoryOf(given), dataDirectoryOf(nodeOf(unit)))
+export function usesDataOf(unit: Unit, command: LocalNode): boolean {
+  return isSameDirectory(dataDirectoryOf(command), dataDirectoryOf(nodeOf(unit)))
 }
 
 /** Applies the unit's environment variables, and changes to its working directory. */
-export function withSettingsOf(unit: Unit, given: LocalNode): LocalNode {
-  const { config: _, ...others } = given.flags
-  const { AETHER_CONFIG: __, AETHER_DATA: ___, ...inherited } = given.env
-  const data = explicitDataPath(given)
+export function withSettingsOf(unit: Unit, command: LocalNode): LocalNode {
+  const { config: _configFlag, ...others } = command.flags
+  const { AETHER_CONFIG: _configVariable, AETHER_DATA: _dataVariable, ...inherited } = command.env
+  const data = explicitDataPath(command)
   // systemd creates the working directory only on the first start. Paths in the settings are
   // relative to it.
   mkdirSync(unit.cwd, { recursive: true })
@@ -71,18 +74,18 @@ export function withSettingsOf(unit: Unit, given: LocalNode): LocalNode {
  * Applies the unit's settings without dropping root, for commands that rewrite the settings. All
  * other commands use `enterUnit`. Throws an AetherError.
  */
-export function adoptUnit(given: LocalNode): LocalNode {
+export function adoptUnit(command: LocalNode): LocalNode {
   const unit = installedUnit()
-  if (unit === undefined || !usesSettingsOf(unit, given)) return given
+  if (unit === undefined || !usesSettingsOf(unit, command)) return command
   const config = settingsPathOf(nodeOf(unit))
-  const data = explicitDataPath(given)
-  if (data !== undefined && !usesDataOf(unit, given)) {
+  const data = explicitDataPath(command)
+  if (data !== undefined && !usesDataOf(unit, command)) {
     const message = `${unit.path} runs this node with the data directory ${dataDirectoryOf(nodeOf(unit))}, not ${data}`
     throw new AetherError('settings-refused', message, `Omit --data, or set data in ${config}.`)
   }
   const unitUser = accountOf(unit)
   checkDataOwner(unit, unitUser)
-  const node = withSettingsOf(unit, given)
+  const node = withSettingsOf(unit, command)
   return { ...node, flags: { ...node.flags, config }, unitUser }
 }
 
@@ -94,8 +97,8 @@ function checkDataOwner(unit: Unit, user: Owner): void {
   const config = settingsPathOf(nodeOf(unit))
   const configOwnerUid = lstatSync(config, { throwIfNoEntry: false })?.uid ?? 0
   if (configOwnerUid === 0 || user.uid === 0) return
-  const given = GivenSettings.read({ config }, {})
-  const [setting] = given.ok ? Object.values(given.value.pick(['data'])) : []
+  const settings = GivenSettings.read({ config }, {})
+  const setting = settings.ok ? dataSetting(settings.value) : undefined
   if (typeof setting !== 'string') return
   const data = resolve(unit.cwd, setting)
   if (data === unit.env['AETHER_DATA'] || ownerOf(data)?.uid === user.uid) return
@@ -104,6 +107,11 @@ function checkDataOwner(unit: Unit, user: Owner): void {
     `${config} has data = ${JSON.stringify(setting)}, but the user ${unit.user} owns no such directory`,
     `If that is the intended data directory, run: install -d -m 700 -o ${shellWord(unit.user)} ${shellWord(data)}`,
   )
+}
+
+function dataSetting(settings: GivenSettings): unknown {
+  const [value] = Object.values(settings.pick(['data']))
+  return value
 }
 
 function explicitDataPath({ flags, env, cwd }: LocalNode): string | undefined {

@@ -12,6 +12,9 @@ import type { Variables } from './given.ts'
 
 const UNIT_NAME = 'aether.service'
 
+/** The prefix with which a unit marks a path that need not exist. */
+const OPTIONAL_MARK = /^-/
+
 /**
  * Unit directories in systemd's order of precedence: the operator's files before a package's files.
  */
@@ -43,25 +46,27 @@ export function installedUnit(directories = UNIT_DIRECTORIES): Unit | undefined 
   const paths = directories.map((directory) => join(directory, UNIT_NAME))
   // Skip a masked unit, which is empty. The data still belongs to the user of the unit that it
   // masks.
-  const path = paths.find((it) => readIfPossible(it) !== '')
+  const path = paths.find((candidate) => readIfPossible(candidate) !== '')
   if (path === undefined) return undefined
-  const values = parseUnit([path, ...dropInsOf(paths)].map(readIfPossible).join('\n'))
+  const values = parseUnit([path, ...listDropIns(paths)].map(readIfPossible).join('\n'))
   const last = (key: string) => values(key).at(-1)
   const words = (key: string) => values(key).flatMap(splitWords)
   const [state] = words('StateDirectory')
   const [configuration] = words('ConfigurationDirectory')
-  const files = values('EnvironmentFile').map((file) => readIfPossible(file.replace(/^-/, '')))
+  const envFiles = values('EnvironmentFile').map((file) =>
+    readIfPossible(file.replace(OPTIONAL_MARK, '')),
+  )
   return {
     path,
     user: last('User') ?? 'root',
     group: last('Group'),
     supplementaryGroups: words('SupplementaryGroups'),
-    cwd: last('WorkingDirectory')?.replace(/^-/, '') ?? '/',
+    cwd: last('WorkingDirectory')?.replace(OPTIONAL_MARK, '') ?? '/',
     env: {
       ...(state && { STATE_DIRECTORY: join('/var/lib', state) }),
       ...(configuration && { CONFIGURATION_DIRECTORY: join('/etc', configuration) }),
       ...Object.fromEntries(words('Environment').map(splitAssignment)),
-      ...parseEnv(files.join('\n')),
+      ...parseEnv(envFiles.join('\n')),
     },
     mayBindLowPorts: words('AmbientCapabilities').includes('CAP_NET_BIND_SERVICE'),
   }
@@ -71,14 +76,18 @@ export function installedUnit(directories = UNIT_DIRECTORIES): Unit | undefined 
  * Looks up the unit's user, including in directory services such as LDAP. Throws an AetherError.
  */
 export function accountOf(unit: Unit): Account {
-  const [name = '', , uid, primary, , home = '/'] = lookUp('passwd', unit.user, unit)
-  const groupId = (group: string) => Number(lookUp('group', group, unit)[2])
-  const gid = unit.group === undefined ? Number(primary) : groupId(unit.group)
+  const userFields = lookUp('passwd', unit.user, unit)
+  const [name = '', _password, uid, primaryGid, _comment, home = '/'] = userFields
+  const lookUpGroupId = (group: string) => {
+    const [_name, _groupPassword, id] = lookUp('group', group, unit)
+    return Number(id)
+  }
+  const gid = unit.group === undefined ? Number(primaryGid) : lookUpGroupId(unit.group)
   const memberships = run('id', '-G', '--', name).split(' ').map(Number)
   const groups = new Set([
     gid,
-    ...memberships.filter((id) => id !== Number(primary)),
-    ...unit.supplementaryGroups.map(groupId),
+    ...memberships.filter((id) => id !== Number(primaryGid)),
+    ...unit.supplementaryGroups.map(lookUpGroupId),
   ])
   return { uid: Number(uid), gid, groups: [...groups], home }
 }
@@ -101,7 +110,7 @@ function run(program: string, ...args: string[]): string {
 }
 
 /** Lists the drop-in files, sorted by name. If two have the same name, the operator's file wins. */
-function dropInsOf(unitPaths: readonly string[]): string[] {
+function listDropIns(unitPaths: readonly string[]): string[] {
   const byName = new Map<string, string>()
   for (const directory of unitPaths.map((path) => `${path}.d`).toReversed()) {
     const names = existsSync(directory) ? readdirSync(directory) : []

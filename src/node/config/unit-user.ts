@@ -25,19 +25,20 @@ const PRIVATE_VARIABLE = /^(XDG_\w+|TMPDIR|TMP|TEMP)$/
  * its settings. The command then creates no files that the service cannot open, and reads only what
  * the service can read. Throws an AetherError or a system error.
  */
-export function enterUnit(given: LocalNode, options: EntryOptions = {}): LocalNode {
+export function enterUnit(requested: LocalNode, options: EntryOptions = {}): LocalNode {
   const unit = installedUnit()
-  if (unit === undefined || runsInUnit(unit, given.env)) return given
-  const usesUnitSettings = usesSettingsOf(unit, given)
-  if (!usesUnitSettings && !usesDataOf(unit, given)) return given
+  if (unit === undefined || runsInUnit(unit, requested.env)) return requested
+  const usesUnitSettings = usesSettingsOf(unit, requested)
+  if (!usesUnitSettings && !usesDataOf(unit, requested)) return requested
   const isRoot = process.getuid?.() === 0
   const account = isRoot ? accountOf(unit) : ownAccount(unit)
-  if (account === undefined) return given
-  const node = usesUnitSettings ? withSettingsOf(unit, given) : given
+  if (account === undefined) return requested
+  const node = usesUnitSettings ? withSettingsOf(unit, requested) : requested
   if (!isRoot) return { ...node, unitUser: account }
   options.prepare?.(account, unit)
   createDirectories(unit, account)
-  const env = { ...environmentOf(account, node.env), ...(usesUnitSettings && unit.env) }
+  const unitEnv = usesUnitSettings ? unit.env : {}
+  const env = { ...environmentOf(account, node.env), ...unitEnv }
   if (options.restartWith !== undefined && existsSync(SETPRIV)) {
     const command = [process.execPath, ...options.restartWith(node.flags)]
     process.execve?.(SETPRIV, [SETPRIV, ...setprivOptions(unit, account), '--', ...command], env)
@@ -85,7 +86,9 @@ function setprivOptions({ mayBindLowPorts }: Unit, { uid, gid, groups }: Account
 }
 
 function switchUser({ uid, gid, groups }: Account, env: Variables): void {
-  for (const name of Object.keys(process.env)) if (!(name in env)) delete process.env[name]
+  for (const name of Object.keys(process.env)) {
+    if (!(name in env)) delete process.env[name]
+  }
   Object.assign(process.env, env)
   process.setgroups?.(groups)
   process.setgid?.(gid)

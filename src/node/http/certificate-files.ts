@@ -16,8 +16,8 @@ export type FoundCertificates = {
 }
 
 /**
- * A candidate PEM file. If `isConfigured` is false, the file is only a neighbor of a configured
- * file, and is searched for keys alone.
+ * A candidate PEM file. If `isConfigured` is false, the file is only in the same directory as a
+ * configured file, and is searched only for keys.
  */
 export type PemFile = {
   readonly path: string
@@ -32,18 +32,20 @@ export type PemFile = {
  */
 export async function pemFilesIn(location: string): Promise<readonly PemFile[]> {
   if ((await stat(location)).isDirectory()) {
-    const found = await filesIn(location, true)
-    const nested = found.folders.map(async (folder) => (await filesIn(folder, true)).files)
-    return [...found.files, ...(await Promise.all(nested)).flat()]
+    const { files, folders } = await listDirectory(location, { isConfigured: true })
+    const nested = await Promise.all(
+      folders.map((folder) => listDirectory(folder, { isConfigured: true })),
+    )
+    return [...files, ...nested.flatMap((listing) => listing.files)]
   }
-  const { files } = await filesIn(dirname(location), false)
+  const { files } = await listDirectory(dirname(location), { isConfigured: false })
   const keys = files.filter(({ path }) => /key[^/]*$/i.test(path) && path !== location)
   return [await pemFileAt(location), ...keys]
 }
 
 /** Describes a single file without scanning its directory. Rejects if the file does not exist. */
 export async function pemFileAt(path: string): Promise<PemFile> {
-  return describe(path, true, await stat(path))
+  return { path, isConfigured: true, version: fileVersion(await stat(path)) }
 }
 
 /**
@@ -65,7 +67,8 @@ export async function readCertificates(files: readonly PemFile[]): Promise<Found
   for (const { path, isConfigured, text } of texts) {
     for (const key of text.match(KEYS) ?? []) {
       try {
-        keys.set(publicKeyId(createPublicKey(createPrivateKey(key))), { path, key })
+        const publicKey = createPublicKey(createPrivateKey(key))
+        keys.set(publicKeyId(publicKey), { path, key })
       } catch {
         if (isConfigured) faults.set(path, BAD_KEY)
       }
@@ -104,6 +107,7 @@ function pairWithKey(
   const { certificate } = leaf
   const chain = [leaf, ...all.filter((each) => each !== leaf)].map(({ block }) => block).join('\n')
   const { key, path: keyPath } = found
+  // Throws if TLS cannot use the chain with this key.
   createSecureContext({ cert: chain, key })
   const kind = certificate.publicKey.asymmetricKeyType ?? ''
   const untilMs = certificate.validToDate.getTime()
@@ -115,9 +119,14 @@ function pairWithKey(
  * instead.
  */
 function hostNamesOf({ subjectAltName, subject }: X509Certificate): readonly string[] {
-  const names = subjectAltName?.split(', ').flatMap((name) => /^DNS:(.+)$/.exec(name)?.[1] ?? [])
-  const hosts = names ?? /^CN=(.+)$/m.exec(subject)?.slice(1) ?? []
-  return hosts.map((name) => name.toLowerCase())
+  if (subjectAltName === undefined) {
+    const [, commonName] = /^CN=(.+)$/m.exec(subject) ?? []
+    return commonName === undefined ? [] : [commonName.toLowerCase()]
+  }
+  return subjectAltName
+    .split(', ')
+    .flatMap((entry) => /^DNS:(.+)$/.exec(entry)?.[1] ?? [])
+    .map((name) => name.toLowerCase())
 }
 
 /**
@@ -133,9 +142,9 @@ function publicKeyId(key: KeyObject): string {
   return key.export({ type: 'spki', format: 'der' }).toString('latin1')
 }
 
-async function filesIn(
+async function listDirectory(
   folder: string,
-  isConfigured: boolean,
+  { isConfigured }: Pick<PemFile, 'isConfigured'>,
 ): Promise<{ readonly files: readonly PemFile[]; readonly folders: readonly string[] }> {
   const files: PemFile[] = []
   const folders: string[] = []
@@ -147,15 +156,15 @@ async function filesIn(
     const found = await stat(path).catch(() => undefined)
     if (found?.isDirectory()) folders.push(path)
     else if (found?.isFile() && found.size <= PEM_BYTES_MAX) {
-      files.push(describe(path, isConfigured, found))
+      files.push({ path, isConfigured, version: fileVersion(found) })
     }
   }
   return { files, folders }
 }
 
-/** Describes a file. The version changes with the content, even if the path is a symbolic link. */
-function describe(path: string, isConfigured: boolean, { ino, size, mtimeMs }: Stats): PemFile {
-  return { path, isConfigured, version: [ino, size, mtimeMs].join() }
+/** Returns a version that changes with the file's content, even if its path is a symbolic link. */
+function fileVersion({ ino, size, mtimeMs }: Stats): string {
+  return [ino, size, mtimeMs].join()
 }
 
 const CERTIFICATES = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g

@@ -26,9 +26,10 @@ export class Certificates {
   readonly #source: Source
   readonly #report: Report
   readonly #timer: NodeJS.Timeout | undefined
-  /** Version of the files in use. `#seenVersion` is the version at the last poll. */
+  /** Version of the files in use. */
   #version: string
-  #seenVersion: string
+  /** Version of the files at the last poll. */
+  #polledVersion: string
   #current: readonly FoundCertificate[]
   #faults: ReadonlyMap<string, string> = new Map()
   #onRenewed = () => {}
@@ -54,13 +55,15 @@ export class Certificates {
 
   static async #open(source: Source, report: Report, pollMs: number): Promise<Certificates> {
     const files: PemFile[] = []
-    for (const path of source.paths) files.push(...(await filesOf(source, path)))
+    for (const path of source.paths) files.push(...(await listFilesOrThrow(source, path)))
     const { certificates, faults } = await readCertificates(files)
-    for (const given of source.paths) {
-      const isUnderPath = (path: string) => path === given || path.startsWith(given + sep)
-      if (certificates.some((it) => isUnderPath(it.path) || isUnderPath(it.keyPath))) continue
+    for (const configuredPath of source.paths) {
+      const isUnderPath = (path: string) =>
+        path === configuredPath || path.startsWith(configuredPath + sep)
+      const isUsed = certificates.some(({ path, keyPath }) => [path, keyPath].some(isUnderPath))
+      if (isUsed) continue
       const [reason = NO_PAIR] = faults.values()
-      throw tlsError(source.settingOf(given), reason, PEM_NEEDED)
+      throw tlsError(source.settingOf(configuredPath), reason, PEM_NEEDED)
     }
     const opened = new Certificates(source, report, pollMs, versionOf(files), certificates)
     opened.#warnOnce(faults)
@@ -77,7 +80,7 @@ export class Certificates {
     this.#source = source
     this.#report = report
     this.#version = version
-    this.#seenVersion = version
+    this.#polledVersion = version
     this.#current = current
     if (source.paths.length === 0) return
     this.#timer = setInterval(() => void this.#poll(), pollMs).unref()
@@ -100,8 +103,8 @@ export class Certificates {
     try {
       const files = (await Promise.all(this.#source.paths.map(this.#source.list))).flat()
       const version = versionOf(files)
-      const isStable = version === this.#seenVersion
-      this.#seenVersion = version
+      const isStable = version === this.#polledVersion
+      this.#polledVersion = version
       if (version === this.#version) this.#warnOnce(this.#faults)
       else if (isStable) await this.#renew(files, version)
     } catch (cause) {
@@ -109,19 +112,21 @@ export class Certificates {
     }
   }
 
+  /** Loads the changed files. A certificate stays in use if its replacement is unusable. */
   async #renew(files: readonly PemFile[], version: string): Promise<void> {
     const found = await readCertificates(files)
     const faults = new Map(found.faults)
     const usable = new Map(found.certificates.map((each) => [each.path, each]))
     for (const old of this.#current) {
       const next = usable.get(old.path)
-      if (next !== undefined) {
-        if (hasExpired(old) || !hasExpired(next)) continue
+      if (next === undefined) {
+        usable.set(old.path, old)
+        const isFilePresent = files.some(({ path }) => path === old.path)
+        if (isFilePresent && !faults.has(old.path)) faults.set(old.path, NO_PAIR)
+      } else if (hasExpired(next) && !hasExpired(old)) {
+        usable.set(old.path, old)
         faults.set(old.path, EXPIRED)
-      } else if (!faults.has(old.path) && files.some(({ path }) => path === old.path)) {
-        faults.set(old.path, NO_PAIR)
       }
-      usable.set(old.path, old)
     }
     const before = this.#current
     this.#current = files.flatMap(({ path }) => usable.get(path) ?? [])
@@ -152,7 +157,7 @@ type Source = {
   readonly settingOf: (path: string) => string
 }
 
-async function filesOf(source: Source, path: string): Promise<readonly PemFile[]> {
+async function listFilesOrThrow(source: Source, path: string): Promise<readonly PemFile[]> {
   try {
     await access(path, constants.R_OK)
     return await source.list(path)

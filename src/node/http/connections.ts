@@ -58,10 +58,11 @@ export class Connections {
     const connection = this.#all.get(socket)
     // The connection is undefined if it has already closed.
     if (connection !== undefined) connection.pendingCount++
-    const pendingCount = connection?.pendingCount ?? 0
+    // One pending request is being handled, and the others are waiting.
+    const waitingCount = connection === undefined ? 0 : connection.pendingCount - 1
     // Node assigns the socket to a response when all earlier responses are sent.
     if (response.socket !== null) begin()
-    else if (pendingCount > 1 + PIPELINED_MAX) socket.destroy()
+    else if (waitingCount > PIPELINED_MAX) socket.destroy()
     else response.once('socket', begin)
   }
 

@@ -51,9 +51,9 @@ export async function verifyCredentials(
 }
 
 /**
- * Periodically rechecks the request's token, and closes the connection if the token is invalid or
- * its administrator permission has changed. Upgraded connections and streaming responses never send
- * credentials again.
+ * Periodically rechecks the token of an administrator or of a principal with the release role.
+ * Closes the connection if the token is invalid or its administrator permission has changed.
+ * Upgraded connections and streaming responses never send credentials again.
  */
 export function closeWhenUnauthorized(
   authenticator: Authenticator,
@@ -69,7 +69,8 @@ export function closeWhenUnauthorized(
     return verified.ok && verified.value?.principal.may('administer') === isAdministrator
   }
   const timer = setInterval(async () => {
-    if (!(await reverify().catch(() => false))) socket.destroy()
+    const isStillValid = await reverify().catch(() => false)
+    if (!isStillValid) socket.destroy()
   }, REVERIFY_MS).unref()
   socket.once('close', () => clearInterval(timer))
 }

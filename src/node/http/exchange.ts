@@ -45,8 +45,11 @@ export class HttpExchange implements Exchange {
    * systems.
    */
   get requestId(): string {
-    const given = this.request.headers['x-request-id']
-    this.#requestId ??= typeof given === 'string' && SAFE_ID.test(given) ? given : newId()
+    if (this.#requestId === undefined) {
+      const header = this.request.headers['x-request-id']
+      const isWellFormed = typeof header === 'string' && SAFE_ID.test(header)
+      this.#requestId = isWellFormed ? header : newId()
+    }
     return this.#requestId
   }
 
@@ -68,7 +71,7 @@ export class HttpExchange implements Exchange {
     this.#bodyHeldBack = false
   }
 
-  refuse(problem: Problem, given: Readonly<Record<string, string>> = {}): void {
+  refuse(problem: Problem, extraHeaders: Readonly<Record<string, string>> = {}): void {
     const { requestId, bodyHeldBack } = this
     const page = problem.status === 401 ? consolePageFor(this.request) : undefined
     if (page !== undefined) {
@@ -81,7 +84,9 @@ export class HttpExchange implements Exchange {
       return
     }
     this.problem = problem
-    const headers = 'WWW-Authenticate' in given ? { ...given, ...challengeFor(this.#realm) } : given
+    // A challenge must name the configured realm.
+    const isChallenge = 'WWW-Authenticate' in extraHeaders
+    const headers = isChallenge ? { ...extraHeaders, ...challengeFor(this.#realm) } : extraHeaders
     refuse(this.request, this.response, problem, { requestId, bodyHeldBack, headers })
   }
 

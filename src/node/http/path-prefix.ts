@@ -4,12 +4,12 @@
  * path.
  */
 export function routedTarget(target: string, prefix: string, publicPath = ''): string {
-  const merged = withOneLeadingSlash(target)
-  if (publicPath !== '' && merged.startsWith(publicPath)) {
-    const rest = withOneLeadingSlash(withoutPrefix(merged, publicPath))
-    if (rest !== merged && SERVED_PATH.test(rest)) return rest
+  const normalized = withOneLeadingSlash(target)
+  if (publicPath !== '' && normalized.startsWith(publicPath)) {
+    const rest = withOneLeadingSlash(withoutPrefix(normalized, publicPath))
+    if (rest !== normalized && SERVED_PATH.test(rest)) return rest
   }
-  return prefix === '' ? merged : withOneLeadingSlash(withoutPrefix(merged, prefix))
+  return prefix === '' ? normalized : withOneLeadingSlash(withoutPrefix(normalized, prefix))
 }
 
 /**
@@ -21,6 +21,7 @@ const SERVED_PATH =
 
 function withOneLeadingSlash(target: string): string {
   if (target[0] === '/' && target[1] !== '/') return target
+  // An absolute-form target keeps its scheme and authority.
   return target.replace(/^(https?:\/\/[^/?#]*)?\/{2,}(?=[^/?])/i, '$1/')
 }
 

@@ -17,8 +17,8 @@ export function consolePageFor({ method, url = '', headers }: IncomingMessage): 
   const [path = ''] = url.split('?', 1)
   const [, file] = STORED_PATH.exec(path) ?? []
   if (!file) return undefined
-  const depth = path.split('/').length - 2
-  return `${'../'.repeat(depth)}console/files/${file}`
+  const directories = path.split('/').slice(1, -1)
+  return `${'../'.repeat(directories.length)}console/files/${file}`
 }
 
 /**

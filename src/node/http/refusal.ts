@@ -88,14 +88,14 @@ function drain(request: IncomingMessage, limits: Limits, done: () => void): void
   let bytes = 0
   function finish() {
     clearTimeout(timer)
-    request.off('data', count).off('end', finish).off('close', finish)
+    request.off('data', onData).off('end', finish).off('close', finish)
     done()
   }
-  function count(chunk: Buffer) {
+  function onData(chunk: Buffer) {
     bytes += chunk.length
     if (bytes > limits.bytes) finish()
   }
-  request.on('data', count).on('end', finish).on('close', finish)
+  request.on('data', onData).on('end', finish).on('close', finish)
 }
 
 function expectsBody(request: IncomingMessage): boolean {

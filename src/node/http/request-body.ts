@@ -30,7 +30,9 @@ export function readBody(
     request.on('data', onData)
     request.on('end', () => {
       const [first] = chunks
-      resolve(ok(first?.length === sizeBytes ? first : Buffer.concat(chunks, sizeBytes)))
+      // Avoid a copy if the body arrived in one chunk.
+      const body = first?.length === sizeBytes ? first : Buffer.concat(chunks, sizeBytes)
+      resolve(ok(body))
     })
     request.on('close', () => resolve(err({ kind: 'cut' })))
   })

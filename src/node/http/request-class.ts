@@ -31,6 +31,8 @@ export function isFrameUpgrade({ headers }: IncomingMessage): boolean {
 export function isForConsole({ method, headers }: IncomingMessage, path: string): boolean {
   if (/^\/console(?:[/?]|$)/.test(path)) return true
   if (method !== 'GET' && method !== 'HEAD') return false
-  const wantsPage = headers.accept?.includes('text/html') === true
-  return /^\/(?:search|sign-in)(?:\?|$)/.test(path) || (wantsPage && /^\/(?:\?|$)/.test(path))
+  if (/^\/(?:search|sign-in)(?:\?|$)/.test(path)) return true
+  const acceptsHtml = headers.accept?.includes('text/html') === true
+  const isStartPage = /^\/(?:\?|$)/.test(path)
+  return acceptsHtml && isStartPage
 }

@@ -10,7 +10,7 @@ export function violationOf({ httpVersionMajor, rawHeaders }: IncomingMessage): 
   let hostCount = 0
   for (let index = 0; index < rawHeaders.length; index += 2) {
     const name = rawHeaders[index] as string
-    if (name.length === 4 && name.toLowerCase() === 'host') hostCount += 1
+    if (name.length === 'host'.length && name.toLowerCase() === 'host') hostCount += 1
   }
   return hostCount > 1 ? 'The request has more than one Host header.' : undefined
 }

@@ -74,7 +74,7 @@ export class HttpServer {
   readonly #connections: Connections
   #console: HttpHandler | undefined
   #port = 0
-  #draining = false
+  #isDraining = false
   /** Number of running handlers, including those whose clients have disconnected. */
   #inFlight = 0
   #onIdle = () => {}
@@ -165,7 +165,7 @@ export class HttpServer {
    * that the client's next request goes to another node.
    */
   drain(): void {
-    this.#draining = true
+    this.#isDraining = true
   }
 
   /**
@@ -218,7 +218,7 @@ export class HttpServer {
     const exchange = new HttpExchange(request, response, awaitsContinue, this.#parts)
     this.#connections.onRequestStart(exchange)
     response.on('close', () => this.#onResponseClosed(exchange))
-    if (this.#draining) response.shouldKeepAlive = false
+    if (this.#isDraining) response.shouldKeepAlive = false
     const { headers, method } = request
     // `*` means the server as a whole (RFC 9110 §9.3.7).
     if (method === 'OPTIONS' && request.url === '*') request.url = '/'
@@ -295,16 +295,16 @@ export class HttpServer {
       const pending = handler(exchange)
       if (pending === undefined) return
       this.#inFlight++
-      pending.then(this.#handlerEnded, (cause: unknown) => {
+      pending.then(this.#onHandlerEnded, (cause: unknown) => {
         this.#fail(exchange, cause)
-        this.#handlerEnded()
+        this.#onHandlerEnded()
       })
     } catch (cause) {
       this.#fail(exchange, cause)
     }
   }
 
-  readonly #handlerEnded = (): void => {
+  readonly #onHandlerEnded = (): void => {
     this.#inFlight--
     if (this.#inFlight === 0) this.#onIdle()
   }

@@ -35,7 +35,7 @@ export function backupRoutes(parts: BackupParts): Route[] {
   ]
   return routes.map(({ endpoint, serve }) => ({
     endpoint,
-    serve: (request) => Promise.resolve(serve(request)).catch(refusalOf),
+    serve: (request) => Promise.resolve(serve(request)).catch(toRefusalOrRethrow),
   }))
 }
 
@@ -79,11 +79,11 @@ function requireUndamaged(page: SourcePage | undefined): void {
 }
 
 function blobRoute(source: ClusterSource): Route {
-  const sending = new Semaphore(CONCURRENT_CHUNKS_MAX, CHUNKS_WAITING_MAX)
+  const transfers = new Semaphore(CONCURRENT_CHUNKS_MAX, CHUNKS_WAITING_MAX)
   // The buffers are reused across chunks, and can be garbage-collected between backups.
   let pool = new WeakRef<Uint8Array[]>([])
   return rawRoute(backup.readBlob, async ({ query, exchange: { response } }) => {
-    const isSent = await sending.run(async () => {
+    const isSent = await transfers.run(async () => {
       const buffers = pool.deref() ?? []
       pool = new WeakRef(buffers)
       const buffer = buffers.pop() ?? new Uint8Array(CHUNK_BYTES_MAX)
@@ -142,21 +142,21 @@ function sendBytes(response: ServerResponse, body: Uint8Array): undefined {
   response.end(body)
 }
 
-const STATUS = {
+const STATUS_BY_KIND = {
   invalid: [400, 'Bad request'],
   conflict: [409, 'Conflict'],
   unavailable: [503, 'Unavailable'],
   'no-space': [507, 'Insufficient storage'],
 } as const
 
-function refusalOf(error: unknown): ApiRefusal {
+function toRefusalOrRethrow(error: unknown): ApiRefusal {
   if (isDamage(error)) {
     const { message: detail, next } = error
     return { problem: { status: 500, title: 'Stored data is damaged', detail, next } }
   }
   if (!(error instanceof BackupRefusal)) throw error
   const { kind, message: detail, next } = error
-  const [status, title] = STATUS[kind]
+  const [status, title] = STATUS_BY_KIND[kind]
   const problem = { status, title, detail, kind, next }
   return kind === 'unavailable' ? { problem, headers: RETRY_SOON } : { problem }
 }

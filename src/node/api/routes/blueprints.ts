@@ -41,7 +41,8 @@ export function blueprintRoutes(platform: Platform): Route[] {
 }
 
 function readRoutes(platform: Platform): Route[] {
-  const unknown = (name: string) => err(platformRefusal(platform.deployments.unknown(name)))
+  const unknownBlueprint = (name: string) =>
+    err(platformRefusal(platform.deployments.unknown(name)))
   return [
     route(listBlueprints, () => {
       const statuses = platform.statuses()
@@ -60,8 +61,8 @@ function readRoutes(platform: Platform): Route[] {
         if (!read.ok)
           return err(platformRefusal({ kind: 'unavailable', detail: read.error.reason }))
       }
-      const found = platform.statuses().find((it) => it.name === name)
-      if (found === undefined) return unknown(name)
+      const found = platform.statuses().find((status) => status.name === name)
+      if (found === undefined) return unknownBlueprint(name)
       const tasks = platform.tasks.statusOf(name)
       // Wait for the router, since a client that sees "healthy" sends requests immediately.
       if (found.state === 'healthy') await platform.routes.waitUntilApplied()
@@ -77,11 +78,13 @@ function readRoutes(platform: Platform): Route[] {
       const history = await platform.history.versions(name)
       if (!history.ok)
         return err(platformRefusal({ kind: 'unavailable', detail: history.error.reason }))
-      if (history.value.length === 0) return unknown(name)
+      if (history.value.length === 0) return unknownBlueprint(name)
       const failed = new Set(platform.state.records.blueprints.get(name)?.record.failed)
-      const versions = history.value.map((it) => {
-        return { ...summaryOf(it), hasFailed: failed.has(it.revision), text: it.text }
-      })
+      const versions = history.value.map((version) => ({
+        ...summaryOf(version),
+        hasFailed: failed.has(version.revision),
+        text: version.text,
+      }))
       return ok({ versions })
     }),
 
@@ -112,11 +115,13 @@ function changeRoutes(platform: Platform): Route[] {
     }),
 
     route(deleteBlueprint, async ({ params, query, exchange }) =>
-      summarized(await deployments.delete(params.name, authorOf(exchange), query.data === true)),
+      toSummaryReply(
+        await deployments.delete(params.name, authorOf(exchange), query.data === true),
+      ),
     ),
 
     route(promoteCanary, async ({ params, exchange }) =>
-      summarized(await deployments.promote(params.name, authorOf(exchange))),
+      toSummaryReply(await deployments.promote(params.name, authorOf(exchange))),
     ),
 
     route(rollBackBlueprint, async ({ params, body, exchange }) => {
@@ -132,13 +137,13 @@ function operationRoutes({ operations }: Platform): Route[] {
     route(restartBlueprint, async ({ params: { name }, body: { slice }, audit }) => {
       const restarted = await operations.restart(name, slice)
       if (restarted.ok) await audit(`blueprint ${name}`, { detail: slice ?? 'all slices' })
-      return summarized(restarted)
+      return toSummaryReply(restarted)
     }),
 
     route(scaleBlueprint, async ({ params: { name }, body: { slice, instances }, audit }) => {
       const scaled = await operations.scale(name, slice, instances)
       if (scaled.ok) await audit(`blueprint ${name}`, { detail: `${slice} to ${instances}` })
-      return summarized(scaled)
+      return toSummaryReply(scaled)
     }),
   ]
 }
@@ -148,12 +153,16 @@ export function authorOf({ principal, clientAddress = '' }: Exchange): Author {
   return { by, releases, reader: principal, from: clientAddress }
 }
 
-function summarized(result: Result<Revision, PlatformRefusal>): Result<Revision, ApiRefusal> {
+function toSummaryReply(result: Result<Revision, PlatformRefusal>): Result<Revision, ApiRefusal> {
   return result.ok ? ok(summaryOf(result.value)) : fromPlatform(result)
 }
 
 /** Copies only the `Revision` fields, because the object passed in may have additional fields. */
 function summaryOf({ name, revision, appliedMs, by, slices }: Revision): Revision {
-  const shown = slices.map(({ name, artifact, instances }) => ({ name, artifact, instances }))
-  return { name, revision, appliedMs, by, slices: shown }
+  const sliceSummaries = slices.map(({ name, artifact, instances }) => ({
+    name,
+    artifact,
+    instances,
+  }))
+  return { name, revision, appliedMs, by, slices: sliceSummaries }
 }

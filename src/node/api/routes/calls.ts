@@ -16,8 +16,8 @@ import { type Route, rawRoute } from '../route.ts'
 
 /**
  * Returns the routes for method calls. `isInline` reports whether a service runs inside the node.
- * Only such a service sees the caller's identity, so other services can be called only by instances
- * and administrators.
+ * Only an inline service can check the caller's permissions, so all other services can be called
+ * only by instances and administrators.
  */
 export function callRoutes(calls: PlatformCalls, isInline: (service: string) => boolean): Route[] {
   return [

@@ -38,7 +38,7 @@ export function clusterRoutes(
     const serviceOutages = serving.flatMap(({ service, outages }) =>
       outages.map((outage) => ({ service, ...outage })),
     )
-    const links = [...admin.links(), ...serving.flatMap((it) => it.links)]
+    const links = [...admin.links(), ...serving.flatMap((service) => service.links)]
     return ok({ ...status, clocks: clockStatus(), keys: keyStatus(), serviceOutages, links })
   }
   const reject = (refusal: ApiRefusal) => err(withQuorumAdvice(refusal, admin.status().hasQuorum))

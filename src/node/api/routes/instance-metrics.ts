@@ -17,13 +17,16 @@ import { type Route, rawRoute, route } from '../route.ts'
 const SCRAPE_TIMEOUT_MS = 60_000
 
 /**
- * The formats of Prometheus. Any other response is sent as plain text, so that an application
- * cannot serve a page from the console's origin.
+ * Media types of the Prometheus formats. Any other response is sent as plain text, so that an
+ * application cannot serve a page from the console's origin.
  */
 const METRICS_TYPE =
   /^(?:text\/plain|application\/openmetrics-text|application\/vnd\.google\.protobuf)(?:;[^,]*)?$/i
 
-/** Anonymous users may have permission to read artifacts, but not the data of applications. */
+/**
+ * Error for anonymous requests. Anonymous users may have permission to read artifacts, but not the
+ * data of applications.
+ */
 const TOKEN_REQUIRED: ApiRefusal = {
   problem: {
     status: 401,
@@ -43,7 +46,7 @@ export function instanceMetricsRoutes(
   return [
     route(listMetricsTargets, ({ principal, exchange }) => {
       if (principal.isAnonymous) return err(TOKEN_REQUIRED)
-      // Prometheus can certainly reach the address at which it has just reached this node.
+      // Use the `Host` header as the target: Prometheus has just reached this node at that address.
       const address = exchange.request.headers.host ?? ''
       const node = members.status().self
       const groups = targets().map(({ instance, blueprint, slice, environment }) => {

@@ -21,8 +21,7 @@ export function logRoutes(platform: Platform, authenticator: Authenticator): Rou
       const { request, response } = exchange
       const owner = [name, query.slice, query.instance].filter(Boolean).join('.')
       const { sinceMs } = query
-      const requested = query.lines ?? (sinceMs === undefined ? LINES_DEFAULT : LINES_MAX)
-      const count = Math.max(0, Math.min(Number(requested) || 0, LINES_MAX))
+      const count = lineCount(query.lines, sinceMs)
       const gathered = query.follow ? undefined : await logs.gather(owner, count, sinceMs)
       const lines = gathered?.lines ?? []
       const unreachableNodes = gathered?.silent ?? []
@@ -31,7 +30,8 @@ export function logRoutes(platform: Platform, authenticator: Authenticator): Rou
       const refusal = hasLogs ? undefined : checkExists(platform, name, query.slice)
       if (refusal !== undefined) return refusal
       response.writeHead(200, JSON_LINES_HEADERS)
-      response.write(missingOutput(platform, owner, unreachableNodes).map(jsonLine).join(''))
+      const notices = missingOutputNotices(platform, owner, unreachableNodes)
+      response.write(notices.map(jsonLine).join(''))
       if (query.follow && request.method !== 'HEAD') {
         closeWhenUnauthorized(authenticator, exchange)
         await follow(response, platform, (signal) => logs.follow(owner, count, signal, sinceMs))
@@ -43,7 +43,7 @@ export function logRoutes(platform: Platform, authenticator: Authenticator): Rou
 }
 
 /** Returns a notice for each instance on an unreachable node, so that missing output is visible. */
-function missingOutput(
+function missingOutputNotices(
   platform: Platform,
   owner: string,
   unreachableNodes: readonly string[],
@@ -58,10 +58,17 @@ function missingOutput(
     })
 }
 
+/** Returns how many lines to send. With `sinceMs`, the default is as many as a response allows. */
+function lineCount(requested: string | undefined, sinceMs: number | undefined): number {
+  if (requested === undefined) return sinceMs === undefined ? LINES_DEFAULT : LINES_MAX
+  const count = Number(requested) || 0
+  return Math.max(0, Math.min(count, LINES_MAX))
+}
+
 function checkExists(platform: Platform, name: string, slice?: string): ApiRefusal | undefined {
-  const found = platform.statuses().find((it) => it.name === name)
+  const found = platform.statuses().find((status) => status.name === name)
   if (found === undefined) return platformRefusal(platform.deployments.unknown(name))
-  const names = found.slices.map((it) => it.name)
+  const names = found.slices.map((each) => each.name)
   if (slice === undefined || names.includes(slice)) return undefined
   return notFound(
     `${name} has no slice '${slice}'. Available slices: ${names.join(', ') || 'none'}.`,
@@ -82,6 +89,7 @@ async function follow(
   using _heartbeat = setInterval(() => response.write('\n'), HEARTBEAT_MS)
   for await (const line of read(signal)) {
     if (signal.aborted) break
-    if (!response.write(jsonLine(line))) await once(response, 'drain', { signal }).catch(() => {})
+    const hasCapacity = response.write(jsonLine(line))
+    if (!hasCapacity) await once(response, 'drain', { signal }).catch(() => {})
   }
 }

@@ -67,9 +67,10 @@ export function nodeReportRoutes(platform: Platform, control: ControlStore): Rou
       if (!last.ok) return err(clusterFailure(last.error, 'Try again.'))
       const { responses, silent } = await platform.askAll<readonly ScheduleStatus[]>('backups')
       const schedules = responses.flatMap(({ node, answer }) =>
-        answer.map((it) => ({ node, ...it })),
+        answer.map((schedule) => ({ node, ...schedule })),
       )
-      return ok({ lastMs: last.value && Number(last.value.value), schedules, silent })
+      const lastMs = last.value === undefined ? undefined : Number(last.value.value)
+      return ok({ lastMs, schedules, silent })
     }),
   ]
 }

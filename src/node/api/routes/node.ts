@@ -34,13 +34,8 @@ export function nodeRoutes(parts: NodeRouteParts): Route[] {
       const hasPeers = all.length > 1
       if (query.node !== undefined && query.node !== self) {
         const detail = `The request reached ${self}, not ${query.node}. Nothing was stopped.`
-        return err(
-          conflict(
-            'other-node',
-            detail,
-            `Pass the URL of ${query.node} with --server. ${STOP_LOCALLY}`,
-          ),
-        )
+        const next = `Pass the URL of ${query.node} with --server. ${STOP_LOCALLY}`
+        return err(conflict('other-node', detail, next))
       }
       if (query.node === undefined && hasPeers && !isDirect(exchange.request, address)) {
         const detail = `Nothing was stopped, because no node was specified and this URL may lead to any node. The request reached ${self}.`

@@ -9,7 +9,9 @@ import { type Route, rawRoute, route } from '../route.ts'
 /** Returns the API routes that list, test and watch the HTTP routes of blueprints. */
 export function routeRoutes(platform: Platform): Route[] {
   return [
-    ...longPolls(platform).map((it) => rawRoute(it.endpoint, ({ exchange }) => it.serve(exchange))),
+    ...longPolls(platform).map((poll) =>
+      rawRoute(poll.endpoint, ({ exchange }) => poll.serve(exchange)),
+    ),
 
     route(api.listRoutes, () => ok({ routes: listedRoutes(platform.routes.all()) })),
 

@@ -8,17 +8,19 @@ import { type Route, route } from '../route.ts'
 /** Name of the service that implements the S3 protocol. */
 export const FILES = 'files'
 
-/** Released versions of that service that accept only one secret per blueprint. */
+/** Released versions of the `files` service that accept only one secret per blueprint. */
 const SINGLE_SECRET_VERSIONS = /^0\.[1-3]\./
 
 export function s3KeyRoutes({ clientKeys, state }: Platform): Route[] {
   return [
     route(rotateS3Key, async ({ params }) => {
       const { current, next } = state.records.services.get(FILES)?.record ?? {}
-      const old = [current, next].find((it) => SINGLE_SECRET_VERSIONS.test(it?.version ?? ''))
-      if (old === undefined) return fromPlatform(await clientKeys.rotate(FILES, params.name))
+      const outdated = [current, next].find((release) =>
+        SINGLE_SECRET_VERSIONS.test(release?.version ?? ''),
+      )
+      if (outdated === undefined) return fromPlatform(await clientKeys.rotate(FILES, params.name))
       const detail =
-        `${FILES} ${old.version} is too old for key rotation. ` +
+        `${FILES} ${outdated.version} is too old for key rotation. ` +
         'That version would reject the old key immediately, before clients can switch to the new key.'
       return err(conflict('policy', detail, `Upgrade it first: aether infra upgrade ${FILES}`))
     }),

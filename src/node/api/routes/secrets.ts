@@ -13,8 +13,9 @@ export function secretRoutes({ secrets }: Platform): Route[] {
     route(listSecrets, () => ok({ secrets: secrets.list() })),
 
     route(setSecret, async ({ params, exchange }) => {
-      const value = await readBytes(exchange, SECRET_BYTES_MAX)
-      return value.ok ? fromPlatform(await secrets.set(params.name, value.value)) : value
+      const body = await readBytes(exchange, SECRET_BYTES_MAX)
+      if (!body.ok) return body
+      return fromPlatform(await secrets.set(params.name, body.value))
     }),
 
     route(deleteSecret, async ({ params }) => fromPlatform(await secrets.remove(params.name))),

@@ -32,7 +32,7 @@ export type SelfRouteParts = {
 export function selfRoutes({ platform, sliceMetrics, routeMetrics }: SelfRouteParts): Route[] {
   return [
     route(getSelf, ({ params, principal }) => {
-      const instance = instanceAt(platform, params.port, principal)
+      const instance = findCallingInstance(platform, params.port, principal)
       if (instance === undefined) return UNKNOWN_PORT
       const { id, blueprint, slice: name, build } = instance
       const { records } = platform.state
@@ -43,7 +43,7 @@ export function selfRoutes({ platform, sliceMetrics, routeMetrics }: SelfRoutePa
     }),
 
     route(putMetrics, async ({ params, principal, exchange }) => {
-      const instance = instanceAt(platform, params.port, principal)
+      const instance = findCallingInstance(platform, params.port, principal)
       if (instance === undefined) return UNKNOWN_PORT
       const metrics = await readReport(exchange, putMetrics, ReportedMetrics)
       if (!metrics.ok) return metrics
@@ -52,7 +52,7 @@ export function selfRoutes({ platform, sliceMetrics, routeMetrics }: SelfRoutePa
     }),
 
     route(putRoutes, async ({ params, principal, exchange }) => {
-      const instance = instanceAt(platform, params.port, principal)
+      const instance = findCallingInstance(platform, params.port, principal)
       if (instance === undefined) return UNKNOWN_PORT
       const { blueprint, slice, build } = instance
       if (principal.instanceOf !== blueprint) return NO_BLUEPRINT
@@ -65,7 +65,7 @@ export function selfRoutes({ platform, sliceMetrics, routeMetrics }: SelfRoutePa
     }),
 
     route(putTraffic, async ({ params, principal, exchange }) => {
-      const instance = instanceAt(platform, params.port, principal)
+      const instance = findCallingInstance(platform, params.port, principal)
       if (instance === undefined) return UNKNOWN_PORT
       const isService = principal.instanceOf === serviceOwner(instance.slice)
       const isRouter = platform.feed.descriptorOf(instance.slice)?.subscribe.includes('routes')
@@ -81,7 +81,7 @@ export function selfRoutes({ platform, sliceMetrics, routeMetrics }: SelfRoutePa
   ]
 }
 
-function instanceAt(
+function findCallingInstance(
   platform: Platform,
   port: string,
   { instanceOf = '' }: Principal,

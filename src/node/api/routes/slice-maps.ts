@@ -26,14 +26,15 @@ export function sliceMapRoutes(maps: SliceMaps, newRequestId: () => RequestId): 
       ...(limit !== undefined && { limit: Math.max(1, Number(limit) || 1) }),
     })
     if (!page.ok) return unavailable(page.error)
-    const keyOf = (sortKey: string) => JSON.stringify(sortKey.slice(map.length + 1))
+    const mapPrefix = `${map}/`
+    const keyJson = (sortKey: string) => JSON.stringify(sortKey.slice(mapPrefix.length))
     const { entries, next } = page.value
     // Build the response by concatenation, since the stored values are already JSON.
     const texts = entries.map(
       ({ sortKey, value, version }) =>
-        `{"key":${keyOf(sortKey)},"version":"${formatVersion(version)}","value":${Buffer.from(value)}}`,
+        `{"key":${keyJson(sortKey)},"version":"${formatVersion(version)}","value":${Buffer.from(value)}}`,
     )
-    const nextField = next === undefined ? '' : `,"next":${keyOf(next)}`
+    const nextField = next === undefined ? '' : `,"next":${keyJson(next)}`
     sendJsonText(exchange.response, 200, `{"entries":[${texts.join()}]${nextField}}`)
     return undefined
   })

@@ -42,7 +42,9 @@ export function valueRoutes<Path extends string, Key, V>(
     const body = await readBytes(exchange, store.valueBytesMax, tooLarge)
     if (!body.ok) return body.error
     const { value } = body
-    return store.refusalOf?.(value) ?? (await write(exchange, store, { key, value, newRequestId }))
+    const refusal = store.refusalOf?.(value)
+    if (refusal !== undefined) return refusal
+    return await write(exchange, store, { key, value, newRequestId })
   })
   const remove = withKey((exchange, key) => write(exchange, store, { key, newRequestId }))
   return [

@@ -27,14 +27,14 @@ export function verifyRoutes(verifier: Verifier): Route[] {
 
 function describeUnreadable({ blobs, holders, records, isComplete }: Unreadable) {
   const files = new Set<string>()
-  const unnamed = new Set(blobs)
+  const blobsWithoutFile = new Set(blobs)
   for (const holder of holders) {
     // Skip keys that are not file records: the body of a small file may contain a blob's digest.
     if (holder.sortKey.includes(':')) continue
     files.add(recordName(holder))
-    unnamed.delete(holder.blob)
+    blobsWithoutFile.delete(holder.blob)
   }
-  const others = new Set([...unnamed].map((digest) => `blob ${digest}`))
+  const others = new Set([...blobsWithoutFile].map((digest) => `blob ${digest}`))
   for (const key of records) {
     const names = fileOfRecord(key) === undefined ? others : files
     names.add(recordName(key))

@@ -18,6 +18,8 @@ export const NO_PROVIDER = conflict(
 
 const SEE_TOKENS = 'See your tokens: aether token list --personal'
 
+const HOUR_MS = 3_600_000
+
 export function accountRefusal(refusal: AccountRefusal): ApiRefusal {
   const { kind } = refusal
   switch (refusal.kind) {
@@ -83,9 +85,9 @@ export function accountRefusal(refusal: AccountRefusal): ApiRefusal {
     case 'too-many':
       return conflict(kind, `You have reached the limit of ${OWN_TOKENS_MAX} tokens.`, SEE_TOKENS)
     case 'too-long': {
-      const hours = Math.floor(refusal.lifetimeMsMax / 3_600_000)
-      const longest = hours < 48 ? `${hours}h` : `${Math.floor(hours / 24)}d`
-      return badRequest(`The maximum lifetime of a personal token is ${longest}.`)
+      const hours = Math.floor(refusal.lifetimeMsMax / HOUR_MS)
+      const lifetimeText = hours < 48 ? `${hours}h` : `${Math.floor(hours / 24)}d`
+      return badRequest(`The maximum lifetime of a personal token is ${lifetimeText}.`)
     }
     case 'unknown-token':
       return { problem: { ...notFound('You have no such token.').problem, kind, next: SEE_TOKENS } }

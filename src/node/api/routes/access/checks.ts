@@ -93,7 +93,10 @@ export function openAccessWarning({ anonymous }: AccessControl): string | undefi
   )
 }
 
-/** Converts warnings by kind to a response's fields: one text for people, and its parts. */
+/**
+ * Converts warnings by kind to the response fields `warning`, which joins their texts for display,
+ * and `warningParts`, which lists them by kind.
+ */
 export function joinWarnings(byKind: Readonly<Record<string, string | undefined>>): JoinedWarnings {
   const warningParts = Object.entries(byKind).flatMap(([kind, text]) =>
     text === undefined ? [] : { kind, text },
@@ -101,6 +104,10 @@ export function joinWarnings(byKind: Readonly<Record<string, string | undefined>
   if (warningParts.length === 0) return {}
   const warning = warningParts
     .map(({ text }) => text)
-    .reduce((text, next) => `${text}${text.endsWith('?') ? '' : '.'} Also, ${next}`)
+    .reduce((joined, next) => `${endSentence(joined)} Also, ${next}`)
   return { warning, warningParts }
+}
+
+function endSentence(text: string): string {
+  return text.endsWith('?') ? text : `${text}.`
 }

@@ -43,7 +43,7 @@ export function grantRoutes(parts: AccessRouteParts): Route[] {
     }),
 
     route(addGrant, async ({ body, audit }) => {
-      const grant = normalGrant(body)
+      const grant = normalizeGrant(body)
       const feature = isForArtifact(grant) ? 'artifact-grants' : 'access'
       const refusal = (await checkGrant(parts, grant)) ?? (await requireUpgrade(access, feature))
       if (refusal !== undefined) return err(refusal)
@@ -53,9 +53,8 @@ export function grantRoutes(parts: AccessRouteParts): Route[] {
       if (!subjectAccess.ok) return subjectAccess
       const added = await access.grants.add(grant)
       if (!added.ok) {
-        return err(
-          added.error.kind === 'too-many' ? TOO_MANY : clusterFailure(added.error, SEE_GRANTS),
-        )
+        if (added.error.kind === 'too-many') return err(TOO_MANY)
+        return err(clusterFailure(added.error, SEE_GRANTS))
       }
       if (added.value) await audit(describeGrant(grant))
       const notInEffect = whyNotInEffect(parts, grant)
@@ -69,7 +68,7 @@ export function grantRoutes(parts: AccessRouteParts): Route[] {
     }),
 
     route(removeGrant, async ({ query, audit }) => {
-      const grant = normalGrant(query)
+      const grant = normalizeGrant(query)
       const removed = await access.grants.remove(grant)
       if (!removed.ok) return err(clusterFailure(removed.error, SEE_GRANTS))
       if (!removed.value) {
@@ -83,18 +82,18 @@ export function grantRoutes(parts: AccessRouteParts): Route[] {
     route(requireTokens, async ({ body: { isRequired } }) => {
       const refusal = await requireUpgrade(access, 'required-tokens')
       if (refusal !== undefined) return err(refusal)
-      const set = await access.tokenRequirement.set(isRequired)
-      return set.ok
-        ? ok({ anonymous: access.anonymous })
-        : err(clusterFailure(set.error, 'Try again.'))
+      const written = await access.tokenRequirement.set(isRequired)
+      if (!written.ok) return err(clusterFailure(written.error, 'Try again.'))
+      return ok({ anonymous: access.anonymous })
     }),
 
     route(checkAccess, async ({ query }) => {
-      const { subject, action, repository, groupId } = normalGrant(query)
+      const { subject, action, repository, groupId } = normalizeGrant(query)
       const current = await access.grants.list()
       if (!current.ok) return err(clusterFailure(current.error, 'Try again.'))
       const subjectAccess = await permissionsOfSubject(parts, subject)
       if (!subjectAccess.ok) return subjectAccess
+      // Without a repository, there is a single decision that covers all repositories.
       const members =
         repository === undefined ? ok([undefined]) : await membersOf(parts, repository)
       if (!members.ok) return members
@@ -131,7 +130,7 @@ function describeGrant(grant: Grant): string {
   return `to ${grant.subject} to ${describePermission(grant)}`
 }
 
-function normalGrant(grant: Grant): Grant {
+function normalizeGrant(grant: Grant): Grant {
   const { kind, name } = splitSubject(grant.subject)
   return kind === 'user' ? { ...grant, subject: `user:${normalUserName(name)}` } : grant
 }

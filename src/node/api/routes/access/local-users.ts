@@ -84,12 +84,12 @@ async function requireFreeName(
   { users, grants }: AccessControl,
   name: string,
 ): Promise<ApiRefusal | undefined> {
-  const [user, granted] = await Promise.all([users.get(userIdOf(name)), grants.list()])
+  const [user, allGrants] = await Promise.all([users.get(userIdOf(name)), grants.list()])
   if (!user.ok) return clusterFailure(user.error, 'Try again.')
   if (user.value !== undefined) return accountRefusal(nameTakenRefusal(user.value))
-  if (!granted.ok) return clusterFailure(granted.error, 'Try again.')
+  if (!allGrants.ok) return clusterFailure(allGrants.error, 'Try again.')
   const subject = `user:${name}`
-  if (!granted.value.some((grant) => grant.subject === subject)) return undefined
+  if (!allGrants.value.some((grant) => grant.subject === subject)) return undefined
   return conflict(
     'name-has-grants',
     `Grants for ${subject} already exist. ` +
@@ -106,14 +106,15 @@ async function ungrantedGroupsWarning(
   { grants }: AccessControl,
   groups: readonly string[],
 ): Promise<string | undefined> {
-  const granted = await grants.list()
-  if (!granted.ok) return undefined
-  const known = new Set(
-    granted.value.flatMap(({ subject }) => /^group:(.*)/.exec(subject)?.[1] ?? []),
+  const allGrants = await grants.list()
+  if (!allGrants.ok) return undefined
+  const groupsWithGrants = new Set(
+    allGrants.value.flatMap(({ subject }) => /^group:(.*)/.exec(subject)?.[1] ?? []),
   )
-  const [first, ...others] = groups.filter((group) => !known.has(group))
+  const ungranted = groups.filter((group) => !groupsWithGrants.has(group))
+  const [first] = ungranted
   if (first === undefined) return undefined
   const remedy = `: aether grant ${shellWord(`group:${first}`)} read`
-  const names = [first, ...others].join(', ')
-  return `no permissions are granted to ${names} yet${suggestNear(first, [...known]) || remedy}`
+  const hint = suggestNear(first, [...groupsWithGrants]) || remedy
+  return `no permissions are granted to ${ungranted.join(', ')} yet${hint}`
 }

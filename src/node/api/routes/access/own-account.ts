@@ -22,12 +22,12 @@ export function ownAccountRoutes(parts: AccessRouteParts): Route[] {
   return [
     route(whoAmI, ({ principal, exchange }) => {
       const { name, permissions: all = [], login, releases } = principal
-      const shown = all.map(({ action, repository, groupId }) => ({
+      const summaries = all.map(({ action, repository, groupId }) => ({
         action,
         repository,
         groupId,
       }))
-      const [permissions, artifactPermissions] = splitByArtifact(shown)
+      const [permissions, artifactPermissions] = splitByArtifact(summaries)
       return ok({
         name,
         permissions,
@@ -45,14 +45,14 @@ export function ownAccountRoutes(parts: AccessRouteParts): Route[] {
       ])
       if (!user.ok) return err(clusterFailure(user.error, 'Try again.'))
       const lastUses = times.ok ? times.value : undefined
-      const tokens = (user.value?.tokens ?? []).map((it) => showToken(it, lastUses))
-      return ok({ tokens, isLocalUser: user.value?.local && true })
+      const tokens = (user.value?.tokens ?? []).map((token) => showToken(token, lastUses))
+      return ok({ tokens, isLocalUser: user.value?.local ? true : undefined })
     }),
 
     route(createOwnToken, async ({ principal, body, audit }) => {
       const { login } = principal
       if (login === undefined) return err(NO_PROVIDER)
-      const refusal = body.role === 'release' ? NOT_PERSONAL : checkRole(body)
+      const refusal = body.role === 'release' ? RELEASE_ROLE_DENIED : checkRole(body)
       if (refusal !== undefined) return err(refusal)
       const created = await accounts.createToken(login.user, body)
       if (!created.ok) return err(accountRefusal(created.error))
@@ -86,9 +86,10 @@ async function noAccessWarning(
     )
   }
   const groupId = groupIds.find((each) => !maySomewhere(owner, 'read', { groupId: each }))
-  return (
-    groupId && `you cannot read anything in ${groupId}, so a token restricted to it has no access`
-  )
+  if (groupId === undefined) return undefined
+  return `you cannot read anything in ${groupId}, so a token restricted to it has no access`
 }
 
-const NOT_PERSONAL = badRequest('Only an administrator can create tokens with the release role.')
+const RELEASE_ROLE_DENIED = badRequest(
+  'Only an administrator can create tokens with the release role.',
+)

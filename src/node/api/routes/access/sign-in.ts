@@ -11,7 +11,7 @@ import {
 import { err, ok, type Result } from '../../../../base/result.ts'
 import type { Exchange } from '../../../../slice/index.ts'
 import type { AccessControl } from '../../../access/access-control.ts'
-import type { AccountRefusal, Accounts } from '../../../access/users/accounts.ts'
+import type { AccountRefusal } from '../../../access/users/accounts.ts'
 import { type ClientAddress, clientAddressOf } from '../../../access/users/client-address.ts'
 import { normalUserName } from '../../../access/users/identity-provider.ts'
 import type { ApiRefusal } from '../../api-refusal.ts'
@@ -29,7 +29,9 @@ export function signInRoutes(access: AccessControl): Route[] {
     ),
 
     route(signInWithPassword, ({ body: { username, password }, ...request }) =>
-      signIn(access, request, (it, address) => it.signInWithPassword(username, password, address)),
+      signIn(access, request, (address) =>
+        accounts.signInWithPassword(username, password, address),
+      ),
     ),
 
     route(setPassword, ({ body: { username, code, password }, ...request }) =>
@@ -52,7 +54,7 @@ export function signInRoutes(access: AccessControl): Route[] {
     ),
 
     route(finishSignIn, ({ body, ...request }) =>
-      signIn(access, request, (it, address) => it.signInWithCode(body, address)),
+      signIn(access, request, (address) => accounts.signInWithCode(body, address)),
     ),
 
     route(signOut, async ({ body: { token }, audit }) => {
@@ -68,15 +70,12 @@ export function signInRoutes(access: AccessControl): Route[] {
 async function signIn(
   access: AccessControl,
   { exchange, audit }: Pick<ApiRequest, 'exchange' | 'audit'>,
-  attempt: (
-    accounts: Accounts,
-    address: ClientAddress,
-  ) => Promise<Result<SignedIn, AccountRefusal>>,
+  attempt: (address: ClientAddress) => Promise<Result<SignedIn, AccountRefusal>>,
 ): Promise<Result<SignedIn, ApiRefusal>> {
   const address = clientAddressOf(exchange.request)
   const upgradeRefusal = await requireUpgrade(access)
   if (upgradeRefusal !== undefined) return err(upgradeRefusal)
-  const signedIn = await attempt(access.accounts, address)
+  const signedIn = await attempt(address)
   if (!signedIn.ok) return err(accountRefusal(signedIn.error))
   const { user, name, groups } = signedIn.value
   await audit(`personal token ${name} (groups: ${groups.join(', ')})`, { by: `user:${user}` })
@@ -92,7 +91,7 @@ function forwardCallback(exchange: Exchange, state: string): undefined {
   const { request, response } = exchange
   const query = queryOf(exchange).toString()
   const target = redirectTargetOf(state, query)
-  const text = target === undefined ? `${COPY_THIS}\n\n${query}\n` : ''
+  const text = target === undefined ? `${PASTE_INSTRUCTIONS}\n\n${query}\n` : ''
   response.writeHead(target === undefined ? 200 : 303, {
     ...(target !== undefined && { Location: target }),
     'Content-Type': 'text/plain; charset=utf-8',
@@ -105,12 +104,13 @@ function forwardCallback(exchange: Exchange, state: string): undefined {
   return undefined
 }
 
+/** Returns the redirect URL. `state` starts with `console.`, or with the port of `aether login`. */
 function redirectTargetOf(state: string, query: string): string | undefined {
   if (state.startsWith('console.')) return `../../../console/sign-in#${query}`
   const [, port] = /^([1-9]\d{0,4})\./.exec(state) ?? []
   return port === undefined ? undefined : `http://127.0.0.1:${port}/?${query}`
 }
 
-const COPY_THIS =
+const PASTE_INSTRUCTIONS =
   'Paste this line into the "aether login" command that you started yourself.\nDo not share ' +
   'it: anyone who has it can sign in as you.'

@@ -50,20 +50,20 @@ export async function permissionsOfSubject(
       return ok({ permissions: policy.ofRole(subject, rule), warning: trustRuleWarning(rule) })
     }
     case 'user':
-      return permissionsOfUser(access, name)
+      return lookUpUserPermissions(access, name)
     case 'group':
       return ok({
         permissions: policy.ofMembers([subject]),
         warning: await noMatchWarning(access, subject),
       })
     case 'blueprint': {
-      const known = [...platform.state.records.blueprints.keys()]
-      const missing = `there is no blueprint ${name} yet${suggestNear(name, known)}`
-      const warning = known.includes(name) ? undefined : missing
-      return ok({ permissions: policy.ofBlueprint(name), note: WHILE_REQUIRED, warning })
+      const blueprints = [...platform.state.records.blueprints.keys()]
+      const missing = `there is no blueprint ${name} yet${suggestNear(name, blueprints)}`
+      const warning = blueprints.includes(name) ? undefined : missing
+      return ok({ permissions: policy.ofBlueprint(name), note: BLUEPRINT_GRANTS_NOTE, warning })
     }
     case 'anonymous': {
-      const note = access.anonymous === 'all' ? ONLY_ON_LOOPBACK : undefined
+      const note = access.anonymous === 'all' ? LOOPBACK_NOTE : undefined
       return ok({ permissions: policy.ofAnonymous(access.anonymous), note })
     }
     default:
@@ -71,13 +71,13 @@ export async function permissionsOfSubject(
   }
 }
 
-const WHILE_REQUIRED =
+const BLUEPRINT_GRANTS_NOTE =
   "A blueprint's grants apply only while the repository service is listed in the blueprint's `requires` setting."
-const ONLY_ON_LOOPBACK =
+const LOOPBACK_NOTE =
   'If a reverse proxy adds no forwarding headers, Aether treats its requests as local (loopback) requests. ' +
   'To require tokens: aether access require-tokens'
 
-async function permissionsOfUser(access: AccessControl, name: string): PermissionsResult {
+async function lookUpUserPermissions(access: AccessControl, name: string): PermissionsResult {
   const { accounts, users, policy } = access
   const user = await users.get(userIdOf(name))
   if (!user.ok) return err(clusterFailure(user.error, 'Try again.'))
@@ -106,25 +106,25 @@ async function noMatchWarning(
   if (!accounts.hasSignIn) return `${subject} matches nobody: ${NO_USERS}`
   const listed = await users.list()
   if (!listed.ok) return `cannot check right now whether ${subject} matches any user`
-  const known = new Set(
+  const subjects = new Set(
     listed.value.flatMap(({ name, groups }) => [
       `user:${name}`,
-      ...groups.map((it) => `group:${it}`),
+      ...groups.map((group) => `group:${group}`),
     ]),
   )
-  if (known.has(subject)) return undefined
-  const near = suggestNear(subject, [...known], (each) => splitSubject(each).name)
+  if (subjects.has(subject)) return undefined
+  const suggestion = suggestNear(subject, [...subjects], (each) => splitSubject(each).name)
   const scope = accounts.method === 'none' ? 'among the local users' : 'who has signed in so far'
-  return `${subject} matches nobody ${scope}${near}`
+  return `${subject} matches nobody ${scope}${suggestion}`
 }
 
 function unknownSubject(
-  what: string,
+  noun: string,
   name: string,
-  known: readonly { name: string }[],
+  existing: readonly { name: string }[],
 ): ApiRefusal {
-  const names = known.map((each) => each.name)
-  const near = suggestNear(name, names)
-  const hint = near === '' ? `; available: ${names.join(', ') || 'none'}.` : near
-  return notFound(`There is no ${what} '${name}'${hint}`)
+  const names = existing.map((each) => each.name)
+  const suggestion = suggestNear(name, names)
+  const hint = suggestion === '' ? `; available: ${names.join(', ') || 'none'}.` : suggestion
+  return notFound(`There is no ${noun} '${name}'${hint}`)
 }

@@ -18,7 +18,8 @@ export async function unmatchedTargetWarning(
   if (target === undefined) return undefined
   const [groupId = '', artifactId] = target.split(':')
   const names = [...groupId.split('.'), ...(artifactId === undefined ? [] : [artifactId])]
-  const unmatched = `${target} does not match any stored artifacts${repository ? ` in ${repository}` : ''} yet`
+  const scope = repository ? ` in ${repository}` : ''
+  const unmatched = `${target} does not match any stored artifacts${scope} yet`
   for (const [depth, name] of names.entries()) {
     const path = names.slice(0, depth).join('/')
     const page = await readMethod(service, browse, { path, repository, limit: ENTRIES_MAX })
@@ -26,12 +27,13 @@ export async function unmatchedTargetWarning(
     const entries = page.entries.filter(({ kind }) => kind === 'directory' || kind === 'artifact')
     const found = entries.find((entry) => entry.name === name)
     if (found === undefined) {
-      const near = nearest(
+      const nearestName = nearest(
         name,
         entries.map((entry) => entry.name),
       )
-      if (near === undefined) return unmatched
-      return `${unmatched}; did you mean ${targetOf(names.with(depth, near), artifactId)}?`
+      if (nearestName === undefined) return unmatched
+      const corrected = formatTarget(names.with(depth, nearestName), artifactId)
+      return `${unmatched}; did you mean ${corrected}?`
     }
     const isLast = depth === names.length - 1
     if (isLast && artifactId === undefined && found.kind === 'artifact') {
@@ -41,7 +43,8 @@ export async function unmatchedTargetWarning(
   return undefined
 }
 
-function targetOf(names: readonly string[], artifactId: string | undefined): string {
+/** Joins path segments into a groupId, or into `groupId:artifactId` if there is an artifactId. */
+function formatTarget(names: readonly string[], artifactId: string | undefined): string {
   if (artifactId === undefined) return names.join('.')
   return `${names.slice(0, -1).join('.')}:${names.at(-1)}`
 }

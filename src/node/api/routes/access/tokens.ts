@@ -12,7 +12,7 @@ import type { Principal } from '../../../../slice/index.ts'
 import type { Unconfirmed } from '../../../access/control-table.ts'
 import { hashPassword } from '../../../access/password-hash.ts'
 import { isRestricted, showToken } from '../../../access/token.ts'
-import type { NameTaken } from '../../../access/token-store.ts'
+import type { LastAdministrator, NameTaken, UnknownToken } from '../../../access/token-store.ts'
 import { type ApiRefusal, clusterFailure, conflict, notFound } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
 import { type AccessRouteParts, checkRepositories, checkRole, requireUpgrade } from './checks.ts'
@@ -44,11 +44,9 @@ export function tokenRoutes(parts: AccessRouteParts): Route[] {
         (isRestricted(token) ? await requireUpgrade(access) : undefined)
       if (refusal !== undefined) return err(refusal)
       const created = await tokens.create(withCreator(token, principal))
-      if (created.ok) {
-        await audit(`token ${name} (${describeRole(token)})`)
-        return created
-      }
-      return err(creationRefusal(name, created.error))
+      if (!created.ok) return err(creationRefusal(name, created.error))
+      await audit(`token ${name} (${describeRole(token)})`)
+      return created
     }),
 
     route(keepPassword, async ({ body: { lifetimeMs, password, ...fields }, principal, audit }) => {
@@ -59,16 +57,11 @@ export function tokenRoutes(parts: AccessRouteParts): Route[] {
         (await checkRepositories(parts, token.repositories)) ??
         (await requireUpgrade(access, 'kept-passwords'))
       if (refusal !== undefined) return err(refusal)
-      const other = tokens.all.find((each) => each.userName === userName)?.name
-      if (other !== undefined) {
-        const detail = `The password of ${userName} is already imported as the token '${other}'.`
-        return err(
-          conflict(
-            'name-taken',
-            detail,
-            `Revoke it first: aether token revoke ${shellWord(other)}`,
-          ),
-        )
+      const existingName = tokens.all.find((each) => each.userName === userName)?.name
+      if (existingName !== undefined) {
+        const detail = `The password of ${userName} is already imported as the token '${existingName}'.`
+        const next = `Revoke it first: aether token revoke ${shellWord(existingName)}`
+        return err(conflict('name-taken', detail, next))
       }
       const created = await tokens.create(
         withCreator(token, principal),
@@ -76,33 +69,36 @@ export function tokenRoutes(parts: AccessRouteParts): Route[] {
       )
       if (!created.ok) return err(creationRefusal(name, created.error))
       await audit(`token ${name} (${describeRole(token)}, the password of ${userName})`)
-      const { token: _text, ...shown } = created.value
-      return ok(shown)
+      const { token: _text, ...withoutText } = created.value
+      return ok(withoutText)
     }),
 
     route(revokeToken, async ({ params: { name }, audit }) => {
       const revoked = await tokens.revoke(name)
-      if (revoked.ok) {
-        lastUse.forget(revoked.value.sha256)
-        await audit(`token ${name}`)
-        const removed = await grants.removeAllOf(`token:${name}`)
-        return removed.ok
-          ? ok(showToken(revoked.value))
-          : err(clusterFailure(removed.error, SEE_GRANTS))
-      }
-      const { error } = revoked
-      if (error.kind === 'unknown-token') {
-        const { problem } = notFound(
-          `There is no such token; existing tokens: ${error.names.join(', ')}.`,
-        )
-        return err({ problem: { ...problem, kind: error.kind } })
-      }
-      if (error.kind !== 'last-administrator') return err(clusterFailure(error, SEE_TOKENS))
-      const detail = `'${name}' is the only administrator token that never expires: ${LOCKED_OUT}`
-      const next = 'Create another token first: aether token create <name> --role admin'
-      return err(conflict(error.kind, detail, next))
+      if (!revoked.ok) return err(revocationRefusal(name, revoked.error))
+      lastUse.forget(revoked.value.sha256)
+      await audit(`token ${name}`)
+      const removed = await grants.removeAllOf(`token:${name}`)
+      if (!removed.ok) return err(clusterFailure(removed.error, SEE_GRANTS))
+      return ok(showToken(revoked.value))
     }),
   ]
+}
+
+function revocationRefusal(
+  name: string,
+  error: UnknownToken | LastAdministrator | Unconfirmed,
+): ApiRefusal {
+  if (error.kind === 'unknown-token') {
+    const { problem } = notFound(
+      `There is no such token; existing tokens: ${error.names.join(', ')}.`,
+    )
+    return { problem: { ...problem, kind: error.kind } }
+  }
+  if (error.kind !== 'last-administrator') return clusterFailure(error, SEE_TOKENS)
+  const detail = `'${name}' is the only administrator token that never expires: ${LOCKED_OUT}`
+  const next = 'Create another token first: aether token create <name> --role admin'
+  return conflict(error.kind, detail, next)
 }
 
 function creationRefusal(name: string, error: NameTaken | Unconfirmed): ApiRefusal {

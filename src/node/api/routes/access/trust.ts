@@ -53,9 +53,8 @@ export function trustRoutes(parts: AccessRouteParts): Route[] {
     }),
 
     route(exchangeJobToken, async ({ exchange: { request }, principal, audit }) => {
-      const job = await access.jobTokens.verifyOidcToken(
-        tokenOf(request.headers.authorization ?? '') ?? '',
-      )
+      const oidcToken = tokenOf(request.headers.authorization ?? '') ?? ''
+      const job = await access.jobTokens.verifyOidcToken(oidcToken)
       if (!job.ok) return err({ problem: job.error })
       if (job.value === undefined) return err(NOT_AN_OIDC_TOKEN)
       const upgradeRefusal = await requireUpgrade(access, 'job-token-exchange')
@@ -68,7 +67,8 @@ export function trustRoutes(parts: AccessRouteParts): Route[] {
 
     route(removeTrustRule, async ({ params: { name } }) => {
       const grantsRemoved = await access.grants.removeAllOf(`trust:${name}`)
-      const removed = grantsRemoved.ok ? await access.trust.remove(name) : grantsRemoved
+      if (!grantsRemoved.ok) return err(clusterFailure(grantsRemoved.error, SEE_RULES))
+      const removed = await access.trust.remove(name)
       if (!removed.ok) return err(clusterFailure(removed.error, SEE_RULES))
       if (removed.value !== undefined) return ok(removed.value)
       return err({ problem: { ...notFound('There is no such rule.').problem, next: SEE_RULES } })

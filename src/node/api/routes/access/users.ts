@@ -26,8 +26,8 @@ export function userRoutes(access: AccessControl): Route[] {
       const [listed, times] = await Promise.all([users.list(), lastUse.all()])
       if (!listed.ok) return err(clusterFailure(listed.error, 'Try again.'))
       const lastUses = times.ok ? times.value : undefined
-      const shown = listed.value.map((user) => describeUser(access, user, lastUses))
-      return ok({ users: shown, warning: accounts.warning })
+      const described = listed.value.map((user) => describeUser(access, user, lastUses))
+      return ok({ users: described, warning: accounts.warning })
     }),
 
     route(removeUser, async ({ params }) => {
@@ -36,12 +36,10 @@ export function userRoutes(access: AccessControl): Route[] {
       const { name } = user.value
       // Remove the grants first, so that a new user with this name cannot inherit them.
       const grantsRemoved = await grants.removeAllOf(`user:${name}`)
-      const changed = grantsRemoved.ok
-        ? await users.change<never>(name, () => ok(undefined))
-        : grantsRemoved
-      return changed.ok
-        ? ok(describeUser(access, user.value))
-        : err(clusterFailure(changed.error, SEE_USERS))
+      if (!grantsRemoved.ok) return err(clusterFailure(grantsRemoved.error, SEE_USERS))
+      const removed = await users.change<never>(name, () => ok(undefined))
+      if (!removed.ok) return err(clusterFailure(removed.error, SEE_USERS))
+      return ok(describeUser(access, user.value))
     }),
 
     route(disableUser, ({ params: { name }, principal }) => {
@@ -99,7 +97,8 @@ async function findUser(
   const name = normalUserName(rawName)
   const user = await users.get(userIdOf(name))
   if (!user.ok) return err(clusterFailure(user.error, SEE_USERS))
-  return user.value === undefined ? err(await unknownUser(users, name)) : ok(user.value)
+  if (user.value === undefined) return err(await unknownUser(users, name))
+  return ok(user.value)
 }
 
 async function updateUser(
@@ -113,12 +112,14 @@ async function updateUser(
   const changed = await access.users.change<never>(name, (user) => ok(user && update(user)))
   if (!changed.ok) return err(clusterFailure(changed.error, SEE_USERS))
   const { after } = changed.value
-  return after ? ok(describeUser(access, after)) : err(await unknownUser(access.users, name))
+  if (after === undefined) return err(await unknownUser(access.users, name))
+  return ok(describeUser(access, after))
 }
 
 export async function unknownUser(users: UserStore, name: string): Promise<ApiRefusal> {
   const listed = await users.list()
-  const near = suggestNear(name, listed.ok ? listed.value.map((user) => user.name) : [])
-  const { problem } = notFound(`There is no such user${near || '.'}`)
+  const names = listed.ok ? listed.value.map((user) => user.name) : []
+  const suggestion = suggestNear(name, names)
+  const { problem } = notFound(`There is no such user${suggestion || '.'}`)
   return { problem: { ...problem, next: SEE_USERS } }
 }
