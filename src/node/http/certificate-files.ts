@@ -162,9 +162,12 @@ async function listDirectory(
   return { files, folders }
 }
 
-/** Returns a version that changes with the file's content, even if its path is a symbolic link. */
-function fileVersion({ ino, size, mtimeMs }: Stats): string {
-  return [ino, size, mtimeMs].join()
+/**
+ * Returns a version that changes with the file's content, even if its path is a symbolic link. It
+ * also changes with the owner and permissions, so an unreadable file is loaded once it is fixed.
+ */
+function fileVersion({ ino, size, mtimeMs, ctimeMs }: Stats): string {
+  return [ino, size, mtimeMs, ctimeMs].join()
 }
 
 const CERTIFICATES = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g

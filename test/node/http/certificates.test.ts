@@ -1,6 +1,15 @@
-import { copyFileSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  copyFileSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, test } from 'vitest'
+import { pemFileAt } from '../../../src/node/http/certificate-files.ts'
 import { Certificates } from '../../../src/node/http/certificates.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 
@@ -100,4 +109,16 @@ test('says at the start what is wrong with a place', async () => {
   await expect(follow(directory)).rejects.toThrow(
     'its private key was not found in the certificate file or its directory',
   )
+})
+
+test('a file counts as changed when only its permissions are fixed', async () => {
+  const path = join(temporaryDirectory(), 'shop.key')
+  writeFileSync(path, text('shop-ec.key'), { mode: 0o000 })
+  const unreadable = await pemFileAt(path)
+  // Repeats the change, because file timestamps are coarse.
+  const versionAfterFix = async () => {
+    chmodSync(path, 0o600)
+    return (await pemFileAt(path)).version
+  }
+  await expect.poll(versionAfterFix).not.toBe(unreadable.version)
 })
