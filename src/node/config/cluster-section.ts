@@ -146,7 +146,8 @@ export function readClusterConfig(
   const problem = findPeerProblem({ id, join, autoJoin, needsEnrollment, peers })
   if (problem !== undefined) return err({ setting: 'peers', detail: problem })
   if (isWildcard(parseAddress(address)?.host ?? '')) {
-    const needs = needsEnrollment ? 'cluster.advertise needs' : `cluster.peers needs ${id} =`
+    const needs =
+      advertise === undefined ? `cluster.peers needs ${id} =` : 'cluster.advertise needs'
     const detail = `the other nodes cannot reach ${address}: ${needs} "host:port" with an address of this machine`
     return err({ detail })
   }

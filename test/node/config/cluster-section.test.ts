@@ -105,6 +105,7 @@ test.each([
   [[...FOUNDER, 'listen = "10.0.0.1"'], PEERS, 'cluster.listen: must be host:port'],
   [FOUNDER, '[cluster.peers]\nn1 = "10.0.0.1:0"', 'cluster.peers.n1: must be host:port'],
   [FOUNDER, '[cluster.peers]\nn1 = "0.0.0.0:8090"', 'cannot reach 0.0.0.0:8090'],
+  [[...FOUNDER, 'join = true', 'advertise = "0.0.0.0:8090"'], PEERS, 'cluster.advertise needs'],
   [FOUNDER, '[cluster.peers]\nn1 = "a:1"\nn2 = "a:1"', 'a duplicate address'],
   [FOUNDER, '[cluster.peers]\nn1 = "a:1"\nn_2 = "a:2"', 'cluster.peers.n_2: '],
   [
