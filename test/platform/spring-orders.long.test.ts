@@ -26,7 +26,7 @@ async function startDatabase(cwd) {
 
 test.skipIf(missingMaven() !== undefined && !isRequired)(
   'the order system migrates its database, and calls its inventory on an internal route',
-  { timeout: 900_000 },
+  { tags: ['ci'], timeout: 900_000 },
   async () => {
     const node = new TeamNode()
     await node.start()

@@ -1,3 +1,4 @@
+/** @module-tag ci */
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { compare, DIFFERENCES } from './differences.ts'
