@@ -209,7 +209,7 @@ function defineUser(program: Command, run: Run): void {
     .action(() => run(async (session) => (await users()).whoami(session)))
 }
 
-/** The first role is the default, because it has the fewest permissions. */
+/** The roles, in order of increasing permissions. The first role is the default. */
 const ROLES: readonly Role[] = ['read', 'deploy', 'release', 'admin']
 
 function withRole(command: Command): Command {

@@ -23,6 +23,7 @@ import { checkUsage, warn } from './role.ts'
 export type GrantFlags = {
   readonly group?: readonly string[]
   readonly artifact?: readonly string[]
+  /** The optional target argument of `aether access check`. */
   readonly what?: string | undefined
 }
 
@@ -33,7 +34,7 @@ export async function grant(
   flags: GrantFlags,
   session: Session,
 ): CommandOutcome {
-  const body = grantOf(who, action, flags, session)
+  const body = parseGrant(who, action, flags, session)
   if (!body.ok) return body
   const added = await callApi(session.server, addGrant, { body: body.value })
   if (!added.ok) return added
@@ -49,7 +50,7 @@ export async function revoke(
   flags: GrantFlags,
   session: Session,
 ): CommandOutcome {
-  const query = grantOf(who, action, flags, session)
+  const query = parseGrant(who, action, flags, session)
   if (!query.ok) return query
   const confirmed = await confirmAccessChange(
     { kind: 'revoke-grants', grants: [query.value] },
@@ -70,8 +71,9 @@ const ANONYMOUS_ACCESS = {
 
 /** Runs `aether access require-tokens`. */
 export async function setTokensRequired(isRequired: boolean, { server }: Session): CommandOutcome {
-  const set = await callApi(server, requireTokens, { body: { isRequired } })
-  return set.ok ? ok({ data: set.value, text: ANONYMOUS_ACCESS[set.value.anonymous] }) : set
+  const changed = await callApi(server, requireTokens, { body: { isRequired } })
+  if (!changed.ok) return changed
+  return ok({ data: changed.value, text: ANONYMOUS_ACCESS[changed.value.anonymous] })
 }
 
 export async function list(who: string | undefined, { server }: Session): CommandOutcome {
@@ -81,7 +83,9 @@ export async function list(who: string | undefined, { server }: Session): Comman
     who === undefined || subject.toLowerCase() === who.toLowerCase()
   const all = [...listed.value.grants, ...(listed.value.artifactGrants ?? [])]
   const grants = all.filter(isWanted)
-  const rows = grants.map((it) => [it.subject, it.action, it.repository ?? '*', it.groupId ?? '*'])
+  const rows = grants.map(({ subject, action, repository, groupId }) => {
+    return [subject, action, repository ?? '*', groupId ?? '*']
+  })
   const table = plainTable(['who', 'may', 'repository', 'group'], rows)
   const lines = [
     rows.length === 0 ? plain(noGrantsMessage(who, all)) : table,
@@ -118,7 +122,7 @@ export async function check(
   flags: GrantFlags,
   session: Session,
 ): CommandOutcome {
-  const requested = grantOf(who, action, flags, session)
+  const requested = parseGrant(who, action, flags, session)
   if (!requested.ok) return requested
   const query = await compatibleQuery(requested.value, session)
   const checked = await callApi(session.server, checkAccess, { query })
@@ -133,8 +137,12 @@ export async function check(
       : `yes: ${who} may ${what}, ${describeSource(by)}`
   })
   const isAllowed = decisions.some(({ by }) => by !== undefined)
-  const held = permissions.map((each) => `  ${describePermission(each)}, via ${each.source}`)
-  if (!isAllowed && held.length > 0) lines.push(`${who} may only:`, ...held)
+  if (!isAllowed && permissions.length > 0) {
+    lines.push(`${who} may only:`)
+    for (const permission of permissions) {
+      lines.push(`  ${describePermission(permission)}, via ${permission.source}`)
+    }
+  }
   if (note !== undefined) lines.push(note)
   const data = { isAllowed, ...checked.value }
   return ok({ data, text: lines.map(plain).join('\n'), exitCode: isAllowed ? 0 : 1 })
@@ -156,7 +164,7 @@ function describeSource(permission: ExplainedPermission): string {
   return `via ${permission.source} (${describePermission(permission)})`
 }
 
-function grantOf(
+function parseGrant(
   subject: string,
   action: string,
   { group = [], artifact = [], what }: GrantFlags,
@@ -172,7 +180,7 @@ function grantOf(
       badUsage(`a grant accepts only one ${flag}`, 'Create a separate grant for each value.'),
     )
   }
-  const { repository = session.repository, groupId = scope } = targetOf(what)
+  const { repository = session.repository, groupId = scope } = parseTarget(what)
   if (session.repository !== undefined && session.repository !== repository) {
     warnOfOption(
       session,
@@ -191,7 +199,7 @@ function grantOf(
  * Parses the target of a check. A single word is a repository, unless it contains a dot (groupId)
  * or a colon (coordinates).
  */
-function targetOf(what: string | undefined): Omit<Permission, 'action'> {
+function parseTarget(what: string | undefined): Omit<Permission, 'action'> {
   if (what === undefined) return {}
   const [first = '', ...rest] = what.split('/').filter(Boolean)
   const withoutVersion = (coordinates?: string) => coordinates?.split(':', 2).join(':')

@@ -26,7 +26,10 @@ export async function userAdd(
   flags: UserFlags,
   session: Session,
 ): CommandOutcome {
-  const body = checkUsage(addUser.body, { name: userNameOf(nameArgument), groups: groupsOf(flags) })
+  const body = checkUsage(addUser.body, {
+    name: userNameOf(nameArgument),
+    groups: parseGroups(flags),
+  })
   if (!body.ok) return body
   const added = await callApi(session.server, addUser, { body: body.value })
   if (!added.ok) return added
@@ -40,7 +43,7 @@ export async function userSet(
   session: Session,
 ): CommandOutcome {
   const name = userNameOf(nameArgument)
-  const groups = groupsOf(flags)
+  const groups = parseGroups(flags)
   const confirmed = await confirmAccessChange({ kind: 'set-groups', name, groups }, session)
   if (!confirmed.ok) return confirmed
   const request = { params: { name }, body: { groups } }
@@ -107,6 +110,6 @@ function showLink(summary: string, { code, ...invitation }: Invitation, session:
   return ok({ data: { ...invitation, link }, text: link })
 }
 
-function groupsOf({ memberOf = [] }: UserFlags): string[] {
+function parseGroups({ memberOf = [] }: UserFlags): string[] {
   return memberOf.flatMap(splitList).map((group) => group.replace(/^group:/, ''))
 }

@@ -17,12 +17,16 @@ export async function confirmAccessChange(
 ): Promise<Result<void, Failure>> {
   const { server, environment } = session
   const me = await callApi(server, whoAmI)
-  if (!me.ok) return me.error.kind === 'no-connection' ? me : ok(undefined)
+  if (!me.ok) {
+    if (me.error.kind === 'no-connection') return me
+    // The check is only advisory, so other errors do not block the change.
+    return ok(undefined)
+  }
   const warning = await lockoutWarning(change, me.value.name, () => readAccessLists(server))
   if (warning === undefined) return ok(undefined)
   warn(session, warning)
-  const isConfirmed =
-    environment.stdin.isTTY !== true || (await promptYesNo('Continue anyway?', environment))
+  if (environment.stdin.isTTY !== true) return ok(undefined)
+  const isConfirmed = await promptYesNo('Continue anyway?', environment)
   return isConfirmed ? ok(undefined) : err(refused('nothing was changed'))
 }
 

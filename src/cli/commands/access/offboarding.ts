@@ -12,7 +12,7 @@ export type OffboardingFlags = { readonly revokeTokens?: true }
 
 /** Lists the cluster tokens that a user created, and revokes them on request. */
 export async function offerToRevoke(user: User, flags: OffboardingFlags, session: Session) {
-  const { server, environment } = session
+  const { environment } = session
   const revokedTokens: string[] = []
   let exitCode = 0
   const warning = remainingTokensWarning(user)
@@ -23,10 +23,7 @@ export async function offerToRevoke(user: User, flags: OffboardingFlags, session
       environment.stderr.write(`  aether token revoke ${shellWord(name)}\n`)
       continue
     }
-    const confirmed = await confirmAccessChange({ kind: 'revoke-token', name }, session)
-    const revoked = confirmed.ok
-      ? await callApi(server, revokeToken, { params: { name } })
-      : confirmed
+    const revoked = await confirmAndRevoke(name, session)
     if (revoked.ok) {
       revokedTokens.push(name)
       environment.stderr.write(`Revoked the cluster token ${name}.\n`)
@@ -36,4 +33,10 @@ export async function offerToRevoke(user: User, flags: OffboardingFlags, session
     }
   }
   return { revokedTokens, exitCode }
+}
+
+async function confirmAndRevoke(name: string, session: Session) {
+  const confirmed = await confirmAccessChange({ kind: 'revoke-token', name }, session)
+  if (!confirmed.ok) return confirmed
+  return callApi(session.server, revokeToken, { params: { name } })
 }

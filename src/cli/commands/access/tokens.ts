@@ -49,15 +49,15 @@ export async function tokenCreate(
   if (flags.keepPassword !== undefined) return importPassword(name, lifetimeMs, flags, session)
   const body = checkUsage(TokenRequest, { name, ...scopedRoleOf(flags, session), lifetimeMs })
   if (!body.ok) return body
-  const isOwn = await isPersonal(flags, session)
-  const endpoint = isOwn ? createOwnToken : createToken
+  const isPersonal = await usesPersonalTokens(flags, session)
+  const endpoint = isPersonal ? createOwnToken : createToken
   const created = await callApi(session.server, endpoint, { body: body.value })
-  if (!created.ok) return err(withSignInAdvice(created.error, isOwn))
+  if (!created.ok) return isPersonal ? err(withSignInAdvice(created.error)) : created
   const { expiresMs, token, warning } = created.value
   warn(session, warning)
   const until = expiresMs === undefined ? '' : `, until ${showDay(expiresMs, '')}`
   const heading = `The token ${name} (${describeRole(body.value)}${until}), shown only once:`
-  const notes = isOwn
+  const notes = isPersonal
     ? []
     : [
         `${CLUSTER_TOKEN_NOTE} For a personal token, add --personal.`,
@@ -93,22 +93,22 @@ async function importPassword(
   const fields = { name, ...scopedRoleOf(flags, session), lifetimeMs, userName, password }
   const body = checkUsage(PasswordRequest, fields)
   if (!body.ok) return body
-  const kept = await callApi(session.server, keepPassword, { body: body.value })
-  if (!kept.ok) return kept
-  const until = showDay(kept.value.expiresMs, '')
+  const imported = await callApi(session.server, keepPassword, { body: body.value })
+  if (!imported.ok) return imported
+  const until = showDay(imported.value.expiresMs, '')
   const text = `${userName} can keep using this password until ${until}. The password appears in the token list as ${name} (${describeRole(body.value)}).`
-  return ok({ data: kept.value, text: plain(text) })
+  return ok({ data: imported.value, text: plain(text) })
 }
 
 /** Runs `aether token list`, which never shows token secrets. */
 export async function tokenList(flags: TokenFlags, session: Session): CommandOutcome {
-  if (flags.user !== undefined) return listTokensOf(userNameOf(flags.user), session)
-  const isOwn = await isPersonal(flags, session)
-  const listed = await callApi(session.server, isOwn ? listOwnTokens : listTokens)
-  if (!listed.ok) return err(withSignInAdvice(listed.error, isOwn))
+  if (flags.user !== undefined) return listUserTokens(userNameOf(flags.user), session)
+  const isPersonal = await usesPersonalTokens(flags, session)
+  const listed = await callApi(session.server, isPersonal ? listOwnTokens : listTokens)
+  if (!listed.ok) return isPersonal ? err(withSignInAdvice(listed.error)) : listed
   const { tokens } = listed.value
   const withCreator = (token: Token) => [...rowOf(token), token.createdBy ?? 'unknown']
-  const text = isOwn
+  const text = isPersonal
     ? plainTable(HEADINGS, tokens.map(rowOf))
     : plainTable([...HEADINGS, 'created by'], tokens.map(withCreator))
   return ok({ data: listed.value, text })
@@ -116,7 +116,7 @@ export async function tokenList(flags: TokenFlags, session: Session): CommandOut
 
 const HEADINGS = ['name', 'role', 'created', 'expires', 'last used']
 
-async function listTokensOf(user: string, { server }: Session): CommandOutcome {
+async function listUserTokens(user: string, { server }: Session): CommandOutcome {
   const listed = await callApi(server, listUsers)
   if (!listed.ok) return listed
   const tokens = listed.value.users.find(({ name }) => name === user.toLowerCase())?.tokens
@@ -143,9 +143,9 @@ async function sendRevocation(name: string, flags: TokenFlags, session: Session)
       params: { name: userNameOf(flags.user), token: name },
     })
   }
-  if (await isPersonal(flags, session)) {
+  if (await usesPersonalTokens(flags, session)) {
     const revoked = await callApi(server, revokeOwnToken, { params: { name } })
-    return revoked.ok ? revoked : err(withSignInAdvice(revoked.error, true))
+    return revoked.ok ? revoked : err(withSignInAdvice(revoked.error))
   }
   const confirmed = await confirmAccessChange({ kind: 'revoke-token', name }, session)
   return confirmed.ok ? callApi(server, revokeToken, { params: { name } }) : confirmed
@@ -155,16 +155,17 @@ async function sendRevocation(name: string, flags: TokenFlags, session: Session)
  * Reports whether the command applies to personal tokens. That is the default for signed-in users
  * who are not administrators.
  */
-async function isPersonal({ personal }: TokenFlags, { server }: Session): Promise<boolean> {
+async function usesPersonalTokens({ personal }: TokenFlags, { server }: Session): Promise<boolean> {
   if (personal === true) return true
   if (!isPersonalToken(server.headers['authorization'])) return false
   const me = await callApi(server, whoAmI)
   return me.ok && !me.value.permissions.some(({ action }) => action === 'administer')
 }
 
-function withSignInAdvice(failure: Failure, isOwn: boolean): Failure {
+/** Tells the user to sign in if a request for personal tokens was denied. */
+function withSignInAdvice(failure: Failure): Failure {
   const isDenied = failure.statusCode === 401 || failure.statusCode === 403
-  return isOwn && isDenied ? { ...failure, next: NEEDS_SIGN_IN } : failure
+  return isDenied ? { ...failure, next: NEEDS_SIGN_IN } : failure
 }
 
 const NEEDS_SIGN_IN = 'To manage personal tokens, run aether login and unset AETHER_TOKEN.'

@@ -23,16 +23,9 @@ export async function userList(session: Session): CommandOutcome {
   const listed = await callApi(session.server, listUsers)
   if (!listed.ok) return listed
   const { users, warning } = listed.value
-  const rows = users.map(({ name, isLocal, signedInMs, leftMs, tokens, groups }) => [
-    isLocal ? `${name} (local)` : name,
-    showDay(signedInMs || undefined, 'never'),
-    leftMs === undefined
-      ? String(tokens.length)
-      : `${tokens.length}, suspended ${showDay(leftMs, '')}`,
-    groups.join(', '),
-  ])
+  const rows = users.map(userRow)
   const table = plainTable(['user', 'signed in', 'tokens', 'groups'], rows)
-  const notes = users.flatMap(notesOn).map(plain)
+  const notes = users.flatMap(statusNotes).map(plain)
   warn(session, warning)
   const text = rows.length === 0 ? NO_USERS : [table, ...notes].join('\n')
   return ok({ data: listed.value, text })
@@ -40,7 +33,17 @@ export async function userList(session: Session): CommandOutcome {
 
 const NO_USERS = 'There are no users. To add a local user: aether user add <name>'
 
-function notesOn(user: User): string[] {
+function userRow({ name, isLocal, signedInMs, leftMs, tokens, groups }: User): string[] {
+  const suspension = leftMs === undefined ? '' : `, suspended ${showDay(leftMs, '')}`
+  return [
+    isLocal ? `${name} (local)` : name,
+    signedInMs === 0 ? 'never' : showDay(signedInMs, ''),
+    `${tokens.length}${suspension}`,
+    groups.join(', '),
+  ]
+}
+
+function statusNotes(user: User): string[] {
   const { name, suspendedBecause, warning, linkExpiresMs } = user
   if (user.disabledMs !== undefined) {
     return [`${name} is disabled. To enable the account: aether user enable ${shellWord(name)}`]

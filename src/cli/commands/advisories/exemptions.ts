@@ -41,7 +41,7 @@ export async function exempt(
   if (inUse === undefined && severity !== undefined) {
     return err(badUsage('--severity needs --in-use'))
   }
-  const used = inUse === undefined ? ok([]) : await versionsInUse(inUse, flags, session)
+  const used = inUse === undefined ? ok([]) : await fetchVersionsInUse(inUse, flags, session)
   if (!used.ok) return used
   const pending = [...new Set([...specified, ...used.value])]
   const exemptions: Exemption[] = []
@@ -62,7 +62,7 @@ export async function exempt(
   return ok({ data: { exemptions }, text: plain(describeExempted(exemptions)) })
 }
 
-async function versionsInUse(
+async function fetchVersionsInUse(
   repository: string,
   { severity = 'critical' }: ExemptFlags,
   session: Session,
@@ -82,7 +82,8 @@ async function versionsInUse(
   for (const { component } of malicious) {
     warn(session, `${component} is malicious, so it was not exempted`)
   }
-  return ok(versions.filter((it) => !malicious.includes(it)).map(({ component }) => component))
+  const exemptable = versions.filter(({ advisory }) => advisory.severity !== 'malicious')
+  return ok(exemptable.map(({ component }) => component))
 }
 
 function describeExempted(exemptions: readonly Exemption[]): string {

@@ -84,7 +84,7 @@ export async function check(target: string, flags: CheckFlags, session: Session)
   if (advisories === undefined) return err(refused(NO_ADVISORIES))
   const findings = allFindings(checked.value)
   const open = findings.filter(({ dismissal }) => dismissal === undefined)
-  const { failing, failures } = verdictOn(checked.value, open, flags)
+  const { failing, failures } = evaluateCheck(checked.value, open, flags)
   const rows = open.map((it) => [...findingCells(it), it.where])
   const counts = countsText(open.length, findings.length - open.length)
   const lines = [
@@ -101,15 +101,18 @@ export async function check(target: string, flags: CheckFlags, session: Session)
 }
 
 /** Returns the number of findings that fail the check, and every reason why the check fails. */
-function verdictOn(
+function evaluateCheck(
   { doubts, worstGap }: AdvisoryCheck,
   open: readonly Finding[],
   { failOn, strict }: CheckFlags,
 ) {
-  const threshold = failOn ?? (strict && 'low')
-  const failing = open
-    .filter(({ isProbable }) => strict || !isProbable)
-    .filter(({ advisory }) => threshold && isAtLeast(advisory.severity, threshold)).length
+  const threshold = failOn ?? (strict ? 'low' : undefined)
+  const failsCheck = ({ advisory, isProbable }: Finding) => {
+    if (threshold === undefined) return false
+    if (isProbable && !strict) return false
+    return isAtLeast(advisory.severity, threshold)
+  }
+  const failing = open.filter(failsCheck).length
   const failures: string[] = []
   if (failing > 0) failures.push(`${failing} of them ${threshold} or worse`)
   if (worstGap === 'aborted') {
@@ -120,29 +123,37 @@ function verdictOn(
   return { failing, failures }
 }
 
-async function requestCheck(target: string, { as }: CheckFlags, session: Session) {
-  const { server, repository, environment } = session
-  const path = resolve(environment.cwd, target)
-  const [groupId, artifactId, version, ...rest] = target.split(':')
-  const looksLikePath = /[\\/]|\.[jwe]ar$/.test(target)
-  if (existsSync(path) || looksLikePath || artifactId === undefined) {
-    if (repository !== undefined) {
-      warn(session, '--repository is ignored when checking a local file')
-    }
-    const inventory = await readLocalJar(path)
-    if (!inventory.ok) return inventory
-    const body = utf8(JSON.stringify({ ...inventory.value, as }))
-    const checked = await callRepository(server, checkJar, {}, body)
-    if (!checked.ok || checked.value.probable !== undefined) return checked
-    // A 0.4.0 node omits `probable`. It ignores `as`, and does not report `worstGap`.
-    if (as !== undefined && checked.value.advisories) {
-      warn(session, 'this server is too old to support --as')
-    }
-    return inventory.value.isAborted
-      ? ok({ ...checked.value, worstGap: 'aborted' as const })
-      : checked
+function requestCheck(target: string, flags: CheckFlags, session: Session) {
+  const path = resolve(session.environment.cwd, target)
+  const looksLikePath = /[\\/]|\.[jwe]ar$/.test(target) || !target.includes(':')
+  if (existsSync(path) || looksLikePath) return checkLocalFile(path, flags, session)
+  return checkStoredVersion(target, flags, session)
+}
+
+async function checkLocalFile(path: string, { as }: CheckFlags, session: Session) {
+  const { server, repository } = session
+  if (repository !== undefined) {
+    warn(session, '--repository is ignored when checking a local file')
   }
+  const inventory = await readLocalJar(path)
+  if (!inventory.ok) return inventory
+  const body = utf8(JSON.stringify({ ...inventory.value, as }))
+  const checked = await callRepository(server, checkJar, {}, body)
+  if (!checked.ok || checked.value.probable !== undefined) return checked
+  // A 0.4.0 node, recognized by the missing `probable`, ignores `as` and does not report
+  // `worstGap`.
+  if (as !== undefined && checked.value.advisories) {
+    warn(session, 'this server is too old to support --as')
+  }
+  return inventory.value.isAborted
+    ? ok({ ...checked.value, worstGap: 'aborted' as const })
+    : checked
+}
+
+async function checkStoredVersion(target: string, { as }: CheckFlags, session: Session) {
+  const { repository } = session
   if (as !== undefined) return err(badUsage('--as can only be used when checking a local file'))
+  const [groupId, artifactId, version, ...rest] = target.split(':')
   if (!version || rest.length > 0) {
     return err(
       badUsage(

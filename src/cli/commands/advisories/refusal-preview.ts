@@ -16,6 +16,9 @@ import { describeSet } from './set-status.ts'
 /** Limit on printed rows: about two screens. `--json` lists up to a thousand. */
 const ROWS_MAX = 50
 
+/** Limit on printed user names. `--json` lists the rest. */
+const USERS_MAX = 20
+
 /**
  * Runs `aether repo set --refuse … --dry-run`, which lists the versions in use that would be
  * rejected.
@@ -27,11 +30,11 @@ export async function refusalPreview(
 ): CommandOutcome {
   const names: readonly unknown[] = Array.isArray(refuseSetting) ? refuseSetting : []
   const refuse = REFUSABLE.filter((severity) => names.includes(severity))
-  const unknown = names.find((name) => !refuse.some((severity) => severity === name))
-  if (unknown !== undefined) {
+  const invalidName = names.find((name) => !refuse.some((severity) => severity === name))
+  if (invalidName !== undefined) {
     return err(
       badUsage(
-        `"${unknown}" is not a valid severity`,
+        `"${invalidName}" is not a valid severity`,
         `Valid severities: ${REFUSABLE.join(', ')}.`,
       ),
     )
@@ -55,9 +58,11 @@ export async function refusalPreview(
   const table = plainTable(['refused', 'for', 'fixed in', 'last used (UTC)', 'by'], rows)
   const summary = describeRefusal(repository, totalVersions, days)
   const canExempt = versions.some(({ advisory }) => advisory.severity !== 'malicious')
+  // `REFUSABLE` lists the highest severity first.
+  const lowestSeverity = refuse.at(-1) ?? ''
   const exemptionHint = [
     'To keep serving these versions, exempt them. Their findings are still reported:',
-    `  aether advisories exempt --in-use ${shellWord(repository)} --severity ${shellWord(refuse.at(-1) ?? '')} ` +
+    `  aether advisories exempt --in-use ${shellWord(repository)} --severity ${shellWord(lowestSeverity)} ` +
       `--reason 'In use before the policy change' --until 90d`,
   ]
   const lines = [
@@ -66,7 +71,7 @@ export async function refusalPreview(
     plain(
       users.length === 0
         ? `${summary}.`
-        : `${summary}. Affected users: ${abbreviateList(users, 20)}.`,
+        : `${summary}. Affected users: ${abbreviateList(users, USERS_MAX)}.`,
     ),
     'Machines that have already cached a jar are only affected when they download it again.',
     ...(canExempt ? exemptionHint : []),

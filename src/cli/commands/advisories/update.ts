@@ -28,13 +28,15 @@ const UPLOAD_IDLE_TIMEOUT_MS = 15 * 60_000
 
 const DAILY_DOWNLOAD_NOTE = 'The nodes download the advisories every day.'
 
+const URL_SCHEME = /^[a-z][a-z0-9+.-]+:\/\//i
+
 /** Runs `aether advisories update`, which loads an OSV export from a URL or a local file. */
 export async function update(
   source: string | undefined,
   flags: UpdateFlags,
   session: Session,
 ): CommandOutcome {
-  const isFile = source !== undefined && !/^[a-z][a-z0-9+.-]+:\/\//i.test(source)
+  const isFile = source !== undefined && !URL_SCHEME.test(source)
   if (isFile && flags.daily) {
     return err(
       badUsage('--daily cannot be used with a local file', 'Specify a URL, or omit --daily.'),
@@ -51,17 +53,19 @@ export async function update(
   const { advisories, isChanged, previousRecords, unreadable } = updated.value
   const warning = unreadableWarning(unreadable)
   if (warning !== undefined) warn(session, warning)
-  const before = previousRecords === undefined ? '' : `; previous count: ${previousRecords}`
-  const hint = isFile
-    ? []
-    : 'To download the advisories every day: aether advisories update --daily'
+  const previousCountNote =
+    previousRecords === undefined ? '' : `; previous count: ${previousRecords}`
   const lines = [
-    isChanged ? `Updated the advisories${before}.` : 'The advisories have not changed.',
+    isChanged ? `Updated the advisories${previousCountNote}.` : 'The advisories have not changed.',
     describeSet(advisories, Date.now()),
-    advisories.isDaily ? DAILY_DOWNLOAD_NOTE : hint,
-    'See affected artifacts: aether advisories list',
   ]
-  return ok({ data: updated.value, text: lines.flat().join('\n') })
+  if (advisories.isDaily) {
+    lines.push(DAILY_DOWNLOAD_NOTE)
+  } else if (!isFile) {
+    lines.push('To download the advisories every day: aether advisories update --daily')
+  }
+  lines.push('See affected artifacts: aether advisories list')
+  return ok({ data: updated.value, text: lines.join('\n') })
 }
 
 /** Runs `aether advisories status`. */

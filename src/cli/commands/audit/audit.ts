@@ -40,7 +40,7 @@ export async function audit(
     )
     after = page.value.next
   } while (after !== undefined && entries.length < count)
-  if (entries.length > 0) return ok({ data: { entries }, text: tableOf(entries) })
+  if (entries.length > 0) return ok({ data: { entries }, text: formatEntries(entries) })
   const isFiltered = Object.keys(filter).length > 0 || repository !== undefined
   if (!isFiltered) return ok({ data: { entries }, text: 'The audit log is empty.' })
   const hints = await filterHints(server, { by: filter.by, action: filter.action, repository })
@@ -52,23 +52,23 @@ type NameFilters = Readonly<Record<'by' | 'action' | 'repository', string | unde
 /**
  * Returns a hint for each filter value that matches no recent entry, with the values that do occur.
  */
-async function filterHints(server: Server, wanted: NameFilters): Promise<readonly string[]> {
+async function filterHints(server: Server, filters: NameFilters): Promise<readonly string[]> {
   const latest = await callApi(server, listAudit, { query: { count: AUDIT_COUNT_MAX } })
   const entries = latest.ok ? latest.value.entries : []
-  const found = {
+  const recentValues = {
     by: entries.map(({ by }) => by),
     action: entries.map(({ action }) => action),
     repository: entries.flatMap(({ artifact }) => artifact?.repository ?? []),
   }
   return (['by', 'action', 'repository'] as const).flatMap((flag) => {
-    const value = wanted[flag]
-    const names = [...new Set(found[flag])]
+    const value = filters[flag]
+    const names = [...new Set(recentValues[flag])]
     if (value === undefined || names.length === 0 || names.includes(value)) return []
     return `No recent entry matches --${flag} ${value}. ${alternatives(value, names)}`
   })
 }
 
-function tableOf(entries: readonly AuditEntry[]): string {
+function formatEntries(entries: readonly AuditEntry[]): string {
   const rows = entries.map((entry) => [
     new Date(entry.timeMs).toISOString().slice(0, 19).replace('T', ' '),
     entry.by,

@@ -24,25 +24,29 @@ export function configuredKey(
  * could not read files written by root.
  */
 export function enterUnitFor(directory: BackupDirectory, { env, cwd }: Environment): void {
-  const config = findSettings(directory, { env, cwd })?.config
-  if (config !== undefined && directory.store === undefined) {
-    enterUnit({ flags: { config }, env, cwd })
+  const settingsPath = findSettings(directory, { env, cwd })?.settingsPath
+  if (settingsPath !== undefined && directory.store === undefined) {
+    enterUnit({ flags: { config: settingsPath }, env, cwd })
   }
 }
 
+/**
+ * Finds the settings file whose `[backup]` section names `directory`. Tries the current user's
+ * settings, and then the systemd unit's settings.
+ */
 function findSettings(directory: BackupDirectory, { env, cwd }: Environment) {
   const unit = installedUnit()
   const nodes = [{ flags: {}, env, cwd }, ...(unit === undefined ? [] : [nodeOf(unit)])]
   for (const node of nodes) {
-    const config = settingsPathOf(node)
-    const section = readBackupSection(config, node.cwd)
+    const settingsPath = settingsPathOf(node)
+    const section = readBackupSection(settingsPath, node.cwd)
     if (!section.ok || section.value === undefined) continue
     const configured = section.value.directory
     const isSame =
       directory.store === undefined
         ? isSameDirectory(configured, directory.path)
         : withoutTrailingSlash(configured) === withoutTrailingSlash(directory.path)
-    if (isSame) return { config, keyFile: section.value.keyFile }
+    if (isSame) return { settingsPath, keyFile: section.value.keyFile }
   }
   return undefined
 }

@@ -11,7 +11,8 @@ const IDLE_TIMEOUT_MS = 120_000
 const BODY_BYTES_MAX = 16 * 1_024 * 1_024
 
 /**
- * Downloads a response body, into `into` if that has the right size. Returns undefined for a 404.
+ * Downloads a response body, reusing the buffer `into` if it has the right size. Returns undefined
+ * for a 404.
  *
  * A backup makes thousands of these requests, so the first attempt bypasses the general API client,
  * whose buffering costs more CPU time than the hashing. If that attempt fails, the general client
@@ -41,20 +42,21 @@ function getDirectly(
       return resolve(undefined)
     }
     const body = into?.length === sizeBytes ? into : new Uint8Array(sizeBytes)
-    let filled = 0
+    let receivedBytes = 0
     response.on('data', (chunk: Uint8Array) => {
-      body.set(chunk, filled)
-      filled += chunk.length
+      body.set(chunk, receivedBytes)
+      receivedBytes += chunk.length
       freeBuffer(chunk)
     })
     response.on('close', () =>
-      resolve(response.complete && filled === sizeBytes ? body : undefined),
+      resolve(response.complete && receivedBytes === sizeBytes ? body : undefined),
     )
   }
   const request = transport
     .request(url, { headers, timeout: IDLE_TIMEOUT_MS })
     .on('response', receive)
-  // Free socket buffers once the HTTP parser has copied them. Waiting for the GC costs 90 MB.
+  // Free socket buffers once the HTTP parser has copied them. Leaving them to the garbage collector
+  // takes 90 MB more memory.
   request.on('socket', (socket) => {
     socket.on('data', freeBuffer)
     request.on('close', () => socket.off('data', freeBuffer))
