@@ -106,3 +106,8 @@ export function isReleasedDryRunRejection(detail: string): boolean {
 export function isReleasedUnknownCommand(message: string): boolean {
   return message.includes('unknown command')
 }
+
+/** Reports whether `aether start` failed because it has no `--check`, as in 0.4.0 and older. */
+export function isReleasedUnknownCheckOption(stderr: string): boolean {
+  return stderr.includes("unknown option '--check'")
+}

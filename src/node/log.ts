@@ -20,8 +20,8 @@ const BUFFER_BYTES_MAX = 1_024 * 1_024
 const STALLED_MS = 1_000
 
 /**
- * Limits on the lines kept for `aether doctor --bundle`: a startup and some later errors, in under
- * 1 MB.
+ * Limits on the lines kept for `aether doctor --bundle`. They leave room for the startup lines and
+ * some later errors, and keep the total under 1 MB.
  */
 const RECENT_LINES_MAX = 500
 const RECENT_LINE_LENGTH_MAX = 2_000
@@ -55,7 +55,7 @@ export function openLog(level: string, format?: LineFormat): NodeLog {
     // With 0, the stream would ignore `flush`.
     minLength: 1,
     maxLength: BUFFER_BYTES_MAX,
-    // Called whenever a write fails because the pipe is full.
+    // The stream calls this function whenever a write fails because the pipe is full.
     retryEAGAIN: () => !isClosing || performance.now() - lastProgressMs < STALLED_MS,
   })
   // Ignore errors. Unwritten lines stay in the stream, which retries on the next flush.
@@ -78,11 +78,11 @@ export function openLog(level: string, format?: LineFormat): NodeLog {
     batch += format === undefined ? line : format(line)
     if (format !== undefined || batch.length >= BATCH_LENGTH) writeBatch()
   }
-  const flush = setInterval(() => {
+  const flushTimer = setInterval(() => {
     writeBatch()
     stream.flush()
   }, FLUSH_INTERVAL_MS)
-  flush.unref()
+  flushTimer.unref()
   const recentLines: string[] = []
   const write = (line: string) => {
     append(line)
@@ -96,15 +96,16 @@ export function openLog(level: string, format?: LineFormat): NodeLog {
     logger,
     requests: newRequestLog(logger, append),
     async close() {
-      clearInterval(flush)
+      clearInterval(flushTimer)
       isClosing = true
       lastProgressMs = performance.now()
       // Repeat until a flush makes no progress, since lines may arrive while a write is pending.
-      for (let before = -1; writtenBytes > before; ) {
-        before = writtenBytes
+      let previousBytes: number
+      do {
+        previousBytes = writtenBytes
         writeBatch()
         await new Promise<void>((resolve) => stream.flush(() => resolve()))
-      }
+      } while (writtenBytes > previousBytes)
     },
   }
 }
@@ -114,7 +115,7 @@ function newLogger(level: string, stream: DestinationStream): Logger {
     {
       level,
       base: null,
-      timestamp: isoTimeMember(),
+      timestamp: createTimeFormatter(),
       formatters: { level: (label) => ({ level: label }) },
     },
     stream,
@@ -124,7 +125,7 @@ function newLogger(level: string, stream: DestinationStream): Logger {
 /** Returns a request logger with the same format and level as `logger`. */
 function newRequestLog(logger: Logger, append: (line: string) => void): RequestLog {
   const isEnabled = { debug: logger.isLevelEnabled('debug'), info: logger.isLevelEnabled('info') }
-  const timeMember = isoTimeMember()
+  const timeMember = createTimeFormatter()
   return (level, members) => {
     if (isEnabled[level]) append(`{"level":"${level}"${timeMember()},${members},"msg":"request"}\n`)
   }
@@ -134,7 +135,7 @@ function newRequestLog(logger: Logger, append: (line: string) => void): RequestL
  * Returns a function that formats the time as pino expects: a JSON member with a leading comma. The
  * text is cached, since under load many lines share a millisecond.
  */
-function isoTimeMember(): () => string {
+function createTimeFormatter(): () => string {
   let cachedMs = 0
   let member = ''
   return () => {

@@ -29,7 +29,7 @@ function reachableName({ cluster }: Config, machine: string): string {
  */
 export function publicUrlOf({ publicUrl, hosts: [name], pathPrefix }: Config, url: string): string {
   if (publicUrl !== undefined) return publicUrl
-  const shown = new URL(url)
-  if (name !== undefined) shown.hostname = name
-  return shown.origin + pathPrefix
+  const parsed = new URL(url)
+  if (name !== undefined) parsed.hostname = name
+  return parsed.origin + pathPrefix
 }

@@ -71,7 +71,10 @@ export type AetherNode = {
   readonly failed: Promise<unknown>
   /** Returns why the node is not ready, or undefined if it is ready. */
   readonly notReadyReason: () => string | undefined
-  /** Returns how long `close` may wait for load balancers and for applications. */
+  /**
+   * Returns how long `close` may wait for a configured stop delay and for applications. The default
+   * stop delay is not included.
+   */
   readonly closeWaitMs: (stopsInstances: boolean) => number
   /** Resolves when the node should be closed and started again. */
   readonly restart: Promise<void>
@@ -290,7 +293,9 @@ function closeNode(
     () => drain(parts, options, wired),
     () => invitations.close(),
     () => cluster.handOver(),
-    async () => stopsInstances && platform.stopApplications(),
+    async () => {
+      if (stopsInstances) await platform.stopApplications()
+    },
     () => applications.disconnect(),
     () => http.close(),
     () => bringUp.stop(),

@@ -21,9 +21,7 @@ export type RecoverOptions = {
   readonly onPlan: (plan: RecoveryPlan) => void
 }
 
-/**
- * Timeout for checking whether another member is running. A live machine responds within this time.
- */
+/** Timeout for checking whether another member is running. A running member responds sooner. */
 const CONNECT_TIMEOUT_MS = 3_000
 
 /**

@@ -19,6 +19,10 @@ const NOT_TLS = /wrong version number|packet length too long/
 /** Node's error for a connection that is closed during the handshake. Its code is `ECONNRESET`. */
 const HANDSHAKE_CLOSED = /before secure TLS connection/
 
+const CERTIFICATE_CODE = /CERT|^INVALID_(?:CA|PURPOSE)$/
+const TLS_CODE = /^EPROTO$|SSL|TLS/
+const DNS_CODE = /^(?:ENOTFOUND|EAI_)/
+
 /** Classifies a request that got no response. `route` is the HTTP proxy that it used, if any. */
 export function remoteCauseOf(error: RequestError, route: ProxyChoice): RemoteCause {
   const { code, message } = error
@@ -27,13 +31,14 @@ export function remoteCauseOf(error: RequestError, route: ProxyChoice): RemoteCa
   const tunnelCause = TUNNEL_CAUSES[code]
   if (tunnelCause !== undefined) return tunnelCause
   if (NOT_TLS.test(message)) return 'not-tls'
-  if (isUnknownAuthority(code) || /CERT|^INVALID_(?:CA|PURPOSE)$/.test(code)) return 'certificate'
-  if (/^EPROTO$|SSL|TLS/.test(code) || HANDSHAKE_CLOSED.test(message)) return 'tls'
+  if (isUnknownAuthority(code) || CERTIFICATE_CODE.test(code)) return 'certificate'
+  if (TLS_CODE.test(code) || HANDSHAKE_CLOSED.test(message)) return 'tls'
   if (expiredPhase === 'secureConnect') return 'tls'
   if (code === WAIT_TIMEOUT) return 'timeout'
-  // Through an HTTP proxy, the node looks up and connects to only that proxy.
+  // With an HTTP proxy, the node resolves and connects to only the proxy, so the remaining errors
+  // concern the proxy.
   if (route.kind !== 'direct') return 'proxy'
-  if (expiredPhase === 'lookup' || /^(?:ENOTFOUND|EAI_)/.test(code)) return 'dns'
+  if (expiredPhase === 'lookup' || DNS_CODE.test(code)) return 'dns'
   if (['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH'].includes(code)) return 'unreachable'
   return code === 'ETIMEDOUT' ? 'timeout' : 'other'
 }

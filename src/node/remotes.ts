@@ -51,6 +51,13 @@ const DISCARD_MS_MAX = 5_000
 
 type Connections = { readonly client: Got; readonly transport: Transport }
 
+type RemoteRequest = {
+  readonly path: string
+  readonly headers: Readonly<Record<string, string>>
+  readonly method: 'GET' | 'HEAD'
+  readonly isRetry: boolean
+}
+
 /** The node's HTTP client for remote repositories. Each remote has its own connection pool. */
 export class HttpRemotes implements Remotes {
   readonly #version: string
@@ -58,24 +65,31 @@ export class HttpRemotes implements Remotes {
   readonly #connections = new Map<string, Connections>()
 
   /**
-   * `version` goes into the User-Agent header, without which some repositories reject requests.
-   * `env` supplies the HTTP proxy variables.
+   * Creates a client. `version` goes into the User-Agent header, without which some repositories
+   * reject requests. `env` supplies the HTTP proxy variables.
    */
   constructor(version: string, env: NodeJS.ProcessEnv = process.env) {
     this.#env = env
     this.#version = version
   }
 
-  async get(
+  get(
     remote: Remote,
     path: string,
     headers: Readonly<Record<string, string>> = {},
     method: 'GET' | 'HEAD' = 'GET',
-    isRetry = false,
   ): Promise<Result<RemoteResponse, RemoteFailure>> {
-    const authorization = await authorizationOf(remote)
+    return this.#send(remote, { path, headers, method, isRetry: false })
+  }
+
+  async #send(
+    remote: Remote,
+    request: RemoteRequest,
+  ): Promise<Result<RemoteResponse, RemoteFailure>> {
+    const { path, headers, method, isRetry } = request
+    const authorization = await readAuthorization(remote)
     if (!authorization.ok) return authorization
-    const connections = await this.#connectionsOf(remote)
+    const connections = await this.#openConnections(remote)
     if (!connections.ok) return connections
     const url = `${remote.url}/${path}`
     const { client, transport } = connections.value
@@ -90,19 +104,7 @@ export class HttpRemotes implements Remotes {
       stream.destroy(new RequestError(message, { code: WAIT_TIMEOUT }, stream))
     }, waitMs).unref()
     try {
-      const response = await responseOf(stream)
-      const { statusCode, headers } = response
-      const hasLength = 'content-length' in headers || 'transfer-encoding' in headers
-      return ok({
-        status: statusCode,
-        statusText: response.statusMessage,
-        redirectedTo: response.redirectUrls.at(-1)?.href,
-        headers: Object.fromEntries(
-          Object.entries(headers).map(([name, value]) => [name, [value].flat()[0]]),
-        ),
-        body: withMinimumRate(hasLength ? stream : readUntilClosed(stream, response.socket)),
-        discard: () => discard(stream, response),
-      })
+      return ok(toRemoteResponse(stream, await waitForResponse(stream)))
     } catch (cause) {
       stream.destroy()
       if (!(cause instanceof RequestError)) throw cause
@@ -110,7 +112,7 @@ export class HttpRemotes implements Remotes {
         // The pooled connection was closed while idle. That is not a failure of the remote, so
         // retry once.
         transport.closeIdle()
-        if (!isRetry) return this.get(remote, path, headers, method, true)
+        if (!isRetry) return this.#send(remote, { ...request, isRetry: true })
       }
       const target = new URL(stream.options.url ?? url)
       const reason = transport.explain(target, cause)
@@ -127,12 +129,12 @@ export class HttpRemotes implements Remotes {
    * Returns the connection pool for a remote. Pools are keyed by settings, so changed settings get
    * a new pool.
    */
-  async #connectionsOf(remote: Remote): Promise<Result<Connections, RemoteFailure>> {
+  async #openConnections(remote: Remote): Promise<Result<Connections, RemoteFailure>> {
     const { url, certificateAuthority, httpProxy, timeoutMs, header } = remote
     const key = JSON.stringify([url, certificateAuthority, httpProxy, timeoutMs, header])
     const cached = this.#connections.get(key)
     if (cached !== undefined) return ok(cached)
-    const authority = await authorityOf(certificateAuthority)
+    const authority = await loadAuthority(certificateAuthority)
     if (!authority.ok) return authority
     const transport = new Transport('upstream', {
       env: this.#env,
@@ -185,16 +187,32 @@ function createClient(
   })
 }
 
+function toRemoteResponse(stream: Request, response: Response): RemoteResponse {
+  const { statusCode, headers } = response
+  const hasFraming = 'content-length' in headers || 'transfer-encoding' in headers
+  const firstValues = Object.entries(headers).map(([name, value]) => {
+    return [name, Array.isArray(value) ? value[0] : value]
+  })
+  return {
+    status: statusCode,
+    statusText: response.statusMessage,
+    redirectedTo: response.redirectUrls.at(-1)?.href,
+    headers: Object.fromEntries(firstValues),
+    body: withMinimumRate(hasFraming ? stream : readUntilClosed(stream, response.socket)),
+    discard: () => discard(stream, response),
+  }
+}
+
 function checkRedirect({ mayRedirect }: Remote, url: string): void {
   if (mayRedirect?.(url) === false) throw new Error('it redirects to a URL that is not allowed')
 }
 
-async function authorityOf(
-  given: string | undefined,
+async function loadAuthority(
+  certificateAuthority: string | undefined,
 ): Promise<Result<SecureContext | undefined, RemoteFailure>> {
-  if (given === undefined) return ok(undefined)
+  if (certificateAuthority === undefined) return ok(undefined)
   try {
-    return ok(await trustAuthority(given))
+    return ok(await trustAuthority(certificateAuthority))
   } catch (cause) {
     return noResponse(
       `its certificate_authority cannot be read: ${errorMessage(cause)}`,
@@ -254,7 +272,7 @@ function discard(stream: Request, response: Response): void {
 /**
  * Resolves with the response once its headers arrive. Later errors go to the reader of the body.
  */
-function responseOf(stream: Request): Promise<Response> {
+function waitForResponse(stream: Request): Promise<Response> {
   return new Promise((resolve, reject) => {
     stream.on('error', reject)
     stream.once('response', resolve)
@@ -262,12 +280,12 @@ function responseOf(stream: Request): Promise<Response> {
 }
 
 /** Returns the header that carries the password or token, if any. */
-async function authorizationOf(
+async function readAuthorization(
   remote: Remote,
 ): Promise<Result<Record<string, string>, RemoteFailure>> {
   const { username, bearer, header, password: stored, passwordFile, passwordVariable } = remote
   if (username === undefined && header === undefined && !bearer) return ok({})
-  const password = stored ? ok(stored) : await passwordOf(passwordFile, passwordVariable)
+  const password = stored ? ok(stored) : await readPassword(passwordFile, passwordVariable)
   if (!password.ok) return password
   if (username !== undefined) {
     const credentials = Buffer.from(`${username}:${password.value}`).toString('base64')
@@ -283,7 +301,7 @@ async function authorizationOf(
   return ok(header === undefined ? { authorization: `Bearer ${token}` } : { [header]: token })
 }
 
-async function passwordOf(
+async function readPassword(
   file: string | undefined,
   variable = '',
 ): Promise<Result<string, RemoteFailure>> {

@@ -33,8 +33,8 @@ export function repositoryHost({
         return { told: responses.map(({ node, answer }) => ({ node, remotes: answer })), silent }
       },
       indexerReports: async () => {
-        const isKnown = cluster.isKnownByAll('search')
-        const { responses, silent } = await platform.askAll<IndexerReport>('indexer', isKnown)
+        const isSupported = cluster.isKnownByAll('search')
+        const { responses, silent } = await platform.askAll<IndexerReport>('indexer', isSupported)
         return { reports: responses.map(({ answer }) => answer), hasSilentNodes: silent.length > 0 }
       },
       announceLocations: async (locations) => {
@@ -56,8 +56,8 @@ export function repositoryHost({
 }
 
 /**
- * Reports whether this node knows the feature. A newer jar may query a feature that it does not
- * know.
+ * Reports whether this node knows the feature. A newer jar may query a feature that was added after
+ * this node's release.
  */
 function isFeature(name: string): name is Feature {
   return Object.hasOwn(FEATURES, name)

@@ -7,6 +7,7 @@ import { type ExecFileException, execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import type { NodeId } from '../base/ids.ts'
 import { parseJson } from '../base/json.ts'
+import { isReleasedUnknownCheckOption } from '../base/released-wording.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
 import { FEATURES, type Feature } from '../cluster/index.ts'
@@ -32,8 +33,8 @@ export type RunningNode = NodeIdentity & {
 }
 
 /**
- * Result of a restart check: why the node would not start, if so, and the version that it would
- * run.
+ * Result of a restart check: the problem that would prevent the start, if any, and the version that
+ * the node would run.
  */
 export type RestartCheck = { readonly problem?: string | undefined; readonly version?: string }
 
@@ -41,6 +42,9 @@ export type RestartCheck = { readonly problem?: string | undefined; readonly ver
  * Feature levels of the releases that do not report a level. Releases before 0.2 count as level 1.
  */
 const RELEASE_LEVELS: Readonly<Record<string, number>> = { '0.2': 4, '0.3': 5, '0.4': 6, '0.5': 7 }
+
+/** A version from 0.0.x to 0.5.x. The group captures the release, such as `0.4`. */
+const OLD_VERSION = /(?<![\d.])(0\.[0-5])\.\d+/
 
 /** Check timeout. A check takes a second or two, but far longer on a busy machine. */
 const CHECK_TIMEOUT_MS = 40_000
@@ -76,21 +80,21 @@ export async function checkRestart(
   restart: Restart | undefined,
 ): Promise<RestartCheck> {
   if (restart === undefined) return {}
-  const next = await runSuccessorCheck(restart)
-  const reportedProgram = next.ok ? next.value?.program : undefined
+  const successor = await runSuccessorCheck(restart)
+  const reportedProgram = successor.ok ? successor.value?.program : undefined
   const program = reportedProgram ?? (await detectOldRelease(restart))
   // Report a downgrade first, since it also explains why the older version rejects some settings.
   if (program !== undefined && usesFeatureAbove(program.level, cluster)) {
     const problem = `after a restart, the node would run ${program.version}. That version is too old for the data and features that this cluster already uses: install ${VERSION} or later`
     return { problem }
   }
-  if (!next.ok) return { problem: next.error }
+  if (!successor.ok) return { problem: successor.error }
   const running = {
     ...identityOf(config),
     hasPeers: cluster.members.status().members.length > 1,
     encryptionKey: cluster.keyStatus().encryption.keyId,
   }
-  const problem = next.value && changeProblem(running, next.value)
+  const problem = successor.value && changeProblem(running, successor.value)
   return { problem, ...(program && { version: program.version }) }
 }
 
@@ -107,13 +111,15 @@ async function detectOldRelease({ program, env }: Restart): Promise<NodeIdentity
   const { node, launcher } = program()
   const options = { env, timeout: CHECK_TIMEOUT_MS, killSignal: 'SIGKILL' } as const
   const output = await promisify(execFile)(node, [launcher, '--version'], options).catch(() => {})
-  const [version, release = ''] = /(?<![\d.])(0\.[0-5])\.\d+/.exec(output?.stdout ?? '') ?? []
-  return version === undefined ? undefined : { version, level: RELEASE_LEVELS[release] ?? 1 }
+  const match = OLD_VERSION.exec(output?.stdout ?? '')
+  if (match === null) return undefined
+  const [version, release = ''] = match
+  return { version, level: RELEASE_LEVELS[release] ?? 1 }
 }
 
 /**
- * Returns why valid new settings would cut the node off from its data or its cluster, if they
- * would.
+ * Returns why valid new settings would cut the node off from its data or its cluster, or undefined
+ * if the change is safe.
  */
 export function changeProblem(running: RunningNode, next: NodeIdentity): string | undefined {
   const { data, id, secrets, encryptionKey, hasPeers } = running
@@ -144,8 +150,10 @@ async function runSuccessorCheck({
   env,
 }: Restart): Promise<Result<NodeIdentity | undefined, string>> {
   const { node, launcher } = program()
-  const given = Object.entries(flags).filter(([, value]) => value !== undefined)
-  const args = ['start', '--check', '--json', ...given.map(([name, value]) => `--${name}=${value}`)]
+  const flagArgs = Object.entries(flags)
+    .filter(([, value]) => value !== undefined)
+    .map(([name, value]) => `--${name}=${value}`)
+  const args = ['start', '--check', '--json', ...flagArgs]
   try {
     const options = { env, timeout: CHECK_TIMEOUT_MS, killSignal: 'SIGKILL' } as const
     const { stdout } = await promisify(execFile)(node, [launcher, ...args], options)
@@ -158,7 +166,7 @@ async function runSuccessorCheck({
       )
     }
     // The operator may be downgrading to 0.4.0 or earlier, which has no `--check`.
-    if (stderr.includes("unknown option '--check'")) return ok(undefined)
+    if (isReleasedUnknownCheckOption(`${stderr}`)) return ok(undefined)
     const lastMessage = `${stderr}`.split(/^aether: /m).at(-1) ?? ''
     return err(lastMessage.trim().replaceAll('\n', ' ') || message)
   }

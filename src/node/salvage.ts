@@ -27,7 +27,7 @@ export type NodeSalvageOptions = Pick<SalvageOptions, 'onStep' | 'check'> & {
  * Staging subdirectory. The copy is moved up when complete, so a partial copy is never mistaken for
  * data.
  */
-const UNFINISHED = 'salvage-unfinished'
+const STAGING_DIRECTORY = 'salvage-unfinished'
 
 /**
  * Copies the readable data to `to`. Rejects with an AetherError or a system error, and then leaves
@@ -39,27 +39,28 @@ export async function salvageNode(
   const { flags, env, onStep, check } = options
   const config = readConfig(flags, env)
   if (!config.ok) throw new AetherError('settings-refused', config.error.detail, '')
-  const [from, to] = [resolve(config.value.data), resolve(options.to)]
+  const from = resolve(config.value.data)
+  const to = resolve(options.to)
   await checkSource(from)
   await checkTarget(to, from)
-  const unfinished = join(to, UNFINISHED)
+  const staging = join(to, STAGING_DIRECTORY)
   // Only this user may read the data, as with a running node.
-  const umask = process.umask(0o077)
+  const previousUmask = process.umask(0o077)
   try {
-    await rm(unfinished, { recursive: true, force: true })
-    await mkdir(unfinished, { recursive: true })
+    await rm(staging, { recursive: true, force: true })
+    await mkdir(staging, { recursive: true })
     const peering = config.value.cluster
-    const salvage = await salvageDirectory({ from, to: unfinished, peering, onStep, check })
-    for (const name of await namesIn(unfinished)) {
-      await rename(join(unfinished, name), join(to, name))
+    const salvage = await salvageDirectory({ from, to: staging, peering, onStep, check })
+    for (const name of await namesIn(staging)) {
+      await rename(join(staging, name), join(to, name))
     }
-    await rmdir(unfinished)
+    await rmdir(staging)
     await localDisk.syncDirectory(to)
     await localDisk.syncDirectory(dirname(to))
     return { ...salvage, from, to }
   } finally {
-    process.umask(umask)
-    await rm(unfinished, { recursive: true, force: true })
+    process.umask(previousUmask)
+    await rm(staging, { recursive: true, force: true })
   }
 }
 
@@ -101,7 +102,7 @@ async function checkTarget(to: string, from: string): Promise<void> {
     throw new AetherError('data-directory-foreign', `${to} is inside the damaged directory`, next)
   }
   // Allow `lost+found`, which exists at the root of a file system.
-  if ((await namesIn(to)).some((name) => name !== UNFINISHED && name !== 'lost+found')) {
+  if ((await namesIn(to)).some((name) => name !== STAGING_DIRECTORY && name !== 'lost+found')) {
     throw new AetherError('data-directory-foreign', `${to} is not empty`, next)
   }
 }

@@ -50,10 +50,14 @@ export class SliceVersions {
     const { next, failure, current } = record
     if (next !== undefined) {
       const hasUpgraded = next.nodes.includes(self)
-      const shouldRunNext = hasUpgraded || (failure === undefined && (await isRequested()))
-      if (shouldRunNext && (await this.#tryNextVersion(slice, next.jar.digest, platform))) return
+      const canUpgrade = failure === undefined
+      const shouldRunNext = hasUpgraded || (canUpgrade && (await isRequested()))
+      if (shouldRunNext) {
+        const hasStarted = await this.#tryNextVersion(slice, next.jar.digest, platform)
+        if (hasStarted) return
+      }
     }
-    await this.#run(slice, current.jar.digest, platform)
+    await this.#runVersion(slice, current.jar.digest, platform)
   }
 
   /**
@@ -67,10 +71,10 @@ export class SliceVersions {
       const { origin } = slice
       if (origin !== undefined && isKnownByAll()) {
         const jar = createReadStream(origin.file)
-        const settled = await platform.services.settle(origin.version, jar)
-        if (settled.ok || this.#closing.signal.aborted) return
-        if (settled.error !== lastError) log.warn({ reason: settled.error }, NOT_STORED_MESSAGE)
-        lastError = settled.error
+        const stored = await platform.services.settle(origin.version, jar)
+        if (stored.ok || this.#closing.signal.aborted) return
+        if (stored.error !== lastError) log.warn({ reason: stored.error }, NOT_STORED_MESSAGE)
+        lastError = stored.error
       }
       await this.#pause(lastError === '' ? POLL_INTERVAL_MS : RETRY_MS)
     }
@@ -100,7 +104,7 @@ export class SliceVersions {
       // Count the attempt first, because the version may crash the process or hang until it is
       // killed.
       await loaded.writeHistory(name, { good, trial: { digest, count: count + 1 } })
-      await this.#run(slice, digest, platform)
+      await this.#runVersion(slice, digest, platform)
       await this.#updateRecord(name, (record) => withNodeUpgraded(record, self))
       return true
     } catch (cause) {
@@ -112,10 +116,10 @@ export class SliceVersions {
     }
   }
 
-  async #run(slice: HostedSlice, digest: Digest, platform: SlicePlatform): Promise<void> {
+  async #runVersion(slice: HostedSlice, digest: Digest, platform: SlicePlatform): Promise<void> {
     if (slice.digest === digest && slice.state === 'ACTIVE') return this.#saveAsLastGood(slice)
     if (slice.digest !== digest || slice.state !== 'LOADED') {
-      const jar = await this.#fetch(digest)
+      const jar = await this.#fetchJar(digest)
       // Replace the old version even if it does not stop in time.
       await slice.stop().catch(() => {})
       await slice.load(jar)
@@ -136,24 +140,24 @@ export class SliceVersions {
    * Fetches a jar and returns its path. Retries, because the nodes that have it may still be
    * starting.
    */
-  async #fetch(digest: Digest): Promise<string> {
+  async #fetchJar(digest: Digest): Promise<string> {
     const { platform, log } = this.#parts
     const deadlineMs = performance.now() + FETCH_TIMEOUT_MS
     for (let attempt = 1; ; attempt++) {
-      const found = await platform.jars.path(digest)
-      if (found.ok) return found.value
+      const path = await platform.jars.path(digest)
+      if (path.ok) return path.value
       if (performance.now() > deadlineMs || this.#closing.signal.aborted) {
-        throw new Error(found.error.detail)
+        throw new Error(path.error.detail)
       }
-      if (attempt === 1) log.warn({ digest, reason: found.error.detail }, JAR_MISSING_MESSAGE)
+      if (attempt === 1) log.warn({ digest, reason: path.error.detail }, JAR_MISSING_MESSAGE)
       await this.#pause(POLL_INTERVAL_MS)
     }
   }
 
   async #readRecord(name: string): Promise<ServiceRecord | undefined> {
     while (!this.#closing.signal.aborted) {
-      const found = await this.#parts.platform.services.store.read(name)
-      if (found.ok) return found.value
+      const record = await this.#parts.platform.services.store.read(name)
+      if (record.ok) return record.value
       await this.#pause(POLL_INTERVAL_MS)
     }
     return undefined

@@ -36,7 +36,10 @@ export class LoadedSlices {
   readonly slices: HostedSlices
   /** Validated settings, keyed by slice name. */
   readonly configurations = new Map<string, unknown>()
-  /** Whether custom jars were given, which run regardless of the cluster's versions. */
+  /**
+   * Whether the jars come from a custom directory. Such jars run regardless of the cluster's
+   * versions.
+   */
   readonly isPinned: boolean
   /** The services bundled with this program, as read at startup. */
   readonly bundled: readonly Bundled[]
@@ -44,18 +47,27 @@ export class LoadedSlices {
   readonly #sources: SliceSources
 
   /** Loads the slices. Rejects with `settings-refused` if the settings are invalid. */
-  static async load(config: Config, log: Logger, bundled = BUNDLED_SLICES): Promise<LoadedSlices> {
-    const loaded = new LoadedSlices(config, log, bundled, await bundledServices(bundled))
-    await loaded.slices.load((slice) => loaded.#loadLast(slice))
+  static async load(
+    config: Config,
+    log: Logger,
+    directory = BUNDLED_SLICES,
+  ): Promise<LoadedSlices> {
+    const loaded = new LoadedSlices(config, log, directory, await bundledServices(directory))
+    await loaded.slices.load((slice) => loaded.#loadLastGood(slice))
     await loaded.configure([...loaded.slices].filter(({ state }) => state === 'LOADED'))
     return loaded
   }
 
-  private constructor(config: Config, log: Logger, bundled: string, services: readonly Bundled[]) {
+  private constructor(
+    config: Config,
+    log: Logger,
+    directory: string,
+    services: readonly Bundled[],
+  ) {
     this.bundled = services
     this.#config = config
-    this.#sources = { bundled, modules: join(config.data, 'slices'), log, adapt }
-    this.isPinned = bundled !== BUNDLED_SLICES
+    this.#sources = { bundled: directory, modules: join(config.data, 'slices'), log, adapt }
+    this.isPinned = directory !== BUNDLED_SLICES
     this.slices = new HostedSlices(this.#sources, INLINE_SLICES)
   }
 
@@ -84,9 +96,9 @@ export class LoadedSlices {
     const { given } = this.#config
     const sections = this.bundled.flatMap(({ descriptor }) => descriptor?.section ?? [])
     const slices = await Promise.all(configurable)
-    const found = await configureSlices(given, slices, areAllLoaded, sections)
-    if (!found.ok) throw new AetherError('settings-refused', found.error.detail, '')
-    for (const [name, configuration] of found.value) this.configurations.set(name, configuration)
+    const checked = await configureSlices(given, slices, areAllLoaded, sections)
+    if (!checked.ok) throw new AetherError('settings-refused', checked.error.detail, '')
+    for (const [name, configuration] of checked.value) this.configurations.set(name, configuration)
   }
 
   readHistory(name: string): SliceHistory {
@@ -106,7 +118,8 @@ export class LoadedSlices {
     return join(this.#sources.modules, `${name}.json`)
   }
 
-  async #loadLast(slice: HostedSlice): Promise<void> {
+  /** Loads the jar that last reached ACTIVE, or the bundled jar if that fails. */
+  async #loadLastGood(slice: HostedSlice): Promise<void> {
     const { good } = this.readHistory(slice.name)
     if (good === undefined || this.isPinned) return slice.load()
     await slice.load(join(this.#config.data, 'jars', `${good}.jar`)).catch(() => {})
@@ -114,6 +127,7 @@ export class LoadedSlices {
   }
 }
 
+/** Adds admin methods to a slice from an older release, which has none. */
 async function adapt(slice: Slice): Promise<Slice> {
   if (slice.admin !== undefined) return slice
   const { withAdminMethods } = await import('../compat/released-repository.driver.ts')

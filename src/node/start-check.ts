@@ -94,8 +94,8 @@ export function settingsWarnings({ given }: Config): string[] {
 }
 
 /**
- * Returns reasons why scheduled backups would fail. A real start skips this, since a network share
- * may hang.
+ * Returns reasons why scheduled backups would fail. A real start skips this check, since a network
+ * share may hang.
  */
 export function backupWarnings({ backup }: Config): string[] {
   if (backup === undefined) return []
@@ -104,11 +104,11 @@ export function backupWarnings({ backup }: Config): string[] {
     ...(existsSync(backup.keyFile) ? [] : [dirname(backup.keyFile)]),
   ]
   return directories
-    .flatMap((it) => writeProblem(it) ?? [])
-    .map((it) => `backups would fail: ${it}`)
+    .flatMap((directory) => writeProblem(directory) ?? [])
+    .map((problem) => `backups would fail: ${problem}`)
 }
 
-/** Checks that key files are readable that a node would otherwise open only on first use. */
+/** Checks that the key files are readable. A running node opens them only on first use. */
 function checkLazilyReadKeys({ backup, mirror }: Config): void {
   const keys = { 'backup.key_file': backup?.keyFile, 'mirror.signing_key': mirror.signingKey }
   for (const [setting, path] of Object.entries(keys)) {

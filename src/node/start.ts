@@ -84,7 +84,8 @@ type Running = {
 const CLUSTER_WAIT_MS = 10_000
 
 /**
- * Shutdown time in addition to the stop delay and the applications' time. Requests get 30 s of it.
+ * Time allowed for a shutdown, in addition to the stop delay and the applications' stop timeout. It
+ * includes 30 s for in-flight requests.
  */
 const CLOSE_MS = 90_000
 
@@ -159,8 +160,8 @@ function openLogFor({ logLevel, given }: Config, { terminalLine }: StartOptions)
 }
 
 /**
- * Waits for enrollment, and then starts again from the settings, which the enrolling commands
- * rewrite.
+ * Waits for enrollment, and then repeats the startup, because the enrolling commands rewrite the
+ * settings.
  */
 async function startOnceEnrolled(
   config: Config,
@@ -246,12 +247,12 @@ async function greet(
  */
 function stopSignal(): Promise<StopCause> {
   return new Promise((resolve) => {
-    let firstMs: number | undefined
+    let firstSignalMs: number | undefined
     for (const name of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) {
       const listener = () => {
-        firstMs ??= performance.now()
+        firstSignalMs ??= performance.now()
         resolve({ signal: name })
-        if (performance.now() - firstMs < SAME_SIGNAL_MS) return
+        if (performance.now() - firstSignalMs < SAME_SIGNAL_MS) return
         process.off(name, listener)
         process.kill(process.pid, name)
       }
@@ -270,12 +271,15 @@ async function recordProcess({ node, data, stop }: Running): Promise<void> {
 
 /**
  * Reports whether instances keep running after the node exits. Ctrl-C and `aether stop` stop all
- * instances. A service restart leaves them to their runner, unless the node is process 1, whose
- * exit stops its whole container.
+ * instances. A service restart sends SIGTERM, which leaves them to their runner.
  */
 function keepsInstances(cause: StopCause | 'restart'): boolean {
   if (cause === 'restart') return true
-  return cause.signal === 'SIGTERM' && process.pid !== 1 && !process.connected
+  // The exit of process 1 stops its whole container.
+  const isContainerInit = process.pid === 1
+  // A node that another `aether` command started gets SIGTERM when that command exits.
+  const hasParentCommand = process.connected
+  return cause.signal === 'SIGTERM' && !isContainerInit && !hasParentCommand
 }
 
 /** Returns how long an orderly stop may take. */
@@ -287,12 +291,12 @@ function stopMsOf(node: AetherNode, cause: StopCause): number {
  * Notifies systemd, so that `systemctl start` returns, once the node is serving or is only waiting
  * for other members.
  */
-async function reportStart(running: Running, greeted: Promise<unknown>, end: Promise<unknown>) {
+async function reportStart(running: Running, greeted: Promise<unknown>, ended: Promise<unknown>) {
   const { node, config, systemd } = running
   const timeouts =
     config.cluster === undefined ? [] : [sleep(CLUSTER_WAIT_MS, false, { ref: false })]
   const hasEnded = await Promise.race([
-    end.then(() => true),
+    ended.then(() => true),
     greeted.then(() => false),
     ...timeouts,
   ])
@@ -317,7 +321,8 @@ async function close(running: Running, cause: StopCause | 'restart'): Promise<nu
     logger.info(cause, 'stopping; requests in flight can finish')
   }
   await node.close(!keepsInstances(cause))
-  // A stop that was requested during the shutdown overrides the restart.
+  // Check whether a stop was requested during the shutdown, which overrides a restart. The race
+  // does not wait: it yields undefined while `stop` is pending.
   const finalCause = (await Promise.race([stop, undefined])) ?? cause
   // Stop the runner directly: a node that never had a quorum is not connected to the runner that
   // its previous process left.
@@ -328,16 +333,17 @@ async function close(running: Running, cause: StopCause | 'restart'): Promise<nu
   return finalCause === 'restart' ? EXIT_RESTART : 0
 }
 
+/** Waits until the node stops, restarts or fails, and resolves with the exit code. */
 async function run(running: Running, options: StartOptions): Promise<number> {
-  const { node, log, stop, systemd } = running
-  const { logger } = log
+  const { node, stop } = running
+  const { logger } = running.log
   const failure = Promise.withResolvers<{ cause: unknown }>()
   node.failed.then((cause) => failure.resolve({ cause }), failure.reject)
   process.once('uncaughtException', (cause) => failure.resolve({ cause }))
-  let isUp = false
+  let isReady = false
   const greeted = node.ready.then(
     ({ freshToken }) => {
-      isUp = true
+      isReady = true
       if (freshToken !== undefined) saveToken(running, freshToken, options)
       return greet(node, freshToken, options, logger)
     },
@@ -347,26 +353,37 @@ async function run(running: Running, options: StartOptions): Promise<number> {
   const restart = node.restart.then(() => 'restart' as const)
   const ended = Promise.race([stop, failure.promise, restart])
   void reportStart(running, greeted, ended)
-  const end = await ended
-  if (end === 'restart' || !('cause' in end)) return close(running, end)
-  // Skip the graceful shutdown, because the disk may be failing. Nothing more is acknowledged, and
-  // all acknowledged writes are already synced.
-  const diagnosed = diagnose(end.cause, running.config)
-  const exitCode = isUp
+  const outcome = await ended
+  if (outcome === 'restart' || !('cause' in outcome)) return close(running, outcome)
+  return exitOnFailure(running, { cause: outcome.cause, wasReady: isReady }, options)
+}
+
+/**
+ * Reports a failure, and exits the process. It skips the graceful shutdown, because the disk may be
+ * failing. Nothing more is acknowledged, and all acknowledged writes are already synced.
+ */
+async function exitOnFailure(
+  { config, log, systemd }: Running,
+  { cause, wasReady }: { readonly cause: unknown; readonly wasReady: boolean },
+  options: StartOptions,
+): Promise<never> {
+  const { logger } = log
+  const diagnosed = diagnose(cause, config)
+  const exitCode = wasReady
     ? exitCodeOfRun(diagnosed, options.env)
     : exitCodeOfStart(diagnosed, options.env)
-  if (!(end.cause instanceof AetherError)) {
-    logger.fatal({ err: end.cause }, 'the node is stopping because of a fatal error')
+  if (!(cause instanceof AetherError)) {
+    logger.fatal({ err: cause }, 'the node is stopping because of a fatal error')
   } else if (exitCode === 0) {
-    logger.info({ reason: end.cause.message }, 'stopped')
-  } else if (isUp) {
-    logger.fatal({ reason: end.cause.message }, 'the node is stopping because of a fatal error')
+    logger.info({ reason: cause.message }, 'stopped')
+  } else if (wasReady) {
+    logger.fatal({ reason: cause.message }, 'the node is stopping because of a fatal error')
   }
   await log.close()
   setTimeout(() => process.exit(exitCode), CLOSE_GRACE_MS)
-  const shown = systemd.show(explain(diagnosed))
+  const notified = systemd.show(explain(diagnosed))
   options.stderr.write(`aether: ${explain(diagnosed)}\n`, () => {
-    void shown.then(() => process.exit(exitCode))
+    void notified.then(() => process.exit(exitCode))
   })
   return new Promise(() => {})
 }

@@ -36,7 +36,8 @@ export type Stopped = {
    */
   readonly ended: 'node' | 'instances' | 'nothing'
   /**
-   * Whether no node has recorded its process in the data directory. Versions up to 0.2.0 never do.
+   * Whether the data directory has no record of a node process. Versions up to 0.2.0 do not write
+   * that record.
    */
   readonly isNodeUnknown?: boolean
 }
@@ -62,9 +63,9 @@ export async function stopLocalNode(
   { url, ...target }: StopTarget,
   onWait: () => void,
 ): Promise<Result<Stopped, StopFailure>> {
-  const found = findDataDirectory(target)
-  if (!found.ok) return found
-  const data = found.value
+  const dataDirectory = findDataDirectory(target)
+  if (!dataDirectory.ok) return dataDirectory
+  const data = dataDirectory.value
   try {
     accessSync(data, constants.R_OK | constants.X_OK)
   } catch (cause) {
@@ -92,8 +93,8 @@ function findDataDirectory({
   mayEnterUnit,
 }: StopTarget): Result<string, ConfigRefusal> {
   try {
-    const given = { flags, env, cwd: process.cwd() }
-    const node: LocalNode = mayEnterUnit ? enterUnit(given) : given
+    const invocation = { flags, env, cwd: process.cwd() }
+    const node: LocalNode = mayEnterUnit ? enterUnit(invocation) : invocation
     // Do not validate the unit's settings: invalid settings may be why it failed and left
     // applications running.
     if (node.unitUser !== undefined) return ok(dataDirectoryOf(node))

@@ -53,7 +53,8 @@ export class Survivor {
 }
 
 /**
- * Time to wait for a quorum. Running nodes find each other sooner. The wait is short because tokens
- * are not loaded until it ends, so a monitor that needs one cannot yet see that the quorum is lost.
+ * Time to wait for a quorum before reading locally. Running nodes find each other sooner. The wait
+ * is short because no token is accepted until it ends, so an authenticated monitor cannot report
+ * the lost quorum during that time.
  */
 const QUORUM_WAIT_MS = 10_000

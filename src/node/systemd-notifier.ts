@@ -23,9 +23,10 @@ const NOTIFY_TIMEOUT_MS = 30_000
  * Sends state changes to systemd. Does nothing unless this process is a unit with `Type=notify`.
  */
 export class SystemdNotifier {
+  /** Environment for `systemd-notify`, or undefined if notifications are disabled. */
   readonly #env: Variables | undefined
   readonly #warn: (text: string) => void
-  #sent: Promise<void> = Promise.resolve()
+  #lastSend: Promise<void> = Promise.resolve()
   #timer: NodeJS.Timeout | undefined
 
   constructor(env: Variables, warn: (text: string) => void) {
@@ -43,11 +44,12 @@ export class SystemdNotifier {
   started(status: () => string): void {
     if (this.#env === undefined) return
     let lastText: string | undefined
-    let count = 0
+    let updateCount = 0
     const update = () => {
       const text = status()
-      if (count < READY_MESSAGES || text !== lastText) void this.#send('READY=1', statusLine(text))
-      count++
+      const shouldSend = updateCount < READY_MESSAGES || text !== lastText
+      if (shouldSend) void this.#send('READY=1', statusLine(text))
+      updateCount++
       lastText = text
     }
     clearInterval(this.#timer)
@@ -75,8 +77,8 @@ export class SystemdNotifier {
    */
   #send(...assignments: string[]): Promise<void> {
     const env = this.#env
-    if (env === undefined) return this.#sent
-    this.#sent = this.#sent.then(async () => {
+    if (env === undefined) return this.#lastSend
+    this.#lastSend = this.#lastSend.then(async () => {
       try {
         const options = { env, timeout: NOTIFY_TIMEOUT_MS }
         await promisify(execFile)('systemd-notify', assignments, options)
@@ -84,7 +86,7 @@ export class SystemdNotifier {
         this.#warn(`systemd could not be notified: ${errorMessage(cause)}`)
       }
     })
-    return this.#sent
+    return this.#lastSend
   }
 }
 

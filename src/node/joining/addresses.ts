@@ -3,6 +3,7 @@ import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
 import { AetherError } from '../../base/fault.ts'
 import { type Address, formatAddress, parseAddress } from '../../cluster/wire/index.ts'
+import { PORT_MAX } from '../../slice/service/index.ts'
 import { isLoopback, isWildcard } from '../access/guard.ts'
 import type { Config } from '../config/config.ts'
 
@@ -16,11 +17,15 @@ const CLUSTER_PORT_OFFSET = 10
  * Fallback cluster port, used if the HTTP port is 0, privileged (such as 443) or too high for the
  * offset.
  */
-const CLUSTER_PORT = 8090
+const FALLBACK_CLUSTER_PORT = 8090
+
+const UNPRIVILEGED_PORT_MIN = 1_024
 
 export function defaultClusterPort({ port }: Pick<Config, 'port'>): number {
   const offsetPort = port + CLUSTER_PORT_OFFSET
-  return port >= 1_024 && offsetPort <= 65_535 ? offsetPort : CLUSTER_PORT
+  return port >= UNPRIVILEGED_PORT_MIN && offsetPort <= PORT_MAX
+    ? offsetPort
+    : FALLBACK_CLUSTER_PORT
 }
 
 /** Parses `--advertise`: a host name or IP address with an optional port. Throws an AetherError. */
@@ -56,11 +61,11 @@ export async function listenAddressFor(
   { cluster }: Config,
 ): Promise<Address> {
   const isUnchanged = cluster?.isListenGiven && cluster.address === formatAddress({ host, port })
-  const given = isUnchanged ? parseAddress(cluster.listen) : undefined
-  if (given !== undefined) return given
+  const configured = isUnchanged ? parseAddress(cluster.listen) : undefined
+  if (configured !== undefined) return configured
   if (isLoopback(host)) return { host, port }
-  const found = await addressesOf(host)
-  const isOnlyIpv6 = found.length > 0 && found.every((address) => isIP(address) === 6)
+  const addresses = await addressesOf(host)
+  const isOnlyIpv6 = addresses.length > 0 && addresses.every((address) => isIP(address) === 6)
   return { host: isOnlyIpv6 ? '::' : '0.0.0.0', port }
 }
 
@@ -76,10 +81,10 @@ export async function withReachableListener(config: Config): Promise<Config> {
   const isExplicitlyLocal = isLoopback(listen.host) || listen.host.endsWith('.localhost')
   if (isExplicitlyLocal || !(await resolvesToLoopback(listen.host))) return config
   const others = [...cluster.peers].filter(([id]) => id !== cluster.id)
-  const areLocal = others.map(([, address]) =>
+  const loopbackChecks = others.map(([, address]) =>
     resolvesToLoopback(parseAddress(address)?.host ?? ''),
   )
-  if (others.length > 0 && (await Promise.all(areLocal)).every(Boolean)) return config
+  if (others.length > 0 && (await Promise.all(loopbackChecks)).every(Boolean)) return config
   return { ...config, cluster: { ...cluster, listen: `0.0.0.0:${listen.port}` } }
 }
 
@@ -89,8 +94,8 @@ async function resolvesToLoopback(host: string): Promise<boolean> {
 }
 
 /**
- * Resolves `host` to its addresses, in the order that a server would use. Returns none for an
- * unknown name.
+ * Resolves `host` to its addresses, in the order that a server would use. Returns none if the
+ * lookup fails.
  */
 export async function addressesOf(host: string): Promise<string[]> {
   const found = await lookup(host, { all: true }).catch(() => [])

@@ -14,7 +14,12 @@ const STOP_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const
  * that startup continues and reports the error.
  */
 export async function awaitsEnrollment({ cluster, data }: Config): Promise<boolean> {
-  return cluster?.needsEnrollment === true && !(await isEnrolled(localDisk, data).catch(() => true))
+  if (cluster?.needsEnrollment !== true) return false
+  try {
+    return !(await isEnrolled(localDisk, data))
+  } catch {
+    return false
+  }
 }
 
 /**

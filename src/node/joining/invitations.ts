@@ -52,9 +52,9 @@ export type InvitationsOptions = {
 
 /**
  * Dependencies that exist only after the cluster has opened. They cannot be constructor options,
- * because opening the cluster requires this listener.
+ * because opening the cluster requires the `Invitations` object.
  */
-type Running = {
+type ClusterParts = {
   readonly cluster: Cluster
   readonly audit: { record(entry: { by: string; action: string; subject: string }): Promise<void> }
 }
@@ -73,14 +73,14 @@ const OFFERED_DIRECTORIES_MAX = 500
 export class Invitations implements InvitationListener {
   readonly #options: InvitationsOptions
   readonly #guests = new Set<Duplex>()
-  #running: Running | undefined
+  #running: ClusterParts | undefined
   #job: Job | undefined
 
   constructor(options: InvitationsOptions) {
     this.#options = options
   }
 
-  start(running: Running): void {
+  start(running: ClusterParts): void {
     if (this.#options.config.cluster === undefined) return
     this.#running = running
     this.#job = running.cluster.jobs.start({
@@ -114,7 +114,7 @@ export class Invitations implements InvitationListener {
         : err({ kind: 'older-members' as const }),
     )
     if (!written.ok) return written
-    const secret = this.#secretOf(seed, peering)
+    const secret = this.#deriveSecret(seed, peering)
     return ok({ invitation: formatInvitation({ address, secret }), expiresMs })
   }
 
@@ -137,14 +137,14 @@ export class Invitations implements InvitationListener {
     const peering = this.#options.config.cluster
     if (this.#running === undefined || peering === undefined) return []
     const { open } = appliedList(this.#running.cluster)
-    return open.map(({ seed }) => ({ seed, secret: this.#secretOf(seed, peering) }))
+    return open.map(({ seed }) => ({ seed, secret: this.#deriveSecret(seed, peering) }))
   }
 
   /**
    * Derives an invitation's secret from both keys that the invitation gives access to. Otherwise
    * the holder of one key could forge an invitation to obtain the other.
    */
-  #secretOf(seed: string, { secret }: ClusterConfig): Uint8Array {
+  #deriveSecret(seed: string, { secret }: ClusterConfig): Uint8Array {
     const encryptionKey = this.#options.config.encryptionKeys?.current ?? new Uint8Array(0)
     const mac = hmacSha256(secret, utf8(`invitation ${seed}`), encryptionKey)
     return mac.subarray(0, INVITATION_BYTES)
@@ -155,7 +155,7 @@ export class Invitations implements InvitationListener {
     const open = this.#openInvitations()
     const seed = open.find(({ secret }) => Buffer.compare(secret, invitation) === 0)?.seed
     if (running === undefined || seed === undefined) return
-    conversation.send(this.#offer(running.cluster))
+    conversation.send(this.#createOffer(running.cluster))
     const probeRequest = await conversation.receive(ProbeRequest)
     if (probeRequest === undefined) return
     const { addresses, word } = probeRequest
@@ -166,11 +166,13 @@ export class Invitations implements InvitationListener {
     conversation.send(await this.#handleJoinRequest(running, seed, request))
   }
 
-  #offer(running: Cluster): Offer {
+  #createOffer(cluster: Cluster): Offer {
     const { config, version } = this.#options
-    const { cluster, self, members } = running.members.status()
+    const { cluster: clusterName, self, members } = cluster.members.status()
+    const isConnected = (id: string) =>
+      members.some((member) => member.id === id && member.isConnected)
     return {
-      cluster,
+      cluster: clusterName,
       self,
       version,
       clockMs: Date.now(),
@@ -184,15 +186,15 @@ export class Invitations implements InvitationListener {
       proxy: { publicUrl: config.publicUrl, trustedProxies: [...config.trustedProxies] },
       settings: Object.keys(config.given.all()),
       encryptionKeyId: config.encryptionKeys && fingerprintOf(config.encryptionKeys.current),
-      dataDirectories: directoriesIn(running.control.applied.list(DIRECTORIES))
-        .filter(({ node }) => !members.some((it) => it.id === node && it.isConnected))
+      dataDirectories: directoriesIn(cluster.control.applied.list(DIRECTORIES))
+        .filter(({ node }) => !isConnected(node))
         .slice(0, OFFERED_DIRECTORIES_MAX)
         .map(({ id, node }) => ({ id, node })),
     }
   }
 
   async #handleJoinRequest(
-    running: Running,
+    running: ClusterParts,
     seed: string,
     request: JoinRequest,
   ): Promise<JoinResponse> {
@@ -209,6 +211,7 @@ export class Invitations implements InvitationListener {
       const next = `Try again when aether cluster status shows a quorum. ${INVITE_AGAIN}`
       return { refusal: { message, next } }
     }
+    // `redeem` appends the guest, with the name that it assigned.
     const id = written.value.expected.at(-1)?.id ?? ''
     const subject = `keys to the invited node ${id} at ${request.address}`
     await audit.record({ by: 'aether', action: 'give', subject })
@@ -221,7 +224,7 @@ export class Invitations implements InvitationListener {
    * data. Resolves with whether a member was removed.
    */
   async #removePredecessor(
-    { cluster, audit }: Running,
+    { cluster, audit }: ClusterParts,
     seed: string,
     { id, address }: JoinRequest,
   ): Promise<Result<boolean, JoinRefusal>> {
@@ -244,7 +247,7 @@ export class Invitations implements InvitationListener {
    * Adds an invited node that is waiting. Runs on every member, since the new node may reach only
    * some of them. Only one of the concurrent additions takes effect.
    */
-  async #addExpected({ cluster, audit }: Running) {
+  async #addExpected({ cluster, audit }: ClusterParts) {
     const { expected } = appliedList(cluster)
     if (expected.length === 0 || cluster.unavailableReason() !== undefined) return undefined
     const { members, waiting, partitions } = cluster.members.status()
@@ -254,11 +257,17 @@ export class Invitations implements InvitationListener {
         ok({ ...list, expected: list.expected.filter((node) => !isMember(node)) }),
       )
     }
-    const id = waiting.find((node) => expected.some((it) => it.id === node.id))?.id
+    const isExpected = (node: { id: string }) => expected.some(({ id }) => id === node.id)
+    const id = waiting.find(isExpected)?.id
     // Wait for the first partition table, which assigns the partitions to the voters at that time.
     if (id === undefined || partitions === undefined) return undefined
     const added = await cluster.members.add(id as NodeId)
-    if (!added.ok) return 'reason' in added.error ? err(added.error) : undefined
+    if (!added.ok) {
+      // Only an outage fails the job. Other errors come from concurrent changes, such as another
+      // member adding the node first.
+      const isOutage = added.error.kind === 'unavailable' || added.error.kind === 'outcome-unknown'
+      return isOutage ? err(added.error) : undefined
+    }
     this.#options.report('info', 'an invited node joined the cluster', { member: id })
     await audit.record({ by: 'aether', action: 'add', subject: `node ${id}` })
     return undefined
@@ -270,14 +279,14 @@ export class Invitations implements InvitationListener {
   ): Promise<Result<InvitationList, Refusal | Unavailable | OutcomeUnknown>> {
     const key = INVITATIONS_KEY
     return retryOnConflict(CONTENDED, async () => {
-      const found = await control.get(key)
-      if (!found.ok) return found
-      const next = change(readList(found.value?.value, Date.now()))
+      const stored = await control.get(key)
+      if (!stored.ok) return stored
+      const next = change(readList(stored.value?.value, Date.now()))
       if (!next.ok) return next
       const written = await control.write(
         [{ kind: 'put', key, value: JSON.stringify(next.value) }],
         {
-          preconditions: [{ key, revision: found.value?.revision ?? 'absent' }],
+          preconditions: [{ key, revision: stored.value?.revision ?? 'absent' }],
           requestId: this.#options.newRequestId(),
         },
       )

@@ -96,15 +96,15 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
     const offer = await receive(conversation, Offer)
     checkOffer(offer, file, options)
     const candidates = advertised ? [advertised] : guessAddresses(invitation, socket, config)
-    const [own] = await Promise.all([
+    const [ownAddresses] = await Promise.all([
       checkOwnPorts({ conversation, offer, candidates, config, services, warn: options.warn }),
       checkMembers(offer, candidates),
     ])
     if (stopUnusedNode === undefined) {
-      const host = file.has('host') ? config.host : own.listen.host
+      const host = file.has('host') ? config.host : ownAddresses.listen.host
       await checkHttpPort({ host, port: config.port })
     }
-    const address = formatAddress(own.address)
+    const address = formatAddress(ownAddresses.address)
     const ownId = options.id ?? config.cluster?.id
     const dataWarning = ownId && nodeRemovalWarning(ownId, offer.dataDirectories ?? [])
     if (dataWarning) options.warn(dataWarning)
@@ -115,12 +115,16 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
     const { cluster, self: inviter } = offer
     const others = offer.members.filter((member) => member.id !== id)
     const contacts = others.map((member) => [member.id as NodeId, member.address] as const)
-    const hosts = hostsFor(own.address, invitation, offer)
+    const hosts = hostsFor(ownAddresses.address, invitation, offer)
     const settings = settingsToCopy(offer, shared)
     const enrollment = { kind: 'join', contacts } as const
-    await stopUnusedNode?.()
-    const previousData = stopUnusedNode && (await setDataAside(config.data))
-    const written = await file.write({ ...own, cluster, id, keys, hosts, settings, enrollment })
+    let previousData: string | undefined
+    if (stopUnusedNode !== undefined) {
+      await stopUnusedNode()
+      previousData = await setDataAside(config.data)
+    }
+    const membership = { ...ownAddresses, cluster, id, keys, hosts, settings, enrollment }
+    const written = await file.write(membership)
     for (const warning of settingWarnings(file.read(), offer, shared)) options.warn(warning)
     return {
       ...written,
@@ -195,6 +199,7 @@ function guessAddresses({ address }: Invitation, socket: TLSSocket, config: Conf
   const port = defaultClusterPort(config)
   const { localAddress = '' } = socket
   const ownName = hostname().toLowerCase()
+  // Complete an unqualified host name with the member's domain, such as `.example.com`.
   const domain = ownName.includes('.') ? '' : address.host.replace(/^[^.]*/, '')
   const usesDns = isHostName(address.host) && !isLoopback(localAddress)
   const names = usesDns ? [ownName + domain, ownName] : []
@@ -223,18 +228,18 @@ async function checkOwnPorts({
   services,
   warn,
 }: PortCheck) {
-  const word = randomUUID()
+  const nonce = randomUUID()
   const listen = await listenAddressFor(candidates.at(-1) ?? { host: '', port: 0 }, config)
   const listeners: Server[] = []
   const servicePorts: number[] = []
   try {
-    const listener = await listenForProbes(listen, word).catch((cause) => {
+    const listener = await listenForProbes(listen, nonce).catch((cause) => {
       throw clusterPortError(listen, cause)
     })
     listeners.push(listener)
     for (const [port, service] of services) {
       try {
-        listeners.push(await listenForProbes({ host: listen.host, port }, word))
+        listeners.push(await listenForProbes({ host: listen.host, port }, nonce))
         servicePorts.push(port)
       } catch (cause) {
         warn(`the service ${service} could not listen on its port: ${errorMessage(cause)}`)
@@ -243,7 +248,7 @@ async function checkOwnPorts({
     const addresses = candidates.flatMap(({ host, port }) =>
       [port, ...servicePorts].map((each) => formatAddress({ host, port: each })),
     )
-    conversation.send({ addresses, word })
+    conversation.send({ addresses, word: nonce })
     const { failures } = await receive(conversation, ProbeResult)
     const address = candidates.find((it) => failures[formatAddress(it)] === undefined)
     if (address === undefined) {
@@ -285,18 +290,22 @@ async function checkHttpPort(address: Address): Promise<void> {
  * Rejects if a member that is up cannot be reached. Members that are down are skipped, since a
  * failure would say nothing about the network.
  */
-async function checkMembers({ members, self }: Offer, own: readonly Address[]): Promise<void> {
-  const isOwn = (address: string) => own.map(formatAddress).includes(address)
+async function checkMembers(
+  { members, self }: Offer,
+  ownAddresses: readonly Address[],
+): Promise<void> {
+  const isOwn = (address: string) => ownAddresses.map(formatAddress).includes(address)
   const others = members.filter(({ id, isUp, address }) => isUp && id !== self && !isOwn(address))
-  const failures = await Promise.all(
+  const results = await Promise.all(
     others.map(async ({ id, address }) => {
       const reason = await probe(address)
       return reason === undefined ? [] : [`${id} at ${address} (${reason})`]
     }),
   )
-  if (failures.flat().length === 0) return
+  const unreachable = results.flat()
+  if (unreachable.length === 0) return
   throw joinError(
-    `this machine cannot reach ${failures.flat().join(' and ')}`,
+    `this machine cannot reach ${unreachable.join(' and ')}`,
     `All nodes must be able to reach each other. ${STILL_VALID}`,
   )
 }
@@ -306,9 +315,9 @@ async function checkMembers({ members, self }: Offer, own: readonly Address[]): 
  * by this machine's name.
  */
 function hostsFor({ host }: Address, { address }: Invitation, { hosts }: Offer): string[] {
-  const own = isHostName(host) ? [host] : []
-  const inherited = hosts.flatMap((name) => (name === address.host ? own : name))
-  return [...new Set([...inherited, ...own])]
+  const ownNames = isHostName(host) ? [host] : []
+  const inherited = hosts.flatMap((name) => (name === address.host ? ownNames : name))
+  return [...new Set([...inherited, ...ownNames])]
 }
 
 const STILL_VALID = 'The invitation is still valid.'

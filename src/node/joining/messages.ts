@@ -19,7 +19,8 @@ const PROBES_MAX = 64
 const CONVERSATION_BYTES_MAX = 256 * 1_024
 
 /**
- * Time limit of a conversation. Port checks take seconds, and a control state write at most ten.
+ * Time limit of a conversation. Port checks take a few seconds, and a control state write takes at
+ * most ten seconds.
  */
 const CONVERSATION_TIMEOUT_MS = 60_000
 

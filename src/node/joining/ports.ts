@@ -37,8 +37,12 @@ export async function probe(address: string, nonce?: string): Promise<string | u
   const socket = connect(target).on('error', () => {})
   const signal = AbortSignal.timeout(PROBE_TIMEOUT_MS)
   try {
-    const [response] = await once(socket, nonce === undefined ? 'connect' : 'data', { signal })
-    return nonce === undefined || `${response}` === nonce ? undefined : OTHER_PROGRAM
+    if (nonce === undefined) {
+      await once(socket, 'connect', { signal })
+      return undefined
+    }
+    const [response] = await once(socket, 'data', { signal })
+    return `${response}` === nonce ? undefined : OTHER_PROGRAM
   } catch (cause) {
     const { code = '', message } = cause as NodeJS.ErrnoException
     if (signal.aborted) return socket.connecting ? NO_RESPONSE : OTHER_PROGRAM

@@ -90,7 +90,7 @@ export class SettingsFile {
     const file = this.#originalContent && TomlFile.read(this.#originalContent)
     this.#file = file?.ok ? file.value : { table: {}, textWithout: () => '' }
     this.#owner = node.unitUser ?? ownerOf(this.config.data, dirname(this.path))
-    this.#check()
+    this.#checkPreconditions()
   }
 
   /** Reports whether the key or section is set in the file, a variable or a flag. */
@@ -129,14 +129,14 @@ export class SettingsFile {
     const writeKeyFile: WriteKeyFile = (name, key) => {
       if (key === undefined) return undefined
       const content = Buffer.from(`${key}\n`, 'latin1')
-      const path = keyFilePath(join(dirname(this.path), name), content)
+      const path = chooseKeyFilePath(join(dirname(this.path), name), content)
       if (!existsSync(path)) create(path, content)
       keyFiles.push(path)
       return path
     }
-    const isOpened = !this.has('host') && !isLoopback(membership.address.host)
+    const isOpened = this.#opensToNetwork(membership)
     try {
-      const text = this.#render(membership, isOpened, writeKeyFile)
+      const text = this.#render(membership, writeKeyFile)
       if (this.#originalContent === undefined) create(this.path, text)
       else replaceContent(this.path, text)
       const { data } = this.read()
@@ -152,7 +152,12 @@ export class SettingsFile {
     }
   }
 
-  #check(): void {
+  /** Reports whether `host` must be set, because its default accepts only local connections. */
+  #opensToNetwork({ address }: ClusterMembership): boolean {
+    return !this.has('host') && !isLoopback(address.host)
+  }
+
+  #checkPreconditions(): void {
     const { data } = this.config
     const variables = MANAGED_KEYS.map((key) => `AETHER_CLUSTER_${key.toUpperCase()}`)
     const variable = variables.find((name) => this.#node.env[name])
@@ -165,11 +170,11 @@ export class SettingsFile {
       )
     }
     for (const [name, value] of Object.entries(this.#flags)) {
-      const written = this.#file.table[name]
-      if (value === undefined || written === undefined) continue
-      const fileValue = name === 'data' ? resolve(`${written}`) : written
-      if (value === fileValue) continue
-      const message = `${this.path} has ${name} = ${JSON.stringify(written)}`
+      const fileValue = this.#file.table[name]
+      if (value === undefined || fileValue === undefined) continue
+      const normalized = name === 'data' ? resolve(`${fileValue}`) : fileValue
+      if (value === normalized) continue
+      const message = `${this.path} has ${name} = ${JSON.stringify(fileValue)}`
       throw new AetherError(
         'settings-refused',
         message,
@@ -188,12 +193,14 @@ export class SettingsFile {
     for (const path of [dirname(this.path), this.path, data]) checkWritable(path)
   }
 
+  /** The values of `--data`, as an absolute path, and `--port`. An unset flag is undefined. */
   get #flags(): SettingValues {
     const { data, port } = this.#node.flags
     return { data: data && this.config.data, port }
   }
 
-  #render(membership: ClusterMembership, isOpened: boolean, writeKeyFile: WriteKeyFile): string {
+  /** Returns the new file content, and writes the key files that it refers to. */
+  #render(membership: ClusterMembership, writeKeyFile: WriteKeyFile): string {
     const { listen, hosts, keys, enrollment } = membership
     const flags = Object.entries(this.#flags).filter(([name]) => !(name in this.#file.table))
     const copied = Object.entries(membership.settings ?? {}).filter(([name]) => !this.has(name))
@@ -202,7 +209,7 @@ export class SettingsFile {
     // Top-level keys go first: in TOML, a key after a section header belongs to that section.
     const topLevel = formatLines({
       ...Object.fromEntries(flags),
-      host: isOpened ? listen.host : undefined,
+      host: this.#opensToNetwork(membership) ? listen.host : undefined,
       hosts: this.has('hosts') || hosts.length === 0 ? undefined : hosts,
       ...Object.fromEntries(copied.filter(([, value]) => !isTable(value))),
       ...(writesKey && {
@@ -284,7 +291,7 @@ function formatLines(settings: SettingValues): string {
  * Returns `preferred`, or a numbered variant if that file has other content. Keys are never
  * overwritten.
  */
-function keyFilePath(preferred: string, content: Buffer): string {
+function chooseKeyFilePath(preferred: string, content: Buffer): string {
   const { dir, name, ext } = parse(preferred)
   for (let number = 1; ; number++) {
     const path = number === 1 ? preferred : join(dir, `${name}-${number}${ext}`)

@@ -14,10 +14,10 @@ export class NodeMetrics {
   readonly #requests: Counter<'method' | 'status'>
   readonly #durations: Histogram<'method'>
   /** Request counts not yet added to the registry, by method and status. */
-  readonly #counts = new Map<string, Map<number, number>>()
+  readonly #bufferedCounts = new Map<string, Map<number, number>>()
   /** Request durations in seconds not yet added to the registry, by method. */
-  readonly #recent = new Map<string, number[]>()
-  #recentCount = 0
+  readonly #bufferedDurations = new Map<string, number[]>()
+  #bufferedDurationCount = 0
   readonly #textSources: { text(): string }[] = []
   /** Job status sources, keyed by the component that runs the jobs. */
   readonly #jobs = new Map<string, () => readonly JobStatus[]>()
@@ -62,17 +62,17 @@ export class NodeMetrics {
    */
   request(method: string, status: number, durationMs: number): void {
     const label = KNOWN_METHODS.has(method) ? method : 'OTHER'
-    let byStatus = this.#counts.get(label)
+    let byStatus = this.#bufferedCounts.get(label)
     if (byStatus === undefined) {
       byStatus = new Map()
-      this.#counts.set(label, byStatus)
+      this.#bufferedCounts.set(label, byStatus)
     }
     byStatus.set(status, (byStatus.get(status) ?? 0) + 1)
-    const recent = this.#recent.get(label)
-    if (recent === undefined) this.#recent.set(label, [durationMs / 1_000])
-    else recent.push(durationMs / 1_000)
-    this.#recentCount++
-    if (this.#recentCount === RECENT_MAX) this.#flushDurations()
+    const buffer = this.#bufferedDurations.get(label)
+    if (buffer === undefined) this.#bufferedDurations.set(label, [durationMs / 1_000])
+    else buffer.push(durationMs / 1_000)
+    this.#bufferedDurationCount++
+    if (this.#bufferedDurationCount === BUFFERED_DURATIONS_MAX) this.#flushDurations()
   }
 
   /** The registry, for registering further metrics. */
@@ -107,16 +107,16 @@ export class NodeMetrics {
   }
 
   /** Adds a source of metrics that are already in the Prometheus text format, and returns it. */
-  addTextSource<T extends { text(): string }>(other: T): T {
-    this.#textSources.push(other)
-    return other
+  addTextSource<T extends { text(): string }>(source: T): T {
+    this.#textSources.push(source)
+    return source
   }
 
   /** Returns all metrics in the Prometheus text format. */
   async text(): Promise<{ contentType: string; body: string }> {
-    const own = await this.#registry.metrics()
-    const others = this.#textSources.map((other) => other.text())
-    return { contentType: this.#registry.contentType, body: own + others.join('') }
+    const registryText = await this.#registry.metrics()
+    const sourceTexts = this.#textSources.map((source) => source.text())
+    return { contentType: this.#registry.contentType, body: registryText + sourceTexts.join('') }
   }
 
   /**
@@ -141,26 +141,26 @@ export class NodeMetrics {
   }
 
   #flushCounts(): void {
-    for (const [method, byStatus] of this.#counts) {
+    for (const [method, byStatus] of this.#bufferedCounts) {
       for (const [status, count] of byStatus) this.#requests.inc({ method, status }, count)
     }
-    this.#counts.clear()
+    this.#bufferedCounts.clear()
   }
 
   #flushDurations(): void {
-    for (const [method, recent] of this.#recent) {
+    for (const [method, buffer] of this.#bufferedDurations) {
       const durations = this.#durations.labels({ method })
-      for (const seconds of recent) durations.observe(seconds)
-      recent.length = 0
+      for (const seconds of buffer) durations.observe(seconds)
+      buffer.length = 0
     }
-    this.#recentCount = 0
+    this.#bufferedDurationCount = 0
   }
 }
 
 /**
  * Size of the duration buffer, a few kilobytes. Recording durations in batches is ten times faster.
  */
-const RECENT_MAX = 1_000
+const BUFFERED_DURATIONS_MAX = 1_000
 
 /**
  * Event loop sampling interval. Each sample wakes the process, and the default of 10 ms accounts

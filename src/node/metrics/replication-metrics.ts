@@ -7,77 +7,78 @@ export function registerReplicationMetrics(
   registry: Registry,
   health: () => ReplicationHealth,
 ): void {
-  const registers = [registry]
   new Gauge({
     name: 'aether_replicas_lagging',
     help: 'Number of partitions in which a member persistently lags. Counts only partitions whose primary is this node.',
     labelNames: ['member'],
-    registers,
+    registers: [registry],
     collect() {
       this.reset()
       for (const [member, partitions] of health().replicas.lagging) this.set({ member }, partitions)
     },
   })
-  gauge(
-    'aether_partitions_taking_over',
-    'Partitions that this node leads but is not serving yet.',
-    {
-      registers,
-      read: () => health().replicas.takingOver,
-    },
-  )
-  gauge('aether_chunks_missing', 'Blob chunks that are missing from this node.', {
-    registers,
+  registerGauge(registry, {
+    name: 'aether_partitions_taking_over',
+    help: 'Partitions that this node leads but is not serving yet.',
+    read: () => health().replicas.takingOver,
+  })
+  registerGauge(registry, {
+    name: 'aether_chunks_missing',
+    help: 'Blob chunks that are missing from this node.',
     read: () => health().chunks.missing,
   })
-  counter('aether_takeovers_total', 'Partitions that this node has taken over from another node.', {
-    registers,
+  registerCounter(registry, {
+    name: 'aether_takeovers_total',
+    help: 'Partitions that this node has taken over from another node.',
     read: () => health().replicas.takeovers,
   })
-  counter(
-    'aether_fenced_requests_total',
-    'Requests from former primaries that this node has rejected.',
-    { registers, read: () => health().replicas.fenced },
-  )
-  counter(
-    'aether_quorum_refusals_total',
-    'Requests that this node could not serve as primary because too few replicas responded.',
-    { registers, read: () => health().replicas.quorumRefusals },
-  )
-  counter(
-    'aether_chunks_repaired_total',
-    'Missing or damaged chunks that this node fetched again from another node.',
-    { registers, read: () => health().chunks.repaired },
-  )
-  gauge('aether_chunks_damaged', 'Chunks on this disk that are damaged and not repaired yet.', {
-    registers,
+  registerCounter(registry, {
+    name: 'aether_fenced_requests_total',
+    help: 'Requests from former primaries that this node has rejected.',
+    read: () => health().replicas.fenced,
+  })
+  registerCounter(registry, {
+    name: 'aether_quorum_refusals_total',
+    help: 'Requests that this node could not serve as primary because too few replicas responded.',
+    read: () => health().replicas.quorumRefusals,
+  })
+  registerCounter(registry, {
+    name: 'aether_chunks_repaired_total',
+    help: 'Missing or damaged chunks that this node fetched again from another node.',
+    read: () => health().chunks.repaired,
+  })
+  registerGauge(registry, {
+    name: 'aether_chunks_damaged',
+    help: 'Chunks on this disk that are damaged and not repaired yet.',
     read: () => health().chunks.damaged,
   })
-  gauge('aether_records_damaged', 'Records on this disk that are damaged and not repaired yet.', {
-    registers,
+  registerGauge(registry, {
+    name: 'aether_records_damaged',
+    help: 'Records on this disk that are damaged and not repaired yet.',
     read: () => health().records.damaged,
   })
-  counter('aether_records_repaired_total', 'Records that were restored from another node.', {
-    registers,
+  registerCounter(registry, {
+    name: 'aether_records_repaired_total',
+    help: 'Records that were restored from another node.',
     read: () => health().records.repaired,
   })
-  gauge(
-    'aether_scrub_finished_timestamp_seconds',
-    'When the weekly scrub last finished reading all data on this node; ' +
+  registerGauge(registry, {
+    name: 'aether_scrub_finished_timestamp_seconds',
+    help:
+      'When the weekly scrub last finished reading all data on this node; ' +
       '0 before the first scrub.',
-    { registers, read: () => (health().scrubbedMs ?? 0) / 1_000 },
-  )
+    read: () => (health().scrubbedMs ?? 0) / 1_000,
+  })
 }
 
 /** Registers the cluster-wide under-replication metrics, taken from the cluster status. */
 export function registerCopyMetrics(registry: Registry, status: () => ClusterStatus): void {
-  const registers = [registry]
   for (const kind of ['partitions', 'chunks'] as const) {
     new Gauge({
       name: `aether_${kind}_lacking_copies`,
       help: `Under-replicated ${kind} in the cluster, by number of intact copies.`,
       labelNames: ['copies'],
-      registers,
+      registers: [registry],
       collect() {
         this.reset()
         // Export zeros, because an alert needs its series to exist before the first failure.
@@ -86,50 +87,45 @@ export function registerCopyMetrics(registry: Registry, status: () => ClusterSta
       },
     })
   }
-  gauge(
-    'aether_chunks_count_age_seconds',
-    'Time since under-replicated chunks were last counted; 0 if no count is available yet.',
-    {
-      registers,
-      read: () => (status().copies.chunksAgeMs ?? 0) / 1_000,
-    },
-  )
-  gauge(
-    'aether_chunks_counted',
-    'Whether the cluster checks for under-replicated chunks (1 or 0). An upgrade can suspend the check.',
-    {
-      registers,
-      read: () => Number(status().copies.isCounted),
-    },
-  )
-  gauge(
-    'aether_blobs_unreferenced_bytes',
-    'Size of blobs stored before Aether tracked blob references. These blobs can never be deleted.',
-    {
-      registers,
-      read: () => status().copies.unreferencedBytes,
-    },
-  )
+  registerGauge(registry, {
+    name: 'aether_chunks_count_age_seconds',
+    help: 'Time since under-replicated chunks were last counted; 0 if no count is available yet.',
+    read: () => (status().copies.chunksAgeMs ?? 0) / 1_000,
+  })
+  registerGauge(registry, {
+    name: 'aether_chunks_counted',
+    help: 'Whether the cluster checks for under-replicated chunks (1 or 0). An upgrade can suspend the check.',
+    read: () => Number(status().copies.isCounted),
+  })
+  registerGauge(registry, {
+    name: 'aether_blobs_unreferenced_bytes',
+    help: 'Size of blobs stored before Aether tracked blob references. These blobs can never be deleted.',
+    read: () => status().copies.unreferencedBytes,
+  })
 }
 
-type MetricSource = { readonly registers: Registry[]; readonly read: () => number }
+type MetricDefinition = {
+  readonly name: string
+  readonly help: string
+  readonly read: () => number
+}
 
-function gauge(name: string, help: string, { registers, read }: MetricSource): void {
+function registerGauge(registry: Registry, { name, help, read }: MetricDefinition): void {
   new Gauge({
     name,
     help,
-    registers,
+    registers: [registry],
     collect() {
       this.set(read())
     },
   })
 }
 
-function counter(name: string, help: string, { registers, read }: MetricSource): void {
+function registerCounter(registry: Registry, { name, help, read }: MetricDefinition): void {
   new Counter({
     name,
     help,
-    registers,
+    registers: [registry],
     collect() {
       this.reset()
       this.inc(read())

@@ -6,8 +6,8 @@ export const HISTORY_STEP_MS = 15_000
 export const HISTORY_WINDOW_MS = 3_600_000
 
 /**
- * Lowest duration bucket. Each bucket is about a fifth wider than the last, from 50 µs to over an
- * hour.
+ * Duration of the lowest histogram bucket. Each bucket is about a fifth wider than the previous
+ * bucket, and together they cover 50 µs to over an hour.
  */
 const SHORTEST_MS = 0.05
 const BUCKETS_PER_DOUBLING = 4
@@ -21,7 +21,7 @@ export class RequestHistory {
   readonly #sinceMs: number
   /** Completed steps, oldest first. */
   readonly #steps: RequestStep[] = []
-  #timeMs = 0
+  #stepStartMs = 0
   #requests = 0
   #errors = 0
   readonly #durations = new Uint32Array(BUCKET_COUNT)
@@ -32,7 +32,8 @@ export class RequestHistory {
 
   /** Counts a request. This is a hot path. Status 0 means that the client disconnected first. */
   record(status: number, durationMs: number, nowMs: number): void {
-    if (nowMs < this.#timeMs || nowMs >= this.#timeMs + HISTORY_STEP_MS) this.#beginStep(nowMs)
+    const elapsedMs = nowMs - this.#stepStartMs
+    if (elapsedMs < 0 || elapsedMs >= HISTORY_STEP_MS) this.#beginStep(nowMs)
     this.#requests++
     if (status >= 500) this.#errors++
     // Skip the duration: it shows how long the client stayed, as when following a log, not the
@@ -57,7 +58,7 @@ export class RequestHistory {
     if (steps.length > HISTORY_WINDOW_MS / HISTORY_STEP_MS) steps.shift()
     // Drop steps that lie in the future because the clock was set back.
     while ((steps.at(-1)?.timeMs ?? -1) >= timeMs) steps.pop()
-    this.#timeMs = timeMs
+    this.#stepStartMs = timeMs
     this.#requests = 0
     this.#errors = 0
     this.#durations.fill(0)
@@ -65,7 +66,7 @@ export class RequestHistory {
 
   #currentStep(): RequestStep {
     return {
-      timeMs: this.#timeMs,
+      timeMs: this.#stepStartMs,
       requests: this.#requests,
       errors: this.#errors,
       p50Ms: this.#percentileMs(0.5),
@@ -74,12 +75,20 @@ export class RequestHistory {
   }
 
   #percentileMs(share: number): number | undefined {
-    let remaining = Math.ceil(share * this.#durations.reduce((sum, count) => sum + count, 0))
-    if (remaining === 0) return undefined
-    const bucket = this.#durations.findIndex((count) => {
-      remaining -= count
-      return remaining <= 0
-    })
-    return Number((SHORTEST_MS * 2 ** (bucket / BUCKETS_PER_DOUBLING)).toPrecision(3))
+    const totalCount = this.#durations.reduce((sum, count) => sum + count, 0)
+    if (totalCount === 0) return undefined
+    const rank = Math.ceil(share * totalCount)
+    let cumulativeCount = 0
+    for (const [bucket, count] of this.#durations.entries()) {
+      cumulativeCount += count
+      if (cumulativeCount >= rank) return bucketDurationMs(bucket)
+    }
+    return undefined
   }
+}
+
+/** Returns the duration that a histogram bucket represents, to three significant digits. */
+function bucketDurationMs(bucket: number): number {
+  const doublings = bucket / BUCKETS_PER_DOUBLING
+  return Number((SHORTEST_MS * 2 ** doublings).toPrecision(3))
 }

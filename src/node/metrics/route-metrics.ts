@@ -50,10 +50,10 @@ export class RouteMetrics {
   readonly #reports = new Map<string, TrafficReport>()
   /** Totals of routers that have exited, kept so that counters never decrease. */
   readonly #retiredTotals = new Map<string, RouteTraffic>()
-  readonly #running: () => readonly { readonly id: string }[]
+  readonly #runningInstances: () => readonly { readonly id: string }[]
 
   constructor(running: () => readonly { readonly id: string }[]) {
-    this.#running = running
+    this.#runningInstances = running
   }
 
   report(instance: string, reported: TrafficReport): void {
@@ -63,27 +63,20 @@ export class RouteMetrics {
 
   /** Returns the metrics in the Prometheus text format. */
   text(): string {
-    const ids = new Set(this.#running().map(({ id }) => id))
+    const ids = new Set(this.#runningInstances().map(({ id }) => id))
     for (const id of this.#reports.keys()) if (!ids.has(id)) this.#retire(id)
     const reports = [...this.#reports.values()]
     if (reports.length === 0) return ''
     const sums = new Map<string, RouteTraffic>()
     for (const each of reports.flatMap(({ traffic }) => traffic)) add(sums, each)
-    for (const [name, past] of this.#retiredTotals) {
+    for (const [name, retired] of this.#retiredTotals) {
       // Drop the totals of a route that has been removed.
       if (!sums.has(name)) this.#retiredTotals.delete(name)
-      else add(sums, past)
+      else add(sums, retired)
     }
     const ejected = reports.reduce((sum, report) => sum + report.ejected, 0)
-    const families = FAMILIES.map(({ name, type, help, values }) => {
-      const lines = [...sums.values()].flatMap((traffic) =>
-        values(traffic).map(({ suffix = '', label, value }) => {
-          return `${name}${suffix}{${labelsOf(traffic)}${label ?? ''}} ${value}\n`
-        }),
-      )
-      return `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n${lines.join('')}`
-    })
-    return `${families.join('')}${EJECTED} ${ejected}\n`
+    const families = FAMILIES.map((family) => formatFamily(family, [...sums.values()]))
+    return `${families.join('')}${EJECTED_METRIC_PREFIX} ${ejected}\n`
   }
 
   #retire(instance: string): void {
@@ -100,19 +93,33 @@ function add(sums: Map<string, RouteTraffic>, increment: RouteTraffic): void {
   sums.set(name, existing === undefined ? increment : addTraffic(existing, increment))
 }
 
-function labelsOf({ route, blueprint, slice }: RouteTraffic): string {
+function formatFamily(
+  { name, type, help, values }: Family,
+  routes: readonly RouteTraffic[],
+): string {
+  const lines = routes.flatMap((traffic) =>
+    values(traffic).map(({ suffix = '', label, value }) => {
+      const labels =
+        label === undefined ? formatLabels(traffic) : `${formatLabels(traffic)},${label}`
+      return `${name}${suffix}{${labels}} ${value}\n`
+    }),
+  )
+  return `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n${lines.join('')}`
+}
+
+function formatLabels({ route, blueprint, slice }: RouteTraffic): string {
   const labels = Object.entries({ route, blueprint, slice })
   // Escape the values, because a route in a blueprint may contain any character.
   return labels.map(([name, text]) => `${name}=${JSON.stringify(text)}`).join()
 }
 
-type Value = { readonly suffix?: string; readonly label?: string; readonly value: number }
+type Sample = { readonly suffix?: string; readonly label?: string; readonly value: number }
 
 type Family = {
   readonly name: string
   readonly type: 'counter' | 'gauge' | 'histogram'
   readonly help: string
-  readonly values: (traffic: RouteTraffic) => readonly Value[]
+  readonly values: (traffic: RouteTraffic) => readonly Sample[]
 }
 
 const FAMILIES: readonly Family[] = [
@@ -121,8 +128,8 @@ const FAMILIES: readonly Family[] = [
     type: 'counter',
     help: "Client requests received by this node's router, by route and status class, such as 2xx.",
     values: ({ requests }) =>
-      requests.flatMap((value, index) =>
-        index === 0 ? [] : { label: `,status="${index}xx"`, value },
+      requests.flatMap((value, statusClass) =>
+        statusClass === 0 ? [] : { label: `status="${statusClass}xx"`, value },
       ),
   },
   {
@@ -131,9 +138,10 @@ const FAMILIES: readonly Family[] = [
     help: 'Time from receiving the request headers to the end of the response.',
     values: ({ durations, seconds }) => {
       let count = 0
-      const buckets = durations.map((each, index) => {
-        count += each
-        return { suffix: '_bucket', label: `,le="${DURATIONS_S[index] ?? '+Inf'}"`, value: count }
+      // Prometheus buckets are cumulative.
+      const buckets = durations.map((bucketCount, index) => {
+        count += bucketCount
+        return { suffix: '_bucket', label: `le="${DURATIONS_S[index] ?? '+Inf'}"`, value: count }
       })
       return [...buckets, { suffix: '_sum', value: seconds }, { suffix: '_count', value: count }]
     },
@@ -164,6 +172,6 @@ const FAMILIES: readonly Family[] = [
   },
 ]
 
-const EJECTED = `# HELP aether_router_ejected_programs Number of instances and peer routers that were ejected from routing because they are failing.
+const EJECTED_METRIC_PREFIX = `# HELP aether_router_ejected_programs Number of instances and peer routers that were ejected from routing because they are failing.
 # TYPE aether_router_ejected_programs gauge
 aether_router_ejected_programs`

@@ -39,10 +39,10 @@ type Instance = { readonly id: string; readonly blueprint: string; readonly slic
 /** The latest metrics reported by the slice instances on this node. */
 export class SliceMetrics {
   readonly #reports = new Map<string, MetricsReport>()
-  readonly #running: () => readonly Instance[]
+  readonly #runningInstances: () => readonly Instance[]
 
   constructor(running: () => readonly Instance[]) {
-    this.#running = running
+    this.#runningInstances = running
   }
 
   report(instance: string, metrics: MetricsReport): void {
@@ -54,7 +54,7 @@ export class SliceMetrics {
    * types, only the first type is included.
    */
   text(): string {
-    const running = this.#running()
+    const running = this.#runningInstances()
     const ids = new Set(running.map(({ id }) => id))
     for (const id of this.#reports.keys()) if (!ids.has(id)) this.#reports.delete(id)
     const byName = new Map<string, { readonly type: string; readonly lines: string[] }>()

@@ -6,32 +6,34 @@ import type { Bundled } from '../../platform/services/catalog.driver.ts'
 import { readServiceJar } from '../../slice/jar.disk.ts'
 import type { OutdatedService } from '../api/admin/outdated-service.ts'
 
-/**
- * Parsed jars by path, with the file version that was read. Reading a jar takes dozens of I/O
- * requests.
- */
+/** Cache of parsed jars by path, because reading a jar takes dozens of I/O requests. */
 const jarCache = new Map<string, ParsedJar>()
 
-type ParsedJar = { readonly state: string; readonly services: readonly Bundled[] }
+type ParsedJar = {
+  /** The file's inode, size and change time, which reveal that the jar was replaced. */
+  readonly fingerprint: string
+  readonly services: readonly Bundled[]
+}
 
 /** Lists the services whose jars are in `directory`, as described by their manifests. */
 export async function bundledServices(directory: string): Promise<readonly Bundled[]> {
   const files = (await readdir(directory).catch(() => [])).filter((name) => name.endsWith('.jar'))
-  const found = files.sort().map(async (file) => {
-    const path = join(directory, file)
-    const { ino, size, ctimeMs } = (await stat(path).catch(() => undefined)) ?? {}
-    const state = [ino, size, ctimeMs].join()
-    const cached = jarCache.get(path)
-    if (cached?.state === state) return cached.services
-    const services = await servicesIn(path)
-    if (services.length > 0) jarCache.set(path, { state, services })
-    return services
-  })
-  return (await Promise.all(found)).flat()
+  const reads = files.sort().map((file) => readServicesCached(join(directory, file)))
+  return (await Promise.all(reads)).flat()
+}
+
+async function readServicesCached(path: string): Promise<readonly Bundled[]> {
+  const stats = await stat(path).catch(() => undefined)
+  const fingerprint = [stats?.ino, stats?.size, stats?.ctimeMs].join()
+  const cached = jarCache.get(path)
+  if (cached?.fingerprint === fingerprint) return cached.services
+  const services = await readServices(path)
+  if (services.length > 0) jarCache.set(path, { fingerprint, services })
+  return services
 }
 
 /** Returns the service in a jar, or an empty list if the jar is unreadable or not a slice. */
-async function servicesIn(path: string): Promise<readonly Bundled[]> {
+async function readServices(path: string): Promise<readonly Bundled[]> {
   const jar = await readServiceJar(path)
   if (!jar.ok || jar.value.manifest === undefined) return []
   const { manifest, descriptor } = jar.value
@@ -51,6 +53,6 @@ export function outdatedService(
 
 /** Compares versions, ignoring build metadata. Accepts short forms such as `1.2`. */
 export function compareVersions(a: string, b: string): number {
-  const versionOf = (text: string) => parse(text) ?? coerce(text) ?? '0.0.0'
-  return compare(versionOf(a), versionOf(b))
+  const parseVersion = (text: string) => parse(text) ?? coerce(text) ?? '0.0.0'
+  return compare(parseVersion(a), parseVersion(b))
 }

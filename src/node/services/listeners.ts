@@ -45,6 +45,7 @@ export function bindListeners(
   node: NodeAddresses,
 ): { readonly listeners: Record<string, BoundListener> } & Pick<ServiceSetup, 'listen'> {
   const listeners: Record<string, BoundListener> = {}
+  // The candidate ports of each socket that the runner opens, in file descriptor order.
   const sockets: (readonly number[])[] = []
   for (const [name, listener] of Object.entries(descriptor.listeners)) {
     const { firstPort, onlyWith } = listener
@@ -60,8 +61,9 @@ export function bindListeners(
     }
   }
   const [ports, tlsPorts] = sockets
-  const listen = ports && { host: node.host, ports, tlsPorts }
-  if (listen === undefined || !servesInternalRoutes(descriptor)) return { listeners, listen }
+  if (ports === undefined) return { listeners, listen: undefined }
+  const listen = { host: node.host, ports, tlsPorts }
+  if (!servesInternalRoutes(descriptor)) return { listeners, listen }
   const loopbackPort = fixedPortOf(INTERNAL_LISTENER, settings, node.httpPort)
   listeners['internal'] = { bind: [{ fd: FIRST_FD + sockets.length }], port: loopbackPort }
   return { listeners, listen: { ...listen, loopbackPort } }
@@ -73,8 +75,8 @@ export function bindListeners(
  */
 export function fixedPortOf(listener: Listener, settings: SettingValues, httpPort: number): number {
   const { portOffset = 0 } = listener
-  const above = httpPort + portOffset
-  const defaultPort = above <= PORT_MAX ? above : httpPort - portOffset
+  const offsetPort = httpPort + portOffset
+  const defaultPort = offsetPort <= PORT_MAX ? offsetPort : httpPort - portOffset
   return configuredPortOf(listener, settings) ?? defaultPort
 }
 
@@ -100,9 +102,10 @@ function bindFixed(
   const { host, cluster } = node
   const clusterHost = parseAddress(cluster?.listen ?? '')?.host ?? LOOPBACK
   const candidates = configuredPort === undefined ? [clusterHost] : [clusterHost, host]
-  const others = candidates.filter((it) => it !== 'localhost')
-  const wildcard = others.find(isWildcard)
-  const hosts = wildcard === undefined ? [...new Set([LOOPBACK, ...others])] : [wildcard]
+  const extraHosts = candidates.filter((candidate) => candidate !== 'localhost')
+  // A wildcard address covers all other addresses, including loopback.
+  const wildcard = extraHosts.find(isWildcard)
+  const hosts = wildcard === undefined ? [...new Set([LOOPBACK, ...extraHosts])] : [wildcard]
   const peerAddress = cluster && { host: parseAddress(cluster.address)?.host ?? LOOPBACK, port }
   return {
     bind: hosts.map((it) => ({ host: it, port })),

@@ -45,7 +45,7 @@ export class NodeServices implements ServiceHost {
   /**
    * Reloadable settings, keyed by service. A setting of type `certificates` holds a `Certificates`.
    */
-  readonly #reloaded = new Map<string, SettingValues>()
+  readonly #reloadableSettings = new Map<string, SettingValues>()
 
   /**
    * Validates the settings of the bundled services. Rejects with `settings-refused` or
@@ -79,19 +79,24 @@ export class NodeServices implements ServiceHost {
     const { config, isLocal, report } = this.#options
     const read = this.#readSettings(service, descriptor, Object.keys(descriptor.settings))
     if (!read.ok) return read
-    const { values, others } = read.value
+    const { values, otherKeys } = read.value
     // Only warn, because unknown settings may be meant for the service's next version.
-    if (others.length > 0) report('warn', UNKNOWN_SETTINGS, { service, settings: others })
+    if (otherKeys.length > 0) report('warn', UNKNOWN_SETTINGS, { service, settings: otherKeys })
     try {
-      const reloaded = await this.#openReloaded(descriptor, values)
+      const reloadable = await this.#openReloadable(descriptor, values)
       // Merge with the existing settings, because two versions run side by side during an upgrade.
-      this.#reloaded.set(service, { ...this.#reloaded.get(service), ...reloaded })
+      this.#reloadableSettings.set(service, {
+        ...this.#reloadableSettings.get(service),
+        ...reloadable,
+      })
     } catch (cause) {
       return err({ detail: errorMessage(cause) })
     }
     const node = { host: config.host, httpPort: this.#http.port, cluster: config.cluster }
     const { listeners, listen } = bindListeners(descriptor, values, node)
-    const startupSettings = Object.entries(descriptor.settings).filter(([, it]) => !isReloaded(it))
+    const startupSettings = Object.entries(descriptor.settings).filter(
+      ([, setting]) => !isReloaded(setting),
+    )
     return ok({
       settings: Object.fromEntries(startupSettings.map(([name]) => [name, values[name]])),
       environment: {
@@ -105,14 +110,18 @@ export class NodeServices implements ServiceHost {
   }
 
   portsOf(service: string, descriptor: ServiceDescriptor) {
-    const fixed = Object.entries(descriptor.listeners).filter(([, it]) => it.portOffset)
+    const fixedListeners = Object.entries(descriptor.listeners).filter(
+      ([, listener]) => listener.portOffset,
+    )
     // Read only the port settings, so that an error in another setting does not block applications.
-    const names = fixed.flatMap(([, it]) => [it.portSetting ?? [], it.onlyWith ?? []].flat())
+    const names = fixedListeners
+      .flatMap(([, { portSetting, onlyWith }]) => [portSetting, onlyWith])
+      .filter((name) => name !== undefined)
     const read = this.#readSettings(service, descriptor, names)
     if (!read.ok) return read
     const { values } = read.value
-    const ports = fixed.map(
-      ([name, it]) => [name, fixedPortOf(it, values, this.#http.port)] as const,
+    const ports = fixedListeners.map(
+      ([name, listener]) => [name, fixedPortOf(listener, values, this.#http.port)] as const,
     )
     return ok(Object.fromEntries(ports))
   }
@@ -127,7 +136,7 @@ export class NodeServices implements ServiceHost {
   }
 
   reloadedSettings(service: string): SettingValues | undefined {
-    const settings = this.#reloaded.get(service)
+    const settings = this.#reloadableSettings.get(service)
     if (settings === undefined) return undefined
     const current = Object.entries(settings).map(([name, value]) => {
       return [name, value instanceof Certificates ? value.current : value]
@@ -174,7 +183,7 @@ export class NodeServices implements ServiceHost {
     addExpiry('tls_certificate', http?.certificate)
     addExpiry('cluster.tls_certificate', cluster?.certificate)
     addExpiry('cluster.tls_authority', cluster?.authority)
-    for (const value of [...this.#reloaded.values()].flatMap(Object.values)) {
+    for (const value of [...this.#reloadableSettings.values()].flatMap(Object.values)) {
       if (!(value instanceof Certificates)) continue
       for (const { path, untilMs } of value.current) expiries.set(path, untilMs)
     }
@@ -193,45 +202,45 @@ export class NodeServices implements ServiceHost {
    */
   async #checkBundled(service: string, descriptor: ServiceDescriptor): Promise<void> {
     const { config } = this.#options
-    const given = givenTableOf(config, service, descriptor.section)
-    if (!given.ok) throw new AetherError('settings-refused', given.error.detail, '')
-    const isOwnSection = given.value.path.length === 1
-    const known = selectKeys(given.value, Object.keys(descriptor.settings))
-    const values = checkSettings(config, isOwnSection ? given.value : known, descriptor)
+    const table = givenTableOf(config, service, descriptor.section)
+    if (!table.ok) throw new AetherError('settings-refused', table.error.detail, '')
+    const isOwnSection = table.value.path.length === 1
+    const declaredOnly = selectKeys(table.value, Object.keys(descriptor.settings))
+    const values = checkSettings(config, isOwnSection ? table.value : declaredOnly, descriptor)
     if (!values.ok) throw new AetherError('settings-refused', values.error.detail, '')
-    await this.#openReloaded(descriptor, values.value)
+    await this.#openReloadable(descriptor, values.value)
   }
 
   #readSettings(service: string, descriptor: ServiceDescriptor, names: readonly string[]) {
     const { config, bundled } = this.#options
     const section = bundled.find(({ name }) => name === service)?.descriptor?.section
-    const given = givenTableOf(config, service, section)
-    if (!given.ok) return given
-    const selected = selectKeys(given.value, names)
+    const table = givenTableOf(config, service, section)
+    if (!table.ok) return table
+    const selected = selectKeys(table.value, names)
     const values = checkSettings(config, selected, descriptor)
-    return values.ok ? ok({ values: values.value, others: selected.others }) : values
+    return values.ok ? ok({ values: values.value, otherKeys: selected.others }) : values
   }
 
   /**
    * Returns the reloadable settings, with certificates opened. The node reads the certificates,
    * because the service's user may not have permission.
    */
-  async #openReloaded(
+  async #openReloadable(
     { settings }: ServiceDescriptor,
     values: SettingValues,
   ): Promise<SettingValues> {
-    const reloaded: Record<string, unknown> = {}
+    const reloadable: Record<string, unknown> = {}
     for (const [name, setting] of Object.entries(settings)) {
       if (!isReloaded(setting)) continue
       const value = values[name]
-      reloaded[name] =
+      reloadable[name] =
         setting.type === 'certificates' ? await this.#openCertificates(value as string[]) : value
     }
-    return reloaded
+    return reloadable
   }
 
-  #openCertificates(given: readonly string[]): Promise<Certificates> {
-    const paths = given.map((path) => resolve(path))
+  #openCertificates(configuredPaths: readonly string[]): Promise<Certificates> {
+    const paths = configuredPaths.map((path) => resolve(path))
     const key = JSON.stringify(paths)
     const opening = this.#certificates.get(key) ?? Certificates.open(paths, this.#options.report)
     this.#certificates.set(key, opening)

@@ -14,8 +14,10 @@ export async function peerPortsOf(
   const services = await NodeServices.open({ config, isLocal: false, bundled, report: () => {} })
   services.useHttp({ port: config.port, tls: undefined })
   const ports = bundled.flatMap(({ name, descriptor }) => {
-    const found = descriptor && services.portsOf(name, descriptor)
-    return found?.ok ? Object.values(found.value).map((port) => [port, name] as const) : []
+    const servicePorts = descriptor && services.portsOf(name, descriptor)
+    return servicePorts?.ok
+      ? Object.values(servicePorts.value).map((port) => [port, name] as const)
+      : []
   })
   await services.close()
   // With port 0, the service ports are unknown: they depend on the port that the OS picks at

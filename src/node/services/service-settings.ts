@@ -31,11 +31,11 @@ export function givenTableOf(
   section: string | undefined,
 ): Result<GivenTable, ConfigRefusal> {
   const path = ['services', service]
-  const general = Object.hasOwn(services, service) ? services[service] : undefined
-  const [own] = Object.entries(given.pick(section === undefined ? [] : [section]))
-  if (own === undefined) return ok({ path, table: general ?? {} })
-  const [key, table] = own
-  if (general === undefined) return ok({ path: [key], table })
+  const nestedTable = Object.hasOwn(services, service) ? services[service] : undefined
+  const [ownSection] = section === undefined ? [] : Object.entries(given.pick([section]))
+  if (ownSection === undefined) return ok({ path, table: nestedTable ?? {} })
+  const [key, table] = ownSection
+  if (nestedTable === undefined) return ok({ path: [key], table })
   const sentence = `[${key}] and [services.${service}] configure the same service: keep only one of these sections`
   return refuse(given.locate(sentence, path))
 }
@@ -76,6 +76,7 @@ export function checkSettings(
   }
   const values = read.value[name] ?? {}
   for (const { portSetting = '', onlyWith } of Object.values(descriptor.listeners)) {
+    // Reject a port for a listener that is disabled because its `onlyWith` setting is missing.
     if (onlyWith === undefined || isGiven(values[onlyWith])) continue
     if (!isGiven(values[portSetting])) continue
     const key = snakeCase(portSetting)

@@ -17,6 +17,9 @@ export type ConsoleManifest = {
   readonly modules: readonly string[]
 }
 
+/** A request target: an optional origin, the path, and the query with its `?`. */
+const REQUEST_TARGET = /^(?:https?:\/\/[^/]*)?([^?]*)(.*)$/is
+
 const ROOT = '/console/'
 const ASSET = /^\/console\/assets\/([\w-]+\.(js|css))$/
 const MANUAL = '/console/manual'
@@ -38,7 +41,7 @@ const MEDIA_TYPES: Readonly<Record<string, string>> = {
 export function createConsole(parts: ConsoleParts): HttpHandler {
   return async (exchange) => {
     const { method, url = '' } = exchange.request
-    const [, path = '', query = ''] = /^(?:https?:\/\/[^/]*)?([^?]*)(.*)$/is.exec(url) ?? []
+    const [, path = '', query = ''] = REQUEST_TARGET.exec(url) ?? []
     if (method !== 'GET' && method !== 'HEAD') {
       exchange.refuse(READ_ONLY, { Allow: 'GET, HEAD' })
     } else if (!path.startsWith(ROOT)) {
@@ -72,9 +75,9 @@ function redirect(
 async function sendAsset(exchange: Exchange, path: string, { directory }: ConsoleParts) {
   const [, name, extension = ''] = ASSET.exec(path) ?? []
   const encoding = accepts(exchange, 'br') ? 'br' : 'gzip'
-  const file = `${name}.${encoding === 'br' ? 'br' : 'gz'}`
-  const packed = name && (await readIfPresent(new URL(file, directory)))
-  if (!packed) return exchange.refuse(NO_ASSET, { 'Cache-Control': 'no-store' })
+  const file = new URL(`${name}.${encoding === 'br' ? 'br' : 'gz'}`, directory)
+  const packed = name === undefined ? undefined : await readIfPresent(file)
+  if (packed === undefined) return exchange.refuse(NO_ASSET, { 'Cache-Control': 'no-store' })
   // The file name contains a digest of the content, so the response never changes.
   await sendCompressed(exchange, { packed, encoding }, extension, {
     'Cache-Control': 'public, max-age=31536000, immutable',
@@ -83,10 +86,11 @@ async function sendAsset(exchange: Exchange, path: string, { directory }: Consol
 
 /** Serves the manual, whose static pages the build puts next to the console. */
 async function sendManual(exchange: Exchange, path: string, { directory }: ConsoleParts) {
-  const [match, name = 'index.html', extension = 'html'] =
-    MANUAL_FILE.exec(path.slice(MANUAL.length)) ?? []
-  const packed = match && (await readIfPresent(new URL(`../manual/${name}.gz`, directory)))
-  if (!packed) return exchange.refuse(NO_MANUAL_PAGE)
+  const match = MANUAL_FILE.exec(path.slice(MANUAL.length))
+  if (match === null) return exchange.refuse(NO_MANUAL_PAGE)
+  const [, name = 'index.html', extension = 'html'] = match
+  const packed = await readIfPresent(new URL(`../manual/${name}.gz`, directory))
+  if (packed === undefined) return exchange.refuse(NO_MANUAL_PAGE)
   await sendCompressed(exchange, { packed, encoding: 'gzip' }, extension, DOCUMENT_HEADERS)
 }
 

@@ -18,8 +18,8 @@ export type Greeting = {
 /** Returns the text that a node prints when it is ready: its address and the next steps. */
 export function greeting(options: Greeting): string {
   const { baseUrl, homeUrl, anonymous, hasCentral, freshToken, command = 'aether' } = options
-  const quotedServer = homeUrl === DEFAULT_SERVER ? '' : ` --server ${shellWord(homeUrl)}`
-  const step = (purpose: string, args: string) => [purpose, `    ${command} ${args}${quotedServer}`]
+  const serverOption = homeUrl === DEFAULT_SERVER ? '' : ` --server ${shellWord(homeUrl)}`
+  const step = (purpose: string, args: string) => [purpose, `    ${command} ${args}${serverOption}`]
   return [
     `Aether is up at ${baseUrl}`,
     'Open that URL in a browser to use the console.',

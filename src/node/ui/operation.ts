@@ -49,16 +49,12 @@ export function operationListener(parts: OperationParts) {
   })
   app.notFound((context) => {
     const reason = parts.notReady()
-    // The path may belong to a service that is not running yet. Respond with 503 in that case,
-    // because Maven would take a 404 to mean that the artifact does not exist.
-    const problem =
-      reason === undefined ? NOT_FOUND : { status: 503, title: 'Not ready', detail: `${reason}.` }
     const headers = { 'Content-Type': 'application/problem+json' }
-    return context.body(
-      JSON.stringify({ type: 'about:blank', ...problem }),
-      reason === undefined ? 404 : 503,
-      reason === undefined ? headers : { ...headers, ...RETRY_SOON },
-    )
+    if (reason === undefined) return context.body(formatProblem(NOT_FOUND), 404, headers)
+    // The path may belong to a service that is not running yet. Respond with 503, because Maven
+    // would take a 404 to mean that the artifact does not exist.
+    const problem = { status: 503, title: 'Not ready', detail: `${reason}.` }
+    return context.body(formatProblem(problem), 503, { ...headers, ...RETRY_SOON })
   })
   // A health probe may send no `Host` header. The adapter rejects such a request unless it has a
   // fallback host name.
@@ -67,6 +63,10 @@ export function operationListener(parts: OperationParts) {
     senders.set(request, sender)
     void listener(request, response)
   }
+}
+
+function formatProblem(problem: { status: number; title: string; detail: string }): string {
+  return JSON.stringify({ type: 'about:blank', ...problem })
 }
 
 const NOT_FOUND = {

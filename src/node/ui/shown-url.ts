@@ -26,15 +26,14 @@ export function shownUrl(request: ReceivedRequest, address: PublicAddress): stri
   const requested = requestedUrl(request, address)
   const { publicUrl, hosts = [], pathPrefix } = address
   if (publicUrl === undefined) return requested
-  const { origin, hostname, pathname } = new URL(publicUrl)
-  const name = new URL(requested).hostname
+  const { origin, hostname: publicHost, pathname } = new URL(publicUrl)
+  const requestedHost = new URL(requested).hostname
+  const isListed = hosts.some((host) => host.toLowerCase() === requestedHost)
   // A proxy that does not forward `Host` sends the node's loopback address instead.
-  const isOtherHost =
-    name !== hostname && !isLoopback(name) && hosts.some((host) => host.toLowerCase() === name)
-  if (isOtherHost) return requested
-  return (
-    origin + shownPrefix(request.headers, { pathPrefix: pathname === '/' ? pathPrefix : pathname })
-  )
+  const isOtherHost = requestedHost !== publicHost && !isLoopback(requestedHost)
+  if (isListed && isOtherHost) return requested
+  const defaultPrefix = pathname === '/' ? pathPrefix : pathname
+  return origin + shownPrefix(request.headers, { pathPrefix: defaultPrefix })
 }
 
 /** Returns `shownUrl` for a request to the node's HTTP server. */
@@ -85,19 +84,21 @@ type Forwarded = {
  */
 function parseForwarded(headers: IncomingHttpHeaders): Forwarded {
   const valuesOf = (name: string) => `${headers[name] ?? ''}`.split(',').map((text) => text.trim())
-  const [standard = ''] = valuesOf('forwarded')
+  const [standardElement = ''] = valuesOf('forwarded')
   const [scheme = ''] = valuesOf('x-forwarded-proto')
   const [host = ''] = valuesOf('x-forwarded-host')
   const [port = ''] = valuesOf('x-forwarded-port')
   const prefix = valuesOf('x-forwarded-prefix')
     .map((part) => part.replace(/\/+$/, ''))
     .join('')
+  const protocol = scheme || readParameter(standardElement, 'proto')
+  // Default ports are ignored: a proxy behind a TLS terminator reports its own port, 80.
+  const isCustomPort = /^\d{1,5}$/.test(port) && port !== '80' && port !== '443'
   return {
-    scheme: /^https?$/i.exec(scheme || parameterOf(standard, 'proto'))?.[0].toLowerCase(),
-    host: host || parameterOf(standard, 'host') || undefined,
-    // Default ports are ignored: a proxy behind a TLS terminator reports its own port, 80.
-    port: /^(?!80$|443$)\d{1,5}$/.exec(port)?.[0],
-    prefix: PATH_PREFIX.exec(prefix)?.[0],
+    scheme: /^https?$/i.test(protocol) ? protocol.toLowerCase() : undefined,
+    host: host || readParameter(standardElement, 'host') || undefined,
+    port: isCustomPort ? port : undefined,
+    prefix: PATH_PREFIX.test(prefix) ? prefix : undefined,
   }
 }
 
@@ -108,7 +109,7 @@ function parseForwarded(headers: IncomingHttpHeaders): Forwarded {
 const PATH_PREFIX = /^(?:\/[\w.~-]+)+$/
 
 /** Returns a parameter of a `Forwarded` header element (RFC 7239 §4), or '' if it is missing. */
-function parameterOf(element: string, name: string): string {
+function readParameter(element: string, name: string): string {
   const parameters = element.split(';').map((pair) => pair.trim().split('='))
   const [, value = ''] = parameters.find(([key = '']) => key.toLowerCase() === name) ?? []
   return value.replace(/^"(.*)"$/, '$1')
