@@ -60,14 +60,14 @@ export class SliceMetrics {
     const byName = new Map<string, { readonly type: string; readonly lines: string[] }>()
     for (const { id, blueprint, slice } of running) {
       for (const { name, help, type, values } of this.#reports.get(id) ?? []) {
-        const header = [`# HELP ${name} ${escaped(help)}`, `# TYPE ${name} ${type}`]
+        const header = [`# HELP ${name} ${escapeHelp(help)}`, `# TYPE ${name} ${type}`]
         const family = byName.get(name) ?? { type, lines: header }
         byName.set(name, family)
         if (family.type !== type) continue
         for (const { labels, value } of values) {
           const allLabels = { ...labels, instance: id, blueprint, slice }
           const text = Object.entries(allLabels).map(
-            ([label, labelValue]) => `${label}="${escaped(labelValue)}"`,
+            ([label, labelValue]) => `${label}="${escapeLabelValue(labelValue)}"`,
           )
           family.lines.push(`${name}{${text.join()}} ${value}`)
         }
@@ -77,6 +77,11 @@ export class SliceMetrics {
   }
 }
 
-function escaped(text: string): string {
-  return text.replaceAll('\\', '\\\\').replaceAll('\n', '\\n').replaceAll('"', '\\"')
+/** Escapes a help text. The text format allows no escapes there except `\\` and `\n`. */
+function escapeHelp(text: string): string {
+  return text.replaceAll('\\', '\\\\').replaceAll('\n', '\\n')
+}
+
+function escapeLabelValue(text: string): string {
+  return escapeHelp(text).replaceAll('"', '\\"')
 }

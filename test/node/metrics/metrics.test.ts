@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
 import { NodeMetrics } from '../../../src/node/metrics/metrics.ts'
+import { SliceMetrics } from '../../../src/node/metrics/slice-metrics.ts'
 
 it('shows every request that was answered, however many there were between two looks', async () => {
   const metrics = new NodeMetrics('1.2.3')
@@ -20,6 +21,19 @@ it('shows every request that was answered, however many there were between two l
   const second = await samplesOf(metrics)
   expect(second.get('aether_http_requests_total{method="GET",status="200"}')).toBe(2_501)
   expect(second.get('aether_http_request_duration_seconds_count{method="GET"}')).toBe(2_501)
+})
+
+it('escapes quotes in the label values of a slice metric, but not in its help text', () => {
+  const metrics = new SliceMetrics(() => [{ id: 'i', blueprint: 'b', slice: 's' }])
+  const text = 'a "b"\\\n'
+  const values = [{ labels: { label: text }, value: 1 }]
+  metrics.report('i', [{ name: 'calls', help: text, type: 'counter', values }])
+  expect(metrics.text().split('\n')).toEqual([
+    String.raw`# HELP calls a "b"\\\n`,
+    '# TYPE calls counter',
+    String.raw`calls{label="a \"b\"\\\n",instance="i",blueprint="b",slice="s"} 1`,
+    '',
+  ])
 })
 
 async function samplesOf(metrics: NodeMetrics): Promise<ReadonlyMap<string, number>> {
