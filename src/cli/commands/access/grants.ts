@@ -15,10 +15,11 @@ import { plain } from '../../../client/plain.ts'
 import { groupIdOfDirectory, groupIdOfFile, parseLayout } from '../../../maven/index.ts'
 import { describePermission, isForArtifact, type Permission } from '../../../slice/index.ts'
 import { plainTable } from '../../output/table.ts'
-import { warn as warnOfOption } from '../../output/warn.ts'
+import { warn } from '../../output/warn.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
+import { checkUsage } from './check-usage.ts'
 import { confirmAccessChange } from './lockout.ts'
-import { checkUsage, warn } from './role.ts'
+import { warnUnlessJson } from './output.ts'
 
 export type GrantFlags = {
   readonly group?: readonly string[]
@@ -39,7 +40,7 @@ export async function grant(
   const added = await callApi(session.server, addGrant, { body: body.value })
   if (!added.ok) return added
   const { grant, isNew, warning } = added.value
-  warn(session, warning)
+  warnUnlessJson(session, warning)
   const text = `${grant.subject} ${isNew ? 'may' : 'may already'} ${describePermission(grant)}.`
   return ok({ data: added.value, text: plain(text) })
 }
@@ -129,7 +130,7 @@ export async function check(
   if (!checked.ok) return checked
   const { decisions, note, warning, artifactPermissions = [] } = checked.value
   const permissions = [...checked.value.permissions, ...artifactPermissions]
-  warn(session, warning)
+  warnUnlessJson(session, warning)
   const lines = decisions.map(({ repository, by }) => {
     const what = describePermission({ ...query, repository })
     return by === undefined
@@ -182,14 +183,11 @@ function parseGrant(
   }
   const { repository = session.repository, groupId = scope } = parseTarget(what)
   if (session.repository !== undefined && session.repository !== repository) {
-    warnOfOption(
-      session,
-      `--repository ${session.repository} has no effect when combined with ${what}`,
-    )
+    warn(session, `--repository ${session.repository} has no effect when combined with ${what}`)
   }
   if (scope !== undefined && scope !== groupId) {
     const flag = group.length > 0 ? '--group' : '--artifact'
-    warnOfOption(session, `${flag} ${scope} has no effect when combined with ${what}`)
+    warn(session, `${flag} ${scope} has no effect when combined with ${what}`)
   }
   const apiAction = action === 'admin' ? 'administer' : action
   return checkUsage(Grant, { subject, action: apiAction, repository, groupId })

@@ -14,9 +14,10 @@ import { plain } from '../../../client/plain.ts'
 import { describeGroups, remarksOnAddress } from '../../../safeguards/user-text.ts'
 import { promptSecrets } from '../../input/prompt.ts'
 import type { CliEnvironment, CommandOutcome, Session } from '../../session/session.ts'
+import { checkUsage } from './check-usage.ts'
 import { confirmAccessChange } from './lockout.ts'
 import { type OffboardingFlags, offerToRevoke } from './offboarding.ts'
-import { checkUsage, showDay, warn } from './role.ts'
+import { showDay, warnUnlessJson } from './output.ts'
 import { userNameOf } from './users.ts'
 
 export type UserFlags = { readonly memberOf?: readonly string[] }
@@ -50,7 +51,7 @@ export async function userSet(
   const changed = await callApi(session.server, changeUser, request)
   if (!changed.ok) return changed
   const { user, warning } = changed.value
-  warn(session, warning)
+  warnUnlessJson(session, warning)
   return ok({ data: changed.value, text: plain(`${user.name} is ${describeGroups(user.groups)}.`) })
 }
 
@@ -103,7 +104,7 @@ function showLink(summary: string, { code, ...invitation }: Invitation, session:
   const { user, expiresMs, warning } = invitation
   const serverUrl = invitation.publicUrl ?? session.server.url
   const link = passwordLink({ serverUrl, username: user.name, code })
-  warn(session, warning)
+  warnUnlessJson(session, warning)
   const instructions = `Give the user this link to set their password. It can be used once, until ${showDay(expiresMs, '')}:`
   const lines = [plain(summary), ...remarksOnAddress(serverUrl), instructions]
   if (!session.json) session.environment.stderr.write(`${lines.join('\n')}\n`)

@@ -22,8 +22,10 @@ import { CLUSTER_TOKEN_NOTE, limitedReadingNote } from '../../../safeguards/cred
 import { promptLine } from '../../input/prompt.ts'
 import { plainTable } from '../../output/table.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
+import { checkUsage } from './check-usage.ts'
 import { confirmAccessChange } from './lockout.ts'
-import { checkUsage, type RoleFlags, scopedRoleOf, showDay, warn } from './role.ts'
+import { showDay, warnUnlessJson } from './output.ts'
+import { type RoleFlags, scopedRoleOf } from './role.ts'
 import { userNameOf } from './users.ts'
 
 export type TokenFlags = RoleFlags & {
@@ -54,7 +56,7 @@ export async function tokenCreate(
   const created = await callApi(session.server, endpoint, { body: body.value })
   if (!created.ok) return isPersonal ? err(withSignInAdvice(created.error)) : created
   const { expiresMs, token, warning } = created.value
-  warn(session, warning)
+  warnUnlessJson(session, warning)
   const until = expiresMs === undefined ? '' : `, until ${showDay(expiresMs, '')}`
   const heading = `The token ${name} (${describeRole(body.value)}${until}), shown only once:`
   const notes = isPersonal

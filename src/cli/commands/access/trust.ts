@@ -13,7 +13,9 @@ import { callApi } from '../../../client/api.ts'
 import { badUsage, type Failure, fileFailure } from '../../../client/failure.ts'
 import { plainTable } from '../../output/table.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
-import { checkUsage, type RoleFlags, scopedRoleOf, warn } from './role.ts'
+import { checkUsage } from './check-usage.ts'
+import { warnUnlessJson } from './output.ts'
+import { type RoleFlags, scopedRoleOf } from './role.ts'
 
 export type TrustFlags = RoleFlags & {
   readonly issuer: string
@@ -44,7 +46,7 @@ export async function trustAdd(name: string, flags: TrustFlags, session: Session
 export async function trustList(session: Session): CommandOutcome {
   const listed = await callApi(session.server, listTrustRules)
   if (!listed.ok) return listed
-  for (const { text } of listed.value.warnings ?? []) warn(session, text)
+  for (const { text } of listed.value.warnings ?? []) warnUnlessJson(session, text)
   const rows = listed.value.rules.map((rule) => {
     const claims = Object.entries(rule.claims).map(([name, value]) => `${name}=${value}`)
     return [rule.name, describeRole(rule), rule.issuer, rule.audience, claims.join(' ')]

@@ -17,7 +17,7 @@ import { plainTable } from '../../output/table.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { confirmAccessChange } from './lockout.ts'
 import { type OffboardingFlags, offerToRevoke } from './offboarding.ts'
-import { showDay, warn } from './role.ts'
+import { showDay, warnUnlessJson } from './output.ts'
 
 export async function userList(session: Session): CommandOutcome {
   const listed = await callApi(session.server, listUsers)
@@ -26,7 +26,7 @@ export async function userList(session: Session): CommandOutcome {
   const rows = users.map(userRow)
   const table = plainTable(['user', 'signed in', 'tokens', 'groups'], rows)
   const notes = users.flatMap(statusNotes).map(plain)
-  warn(session, warning)
+  warnUnlessJson(session, warning)
   const text = rows.length === 0 ? NO_USERS : [table, ...notes].join('\n')
   return ok({ data: listed.value, text })
 }
@@ -107,7 +107,7 @@ export async function userChangeState(
     params: { name: userNameOf(nameArgument) },
   })
   if (!user.ok) return user
-  if (change === 'disable') warn(session, remainingTokensWarning(user.value))
+  if (change === 'disable') warnUnlessJson(session, remainingTokensWarning(user.value))
   return ok({ data: user.value, text: plain(`${user.value.name} ${result}.`) })
 }
 

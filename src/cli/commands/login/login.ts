@@ -20,7 +20,7 @@ import { promptLine, promptYesNo } from '../../input/prompt.ts'
 import { savedLogin, saveLogin, userConfigPath } from '../../session/kept-tokens.ts'
 import type { CliEnvironment, CommandOutcome, Session } from '../../session/session.ts'
 import { askNewPassword } from '../access/local-users.ts'
-import { showDay } from '../access/role.ts'
+import { showDay } from '../access/output.ts'
 import { type BuildFlags, buildFilesOf, checkId, setUpBuildTools } from '../setup/write-settings.ts'
 import { signInWithBrowser } from './browser.ts'
 
