@@ -1,7 +1,7 @@
 import type { AccessSettings } from './access/access-control.ts'
 import type { AnonymousAccess } from './access/policy.ts'
 import type { Config } from './config/config.ts'
-import { isLocalOnly } from './stop-delay.ts'
+import { isLocalOnly } from './local-only.ts'
 
 export function accessSettingsOf(config: Config): AccessSettings {
   const { anonymousRead, realm, signIn } = config

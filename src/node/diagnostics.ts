@@ -8,8 +8,8 @@ import { redact } from '../base/redaction.ts'
 import { isReadableByOthers } from './config/cluster-section.ts'
 import type { Config } from './config/config.ts'
 import { openFilesMax } from './http/connection-limit.ts'
+import { isLocalOnly } from './local-only.ts'
 import { VERSION } from './program-version.ts'
-import { isLocalOnly } from './stop-delay.ts'
 
 /**
  * Collects the diagnostics. `certificateEndsMs` is the expiry time of the current HTTPS

@@ -6,11 +6,11 @@ import { registerClusterMetrics } from './metrics/cluster-metrics.ts'
 import { registerInstanceMetrics } from './metrics/instance-metrics.ts'
 import { registerLinkMetrics } from './metrics/link-metrics.ts'
 import type { NodeMetrics } from './metrics/metrics.ts'
+import { registerObjectStorageMetrics } from './metrics/object-storage-metrics.ts'
 import { registerCopyMetrics, registerReplicationMetrics } from './metrics/replication-metrics.ts'
 import { RouteMetrics } from './metrics/route-metrics.ts'
 import { registerServiceMetrics } from './metrics/service-metrics.ts'
 import { SliceMetrics } from './metrics/slice-metrics.ts'
-import { registerObjectStorageMetrics } from './object-storage.ts'
 import type { NodeServices } from './services/node-services.ts'
 
 type MetricSources = {

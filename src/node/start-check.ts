@@ -19,11 +19,11 @@ import type { Config } from './config/config.ts'
 import { ownUser } from './config/file-owner.ts'
 import { dataAccessError, isUnreadable, writeProblem } from './file-access.ts'
 import { Certificates } from './http/certificates.ts'
+import { isLocalOnly } from './local-only.ts'
 import { openObjectStorage } from './object-storage.ts'
 import { VERSION } from './program-version.ts'
 import { NodeServices } from './services/node-services.ts'
 import { LoadedSlices } from './slices.ts'
-import { isLocalOnly } from './stop-delay.ts'
 
 /**
  * The settings that tie a node to its data and its cluster. Secrets and keys appear as

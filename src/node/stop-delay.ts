@@ -1,5 +1,5 @@
-import { isLoopback } from './access/guard.ts'
 import type { Config } from './config/config.ts'
+import { isLocalOnly } from './local-only.ts'
 
 /**
  * Default stop delay. HAProxy removes a server after three checks in six seconds, and Kubernetes
@@ -14,12 +14,4 @@ const DEFAULT_SECONDS = 7
 export function stopDelaySeconds(config: Config, memberCount: number): number {
   const mayBeBalanced = memberCount > 1 && !isLocalOnly(config)
   return config.stopDelaySeconds ?? (mayBeBalanced ? DEFAULT_SECONDS : 0)
-}
-
-/**
- * Reports whether the node serves only this machine: it listens on loopback, and has no `hosts`
- * through which a proxy could reach it.
- */
-export function isLocalOnly({ host, hosts }: Pick<Config, 'host' | 'hosts'>): boolean {
-  return isLoopback(host) && hosts.length === 0
 }
