@@ -158,7 +158,7 @@ function createWrites(stores: Stores, { claims, policy, counter }: Rules) {
   const { store, tree, facts, locations, repositories, uploadBytesMax } = stores
   const { hosting, audit, jobs } = stores
   const quotas = new Quotas(stores)
-  // Removals are accounted to `storage`, which itself removes files to evict them.
+  // The callback breaks a dependency cycle: `storage` needs `removal`, which needs `accounting`.
   const accounting = new Accounting(quotas, (proxy, change) => storage.add(proxy, change))
   const outbox = new Outbox(stores)
   const isShortOfSpace = async () =>

@@ -27,7 +27,8 @@ export type FoundOutput = { readonly file: CachedFile; readonly source: Source }
 const SPACE = 'build-cache'
 
 /**
- * Same interval as the trash job, which also monitors the disks, so the two jobs share wake-ups.
+ * Interval of the eviction job. It equals that of the trash job, which also monitors the disks, so
+ * the two jobs share wake-ups.
  */
 const POLL_INTERVAL_MS = 2_000
 
@@ -102,10 +103,11 @@ export class BuildCaches {
     const { blobs } = this.#parts
     const id = { cache, key: path.key }
     const found = await this.#entries.entry(id)
-    const entry = found.ok ? found.value : undefined
-    const fileNamed = (name: string) => entry?.files.find((each) => each.name === name)
-    const file = fileNamed(path.mainFile) && fileNamed(path.file)
-    if (entry === undefined || file === undefined) return undefined
+    if (!found.ok || found.value === undefined) return undefined
+    const entry = found.value
+    const isComplete = entry.files.some(({ name }) => name === path.mainFile)
+    const file = entry.files.find(({ name }) => name === path.file)
+    if (!isComplete || file === undefined) return undefined
     const source = await this.#entries.source(id, file)
     if (!source.ok || source.value === undefined) return undefined
     // Verify before sending: an aborted download disables Gradle's cache for the rest of the build,
@@ -186,15 +188,15 @@ export class BuildCaches {
    */
   async #addToEntry(cache: CacheRepository, path: EntryPath, content: Content) {
     const { blobs, store } = this.#parts
-    const named = new NamedFiles()
+    const listedFiles = new NamedFiles()
     if (path.file === BUILD_INFO) {
-      const read = await eachPiece(blobs, content.source, (piece) => named.add(piece))
+      const read = await eachPiece(blobs, content.source, (piece) => listedFiles.add(piece))
       if (!read.ok) {
         await store.release(content)
         return read
       }
     }
-    return this.#entries.put(cache.name, path, content, named.names)
+    return this.#entries.put(cache.name, path, content, listedFiles.names)
   }
 
   readonly #putDisposable: BlobStore['put'] = (bytes, expected, begun) => {

@@ -163,22 +163,23 @@ export class EntryStore {
       const next = await rest.next()
       if (!next.done) heads.push({ entry: next.value, rest })
     }
-    const shards = caches.flatMap((cache) => shardsOf(cache).map((it) => this.#byUse(cache, it)))
+    const shards = caches.flatMap((cache) =>
+      shardsOf(cache).map((shard) => this.#scanUseIndex(cache, shard)),
+    )
     await Promise.all(shards.map(advance))
     for (;;) {
-      const oldest = heads.sort((a, b) => b.entry.usedMs - a.entry.usedMs).pop()
+      heads.sort((a, b) => b.entry.usedMs - a.entry.usedMs)
+      const oldest = heads.pop()
       if (oldest === undefined) return
       yield oldest.entry
       await advance(oldest.rest)
     }
   }
 
-  async *#byUse(cache: string, shard: string): AsyncGenerator<UsedEntry, void, void> {
+  async *#scanUseIndex(cache: string, shard: string): AsyncGenerator<UsedEntry, void, void> {
     for await (const page of scanPages(this.#space, shard, USED, USED_PAGE)) {
-      for (const { sortKey } of page.ok ? page.value : []) {
-        const usedMs = Number(sortKey.slice(USED.length, USED.length + TIME_DIGITS))
-        yield { cache, key: sortKey.slice(USED.length + TIME_DIGITS + 1), usedMs }
-      }
+      if (!page.ok) continue
+      for (const { sortKey } of page.value) yield { cache, ...parseUsedKey(sortKey) }
     }
   }
 
@@ -264,7 +265,9 @@ function usageOperations(
   before: CacheEntry | undefined,
   after: CacheEntry | undefined,
 ): MapOperation[] {
-  const entries = usage.entries + Number(after !== undefined) - Number(before !== undefined)
+  let { entries } = usage
+  if (before !== undefined) entries -= 1
+  if (after !== undefined) entries += 1
   const bytes = usage.bytes + bytesOfEntry(after) - bytesOfEntry(before)
   if (entries === usage.entries && bytes === usage.bytes) return []
   if (entries === 0) return [{ kind: 'delete', sortKey: USAGE_KEY, condition }]
@@ -280,7 +283,8 @@ function bodyOperations(
   const deletes = removedFiles
     .filter(({ reference }) => reference === undefined)
     .map(({ name }) => ({ kind: 'delete', sortKey: bodyKey(id, name) }) as const)
-  return body ? [...deletes.filter(({ sortKey }) => sortKey !== body.sortKey), body] : deletes
+  if (body === undefined) return deletes
+  return [...deletes.filter(({ sortKey }) => sortKey !== body.sortKey), body]
 }
 
 function shardsOf(cache: string): string[] {
@@ -300,5 +304,12 @@ function bodyKey({ key }: EntryId, file: string): string {
 }
 
 function usedKey({ key }: EntryId, { usedMs }: CacheEntry): string {
-  return `${USED}${String(Math.floor(usedMs)).padStart(TIME_DIGITS, '0')}:${key}`
+  const time = String(Math.floor(usedMs)).padStart(TIME_DIGITS, '0')
+  return `${USED}${time}:${key}`
+}
+
+function parseUsedKey(sortKey: string): Pick<UsedEntry, 'key' | 'usedMs'> {
+  const timeEnd = USED.length + TIME_DIGITS
+  const time = sortKey.slice(USED.length, timeEnd)
+  return { key: sortKey.slice(timeEnd + ':'.length), usedMs: Number(time) }
 }

@@ -32,7 +32,7 @@ const USE_PRECISION_MS = 60_000
  */
 const PENDING_USES_MAX = 10_000
 
-/** Concurrent writes. They share their disk syncs. */
+/** Number of concurrent writes, which share their disk syncs. */
 const WRITE_CONCURRENCY = 8
 
 /**
@@ -83,8 +83,8 @@ export class Eviction {
   /** Notes a cache hit in memory. The next `poll` stores the new use time. */
   use({ cache, key }: EntryId, entry: CacheEntry): void {
     const usedMs = this.#parts.clock.nowMs()
-    if (usedMs - entry.usedMs < USE_PRECISION_MS || this.#pendingUses.size >= PENDING_USES_MAX)
-      return
+    if (usedMs - entry.usedMs < USE_PRECISION_MS) return
+    if (this.#pendingUses.size >= PENDING_USES_MAX) return
     this.#pendingUses.set(`${cache}/${key}`, { cache, key, usedMs })
   }
 
@@ -95,16 +95,15 @@ export class Eviction {
   async poll(signal: AbortSignal): Promise<Result<void, Refusal>> {
     const { entries, counts, repositories, hosting } = this.#parts
     const configured = repositories.caches
-    if (configured.size === 0 && this.#usedBytes?.size === 0 && !counts.hasUnwritten) {
-      return ok(undefined)
-    }
+    const hasNoCaches = configured.size === 0 && this.#usedBytes?.size === 0
+    if (hasNoCaches && !counts.hasUnwritten) return ok(undefined)
     this.#isDiskLow = hosting !== undefined && bytesToFree(await hosting.freeSpace()) > 0
     await Promise.all([counts.flush(), this.#writeUses(signal)])
-    const counted = await counts.caches()
-    if (!counted.ok) return counted
+    const countedCaches = await counts.caches()
+    if (!countedCaches.ok) return countedCaches
     const isEvictor = (await hosting?.reclaim?.isAllowed()) ?? true
     const usedBytes = new Map<string, number>()
-    for (const name of new Set([...configured.keys(), ...counted.value])) {
+    for (const name of new Set([...configured.keys(), ...countedCaches.value])) {
       const usage = await entries.usage(name)
       if (!usage.ok) return usage
       usedBytes.set(name, usage.value.bytes)
@@ -113,9 +112,11 @@ export class Eviction {
     if (!isEvictor) return ok(undefined)
     for (const [name, bytes] of usedBytes) {
       const size = repositories.caches.get(name)?.size
-      if (size === undefined) await this.#dropRemoved(name, signal)
-      else if (bytes > size) {
-        await this.#evict([name], bytes - size * (1 - SPARE_FRACTION), () => signal.aborted)
+      if (size === undefined) {
+        await this.#purgeRemovedCache(name, signal)
+      } else if (bytes > size) {
+        const targetBytes = size * (1 - SPARE_FRACTION)
+        await this.#evict([name], bytes - targetBytes, () => signal.aborted)
       }
     }
     return ok(undefined)
@@ -147,7 +148,7 @@ export class Eviction {
     })
   }
 
-  async #dropRemoved(name: string, signal: AbortSignal): Promise<void> {
+  async #purgeRemovedCache(name: string, signal: AbortSignal): Promise<void> {
     const { entries, counts, repositories } = this.#parts
     const isStopping = () => signal.aborted || repositories.caches.has(name)
     await this.#evict([name], Infinity, isStopping)
@@ -156,14 +157,14 @@ export class Eviction {
   }
 
   /**
-   * Evicts the oldest entries until `wantedBytes` are freed. `gainOf` returns the bytes that
+   * Evicts the oldest entries until `wantedBytes` are freed. `measureGain` returns the bytes that
    * removing an entry frees, or undefined to keep the entry.
    */
   async #evict(
     caches: readonly string[],
     wantedBytes: number,
     isStopping: () => boolean,
-    gainOf = async (entry: CacheEntry): Promise<number | undefined> => bytesOfEntry(entry),
+    measureGain = async (entry: CacheEntry): Promise<number | undefined> => bytesOfEntry(entry),
   ): Promise<number> {
     const { entries } = this.#parts
     const oldestFirst = entries.leastRecentlyUsed(caches)
@@ -174,13 +175,13 @@ export class Eviction {
         const { done, value: oldest } = await oldestFirst.next()
         if (done) return
         const found = await entries.entry(oldest)
-        const gain = found.ok && found.value ? await gainOf(found.value) : undefined
-        if (gain === undefined || isDone()) continue
+        const gainBytes = found.ok && found.value ? await measureGain(found.value) : undefined
+        if (gainBytes === undefined || isDone()) continue
         // Count before the write, so that concurrent workers do not evict too much.
-        freedBytes += gain
+        freedBytes += gainBytes
         const removed = await entries.remove(oldest, ({ usedMs }) => usedMs <= oldest.usedMs)
         if (removed.ok && removed.value) this.#countEvicted({ repository: oldest.cache })
-        else freedBytes -= gain
+        else freedBytes -= gainBytes
       }
     }
     await Promise.all(Array.from({ length: WRITE_CONCURRENCY }, runWorker))

@@ -64,7 +64,7 @@ export class RequestCounts {
 
   /** Returns the cluster-wide counts. The counts of other nodes lag by a few seconds. */
   async read(cache: string): Promise<Result<Counts, Refusal>> {
-    // Counts that are being written are neither in memory nor in the map.
+    // Wait for a running flush, because its counts are neither in memory nor in the map.
     if (this.#flushing !== undefined) await this.#flushing
     const unwritten = this.#unwritten.get(cache) ?? NONE
     const written = await this.#entry(cache).read()

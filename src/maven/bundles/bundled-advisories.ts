@@ -69,8 +69,11 @@ export class BundledAdvisories {
       const isIntact = (await this.#options.advisories.current()).ok
       return ok(isIntact ? 'present' : 'lacking')
     }
-    const order = advisories.newestMs - local.newestMs || advisories.checkedMs - local.checkedMs
-    return ok(order < 0 ? 'outdated' : 'lacking')
+    const isOlder =
+      advisories.newestMs === local.newestMs
+        ? advisories.checkedMs < local.checkedMs
+        : advisories.newestMs < local.newestMs
+    return ok(isOlder ? 'outdated' : 'lacking')
   }
 
   /**

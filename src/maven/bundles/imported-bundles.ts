@@ -49,8 +49,8 @@ export class ImportedBundles {
    * Returns the creation time of the site's newest imported part, or undefined if there is none.
    */
   async newestMs(site: string): Promise<Result<number | undefined, Refusal>> {
-    const known = await this.#readSet(site)
-    return known.ok ? ok(known.value?.createdMs) : known
+    const stored = await this.#readSet(site)
+    return stored.ok ? ok(stored.value?.createdMs) : stored
   }
 
   /**
@@ -67,12 +67,11 @@ export class ImportedBundles {
     const received = await receiveBody(list, blobs, { sizeBytes, maxBytes: sizeBytes })
     if (!received.ok) return received
     const { source, reference, sums } = received.value
-    const known = await this.#readSet(site)
-    const shouldStore =
-      known.ok && sums.sha256 === sha256 && (known.value?.createdMs ?? 0) < createdMs
-    if (!shouldStore) {
+    const stored = await this.#readSet(site)
+    const isNewest = stored.ok && (stored.value?.createdMs ?? 0) < createdMs
+    if (!isNewest || sums.sha256 !== sha256) {
       if (reference !== undefined) await blobs.release(sums.sha256, reference)
-      return known.ok ? ok(undefined) : known
+      return stored.ok ? ok(undefined) : stored
     }
     const importedSet: ImportedSet = {
       createdMs,
@@ -87,7 +86,7 @@ export class ImportedBundles {
       requestId: newRequestId(),
     })
     if (!written.ok) return err(storeRefusal(written.error))
-    const old = known.value
+    const old = stored.value
     if (old?.reference !== undefined) await blobs.release(old.sha256, old.reference)
     return ok(undefined)
   }
@@ -113,11 +112,11 @@ export class ImportedBundles {
 
   /** Returns the digest and withdrawal time of each withdrawn file, by file name. */
   async withdrawals(): Promise<Result<ReadonlyMap<string, Withdrawal>, Refusal>> {
-    const known = new Map<string, Withdrawal>()
+    const withdrawals = new Map<string, Withdrawal>()
     const read = await eachEntry(this.#space, WITHDRAWALS, (name, value) =>
-      known.set(name, JSON.parse(text(value)) as Withdrawal),
+      withdrawals.set(name, JSON.parse(text(value)) as Withdrawal),
     )
-    return read.ok ? ok(known) : read
+    return read.ok ? ok(withdrawals) : read
   }
 
   /** Records a withdrawal, so that importing an older part does not restore the file. */

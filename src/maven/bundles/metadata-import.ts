@@ -45,10 +45,11 @@ export class MetadataImport {
    * matter.
    */
   async importFrom({ plugins, versions: lists = [] }: Manifest): Promise<Result<void, Refusal>> {
-    const listed = lists.map(({ repository, path, versions }) => {
+    const versionAdditions = lists.map(({ repository, path, versions }) => {
       return { repository, directory: path, metadata: { ...EMPTY, versions } }
     })
-    for (const { repository, directory, metadata } of [...prefixesOf(plugins), ...listed]) {
+    const additions = [...pluginPrefixAdditions(plugins), ...versionAdditions]
+    for (const { repository, directory, metadata } of additions) {
       const found = this.#parts.repositories.find(repository)
       if (!found.ok || found.value.type === 'group') continue
       const path = `${directory}/${METADATA_FILE}`
@@ -60,7 +61,8 @@ export class MetadataImport {
       const bytes = renderMetadata(metadata)
       const request = { repository: found.value, path, actor: serverActor('server') }
       const upload = await this.#parts.deployer.begin({ ...request, sizeBytes: bytes.length })
-      const stored = upload.ok ? await upload.value.receive(streamOf([bytes])) : upload
+      if (!upload.ok) return upload
+      const stored = await upload.value.receive(streamOf([bytes]))
       if (!stored.ok) return stored
     }
     return ok(undefined)
@@ -77,13 +79,18 @@ export class MetadataImport {
     const place = { partitionKey: partitionKeyOf(repository, directory), path }
     const copy = await store.file(place)
     if (!copy.ok) return copy
-    const source = copy.value && (await store.sourceOf(place, copy.value))
-    if (source?.ok === false) return source
-    const bytes = source && (await bytesOf(store.blobs, source.value))
-    if (bytes?.ok === false) return bytes
-    const existing = bytes && parseMetadataHint(bytes.value)
-    const merged = mergeMetadata([existing?.ok ? existing.value : EMPTY, metadata]) ?? metadata
-    // Just new enough to replace the cached copy, so that an online proxy still refreshes it.
+    let existing = EMPTY
+    if (copy.value !== undefined) {
+      const source = await store.sourceOf(place, copy.value)
+      if (!source.ok) return source
+      const bytes = await bytesOf(store.blobs, source.value)
+      if (!bytes.ok) return bytes
+      const parsed = parseMetadataHint(bytes.value)
+      if (parsed.ok) existing = parsed.value
+    }
+    const merged = mergeMetadata([existing, metadata]) ?? metadata
+    // Make the result just new enough to replace the cached copy, so that an online proxy still
+    // refreshes it.
     const checkedMs = (copy.value?.record.origin?.checkedMs ?? 0) + 1
     const imported = await cacheImport.take(
       { actor: serverActor('server'), repository, path, sums: {}, origin: { checkedMs } },
@@ -93,7 +100,7 @@ export class MetadataImport {
   }
 }
 
-function prefixesOf(all: readonly PluginName[]): readonly Addition[] {
+function pluginPrefixAdditions(all: readonly PluginName[]): readonly Addition[] {
   const groups = Map.groupBy(all, ({ repository, groupId }) => `${repository}/${groupId}`)
   return [...groups.values()].map((group) => {
     const [{ repository, groupId }] = group as [PluginName]

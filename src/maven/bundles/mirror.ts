@@ -133,9 +133,11 @@ export class Mirror {
     layout: MetadataPath,
   ): Promise<Result<void, Refusal>> {
     const found = this.#parts.repositories.find(repository)
-    const metadata = found.ok ? await this.#parts.reader.metadata(found.value, layout) : found
-    const listed = metadata.ok ? parseMetadataHint(metadata.value.bytes) : undefined
-    if (!listed?.ok || listed.value.versions.length === 0) return ok(undefined)
+    if (!found.ok) return ok(undefined)
+    const metadata = await this.#parts.reader.metadata(found.value, layout)
+    if (!metadata.ok) return ok(undefined)
+    const listed = parseMetadataHint(metadata.value.bytes)
+    if (!listed.ok || listed.value.versions.length === 0) return ok(undefined)
     return this.answers.noteListed(site, layout.directory, listed.value.versions)
   }
 
@@ -174,7 +176,8 @@ export class Mirror {
         const stored = local === undefined ? await store.file(place) : ok(local)
         if (!stored.ok) return stored
         if (stored.value?.record.sums.sha256 === sha256) continue
-        if (withdrawals.value.get(nameOf(file))?.sha256 !== sha256) missing.push(file)
+        const isWithdrawn = withdrawals.value.get(nameOf(file))?.sha256 === sha256
+        if (!isWithdrawn) missing.push(file)
       }
       found.push({ site, files: files.length, missing })
     }

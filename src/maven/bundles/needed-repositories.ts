@@ -29,15 +29,17 @@ export function neededRepositories(
   for (const [name, repositoryFiles] of Map.groupBy(files, ({ repository }) => repository)) {
     const url = repositoryFiles[0]?.origin?.url
     const found = configured.find(name)
-    if (!found.ok) {
-      if (url === undefined) hosted.push(name)
-      else repositories.push({ name, url })
-      if (url !== undefined && repositoryFiles.some(isSnapshotFile)) forSnapshots.push(name)
-    } else if (found.value.type === 'proxy') {
+    if (found.ok) {
+      if (found.value.type !== 'proxy') continue
       const { offline, versions } = found.value
-      const mayAllowSnapshots = offline && versions === 'release' && !configured.isDeclared(name)
-      if (mayAllowSnapshots && repositoryFiles.some(isSnapshotFile)) forSnapshots.push(name)
+      const canEnableSnapshots = offline && versions === 'release' && !configured.isDeclared(name)
+      if (canEnableSnapshots && repositoryFiles.some(isSnapshotFile)) forSnapshots.push(name)
       if (!offline) online.push(name)
+    } else if (url === undefined) {
+      hosted.push(name)
+    } else {
+      repositories.push({ name, url })
+      if (repositoryFiles.some(isSnapshotFile)) forSnapshots.push(name)
     }
   }
   return { repositories, hosted, forSnapshots, online }

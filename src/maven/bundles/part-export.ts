@@ -2,6 +2,7 @@ import { utf8 } from '../../base/bytes.ts'
 import { sha256Hex } from '../../base/hash.ts'
 import type { Digest } from '../../base/ids.ts'
 import { ok, type Result } from '../../base/result.ts'
+import { compareText } from '../../base/text.ts'
 import {
   type Component,
   FORMAT_WITH_ADVISORIES,
@@ -41,7 +42,7 @@ type PartExportParts = SharedClaimsParts & {
 }
 
 /**
- * Size limit of a part. Small enough for slow scanners and FAT32, and little is lost if a part is
+ * Size limit of a part. It suits slow scanners and FAT32, and little is lost if a part is
  * unreadable.
  */
 const PART_BYTES_MAX = 1_024 * 1_024 * 1_024
@@ -68,6 +69,9 @@ type AvailableFile = { readonly kind: 'file'; readonly file: PartFile; readonly 
 
 /** The plugin prefixes from the wanted metadata of a groupId. */
 type Prefixes = { readonly kind: 'plugins'; readonly plugins: readonly PluginName[] }
+
+/** The lookup result for a file that the site generates itself. */
+const NOTHING_TO_EXPORT: Prefixes = { kind: 'plugins', plugins: [] }
 
 /** The result of looking up all files that a site wants. */
 type Inventory = {
@@ -96,10 +100,10 @@ export class PartExport {
     const read = await this.#parts.sites.read(siteName)
     if (!read.ok) return read
     const site = read.value
-    const lookedUp = await this.#inventoryOf(site)
-    if (!lookedUp.ok) return lookedUp
-    const { present, gone } = lookedUp.value
-    const answers = await this.#answersOf(siteName, lookedUp.value)
+    const inventory = await this.#takeInventory(site)
+    if (!inventory.ok) return inventory
+    const { present, gone } = inventory.value
+    const answers = await this.#readAnswers(siteName, inventory.value)
     if (!answers.ok) return answers
     const areAnswersSent = await this.#parts.answers.areSent(siteName, site.round, answers.value)
     if (!areAnswersSent.ok) return areAnswersSent
@@ -122,7 +126,7 @@ export class PartExport {
     const chosen = filesForOnePart(unsentFiles)
     const createdMs = this.#parts.store.nowMs()
     const set = renderSet(present.map(({ file }) => file))
-    const sbom = renderSbom(await this.#componentsOf(chosen, present), {
+    const sbom = renderSbom(await this.#buildSbomComponents(chosen, present), {
       site: siteName,
       createdMs,
     })
@@ -147,7 +151,7 @@ export class PartExport {
       sbom,
       set,
       sizeBytes: advisories?.sizeBytes ?? sizeBytes,
-      bytes: advisories ? this.#parts.advisories.bytesOf(advisories) : this.#bytesOf(chosen),
+      bytes: advisories ? this.#parts.advisories.bytesOf(advisories) : this.#streamFiles(chosen),
       gone,
       left: {
         files: unsentFiles.length - chosen.length,
@@ -169,16 +173,18 @@ export class PartExport {
       sent.set(nameOf(file), { sha256: file.sha256, round, isWithdrawn: true })
     }
     for (const file of files) sent.set(nameOf(file), { sha256: file.sha256, round })
-    const noted = await this.#parts.sites.markSent(site, sent)
-    if (!noted.ok) return noted
+    const marked = await this.#parts.sites.markSent(site, sent)
+    if (!marked.ok) return marked
     if (manifest.absent !== undefined) return this.#parts.answers.noteSent(site, round, manifest)
     // An older host node drops the manifest fields that it does not know, so compute them again.
-    const inventory = await this.#inventoryOf(read.value)
-    const answers = inventory.ok ? await this.#answersOf(site, inventory.value) : inventory
-    return answers.ok ? this.#parts.answers.noteSent(site, round, answers.value) : answers
+    const inventory = await this.#takeInventory(read.value)
+    if (!inventory.ok) return inventory
+    const answers = await this.#readAnswers(site, inventory.value)
+    if (!answers.ok) return answers
+    return this.#parts.answers.noteSent(site, round, answers.value)
   }
 
-  async #answersOf(
+  async #readAnswers(
     site: string,
     { present, plugins }: Inventory,
   ): Promise<Result<Answers, Refusal>> {
@@ -195,7 +201,7 @@ export class PartExport {
    * Looks up all files that the site wants, and fetches evicted proxy files again. The result is
    * not cached for the next part, because any rule may have changed by then.
    */
-  async #inventoryOf({ wanted }: Site): Promise<Result<Inventory, Refusal>> {
+  async #takeInventory({ wanted }: Site): Promise<Result<Inventory, Refusal>> {
     const present = new Map<string, AvailableFile>()
     const gone: string[] = []
     const prefixes: PluginName[] = []
@@ -213,7 +219,7 @@ export class PartExport {
         }
       }
     }
-    const sorted = [...present].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, found]) => found)
+    const sorted = [...present].sort(([a], [b]) => compareText(a, b)).map(([, found]) => found)
     return ok({ present: sorted, gone, plugins: pluginsAmong(sorted, prefixes) })
   }
 
@@ -223,12 +229,12 @@ export class PartExport {
     const repository = this.#parts.repositories.find(wanted.repository)
     if (!repository.ok) return repository
     const layout = parseLayout(wanted.path)
-    if (layout.kind === 'checksum') return ok({ kind: 'plugins', plugins: [] })
-    if (layout.kind === 'metadata') return this.#prefixesIn(repository.value, layout)
+    if (layout.kind === 'checksum') return ok(NOTHING_TO_EXPORT)
+    if (layout.kind === 'metadata') return this.#readPrefixes(repository.value, layout)
     const found = await this.#parts.reader.file(repository.value, layout)
     // The site generates its own catalog of hosted archetypes.
     const isGenerated = isArchetypeCatalog(layout) && !found.ok && found.error.kind === 'not-found'
-    if (isGenerated) return ok({ kind: 'plugins', plugins: [] })
+    if (isGenerated) return ok(NOTHING_TO_EXPORT)
     if (!found.ok) return found
     // A SNAPSHOT build may inherit the file from an earlier build, which the site does not have, so
     // export the file under the requested path.
@@ -237,7 +243,7 @@ export class PartExport {
     return ok({ kind: 'file', file, found: found.value })
   }
 
-  async #prefixesIn(
+  async #readPrefixes(
     repository: Repository,
     layout: MetadataPath,
   ): Promise<Result<Prefixes, Refusal>> {
@@ -256,36 +262,38 @@ export class PartExport {
    * Returns the SBOM components of the chosen files: the artifact files, and the POMs of versions
    * without an artifact file in this part.
    */
-  async #componentsOf(
+  async #buildSbomComponents(
     chosen: readonly AvailableFile[],
     all: readonly AvailableFile[],
   ): Promise<readonly Component[]> {
     const byPath = new Map(all.map((each) => [each.file.path, each]))
     const about = new PomAbout(async (gav) => {
       const pom = byPath.get(artifactPath({ ...gav, extension: 'pom' }))
-      const source = pom && (await this.#parts.reader.source(pom.found))
-      const bytes = source?.ok ? await bytesOf(this.#parts.store.blobs, source.value) : undefined
-      return bytes?.ok ? bytes.value : undefined
+      if (pom === undefined) return undefined
+      const source = await this.#parts.reader.source(pom.found)
+      if (!source.ok) return undefined
+      const bytes = await bytesOf(this.#parts.store.blobs, source.value)
+      return bytes.ok ? bytes.value : undefined
     })
-    const artifacts = chosen.flatMap(({ file }) => {
+    const filesWithCoordinates = chosen.flatMap(({ file }) => {
       const layout = withCoordinates(parseLayout(file.path))
       return layout ? [{ file, layout }] : []
     })
-    const mains = artifacts.filter(({ layout }) => isArtifact(layout))
-    const directoriesWithMain = new Set(mains.map(({ layout }) => layout.directory))
-    const poms = artifacts.filter(
+    const artifactFiles = filesWithCoordinates.filter(({ layout }) => isArtifact(layout))
+    const directoriesWithArtifact = new Set(artifactFiles.map(({ layout }) => layout.directory))
+    const poms = filesWithCoordinates.filter(
       ({ layout }) =>
-        layout.coordinates.extension === 'pom' && !directoriesWithMain.has(layout.directory),
+        layout.coordinates.extension === 'pom' && !directoriesWithArtifact.has(layout.directory),
     )
     const components: Component[] = []
-    for (const { file, layout } of [...mains, ...poms]) {
+    for (const { file, layout } of [...artifactFiles, ...poms]) {
       const { coordinates } = layout
       components.push({ ...coordinates, file, about: await about.of(coordinates) })
     }
     return components
   }
 
-  async *#bytesOf(chosen: readonly AvailableFile[]): AsyncGenerator<Uint8Array, undefined> {
+  async *#streamFiles(chosen: readonly AvailableFile[]): AsyncGenerator<Uint8Array, undefined> {
     const { reader, store } = this.#parts
     for (const { found } of chosen) {
       const source = await reader.source(found)
@@ -322,8 +330,8 @@ function partFileOf({ repository, place, stored }: FoundFile): PartFile {
 }
 
 function isSent({ sent, round }: Site, name: string, sha256: Digest): boolean {
-  const known = sent.get(name)
-  return known?.round === round && known.sha256 === sha256 && known.isWithdrawn === undefined
+  const record = sent.get(name)
+  return record?.round === round && record.sha256 === sha256 && record.isWithdrawn === undefined
 }
 
 /**
@@ -332,11 +340,12 @@ function isSent({ sent, round }: Site, name: string, sha256: Digest): boolean {
  */
 function filesForOnePart(unsentFiles: readonly AvailableFile[]): readonly AvailableFile[] {
   let sizeBytes = 0
-  const end = unsentFiles.findIndex(({ file }, index) => {
+  for (const [index, { file }] of unsentFiles.entries()) {
     sizeBytes += file.sizeBytes
-    return index > 0 && (sizeBytes > PART_BYTES_MAX || index >= PART_FILES_MAX)
-  })
-  return end < 0 ? unsentFiles : unsentFiles.slice(0, end)
+    const exceedsLimit = sizeBytes > PART_BYTES_MAX || index >= PART_FILES_MAX
+    if (exceedsLimit && index > 0) return unsentFiles.slice(0, index)
+  }
+  return unsentFiles
 }
 
 function sizeOf(files: readonly AvailableFile[]): number {

@@ -66,7 +66,7 @@ export type FrameContents = {
   readonly hasAdvisories?: boolean
 }
 
-/** Concurrent writes of small files. They share their disk syncs. */
+/** Number of concurrent writes of small files, which share their disk syncs. */
 const WRITES_MAX = 64
 
 /**
@@ -91,12 +91,15 @@ export class PartImport {
     const newestMs = await importedBundles.newestMs(manifest.site)
     if (!newestMs.ok) return newestMs
     const wantsSet = newestMs.value === undefined || newestMs.value < manifest.createdMs
-    const isOld = (newestMs.value ?? 0) > manifest.createdMs
-    const sets = isOld ? await importedBundles.sets() : undefined
+    const hasNewerPart = (newestMs.value ?? 0) > manifest.createdMs
+    const sets = hasNewerPart ? await importedBundles.sets() : undefined
     if (sets?.ok === false) return sets
-    const newest = new Map(sets?.value.get(manifest.site)?.map((each) => [nameOf(each), each]))
-    const isOutdated = (file: PartFile) =>
-      (newest.get(nameOf(file))?.sha256 ?? file.sha256) !== file.sha256
+    const newestSet = sets?.value.get(manifest.site) ?? []
+    const newestFiles = new Map(newestSet.map((entry) => [nameOf(entry), entry]))
+    const isOutdated = (file: PartFile) => {
+      const listed = newestFiles.get(nameOf(file))
+      return listed !== undefined && listed.sha256 !== file.sha256
+    }
     const withdrawals = await importedBundles.withdrawals()
     if (!withdrawals.ok) return withdrawals
     const removes = await this.#parts.withdrawals.examine(manifest)
@@ -238,9 +241,10 @@ export class PartImport {
     if (!allowed.ok) return allowed
     if (isPathFreed) return ok(undefined)
     const place = recordKeyOf(file.repository, layout)
-    // Fast path for a repeated import: most of the part's files are already known locally.
-    const known = store.peekFile(place)
-    if (known?.record.sums.sha256 === file.sha256) return ok(known)
+    // Check the local replica first, because after an earlier import it has most of the part's
+    // files.
+    const local = store.peekFile(place)
+    if (local?.record.sums.sha256 === file.sha256) return ok(local)
     const existing = await store.file(place)
     if (!existing.ok || existing.value === undefined) return existing
     const { sums, origin, publisher } = existing.value.record
@@ -254,8 +258,10 @@ export class PartImport {
           `first run: ${remove}`,
       )
     }
-    const isOlder = origin !== undefined && (file.origin?.checkedMs ?? 0) <= origin.checkedMs
-    return isOutdated || isOlder ? existing : ok(undefined)
+    const isLocalCopyCurrent =
+      origin !== undefined && (file.origin?.checkedMs ?? 0) <= origin.checkedMs
+    if (isOutdated || isLocalCopyCurrent) return existing
+    return ok(undefined)
   }
 
   async #store(
@@ -332,12 +338,12 @@ async function nextBody(frame: Frame, sizeBytes: number): Promise<Body> {
     return { bytes: streamOf(pieces), consumed: Promise.resolve() }
   }
   const { promise, resolve } = Promise.withResolvers<void>()
-  async function* watched(): AsyncGenerator<Uint8Array, undefined> {
+  async function* streamAndSignalEnd(): AsyncGenerator<Uint8Array, undefined> {
     try {
       yield* bytes
     } finally {
       resolve()
     }
   }
-  return { bytes: watched(), consumed: promise }
+  return { bytes: streamAndSignalEnd(), consumed: promise }
 }

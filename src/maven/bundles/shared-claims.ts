@@ -31,9 +31,13 @@ export async function markShared(
   const marked: VersionList[] = []
   for (const list of lists) {
     const proxy = repositories.proxies().find(({ name }) => name === list.repository)
-    const found = proxy ? await claims.find(withGroup(targetAt('artifact', list.path))) : ok([])
+    if (proxy === undefined) {
+      marked.push(list)
+      continue
+    }
+    const found = await claims.find(withGroup(targetAt('artifact', list.path)))
     if (!found.ok) return found
-    const isShared = proxy && found.value.some(({ entry }) => isSharedWith(entry, proxy))
+    const isShared = found.value.some(({ entry }) => isSharedWith(entry, proxy))
     marked.push(isShared ? { ...list, isShared } : list)
   }
   return ok(marked)

@@ -53,13 +53,14 @@ export class SiteAnswers {
     directory: string,
     versions: readonly string[],
   ): Promise<Result<void, Refusal>> {
-    const known = await this.#get(site, LISTED + directory)
-    if (!known.ok) return known
-    const shown = new Set(versions)
-    const common = known.value?.split('\n').filter((version) => shown.has(version)) ?? versions
+    const stored = await this.#get(site, LISTED + directory)
+    if (!stored.ok) return stored
+    const listedVersions = new Set(versions)
+    const common =
+      stored.value?.split('\n').filter((version) => listedVersions.has(version)) ?? versions
     const value = common.join('\n')
     // An oversized list is not stored. The site then resolves ranges among its complete versions.
-    if (value === known.value || utf8(value).length > VALUE_BYTES_MAX) return ok(undefined)
+    if (value === stored.value || utf8(value).length > VALUE_BYTES_MAX) return ok(undefined)
     return this.#put(site, LISTED + directory, value)
   }
 
@@ -75,7 +76,7 @@ export class SiteAnswers {
       if (key.startsWith(LISTED)) listed.set(key.slice(LISTED.length), text(value).split('\n'))
     })
     if (!read.ok) return read
-    return ok({ absent: mostNeeded(absent, files), versions: versionLists(listed, files) })
+    return ok({ absent: selectAbsentPaths(absent, files), versions: versionLists(listed, files) })
   }
 
   /** Reports whether these responses have been sent to the site in this round, or are empty. */
@@ -136,19 +137,23 @@ function digestOf(round: number, { absent = [], versions = [], plugins }: Answer
  * Returns as many 404 paths as fit into a manifest. Paths in a directory with exported files come
  * last, because the site returns 404 for them anyway.
  */
-function mostNeeded(absent: readonly string[], files: readonly SiteFile[]): readonly string[] {
+function selectAbsentPaths(
+  absent: readonly string[],
+  files: readonly SiteFile[],
+): readonly string[] {
   const directoryOf = (path: string) => path.slice(0, path.lastIndexOf('/'))
   const paths = new Set(files.map(({ path }) => path))
   const directories = new Set([...paths].map(directoryOf))
-  const sortOrderOf = (path: string) => Number(directories.has(directoryOf(path)))
+  const rank = (path: string) => (directories.has(directoryOf(path)) ? 1 : 0)
+  const candidates = absent.filter((path) => !paths.has(path)).sort((a, b) => rank(a) - rank(b))
+  const selected: string[] = []
   let sizeBytes = 0
-  return absent
-    .filter((path) => !paths.has(path))
-    .sort((a, b) => sortOrderOf(a) - sortOrderOf(b))
-    .filter((path) => {
-      sizeBytes += path.length
-      return sizeBytes <= ANSWERS_BYTES_MAX
-    })
+  for (const path of candidates) {
+    sizeBytes += path.length
+    if (sizeBytes > ANSWERS_BYTES_MAX) break
+    selected.push(path)
+  }
+  return selected
 }
 
 type ArtifactFile = SiteFile & { readonly layout: ArtifactPath }
@@ -168,7 +173,7 @@ function versionLists(
   )
   return [...artifacts.values()].map((artifactFiles) => {
     const [{ repository, record, layout }] = artifactFiles as [ArtifactFile]
-    const shown = listed.get(layout.artifactDirectory) ?? []
+    const listedVersions = listed.get(layout.artifactDirectory) ?? []
     const facts = artifactFiles.map(
       ({ layout: { coordinates, baseVersion }, record: { packaging } }) => {
         return { ...coordinates, baseVersion, packaging }
@@ -178,8 +183,8 @@ function versionLists(
     // An offline proxy selects the resolvable versions itself, while a hosted repository lists the
     // versions that it is given.
     const versions = record.origin
-      ? shown.filter((version) => exportedVersions.has(version))
-      : resolvableVersions(facts, shown)
+      ? listedVersions.filter((version) => exportedVersions.has(version))
+      : resolvableVersions(facts, listedVersions)
     return { repository, path: layout.artifactDirectory, versions }
   })
 }

@@ -29,10 +29,12 @@ export async function neededBySites(
       if (!servingRepositories.has(repository)) continue
       const layout = parseLayout(path)
       if (layout.kind !== 'artifact' && layout.kind !== 'other') continue
-      for (const { artifactDirectory, version } of versionsContaining(layout))
+      for (const { artifactDirectory, version } of versionsContaining(layout)) {
         needed.set(versionName(artifactDirectory, version), name)
-      if (layout.kind === 'artifact')
+      }
+      if (layout.kind === 'artifact') {
         needed.set(versionName(layout.artifactDirectory, layout.fileVersion), name)
+      }
     }
   }
   return ok(needed)

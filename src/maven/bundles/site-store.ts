@@ -37,15 +37,15 @@ export type Site = {
   readonly sent: ReadonlyMap<string, Sent>
 }
 
-/** Files per site: ten times what the builds of a large company use. */
+/** Limit on files per site, ten times what the builds of a large company use. */
 const SITE_FILES_MAX = 200_000
 
 /** Number of recordings whose file names are cached, so that each name is written only once. */
 const RECORDINGS_MAX = 16
 
 /**
- * Age after which a recording counts as abandoned. No build runs for a week, so its command was
- * killed.
+ * Age after which a recording counts as abandoned. No build runs for a week, so the command that
+ * started such a recording must have been killed.
  */
 const RECORDING_MS_MAX = 7 * 86_400_000
 
@@ -74,11 +74,11 @@ export class SiteStore {
     const found = await this.#space.get(SITES, site)
     if (!found.ok) return err(storeRefusal(found.error))
     if (found.value === undefined) return this.#setRound(site, 1)
-    const known = await this.read(site)
-    if (!known.ok) return known
-    if (known.value.wanted.length < SITE_FILES_MAX) return ok(undefined)
+    const state = await this.read(site)
+    if (!state.ok) return state
+    if (state.value.wanted.length < SITE_FILES_MAX) return ok(undefined)
     const detail =
-      `The site '${site}' has ${known.value.wanted.length} files, ` +
+      `The site '${site}' has ${state.value.wanted.length} files, ` +
       `and the limit is ${SITE_FILES_MAX}. Use another site name to record more builds.`
     return err(refusal('policy', detail))
   }
@@ -88,12 +88,12 @@ export class SiteStore {
    * arrive during a write are batched into the next write.
    */
   note(site: string, recording: string, name: string): Promise<Result<void, Refusal>> {
-    let known = this.#recordings.get(recording)
-    if (known === undefined) {
-      known = new Recording((names) => this.#writeWanted(site, recording, names))
-      this.#recordings.set(recording, known)
+    let active = this.#recordings.get(recording)
+    if (active === undefined) {
+      active = new Recording((names) => this.#writeWanted(site, recording, names))
+      this.#recordings.set(recording, active)
     }
-    return known.note(name)
+    return active.note(name)
   }
 
   async read(site: string): Promise<Result<Site, Refusal>> {
@@ -156,8 +156,8 @@ export class SiteStore {
 
   /** Starts a new export round, in which all files are sent again. */
   async sendAgain(site: string): Promise<Result<void, Refusal>> {
-    const known = await this.read(site)
-    return known.ok ? this.#setRound(site, known.value.round + 1) : known
+    const state = await this.read(site)
+    return state.ok ? this.#setRound(site, state.value.round + 1) : state
   }
 
   async #setRound(site: string, round: number): Promise<Result<void, Refusal>> {
@@ -198,9 +198,9 @@ export class SiteStore {
 
   async #unknownSiteError(site: string): Promise<Result<never, Refusal>> {
     const names = await this.names()
-    const known =
+    const siteList =
       names.ok && names.value.length > 0 ? `Known sites: ${names.value.join(', ')}. ` : ''
-    const detail = `There is no site '${site}'. ${known}To create the site, record a build: aether mirror record ${shellWord(site)} -- mvn verify`
+    const detail = `There is no site '${site}'. ${siteList}To create the site, record a build: aether mirror record ${shellWord(site)} -- mvn verify`
     return err(refusal('not-found', detail))
   }
 }
@@ -208,8 +208,8 @@ export class SiteStore {
 /** The files that one recorded build has requested from this node. */
 class Recording {
   readonly #write: (names: readonly string[]) => Promise<Result<void, Refusal>>
-  readonly #noted = new Map<string, Promise<Result<void, Refusal>>>()
-  readonly #writes = new Mutex()
+  readonly #writesByName = new Map<string, Promise<Result<void, Refusal>>>()
+  readonly #writeMutex = new Mutex()
   #nextBatch:
     | { readonly names: string[]; readonly written: Promise<Result<void, Refusal>> }
     | undefined
@@ -219,25 +219,25 @@ class Recording {
   }
 
   note(name: string): Promise<Result<void, Refusal>> {
-    const known = this.#noted.get(name)
-    if (known !== undefined) return known
+    const earlierWrite = this.#writesByName.get(name)
+    if (earlierWrite !== undefined) return earlierWrite
     const batch = this.#nextBatch ?? this.#startBatch()
     batch.names.push(name)
     const written = batch.written.then((result) => {
-      if (!result.ok) this.#noted.delete(name)
+      if (!result.ok) this.#writesByName.delete(name)
       return result
     })
-    this.#noted.set(name, written)
+    this.#writesByName.set(name, written)
     return written
   }
 
   forget(name: string): void {
-    this.#noted.delete(name)
+    this.#writesByName.delete(name)
   }
 
   #startBatch() {
     const names: string[] = []
-    const written = this.#writes.run(() => {
+    const written = this.#writeMutex.run(() => {
       this.#nextBatch = undefined
       return this.#write(names)
     })

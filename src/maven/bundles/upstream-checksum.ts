@@ -45,6 +45,7 @@ export async function upstreamChecksum(
   if (!hasSum.ok) return hasSum
   const published = parseChecksumFile(String.fromCharCode(...concat(pieces)), 'sha1')
   if (published.ok) return published
+  // The upstream publishes no valid checksum, so compute it from the file.
   const sum = createHash('sha1')
   const hasFile = await streamFile(remotes, proxy, path, uploadBytesMax, (piece) => {
     sum.update(piece)

@@ -35,14 +35,16 @@ export async function withdrawalsFor(
 ): Promise<Result<readonly Withdrawn[], Refusal>> {
   const withdrawn: Withdrawn[] = []
   const unexplained: Withdrawn[] = []
-  for (const [name, known] of sent) {
-    if (present.get(name) === known.sha256) continue
-    if (known.isWithdrawn && known.round === round) continue
-    const file = { ...parseName(name), sha256: known.sha256 }
-    const decided = await isWithdrawn(parts, file)
+  for (const [name, record] of sent) {
+    if (present.get(name) === record.sha256) continue
+    if (record.isWithdrawn && record.round === round) continue
+    const file = { ...parseName(name), sha256: record.sha256 }
+    const decided = await mustWithdraw(parts, file)
     if (!decided.ok) return decided
-    if (decided.value ?? known.isWithdrawn) withdrawn.push(file)
-    else if (decided.value === undefined) unexplained.push(file)
+    // If the cause of a removal is unknown, repeat the withdrawal of an earlier round.
+    const shouldWithdraw = decided.value ?? record.isWithdrawn
+    if (shouldWithdraw === undefined) unexplained.push(file)
+    else if (shouldWithdraw) withdrawn.push(file)
   }
   const deleted = await findDeletedInTrash(parts.store, unexplained)
   return deleted.ok ? ok([...withdrawn, ...deleted.value]) : deleted
@@ -53,7 +55,7 @@ export async function withdrawalsFor(
  * without a recorded cause. Proxy copies and SNAPSHOT builds are routinely removed, so they are
  * withdrawn only if blocked.
  */
-async function isWithdrawn(
+async function mustWithdraw(
   { repositories, store, policy }: WithdrawalExportParts,
   { repository, path, sha256 }: Withdrawn,
 ): Promise<Result<boolean | undefined, Refusal>> {
@@ -62,7 +64,8 @@ async function isWithdrawn(
   const found = await store.file(place)
   if (!found.ok) return found
   const sums = found.value?.record.sums
-  if (policy.checkBlocks(layout, sums?.sha256 === sha256 ? sums : { sha256 })) return ok(true)
+  const exportedSums = sums?.sha256 === sha256 ? sums : { sha256 }
+  if (policy.checkBlocks(layout, exportedSums)) return ok(true)
   const isSnapshotBuild = layout.kind === 'artifact' && layout.snapshot !== undefined
   // A release with different content may have been deleted and deployed again.
   const stillExists = sums !== undefined && (sums.sha256 === sha256 || !isImmutable(layout))
@@ -78,10 +81,11 @@ async function findDeletedInTrash(
   store: ArtifactStore,
   files: readonly Withdrawn[],
 ): Promise<Result<readonly Withdrawn[], Refusal>> {
+  if (files.length === 0) return ok([])
   const byDirectory = Map.groupBy(files, (file) => parentOf(nameOf(file)))
   const byName = Map.groupBy(files, nameOf)
   const lastCause = new Map<Withdrawn, Deletion['cause']>()
-  for await (const found of files.length === 0 ? [] : itemsIn(store)) {
+  for await (const found of itemsIn(store)) {
     if (!found.ok) return found
     const { item } = found.value
     const affected = byDirectory.get(nameOf(item)) ?? byName.get(nameOf(item)) ?? []

@@ -39,7 +39,8 @@ export class WithdrawalImport {
   /** Returns the names of the files that `importFrom` would remove. */
   async examine(manifest: Manifest): Promise<Result<readonly string[], Refusal>> {
     const pending = await this.#pendingWithdrawals(manifest)
-    const local = pending.ok ? await this.#findLocal(pending.value) : pending
+    if (!pending.ok) return pending
+    const local = await this.#findLocal(pending.value)
     return local.ok ? ok(local.value.map(({ name }) => name)) : local
   }
 
@@ -64,8 +65,8 @@ export class WithdrawalImport {
       if (!removed.ok) return removed
     }
     for (const file of pending.value) {
-      const noted = await importedBundles.withdraw(file, manifest.createdMs)
-      if (!noted.ok) return noted
+      const recorded = await importedBundles.withdraw(file, manifest.createdMs)
+      if (!recorded.ok) return recorded
     }
     return ok(undefined)
   }
@@ -82,25 +83,26 @@ export class WithdrawalImport {
   }: Manifest): Promise<Result<readonly Withdrawn[], Refusal>> {
     if (withdrawn.length === 0) return ok([])
     const { importedBundles } = this.#parts
-    const [newestMs, sets, done] = await Promise.all([
+    const [newestMs, sets, applied] = await Promise.all([
       importedBundles.newestMs(site),
       importedBundles.sets(),
       importedBundles.withdrawals(),
     ])
     if (!newestMs.ok) return newestMs
     if (!sets.ok) return sets
-    if (!done.ok) return done
+    if (!applied.ok) return applied
     const keyOf = (file: Withdrawn) => `${file.sha256} ${nameOf(file)}`
     // If this part is the newest, ignore the site's stored list. The part's own list replaces it,
     // and does not contain the withdrawn files.
     const isNewest = (newestMs.value ?? 0) <= createdMs
-    const lists = [...sets.value].filter(([name]) => name !== site || !isNewest)
+    const supersededSite = isNewest ? site : undefined
+    const lists = [...sets.value].filter(([name]) => name !== supersededSite)
     const wanted = new Set(lists.flatMap(([, files]) => files.map(keyOf)))
-    const isDone = (file: Withdrawn) => {
-      const last = done.value.get(nameOf(file))
+    const isApplied = (file: Withdrawn) => {
+      const last = applied.value.get(nameOf(file))
       return last?.sha256 === file.sha256 && last.createdMs >= createdMs
     }
-    return ok(withdrawn.filter((file) => !wanted.has(keyOf(file)) && !isDone(file)))
+    return ok(withdrawn.filter((file) => !wanted.has(keyOf(file)) && !isApplied(file)))
   }
 
   async #findLocal(files: readonly Withdrawn[]): Promise<Result<readonly LocalFile[], Refusal>> {

@@ -45,13 +45,17 @@ export async function resolveClassPath(
 ): Promise<Result<ClassPath, Unresolvable>> {
   const poms = new EffectivePoms(source, system)
   const project = await poms.of(gav)
-  if (project === undefined)
+  if (project === undefined) {
     return refuse(`${formatGav(gav)} has no POM: deploy it together with a POM`)
+  }
   if (project.faults[0] !== undefined) return err({ ...project.faults[0], kind: 'unresolvable' })
   const tree = await resolveTree(project, new Descriptors(poms, source))
   if (!tree.ok) return refuse(tree.error)
   const scopes = scopesOf(tree.value)
-  const needed = tree.value.filter((it) => ['compile', 'runtime'].includes(scopes.get(it) ?? ''))
+  const needed = tree.value.filter((conflict) => {
+    const scope = scopes.get(conflict)
+    return scope === 'compile' || scope === 'runtime'
+  })
   const [fault] = needed.flatMap((conflict) => faultIn(conflict) ?? [])
   if (fault !== undefined) return err({ ...fault, kind: 'unresolvable' })
   const nodes = inPreorder(needed.flatMap(({ winner }) => winner ?? []))
@@ -84,6 +88,7 @@ export function faultIn({ nodes, winner }: Conflict): PomFault | undefined {
   }
   const { fault } = descriptor
   if (fault === undefined || !needsPom(winner)) return undefined
+  // End the path with the artifact itself, unless that would repeat its coordinates.
   const isNamed = fault.detail.includes(formatGav(dependency))
   const neededBy = isNamed ? ancestors : [...ancestors, formatGav(dependency)]
   return { ...fault, detail: fault.detail + describeNeededBy(neededBy) }
@@ -100,7 +105,7 @@ function describeRanges(nodes: readonly TreeNode[]): string {
 /** Reports whether the dependencies in the node's POM can be on the class path. */
 export function needsPom(node: TreeNode): boolean {
   const excludesAll = exclusionsBelow(node).some(
-    (it) => it.groupId === '*' && it.artifactId === '*',
+    ({ groupId, artifactId }) => groupId === '*' && artifactId === '*',
   )
   return !excludesAll && !includesDependencies(node.dependency)
 }
@@ -111,14 +116,21 @@ function ancestorNames({ parent }: TreeNode): readonly string[] {
 
 /** Sorts nodes depth-first: each artifact is followed by its dependencies, in declaration order. */
 function inPreorder(nodes: readonly TreeNode[]): readonly TreeNode[] {
-  const keyed = nodes.map((node) => ({ node, positions: pathTo(node).map((it) => it.position) }))
+  const keyed = nodes.map((node) => ({
+    node,
+    positions: pathTo(node).map(({ position }) => position),
+  }))
   return keyed.sort((a, b) => comparePositions(a.positions, b.positions)).map(({ node }) => node)
 }
 
+/** Compares two paths level by level. A path sorts before the paths that extend it. */
 function comparePositions(left: readonly number[], right: readonly number[]): number {
-  const at = left.findIndex((position, level) => position !== right[level])
-  if (at < 0) return left.length - right.length
-  return (left[at] ?? 0) - (right[at] ?? -1)
+  for (const [level, position] of left.entries()) {
+    const other = right[level]
+    if (other === undefined) break
+    if (position !== other) return position - other
+  }
+  return left.length - right.length
 }
 
 export function refuse(detail: string): Result<never, Unresolvable> {

@@ -68,31 +68,31 @@ export function parseDeclaredPom(bytes: Uint8Array): Result<DeclaredPom, XmlRefu
   const relocation = childAt(project, 'distributionManagement', 'relocation')
   // Parse `<build>` separately, so that a malformed plugin configuration does not invalidate the
   // rest of the POM.
-  const isParent = textOf(project, 'packaging') === 'pom'
-  const build = isParent
+  const canBeParent = textOf(project, 'packaging') === 'pom'
+  const build = canBeParent
     ? parseXml(bytes, { root: 'project', children: ['build'], ...limits })
     : undefined
   return ok({
-    coordinates: gavIn(project),
-    parent: parent && gavIn(parent),
+    coordinates: parseGavElement(project),
+    parent: parent && parseGavElement(parent),
     packaging: textOf(project, 'packaging'),
     name: textOf(project, 'name'),
     description: textOf(project, 'description'),
     url: textOf(project, 'url'),
     scmUrl: textOf(childAt(project, 'scm'), 'url'),
-    appendsToUrl: flagOf(project, 'child.project.url.inherit.append.path'),
-    appendsToScmUrl: flagOf(childAt(project, 'scm'), 'child.scm.url.inherit.append.path'),
+    appendsToUrl: parseFlag(project, 'child.project.url.inherit.append.path'),
+    appendsToScmUrl: parseFlag(childAt(project, 'scm'), 'child.scm.url.inherit.append.path'),
     licences: childrenOf(childAt(project, 'licenses'), 'license').map((licence) => ({
       name: textOf(licence, 'name'),
       url: textOf(licence, 'url'),
     })),
-    relocation: relocation && gavIn(relocation),
+    relocation: relocation && parseGavElement(relocation),
     profiles: childrenOf(childAt(project, 'profiles'), 'profile').map((profile) => ({
-      activation: activationIn(childAt(profile, 'activation')),
-      ...sectionsIn(profile),
+      activation: parseActivation(childAt(profile, 'activation')),
+      ...parseSections(profile),
     })),
-    ...sectionsIn(project),
-    plugins: build?.ok ? pluginsIn(childAt(build.value, 'build')) : [],
+    ...parseSections(project),
+    plugins: build?.ok ? parsePlugins(childAt(build.value, 'build')) : [],
   })
 }
 
@@ -119,13 +119,13 @@ const PARSED_ELEMENTS = [
   'subprojects',
 ]
 
-function sectionsIn(element: XmlElement): Sections {
+function parseSections(element: XmlElement): Sections {
   const properties = childAt(element, 'properties')?.children ?? []
   return {
     properties: new Map(properties.map(({ name, text }) => [name, text.trim()])),
-    dependencies: dependenciesIn(element),
-    managed: dependenciesIn(childAt(element, 'dependencyManagement')),
-    plugins: pluginsIn(childAt(element, 'build')),
+    dependencies: parseDependencies(element),
+    managed: parseDependencies(childAt(element, 'dependencyManagement')),
+    plugins: parsePlugins(childAt(element, 'build')),
     modules: [
       ...childrenOf(childAt(element, 'modules'), 'module'),
       ...childrenOf(childAt(element, 'subprojects'), 'subproject'),
@@ -133,32 +133,35 @@ function sectionsIn(element: XmlElement): Sections {
   }
 }
 
-function pluginsIn(build: XmlElement | undefined): readonly Gav[] {
+function parsePlugins(build: XmlElement | undefined): readonly Gav[] {
   const plugins = [build, childAt(build, 'pluginManagement')].flatMap((section) =>
     childrenOf(childAt(section, 'plugins'), 'plugin'),
   )
   const extensions = childrenOf(childAt(build, 'extensions'), 'extension')
-  return [...plugins, ...extensions].flatMap((each) => [gavIn(each), ...dependenciesIn(each)])
+  return [...plugins, ...extensions].flatMap((each) => [
+    parseGavElement(each),
+    ...parseDependencies(each),
+  ])
 }
 
-function flagOf(element: XmlElement | undefined, attribute: string): boolean | undefined {
+function parseFlag(element: XmlElement | undefined, attribute: string): boolean | undefined {
   const text = element?.attributes?.[attribute]
   return text === undefined ? undefined : text.trim().toLowerCase() === 'true'
 }
 
-function dependenciesIn(element: XmlElement | undefined): readonly DeclaredDependency[] {
+function parseDependencies(element: XmlElement | undefined): readonly DeclaredDependency[] {
   return childrenOf(childAt(element, 'dependencies'), 'dependency').map((dependency) => ({
-    ...gavIn(dependency),
+    ...parseGavElement(dependency),
     type: textOf(dependency, 'type') ?? 'jar',
     classifier: textOf(dependency, 'classifier') ?? '',
     scope: textOf(dependency, 'scope') ?? '',
     optional: textOf(dependency, 'optional') ?? '',
     systemPath: textOf(dependency, 'systemPath') ?? '',
-    exclusions: childrenOf(childAt(dependency, 'exclusions'), 'exclusion').map(gavIn),
+    exclusions: childrenOf(childAt(dependency, 'exclusions'), 'exclusion').map(parseGavElement),
   }))
 }
 
-function activationIn(element: XmlElement | undefined): Activation {
+function parseActivation(element: XmlElement | undefined): Activation {
   const [os, property, file] = ['os', 'property', 'file'].map((name) => childAt(element, name))
   return {
     isDefault: textOf(element, 'activeByDefault')?.toLowerCase() === 'true',
@@ -177,7 +180,7 @@ function activationIn(element: XmlElement | undefined): Activation {
   }
 }
 
-function gavIn(element: XmlElement): Gav {
+function parseGavElement(element: XmlElement): Gav {
   return {
     groupId: textOf(element, 'groupId') ?? '',
     artifactId: textOf(element, 'artifactId') ?? '',

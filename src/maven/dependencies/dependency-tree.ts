@@ -54,16 +54,19 @@ export type TreeNode = {
  */
 export type Conflict = { readonly nodes: TreeNode[]; winner: TreeNode | undefined }
 
-/** Artifacts per tree: five times as many as the largest applications have. */
+/** Limit on artifacts per tree, five times as many as the largest applications have. */
 const ARTIFACTS_MAX = 2_000
 
-/** Declarations per tree, about twenty per artifact. Only a malicious POM has more. */
+/** Limit on declarations per tree, about twenty per artifact. Only a malicious POM has more. */
 const DECLARATIONS_MAX = 50_000
 
-/** Stops ranges that never converge. A second walk is rare, and a third almost never happens. */
+/**
+ * Limit on walks, for ranges that never converge. A second walk is rare, and a third almost never
+ * happens.
+ */
 const WALKS_MAX = 10
 
-/** Stops relocation cycles. Real artifacts are relocated once or twice at most. */
+/** Limit that stops relocation cycles. Real artifacts are relocated once or twice at most. */
 const RELOCATIONS_MAX = 10
 
 /**
@@ -96,10 +99,12 @@ export async function resolveTree(
 type Ranges = ReadonlyMap<string, readonly string[]>
 
 function rangesIn(conflicts: ReadonlyMap<string, Conflict>): Ranges {
-  const all = [...conflicts].map(
-    ([key, { nodes }]) => [key, [...new Set(nodes.flatMap(({ range }) => range ?? []))]] as const,
-  )
-  return new Map(all.filter(([, ranges]) => ranges.length > 0))
+  const rangesByKey = new Map<string, readonly string[]>()
+  for (const [key, { nodes }] of conflicts) {
+    const ranges = new Set(nodes.flatMap(({ range }) => range ?? []))
+    if (ranges.size > 0) rangesByKey.set(key, [...ranges])
+  }
+  return rangesByKey
 }
 
 type WalkOptions = {
@@ -129,9 +134,11 @@ class Walk {
         parent: undefined,
       }),
     )
-    for (let count = level.length; level.length > 0; count += level.length) {
-      if (count > DECLARATIONS_MAX) return err(TOO_MANY)
-      const nodes = (await Promise.all(level.map((each) => this.#nodesOf(each)))).flat()
+    let declarationCount = 0
+    while (level.length > 0) {
+      declarationCount += level.length
+      if (declarationCount > DECLARATIONS_MAX) return err(TOO_MANY)
+      const nodes = (await Promise.all(level.map((each) => this.#resolveDeclaration(each)))).flat()
       for (const node of nodes) this.#addNode(node)
       if (this.#conflicts.size > ARTIFACTS_MAX) return err(TOO_MANY)
       const winners = new Set([...this.#conflicts.values()].map(({ winner }) => winner))
@@ -145,7 +152,7 @@ class Walk {
    * a relocated version. `relocatedFrom` lists the dependencies that were relocated to this
    * declaration.
    */
-  async #nodesOf(
+  async #resolveDeclaration(
     declaration: Declaration,
     relocatedFrom: readonly Dependency[] = [],
   ): Promise<TreeNode[]> {
@@ -154,10 +161,12 @@ class Walk {
     const { dependency: wanted, isScopeManaged } = this.#manage(declaration, relocatedFrom.at(-1))
     const { versions, relocation } = await this.#options.descriptors.candidatesFor(wanted)
     const isCycle = relocation !== undefined && relocatedFrom.length >= RELOCATIONS_MAX
-    const next = { dependency: { ...wanted, ...relocation }, parent, position }
-    const relocated =
-      relocation && !isCycle ? await this.#nodesOf(next, [...relocatedFrom, wanted]) : []
-    if (relocation && !isCycle && versions.length === 0) return relocated
+    let relocated: TreeNode[] = []
+    if (relocation !== undefined && !isCycle) {
+      const target = { dependency: { ...wanted, ...relocation }, parent, position }
+      relocated = await this.#resolveDeclaration(target, [...relocatedFrom, wanted])
+      if (versions.length === 0) return relocated
+    }
     const version = versions.findLast((each) => this.#isAllowed(wanted, each))
     const dependency = { ...wanted, version: version ?? wanted.version }
     const descriptor =
@@ -166,7 +175,7 @@ class Walk {
       dependency,
       parent,
       position,
-      range: parseVersionRange(wanted.version) && wanted.version,
+      range: parseVersionRange(wanted.version) ? wanted.version : undefined,
       isEligible: version !== undefined || isCycle,
       isScopeManaged,
       formerKeys: relocatedFrom.map(conflictKey),
@@ -202,13 +211,13 @@ class Walk {
   }
 
   #isAllowed(dependency: Dependency, version: string): boolean {
-    const ranges = this.#options.ranges.get(this.#keyOf(conflictKey(dependency))) ?? []
+    const ranges = this.#options.ranges.get(this.#followAliases(conflictKey(dependency))) ?? []
     return ranges.every((range) => parseVersionRange(range)?.(version))
   }
 
   #addNode(node: TreeNode): void {
-    const key = this.#keyOf(conflictKey(node.dependency))
-    for (const former of node.formerKeys.map((each) => this.#keyOf(each))) {
+    const key = this.#followAliases(conflictKey(node.dependency))
+    for (const former of node.formerKeys.map((each) => this.#followAliases(each))) {
       if (former === key) continue
       this.#options.aliases.set(former, key)
       this.hasNewAliases = true
@@ -219,9 +228,9 @@ class Walk {
     if (node.isEligible && beats(node, conflict.winner)) conflict.winner = node
   }
 
-  #keyOf(key: string): string {
+  #followAliases(key: string): string {
     const alias = this.#options.aliases.get(key)
-    return alias === undefined ? key : this.#keyOf(alias)
+    return alias === undefined ? key : this.#followAliases(alias)
   }
 }
 

@@ -48,10 +48,11 @@ export class Descriptors {
   async of(dependency: Dependency): Promise<Descriptor> {
     if (dependency.scope === 'system') return NO_POM
     const name = formatGav(dependency)
-    const known =
-      this.#descriptors.get(name) ?? this.#poms.of(dependency).then((it) => toDescriptor(name, it))
-    this.#descriptors.set(name, known)
-    return known
+    const descriptor =
+      this.#descriptors.get(name) ??
+      this.#poms.of(dependency).then((pom) => toDescriptor(name, pom))
+    this.#descriptors.set(name, descriptor)
+    return descriptor
   }
 
   /**
@@ -60,18 +61,18 @@ export class Descriptors {
    * version is relocated.
    */
   async candidatesFor(dependency: Dependency): Promise<Candidates> {
-    const versions = await this.#versionsOf(dependency)
-    const relocationOf = async (version: string) =>
+    const versions = await this.#matchingVersions(dependency)
+    const readRelocation = async (version: string) =>
       (await this.of({ ...dependency, version })).relocation
     const highest = versions.at(-1)
-    if (highest === undefined || (await relocationOf(highest)) === undefined) return { versions }
-    const relocations = await Promise.all(versions.map(relocationOf))
+    if (highest === undefined || (await readRelocation(highest)) === undefined) return { versions }
+    const relocations = await Promise.all(versions.map(readRelocation))
     const first = relocations.findIndex((relocation) => relocation !== undefined)
     return { versions: versions.slice(0, first), relocation: relocations[first] }
   }
 
   /** Returns the exact version, or the listed versions that match the range. */
-  async #versionsOf({ groupId, artifactId, version }: Gav): Promise<readonly string[]> {
+  async #matchingVersions({ groupId, artifactId, version }: Gav): Promise<readonly string[]> {
     const isWithin = parseVersionRange(version)
     if (isWithin === undefined) return [version]
     const exact = /^\[([^,*]+)\]$/.exec(version)?.[1]

@@ -48,7 +48,8 @@ export type PomFault = {
 const DEPTH_MAX = 20
 
 /**
- * BOM imports per POM. Spring Boot with Spring Cloud has about a hundred, including nested imports.
+ * Limit on BOM imports per POM. Spring Boot with Spring Cloud has about a hundred, including nested
+ * imports.
  */
 const IMPORTS_MAX = 1_000
 
@@ -92,7 +93,7 @@ export class EffectivePoms {
    * only parents and BOMs.
    */
   async of(gav: Gav, bytes?: Uint8Array): Promise<EffectivePom | undefined> {
-    return this.#effectiveOf(gav, await this.#readRoot(gav, bytes))
+    return this.#resolveRoot(gav, await this.#readRoot(gav, bytes))
   }
 
   /**
@@ -102,7 +103,7 @@ export class EffectivePoms {
    */
   async variantsOf(gav: Gav, bytes?: Uint8Array): Promise<readonly EffectivePom[]> {
     const read = await this.#readRoot(gav, bytes)
-    const base = await this.#effectiveOf(gav, read)
+    const base = await this.#resolveRoot(gav, read)
     if (base === undefined) return []
     const variants = [base]
     const budget = new Budget()
@@ -124,7 +125,7 @@ export class EffectivePoms {
     }
   }
 
-  async #effectiveOf(
+  async #resolveRoot(
     { groupId, artifactId, version }: Gav,
     read: ReadPom,
   ): Promise<EffectivePom | undefined> {
@@ -169,10 +170,10 @@ export class EffectivePoms {
     importers: readonly string[],
     build: BuildState,
   ): Promise<EffectivePom> {
-    const values = new Interpolation(pom, this.#system, build.budget)
-    const optional = (text: string | undefined) => text && values.text(text)
-    const declared = pom.managed.map((each) => values.dependency(each))
-    const boms = declared.filter(isImport).map((each) => values.gav(each))
+    const interpolation = new Interpolation(pom, this.#system, build.budget)
+    const interpolate = (text: string | undefined) => text && interpolation.text(text)
+    const declared = pom.managed.map((each) => interpolation.dependency(each))
+    const boms = declared.filter(isImport).map((each) => interpolation.gav(each))
     const imports = [...new Map(boms.map((each) => [formatGav(each), each])).values()]
     const imported = await this.#import(imports, [...importers, formatGav(gav)], build)
     const managed =
@@ -182,16 +183,19 @@ export class EffectivePoms {
             declared.filter((each) => !isImport(each)),
             imported,
           )
-    const relocated = pom.relocation && values.gav(pom.relocation)
-    const packaging = optional(pom.packaging) ?? 'jar'
+    const relocated = pom.relocation && interpolation.gav(pom.relocation)
+    const packaging = interpolate(pom.packaging) ?? 'jar'
     return {
       ...gav,
       packaging,
-      name: optional(pom.name),
-      description: optional(pom.description),
-      url: optional(pom.url),
-      scmUrl: optional(pom.scmUrl),
-      licences: pom.licences.map(({ name, url }) => ({ name: optional(name), url: optional(url) })),
+      name: interpolate(pom.name),
+      description: interpolate(pom.description),
+      url: interpolate(pom.url),
+      scmUrl: interpolate(pom.scmUrl),
+      licences: pom.licences.map(({ name, url }) => ({
+        name: interpolate(name),
+        url: interpolate(url),
+      })),
       parent: pom.parent,
       imports,
       relocation: relocated && {
@@ -200,11 +204,11 @@ export class EffectivePoms {
         version: relocated.version || gav.version,
       },
       dependencies: withManagement(
-        pom.dependencies.map((each) => values.dependency(each)),
+        pom.dependencies.map((each) => interpolation.dependency(each)),
         managed,
       ),
       managed,
-      plugins: packaging === 'pom' ? pom.plugins.map((each) => values.gav(each)) : [],
+      plugins: packaging === 'pom' ? pom.plugins.map((each) => interpolation.gav(each)) : [],
       sources: build.sources,
       faults: [...new Map(build.faults.map((fault) => [fault.detail, fault])).values()],
     }
@@ -218,7 +222,7 @@ export class EffectivePoms {
       faults.push({ detail: `the parent ${formatGav(pom.parent)} inherits from itself` })
       return pom
     }
-    const gav = await this.#newestIn(pom.parent)
+    const gav = await this.#resolveParentRange(pom.parent)
     const parent = await this.#read(gav, budget)
     if (typeof parent !== 'object') {
       faults.push(parent === undefined ? missingPom('parent', gav) : { detail: parent })
@@ -229,9 +233,11 @@ export class EffectivePoms {
   }
 
   /** Resolves a parent's version range to the newest matching version. */
-  async #newestIn(gav: Gav): Promise<Gav> {
+  async #resolveParentRange(gav: Gav): Promise<Gav> {
     const isWithin = parseVersionRange(gav.version)
-    if (isWithin === undefined || !isValidGav({ ...gav, version: '1' })) return gav
+    if (isWithin === undefined) return gav
+    // The placeholder version limits the check to the groupId and artifactId.
+    if (!isValidGav({ ...gav, version: '1' })) return gav
     const versions = (await this.#source.versions?.(gav.groupId, gav.artifactId)) ?? []
     return { ...gav, version: sortVersions(versions).findLast(isWithin) ?? gav.version }
   }
@@ -270,10 +276,10 @@ export class EffectivePoms {
     if (importers.includes(name) || importers.length > DEPTH_MAX) {
       return failedBom({ detail: `the BOM ${name} imports itself` })
     }
-    const bom =
-      this.#boms.get(name) ??
-      (await this.#build(gav, importers, budget)) ??
-      failedBom(missingPom('BOM', gav))
+    const cached = this.#boms.get(name)
+    if (cached !== undefined) return cached
+    const built = await this.#build(gav, importers, budget)
+    const bom = built ?? failedBom(missingPom('BOM', gav))
     this.#boms.set(name, bom)
     return bom
   }
@@ -293,9 +299,9 @@ export class EffectivePoms {
 
   #readCached(gav: Gav): Promise<ReadPom> {
     const name = formatGav(gav)
-    const known = this.#declared.get(name) ?? this.#fetch(gav)
-    this.#declared.set(name, known)
-    return known
+    const reading = this.#declared.get(name) ?? this.#fetch(gav)
+    this.#declared.set(name, reading)
+    return reading
   }
 
   async #fetch(gav: Gav, bytes?: Uint8Array): Promise<ReadPom> {
@@ -357,7 +363,7 @@ function withManagement(
   return dependencies.map((own) => {
     const all = [own, ...(rules.get(managementKey(own)) ?? [])]
     const first = (field: 'version' | 'scope' | 'systemPath') =>
-      all.find((it) => it[field])?.[field]
+      all.find((dependency) => dependency[field])?.[field]
     return {
       ...own,
       version: first('version') ?? '',

@@ -6,7 +6,7 @@ import type { Gav } from '../model/coordinates.ts'
 import type { Exclusion } from './dependency.ts'
 import type { Need } from './needs.ts'
 
-const Named = { group: z.string(), module: z.string() }
+const ModuleName = { group: z.string(), module: z.string() }
 
 const Text = z.optional(z.string())
 
@@ -15,10 +15,10 @@ const Attributes = z._default(z.record(z.string(), z.unknown()), {})
 const Dependencies = z._default(
   z.array(
     z.object({
-      ...Named,
+      ...ModuleName,
       version: z.optional(z.object({ strictly: Text, requires: Text, prefers: Text })),
       attributes: Attributes,
-      excludes: z._default(z.array(z.object(Named)), []),
+      excludes: z._default(z.array(z.object(ModuleName)), []),
     }),
   ),
   [],
@@ -31,7 +31,7 @@ const GradleModule = z.object({
       z.object({
         attributes: Attributes,
         capabilities: z._default(z.array(z.object({ name: Text })), []),
-        'available-at': z.optional(z.object({ ...Named, version: z.string() })),
+        'available-at': z.optional(z.object({ ...ModuleName, version: z.string() })),
         dependencies: Dependencies,
         dependencyConstraints: Dependencies,
       }),
@@ -88,7 +88,7 @@ export function runtimeRequestsOf(bytes: Uint8Array): readonly ModuleRequest[] |
     const isAtRuntime = usage.startsWith('java-runtime')
     // Test fixtures and optional features have capabilities of their own.
     const isMain =
-      capabilities.length === 0 || capabilities.some((it) => it.name === data.component?.module)
+      capabilities.length === 0 || capabilities.some(({ name }) => name === data.component?.module)
     if (!isAtRuntime || !isMain) return []
     if (availableAt !== undefined) {
       const { group: groupId, module: artifactId, version } = availableAt
@@ -118,7 +118,10 @@ function requestsIn(
       version: version.strictly || version.requires || version.prefers || '',
       kind: category === 'enforced-platform' ? category : kind,
       isStrict: Boolean(version.strictly),
-      exclusions: excludes.map((it) => ({ groupId: it.group, artifactId: it.module })),
+      exclusions: excludes.map((exclude) => ({
+        groupId: exclude.group,
+        artifactId: exclude.module,
+      })),
     }
   })
 }

@@ -28,13 +28,15 @@ export function withSections(pom: DeclaredPom, added: readonly Sections[]): Decl
 
 /** Merges a parent into its child. The child's declarations take precedence and come first. */
 export function withParent(child: DeclaredPom, parent: DeclaredPom): DeclaredPom {
-  const inherited = (url: string | undefined, appends = true) =>
-    url && appends ? `${url.replace(/\/$/, '')}/${child.coordinates.artifactId}` : url
+  const inheritUrl = (url: string | undefined, appendsArtifactId = true) => {
+    if (!url || !appendsArtifactId) return url
+    return `${url.replace(/\/$/, '')}/${child.coordinates.artifactId}`
+  }
   return {
     ...child,
     description: child.description ?? parent.description,
-    url: child.url ?? inherited(parent.url, parent.appendsToUrl),
-    scmUrl: child.scmUrl ?? inherited(parent.scmUrl, parent.appendsToScmUrl),
+    url: child.url ?? inheritUrl(parent.url, parent.appendsToUrl),
+    scmUrl: child.scmUrl ?? inheritUrl(parent.scmUrl, parent.appendsToScmUrl),
     appendsToUrl: child.appendsToUrl ?? parent.appendsToUrl,
     appendsToScmUrl: child.appendsToScmUrl ?? parent.appendsToScmUrl,
     licences: child.licences.length > 0 ? child.licences : parent.licences,

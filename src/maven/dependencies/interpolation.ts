@@ -52,7 +52,7 @@ export class Interpolation {
     if (!raw.includes('${')) return raw
     let length = raw.length
     return raw.replace(/\$\{([^${}]+)\}/g, (expression, name: string) => {
-      const value = this.#valueOf(name) ?? expression
+      const value = this.#resolveProperty(name) ?? expression
       length += value.length
       if (length > TEXT_LENGTH_MAX) return expression
       this.#budget.spend('characters of text', value.length)
@@ -86,7 +86,7 @@ export class Interpolation {
     }
   }
 
-  #valueOf(name: string): string | undefined {
+  #resolveProperty(name: string): string | undefined {
     if (this.#values.has(name) || this.#depth >= DEPTH_MAX) return this.#values.get(name)
     // Store a placeholder first, so that a circular reference resolves to undefined.
     this.#values.set(name, undefined)

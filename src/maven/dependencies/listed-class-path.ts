@@ -18,7 +18,7 @@ export type JarSource = PomSource & {
   has(file: Coordinates): Promise<boolean>
 }
 
-/** Entries per list. A class path resolved from a POM has the same limit. */
+/** Limit on entries per list. A class path resolved from a POM has the same limit. */
 const ENTRIES_MAX = 2_000
 
 /**
@@ -32,41 +32,46 @@ export async function listedClassPath(
   source: JarSource,
 ): Promise<Result<ClassPath, Unresolvable>> {
   const warnings: string[] = []
-  const listed = entriesOf(list, project, (line) => warnings.push(`${list.name}: ${line}`))
+  const listed = parseEntries(list, project, (line) => warnings.push(`${list.name}: ${line}`))
   if (!listed.ok) return listed
   const poms = new EffectivePoms(source)
   const { modules, differences } = await compareWithPom(project, listed.value, poms)
   const entries = [...modules, ...listed.value]
   const untyped = entries.filter(({ extension }) => extension === undefined)
-  const described = await Promise.all([project, ...untyped].map((gav) => poms.of(gav)))
-  const known = described.filter((pom) => pom !== undefined)
-  const files = await Promise.all(entries.map((entry) => filesOf(entry, entries, known, source)))
+  const lookedUp = await Promise.all([project, ...untyped].map((gav) => poms.of(gav)))
+  const effectivePoms = lookedUp.filter((pom) => pom !== undefined)
+  const files = await Promise.all(
+    entries.map((entry) => findJars(entry, entries, effectivePoms, source)),
+  )
   const jars = new Map(files.flat().map((file) => [formatCoordinates(file), file]))
   return ok({
     jars: [...jars.values()].map((file) => ({ file, neededBy: [list.name] })),
     warnings: [
       ...warnings,
-      ...differences.map((it) => `${list.name} ${it}. Check whether ${list.name} is out of date.`),
+      ...differences.map(
+        (difference) => `${list.name} ${difference}. Check whether ${list.name} is out of date.`,
+      ),
     ],
   })
 }
 
 /** Parses the runtime dependencies in a list, excluding the project itself. */
-function entriesOf(
+function parseEntries(
   { name, bytes }: DependencyList,
   project: Gav,
   notice: (line: string) => void,
 ): Result<readonly Wanted[], Unresolvable> {
   const text = decodeUserText(bytes)
-  if (text.trim() === '')
+  if (text.trim() === '') {
     return refuse(`${name} is empty: the build wrote no dependencies to this file`)
+  }
   const parsed = parseArtifactList(text, { isRuntimeOnly: true, notice })
   if (!parsed.ok) return refuse(`${name}, ${parsed.error.detail}`)
   const entries = parsed.value.filter(
-    (it) => nameOf(it) !== nameOf(project) && (it.extension ?? 'jar') === 'jar',
+    (entry) => nameOf(entry) !== nameOf(project) && (entry.extension ?? 'jar') === 'jar',
   )
   if (entries.length > ENTRIES_MAX) return refuse(`${name} has more than ${ENTRIES_MAX} entries`)
-  const byArtifact = Map.groupBy(entries, (it) => nameOf(it) + (it.classifier ?? ''))
+  const byArtifact = Map.groupBy(entries, (entry) => nameOf(entry) + (entry.classifier ?? ''))
   for (const [artifact, duplicates] of byArtifact) {
     const versions = [...new Set(duplicates.map(({ version }) => version))]
     if (versions.length === 1) continue
@@ -82,7 +87,7 @@ function entriesOf(
  * omit, and the dependencies that are missing from the list or older than declared.
  */
 async function compareWithPom(project: Gav, listed: readonly Wanted[], poms: EffectivePoms) {
-  const versions = new Map(listed.map((it) => [nameOf(it), it.version]))
+  const versions = new Map(listed.map((entry) => [nameOf(entry), entry.version]))
   versions.set(nameOf(project), project.version)
   const modules: Wanted[] = []
   const differences: string[] = []
@@ -121,7 +126,7 @@ function isOlder(listedVersion: string, declared: Gav): boolean {
  * have only classified jars, or be a Kotlin Multiplatform library, for which Gradle fetches only
  * the `-jvm` artifact.
  */
-async function filesOf(
+async function findJars(
   entry: Wanted,
   listed: readonly Wanted[],
   poms: readonly EffectivePom[],
@@ -131,21 +136,22 @@ async function filesOf(
   if (entry.extension !== undefined || entry.classifier !== undefined) return [main]
   const classified = poms
     .flatMap(runtimeDependenciesOf)
-    .filter((it) => nameOf(it) === nameOf(entry))
-    .map((it) => fileOf({ ...it, version: entry.version }))
+    .filter((dependency) => nameOf(dependency) === nameOf(entry))
+    .map((dependency) => fileOf({ ...dependency, version: entry.version }))
     .filter(({ classifier }) => classifier !== undefined && !classifier.includes('${'))
   const packaging = poms.find((pom) => formatGav(pom) === formatGav(entry))?.packaging
-  const isMultiplatform = listed.some((it) => nameOf(it) === `${nameOf(entry)}-jvm`)
+  const isMultiplatform = listed.some((other) => nameOf(other) === `${nameOf(entry)}-jvm`)
   const isJarOptional = classified.length > 0 || packaging === 'pom' || isMultiplatform
-  return isJarOptional && !(await source.has(main)) ? classified : [main, ...classified]
+  const hasMainJar = !isJarOptional || (await source.has(main))
+  return hasMainJar ? [main, ...classified] : classified
 }
 
 function runtimeDependenciesOf(pom: EffectivePom | undefined): readonly Dependency[] {
   return (pom?.dependencies ?? []).filter(
-    (it) =>
-      ['', 'compile', 'runtime'].includes(it.scope) &&
-      !it.isOptional &&
-      fileOf(it).extension === 'jar',
+    (dependency) =>
+      ['', 'compile', 'runtime'].includes(dependency.scope) &&
+      !dependency.isOptional &&
+      fileOf(dependency).extension === 'jar',
   )
 }
 

@@ -31,17 +31,27 @@ export type Need = Gav & {
 /** Yields the direct needs of a POM. The needs of its parents and BOMs come from their own POMs. */
 export function* needsOf(pom: EffectivePom): Generator<Need> {
   const { parent, imports, relocation, dependencies, managed, plugins } = pom
-  if (parent !== undefined) yield need(parent, 'parent', true)
-  for (const bom of imports) yield need(bom, 'BOM', true)
-  if (relocation !== undefined) yield need(relocation, 'relocation', true)
+  if (parent !== undefined) yield transitiveNeed(parent, 'parent')
+  for (const bom of imports) yield transitiveNeed(bom, 'BOM')
+  if (relocation !== undefined) yield transitiveNeed(relocation, 'relocation')
   for (const each of dependencies) {
     const isTransitive = !each.isOptional && ['compile', 'runtime'].includes(each.scope)
     if (each.scope !== 'system') yield need(each, 'dependency', isTransitive)
   }
   for (const each of managed) {
-    if (each.version !== '') yield need(each, 'managed dependency', false)
+    if (each.version !== '') yield nonTransitiveNeed(each, 'managed dependency')
   }
-  for (const each of plugins) if (each.version !== '') yield need(each, 'plugin', false)
+  for (const each of plugins) {
+    if (each.version !== '') yield nonTransitiveNeed(each, 'plugin')
+  }
+}
+
+function transitiveNeed(gav: Gav, role: Role): Need {
+  return need(gav, role, true)
+}
+
+function nonTransitiveNeed(gav: Gav, role: Role): Need {
+  return need(gav, role, false)
 }
 
 /**

@@ -15,38 +15,38 @@ type PomInfo = PomMetadata & { readonly parent: Gav | undefined }
  * parent.
  */
 export class PomAbout {
-  readonly #pomOf: (gav: Gav) => Promise<Uint8Array | undefined>
+  readonly #readPom: (gav: Gav) => Promise<Uint8Array | undefined>
   readonly #cache = new Map<string, Promise<PomInfo | undefined>>()
 
-  /** `pomOf` returns a version's POM, or undefined if it is not available. */
-  constructor(pomOf: (gav: Gav) => Promise<Uint8Array | undefined>) {
-    this.#pomOf = pomOf
+  /** `readPom` returns a version's POM, or undefined if it is not available. */
+  constructor(readPom: (gav: Gav) => Promise<Uint8Array | undefined>) {
+    this.#readPom = readPom
   }
 
   async of(gav: Gav): Promise<PomMetadata> {
-    const own = await this.#about(gav)
-    let read = own
-    for (let depth = 0; depth < PARENTS_MAX && read?.licences.length === 0; depth++) {
-      if (read.parent === undefined) break
-      read = await this.#about(read.parent)
+    const own = await this.#readInfo(gav)
+    let current = own
+    for (let depth = 0; depth < PARENTS_MAX; depth++) {
+      if (current?.parent === undefined || current.licences.length > 0) break
+      current = await this.#readInfo(current.parent)
     }
-    return { description: own?.description, licences: read?.licences ?? [] }
+    return { description: own?.description, licences: current?.licences ?? [] }
   }
 
-  #about(gav: Gav): Promise<PomInfo | undefined> {
+  #readInfo(gav: Gav): Promise<PomInfo | undefined> {
     const key = `${gav.groupId}:${gav.artifactId}:${gav.version}`
-    let known = this.#cache.get(key)
-    if (known === undefined) {
-      known = this.#pomOf(gav).then((bytes) => bytes && readAbout(bytes))
-      this.#cache.set(key, known)
+    let info = this.#cache.get(key)
+    if (info === undefined) {
+      info = this.#readPom(gav).then((bytes) => bytes && parsePomInfo(bytes))
+      this.#cache.set(key, info)
     }
-    return known
+    return info
   }
 }
 
 const TEXT_LENGTH_MAX = 300
 
-function readAbout(bytes: Uint8Array): PomInfo | undefined {
+function parsePomInfo(bytes: Uint8Array): PomInfo | undefined {
   const children = ['parent', 'description', 'licenses']
   const pom = parseXml(bytes, { root: 'project', bytesMax: POM_BYTES_MAX, children })
   if (!pom.ok) return undefined

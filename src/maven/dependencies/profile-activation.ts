@@ -35,8 +35,7 @@ export function systemPropertiesOf(java: number, platform: string, arch: string)
   const isMac = platform === 'darwin'
   const intelArch = isMac ? 'x86_64' : 'amd64'
   return new Map([
-    // Include an update number, because ranges such as `(17,)` are meant to match every update of
-    // 17.
+    // Include an update number, because a range such as `(17,)` should match all Java 17 updates.
     ['java.version', java <= 8 ? `${specification}.0_1` : `${specification}.0.1`],
     ['java.specification.version', specification],
     ['os.name', isMac ? 'Mac OS X' : 'Linux'],
@@ -59,10 +58,13 @@ function matchesJdk(expected: string, version: string | undefined): boolean {
   if (!/^[[(]/.test(expected)) return evaluate(expected, (prefix) => version.startsWith(prefix))
   // Maven reads only the first interval.
   const [low = '', high = ''] = expected.split(',').map((bound) => bound.trim())
-  const fromLow = compareJava(version, low) ?? 1
-  if (fromLow <= 0) return fromLow === 0 && low.startsWith('[')
-  const fromHigh = compareJava(version, high) ?? -1
-  return fromHigh < 0 || (fromHigh === 0 && high.endsWith(']'))
+  // A bound without a number, such as the upper bound of `[17,)`, excludes nothing.
+  const fromLow = compareJava(version, low)
+  if (fromLow === 0) return low.startsWith('[')
+  if (fromLow !== undefined && fromLow < 0) return false
+  const fromHigh = compareJava(version, high)
+  if (fromHigh === 0) return high.endsWith(']')
+  return fromHigh === undefined || fromHigh < 0
 }
 
 /**

@@ -35,7 +35,8 @@ export type RepositoryParts = {
 }
 
 /**
- * Concurrent reads: enough to hide upstream latency, but few enough to leave capacity for builds.
+ * Limit on concurrent reads: enough to hide upstream latency, but few enough to leave capacity for
+ * builds.
  */
 const READS_MAX = 8
 
@@ -91,7 +92,8 @@ class RepositorySource implements JarSource {
       return this.#readSlots.run(() => this.#read(gav, this.#repositoryFor(gav)))
     }
     const deployed = await this.#read(gav, this.#parts.repositories.allHosted())
-    return isEmptyPom(deployed) ? (this.#query.embeddedPom ?? deployed) : deployed
+    if (!isEmptyPom(deployed)) return deployed
+    return this.#query.embeddedPom ?? deployed
   }
 
   async versions(groupId: string, artifactId: string): Promise<readonly string[]> {
@@ -126,7 +128,7 @@ class RepositorySource implements JarSource {
           : `${name}${neededBy} cannot be downloaded: ${clauseOf(cause)}`
       return err(refusal(cause.kind, detail))
     }
-    const found = await this.#find(file, this.#repositoryFor(file), true)
+    const found = await this.#find(file, this.#repositoryFor(file), { isDownload: true })
     if (!found.ok) return refuse(found.error)
     const source = await reader.source(found.value)
     if (!source.ok) return refuse(source.error)
@@ -138,8 +140,9 @@ class RepositorySource implements JarSource {
 
   /** Returns the advice to show when no repository has a file. */
   hint(): string {
-    if (!this.#query.caller.may('read'))
+    if (!this.#query.caller.may('read')) {
       return 'Only artifacts that this token can read were searched'
+    }
     const hasUpstream = this.#parts.repositories.proxies().length > 0
     return hasUpstream ? 'Deploy it' : 'Deploy it, or add an upstream: aether repo add central'
   }
@@ -161,11 +164,12 @@ class RepositorySource implements JarSource {
   async #find(
     file: Coordinates,
     repository: Repository,
-    isDownload = false,
+    { isDownload = false } = {},
   ): Promise<Result<FoundFile, Refusal>> {
     const layout = parseLayout(artifactPath(file))
-    if (layout.kind !== 'artifact')
+    if (layout.kind !== 'artifact') {
       return err(refusal('not-found', 'The coordinates do not identify a file.'))
+    }
     const { caller } = this.#query
     const use = { principal: caller, isDownload }
     const found = await this.#parts.reader.file(repository, { ...layout, coordinates: file }, use)

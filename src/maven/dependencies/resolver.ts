@@ -39,13 +39,14 @@ export function searchOrderOf(
 ): readonly (readonly Member[])[] {
   const groups = repositories.all().filter(({ type }) => type === 'group')
   const publicMembers = groups.filter(({ name }) => name === PUBLIC).flatMap(membersOf)
+  // For a stage, `home` is its destination. For any other repository, it is `origin` itself.
   const home = origin && accountOf(origin)
   const homeMembers = [publicMembers, ...groups.map(membersOf)].find((members) =>
     members.some(({ name }) => name === home?.name),
   )
   const stage = origin === home ? undefined : origin
   const preferred = [stage, ...(homeMembers ?? [home]), ...publicMembers].filter(
-    (it) => it !== undefined,
+    (member) => member !== undefined,
   )
   const byName = new Map(preferred.map((member) => [member.name, member]))
   const others = [...repositories.hosted(), ...repositories.proxies()].filter(
@@ -68,7 +69,14 @@ export function resolutionRulesOf(parts: {
   const members = repositories.all().map((each) => membersOf(each).map(({ name }) => name))
   const filters = repositories
     .proxies()
-    .map((it) => [it.versions, it.allow, it.deny, it.offline, it.minAge, it.minAgeExempt])
+    .map((proxy) => [
+      proxy.versions,
+      proxy.allow,
+      proxy.deny,
+      proxy.offline,
+      proxy.minAge,
+      proxy.minAgeExempt,
+    ])
   return {
     ofFiles: JSON.stringify(members),
     ofRanges: JSON.stringify([filters, blocks.all.map(({ target }) => target)]),
@@ -112,15 +120,16 @@ export class Resolver {
 
   /**
    * Lists the versions that a range can select. An upstream is contacted only for artifacts that it
-   * has supplied before, so it never learns internal names. If it fails, the list is empty.
+   * has supplied before, so it never learns internal names. If the listing involves a proxy and
+   * fails, the list is empty.
    */
   async versions(artifactDirectory: string): Promise<Result<Listing, Refusal>> {
     for (const candidates of this.#order) {
       const members: Member[] = []
       for (const member of candidates) {
-        const has = await this.#parts.tree.has(member.name, artifactDirectory)
-        if (!has.ok) return has
-        if (has.value) members.push(member)
+        const hasArtifact = await this.#parts.tree.has(member.name, artifactDirectory)
+        if (!hasArtifact.ok) return hasArtifact
+        if (hasArtifact.value) members.push(member)
       }
       if (members.length === 0) continue
       const listed = await this.#listedBy(members, artifactDirectory)

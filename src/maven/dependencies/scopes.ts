@@ -17,7 +17,8 @@ export function scopesOf(conflicts: readonly Conflict[]): ReadonlyMap<Conflict, 
   }
   // Iterate to a fixed point: a later declaration can widen a scope, and with it the scopes of its
   // dependencies. Scopes only widen, so the loop terminates.
-  for (let hasChanged = true; hasChanged; ) {
+  let hasChanged = true
+  while (hasChanged) {
     hasChanged = false
     for (const conflict of conflicts) {
       const before = scopes.get(conflict)
@@ -30,9 +31,11 @@ export function scopesOf(conflicts: readonly Conflict[]): ReadonlyMap<Conflict, 
   return scopes
 }
 
+/** Returns the scope that is not derived: `system`, or the scope that the project declares. */
 function fixedScope({ nodes: [nearest], winner }: Conflict): string | undefined {
   if (winner?.dependency.scope === 'system') return 'system'
-  return nearest?.parent === undefined ? nearest?.dependency.scope : undefined
+  const isDirect = nearest !== undefined && nearest.parent === undefined
+  return isDirect ? nearest.dependency.scope : undefined
 }
 
 /**
@@ -50,6 +53,6 @@ function derive({ dependency: { scope }, isScopeManaged }: TreeNode, parentScope
  * first wins.
  */
 function widest(scopes: readonly (string | undefined)[]): string | undefined {
-  const known = SCOPES.findLast((scope) => scopes.includes(scope))
-  return known ?? scopes.find((scope) => scope !== undefined)
+  const standardScope = SCOPES.findLast((scope) => scopes.includes(scope))
+  return standardScope ?? scopes.find((scope) => scope !== undefined)
 }

@@ -65,7 +65,7 @@ export class StoredNeeds {
    * Sorted versions by artifact. The weight is capped, so that an artifact larger than the cache
    * still fits alone.
    */
-  readonly #usable = boundedMap<string, VersionChoice>(SORTED_VERSIONS_MAX, ({ size }) =>
+  readonly #versionChoices = boundedMap<string, VersionChoice>(SORTED_VERSIONS_MAX, ({ size }) =>
     Math.min(size + 1, SORTED_VERSIONS_MAX),
   )
 
@@ -84,21 +84,23 @@ export class StoredNeeds {
 
   /** Returns the needs of a version. Pass its records as `entries` if they have just been read. */
   async of(stored: StoredVersion, entries?: readonly Entry[]): Promise<Result<Needs, Refusal>> {
-    const files =
-      entries &&
-      contentOf(this.#parts.store, stored.repository, entries.filter(mayBeDescriptor)).files
-    const known = files && (await this.#needsFromFiles(stored, files))
-    // On failure, read the records again: the files may have been replaced or deleted in the
-    // meantime.
-    if (known?.ok) return known
+    if (entries !== undefined) {
+      const descriptors = entries.filter(mayBeDescriptor)
+      const { files } = contentOf(this.#parts.store, stored.repository, descriptors)
+      const fromEntries = await this.#needsFromFiles(stored, files)
+      // On failure, read the records again: the files may have been replaced or deleted in the
+      // meantime.
+      if (fromEntries.ok) return fromEntries
+    }
     const current = await readNamedFiles(this.#parts, stored, stored.version)
-    const found = current.ok ? await this.#needsFromFiles(stored, current.value) : current
+    if (!current.ok) return current
+    const found = await this.#needsFromFiles(stored, current.value)
     return found.ok ? ok({ ...found.value, inputs: undefined }) : found
   }
 
   /** Returns the SHA-256 of each parent or BOM `g:a:v`, as a version in `repository` resolves it. */
   pomDigests(repository: string, names: readonly string[]): ReturnType<StoredPoms['digestsOf']> {
-    return this.#pomsOf(repository).digestsOf(names)
+    return this.#pomCacheFor(repository).digestsOf(names)
   }
 
   async #needsFromFiles(
@@ -107,7 +109,7 @@ export class StoredNeeds {
   ): Promise<Result<Needs, Refusal>> {
     const { repository, artifactDirectory, version } = stored
     const { store } = this.#parts
-    const variants = await this.#pomsOf(repository).variants(artifactDirectory, version, files)
+    const variants = await this.#pomCacheFor(repository).variants(artifactDirectory, version, files)
     if (!variants.ok) return variants
     const module = fileOfKind(files, 'module')
     const bytes = module ? await readDescriptor(store, module) : ok(undefined)
@@ -116,7 +118,9 @@ export class StoredNeeds {
     const { poms, inputs } = variants.value
     const needs = [...poms.flatMap((pom) => [...needsOf(pom)]), ...(moduleNeeds ?? [])]
     const [pom] = poms
-    const isUnreadable = (fileOfKind(files, 'pom') && !pom) || (module && !moduleNeeds)
+    const isPomUnreadable = fileOfKind(files, 'pom') !== undefined && pom === undefined
+    const isModuleUnreadable = module !== undefined && moduleNeeds === undefined
+    const isUnreadable = isPomUnreadable || isModuleUnreadable
     const fault = isUnreadable ? UNREADABLE : pom?.faults[0]
     return ok({
       needs: withSbtPlugins(artifactDirectory, needs),
@@ -160,24 +164,24 @@ export class StoredNeeds {
     artifactDirectory,
   }: ArtifactKey): Promise<Result<VersionChoice, Refusal>> {
     const name = partitionKeyOf(repository, artifactDirectory)
-    const known = this.#usable.get(name)
-    if (known !== undefined) return ok(known)
+    const cached = this.#versionChoices.get(name)
+    if (cached !== undefined) return ok(cached)
     const { repositories, reader } = this.#parts
     const versions = checkPath(artifactDirectory).ok
       ? await reader.versions(repositories.hostedOrRemoved(repository), idsOf(artifactDirectory))
       : ok([])
     if (!versions.ok) return versions
     const choice = new VersionChoice(versions.value)
-    this.#usable.set(name, choice)
+    this.#versionChoices.set(name, choice)
     return ok(choice)
   }
 
-  #pomsOf(repository: string): StoredPoms {
+  #pomCacheFor(repository: string): StoredPoms {
     let rememberedBytes = 0
     for (const each of this.#poms.values()) rememberedBytes += each.rememberedBytes
     if (rememberedBytes > CACHED_POM_BYTES_MAX) this.#poms.clear()
-    const known = this.#poms.get(repository)
-    if (known !== undefined) return known
+    const cached = this.#poms.get(repository)
+    if (cached !== undefined) return cached
     const { store, repositories } = this.#parts
     const origin = this.#stages.get(repository) ?? repositories.hostedOrRemoved(repository)
     const order = searchOrderOf(repositories, origin)

@@ -93,17 +93,17 @@ export class StoredPoms {
     version: string,
     files: readonly VersionFile[] = [],
   ): Promise<Result<PlacedPom | undefined, Refusal>> {
-    const bytes = await this.#pomIn(files)
+    const bytes = await this.#readPom(files)
     if (!bytes.ok) return bytes
     const gav = { ...idsOf(artifactDirectory), version }
     const found = await orRefusal(this.#effective.of(gav, bytes.value))
     if (!found.ok) return found
     const pom = found.value
-    const names = [...(pom?.sources ?? [])].filter(
-      (name) => !bytes.value || name !== formatGav(gav),
-    )
+    if (pom === undefined) return ok(undefined)
+    const suppliedPom = bytes.value === undefined ? undefined : formatGav(gav)
+    const names = [...pom.sources].filter((name) => name !== suppliedPom)
     const places = names.flatMap((name) => this.#places.get(name) ?? [])
-    return ok(pom && { ...pom, places })
+    return ok({ ...pom, places })
   }
 
   /**
@@ -115,19 +115,20 @@ export class StoredPoms {
     version: string,
     files: readonly VersionFile[] = [],
   ): Promise<Result<Variants, Refusal>> {
-    const bytes = await this.#pomIn(files)
+    const bytes = await this.#readPom(files)
     if (!bytes.ok) return bytes
     const gav = { ...idsOf(artifactDirectory), version }
     const found = await orRefusal(this.#effective.variantsOf(gav, bytes.value))
     if (!found.ok) return found
     const poms = found.value
-    if (bytes.value === undefined || poms.some(({ faults }) => faults.length > 0))
-      return ok({ poms, inputs: undefined })
+    const hasFaults = poms.some(({ faults }) => faults.length > 0)
+    if (bytes.value === undefined || hasFaults) return ok({ poms, inputs: undefined })
     const inputs = new Map<string, string | undefined>()
     for (const { sources } of poms) {
       for (const name of sources) inputs.set(name, this.#parsedDigests.get(name))
     }
-    // A POM can be its own input, as the parent of a BOM that it imports.
+    // Keep the POM itself only if it was also read as an input: as the parent of a BOM that it
+    // imports.
     if (inputs.get(formatGav(gav)) === undefined) inputs.delete(formatGav(gav))
     return ok({ poms, inputs })
   }
@@ -149,7 +150,7 @@ export class StoredPoms {
   async declared(
     files: readonly VersionFile[],
   ): Promise<Result<Pick<PomFacts, 'name' | 'description'> | undefined, Refusal>> {
-    const bytes = await this.#pomIn(files)
+    const bytes = await this.#readPom(files)
     if (!bytes.ok) return bytes
     const pom = bytes.value && parsePom(bytes.value)
     if (!pom?.ok) return ok(undefined)
@@ -172,10 +173,10 @@ export class StoredPoms {
 
   async #read(key: ArtifactKey, version: string): Promise<Result<Uint8Array | undefined, Refusal>> {
     const files = await this.#readFiles(key, version)
-    return files.ok ? this.#pomIn(files.value) : files
+    return files.ok ? this.#readPom(files.value) : files
   }
 
-  async #pomIn(files: readonly VersionFile[]): Promise<Result<Uint8Array | undefined, Refusal>> {
+  async #readPom(files: readonly VersionFile[]): Promise<Result<Uint8Array | undefined, Refusal>> {
     const pom = fileOfKind(files, 'pom')
     return pom === undefined ? ok(undefined) : readDescriptor(this.#store, pom)
   }

@@ -32,6 +32,7 @@ export function acceptArtifactoryRequest(
 ): Refusal | undefined {
   if (!ARTIFACTORY.test(path)) return undefined
   const api = API.exec(path)
+  // A repository that is named `api` takes precedence over the API paths.
   if (api !== null && !repositories.find('api').ok) {
     return maySomewhere(principal, 'read') ? unsupportedApi(api[1] ?? '') : forbidden()
   }
@@ -69,8 +70,8 @@ const DEFAULT_ALTERNATIVE =
  * server version before they upload, and abort on any other error.
  */
 function unsupportedApi(path: string): Refusal {
-  const [, alternative = DEFAULT_ALTERNATIVE] =
-    ALTERNATIVES.find(([start]) => start.test(path)) ?? []
+  const match = ALTERNATIVES.find(([start]) => start.test(path))
+  const alternative = match?.[1] ?? DEFAULT_ALTERNATIVE
   return refusal('not-found', `Artifactory's REST API is not supported. ${alternative}`)
 }
 

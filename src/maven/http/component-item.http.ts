@@ -38,7 +38,7 @@ export async function handleItem(
     return refuseAsNexus(exchange, `Invalid ID. Get a valid ID from ${list}`)
   }
   if (exchange.request.method === 'DELETE') return deleteItem(parts, exchange, item)
-  const files = await filesOfItem(parts, exchange, item)
+  const files = await readItemFiles(parts, exchange, item)
   if (!files.ok) return files.error
   const [first] = files.value
   if (first === undefined) return NO_SUCH_ITEM
@@ -57,16 +57,18 @@ function parseItemId(kind: ItemKind, id: string): Item | undefined {
   // A raw component has the same id as its asset.
   const isFile = names.length === 1
   const isVersion = names.length === 3 && kind === 'components'
-  if (!(isFile || isVersion) || names.includes('')) return undefined
+  if (!isFile && !isVersion) return undefined
+  if (names.includes('')) return undefined
   const path = isFile
     ? names.join()
     : artifactPath({ groupId, artifactId, version, extension: 'pom' })
-  const layout = checkPath(path).ok ? parseLayout(path) : undefined
-  const isValid = layout !== undefined && (isFile || layout.kind === 'artifact')
-  return isValid ? { isFile, repository, layout } : undefined
+  if (!checkPath(path).ok) return undefined
+  const layout = parseLayout(path)
+  if (isVersion && layout.kind !== 'artifact') return undefined
+  return { isFile, repository, layout }
 }
 
-async function filesOfItem(
+async function readItemFiles(
   parts: ComponentItemParts,
   { principal }: Exchange,
   { isFile, repository, layout }: Item,
@@ -105,7 +107,7 @@ async function deleteItem(
   const repository = found.value
   const allowed = await checkDelete(store, principal, repository, layout.path)
   if (!allowed.ok) return allowed.error
-  const files = await filesOfItem(parts, exchange, item)
+  const files = await readItemFiles(parts, exchange, item)
   if (!files.ok) return files.error
   if (files.value.length === 0) return NO_SUCH_ITEM
   const options = removeOptionsOf(store, exchange)

@@ -45,24 +45,18 @@ export async function listAsNexus(
   const { principal } = exchange
   const name = parameters.get('repository')
   if (!name) return refuseAsNexus(exchange, `Specify the repository: /${kind}?repository=<name>`)
-  const unknown = [...parameters.keys()].find((key) => !PARAMETERS.includes(key))
-  if (unknown !== undefined)
-    return refusal('invalid', `${unknown} is not supported as a filter here. ${SEARCH_ADVICE}`)
+  const unsupported = [...parameters.keys()].find((key) => !PARAMETERS.includes(key))
+  if (unsupported !== undefined) {
+    return refusal('invalid', `${unsupported} is not supported as a filter here. ${SEARCH_ADVICE}`)
+  }
   const repository = findBrowsable(parts.repositories, principal, repositoryNameFor(name), '')
   if (!repository.ok) return repository.error
   const members = membersOf(repository.value)
   const names = members.map((member) => member.name)
-  const token = parameters.get('continuationToken')
-  const [first = names[0] ?? '', after] = token ? decodeId(token) : []
-  if (token) {
-    const isOwnToken = names.includes(first) && checkPath(after ?? '').ok
-    if (!isOwnToken) return FOREIGN_TOKEN
-  }
+  const start = parsePageStart(parameters.get('continuationToken'), names)
+  if (start === undefined) return FOREIGN_TOKEN
   const scope = new Scope(principal, members)
-  const page = await pageOf(
-    filesOfAll(parts, scope, names.slice(names.indexOf(first)), after),
-    kind,
-  )
+  const page = await readPage(filesOfAll(parts, scope, start), kind)
   if (!page.ok) return page.error
   const { files, hasMore } = page.value
   const formatter = await NexusItems.of(parts, exchange, files, '/')
@@ -76,6 +70,21 @@ export async function listAsNexus(
   const last = hasMore ? files.at(-1) : undefined
   const continuationToken = last ? encodeId(`${last.repository}:${last.layout.path}`) : null
   return sendJson(exchange, { items, continuationToken })
+}
+
+/** The repositories that remain to be listed, and the last listed path in the first of them. */
+type PageStart = { readonly repositories: readonly string[]; readonly after?: string }
+
+/** Returns where a page starts, or undefined if the token is not valid for these repositories. */
+function parsePageStart(
+  token: string | null,
+  repositories: readonly string[],
+): PageStart | undefined {
+  if (!token) return { repositories }
+  const [repository = '', after = ''] = decodeId(token)
+  const index = repositories.indexOf(repository)
+  if (index < 0 || !checkPath(after).ok) return undefined
+  return { repositories: repositories.slice(index), after }
 }
 
 const PARAMETERS = ['repository', 'continuationToken']
@@ -100,15 +109,14 @@ export function refuseAsNexus(exchange: Exchange, detail: string): undefined {
 async function* filesOfAll(
   parts: RepositoryFilesParts,
   scope: Scope,
-  repositories: readonly string[],
-  after: string | undefined,
+  { repositories, after }: PageStart,
 ): Stream<RepositoryFile> {
   for (const [index, repository] of repositories.entries()) {
     yield* repositoryFiles(parts, scope, repository, index === 0 ? after : undefined)
   }
 }
 
-async function pageOf(
+async function readPage(
   all: Stream<RepositoryFile>,
   kind: ItemKind,
 ): Promise<Result<{ files: readonly RepositoryFile[]; hasMore: boolean }, Refusal>> {
@@ -117,9 +125,10 @@ async function pageOf(
     if (!found.ok) return found
     const file = found.value
     if (kind === 'components' && file.layout.kind !== 'artifact') continue
-    const last = files.length < PAGE_FILES ? undefined : files.at(-1)
-    if (last && (kind === 'assets' || directoryOf(last) !== directoryOf(file))) {
-      return ok({ files, hasMore: true })
+    const last = files.at(-1)
+    if (last !== undefined && files.length >= PAGE_FILES) {
+      const continuesVersion = kind === 'components' && directoryOf(last) === directoryOf(file)
+      if (!continuesVersion) return ok({ files, hasMore: true })
     }
     files.push(file)
   }

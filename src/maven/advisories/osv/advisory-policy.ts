@@ -24,7 +24,7 @@ const DOCUMENTATION_CLASSIFIERS: ReadonlySet<string | undefined> = new Set(['sou
 /**
  * Matches metadata, documentation, signatures and pages among the files outside the Maven layout.
  */
-const NO_CODE = /(?:\.(?:pom|module|json|xml|asc|sigstore|html?)|-(?:sources|javadoc)\.\w+)$/
+const NON_CODE_PATH = /(?:\.(?:pom|module|json|xml|asc|sigstore|html?)|-(?:sources|javadoc)\.\w+)$/
 
 /** Maximum number of advisories named in one error. */
 const ADVISORIES_SHOWN = 5
@@ -63,7 +63,7 @@ export class AdvisoryPolicy {
       const findings = blockingFindings(matcher, library, threshold)
       if (findings.length === 0) continue
       const fixedIn = nextAllowedVersion(matcher, library, threshold)
-      return refusalOf(repository, library, findings, fixedIn)
+      return blockedError(repository, library, findings, fixedIn)
     }
     return undefined
   }
@@ -90,6 +90,7 @@ export function blockingFindings(matcher: Matcher, library: Gav, threshold: Seve
   return openFindings(matcher, library, matcher.isExempt(library) ? 'malicious' : threshold)
 }
 
+/** Returns the findings of at least this severity that are not dismissed. */
 function openFindings(matcher: Matcher, library: Gav, threshold: Severity): Finding[] {
   return matcher
     .findings([library])
@@ -110,9 +111,10 @@ export function nextAllowedVersion(
     const findings = openFindings(matcher, { ...library, version }, threshold)
     if (findings.length === 0) return version
     const fixes = findings.flatMap(({ fixedIn }) => fixedIn ?? [])
-    const highest = fixes.sort(compareVersions).at(-1)
-    if (highest === undefined || fixes.length < findings.length) return undefined
-    version = highest
+    const highestFix = fixes.sort(compareVersions).at(-1)
+    const hasUnfixedFinding = fixes.length < findings.length
+    if (highestFix === undefined || hasUnfixedFinding) return undefined
+    version = highestFix
   }
   return undefined
 }
@@ -128,7 +130,7 @@ function librariesWithCodeIn(layout: LayoutPath): readonly Gav[] {
 }
 
 function isCode(layout: LayoutPath): boolean {
-  if (layout.kind !== 'artifact') return layout.kind === 'other' && !NO_CODE.test(layout.path)
+  if (layout.kind !== 'artifact') return layout.kind === 'other' && !NON_CODE_PATH.test(layout.path)
   const { coordinates, signatureOf } = layout
   if (signatureOf !== undefined) return false
   return (
@@ -137,7 +139,7 @@ function isCode(layout: LayoutPath): boolean {
   )
 }
 
-function refusalOf(
+function blockedError(
   repository: string,
   library: Gav,
   findings: readonly Finding[],

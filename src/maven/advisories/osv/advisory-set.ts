@@ -2,6 +2,7 @@
 import type { Severity } from '../../../api-types/advisories.ts'
 import { compareSeverities, isAtLeast } from '../../../api-types/advisories-text.ts'
 import { memoize } from '../../../base/memoize.ts'
+import { compareText } from '../../../base/text.ts'
 import type { ZipEntry } from '../../../base/zip-directory.ts'
 import { type Advisory, type AffectedPackage, affects, fixOf, namesOf } from './advisory.ts'
 
@@ -21,7 +22,7 @@ const NO_MATCHES: readonly Match[] = []
 export class AdvisorySet {
   readonly #byName = new Map<string, IndexedAdvisory[]>()
   readonly #byPackage = new Map<string, { advisory: Advisory; affected: AffectedPackage }[]>()
-  readonly #groups = new Map<string, string[]>()
+  readonly #groupsByArtifactId = new Map<string, string[]>()
   readonly #matches = memoize(CACHED_MATCHES_MAX, (key) => this.#match(key))
 
   /** Adds an advisory. Add all advisories before the first query, because matches are cached. */
@@ -29,7 +30,7 @@ export class AdvisorySet {
     for (const name of new Set(namesOf(advisory))) append(this.#byName, name, advisory)
     for (const affected of advisory.packages) {
       const [groupId = '', artifactId = ''] = affected.name.split(':')
-      if (!this.#byPackage.has(affected.name)) append(this.#groups, artifactId, groupId)
+      if (!this.#byPackage.has(affected.name)) append(this.#groupsByArtifactId, artifactId, groupId)
       append(this.#byPackage, affected.name, { advisory, affected })
     }
   }
@@ -42,14 +43,15 @@ export class AdvisorySet {
   find(name: string): IndexedAdvisory[] {
     const wanted = name.toUpperCase()
     const found = new Set(this.#byName.get(wanted))
+    // The loop also visits the advisories that it adds to the set.
     for (const advisory of found) {
       if (advisory.isWithdrawn) continue
       for (const alias of namesOf(advisory)) {
         for (const other of this.#byName.get(alias) ?? []) found.add(other)
       }
     }
-    const precedence = ({ id }: Advisory) => Number(id.toUpperCase() !== wanted)
-    return [...found].sort((a, b) => precedence(a) - precedence(b))
+    const rank = ({ id }: Advisory) => (id.toUpperCase() === wanted ? 0 : 1)
+    return [...found].sort((a, b) => rank(a) - rank(b))
   }
 
   /** Yields the `g:a` of each artifact that has an advisory of at least this severity. */
@@ -61,7 +63,7 @@ export class AdvisorySet {
 
   /** Returns the groupIds in which an artifact with this artifactId has an advisory. */
   groupsOf(artifactId: string): readonly string[] {
-    return this.#groups.get(artifactId) ?? []
+    return this.#groupsByArtifactId.get(artifactId) ?? []
   }
 
   /** Returns the advisories that affect a version of the artifact `g:a`, worst first. */
@@ -69,10 +71,12 @@ export class AdvisorySet {
     return this.#byPackage.has(name) ? this.#matches(`${name}/${version}`) : NO_MATCHES
   }
 
+  /** Computes the matches for the cache key `g:a/version`. */
   #match(key: string): readonly Match[] {
     const slash = key.indexOf('/')
+    const name = key.slice(0, slash)
     const version = key.slice(slash + 1)
-    return (this.#byPackage.get(key.slice(0, slash)) ?? [])
+    return (this.#byPackage.get(name) ?? [])
       .filter(({ affected }) => affects(affected, version))
       .map(({ advisory, affected }) => ({ advisory, fixedIn: fixOf(affected, version) }))
       .sort((a, b) => compareAdvisories(a.advisory, b.advisory))
@@ -84,7 +88,7 @@ export function compareAdvisories(
   a: Pick<Advisory, 'id' | 'severity'>,
   b: Pick<Advisory, 'id' | 'severity'>,
 ): number {
-  return compareSeverities(a.severity, b.severity) || Number(a.id > b.id) - Number(a.id < b.id)
+  return compareSeverities(a.severity, b.severity) || compareText(a.id, b.id)
 }
 
 function append<T>(lists: Map<string, T[]>, key: string, item: T): void {

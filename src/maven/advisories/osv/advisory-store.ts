@@ -25,7 +25,7 @@ export type AdvisoryStoreOptions = {
 export class AdvisoryStore {
   readonly #options: AdvisoryStoreOptions
   readonly #follower: ControlFollower
-  readonly #loading = new Mutex()
+  readonly #loadMutex = new Mutex()
   readonly #loadJob: Job
   readonly #listeners: (() => void)[] = []
   #records: Records = parseRecords([])
@@ -113,7 +113,7 @@ export class AdvisoryStore {
 
   #load(): Promise<Result<Matcher, Refusal>> {
     const { store, sleep } = this.#options
-    return this.#loading.run(async () => {
+    return this.#loadMutex.run(async () => {
       const record = this.#records.set?.value
       if (record !== undefined && record.index.digest !== this.#loaded?.record.index.digest) {
         const set = await loadIndex(store.blobs, record.index.digest, sleep)
@@ -133,6 +133,7 @@ export class AdvisoryStore {
   #rebuildMatcher(): void {
     const { set, download, dismissals, exemptions } = this.#records
     const previous = this.#loaded
+    // The record can change while its index stays the same, such as after a check for updates.
     if (previous !== undefined && previous.record.index.digest === set?.value.index.digest) {
       this.#loaded = { record: set.value, set: previous.set }
     }

@@ -18,7 +18,7 @@ export type AdvisoryUpdatesOptions = {
 }
 
 /** How often each node checks whether the daily download is due. */
-const DUE_INTERVAL_MS = 10 * 60_000
+const DUE_CHECK_INTERVAL_MS = 10 * 60_000
 
 export class AdvisoryUpdates {
   readonly update: SetUpdate
@@ -38,7 +38,7 @@ export class AdvisoryUpdates {
     })
     this.#dailyJob = jobs.add({
       name: 'advisories-download',
-      intervalMs: DUE_INTERVAL_MS,
+      intervalMs: DUE_CHECK_INTERVAL_MS,
       run: (signal) => this.#downloadIfDue(signal),
       failure: 'the daily advisory download failed',
     })
@@ -47,19 +47,20 @@ export class AdvisoryUpdates {
   /** Registers the age metric, and starts the download job once the daily download is enabled. */
   open(): void {
     const { advisories, store } = this.#options
-    const startDaily = () => {
+    const startIfDaily = () => {
       if (advisories.records.download?.value.isDaily) this.#dailyJob.start(0)
     }
-    advisories.onChange(startDaily)
-    startDaily()
+    advisories.onChange(startIfDaily)
+    startIfDaily()
     this.#options.context.metrics.gauge?.(
       'aether_advisories_age_seconds',
       'Time since the advisories were last updated or confirmed to be up to date. Absent if no advisories are loaded.',
       [],
       async () => {
         const set = advisories.records.set?.value
-        const ageSeconds = set && Math.round((store.nowMs() - set.checkedMs) / 1_000)
-        return ageSeconds === undefined ? [] : [{ labels: {}, value: Math.max(0, ageSeconds) }]
+        if (set === undefined) return []
+        const ageSeconds = Math.round((store.nowMs() - set.checkedMs) / 1_000)
+        return [{ labels: {}, value: Math.max(0, ageSeconds) }]
       },
     )
   }

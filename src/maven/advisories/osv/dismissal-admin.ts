@@ -45,7 +45,10 @@ export function dismissalMethods(options: () => DismissalOptions): AdminMethod[]
       if (!visible.ok) return visible
       const nowMs = options().store.wallMs()
       return ok({
-        dismissals: visible.value.map((it) => ({ ...it, hasEnded: it.untilMs <= nowMs })),
+        dismissals: visible.value.map((dismissal) => ({
+          ...dismissal,
+          hasEnded: dismissal.untilMs <= nowMs,
+        })),
       })
     }),
     defineAdminMethod(api.getVex, async ({ author }, { principal }) => {
@@ -68,7 +71,7 @@ async function dismiss(
   { principal, audit }: AdminCall,
 ) {
   const { advisories, store } = options
-  if (/[[\](),*]/.test(input.artifact)) return err(NO_RANGES)
+  if (hasRangeOrWildcard(input.artifact)) return err(NO_RANGES)
   const artifact = parseArtifactSelector(input.artifact)
   if (!artifact.ok) return artifact
   const timeMs = store.wallMs()
@@ -103,13 +106,13 @@ async function dismiss(
   const affected = found.value
     .flatMap(({ packages }) => packages)
     .filter(({ name }) => name === `${groupId}:${artifactId}`)
-  const warnings = await warningsOn(options, artifact.value, affected)
+  const warnings = await checkEffect(options, artifact.value, affected)
   if (!warnings.ok) return warnings
   const written = await advisories.write([{ kind: 'put', key, value: JSON.stringify(dismissal) }])
   if (!written.ok) return written
-  const terms = [`until ${new Date(untilMs.value).toISOString()}`]
-  if (input.justification !== undefined) terms.push(input.justification)
-  await audit(subjectOf(dismissal), { detail: `${dismissal.reason} (${terms.join(', ')})` })
+  const conditions = [`until ${new Date(untilMs.value).toISOString()}`]
+  if (input.justification !== undefined) conditions.push(input.justification)
+  await audit(subjectOf(dismissal), { detail: `${dismissal.reason} (${conditions.join(', ')})` })
   return ok({ dismissal, isLibrary: affected.length > 0, warnings: warnings.value })
 }
 
@@ -128,7 +131,7 @@ async function undismiss(
     .filter((names) => names.includes(wanted))
   const names = new Set([wanted, ...aliases.flat()])
   const matching = dismissals.all.filter(
-    (it) => it.artifact === artifact && names.has(it.advisory.toUpperCase()),
+    (dismissal) => dismissal.artifact === artifact && names.has(dismissal.advisory.toUpperCase()),
   )
   if (matching.length === 0) {
     const detail =
@@ -148,6 +151,10 @@ function subjectOf({ advisory, artifact }: Dismissal): string {
   return `${advisory} for ${artifact}`
 }
 
+export function hasRangeOrWildcard(artifact: string): boolean {
+  return /[[\](),*]/.test(artifact)
+}
+
 const NO_RANGES = refusal(
   'invalid',
   'A dismissal applies to one version (group:artifact:1.0) or to all versions (group:artifact).',
@@ -157,10 +164,9 @@ const NO_RANGES = refusal(
  * Parses an expiry, given as a duration or as a date. A date expires at the end of that day in UTC.
  */
 export function parseDismissalExpiry(until: string, nowMs: number): Result<number, Refusal> {
-  const dayMs = /^\d{4}-\d\d-\d\d$/.test(until) ? Date.parse(until) : Number.NaN
-  const isDay = !Number.isNaN(dayMs) && new Date(dayMs).toISOString().startsWith(until)
-  const endMs = isDay ? dayMs + DAY_MS : nowMs + (parseDuration(until) ?? Number.NaN)
-  if (endMs > nowMs && endMs - nowMs <= DURATION_MS_MAX) return ok(endMs)
+  const durationMs = parseDuration(until)
+  const endMs = durationMs === undefined ? parseEndOfDay(until) : nowMs + durationMs
+  if (endMs !== undefined && endMs > nowMs && endMs - nowMs <= DURATION_MS_MAX) return ok(endMs)
   const example = new Date(nowMs + 90 * DAY_MS).toISOString().slice(0, 10)
   const detail =
     `"${until}" is not a valid expiry within the next five years. Use a duration such as 90d, ` +
@@ -168,8 +174,18 @@ export function parseDismissalExpiry(until: string, nowMs: number): Result<numbe
   return invalidValue(until, detail)
 }
 
+/** Parses `YYYY-MM-DD`, and returns the end of that day in UTC. */
+function parseEndOfDay(date: string): number | undefined {
+  if (!/^\d{4}-\d\d-\d\d$/.test(date)) return undefined
+  const startMs = Date.parse(date)
+  if (Number.isNaN(startMs)) return undefined
+  // `Date.parse` rolls a day that does not exist, such as February 30, over into the next month.
+  const exists = new Date(startMs).toISOString().startsWith(date)
+  return exists ? startMs + DAY_MS : undefined
+}
+
 /** Returns a warning if the dismissal currently has no effect, which suggests a typo. */
-async function warningsOn(
+async function checkEffect(
   { repositories, tree }: DismissalOptions,
   { groupId, artifactId, artifactDirectory, version }: ArtifactSelector,
   affected: readonly AffectedPackage[],
@@ -199,7 +215,12 @@ async function visibleDismissals(
 ): Promise<Result<readonly Dismissal[], Refusal>> {
   const records = await options.advisories.read()
   if (!records.ok) return records
-  return filterVisibleDecisions(options, principal, records.value.dismissals, (it) => it.artifact)
+  return filterVisibleDecisions(
+    options,
+    principal,
+    records.value.dismissals,
+    (dismissal) => dismissal.artifact,
+  )
 }
 
 /** Filters dismissals or exemptions to those whose artifact the principal may see, oldest first. */

@@ -21,7 +21,8 @@ export class Dismissals {
   /** Returns an unexpired dismissal of the advisory for this version or for the whole artifact. */
   of(advisory: AdvisorySummary, artifact: Gav, nowMs: number): Dismissal | undefined {
     return this.#covering(artifact).find(
-      (it) => nowMs < it.untilMs && namesOf(advisory).includes(it.advisory.toUpperCase()),
+      (dismissal) =>
+        nowMs < dismissal.untilMs && namesOf(advisory).includes(dismissal.advisory.toUpperCase()),
     )
   }
 

@@ -12,6 +12,7 @@ import { isIndexable, parseGav } from '../contents/names.ts'
 import {
   type DismissalOptions,
   filterVisibleDecisions,
+  hasRangeOrWildcard,
   parseDismissalExpiry,
 } from './dismissal-admin.ts'
 import type { Matcher } from './matcher.ts'
@@ -28,7 +29,7 @@ export function exemptionMethods(options: () => DismissalOptions): AdminMethod[]
       const { advisories } = options()
       const records = await advisories.read()
       if (!records.ok) return records
-      const exemption = records.value.exemptions.find((it) => it.component === component)
+      const exemption = records.value.exemptions.find((each) => each.component === component)
       if (exemption === undefined) {
         return err(
           refusal(
@@ -50,12 +51,15 @@ export function exemptionMethods(options: () => DismissalOptions): AdminMethod[]
         options(),
         principal,
         records.value.exemptions,
-        (it) => it.component,
+        (exemption) => exemption.component,
       )
       if (!visible.ok) return visible
       const nowMs = options().store.wallMs()
       return ok({
-        exemptions: visible.value.map((it) => ({ ...it, hasEnded: it.untilMs <= nowMs })),
+        exemptions: visible.value.map((exemption) => ({
+          ...exemption,
+          hasEnded: exemption.untilMs <= nowMs,
+        })),
       })
     }),
   ]
@@ -77,7 +81,9 @@ async function exempt(
   if (!untilMs.ok) return untilMs
   const matcher = await advisories.current()
   if (!matcher.ok) return matcher
-  const others = advisories.records.exemptions.filter((it) => !components.includes(it.component))
+  const others = advisories.records.exemptions.filter(
+    (exemption) => !components.includes(exemption.component),
+  )
   if (others.length + components.length > EXEMPTIONS_MAX) {
     const detail =
       `At most ${EXEMPTIONS_MAX} exemptions are allowed. Remove some first. To list them: ` +
@@ -88,25 +94,26 @@ async function exempt(
   const terms = { reason, by: principal.name, timeMs, untilMs: untilMs.value }
   const exemptions = components.map((component) => ({ component, ...terms }))
   const written = await advisories.write(
-    exemptions.map((it) => ({
+    exemptions.map((exemption) => ({
       kind: 'put',
-      key: exemptionKey(it.component),
-      value: JSON.stringify(it),
+      key: exemptionKey(exemption.component),
+      value: JSON.stringify(exemption),
     })),
   )
   if (!written.ok) return written
   const detail = `${reason} (until ${new Date(untilMs.value).toISOString()})`
   await Promise.all(components.map((component) => audit(component, { detail })))
-  return ok({ exemptions, warnings: components.flatMap((it) => warningsOn(matcher.value, it)) })
+  const warnings = components.flatMap((component) => checkEffect(matcher.value, component))
+  return ok({ exemptions, warnings })
 }
 
 function isSingleVersion(name: string): boolean {
   const gav = parseGav(name)
-  return formatGav(gav) === name && isIndexable(gav) && !/[[\](),*]/.test(name)
+  return formatGav(gav) === name && isIndexable(gav) && !hasRangeOrWildcard(name)
 }
 
 /** Returns a warning if the exemption currently has no effect, for example because of a typo. */
-function warningsOn(matcher: Matcher, component: string): string[] {
+function checkEffect(matcher: Matcher, component: string): string[] {
   const [worst] = matcher.findings([parseGav(component)])
   if (worst === undefined) return [`No advisory affects ${component}.`]
   return worst.advisory.severity === 'malicious'

@@ -30,7 +30,9 @@ export class Matcher {
     this.set = set
     this.status = status
     this.dismissals = dismissals
-    this.#exemptUntilMs = new Map(exemptions.map((it) => [it.component, it.untilMs]))
+    this.#exemptUntilMs = new Map(
+      exemptions.map((exemption) => [exemption.component, exemption.untilMs]),
+    )
     this.#nowMs = nowMs
   }
 
@@ -62,7 +64,8 @@ export class Matcher {
   /**
    * Returns one finding per component and vulnerability, worst first. `product` is the version that
    * contains the components. Both its dismissals and each component's own dismissals apply. A
-   * component with an empty groupId is known only by its file name, so its findings are probable.
+   * component with an empty groupId is known only by its file name, so its findings are marked
+   * `isProbable`.
    */
   findings(components: Iterable<Gav>, product?: Gav): Finding[] {
     const byComponent = new Map<string, Finding[]>()
@@ -120,9 +123,9 @@ export class Matcher {
       const isDuplicate = !hasNewCve && names.some((name) => reported.has(name))
       if (isDuplicate) continue
       for (const name of names) reported.add(name)
+      const productDismissal = product && this.dismissals.of(advisory, product, nowMs)
       const dismissal =
-        (product && this.dismissals.of(advisory, product, nowMs)) ??
-        this.dismissals.of(advisory, { groupId, artifactId, version }, nowMs)
+        productDismissal ?? this.dismissals.of(advisory, { groupId, artifactId, version }, nowMs)
       findings.push({
         advisory: summaryOf(advisory),
         component: formatGav(component),

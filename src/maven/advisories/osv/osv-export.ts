@@ -76,7 +76,10 @@ export class OsvExport {
 
   async #unpack(entry: ZipEntry): Promise<Uint8Array | undefined> {
     const data = await locateData(this.#zip, entry)
-    return data && unpackSmall(entry, await this.#readRange(data), Math.max(1, entry.sizeBytes))
+    if (data === undefined) return undefined
+    // zlib rejects an output limit of 0.
+    const bytesMax = Math.max(1, entry.sizeBytes)
+    return unpackSmall(entry, await this.#readRange(data), bytesMax)
   }
 
   async #readRange({ start, end }: ByteRange): Promise<Uint8Array> {

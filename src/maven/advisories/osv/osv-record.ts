@@ -66,9 +66,7 @@ const SUMMARY_LENGTH_MAX = 200
 
 /** Converts a record to an advisory. Returns undefined if it names no Maven package. */
 export function advisoryOf(record: OsvRecord): Advisory | undefined {
-  const entries = (record.affected ?? []).filter((it) =>
-    /^Maven(?::|$)/.test(it.package?.ecosystem ?? ''),
-  )
+  const entries = (record.affected ?? []).filter(isMavenPackage)
   if (entries.length === 0) return undefined
   const { id } = record
   const aliases = (record.aliases ?? []).filter((alias) => ID.test(alias))
@@ -84,6 +82,10 @@ export function advisoryOf(record: OsvRecord): Advisory | undefined {
   return { id, aliases, summary, severity, packages }
 }
 
+function isMavenPackage(entry: Affected): boolean {
+  return /^Maven(?::|$)/.test(entry.package?.ecosystem ?? '')
+}
+
 const RATINGS: Readonly<Record<string, Severity>> = {
   CRITICAL: 'critical',
   HIGH: 'high',
@@ -95,8 +97,9 @@ const RATINGS: Readonly<Record<string, Severity>> = {
 /** Returns the database's own rating, or otherwise the worst rating among the CVSS vectors. */
 function severityOf(record: OsvRecord, entries: readonly Affected[]): Severity {
   const rating = record.database_specific?.severity
-  const rated = typeof rating === 'string' ? ownValue(RATINGS, rating.toUpperCase()) : undefined
-  if (rated !== undefined) return rated
+  const ownSeverity =
+    typeof rating === 'string' ? ownValue(RATINGS, rating.toUpperCase()) : undefined
+  if (ownSeverity !== undefined) return ownSeverity
   const [worst = 'unrated'] = [record, ...entries]
     .flatMap(({ severity }) => severity ?? [])
     .flatMap(({ score }) => cvssScore(score) ?? [])
@@ -105,6 +108,7 @@ function severityOf(record: OsvRecord, entries: readonly Affected[]): Severity {
   return worst
 }
 
+/** Maps a score to a severity, with the thresholds of the CVSS specification. */
 function ratingOfScore(score: number): Severity {
   if (score >= 9) return 'critical'
   if (score >= 7) return 'high'
@@ -115,7 +119,7 @@ function packageOf(name: string, entries: readonly Affected[]): AffectedPackage 
   const intervals = entries
     .flatMap(({ ranges }) => ranges ?? [])
     .filter(({ type }) => type === 'ECOSYSTEM' || type === 'SEMVER')
-    .flatMap(({ type, events }) => intervalsOf(events, type === 'SEMVER' || undefined))
+    .flatMap(({ type, events }) => intervalsOf(events, type))
   // Drop the versions that a range covers. OSV lists them too, and they would be most of the index.
   const listed = new Set(entries.flatMap((entry) => entry.versions ?? []))
   const versions = [...listed].filter(
@@ -131,7 +135,9 @@ function packageOf(name: string, entries: readonly Affected[]): AffectedPackage 
 const EVENT_ORDER = ['fixed', 'introduced', 'last_affected'] as const
 
 /** Converts a range's events, which may come in any order, to intervals. */
-function intervalsOf(events: readonly Event[], isSemver: true | undefined): Interval[] {
+function intervalsOf(events: readonly Event[], rangeType: string): Interval[] {
+  // Undefined instead of false, so that the index omits the field.
+  const isSemver = rangeType === 'SEMVER' ? true : undefined
   const compare = versionComparator(isSemver)
   const limits = events.flatMap((event) => event.limit ?? [])
   const limit = limits.includes('*') ? undefined : limits.sort(compare).at(-1)
@@ -139,23 +145,27 @@ function intervalsOf(events: readonly Event[], isSemver: true | undefined): Inte
     events.flatMap((event) => event[kind] ?? []).map((version) => ({ kind, version })),
   )
   // `introduced: 0` is below every version, even those that Maven sorts below 0.
-  const isStart = (step: (typeof steps)[number]) =>
+  const isUnboundedStart = (step: (typeof steps)[number]) =>
     step.kind === 'introduced' && step.version === '0'
-  const sorted = steps.filter((it) => !isStart(it)).sort((a, b) => compare(a.version, b.version))
+  const sorted = steps
+    .filter((step) => !isUnboundedStart(step))
+    .sort((a, b) => compare(a.version, b.version))
 
   const intervals: Interval[] = []
-  let open: Interval | undefined = steps.some(isStart) ? { limit, isSemver } : undefined
-  let unusedFix: string | undefined
+  let open: Interval | undefined = steps.some(isUnboundedStart) ? { limit, isSemver } : undefined
+  let unmatchedFix: string | undefined
   for (const { kind, version } of sorted) {
     if (kind === 'introduced') {
-      const isEmpty = unusedFix !== undefined && compare(unusedFix, version) === 0
+      // An interval that is fixed in the version that introduces it is empty. Its `fixed` event was
+      // sorted first, and found no open interval.
+      const isEmpty = unmatchedFix !== undefined && compare(unmatchedFix, version) === 0
       if (!isEmpty) open ??= { introduced: version, limit, isSemver }
     } else if (open !== undefined) {
       const upperBound = kind === 'fixed' ? { fixed: version } : { lastAffected: version }
       intervals.push({ ...open, ...upperBound })
       open = undefined
     } else if (kind === 'fixed') {
-      unusedFix = version
+      unmatchedFix = version
     }
   }
   return open === undefined ? intervals : [...intervals, open]

@@ -41,7 +41,7 @@ export async function previewRefusals(
   const found: RefusedVersion[] = []
   if (threshold !== undefined) {
     const read = await forEachOf(streamOf(matcher.set.packages(threshold)), async (name) => {
-      const refused = await deniedVersionsOf(name, matcher, downloads, { ...query, threshold })
+      const refused = await findDeniedVersions(name, matcher, downloads, { ...query, threshold })
       if (refused.ok) found.push(...refused.value)
       return refused
     })
@@ -57,7 +57,7 @@ export async function previewRefusals(
 }
 
 /** Returns the versions of the artifact `g:a` that had recent jar downloads and would be denied. */
-async function deniedVersionsOf(
+async function findDeniedVersions(
   name: string,
   matcher: Matcher,
   downloads: DownloadStore,
@@ -71,9 +71,10 @@ async function deniedVersionsOf(
   for await (const counted of downloads.ofArtifact(artifactDirectory)) {
     if (!counted.ok) return counted
     const { version, counts } = counted.value
-    const jarDownloads = Object.entries(counts.days)
-      .filter(([day]) => day >= dayOf(sinceMs))
-      .reduce((sum, [, [jarCount]]) => sum + jarCount, 0)
+    let jarDownloads = 0
+    for (const [day, [jarCount]] of Object.entries(counts.days)) {
+      if (day >= dayOf(sinceMs)) jarDownloads += jarCount
+    }
     if (counted.value.repository !== repository || jarDownloads === 0) continue
     const library = { groupId, artifactId, version }
     const [worst] = blockingFindings(matcher, library, threshold)

@@ -57,8 +57,8 @@ export class SetDownload {
     const attemptMs = this.#options.nowMs()
     if (!updated.ok) {
       const failure = updated.error.detail
-      await this.#updateRecord((it) =>
-        it?.url === url ? { ...it, attemptMs, failure } : undefined,
+      await this.#updateRecord((record) =>
+        record?.url === url ? { ...record, attemptMs, failure } : undefined,
       )
       return updated
     }
@@ -75,8 +75,8 @@ export class SetDownload {
 
   /** Disables the daily download. Returns whether it was enabled. */
   async stopDaily(): Promise<Result<boolean, Refusal>> {
-    const written = await this.#updateRecord((it) =>
-      it?.isDaily ? { ...it, isDaily: false } : undefined,
+    const written = await this.#updateRecord((record) =>
+      record?.isDaily ? { ...record, isDaily: false } : undefined,
     )
     return written.ok ? ok(written.value !== undefined) : written
   }
@@ -88,7 +88,7 @@ export class SetDownload {
   async downloadIfDue(signal: AbortSignal): Promise<Result<AdvisoryUpdate | undefined, Refusal>> {
     const { advisories, nowMs } = this.#options
     const claimed = await this.#updateRecord((download) => {
-      // Use the absolute difference, because the time may come from a clock that was ahead.
+      // Use the absolute difference, because a stored time may come from a clock that was ahead.
       const elapsedMs = (timeMs: number) => Math.abs(nowMs() - timeMs)
       const isDue =
         download?.isDaily &&
@@ -109,7 +109,8 @@ export class SetDownload {
     // Download unconditionally if the stored set cannot be loaded, even if the source is unchanged.
     const isIntact = (await advisories.current()).ok
     const set = advisories.records.set?.value
-    const cachedSet = isIntact && !force && set?.origin?.url === url ? set : undefined
+    const isConditional = isIntact && !force && set?.origin?.url === url
+    const cachedSet = isConditional ? set : undefined
     const headers = cachedSet?.origin ? { 'if-none-match': cachedSet.origin.etag } : {}
     const { origin, pathname, search } = new URL(url)
     run.progress?.({ message: 'downloading advisories' })
@@ -127,8 +128,11 @@ export class SetDownload {
       }
       const { etag } = response.value.headers
       const bytes = this.#untilDeadline(body, run)
-      const from = etag === undefined ? undefined : { url, etag }
-      return await update.replace({ bytes, source: urlWithoutQuery(url), origin: from, force }, run)
+      const exportOrigin = etag === undefined ? undefined : { url, etag }
+      return await update.replace(
+        { bytes, source: urlWithoutQuery(url), origin: exportOrigin, force },
+        run,
+      )
     } finally {
       discard()
     }

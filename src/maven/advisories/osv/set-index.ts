@@ -17,8 +17,14 @@ import { advisoryOf, parseOsvRecord } from './osv-record.ts'
 /** Size limit of an index, thirty times that of OSV's Maven advisories. */
 const INDEX_BYTES_MAX = 96 * 1_024 * 1_024
 
-/** Bytes processed between two yields to the event loop. A batch takes a few milliseconds. */
-const BATCH_BYTES = 64 * 1_024
+/**
+ * Bytes of records that are indexed between two yields to the event loop. A batch takes a few
+ * milliseconds.
+ */
+const BUILD_BATCH_BYTES = 64 * 1_024
+
+/** Bytes of the index that are loaded between two yields to the event loop. */
+const LOAD_BATCH_BYTES = 256 * 1_024
 
 const LINE_FEED = 0x0a
 
@@ -65,7 +71,7 @@ export async function buildIndex(
     }
     batch.readBytes += entry.sizeBytes
     const isLast = done === total - 1
-    if (batch.readBytes < BATCH_BYTES && !isLast) continue
+    if (batch.readBytes < BUILD_BATCH_BYTES && !isLast) continue
 
     blocks.push(utf8(batch.lines))
     indexBytes += batch.lines.length
@@ -88,8 +94,8 @@ export async function loadIndex(
   const set = new AdvisorySet()
   let partialLine: Uint8Array = new Uint8Array()
   const read = await eachPiece(blobs, { kind: 'blob', digest }, async (piece) => {
-    for (let at = 0; at < piece.length; at += 4 * BATCH_BYTES) {
-      const bytes = concat([partialLine, piece.subarray(at, at + 4 * BATCH_BYTES)])
+    for (let at = 0; at < piece.length; at += LOAD_BATCH_BYTES) {
+      const bytes = concat([partialLine, piece.subarray(at, at + LOAD_BATCH_BYTES)])
       const end = bytes.lastIndexOf(LINE_FEED) + 1
       for (const line of text(bytes.subarray(0, end)).split('\n')) {
         if (line !== '') set.add(JSON.parse(line))

@@ -18,8 +18,8 @@ import { type BuiltIndex, buildIndex, type IndexRun } from './set-index.ts'
 const EXPORT_BYTES_MAX = 512 * 1_024 * 1_024
 
 /**
- * A new set with less than this share of the current records is presumably a mistake, because
- * advisories are withdrawn only one by one.
+ * Smallest size of a new set, as a share of the current records. A smaller set is presumably a
+ * mistake, because advisories are withdrawn only one by one.
  */
 const RECORDS_SHARE_MIN = 0.5
 
@@ -57,8 +57,8 @@ export class SetUpdate {
    */
   async replace(newSet: NewSet, run: UpdateRun): Promise<Result<AdvisoryUpdate, Refusal>> {
     const storedBlobs: RetainedBlob[] = []
-    const updated =
-      (await this.#updateSlots.run(() => this.#replace(newSet, run, storedBlobs))) ?? err(BUSY)
+    const outcome = await this.#updateSlots.run(() => this.#replace(newSet, run, storedBlobs))
+    const updated = outcome ?? err(BUSY)
     if (!updated.ok && updated.error.kind !== 'outcome-unknown') await this.release(storedBlobs)
     // Load the new set, so that the caller's next request already uses it.
     if (updated.ok) await this.#options.advisories.current()
@@ -122,23 +122,26 @@ export class SetUpdate {
     const { records, newestMs, attribution, unreadable } = built.value
     const nowMs = store.nowMs()
     const changed = await this.change((before) => {
-      if (before !== undefined && !newSet.force && records < before.records * RECORDS_SHARE_MIN) {
+      const isTooSmall = before !== undefined && records < before.records * RECORDS_SHARE_MIN
+      if (isTooSmall && !newSet.force) {
         const detail =
           `The file has only ${showCount(records, 'advisory', 'advisories')}, ` +
           `and the current set has ${before.records}. To load it anyway, add --force.`
         return err(refusal('policy', detail))
       }
-      const isSame = before?.archive.digest === archive.value.digest
+      const isSameExport = before?.archive.digest === archive.value.digest
+      const replacedIndex = isSameExport ? undefined : before?.index
       return ok({
         archive: archive.value,
         index: index.value,
-        baseline: before?.baseline ?? (isSame ? undefined : before?.index),
+        // An existing baseline stays, because its alerts have not been sent yet.
+        baseline: before?.baseline ?? replacedIndex,
         source: newSet.source,
         origin: newSet.origin,
         records,
         attribution,
         newestMs: Math.min(newestMs, nowMs),
-        updatedMs: isSame ? before.updatedMs : nowMs,
+        updatedMs: isSameExport ? before.updatedMs : nowMs,
         checkedMs: newSet.checkedMs ?? nowMs,
       })
     })

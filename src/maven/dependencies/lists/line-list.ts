@@ -33,16 +33,24 @@ const SCOPE = /:(compile|provided|runtime|test|system|import)(?:-only|-runtime)?
 const PATH = /:(?:\/|[A-Za-z]:\\).*$/
 
 /**
+ * The start of the text after the coordinates: Maven's `-- module`, a remark in parentheses, a
+ * comment, Gradle's `FAILED`, or the configurations in a lock file.
+ */
+const ANNOTATION = /\s+(?:--\s|[(#]|FAILED$)|=/
+
+/**
  * Parses the artifacts in text without colour codes. Lines without coordinates are ignored in Maven
  * or Gradle output, but are an error in a hand-written list.
  */
 export function parseLines(list: string, isRuntimeOnly: boolean): Result<Listing, ListRefusal> {
-  const lines = list.split(/\r\n|\n|\r/).map(lineOf)
+  const lines = list.split(/\r\n|\n|\r/).map(parseLine)
   const isToolOutput = lines.some(
     ({ text, isLogged }) => isLogged || HEADING.test(text) || BRANCH.test(text),
   )
   const texts = lines.map(({ text }) => text)
-  const isKept = isRuntimeOnly ? runtimeLines(texts, (text) => BRANCH.test(text)) : []
+  const isKept = isRuntimeOnly
+    ? runtimeLines(texts, (text) => BRANCH.test(text))
+    : texts.map(() => true)
   if (isKept === undefined) {
     return err({ kind: 'no-coordinates', detail: 'it has no runtimeClasspath configuration' })
   }
@@ -55,9 +63,11 @@ export function parseLines(list: string, isRuntimeOnly: boolean): Result<Listing
       return refuse('the build that wrote this list failed, so the list may be incomplete')
     }
     const next = lines[index + 1]?.text ?? ''
-    projects.push(...moduleIn(line.text, next))
-    const entry = isKept[index] === false ? undefined : entryIn(line)
-    if (entry === undefined || (isToolOutput && !COORDINATES.test(entry.coordinates))) continue
+    projects.push(...parseModuleHeader(line.text, next))
+    if (!isKept[index]) continue
+    const entry = parseEntry(line)
+    if (entry === undefined) continue
+    if (isToolOutput && !COORDINATES.test(entry.coordinates)) continue
     const parsed = toWanted(entry)
     if (!parsed.ok) return refuse(parsed.error)
     wanted.push(parsed.value)
@@ -67,7 +77,7 @@ export function parseLines(list: string, isRuntimeOnly: boolean): Result<Listing
   return ok({ wanted, projects })
 }
 
-function lineOf(raw: string): Line {
+function parseLine(raw: string): Line {
   // GitHub Actions prefixes every line with a timestamp.
   const line = raw.replace(/^\d{4}-\d\d-\d\dT[\d:.]+Z /, '').trim()
   const [prefix = '', level] = PREFIX.exec(line) ?? []
@@ -80,7 +90,7 @@ function lineOf(raw: string): Line {
 }
 
 /** Parses a Maven module header, `---< group:name >---`, whose version is on the next line. */
-function moduleIn(line: string, next: string): readonly Project[] {
+function parseModuleHeader(line: string, next: string): readonly Project[] {
   const groupId = /^-+< ([^:\s]+):\S+ >-+$/.exec(line)?.[1]
   if (groupId === undefined) return []
   const version = next.split(/\s+/).findLast((word) => !/^\[\d+\/\d+\]$/.test(word))
@@ -95,7 +105,7 @@ type Entry = {
 }
 
 /** Extracts the coordinates from a line, without the decoration that build tools add. */
-function entryIn({ text, isWarning }: Line): Entry | undefined {
+function parseEntry({ text, isWarning }: Line): Entry | undefined {
   if (isWarning) {
     const moved = /^The artifact (\S+) has been relocated/.exec(text)?.[1]
     return moved === undefined ? undefined : { coordinates: moved, isPomOnly: true }
@@ -104,8 +114,9 @@ function entryIn({ text, isWarning }: Line): Entry | undefined {
   if (text === '' || /^(?:#|empty=)| \([cn]\)$/.test(text)) return undefined
   const branch = text.replace(BRANCH, '')
   const omitted = /^\((\S+) - .*\bomitted for /.exec(branch)?.[1]
-  const [named = ''] = (omitted ?? branch).replace(PATH, '').split(/\s+(?:--\s|[(#]|FAILED$)|=/)
-  const coordinates = selectedIn(named)
+  const withoutPath = (omitted ?? branch).replace(PATH, '')
+  const [undecorated = ''] = withoutPath.split(ANNOTATION)
+  const coordinates = selectedCoordinates(undecorated)
   return {
     coordinates: coordinates.replace(SCOPE, ''),
     isPomOnly: omitted !== undefined,
@@ -118,8 +129,8 @@ function entryIn({ text, isWarning }: Line): Entry | undefined {
  * Returns the coordinates that Gradle selected. It prints `group:name:requested -> version`, or `->
  * group:name:version` if it substituted another module.
  */
-function selectedIn(named: string): string {
-  const [requested = '', selected] = named.split(' -> ')
+function selectedCoordinates(undecorated: string): string {
+  const [requested = '', selected] = undecorated.split(' -> ')
   if (selected === undefined) return requested.replace(/\{strictly (\S+)\}$/, '$1')
   return selected.includes(':') ? selected : [...requested.split(':', 2), selected].join(':')
 }

@@ -29,8 +29,9 @@ export function parseArtifactList(
     .replaceAll('\uFEFF', '')
     .replaceAll('\u00A0', ' ')
     .replace(/^(?:```|\/\/).*$/gm, '')
-  const isSbom = /^\s*[{<]/.test(text) || (text.includes('pkg:maven/') && !text.includes('[INFO]'))
-  const listing = isSbom ? parseSbom(text, notice, isRuntimeOnly) : parseLines(text, isRuntimeOnly)
+  const listing = isSbom(text)
+    ? parseSbom(text, notice, isRuntimeOnly)
+    : parseLines(text, isRuntimeOnly)
   if (!listing.ok) return listing
   const ownProjects = [...projects, ...listing.value.projects]
   const wanted = listing.value.wanted.map((each): Wanted => {
@@ -38,7 +39,15 @@ export function parseArtifactList(
       ? { ...each, isOptional: true }
       : each
   })
-  return ok([...new Map(wanted.map((each) => [JSON.stringify(each), each])).values()])
+  const distinct = new Map(wanted.map((each) => [JSON.stringify(each), each]))
+  return ok([...distinct.values()])
+}
+
+function isSbom(text: string): boolean {
+  const isJsonOrXml = /^\s*[{<]/.test(text)
+  if (isJsonOrXml) return true
+  const isMavenLog = text.includes('[INFO]')
+  return !isMavenLog && text.includes('pkg:maven/')
 }
 
 /**

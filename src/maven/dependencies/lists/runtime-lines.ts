@@ -24,15 +24,15 @@ export function runtimeLines(
   const configurations = new Set<string>()
   let currentConfiguration: string | undefined
   const kept = lines.map((line, index) => {
-    const locked = LOCKED.exec(line)?.[1]
+    const lockedConfigurations = LOCKED.exec(line)?.[1]
       ?.split(',')
       .map((name) => name.trim())
-    if (locked !== undefined) {
-      for (const name of locked) configurations.add(name)
-      return locked.includes(RUNTIME)
+    if (lockedConfigurations !== undefined) {
+      for (const name of lockedConfigurations) configurations.add(name)
+      return lockedConfigurations.includes(RUNTIME)
     }
     if (isBranch(line)) {
-      const isRuntimeTree = (currentConfiguration ?? RUNTIME) === RUNTIME
+      const isRuntimeTree = currentConfiguration === undefined || currentConfiguration === RUNTIME
       return isRuntimeTree && !hasNonRuntimeScope(line)
     }
     const next = lines[index + 1] ?? ''
@@ -41,7 +41,8 @@ export function runtimeLines(
     if (currentConfiguration !== undefined) configurations.add(currentConfiguration)
     return !hasNonRuntimeScope(line)
   })
-  return configurations.size === 0 || configurations.has(RUNTIME) ? kept : undefined
+  if (configurations.size > 0 && !configurations.has(RUNTIME)) return undefined
+  return kept
 }
 
 /**

@@ -15,12 +15,14 @@ export function parseSbom(
   notice: (line: string) => void,
   isRuntimeOnly: boolean,
 ): Result<Listing, ListRefusal> {
-  const sections = sectionsOf(text, isRuntimeOnly)
+  const sections = parseSections(text, isRuntimeOnly)
   if (!sections.ok) return sections
   const wanted = [...new Set(purlsIn(sections.value.components))].flatMap((purl) => {
-    const named = toWanted(purl)
-    if (named === undefined) notice(`${purl} was skipped: it does not identify an artifact version`)
-    return named ?? []
+    const artifact = toWanted(purl)
+    if (artifact === undefined) {
+      notice(`${purl} was skipped: it does not identify an artifact version`)
+    }
+    return artifact ?? []
   })
   const projects = purlsIn(sections.value.subject).flatMap((purl) => toWanted(purl) ?? [])
   return ok({ wanted, projects })
@@ -28,14 +30,14 @@ export function parseSbom(
 
 /** Returns the runtime components that `parseSbom` misses because they have no package URL. */
 export function unlistedComponentsOf(text: string): readonly Gav[] {
-  const sections = sectionsOf(text, true)
+  const sections = parseSections(text, true)
   return sections.ok ? componentsWithoutPurl(sections.value.components, sections.value.subject) : []
 }
 
-function sectionsOf(text: string, isRuntimeOnly: boolean): Result<Sections, ListRefusal> {
+function parseSections(text: string, isRuntimeOnly: boolean): Result<Sections, ListRefusal> {
   return /^\s*\{/.test(text)
-    ? sectionsOfJson(text, isRuntimeOnly)
-    : ok(sectionsOfText(text, isRuntimeOnly))
+    ? parseJsonSections(text, isRuntimeOnly)
+    : ok(parseTextSections(text, isRuntimeOnly))
 }
 
 /**
@@ -55,15 +57,17 @@ type SbomJson = {
   readonly packages?: unknown
 }
 
-function sectionsOfJson(text: string, isRuntimeOnly: boolean): Result<Sections, ListRefusal> {
+function parseJsonSections(text: string, isRuntimeOnly: boolean): Result<Sections, ListRefusal> {
   try {
     const root = JSON.parse(text) as SbomJson
     const document = root.sbom ?? root
     const subject = document.metadata?.component ?? describedPackages(document)
     // Serializing again removes the escapes that Go and PHP encoders put into URLs.
-    const components = JSON.stringify(document.components ?? document, (key, value: unknown) =>
-      IGNORED_SECTIONS.has(key) || (isRuntimeOnly && isNotAtRuntime(value)) ? undefined : value,
-    )
+    const components = JSON.stringify(document.components ?? document, (key, value: unknown) => {
+      if (IGNORED_SECTIONS.has(key)) return undefined
+      if (isRuntimeOnly && isNotAtRuntime(value)) return undefined
+      return value
+    })
     return ok({ subject: JSON.stringify(subject), components })
   } catch (cause) {
     const detail = `it is not valid JSON: ${errorMessage(cause)}`
@@ -79,7 +83,9 @@ function isNotAtRuntime(component: unknown): boolean {
   const { scope, properties } = (component ?? {}) as { scope?: unknown; properties?: unknown }
   const isForTests =
     Array.isArray(properties) &&
-    properties.some((it) => it?.name === 'cdx:maven:package:test' && it.value === 'true')
+    properties.some(
+      (property) => property?.name === 'cdx:maven:package:test' && property.value === 'true',
+    )
   return scope === 'excluded' || isForTests
 }
 
@@ -104,13 +110,14 @@ function describedPackages({ documentDescribes, relationships, packages }: SbomJ
   return listOf(packages).filter((each) => ids.has(each?.['SPDXID']))
 }
 
-function sectionsOfText(text: string, isRuntimeOnly: boolean): Sections {
+function parseTextSections(text: string, isRuntimeOnly: boolean): Sections {
   const element = (name: string) => new RegExp(`<((?:\\w+:)?${name})\\b[^>/]*>.*?</\\1>`, 'gs')
   const [metadata = ''] = text.match(element('metadata')) ?? []
-  const components = [...IGNORED_SECTIONS].reduce(
-    (rest, name) => rest.replace(element(name), ''),
-    isRuntimeOnly ? text.replace(COMPONENT, (it) => (NOT_AT_RUNTIME.test(it) ? '' : it)) : text,
-  )
+  let components = text
+  if (isRuntimeOnly) {
+    components = text.replace(COMPONENT, (xml) => (NOT_AT_RUNTIME.test(xml) ? '' : xml))
+  }
+  for (const name of IGNORED_SECTIONS) components = components.replace(element(name), '')
   return { subject: metadata.replace(element('tools'), '') + describedTags(text), components }
 }
 

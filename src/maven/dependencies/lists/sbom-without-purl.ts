@@ -15,13 +15,16 @@ const NON_LIBRARY_TYPE =
  * `subject`.
  */
 export function componentsWithoutPurl(components: string, subject: string): readonly Gav[] {
-  const subjects = new Set(componentsIn(subject).map(formatGav))
-  return componentsIn(components).filter(
-    (it) => !it.hasPurl && !NON_LIBRARY_TYPE.test(it.type) && !subjects.has(formatGav(it)),
+  const subjects = new Set(parseComponents(subject).map(formatGav))
+  return parseComponents(components).filter(
+    (component) =>
+      !component.hasPurl &&
+      !NON_LIBRARY_TYPE.test(component.type) &&
+      !subjects.has(formatGav(component)),
   )
 }
 
-function componentsIn(text: string): readonly Component[] {
+function parseComponents(text: string): readonly Component[] {
   try {
     const parsed = JSON.parse(text)
     return parseJsonComponents(Array.isArray(parsed) ? parsed : parsed?.packages)
@@ -32,15 +35,15 @@ function componentsIn(text: string): readonly Component[] {
 
 function parseJsonComponents(list: unknown): readonly Component[] {
   const textOf = (value: unknown) => (typeof value === 'string' ? value : '')
-  return (Array.isArray(list) ? list : []).filter(Boolean).flatMap((it) => [
+  return (Array.isArray(list) ? list : []).filter(Boolean).flatMap((component) => [
     {
-      groupId: textOf(it.group),
-      artifactId: textOf(it.name),
-      version: textOf(it.version ?? it.versionInfo),
-      type: textOf(it.type ?? it.primaryPackagePurpose),
-      hasPurl: JSON.stringify([it.purl, it['bom-ref'], it.externalRefs]).includes('"pkg:'),
+      groupId: textOf(component.group),
+      artifactId: textOf(component.name),
+      version: textOf(component.version ?? component.versionInfo),
+      type: textOf(component.type ?? component.primaryPackagePurpose),
+      hasPurl: containsPurl([component.purl, component['bom-ref'], component.externalRefs]),
     },
-    ...parseJsonComponents(it.components),
+    ...parseJsonComponents(component.components),
   ])
 }
 
@@ -54,7 +57,8 @@ function parseXmlComponents(text: string): readonly Component[] {
     .slice(1)
     .map((rest) => {
       const [own = ''] = rest.split(/<\/(?:\w+:)?component>/, 1)
-      const fields = own.slice(Math.max(0, own.search(/<(?:\w+:)?group>/)))
+      const groupStart = own.search(/<(?:\w+:)?group>/)
+      const fields = groupStart < 0 ? own : own.slice(groupStart)
       const field = (name: string) => firstMatch(fields, new RegExp(`<(?:\\w+:)?${name}>([^<]*)`))
       return {
         groupId: field('group'),
@@ -77,6 +81,11 @@ function parseTagValueComponents(text: string): readonly Component[] {
       type: firstMatch(own, /^PrimaryPackagePurpose:(.*)/m),
       hasPurl: /\bpkg:\w+\//.test(own),
     }))
+}
+
+/** Reports whether a string at any depth of the JSON value is a package URL. */
+function containsPurl(json: unknown): boolean {
+  return JSON.stringify(json).includes('"pkg:')
 }
 
 function firstMatch(text: string, pattern: RegExp): string {
