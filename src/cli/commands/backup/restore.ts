@@ -47,7 +47,7 @@ export async function restore(
     const control = flags.withoutKey
       ? []
       : await decrypt(backup, keyFileOf(flags.key, directory, session))
-    const { damage, end } = await new BackupRestore({
+    const { damage, end: completion } = await new BackupRestore({
       directory,
       backup,
       control,
@@ -63,9 +63,9 @@ export async function restore(
       unreadableBlobs,
       unreadableRecords,
       excluded,
-      ...end,
+      ...completion,
     }
-    if (end === undefined) {
+    if (completion === undefined) {
       const failure = refused(
         `the restore is incomplete, because files of the backup ${id} cannot be read:`,
         archiveAdvice(damage) ??
@@ -74,7 +74,7 @@ export async function restore(
       return err({ ...failure, lines: damageLines(damage), data })
     }
     const lines = [`Restored ${id} (${showBytes(sizeBytes)}) into ${session.server.url}.`]
-    for (const { from, to } of end.renamedTokens) {
+    for (const { from, to } of completion.renamedTokens) {
       lines.push(
         plain(`This server's existing token ${from} was renamed to ${to}, and stays valid.`),
       )
@@ -107,7 +107,7 @@ async function chooseBackup(directory: BackupDirectory, id: string | undefined):
 
 async function decrypt(backup: Backup, keyFile: string | undefined): Promise<ControlRecord[]> {
   const key = keyFile === undefined ? undefined : await BackupKey.read(keyFile)
-  if (key?.id !== backup.keyId) {
+  if (key === undefined || key.id !== backup.keyId) {
     const keyState = key === undefined ? 'does not exist' : `has the key ${key.id}`
     const detail = keyFile === undefined ? '' : `, but ${keyFile} ${keyState}`
     throw backupFailure(

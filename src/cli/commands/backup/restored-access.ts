@@ -10,7 +10,9 @@ import type { Server } from '../../../client/server.ts'
  * the backup.
  */
 export async function restoredAccess(control: readonly ControlRecord[], server: Server) {
-  const tokens = control.flatMap(({ key }) => /^tokens\/(.+)/.exec(key)?.[1] ?? [])
+  const tokens = control
+    .filter(({ key }) => key.startsWith(TOKEN_KEY_PREFIX))
+    .map(({ key }) => key.slice(TOKEN_KEY_PREFIX.length))
   const listed = await callApi(server, listUsers)
   const users = listed.ok ? listed.value.users : []
   const entries = [...tokens.map((name) => `  cluster token ${name}`), ...users.map(describeUser)]
@@ -21,6 +23,8 @@ export async function restoredAccess(control: readonly ControlRecord[], server: 
     lines: lines.map(plain),
   }
 }
+
+const TOKEN_KEY_PREFIX = 'tokens/'
 
 const HEADING =
   'These accounts and tokens were restored to their state in the backup. If you removed, revoked or reset any of them after the backup, do so again:'

@@ -37,20 +37,18 @@ export async function setup(
 ): CommandOutcome {
   const { key: keyFile, ...nodeFlags } = flags
   const { env, cwd } = session.environment
-  const configured = await setUpBackups(
-    { destination, keyFile },
-    { flags: nodeFlags, env, cwd },
-  ).then(
-    (value) => ok(value),
-    (error: unknown) => err(localFailure(error)),
-  )
-  if (!configured.ok) return configured
-  const { config, schedule, key, isOnDataDisk } = configured.value
+  let configured: BackupSetup
+  try {
+    configured = await setUpBackups({ destination, keyFile }, { flags: nodeFlags, env, cwd })
+  } catch (error) {
+    return err(localFailure(error))
+  }
+  const { config, schedule, key, isOnDataDisk } = configured
   const { directory, every: everyMs, keep } = schedule
   if (isOnDataDisk) {
     warn(session, `${directory} is on the same disk as the data, and would be lost with that disk`)
   }
-  const watched = await watchFirstBackup(session.server, configured.value)
+  const watched = await watchFirstBackup(session.server, configured)
   const reported = watched.ok ? watched.value : undefined
   const data = {
     config,
@@ -61,16 +59,16 @@ export async function setup(
     node: reported?.node,
     backup: reported && isFinished(reported) ? reported.backups[0]?.id : undefined,
   }
-  const written = `Wrote [backup] to ${config}: a backup to ${directory} every ${roughDuration(everyMs)}, keeping ${showCount(keep, 'backup')}.`
+  const summary = `Wrote [backup] to ${config}: a backup to ${directory} every ${roughDuration(everyMs)}, keeping ${showCount(keep, 'backup')}.`
   const reminder = backupKeyReminder(schedule.keyFile)
   if (reported?.failure !== undefined) {
     const failure = refused(
       `${reported.node} cannot back up to ${directory}: ${plain(reported.failure)}`,
       "The node's log has the details. Fix the cause and run this command again, or specify another destination.",
     )
-    return err({ ...failure, lines: [written, reminder], data })
+    return err({ ...failure, lines: [summary, reminder], data })
   }
-  return ok({ data, text: [written, describeStart(watched, config), reminder].join('\n') })
+  return ok({ data, text: [summary, describeStart(watched, config), reminder].join('\n') })
 }
 
 /**

@@ -103,8 +103,7 @@ export async function applyText(
     ]
     return ok({ data: applied.value, text: lines.join('\n') })
   }
-  const status = await untilHealthy(name, revision, session)
-  return status.ok ? ok({ data: status.value, text: describe(status.value) }) : status
+  return awaitRollout(applied, session)
 }
 
 function printNotes(notes: readonly string[], { json, environment }: Session): void {
@@ -143,7 +142,7 @@ export async function list({ server }: Session): CommandOutcome {
 
 export async function status(name: string, session: Session): CommandOutcome {
   const found = await fetchBlueprintStatus(name, session)
-  return found.ok ? ok({ data: found.value, text: describe(found.value) }) : found
+  return found.ok ? ok({ data: found.value, text: formatStatus(found.value) }) : found
 }
 
 export async function history(name: string, { server }: Session): CommandOutcome {
@@ -197,23 +196,23 @@ export async function rollback(
   if (!applied.ok) return applied
   const { notes = [] } = applied.value
   printNotes(notes, session)
-  const reached = await untilHealthy(name, applied.value.revision, session)
-  if (!reached.ok) return reached
-  return ok({ data: { ...reached.value, notes }, text: describe(reached.value) })
+  const rollout = await untilHealthy(name, applied.value.revision, session)
+  if (!rollout.ok) return rollout
+  return ok({ data: { ...rollout.value, notes }, text: formatStatus(rollout.value) })
 }
 
 async function awaitRollout(applied: Result<Revision, Failure>, session: Session): CommandOutcome {
   if (!applied.ok) return applied
-  const reached = await untilHealthy(applied.value.name, applied.value.revision, session)
-  return reached.ok ? ok({ data: reached.value, text: describe(reached.value) }) : reached
+  const rollout = await untilHealthy(applied.value.name, applied.value.revision, session)
+  return rollout.ok ? ok({ data: rollout.value, text: formatStatus(rollout.value) }) : rollout
 }
 
 export async function remove(name: string, withData: boolean, { server }: Session): CommandOutcome {
   const query = { data: withData || undefined }
   const removed = await callApi(server, deleteBlueprint, { params: { name }, query })
   if (!removed.ok) return removed
-  const wasDeleted = removed.value.revision === 0
-  const text = wasDeleted
+  const wasAlreadyDeleted = removed.value.revision === 0
+  const text = wasAlreadyDeleted
     ? `The data of ${name} is being deleted.`
     : `Deleted ${name}. Its instances will stop after finishing their requests.`
   return ok({ data: removed.value, text })
@@ -234,27 +233,16 @@ function changeText({ slice, kind, instances, from, to, java }: SliceChange): st
 }
 
 /** Formats a blueprint's status: a summary line, then the instances, then the URLs. */
-function describe(status: BlueprintStatus): string {
+function formatStatus(status: BlueprintStatus): string {
   const { name, revision, state, slices, instances, urls, failure, canary } = status
-  const revisionOf = ({ isCanary }: BlueprintStatus['instances'][number]) =>
-    canary && isCanary ? canary.revision : revision
-  const rows = instances.map((instance) => [
-    instance.id,
-    ...(canary ? canaryCells(instance, revisionOf(instance)) : []),
-    instance.node,
-    shownStateOf(instance),
-    String(instance.restarts),
-    `${Math.round(instance.memoryBytes / 1_048_576)} MB`,
-    shownReasonOf(instance) ?? '',
-  ])
-  const lines = [`${name} revision ${revision} is ${state}: ${countsOf(slices)}`]
+  const lines = [`${name} revision ${revision} is ${state}: ${formatHealthyCounts(slices)}`]
   if (status.environment !== undefined) lines.push(plain(`environment: ${status.environment}`))
   lines.push(...javaText(status))
   if (status.unplaced !== undefined) lines.push(plain(status.unplaced))
   lines.push(...taskText(status))
   if (canary !== undefined) {
     const share = `revision ${canary.revision} gets ${canary.percent}% of the requests`
-    lines.push(`${share}: ${countsOf(canary.slices)}`)
+    lines.push(`${share}: ${formatHealthyCounts(canary.slices)}`)
   }
   if (failure !== undefined) {
     const { revision: failedRevision, slice, reason, log } = failure
@@ -263,12 +251,10 @@ function describe(status: BlueprintStatus): string {
       ...log.map(quoteLogLine),
     )
   }
-  const canaryColumns = canary ? ['revision', 'requests', 'failed'] : []
-  const columns = ['instance', ...canaryColumns, 'node', 'state', 'restarts', 'memory', 'reason']
-  if (rows.length > 0) lines.push('', plainTable(columns, rows))
+  if (instances.length > 0) lines.push('', instanceTable(status))
   lines.push(...crashText(status))
   for (const { id, ports = {} } of instances) {
-    const portLabels = Object.entries(ports).map(([port, number]) => `${port} ${number}`)
+    const portLabels = Object.entries(ports).map(([portName, port]) => `${portName} ${port}`)
     if (portLabels.length > 0) lines.push(plain(`ports of ${id}: ${portLabels.join(', ')}`))
   }
   for (const { id, log = [] } of instances) {
@@ -284,6 +270,25 @@ function describe(status: BlueprintStatus): string {
     )
   }
   return lines.join('\n')
+}
+
+const BYTES_PER_MB = 1_024 * 1_024
+
+function instanceTable({ instances, revision, canary }: BlueprintStatus): string {
+  const revisionOf = ({ isCanary }: BlueprintStatus['instances'][number]) =>
+    canary && isCanary ? canary.revision : revision
+  const rows = instances.map((instance) => [
+    instance.id,
+    ...(canary ? canaryCells(instance, revisionOf(instance)) : []),
+    instance.node,
+    shownStateOf(instance),
+    String(instance.restarts),
+    `${Math.round(instance.memoryBytes / BYTES_PER_MB)} MB`,
+    shownReasonOf(instance) ?? '',
+  ])
+  const canaryColumns = canary ? ['revision', 'requests', 'failed'] : []
+  const columns = ['instance', ...canaryColumns, 'node', 'state', 'restarts', 'memory', 'reason']
+  return plainTable(columns, rows)
 }
 
 function javaText({ slices, canary, missingJavas = [] }: BlueprintStatus): readonly string[] {
@@ -348,7 +353,7 @@ function redundantRoutesText(routes: readonly string[] = []): readonly string[] 
   ]
 }
 
-function countsOf(slices: BlueprintStatus['slices']): string {
+function formatHealthyCounts(slices: BlueprintStatus['slices']): string {
   const counts = slices.map(({ name, healthy, wanted, autoscaling }) => {
     const range = autoscaling ? ` (scales from ${autoscaling.min} to ${autoscaling.max})` : ''
     return `${name} ${healthy} of ${wanted}${range}`

@@ -11,7 +11,7 @@ import { plain } from '../../../client/plain.ts'
 export class RolloutWait {
   readonly #revision: number
   /** Instance states seen so far. Only a new state counts as progress, so a crash loop does not. */
-  readonly #seen = new Set<string>()
+  readonly #seenStates = new Set<string>()
   #lastProgressMs: number | undefined
   #wasCanary = false
 
@@ -21,9 +21,10 @@ export class RolloutWait {
 
   /** Returns the result of the rollout, or undefined if the caller should keep waiting. */
   outcomeOf(status: BlueprintStatus, nowMs: number): Result<BlueprintStatus, Failure> | undefined {
-    const { name, state, failure, waitingFor, canary, revision: current } = status
+    const { name, state, failure, waitingFor, canary, revision: currentRevision } = status
     const revision = this.#revision
-    const isStalled = this.#isStalled(status, nowMs)
+    const idleMs = nowMs - this.#recordProgress(status, nowMs)
+    const isStalled = idleMs >= stallTimeoutMs(status)
     const hasFailed = failure !== undefined && failure.revision >= revision
     if (hasFailed && (state !== 'changing' || isStalled)) return err(rolloutFailure(status))
     const [failedService] = status.failedServices ?? []
@@ -34,9 +35,9 @@ export class RolloutWait {
     const isCanary = canary?.revision === revision
     const isRolledOut = isCanary
       ? isCanaryHealthy(canary)
-      : state === 'healthy' && current >= revision
+      : state === 'healthy' && currentRevision >= revision
     if (isRolledOut && waitingFor.length === 0) return ok(status)
-    if (this.#wasCanary && !isCanary && current < revision) {
+    if (this.#wasCanary && !isCanary && currentRevision < revision) {
       return err(refused(`the canary of ${name} was stopped during the rollout`))
     }
     this.#wasCanary = isCanary
@@ -46,27 +47,29 @@ export class RolloutWait {
     return isStalled ? err(stallFailure(status, revision)) : undefined
   }
 
-  #isStalled(status: BlueprintStatus, nowMs: number): boolean {
-    const seenBefore = this.#seen.size
+  /** Records any progress that `status` shows, and returns the time of the latest progress. */
+  #recordProgress(status: BlueprintStatus, nowMs: number): number {
+    const seenBefore = this.#seenStates.size
     for (const { id, state, restarts } of status.instances) {
-      this.#seen.add(`${id} ${state} ${Math.min(restarts, RESTARTS_MAX)}`)
+      this.#seenStates.add(`${id} ${state} ${Math.min(restarts, RESTARTS_MAX)}`)
     }
-    const isProgressing = this.#seen.size > seenBefore || status.awaitedTask !== undefined
+    const isProgressing = this.#seenStates.size > seenBefore || status.awaitedTask !== undefined
     if (this.#lastProgressMs === undefined || isProgressing) {
       this.#lastProgressMs = nowMs
     }
-    return nowMs - this.#lastProgressMs >= stallTimeoutMs(status)
+    return this.#lastProgressMs
   }
 }
 
 /** Returns how long the rollout may go without progress before it counts as stalled. */
 function stallTimeoutMs(status: BlueprintStatus): number {
-  const minHealthyMs = Math.max(...[status, ...status.instances].map((it) => it.minHealthyMs ?? 0))
   const { instances, startTimeoutMs = DEFAULT_START_TIMEOUT_MS } = status
+  const instanceMinimumsMs = instances.map((instance) => instance.minHealthyMs ?? 0)
+  const minHealthyMs = Math.max(status.minHealthyMs ?? 0, ...instanceMinimumsMs)
   const surviving = instances.filter(({ state }) => state !== 'failed' && state !== 'lost')
-  const isStuck =
-    surviving.length < instances.length && surviving.every((it) => it.state === 'healthy')
-  if (isStuck) return minHealthyMs + TAKEOVER_MS
+  const hasFailedOrLost = surviving.length < instances.length
+  const areSurvivorsHealthy = surviving.every(({ state }) => state === 'healthy')
+  if (hasFailedOrLost && areSurvivorsHealthy) return minHealthyMs + TAKEOVER_MS
   const stopMs = status.stopTimeoutMs ?? 0
   return minHealthyMs + stopMs + startTimeoutMs + PREPARATION_MS
 }

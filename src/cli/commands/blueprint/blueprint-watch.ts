@@ -62,8 +62,9 @@ function taskOutputPrinter({ server, json, environment: { stderr } }: Session) {
     }
     for (const [id, printer] of printers) {
       if (printer === 'finished') continue
-      const printed = await printer.printNew()
-      if (printed.ok && printed.value !== undefined) printers.set(id, 'finished')
+      const taskResult = await printer.printNew()
+      const hasFinished = taskResult.ok && taskResult.value !== undefined
+      if (hasFinished) printers.set(id, 'finished')
     }
   }
 }
@@ -84,7 +85,10 @@ function progressLines(status: BlueprintStatus): readonly [string, string][] {
   return lines
 }
 
-/** Explains why the rollout still waits for a healthy instance, if it does. */
+/**
+ * Returns the reason why the rollout still waits for a healthy instance, or undefined if it does
+ * not.
+ */
 function waitReasonOf(instance: Instance, status: BlueprintStatus): string | undefined {
   const requiredMs = instance.minHealthyMs ?? status.minHealthyMs ?? 0
   const { state, healthyMs = requiredMs } = instance
@@ -120,7 +124,7 @@ function printChanges(
     printed.set(key, line)
   }
   for (const key of printed.keys()) {
-    if (lines.some(([known]) => known === key)) continue
+    if (lines.some(([currentKey]) => currentKey === key)) continue
     if (!json) environment.stderr.write(`  ${plain(key)}: stopped\n`)
     printed.delete(key)
   }

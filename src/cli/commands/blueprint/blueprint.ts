@@ -111,7 +111,7 @@ function defineBlueprint(program: Command, run: Run): void {
     .command('history <name>')
     .description('show the applied revisions')
     .action((name: string) => run(async (session) => (await admin()).history(name, session)))
-  defineOperations(blueprint, run)
+  defineRestartAndScale(blueprint, run)
   blueprint
     .command('promote <name>')
     .description('replace the current version with the canary')
@@ -149,7 +149,7 @@ function defineData(blueprint: Command, run: Run): void {
     .action((id: string) => run(async (session) => (await admin()).deleteData(id, session)))
 }
 
-function defineOperations(blueprint: Command, run: Run): void {
+function defineRestartAndScale(blueprint: Command, run: Run): void {
   const admin = () => import('./blueprint-admin.ts')
   blueprint
     .command('restart <name> [slice]')

@@ -35,7 +35,8 @@ function callFailure(service: string, method: string, failure: Failure): Failure
   const detail = failure.problem?.detail ?? failure.message
   const message = `${service}.${method}: ${detail}`
   if (failure.cause !== 'forbidden') return { ...failure, message }
-  // Only the node and the repository see the token. Other services deny calls by their own rules.
+  // The advice is about the token, which only the node and the repository check. Drop it if another
+  // service denied the call by its own rules.
   const isTokenDenied =
     service === ARTIFACT_REPO ||
     failure.problem?.needed !== undefined ||

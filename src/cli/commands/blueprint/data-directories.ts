@@ -13,19 +13,19 @@ export async function listData(blueprint: string | undefined, { server }: Sessio
   const listed = await callApi(server, listDataDirectories)
   if (!listed.ok) return listed
   const directories = listed.value.directories.filter(
-    (it) => blueprint === undefined || it.blueprint === blueprint,
+    (directory) => blueprint === undefined || directory.blueprint === blueprint,
   )
   const data = { directories }
   if (directories.length === 0) {
     const owner = blueprint === undefined ? '' : ` for ${plain(blueprint)}`
     return ok({ data, text: `No data directories found${owner}.` })
   }
-  const rows = directories.map((it) => [
-    it.id,
-    it.slice,
-    `${it.ordinal ?? ''}`,
-    it.node,
-    it.isMissing ? `${it.state}, missing` : it.state,
+  const rows = directories.map((directory) => [
+    directory.id,
+    directory.slice,
+    `${directory.ordinal ?? ''}`,
+    directory.node,
+    directory.isMissing ? `${directory.state}, missing` : directory.state,
   ])
   const table = plainTable(['directory', 'slice', 'ordinal', 'node', 'state'], rows)
   const hasDetached = directories.some(({ state }) => state === 'detached')

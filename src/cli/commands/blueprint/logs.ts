@@ -43,7 +43,7 @@ export async function logs(
       // Servers up to 0.5.0 ignore `sinceMs`.
       if (line.timeMs < (since ?? 0)) continue
       count++
-      stdout.write(json ? `${text}\n` : `${format(line)}\n`)
+      stdout.write(json ? `${text}\n` : `${formatLogLine(line)}\n`)
     }
   } catch (error) {
     return err(connectionFailure(server.url, error as RequestError))
@@ -70,8 +70,8 @@ export async function* linesOf(stream: Readable): AsyncGenerator<string> {
 }
 
 /** Formats a log line, stripping colours and control characters. */
-function format({ instance, timeMs, stream, text }: LogLine): string {
-  const time = new Date(timeMs).toISOString().slice(11, 23)
+function formatLogLine({ instance, timeMs, stream, text }: LogLine): string {
+  const time = new Date(timeMs).toISOString().slice('YYYY-MM-DDT'.length, -'Z'.length)
   const mark = stream === 'aether' ? ' --' : ''
   return `${time} ${instance}${mark} ${plain(text)}`
 }

@@ -27,20 +27,20 @@ export async function setSecret(name: string, { server, environment }: Session):
       ),
     )
   }
-  const set = await callApi(server, api.setSecret, { params: { name }, body: value })
-  if (!set.ok) return set
-  const users = oldValueUsers(set.value)
+  const stored = await callApi(server, api.setSecret, { params: { name }, body: value })
+  if (!stored.ok) return stored
+  const staleRevisions = listStaleRevisions(stored.value)
   const next =
-    users === ''
+    staleRevisions === ''
       ? `To use it in a blueprint: env = { PASSWORD = "secret:${name}" }. If you change the value, apply the blueprint again.`
-      : `These blueprints keep using an old value until the next aether blueprint apply: ${users}.`
-  return ok({ data: set.value, text: `${name} is stored. ${next}` })
+      : `These blueprints keep using an old value until the next aether blueprint apply: ${staleRevisions}.`
+  return ok({ data: stored.value, text: `${name} is stored. ${next}` })
 }
 
 /**
  * Lists the revisions that still use an earlier value. Returns an empty string if there are none.
  */
-function oldValueUsers({ oldValues = [] }: api.Secret): string {
+function listStaleRevisions({ oldValues = [] }: api.Secret): string {
   return oldValues.map(({ blueprint, revision }) => `${blueprint} revision ${revision}`).join(', ')
 }
 
@@ -59,8 +59,8 @@ export async function listSecrets({ server }: Session): CommandOutcome {
   if (!listed.ok) return listed
   const rows = listed.value.secrets.map((secret) => [
     secret.name,
-    new Date(secret.changedMs).toISOString().slice(0, 10),
-    oldValueUsers(secret),
+    new Date(secret.changedMs).toISOString().slice(0, 'YYYY-MM-DD'.length),
+    listStaleRevisions(secret),
   ])
   const emptyMessage = 'No secrets yet. To add one: aether secret set <name>.'
   const columns = ['secret', 'changed', 'old value used by']

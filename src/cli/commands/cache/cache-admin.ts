@@ -10,6 +10,9 @@ import type { CommandOutcome, Session } from '../../session/session.ts'
 
 const CACHING = 'caching'
 
+/** Width of the label column of `aether cache stats`. */
+const LABEL_WIDTH = 14
+
 /** Runs `aether cache list`. Exits with 1 if the caches of some nodes could not be listed. */
 export async function cacheList(session: Session): CommandOutcome {
   const listed = await callAdmin(session, CACHING, listCaches, {})
@@ -22,17 +25,17 @@ export async function cacheList(session: Session): CommandOutcome {
   ])
   const { usedBytes, bytesMax } = listed.value.memory
   const memory = `The caches on this node use ${showBytes(usedBytes)} of ${showBytes(bytesMax)}.`
-  const { silent = [] } = listed.value
+  const { silent: unresponsiveNodes = [] } = listed.value
   const lines = rows.length === 0 ? [] : [plainTable(['cache', 'entries', 'memory', 'hits'], rows)]
-  if (silent.length > 0) {
-    const nodes = plain(silent.join(', '))
+  if (unresponsiveNodes.length > 0) {
+    const nodes = plain(unresponsiveNodes.join(', '))
     lines.push(
       `The caches on ${nodes} did not respond, and are not listed. See: aether cluster status`,
     )
   } else if (rows.length === 0) {
     lines.push('No caches are in use yet.')
   }
-  const exitCode = silent.length > 0 ? 1 : 0
+  const exitCode = unresponsiveNodes.length > 0 ? 1 : 0
   return ok({ data: listed.value, text: [...lines, memory].join('\n'), exitCode })
 }
 
@@ -47,7 +50,7 @@ export async function cacheStats(name: string, session: Session): CommandOutcome
     ['hit ratio', hitRatio(found.value)],
     ...Object.entries(settings).map(([setting, value]) => [setting, `${value}`]),
   ]
-  const text = lines.map(([label = '', value = '']) => `${label.padEnd(14)}${plain(value)}`)
+  const text = lines.map(([label = '', value = '']) => label.padEnd(LABEL_WIDTH) + plain(value))
   return ok({ data: found.value, text: text.join('\n') })
 }
 

@@ -20,25 +20,25 @@ export function readClaims(server: Server, target?: string, countMax = Infinity)
 
 /** Runs `aether claim list`. */
 export async function list(target: string | undefined, session: Session): CommandOutcome {
-  const read = await readClaims(session.server, target)
-  if (!read.ok) return read
-  if (!read.value.isComplete) {
+  const listed = await readClaims(session.server, target)
+  if (!listed.ok) return listed
+  if (!listed.value.isComplete) {
     warn(
       session,
       'the list may be incomplete, because earlier deploys are still being scanned. All claims are enforced, even those missing from the list',
     )
   }
-  const rows = read.value.claims.map((it) => [
-    it.isClaimed ? it.target : `${it.target} (only shared)`,
-    it.repository,
-    showTime(it.timeMs),
-    it.by,
-    it.sharedWith.join(', '),
-    it.hides.join(', '),
+  const rows = listed.value.claims.map((claim) => [
+    claim.isClaimed ? claim.target : `${claim.target} (only shared)`,
+    claim.repository,
+    showTime(claim.timeMs),
+    claim.by,
+    claim.sharedWith.join(', '),
+    claim.hides.join(', '),
   ])
   const headings = ['target', 'deployed to', 'since (UTC)', 'by', 'shared with', 'hides']
   const text = rows.length === 0 ? 'Nothing is claimed.' : plainTable(headings, rows)
-  return ok({ data: read.value, text })
+  return ok({ data: listed.value, text })
 }
 
 /** Runs `aether claim share`, which lets an upstream supply a claimed artifact or groupId. */
@@ -95,7 +95,11 @@ export async function remove(target: string, { server }: Session): CommandOutcom
 export async function copies(session: Session): CommandOutcome {
   const listed = await callRepository(session.server, api.listStoppedCopies, {})
   if (!listed.ok) return listed
-  const rows = listed.value.copies.map((it) => [it.repository, it.path, showTime(it.timeMs)])
+  const rows = listed.value.copies.map((copy) => [
+    copy.repository,
+    copy.path,
+    showTime(copy.timeMs),
+  ])
   if (!listed.value.isComplete) warn(session, `showing only the first ${rows.length}`)
   const table = plainTable(['repository', 'path', 'fetched (UTC)'], rows)
   const text = rows.length === 0 ? 'No cached files match private_groups.' : table

@@ -47,8 +47,8 @@ export async function clusterStatus({ check }: StatusFlags, session: Session): C
 
 /** Runs `aether cluster add`, which admits a node that is waiting to join. */
 export async function clusterAdd(id: string, session: Session): CommandOutcome {
-  const invalid = checkNodeId(id)
-  if (invalid !== undefined) return err(invalid)
+  const usageError = checkNodeId(id)
+  if (usageError !== undefined) return err(usageError)
   const status = await callApi(session.server, addMember, { body: { id } })
   if (!status.ok) return status
   const text = `${id} is now a member. It is receiving its share of the data, and becomes a voter if the cluster has fewer than five voters.`
@@ -61,8 +61,8 @@ export async function clusterRemove(
   { force }: RemoveFlags,
   session: Session,
 ): CommandOutcome {
-  const invalid = checkNodeId(id)
-  if (invalid !== undefined) return err(invalid)
+  const usageError = checkNodeId(id)
+  if (usageError !== undefined) return err(usageError)
   await warnOfDataDirectories(id, session)
   const status = await callApi(session.server, removeMember, { params: { id }, query: { force } })
   if (!status.ok) return status
@@ -70,18 +70,17 @@ export async function clusterRemove(
   return ok({ data: status.value, text: `${text}\n\n${formatStatus(status.value)}` })
 }
 
-/**
- * Warns about the application data on a node. If it cannot be listed, the removal reports the
- * error.
- */
+/** Warns about the application data on a node. Prints nothing if the data cannot be listed. */
 async function warnOfDataDirectories(node: string, session: Session): Promise<void> {
   const status = await fetchClusterStatus(session)
   // Without a quorum, every attempt to list the directories would block while waiting for one.
   if (!status.ok || !status.value.hasQuorum) return
   const listed = await callApi(session.server, listDataDirectories)
   if (!listed.ok) return
-  const kept = listed.value.directories.filter((it) => it.state !== 'deleting' && !it.isMissing)
-  const warning = nodeRemovalWarning(node, kept)
+  const directories = listed.value.directories.filter(
+    (directory) => directory.state !== 'deleting' && !directory.isMissing,
+  )
+  const warning = nodeRemovalWarning(node, directories)
   if (warning !== undefined) warn(session, warning)
 }
 

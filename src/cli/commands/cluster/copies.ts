@@ -12,9 +12,9 @@ export function describeCopies(status: ClusterStatus): string[] {
   if (copies === undefined || !hasQuorum) return []
   const { partitions, chunks, damagedRecords, unreferencedBytes } = copies
   const lines: string[] = []
-  if (partitions.length > 0) lines.push(`records: ${formatCopyCounts(partitions, 'partitions')}`)
+  if (partitions.length > 0) lines.push(`records: ${formatCopyCounts(partitions, 'partition')}`)
   if (chunks.length > 0) {
-    lines.push(`chunks: ${formatCopyCounts(chunks, 'chunks')}${describeCountAge(status)}`)
+    lines.push(`chunks: ${formatCopyCounts(chunks, 'chunk')}${describeCountAge(status)}`)
   }
   if (damagedRecords > 0) lines.push(`damaged records: ${damagedRecords}; aether verify lists them`)
   if (unreferencedBytes > 0) {
@@ -31,13 +31,23 @@ export function hasUnreadable({ copies }: ClusterStatus): boolean {
 }
 
 /** Formats counts such as `45 chunks with two copies, 3 with one, 1 with NONE`. */
-function formatCopyCounts(counts: Counts, pluralNoun: string): string {
+function formatCopyCounts(counts: Counts, noun: string): string {
   const parts = counts.toReversed().map(({ copies, count }, index) => {
-    const word = ['NONE', 'one', 'two', 'three', 'four'][copies] ?? `${copies}`
-    if (index > 0) return `${count} with ${word}`
-    const copiesText = ['NO copy', 'one copy'][copies] ?? `${word} copies`
-    const noun = count === 1 ? pluralNoun.slice(0, -1) : pluralNoun
-    return `${count} ${noun} with ${copiesText}`
+    if (index > 0) return `${count} with ${spellNumber(copies)}`
+    const countedNoun = count === 1 ? noun : `${noun}s`
+    return `${count} ${countedNoun} with ${spellCopies(copies)}`
   })
   return parts.join(', ')
+}
+
+const NUMBER_WORDS = ['NONE', 'one', 'two', 'three', 'four']
+
+function spellNumber(count: number): string {
+  return NUMBER_WORDS[count] ?? `${count}`
+}
+
+function spellCopies(count: number): string {
+  if (count === 0) return 'NO copy'
+  if (count === 1) return 'one copy'
+  return `${spellNumber(count)} copies`
 }

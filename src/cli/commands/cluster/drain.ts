@@ -28,8 +28,8 @@ export async function clusterDrain(
   flags: DrainFlags,
   session: Session,
 ): CommandOutcome {
-  const invalid = checkNodeId(id)
-  if (invalid !== undefined) return err(invalid)
+  const usageError = checkNodeId(id)
+  if (usageError !== undefined) return err(usageError)
   if (flags.cancel) return cancel(id, session)
   const started = await callApi(session.server, drainMember, { params: { id } })
   if (!started.ok) return started

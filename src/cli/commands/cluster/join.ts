@@ -27,13 +27,15 @@ export type SetUpFlags = SetUpOptions['flags'] & {
 export function clusterInit(flags: SetUpFlags, session: Session): CommandOutcome {
   return setUp(flags, session, async (options) => {
     const result = await initCluster(options)
+    const dataNote = result.hasData ? ', and keeps its data' : ''
+    const startVerb = result.hasData ? 'Start or restart' : 'Start'
     const lines = [
-      `This node is ${result.id} at ${result.address}${result.hasData ? ', and keeps its data' : ''}.`,
+      `This node is ${result.id} at ${result.address}${dataNote}.`,
       ...(result.hadCluster ? [NEW_CLUSTER_NOTE] : []),
       ...describeFiles(result),
       'Keep a copy of the keys on another machine.',
       '',
-      `${result.hasData ? 'Start or restart the node' : 'Start the node'} as usual: ${startCommand(result, session)}`,
+      `${startVerb} the node as usual: ${startCommand(result, session)}`,
       'Then create an invitation for each additional node: aether cluster invite',
     ]
     return { data: result, text: lines.join('\n') }
@@ -102,9 +104,9 @@ async function setUp(
   session: Session,
   work: (options: SetUpOptions) => Promise<{ data: object; text: string }>,
 ): CommandOutcome {
-  const invalid = id === undefined ? undefined : checkNodeId(id)
-  if (invalid !== undefined) {
-    return err(badUsage(invalid.message, 'Use up to 63 lowercase letters, digits and -.'))
+  const idError = id === undefined ? undefined : checkNodeId(id)
+  if (idError !== undefined) {
+    return err(badUsage(idError.message, 'Use up to 63 lowercase letters, digits and -.'))
   }
   const { env, cwd } = session.environment
   try {

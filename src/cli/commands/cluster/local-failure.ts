@@ -7,8 +7,8 @@ import { badUsage, type Failure, fileFailure, refused } from '../../../client/fa
  */
 export function localFailure(error: unknown): Failure {
   if (error instanceof AetherError) {
-    const failure = error.code === 'settings-refused' ? badUsage : refused
-    return failure(error.message, error.next || undefined)
+    const toFailure = error.code === 'settings-refused' ? badUsage : refused
+    return toFailure(error.message, error.next || undefined)
   }
   const { path } = error as NodeJS.ErrnoException
   if (path === undefined) throw error

@@ -2,6 +2,8 @@ import type { ClusterStatus } from '../../../api-types/cluster.ts'
 import type { Tolerance } from '../../../api-types/cluster-strength.ts'
 
 type Member = ClusterStatus['members'][number]
+type Outage = NonNullable<ClusterStatus['serviceOutages']>[number]
+type Link = NonNullable<ClusterStatus['links']>[number]
 
 /**
  * Tracks the copies, services and links that were already missing before a rolling restart. The
@@ -15,21 +17,12 @@ export class MissingBefore {
   #firstStatus: ClusterStatus | undefined
 
   /**
-   * Returns the problems that the restart may ignore. Must be called with every status that is
-   * read.
+   * Records the status, and returns the problems that the restart may ignore. Must be called with
+   * every status that is read.
    */
   toleranceFor(status: ClusterStatus): Tolerance {
     this.#firstStatus ??= status
-    for (const member of status.members) {
-      const { id, vitals } = member
-      if (vitals === undefined) continue
-      if (!this.#initialBoots.has(id)) this.#initialBoots.set(id, vitals.boot)
-      if (this.#hasRestarted(member)) continue
-      this.#missingChunksBefore.set(
-        id,
-        Math.max(this.#missingChunksBefore.get(id) ?? 0, vitals.missingChunks),
-      )
-    }
+    for (const member of status.members) this.#recordBaseline(member)
     // After an upgrade's last restart, nodes can detect copies that had been missing all along.
     const isUpgraded =
       this.#firstStatus.members.some(predatesCopyCounts) &&
@@ -40,16 +33,12 @@ export class MissingBefore {
     // If no member reports missing chunks, the missing copies are in transit, and worth waiting
     // for.
     const hasMissingChunks = status.members.some(({ vitals }) => (vitals?.missingChunks ?? 0) > 0)
-    // Servers up to 0.3.0 report no outages, and up to 0.4.0 no links. Any failure may then be old.
-    const { serviceOutages, links } = this.#firstStatus
-    const failing = links?.filter(({ state }) => state === 'failing')
+    const firstStatus = this.#firstStatus
     return {
       allowsUnderReplicatedChunks: isUpgraded || removed.length > 0 || hasMissingChunks,
-      outage: ({ service, node }) =>
-        serviceOutages?.some((it) => it.service === service && it.node === node) ?? true,
-      link: ({ service, from, to }) =>
-        failing?.some((it) => it.service === service && it.from === from && it.to === to) ?? true,
-      allowsMissingChunks: (member) => isUpgraded || this.#hasCaughtUp(member),
+      outage: (outage) => mayHaveOutage(firstStatus, outage),
+      link: (link) => mayHaveFailingLink(firstStatus, link),
+      allowsMissingChunks: (member) => isUpgraded || this.#hasOnlyTolerableMissingChunks(member),
       underReplicated: removed.length > 0 ? underReplicated : 0,
     }
   }
@@ -57,6 +46,15 @@ export class MissingBefore {
   /** Reports whether the first status included service outages. */
   get hasServiceBaseline(): boolean {
     return this.#firstStatus?.serviceOutages !== undefined
+  }
+
+  #recordBaseline(member: Member): void {
+    const { id, vitals } = member
+    if (vitals === undefined) return
+    if (!this.#initialBoots.has(id)) this.#initialBoots.set(id, vitals.boot)
+    if (this.#hasRestarted(member)) return
+    const highestCount = this.#missingChunksBefore.get(id) ?? 0
+    this.#missingChunksBefore.set(id, Math.max(highestCount, vitals.missingChunks))
   }
 
   #hasRestarted({ id, vitals }: Member): boolean {
@@ -67,11 +65,33 @@ export class MissingBefore {
    * Reports whether the member has missing chunks that need not be waited for: it has finished
    * catching up, and apart from chunks that no node has, it is missing no more than before.
    */
-  #hasCaughtUp({ id, vitals }: Member): boolean {
+  #hasOnlyTolerableMissingChunks({ id, vitals }: Member): boolean {
     const { missingChunks = 0, storage } = vitals ?? {}
     if (missingChunks === 0 || storage?.isCatchingUp) return false
-    return missingChunks - (storage?.lostChunks ?? 0) <= (this.#missingChunksBefore.get(id) ?? 0)
+    const recoverableChunks = missingChunks - (storage?.lostChunks ?? 0)
+    const missingBefore = this.#missingChunksBefore.get(id) ?? 0
+    return recoverableChunks <= missingBefore
   }
+}
+
+/**
+ * Reports whether the status lists the outage. Servers up to 0.3.0 list no outages, so any service
+ * may be down.
+ */
+function mayHaveOutage({ serviceOutages }: ClusterStatus, { service, node }: Outage): boolean {
+  if (serviceOutages === undefined) return true
+  return serviceOutages.some((outage) => outage.service === service && outage.node === node)
+}
+
+/**
+ * Reports whether the status lists the link as failing. Servers up to 0.4.0 list no links, so any
+ * link may be failing.
+ */
+function mayHaveFailingLink({ links }: ClusterStatus, { service, from, to }: Link): boolean {
+  if (links === undefined) return true
+  return links
+    .filter(({ state }) => state === 'failing')
+    .some((link) => link.service === service && link.from === from && link.to === to)
 }
 
 /**

@@ -12,13 +12,15 @@ export function describeMoves(status: ClusterStatus): readonly string[] {
   if (partitions?.awaitsUpgrade) {
     return ['moves: no data is rebalanced until all members are upgraded to the same release']
   }
-  const drains = members.filter(({ isDraining }) => isDraining)
-  const drainLines = drains.map((member) => describeRemaining(member))
+  const drainingMembers = members.filter(({ isDraining }) => isDraining)
+  const drainLines = drainingMembers.map((member) => describeRemaining(member))
   const moves = partitions?.moves
   if (moves === undefined) return drainLines
   const changes = moves.nodes.map(({ node, incoming, outgoing }) => {
-    const parts = [incoming > 0 && `receives ${incoming}`, outgoing > 0 && `hands over ${outgoing}`]
-    return `${node} ${parts.filter(Boolean).join(' and ')}`
+    const parts: string[] = []
+    if (incoming > 0) parts.push(`receives ${incoming}`)
+    if (outgoing > 0) parts.push(`hands over ${outgoing}`)
+    return `${node} ${parts.join(' and ')}`
   })
   const summary = `moves: ${moves.partitions} partitions, ${describeTransfer(status, moves)}`
   return [summary, ...(changes.length > 0 ? [`  ${changes.join(', ')}`] : []), ...drainLines]
@@ -27,8 +29,10 @@ export function describeMoves(status: ClusterStatus): readonly string[] {
 /** Returns a one-line progress report for the drain of `member`. */
 export function describeDrain(status: ClusterStatus, member: Member): string {
   const moves = status.partitions?.moves
-  const remains = describeRemaining(member)
-  return moves === undefined ? remains : `${remains}; ${describeTransfer(status, moves)}`
+  const remainingText = describeRemaining(member)
+  return moves === undefined
+    ? remainingText
+    : `${remainingText}; ${describeTransfer(status, moves)}`
 }
 
 function describeRemaining({ id, replicas, remaining = [] }: Member): string {
@@ -45,9 +49,11 @@ function describeTransfer(status: ClusterStatus, moves: Moves): string {
   if (partitions?.lost !== undefined && bytesPerSecond === 0) {
     return `${showBytes(bytesLeft)} to copy, waiting until you accept the loss: aether cluster accept-loss`
   }
-  const bytes = `${showBytes(bytesLeft)} to copy at ${showBytes(bytesPerSecond)}/s`
-  if (secondsLeft !== undefined) return `${bytes}, about ${roughDuration(secondsLeft * 1_000)} left`
+  const transferText = `${showBytes(bytesLeft)} to copy at ${showBytes(bytesPerSecond)}/s`
+  if (secondsLeft !== undefined) {
+    return `${transferText}, about ${roughDuration(secondsLeft * 1_000)} left`
+  }
   const down = members.filter(({ state }) => state === 'down').map(({ id }) => id)
-  if (down.length === 0) return `${bytes}, time left unknown`
-  return `${bytes}, waiting for ${down.join(' and ')} to be started or removed`
+  if (down.length === 0) return `${transferText}, time left unknown`
+  return `${transferText}, waiting for ${down.join(' and ')} to be started or removed`
 }

@@ -23,7 +23,7 @@ export async function clusterRecover(recoverFlags: RecoverFlags, session: Sessio
   let plan: RecoveryPlan | undefined
   const onPlan = (found: RecoveryPlan) => {
     plan = found
-    if (!session.json) stdout.write(`${describe(found).join('\n')}\n\n`)
+    if (!session.json) stdout.write(`${describePlan(found).join('\n')}\n\n`)
   }
   try {
     const isRecovered = await recoverNode({
@@ -40,19 +40,19 @@ export async function clusterRecover(recoverFlags: RecoverFlags, session: Sessio
   }
 }
 
-function describe(plan: RecoveryPlan): string[] {
+function describePlan(plan: RecoveryPlan): string[] {
   const { cluster, self, others, partitions, lostPartitions, missingChunks } = plan
-  const lost =
+  const partitionLine =
     lostPartitions === 0
       ? `${self} has a copy of all ${partitions} partitions.`
       : `${lostPartitions} of ${partitions} partitions have no complete copy on ${self}. Requests for them return 503 until you run: aether cluster accept-loss`
-  const chunks = `${self} is missing ${showCount(missingChunks, 'chunk')} of large files, so those files cannot be read.`
+  const chunkLine = `${self} is missing ${showCount(missingChunks, 'chunk')} of large files, so those files cannot be read.`
   return [
     `${self} becomes the only member of the cluster ${cluster}.`,
     `These nodes will be rejected: ${others.map(({ id }) => id).join(', ')}. Data stored only on those nodes is lost.`,
     '',
-    `  ${lost}`,
-    ...(missingChunks > 0 ? [`  ${chunks}`] : []),
+    `  ${partitionLine}`,
+    ...(missingChunks > 0 ? [`  ${chunkLine}`] : []),
     '  This node may have missed writes while it was down, or just before the other nodes failed.',
     '  Deploys that this node missed are lost. If it missed a deletion, the deleted data returns. If it missed a token revocation, the token works again.',
   ]

@@ -53,10 +53,14 @@ export async function clusterRollingRestart(
   const restarted = await run.restartAll(initialStatus.value, changes.value)
   if (!restarted.ok) return restarted
   const nodes = restarted.value
-  const text =
+  const health =
     run.lastWeakness === undefined
-      ? `${showCount(nodes.length, 'node')} restarted; all are healthy, and every partition has all its replicas`
-      : `${showCount(nodes.length, 'node')} restarted; see aether cluster status for the remaining problems`
+      ? 'all are healthy, and every partition has all its replicas'
+      : 'see aether cluster status for the remaining problems'
+  const summary =
+    nodes.length === 1
+      ? `${nodes[0]?.node} restarted`
+      : `${showCount(nodes.length, 'node')} restarted; ${health}`
   const services = changes.value.length === 0 ? {} : { services: changes.value }
   const outdated = warnOfOutdated(run.lastStatus ?? initialStatus.value, session)
   const versions = nodes.flatMap(({ node, version }) =>
@@ -64,7 +68,7 @@ export async function clusterRollingRestart(
   )
   return ok({
     data: { restarted: nodes, ...services, ...outdated },
-    text: [nodes.length === 1 ? `${nodes[0]?.node} restarted` : text, ...versions].join('\n'),
+    text: [summary, ...versions].join('\n'),
   })
 }
 
@@ -81,12 +85,12 @@ export class RollingRestart {
   /** The reason for waiting that was printed last. Empty if another line was printed since. */
   #lastWaitReason = ''
   readonly #missingBefore = new MissingBefore()
-  readonly #warned = new Set<string>()
+  readonly #printedWarnings = new Set<string>()
   /** Why the cluster was below full strength at the end of the last `untilCaughtUp`. */
   lastWeakness: string | undefined
   /** The cluster status at the end of the last `untilCaughtUp`. */
   lastStatus: ClusterStatus | undefined
-  readonly #checked = new Set<string>()
+  readonly #checkedNodes = new Set<string>()
 
   constructor(session: Session, { timeout = DEFAULT_TIMEOUT_SECONDS }: RollingRestartFlags = {}) {
     this.#session = session
@@ -137,15 +141,16 @@ export class RollingRestart {
   }
 
   /**
-   * Checks, once per ready member, that it could start again. No node restarts until all are ready.
+   * Checks that each ready member could start again. A member is checked only once. Members that
+   * are not ready yet are checked by a later call, before the first restart.
    */
   async checkAll({ members }: ClusterStatus): Promise<Result<void, Failure>> {
     const unchecked: string[] = []
     for (const { id, isConnected, vitals } of members) {
-      if (this.#checked.has(id) || !isConnected || !vitals?.isReady) continue
-      const checked = await this.#check(id)
+      if (this.#checkedNodes.has(id) || !isConnected || !vitals?.isReady) continue
+      const checked = await this.#checkRestart(id)
       if (!checked.ok && !isRouteMissing(checked.error)) return checked
-      this.#checked.add(id)
+      this.#checkedNodes.add(id)
       if (!checked.ok || checked.value.isChecked === false) {
         unchecked.push(id)
       } else if (checked.value.version && checked.value.version !== vitals.version) {
@@ -161,7 +166,7 @@ export class RollingRestart {
     return ok(undefined)
   }
 
-  async #check(id: string) {
+  async #checkRestart(id: string) {
     const deadlineMs = performance.now() + this.#timeoutMs
     for (;;) {
       const checked = await callApi(this.#session.server, checkMemberRestart, { params: { id } })
@@ -192,25 +197,30 @@ export class RollingRestart {
     const requestTime = await this.#requestRestart(node, boot)
     if (!requestTime.ok) return requestTime
     this.print(`${node} is restarting`)
-    const back = await this.#pollUntil((status, tolerance) => {
+    const readyStatus = await this.#pollUntil((status, tolerance) => {
       if (bootOf(status, node) === boot) return `${node} has not restarted yet`
       return describeMemberUnreadiness(status, node, tolerance)
     })
-    if (!back.ok) {
-      return err(refused(`${node} did not come back: ${back.error}`, failedRestartAdvice(node)))
+    if (!readyStatus.ok) {
+      return err(
+        refused(`${node} did not come back: ${readyStatus.error}`, failedRestartAdvice(node)),
+      )
     }
     const elapsedMs = performance.now() - requestTime.value
-    const seconds = Math.round(elapsedMs / 100) / 10
+    const elapsedTenths = Math.round(elapsedMs / 100)
+    const seconds = elapsedTenths / 10
     this.print(`${node} is back after ${seconds} s`)
-    return ok({ node, seconds, version: vitalsOf(back.value, node)?.version })
+    return ok({ node, seconds, version: vitalsOf(readyStatus.value, node)?.version })
   }
 
   /** Waits until an external tool, such as Kubernetes, has upgraded all members to `version`. */
   async untilAllRun(version: string): Promise<Result<ClusterStatus, Failure>> {
     const upgraded = await this.#pollUntil((status) => {
-      const other = status.members.find(({ vitals }) => vitals?.version !== version)
+      const outdatedMember = status.members.find(({ vitals }) => vitals?.version !== version)
       const reason =
-        other === undefined ? unavailability(status) : `${other.id} does not run ${version} yet`
+        outdatedMember === undefined
+          ? describeUnavailability(status)
+          : `${outdatedMember.id} does not run ${version} yet`
       if (reason !== undefined) this.#printWaiting(reason)
       return reason
     })
@@ -238,8 +248,8 @@ export class RollingRestart {
   }
 
   #warn(reason: string, { serviceOutages = [] }: ClusterStatus): void {
-    if (this.#warned.has(withoutNumbers(reason))) return
-    this.#warned.add(withoutNumbers(reason))
+    if (this.#printedWarnings.has(withoutNumbers(reason))) return
+    this.#printedWarnings.add(withoutNumbers(reason))
     const isOutage = serviceOutages.some((outage) => describeOutage(outage) === reason)
     const existed =
       isOutage && !this.#missingBefore.hasServiceBaseline ? 'may have existed' : 'existed'
@@ -262,7 +272,7 @@ export class RollingRestart {
     reasonToWait: (status: ClusterStatus, tolerance: Tolerance) => string | undefined,
   ): Promise<Result<ClusterStatus, string>> {
     const startMs = performance.now()
-    let reminderMs = REMINDER_MS
+    let nextReminderMs = REMINDER_MS
     for (;;) {
       const status = await fetchClusterStatus(this.#session)
       const reason = status.ok
@@ -274,9 +284,9 @@ export class RollingRestart {
       if (waitedMs > this.#timeoutMs) {
         return err(`${causes} (after ${Math.round(this.#timeoutMs / 1_000)} s)`)
       }
-      if (waitedMs > reminderMs) {
+      if (waitedMs > nextReminderMs) {
         this.print(`after ${Math.round(waitedMs / 1_000)} s: ${causes}; waiting`)
-        reminderMs = waitedMs + REMINDER_MS
+        nextReminderMs = waitedMs + REMINDER_MS
       }
       await sleep(POLL_MS)
     }
@@ -303,7 +313,7 @@ export class RollingRestart {
   }
 }
 
-function unavailability({ self, members, hasQuorum }: ClusterStatus): string | undefined {
+function describeUnavailability({ self, members, hasQuorum }: ClusterStatus): string | undefined {
   const isReady = members.some(({ id, vitals }) => id === self && vitals?.isReady)
   return hasQuorum && isReady ? undefined : `${self} is not ready`
 }
@@ -337,8 +347,8 @@ function vitalsOf({ members }: ClusterStatus, node: string) {
 }
 
 function withRestartedNodes(failure: Failure, restarted: readonly RestartedNode[]): Failure {
-  const done = restarted.map(({ node }) => node).join(', ') || 'none'
-  return { ...failure, message: `${failure.message}; already restarted: ${done}` }
+  const names = restarted.map(({ node }) => node).join(', ') || 'none'
+  return { ...failure, message: `${failure.message}; already restarted: ${names}` }
 }
 
 /** Default timeout. A restarted node can take minutes to replay its log and catch up. */
@@ -346,7 +356,7 @@ const DEFAULT_TIMEOUT_SECONDS = 300
 
 const POLL_MS = 250
 
-/** Interval at which a wait repeats its reason. An ordinary restart is over before the first. */
+/** Interval at which a wait repeats its reason. An ordinary restart takes less time than this. */
 const REMINDER_MS = 15_000
 
 const RETRY_ADVICE = 'Check aether cluster status for problems, then run this command again.'

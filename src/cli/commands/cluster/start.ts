@@ -8,7 +8,7 @@ import { readableLine } from '../../output/log-line.ts'
 import { ownCommand } from '../../output/own-command.ts'
 import { saveToken } from '../../session/kept-tokens.ts'
 import type { CliEnvironment } from '../../session/session.ts'
-import { openTrial, type Trial, type TrialNode } from './trial.ts'
+import { openTrial, type Trial } from './trial.ts'
 import { type ProcessExit, TrialProcess } from './trial-node.ts'
 
 export type ClusterStartFlags = {
@@ -45,9 +45,9 @@ class TrialRun {
     this.#environment = environment
     this.#json = json
     const { env, stderr } = environment
+    const isColoured = stderr.isTTY === true && !env['NO_COLOR']
     this.#processes = nodes.map((node, index) => {
-      const isColoured = stderr.isTTY === true && !env['NO_COLOR']
-      const label = labelOf(node, index, isColoured)
+      const label = isColoured ? colourize(`${node.id} |`, index) : `${node.id} |`
       return new TrialProcess(node, env, (line) => stderr.write(`${label} ${readableLine(line)}\n`))
     })
   }
@@ -60,9 +60,10 @@ class TrialRun {
     // Handle every signal, not only the first, so that a second Ctrl-C stops the nodes immediately.
     for (const signal of SIGNALS) process.on(signal, stop)
     void this.#printWelcome()
-    const cleanExits = await Promise.all(this.#processes.map((child) => this.#watch(child)))
+    const results = await Promise.all(this.#processes.map((child) => this.#watch(child)))
     for (const signal of SIGNALS) process.off(signal, stop)
-    return this.#isStopping && !cleanExits.includes(false) ? 0 : 1
+    const isCleanShutdown = this.#isStopping && results.every(Boolean)
+    return isCleanShutdown ? 0 : 1
   }
 
   /** Waits for a node to exit. Returns false if it exited with an error during the shutdown. */
@@ -109,14 +110,15 @@ const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 /** ANSI cyan, yellow, magenta, green and blue, which are readable on dark and light backgrounds. */
 const COLOURS = [36, 33, 35, 32, 34]
 
-function labelOf({ id }: TrialNode, index: number, isColoured: boolean): string {
-  return isColoured ? `\x1b[${COLOURS[index % COLOURS.length]}m${id} |\x1b[0m` : `${id} |`
+function colourize(text: string, nodeIndex: number): string {
+  const colour = COLOURS[nodeIndex % COLOURS.length]
+  return `\x1b[${colour}m${text}\x1b[0m`
 }
 
 /** Returns `path` relative to the working directory if it is inside, and unchanged otherwise. */
 function displayPath(path: string): string {
-  const fromHere = relative('', path)
-  return fromHere.startsWith('..') ? path : fromHere
+  const relativePath = relative('', path)
+  return relativePath.startsWith('..') ? path : relativePath
 }
 
 function describeExit({ code, signal }: ProcessExit): string {
@@ -126,7 +128,7 @@ function describeExit({ code, signal }: ProcessExit): string {
 function welcomeMessage(
   nodes: readonly { readonly id: string; readonly url: string }[],
   token: string | undefined,
-  planned: number,
+  nodeCount: number,
 ): string {
   const quotedUrl = nodes[0] ? shellWord(nodes[0].url) : '<url>'
   const aether = ownCommand()
@@ -136,7 +138,7 @@ function welcomeMessage(
     `    export AETHER_TOKEN=${shellWord(secret)}`,
   ]
   return [
-    `${nodes.length} of ${planned} nodes are up:`,
+    `${nodes.length} of ${nodeCount} nodes are up:`,
     ...nodes.map(({ id, url }) => `    ${id}  ${url}`),
     ...(token === undefined ? [] : tokenLines(token)),
     '',
@@ -165,6 +167,7 @@ async function checkPorts({ nodes, plan }: Trial): Promise<Failure | undefined> 
   return undefined
 }
 
+/** Returns the reason why the port cannot be used, or undefined if it is free. */
 function probePort(port: number): Promise<string | undefined> {
   return new Promise((resolve) => {
     const probe = createServer()

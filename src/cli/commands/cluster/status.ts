@@ -20,7 +20,7 @@ import { describeServices } from './services.ts'
 
 /** Formats the cluster status for a terminal: a summary, a member table, and suggested commands. */
 export function formatStatus(status: ClusterStatus): string {
-  const { cluster, self, epoch, slot, members, waiting, partitions } = status
+  const { cluster, self, epoch, slot, members, waiting } = status
   const lines = [
     `cluster ${cluster} as seen by ${self}: membership version ${epoch}, control log position ${slot}`,
   ]
@@ -32,20 +32,7 @@ export function formatStatus(status: ClusterStatus): string {
   lines.push(...describeSettingDifferences(status).map((difference) => `settings: ${difference}`))
   lines.push(...describeKeys(status), ...describeLinks(status))
   lines.push(...describeServices(status), ...describeClocks(status), ...describeMoves(status), '')
-  const rows = members.map((member) => [
-    member.id,
-    member.role,
-    stateOf(member),
-    member.address || '-',
-    member.isConnected ? 'yes' : 'no',
-    `${member.behindSlots ?? '?'}`,
-    `${partitions?.led.find(({ node }) => node === member.id)?.partitions ?? 0}`,
-    `${member.replicas}`,
-    `${member.replicasBehind}`,
-    diskOf(member),
-    uptimeOf(member),
-    member.vitals?.version ?? '?',
-  ])
+  const rows = members.map((member) => memberRow(member, status))
   if (rows.length > 0) lines.push(...table([HEADINGS, ...rows]))
   lines.push(...adviseOnConflicts(status))
   lines.push(...adviseOnAbsent(status), ...waiting.flatMap((node) => adviseOnWaiting(node, status)))
@@ -71,6 +58,24 @@ const HEADINGS = [
 type Member = ClusterStatus['members'][number]
 type WaitingNode = ClusterStatus['waiting'][number]
 
+function memberRow(member: Member, { partitions }: ClusterStatus): string[] {
+  const led = partitions?.led.find(({ node }) => node === member.id)
+  return [
+    member.id,
+    member.role,
+    stateOf(member),
+    member.address || '-',
+    member.isConnected ? 'yes' : 'no',
+    `${member.behindSlots ?? '?'}`,
+    `${led?.partitions ?? 0}`,
+    `${member.replicas}`,
+    `${member.replicasBehind}`,
+    formatDiskSpace(member),
+    formatUptime(member),
+    member.vitals?.version ?? '?',
+  ]
+}
+
 /**
  * Returns advice about members that appear to be stopped. Without a quorum, no member has the state
  * `down`, because only a majority can declare that.
@@ -78,9 +83,10 @@ type WaitingNode = ClusterStatus['waiting'][number]
 function adviseOnAbsent({ members, waiting, hasQuorum }: ClusterStatus): string[] {
   // Nodes that stopped after a rollback would stop again if started, and cannot be drained.
   if (!hasQuorum && members.some(({ conflict }) => conflict !== undefined)) return []
-  const absent = members
-    .filter((member) => mayBeStopped(member) && (member.state === 'down' || !hasQuorum))
-    .filter(({ id, isDiskStalled }) => !isDiskStalled && waiting.every((node) => node.id !== id))
+  const candidates = hasQuorum ? members.filter(({ state }) => state === 'down') : members
+  const waitingIds = new Set(waiting.map(({ id }) => id))
+  const absent = candidates
+    .filter((member) => mayBeStopped(member) && !member.isDiskStalled && !waitingIds.has(member.id))
     .map(({ id }) => id)
   const last = absent.at(-1)
   if (last === undefined) return []
@@ -100,14 +106,15 @@ const SNAPSHOT_ADVICE =
 function adviseOnConflicts({ members, hasQuorum }: ClusterStatus): string[] {
   const member = members.find(({ conflict }) => conflict !== undefined)
   if (member === undefined) return []
-  return [
-    '',
-    "Conflicting data is not merged: each node keeps its own copy. To extract a node's data, stop the node, and run this on its machine: aether salvage <new directory> --config <file>",
-    hasQuorum
-      ? `Then remove ${member.id}, and move its data directory aside so that it can rejoin: aether cluster remove ${shellWord(member.id)}`
-      : 'If none of the nodes reports a quorum, stop all nodes, and run this on the node that you want to keep: aether cluster recover --config <file>',
-    ...(hasQuorum ? [] : [SNAPSHOT_ADVICE]),
-  ]
+  const salvageAdvice =
+    "Conflicting data is not merged: each node keeps its own copy. To extract a node's data, stop the node, and run this on its machine: aether salvage <new directory> --config <file>"
+  if (hasQuorum) {
+    const removeAdvice = `Then remove ${member.id}, and move its data directory aside so that it can rejoin: aether cluster remove ${shellWord(member.id)}`
+    return ['', salvageAdvice, removeAdvice]
+  }
+  const recoverAdvice =
+    'If none of the nodes reports a quorum, stop all nodes, and run this on the node that you want to keep: aether cluster recover --config <file>'
+  return ['', salvageAdvice, recoverAdvice, SNAPSHOT_ADVICE]
 }
 
 function adviseOnWaiting(
@@ -127,8 +134,9 @@ function adviseOnWaiting(
 
 function stateOf({ state, vitals, isDraining, isDiskStalled }: Member): string {
   if (isDiskStalled) return 'disk stalled'
-  if (state === 'up' && isDraining) return 'draining'
-  return state === 'up' && vitals?.isReady === false ? 'not ready' : state
+  if (state !== 'up') return state
+  if (isDraining) return 'draining'
+  return vitals?.isReady === false ? 'not ready' : state
 }
 
 function describeSlowDisk({ id, state, isDiskStalled, vitals }: Member): string[] {
@@ -137,7 +145,7 @@ function describeSlowDisk({ id, state, isDiskStalled, vitals }: Member): string[
   return [`disk: SLOW on ${id}, an fsync has taken ${(waitMs / 1_000).toFixed(1)} s`]
 }
 
-function diskOf({ vitals }: Member): string {
+function formatDiskSpace({ vitals }: Member): string {
   if (vitals === undefined || vitals.diskTotalBytes === 0) return '?'
   const { diskFreeBytes, diskTotalBytes } = vitals
   return `${gigabytes(diskFreeBytes)} of ${gigabytes(diskTotalBytes)} GB`
@@ -151,7 +159,7 @@ function gigabytes(sizeBytes: number): string {
 /**
  * Formats a member's uptime. It compares the node's clock with the local clock, so skew affects it.
  */
-function uptimeOf({ state, isConnected, vitals }: Member): string {
+function formatUptime({ state, isConnected, vitals }: Member): string {
   if (state === 'down') return '-'
   if (vitals === undefined || !isConnected) return '?'
   return roughDuration(Date.now() - vitals.startedMs)
@@ -164,14 +172,14 @@ function describeQuorum({ self, members, hasQuorum }: ClusterStatus): string {
   if (members.length === 0) return `${self} does not have the member list yet`
   const voters = members.filter(({ role }) => role === 'voter')
   const connected = voters.filter(({ isConnected }) => isConnected)
-  const reached = `${connected.length} of ${voters.length} voters`
-  if (hasQuorum) return `quorum: ${reached}`
+  const voterCount = `${connected.length} of ${voters.length} voters`
+  if (hasQuorum) return `quorum: ${voterCount}`
   if (members.some(({ id, isDiskStalled }) => id === self && isDiskStalled)) {
     return `NO QUORUM on ${self}: its disk has stalled. Try another node.`
   }
   const missing = voters.filter(mayBeStopped).map(({ id }) => id)
   const next = missing.length === 0 ? '' : ` Start ${missing.join(' or ')}. ${RECOVER_ADVICE}`
-  return `NO QUORUM: ${reached} reachable, so the cluster cannot agree on changes.${next}`
+  return `NO QUORUM: ${voterCount} reachable, so the cluster cannot agree on changes.${next}`
 }
 
 function describePartitions({ partitions, members, hasQuorum }: ClusterStatus): string {
@@ -185,8 +193,8 @@ function describePartitions({ partitions, members, hasQuorum }: ClusterStatus): 
   const prefix = `partitions: ${underReplicated} of ${total} UNDER-REPLICATED`
   if (removed.length > 0) {
     const canMove = partitions.replicas !== undefined && !partitions.awaitsUpgrade
-    const id = canMove ? '' : ` with the id ${removed[0]}`
-    const next = partitions.moves === undefined ? `add a node${id}` : 'they are being rebuilt'
+    const addAdvice = canMove ? 'add a node' : `add a node with the id ${removed[0]}`
+    const next = partitions.moves === undefined ? addAdvice : 'they are being rebuilt'
     return `${prefix} since ${removed.join(' and ')} was removed: ${next}, ${version}`
   }
   const down = members.filter(({ state }) => state === 'down').map(({ id }) => id)
@@ -198,18 +206,18 @@ function describePartitions({ partitions, members, hasQuorum }: ClusterStatus): 
 
 function describeUnavailable(partitions: NonNullable<ClusterStatus['partitions']>) {
   const { total, lost, stranded, withoutMajority } = partitions
-  const accept = 'aether cluster accept-loss'
+  const acceptCommand = 'aether cluster accept-loss'
   const strandedText =
     'WITHOUT A MAJORITY (too few replicas remain after a node was removed; the data still exists on a member)'
   if (lost !== undefined) {
     const others = stranded === undefined ? '' : `, and ${stranded} ${strandedText}`
     return {
       count: `${lost} of ${total} LOST${others}`,
-      next: `to continue without the data of the lost partitions: ${accept}`,
+      next: `to continue without the data of the lost partitions: ${acceptCommand}`,
     }
   }
   if (stranded !== undefined) {
-    const next = `to continue with that copy, which may be missing the latest writes: ${accept}`
+    const next = `to continue with that copy, which may be missing the latest writes: ${acceptCommand}`
     return { count: `${stranded} of ${total} ${strandedText}`, next }
   }
   if (withoutMajority === undefined) return undefined

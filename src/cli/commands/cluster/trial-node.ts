@@ -32,7 +32,7 @@ export class TrialProcess {
     onLine: (line: string) => void,
   ) {
     this.node = node
-    this.#env = environmentOf(env)
+    this.#env = withoutPerNodeVariables(env)
     this.#onLine = onLine
     this.announced = this.#announced.promise
     this.#child = this.#launch()
@@ -83,6 +83,8 @@ function waitForExit(child: ChildProcess): Promise<ProcessExit> {
  */
 const PER_NODE_VARIABLES = new Set(['AETHER_CONFIG', 'AETHER_DATA', 'AETHER_PORT'])
 
-function environmentOf(env: Readonly<Record<string, string | undefined>>): NodeJS.ProcessEnv {
+function withoutPerNodeVariables(
+  env: Readonly<Record<string, string | undefined>>,
+): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(env).filter(([name]) => !PER_NODE_VARIABLES.has(name)))
 }

@@ -1,6 +1,6 @@
 /**
- * The Linux package starts a node as soon as it is installed. `cluster join` replaces that node if
- * nothing has been stored on it yet.
+ * Detects an unused node. The Linux package starts a node as soon as it is installed, and `cluster
+ * join` replaces that node if nothing has been stored on it yet.
  */
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
@@ -18,7 +18,7 @@ import { readLocalAccess } from '../../../node/access/local-access.ts'
 import { holdsData, type SetUpOptions } from '../../../node/joining/init.ts'
 import { SettingsFile } from '../../../node/joining/settings-file.ts'
 
-/** Every node deploys its own services to this repository. */
+/** The repository to which every node deploys its own services. */
 const SERVICES_REPOSITORY = 'infra'
 
 /**

@@ -82,10 +82,12 @@ export async function configApply(
   const changes = shown.value
   const lines = [...linesOf(changes), ...signingSecretLines(signingSecrets)]
   const data = { changes, signingSecrets }
-  const after = changes.length === 0 ? plan : await planFile(path, options, session)
-  if (!after.ok)
-    return err({ ...after.error, lines: [...lines, ...(after.error.lines ?? [])], data })
-  const [remainingChange] = after.value.changes
+  const remainingPlan = changes.length === 0 ? plan : await planFile(path, options, session)
+  if (!remainingPlan.ok) {
+    const errorLines = remainingPlan.error.lines ?? []
+    return err({ ...remainingPlan.error, lines: [...lines, ...errorLines], data })
+  }
+  const [remainingChange] = remainingPlan.value.changes
   if (remainingChange !== undefined) {
     const message = `the server still differs from ${path}: ${headingOf(remainingChange)}`
     const next = 'Someone else may be changing the server configuration. Run the command again.'
@@ -94,7 +96,7 @@ export async function configApply(
   const summaryPrefix = changes.length === 0 ? '' : `Made ${showCount(changes.length, 'change')}. `
   lines.push(
     `${summaryPrefix}The server matches ${path}.`,
-    ...comparisonNotes(after.value, options.prune, session),
+    ...comparisonNotes(remainingPlan.value, options.prune, session),
   )
   return ok({ data, text: lines.join('\n') })
 }
@@ -119,7 +121,8 @@ export async function planFile(
   const file = new ConfigurationFile(toml.value.table)
   const state = await readServerState(server)
   if (!state.ok) return state
-  // Don't prune if a whole section is invalid: all of its entries would be planned for removal.
+  // Don't prune if a whole section is invalid: all of its entries would be planned for removal. An
+  // error in a single entry has a path of at least two keys.
   const areSectionsValid = file.faults.every((fault) => fault.path.length > 1)
   const options = { prune: prune && areSectionsValid, needsSecrets, variables: environment.env }
   const changes = planChanges(file, state.value, options)
@@ -132,17 +135,24 @@ export async function planFile(
 
 const UNCHANGED = 'Nothing was changed.'
 
+/** Line number of an error that belongs to no line. Such errors are listed first. */
+const NO_LINE = 0
+
 function formatErrors(
   path: string,
   toml: TomlFile,
   faults: readonly FileFault[],
 ): readonly string[] {
-  const located = faults.map(({ path: place, message }) => {
-    return { line: place.length === 0 ? 0 : toml.lineOf(place), message: plain(message) }
+  const located = faults.map(({ path: keyPath, message }) => {
+    const line = keyPath.length === 0 ? NO_LINE : toml.lineOf(keyPath)
+    return { line, message: plain(message) }
   })
   const lines = located
     .sort((a, b) => a.line - b.line)
-    .map(({ line, message }) => `  ${path}${line === 0 ? '' : `:${line}`}: ${message}`)
+    .map(({ line, message }) => {
+      const location = line === NO_LINE ? path : `${path}:${line}`
+      return `  ${location}: ${message}`
+    })
   return [...new Set(lines)]
 }
 
@@ -165,10 +175,11 @@ function comparisonNotes(
     .map(([name]) => `the password of ${name}`)
   const urls = [...file.webhooks]
     .filter(([name]) => state.webhooks.has(name))
-    .filter(
-      ([name, { url }]) =>
-        !state.webhookDigests.get(name) || !resolveSecret(url, session.environment.env),
-    )
+    .filter(([name, { url }]) => {
+      const isComparable =
+        state.webhookDigests.get(name) && resolveSecret(url, session.environment.env)
+      return !isComparable
+    })
     .map(([name]) => `the URL of the webhook ${name}`)
   const secrets = [...passwords, ...urls]
   const notes: string[] = []

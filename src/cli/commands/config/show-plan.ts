@@ -17,7 +17,7 @@ import { rightOfGrant } from '../../../node/access/repository-rights.ts'
 import { callAdmin } from '../../session/call-admin.ts'
 import type { Session } from '../../session/session.ts'
 
-/** Maximum number of versions in a cleanup preview: enough to show what kind the rules select. */
+/** Maximum number of versions in a cleanup preview, which only needs to show examples. */
 const VERSIONS_SHOWN_MAX = 10
 
 type DetailLines = Promise<Result<readonly string[], Failure>>
@@ -49,9 +49,9 @@ export async function showChanges(
 /** Describes what a change's new cleanup rules would delete, based on a dry run. */
 async function cleanupPreview(plan: Plan, { name, calls }: Change, session: Session): DetailLines {
   const [call] = calls
-  if (call?.kind !== 'set-cleanup' || !hasRules(plan.file.repositories.get(name) ?? {})) {
-    return ok([])
-  }
+  if (call?.kind !== 'set-cleanup') return ok([])
+  const settings = plan.file.repositories.get(name) ?? {}
+  if (!hasRules(settings)) return ok([])
   const input = { repository: name, dryRun: true, settings: call.settings }
   const hasFiles = plan.state.filled.has(name)
   const preview = hasFiles ? await callAdmin(session, ARTIFACT_REPO, cleanUp, input) : undefined
@@ -63,11 +63,12 @@ async function cleanupPreview(plan: Plan, { name, calls }: Change, session: Sess
     listed = [],
     warnings = [],
   } = preview?.value ?? {}
-  const first = listed.slice(0, VERSIONS_SHOWN_MAX).map(({ artifact }) => `  ${artifact}`)
+  const examples = listed.slice(0, VERSIONS_SHOWN_MAX).map(({ artifact }) => `  ${artifact}`)
+  const omittedCount = versions - examples.length
   return ok([
     `The next cleanup would move ${showCount(versions, 'version')} (${showBytes(bytes)}) to the trash, and keep ${keptVersions}.`,
-    ...first,
-    ...(versions > first.length ? [`  and ${versions - first.length} more`] : []),
+    ...examples,
+    ...(omittedCount > 0 ? [`  and ${omittedCount} more`] : []),
     ...warnings,
   ])
 }
@@ -83,8 +84,10 @@ async function serverWarnings(plan: Plan, change: Change, { server }: Session): 
   const { section, name } = change
   const settings = plan.file.repositories.get(name)
   // New cleanup rules are a second change of the same repository. Warn only on the first change.
-  const first = plan.changes.find((it) => it.section === section && it.name === name)
-  if (section !== 'repositories' || settings?.type === 'group' || change !== first) return ok([])
+  const firstChange = plan.changes.find((other) => other.section === section && other.name === name)
+  if (section !== 'repositories' || settings?.type === 'group' || change !== firstChange) {
+    return ok([])
+  }
   const previewed = await callRepository(server, previewRepository, { name, settings })
   if (!previewed.ok) {
     if (previewed.error.statusCode === 404) return ok([NOT_PREVIEWED])
@@ -93,11 +96,14 @@ async function serverWarnings(plan: Plan, change: Change, { server }: Session): 
   }
   const revocations = plan.changes.flatMap(revokeCommandsOf)
   const { warnings, permissions } = previewed.value
-  const isAbout = (warning: string, command: string) =>
-    permissions === undefined
-      ? isReleasedPermissionWarning(warning, command)
-      : permissions.some((it) => it.warning === warning && it.revokeCommand === command)
-  const isResolved = (warning: string) => revocations.some((command) => isAbout(warning, command))
+  const isResolvedBy = (warning: string, command: string) => {
+    if (permissions === undefined) return isReleasedPermissionWarning(warning, command)
+    return permissions.some(
+      (permission) => permission.warning === warning && permission.revokeCommand === command,
+    )
+  }
+  const isResolved = (warning: string) =>
+    revocations.some((command) => isResolvedBy(warning, command))
   return ok(warnings.filter((warning) => !isResolved(warning)))
 }
 
@@ -107,6 +113,6 @@ async function serverWarnings(plan: Plan, change: Change, { server }: Session): 
  */
 function revokeCommandsOf({ action, name, calls: [call] }: Change): readonly string[] {
   if (call?.kind === 'revoke') return [rightOfGrant(call.grant).revokeCommand]
-  const isDistrusted = action === 'remove' && call?.kind === 'distrust'
-  return isDistrusted ? [`aether trust remove ${shellWord(name)}`] : []
+  const removesTrustRule = action === 'remove' && call?.kind === 'distrust'
+  return removesTrustRule ? [`aether trust remove ${shellWord(name)}`] : []
 }

@@ -35,8 +35,8 @@ export async function affected(
 /** Formats the matches by section, followed by notes on what the search may have missed. */
 export function describeAffected(result: Affected): string {
   const { records = [], advisories } = result
-  const titles = records.map((it) =>
-    plain(`${[it.id, ...it.aliases].join(', ')} (${it.severity}): ${it.summary}`),
+  const titles = records.map(({ id, aliases, severity, summary }) =>
+    plain(`${[id, ...aliases].join(', ')} (${severity}): ${summary}`),
   )
   const notes = describeCoverage(result).map(plain)
   if (advisories !== undefined) notes.push(describeSet(advisories, Date.now()))
@@ -53,14 +53,14 @@ export function describeAffected(result: Affected): string {
 
 function runningSection({ running }: Affected): string {
   if (running.length === 0) return 'Running: none found'
-  const rows = running.map((it) => [
-    `${it.blueprint}.${it.slice}`,
-    it.artifact,
-    describeInstances(it),
-    ...libraryCells(it.library),
+  const rows = running.map((match) => [
+    `${match.blueprint}.${match.slice}`,
+    match.artifact,
+    describeInstances(match),
+    ...libraryCells(match.library),
   ])
   const slices = showCount(new Set(rows.map(([name]) => name)).size, 'slice')
-  const instances = new Set(running.flatMap((it) => it.instances.map(({ id }) => id)))
+  const instances = new Set(running.flatMap((match) => match.instances.map(({ id }) => id)))
   const table = plainTable(['slice', 'artifact', 'instances', 'library', 'how'], rows)
   return `Running: ${showCount(instances.size, 'instance')} of ${slices}\n${table}`
 }
@@ -68,29 +68,30 @@ function runningSection({ running }: Affected): string {
 function hostedSection({ hosted, totalArtifacts, next, coverage }: Affected): string {
   const indexed = showCount(coverage.versions - coverage.notIndexed, 'indexed version')
   if (hosted.length === 0) return `Hosted: none found in ${indexed}`
-  const rows = hosted.map((it) => [
-    `${it.groupId}:${it.artifactId}`,
-    describeVersions(it),
-    it.repository,
-    ...libraryCells(it.library),
+  const rows = hosted.map((match) => [
+    `${match.groupId}:${match.artifactId}`,
+    describeVersions(match),
+    match.repository,
+    ...libraryCells(match.library),
   ])
   const lines = [
     `Hosted: ${showCount(totalArtifacts, 'artifact')}`,
     plainTable(['artifact', 'versions', 'repository', 'library', 'how'], rows),
   ]
-  if (next !== undefined)
+  if (next !== undefined) {
     lines.push(`Showing the first ${next}. See all: --limit ${shellWord(totalArtifacts)}`)
+  }
   return lines.join('\n')
 }
 
 function suspectsSection({ suspects = [], totalSuspects = 0 }: Affected): string {
   if (suspects.length === 0) return ''
-  const rows = suspects.map((it) => [
-    it.holder,
-    abbreviateList(it.versions),
-    it.repository ?? '(running)',
-    it.package,
-    it.chain.join(' → '),
+  const rows = suspects.map((suspect) => [
+    suspect.holder,
+    abbreviateList(suspect.versions),
+    suspect.repository ?? '(running)',
+    suspect.package,
+    suspect.chain.join(' → '),
   ])
   const lines = [
     "These artifacts have classes in the library's packages, but the library version is unknown:",
@@ -104,13 +105,17 @@ function downloadsSection({ downloads }: Affected): string {
   const title = `Downloaded in the last ${RECENT_DAYS} days`
   if (downloads.length === 0) return `${title}: none found`
   const rows = downloads.map(({ library, repository, downloads, lastUsedMs, users }) => [
-    library.slice(library.indexOf(':') + 1),
+    withoutGroupId(library),
     repository,
     String(downloads),
     showTime(lastUsedMs),
     users?.map(({ name }) => name).join(', ') ?? '(not shown to you)',
   ])
   return `${title}:\n${plainTable(['library', 'repository', 'downloads', 'last (UTC)', 'by'], rows)}`
+}
+
+function withoutGroupId(coordinates: string): string {
+  return coordinates.slice(coordinates.indexOf(':') + 1)
 }
 
 function libraryCells(library: Match): string[] {

@@ -18,11 +18,13 @@ export async function sbom(coordinates: string, session: Session): CommandOutcom
   const found = await callAdmin(session, ARTIFACT_REPO, getSbom, input)
   if (!found.ok) return found
   const { properties } = found.value.metadata
-  const [first, ...others] = properties.filter(({ name }) => name === 'aether:incomplete')
-  if (first !== undefined) {
-    const more = others.length > 0 ? `, and ${showCount(others.length, 'more gap')}` : ''
-    warn(session, `the list is incomplete: ${first.value}${more}`)
+  const [firstGap, ...otherGaps] = properties.filter(({ name }) => name === 'aether:incomplete')
+  if (firstGap !== undefined) {
+    const more = otherGaps.length > 0 ? `, and ${showCount(otherGaps.length, 'more gap')}` : ''
+    warn(session, `the list is incomplete: ${firstGap.value}${more}`)
   }
-  for (const { name, value } of properties) if (name === 'aether:warning') warn(session, value)
+  for (const { name, value } of properties) {
+    if (name === 'aether:warning') warn(session, value)
+  }
   return ok({ data: found.value, text: JSON.stringify(found.value, undefined, 2) })
 }

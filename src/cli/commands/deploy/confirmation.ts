@@ -29,13 +29,15 @@ export async function confirmUpload(
 ): Promise<Result<void, Failure>> {
   const { server, environment } = session
   const { file, gav, bytes } = upload
-  const source = await callRepository(server, explainArtifact, { artifact: formatGav(gav) })
-  const shadowing = source.ok ? shadowingWarning(source.value) : undefined
+  const explanation = await callRepository(server, explainArtifact, { artifact: formatGav(gav) })
+  const shadowing = explanation.ok ? shadowingWarning(explanation.value) : undefined
   if (shadowing !== undefined) warn(session, shadowing)
   const read: ReadFile = (repository, path) => server.read(server.urlOf(repository, path))
-  const pomProblem =
-    bytes &&
-    (await pomWarning({ ...upload, bytes }, read, await readPoms(siblingPoms, environment.cwd)))
+  let pomProblem: Awaited<ReturnType<typeof pomWarning>>
+  if (bytes !== undefined) {
+    const siblings = await readPoms(siblingPoms, environment.cwd)
+    pomProblem = await pomWarning({ ...upload, bytes }, read, siblings)
+  }
   if (pomProblem !== undefined) {
     warn(session, pomProblem.message)
     environment.stderr.write(`  ${pomProblem.next}\n`)
@@ -57,8 +59,9 @@ async function readPoms(files: readonly string[], cwd: string): Promise<Map<stri
   const poms = new Map<string, Uint8Array>()
   for (const file of files) {
     const bytes = await readFile(resolve(cwd, file)).catch(() => undefined)
-    const parsed = bytes && parsePom(bytes)
-    if (!bytes || !parsed?.ok) continue
+    if (bytes === undefined) continue
+    const parsed = parsePom(bytes)
+    if (!parsed.ok) continue
     const { groupId = '', artifactId = '', version = '' } = parsed.value
     poms.set(formatGav({ groupId, artifactId, version }), bytes)
   }

@@ -58,7 +58,7 @@ export function chooseCoordinates(
       ),
     )
   }
-  const classifier = flags.classifier ?? classifierIn(stem, artifactId, version)
+  const classifier = flags.classifier ?? parseClassifier(stem, artifactId, version)
   const coordinates = { groupId, artifactId, version, extension, ...(classifier && { classifier }) }
   const checked = parseCoordinates(formatCoordinates(coordinates))
   if (!checked.ok) return err(badUsage(checked.error.detail))
@@ -77,11 +77,8 @@ export function checkProject(
     if (pom === undefined) return ok(undefined)
     return err(refused(`${pom} does not match --group and --artifact`))
   }
-  const mismatch = versionMismatch(
-    project,
-    coordinates.version,
-    pom === undefined ? 'the jar' : 'the POM',
-  )
+  const projectSource = pom === undefined ? 'the jar' : 'the POM'
+  const mismatch = versionMismatch(project, coordinates.version, projectSource)
   if (mismatch === undefined) return ok(undefined)
   return err(
     refused(mismatch, 'Build with that version, or specify a matching POM with --pom <file>.'),
@@ -91,20 +88,21 @@ export function checkProject(
 /** Standard classifiers. They are recognized even in a file name without a version. */
 const STANDARD_CLASSIFIER = /^(?:sources|javadoc|tests|test-sources|test-javadoc)$/
 
+/** A leading `-SNAPSHOT`, or its timestamped form, such as `-20240102.030405-1`. */
+const SNAPSHOT_QUALIFIER = /^-(?:SNAPSHOT|[0-9]{8}\.[0-9]{6}-[0-9]+)(?=-|$)/
+
 /**
  * Returns the classifier in a file name: the part after the artifactId and version, such as
  * `sources` or `shaded`. The version may be a timestamped SNAPSHOT, or be omitted before a standard
  * classifier. Returns undefined if the name has any other form.
  */
-function classifierIn(stem: string, artifactId: string, version: string): string | undefined {
+function parseClassifier(stem: string, artifactId: string, version: string): string | undefined {
   if (!stem.startsWith(`${artifactId}-`)) return undefined
   const rest = stem.slice(artifactId.length + 1)
   if (STANDARD_CLASSIFIER.test(rest)) return rest
   const release = version.replace(/-SNAPSHOT$/, '')
   if (!rest.startsWith(release)) return undefined
-  const suffix = rest
-    .slice(release.length)
-    .replace(/^-(?:SNAPSHOT|[0-9]{8}\.[0-9]{6}-[0-9]+)(?=-|$)/, '')
+  const suffix = rest.slice(release.length).replace(SNAPSHOT_QUALIFIER, '')
   if (!suffix.startsWith('-')) return undefined
   return suffix.slice(1) || undefined
 }

@@ -15,10 +15,10 @@ export async function deployAll(
 ): CommandOutcome {
   const usageError = checkForCoordinates(files, session.environment.cwd)
   if (usageError !== undefined) return err(usageError)
-  const [first = ''] = files
+  const [firstFile = ''] = files
   const poms = files.filter((file) => POM.test(file))
   const confirm = (upload: NewUpload) => confirmUpload(upload, poms, session)
-  if (files.length === 1) return deploy(first, flags, session, confirm)
+  if (files.length === 1) return deploy(firstFile, flags, session, confirm)
   const singleFileFlag = (['artifact', 'classifier', 'pom'] as const).find((name) => flags[name])
   if (singleFileFlag !== undefined) {
     return err(
@@ -31,8 +31,9 @@ export async function deployAll(
     if (!deployed.ok) {
       const reason = deployed.error.message
       const message = reason.startsWith(file) ? reason : `${file}: ${reason}`
-      const done = `Already deployed: ${files.slice(0, reports.length).join(', ') || 'none'}.`
-      return err({ ...deployed.error, message, lines: [...(deployed.error.lines ?? []), done] })
+      const deployedFiles = files.slice(0, reports.length).join(', ') || 'none'
+      const lines = [...(deployed.error.lines ?? []), `Already deployed: ${deployedFiles}.`]
+      return err({ ...deployed.error, message, lines })
     }
     reports.push(deployed.value)
   }

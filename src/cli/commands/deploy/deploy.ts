@@ -60,14 +60,15 @@ type ConfirmUpload = (upload: NewUpload) => Promise<Result<void, Failure>>
  */
 export async function deploy(
   file: string,
-  givenFlags: DeployFlags,
+  userFlags: DeployFlags,
   session: Session,
   confirm?: ConfirmUpload,
 ): CommandOutcome {
-  const hasFlags = Object.values(givenFlags).some((flag) => flag !== undefined)
+  const hasFlags = Object.values(userFlags).some((flag) => flag !== undefined)
   const path = resolvePath(session.environment.cwd, file)
-  const slice = hasFlags || !file.endsWith('.jar') ? undefined : await readSliceManifest(path)
-  if (slice === undefined) return store(file, givenFlags, session, confirm)
+  const mayUseManifest = !hasFlags && file.endsWith('.jar')
+  const slice = mayUseManifest ? await readSliceManifest(path) : undefined
+  if (slice === undefined) return store(file, userFlags, session, confirm)
   if (slice.groupId === SERVICE_GROUP) return deployService(file, slice, session)
   const { groupId: group, artifactId: artifact, version } = slice
   return store(file, { group, artifact, version }, session)
@@ -92,13 +93,13 @@ export async function deployService(
 
 async function store(
   file: string,
-  givenFlags: DeployFlags,
+  userFlags: DeployFlags,
   session: Session,
   confirm?: ConfirmUpload,
 ): CommandOutcome {
   // A POM contains its own coordinates.
   const flags =
-    POM.test(file) && givenFlags.pom === undefined ? { ...givenFlags, pom: file } : givenFlags
+    POM.test(file) && userFlags.pom === undefined ? { ...userFlags, pom: file } : userFlags
   const path = resolvePath(session.environment.cwd, file)
   const projects = await findProjects(path, flags, session)
   if (!projects.ok) return projects
@@ -147,7 +148,8 @@ function destinationOf(
   const stageUrl = environment.env['AETHER_STAGE_URL'] ?? ''
   if (!isSameServer(stageUrl, server.url)) return repository ?? 'releases'
   const stage = basename(stageUrl)
-  return repository === undefined || repository === stage ? stage : stageView(stage, repository)
+  if (repository === undefined || repository === stage) return stage
+  return stageView(stage, repository)
 }
 
 /**
@@ -160,8 +162,11 @@ function withDeployPermission(failure: Failure): Failure {
     return { ...failure, message: withReleasedDeployPermission(failure.message) }
   }
   if (needed.action !== 'read') return failure
-  const deploying = describePermission({ ...needed, action: 'deploy' })
-  return { ...failure, message: failure.message.replace(describePermission(needed), deploying) }
+  const deployPermission = describePermission({ ...needed, action: 'deploy' })
+  return {
+    ...failure,
+    message: failure.message.replace(describePermission(needed), deployPermission),
+  }
 }
 
 /** A part of a deploy. `uploaded` is false if the server already had it. */
@@ -283,7 +288,7 @@ async function completeVersion(
     groupId,
     artifactId,
     versions: [baseVersionOf(version)],
-    lastUpdated: new Date().toISOString().replace(/\D/g, '').slice(0, 14),
+    lastUpdated: new Date().toISOString().replace(/\D/g, '').slice(0, 'yyyyMMddHHmmss'.length),
     snapshotVersions: [],
     plugins: [],
   })
@@ -298,6 +303,7 @@ async function findMissing(
   repository: string,
   session: Session,
 ): Promise<Result<readonly Part[], Failure>> {
+  const [mainFile] = parts
   const missing: Part[] = []
   const keptOnServer = new Set<Part>()
   for (const part of parts) {
@@ -308,7 +314,7 @@ async function findMissing(
     }
     // A POM on the server takes precedence over a generated POM, and over a POM that comes with a
     // classified file.
-    const isFallbackPom = part !== parts[0] && (classifier !== undefined || !hasOwnPom)
+    const isFallbackPom = part !== mainFile && (classifier !== undefined || !hasOwnPom)
     if (isFallbackPom && stat.value !== undefined) keptOnServer.add(part)
     else if (stat.value?.sha256 !== part.sha256) missing.push(part)
   }

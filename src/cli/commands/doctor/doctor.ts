@@ -21,7 +21,7 @@ export async function doctor(bundle: string | true | undefined, session: Session
   const hasProblem = findings.some(({ status }) => status === 'problem')
   const hasFailedRequest = Object.values(responses).some((response) => !response.ok)
   const exitCode = hasProblem || hasFailedRequest ? 1 : 0
-  const lines = [...findings.flatMap(linesOf), '', summaryOf(findings)]
+  const lines = [...findings.flatMap(formatFinding), '', formatSummary(findings)]
   const data = { server: url, findings }
   if (bundle === undefined) return ok({ data, text: lines.join('\n'), exitCode })
 
@@ -38,13 +38,16 @@ export async function doctor(bundle: string | true | undefined, session: Session
   return ok({ data: { ...data, bundle: file }, text: lines.join('\n'), exitCode })
 }
 
-function linesOf({ check, status, summary, next }: NamedFinding): string[] {
-  const head = `${LABELS[status].padEnd(13)}${check.padEnd(18)}`
+const STATUS_WIDTH = 13
+const CHECK_WIDTH = 18
+
+function formatFinding({ check, status, summary, next }: NamedFinding): string[] {
+  const head = LABELS[status].padEnd(STATUS_WIDTH) + check.padEnd(CHECK_WIDTH)
   const remedy = next === undefined ? [] : [`${' '.repeat(head.length)}→ ${plain(next)}`]
   return [head + plain(summary), ...remedy]
 }
 
-function summaryOf(findings: readonly NamedFinding[]): string {
-  const count = (status: string) => findings.filter((it) => it.status === status).length
+function formatSummary(findings: readonly NamedFinding[]): string {
+  const count = (status: string) => findings.filter((finding) => finding.status === status).length
   return `problems: ${count('problem')}, warnings: ${count('warning')}, not checked: ${count('not-checked')}, ok: ${count('ok')}`
 }

@@ -16,24 +16,28 @@ const LINES_MAX = 8
 /** Implements `aether status`. Exits with 1 if the node is not ready or a check finds a problem. */
 export async function status({ server }: Session): CommandOutcome {
   const { url } = server
-  const [me, node] = await Promise.all([callApi(server, whoAmI), callApi(server, getStatus)])
-  if (!me.ok) return me
-  const isAdministrator = me.value.permissions.some(({ action }) => action === 'administer')
+  const [caller, node] = await Promise.all([callApi(server, whoAmI), callApi(server, getStatus)])
+  if (!caller.ok) return caller
+  const isAdministrator = caller.value.permissions.some(({ action }) => action === 'administer')
   const findings = isAdministrator
     ? runChecklist({ ...(await fetchFacts(server)), url, nowMs: Date.now() })
     : undefined
   const state = describeNode(node)
-  const permissions = describePermissions(me.value)
-  const noPermissions = `have no permissions. Sign in: aether login --server ${shellWord(url)}`
+  const permissions = describePermissions(caller.value)
+  const access =
+    permissions.length === 0
+      ? `have no permissions. Sign in: aether login --server ${shellWord(url)}`
+      : 'may do the following:'
   const lines = [
     `Server: ${url} (${state})`,
-    `You are ${me.value.name}, and ${permissions.length === 0 ? noPermissions : 'may do the following:'}`,
+    `You are ${caller.value.name}, and ${access}`,
     ...shortList(permissions, 'aether whoami'),
     ...(findings === undefined ? [NOT_CHECKED] : attentionLines(findings)),
   ]
   const hasProblem = findings?.some((finding) => finding.status === 'problem') === true
-  const exitCode = node.ok && node.value.ready && !hasProblem ? 0 : 1
-  const data = { server: url, ...(node.ok && node.value), user: me.value, findings }
+  const isReady = node.ok && node.value.ready
+  const exitCode = isReady && !hasProblem ? 0 : 1
+  const data = { server: url, ...(node.ok && node.value), user: caller.value, findings }
   return ok({ data, text: lines.map(plain).join('\n'), exitCode })
 }
 
@@ -58,7 +62,8 @@ function attentionLines(findings: readonly NamedFinding[]): string[] {
 }
 
 function shortList(lines: readonly string[], commandForAll: string): string[] {
-  const first = lines.slice(0, LINES_MAX - 1)
-  const more = `and ${lines.length - first.length} more: ${commandForAll}`
-  return (lines.length > LINES_MAX ? [...first, more] : lines).map((line) => `  ${line}`)
+  const indented = lines.map((line) => `  ${line}`)
+  if (lines.length <= LINES_MAX) return indented
+  const shown = indented.slice(0, LINES_MAX - 1)
+  return [...shown, `  and ${lines.length - shown.length} more: ${commandForAll}`]
 }

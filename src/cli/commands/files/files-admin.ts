@@ -92,8 +92,9 @@ export async function filesRetireKey(
   if (!retired.ok) return retired
   const lockedOut = retired.value.instances.join(', ')
   const next =
-    lockedOut &&
-    ` ${lockedOut} may still use the old key. To give them the new key: aether blueprint apply <blueprint file>`
+    lockedOut === ''
+      ? ''
+      : ` ${lockedOut} may still use the old key. To give them the new key: aether blueprint apply <blueprint file>`
   return ok({ data: retired.value, text: plain(`The old key of ${name} no longer works.${next}`) })
 }
 

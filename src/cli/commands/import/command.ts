@@ -51,12 +51,13 @@ export async function importSource(
   const accepted = await readAccepted(flags.acceptLeftovers, session.environment.cwd)
   if (!accepted.ok) return accepted
   const isAccepted = accepted.value
-  const known = await repositoriesOf(session)
-  if (!known.ok) return known
-  const proxies = await proxiesOf(known.value, session)
+  const serverRepositories = await fetchRepositories(session)
+  if (!serverRepositories.ok) return serverRepositories
+  const proxies = await fetchProxyNames(serverRepositories.value, session)
   const asCached = flags.asCached === true
   const importsCachedFiles = asCached || (source.kind === GRADLE && repository === undefined)
-  if (importsCachedFiles && known.value === DEFAULT_REPOSITORIES && proxies.length > 0) {
+  const isAdministrator = serverRepositories.value !== DEFAULT_REPOSITORIES
+  if (importsCachedFiles && !isAdministrator && proxies.length > 0) {
     return err(
       refused(
         'only an administrator may import cached files',
@@ -72,7 +73,7 @@ export async function importSource(
       ),
     )
   }
-  const targets = new Targets(known.value, {
+  const targets = new Targets(serverRepositories.value, {
     requestedName: repository,
     isSingle: source.isSingle,
     targetBySource: flags.repositories,
@@ -84,10 +85,13 @@ export async function importSource(
   const opened = await StoredFiles.open(server)
   if (!opened.ok) return opened
   if (source.warning !== undefined) report.warn(source.warning)
+  // A string is the reason why the server cannot preserve timestamps.
   if (typeof opened.value === 'string') {
-    const uncompared = findAgain ? ', and are not compared with the source server afterwards' : ''
+    const comparisonNote = findAgain
+      ? ', and are not compared with the source server afterwards'
+      : ''
     report.warn(
-      `${opened.value} The files are imported with today's date as their deploy date${uncompared}.`,
+      `${opened.value} The files are imported with today's date as their deploy date${comparisonNote}.`,
     )
   }
   const stored = typeof opened.value === 'string' ? undefined : opened.value
@@ -106,15 +110,18 @@ export async function importSource(
   const run = new ImportRun(parts)
   try {
     let failure = await run.copy(flags.dryRun === true)
-    if (findAgain && stored && !flags.dryRun) failure ??= await run.compare(findAgain())
-    for (const { name, keepAge, keepUsed } of known.value) {
+    const canCompare = findAgain !== undefined && stored !== undefined && !flags.dryRun
+    if (failure === undefined && canCompare) failure = await run.compare(findAgain())
+    for (const { name, keepAge, keepUsed } of serverRepositories.value) {
       const hasAgeRule = Boolean(keepAge ?? keepUsed)
-      if (stored && hasAgeRule && report.hasNewFilesIn(name))
+      if (stored && hasAgeRule && report.hasNewFilesIn(name)) {
         report.warn(originalDatesWarning(name))
+      }
     }
     const others = report.repositories().filter((name) => name !== repository)
-    if (repository !== undefined && others.length > 0)
+    if (repository !== undefined && others.length > 0) {
       report.warn(otherTargetsWarning(repository, others))
+    }
     const hidden = await copies.hidden()
     const claimFailure = await copies.removeUnusedClaims()
     return report.end(failure ?? claimFailure, hidden, flags)
@@ -141,7 +148,7 @@ const NO_PROXY_WARNING =
  * Lists the server's repositories. Only administrators may do that, so other users get the default
  * list `DEFAULT_REPOSITORIES`, and cannot import cached files.
  */
-async function repositoriesOf({
+async function fetchRepositories({
   server,
 }: Session): Promise<Result<readonly KnownRepository[], Failure>> {
   const listed = await callRepository(server, listRepositories, {})
@@ -154,12 +161,14 @@ async function repositoriesOf({
  * Returns the names of the proxy repositories. `central` comes first, because it is the most likely
  * to have a file.
  */
-async function proxiesOf(
-  known: readonly KnownRepository[],
+async function fetchProxyNames(
+  serverRepositories: readonly KnownRepository[],
   { server }: Session,
 ): Promise<readonly string[]> {
-  const listed = known === DEFAULT_REPOSITORIES ? await upstreamsOf(server) : ok(known)
+  const listed =
+    serverRepositories === DEFAULT_REPOSITORIES ? await upstreamsOf(server) : ok(serverRepositories)
   const repositories = listed.ok ? listed.value : []
   const names = repositories.filter(({ url }) => url).map(({ name }) => name)
-  return names.toSorted((a, b) => Number(b === 'central') - Number(a === 'central'))
+  if (!names.includes('central')) return names
+  return ['central', ...names.filter((name) => name !== 'central')]
 }

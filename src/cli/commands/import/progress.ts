@@ -11,8 +11,8 @@ const INTERVAL_MS = 100
 const LOG_DELAY_MS = 10_000
 
 /**
- * Sampling window for the rate. Only the last one to two windows count, because a repeated import
- * starts very fast.
+ * Sampling window for the rate. The rate is measured over the last one to two windows only, because
+ * a repeated import starts very fast, which would distort an overall average.
  */
 const WINDOW_MS = 20_000
 

@@ -31,10 +31,10 @@ export class ImportReport implements Results {
   readonly #session: Session
   readonly #progress: ImportProgress
   readonly #isAccepted: IsAccepted
-  readonly #counts = new Map<string, RepositoryCounts>()
-  readonly #groups = new Map<string, MissingGroup>()
+  readonly #countsByRepository = new Map<string, RepositoryCounts>()
+  readonly #missingByReason = new Map<string, MissingGroup>()
   readonly #missing: { readonly file: string; readonly why: string }[] = []
-  readonly #skipped = new Map<string, number>()
+  readonly #skippedByReason = new Map<string, number>()
   readonly #warnings: string[] = []
   #files = 0
   #missingFiles = 0
@@ -64,26 +64,27 @@ export class ImportReport implements Results {
     fileResult: Exclude<Taken, { skipped: string }>,
   ): void {
     this.#files += 1
-    if ('missing' in fileResult) this.#addMissing(place, fileResult)
-    else {
+    if ('missing' in fileResult) {
+      this.#addMissing(place, fileResult)
+    } else {
       const { repository, isNew, sizeBytes } = fileResult
-      const count = this.#counts.get(repository) ?? { files: 0, newFiles: 0, bytes: 0 }
+      const count = this.#countsByRepository.get(repository) ?? { files: 0, newFiles: 0, bytes: 0 }
       count.files += 1
       if (isNew) count.newFiles += 1
       count.bytes += sizeBytes
       this.#bytes += sizeBytes
-      this.#counts.set(repository, count)
+      this.#countsByRepository.set(repository, count)
     }
     this.#progress.show(this.#files, this.#bytes)
   }
 
   hasNewFilesIn(repository: string): boolean {
-    return (this.#counts.get(repository)?.newFiles ?? 0) > 0
+    return (this.#countsByRepository.get(repository)?.newFiles ?? 0) > 0
   }
 
   /** Returns the repositories that files were imported into. */
   repositories(): readonly string[] {
-    return [...this.#counts.keys()]
+    return [...this.#countsByRepository.keys()]
   }
 
   warn(text: string): void {
@@ -91,7 +92,7 @@ export class ImportReport implements Results {
   }
 
   skip({ skipped: why }: Pick<Skipped, 'skipped'>): void {
-    this.#skipped.set(why, (this.#skipped.get(why) ?? 0) + 1)
+    this.#skippedByReason.set(why, (this.#skippedByReason.get(why) ?? 0) + 1)
   }
 
   /** Builds the final report. `failure` is the error that stopped the import early, if any. */
@@ -100,25 +101,25 @@ export class ImportReport implements Results {
     const data = {
       from: this.#from,
       kind: this.#source.kind,
-      repositories: Object.fromEntries(this.#counts),
+      repositories: Object.fromEntries(this.#countsByRepository),
       missingFiles: this.#missingFiles,
       missing: this.#missing,
       acceptedFiles: this.#acceptedFiles,
-      leftOut: [...this.#groups].map(([why, { files, next }]) => ({ why, files, next })),
+      leftOut: [...this.#missingByReason].map(([why, { files, next }]) => ({ why, files, next })),
       others: this.#source.others ?? [],
-      skipped: [...this.#skipped].map(([why, files]) => ({ why, files })),
+      skipped: [...this.#skippedByReason].map(([why, files]) => ({ why, files })),
       warnings: this.#warnings,
       hidden: hidden.artifacts,
       unchecked: hidden.unchecked,
       comparison: this.compared,
     }
     const counts = this.#summaryLines(flags.dryRun ? 'to import' : 'are new')
-    const more = [
+    const details = [
       ...comparisonLines(this.compared),
       // A migration already shows these warnings in its plan.
       ...(flags.repositories ? [] : hiddenArtifactWarnings(hidden, this.#command(), flags)),
     ]
-    const lines = [...counts, ...more.map(plain)]
+    const lines = [...counts, ...details.map(plain)]
     if (failure !== undefined) {
       const message = `the import stopped early: ${failure.message}`
       return err({ ...failure, message, lines, next: failure.next ?? RETRY_HINT, data })
@@ -147,9 +148,9 @@ export class ImportReport implements Results {
     }
     this.#missingFiles += 1
     if (next !== undefined) {
-      const group = this.#groups.get(why) ?? { files: 0, next }
+      const group = this.#missingByReason.get(why) ?? { files: 0, next }
       group.files += 1
-      this.#groups.set(why, group)
+      this.#missingByReason.set(why, group)
       return
     }
     this.#progress.clear()
@@ -159,14 +160,14 @@ export class ImportReport implements Results {
 
   #summaryLines(newFilesLabel: string): string[] {
     const { kind, others = [] } = this.#source
-    const rows = [...this.#counts].map(([name, { files, newFiles, bytes }]) => [
+    const rows = [...this.#countsByRepository].map(([name, { files, newFiles, bytes }]) => [
       name,
       showCount(files, 'file'),
       `${newFiles} ${newFilesLabel}`,
       `${megabytes(bytes)} MB`,
     ])
-    const overwrite = `  To import all of them anyway: ${this.#command()} --overwrite`
-    const groups = [...this.#groups].flatMap(([why, { files, next }]) => [
+    const overwriteHint = `  To import all of them anyway: ${this.#command()} --overwrite`
+    const groups = [...this.#missingByReason].flatMap(([why, { files, next }]) => [
       `${showCount(files, 'file')} cannot be imported: ${why}`,
       `  ${next}`,
     ])
@@ -175,10 +176,10 @@ export class ImportReport implements Results {
       ...table(rows.toSorted()).map((row) => `  ${row}`),
     ]
     if (others.length > 0) lines.push(`Ignored (not repositories): ${others.join(', ')}`)
-    for (const [why, files] of this.#skipped) {
+    for (const [why, files] of this.#skippedByReason) {
       lines.push(`${showCount(files, 'file is', 'files are')} skipped: ${why}`)
     }
-    if (LOCAL_CHANGES.some((why) => this.#skipped.has(why))) lines.push(overwrite)
+    if (LOCAL_CHANGES.some((why) => this.#skippedByReason.has(why))) lines.push(overwriteHint)
     if (this.#acceptedFiles > 0) {
       lines.push(
         `${showCount(this.#acceptedFiles, 'file is', 'files are')} skipped because of --accept-leftovers.`,
@@ -229,11 +230,12 @@ function hiddenArtifactWarnings(
     `Warning: the upstream of ${name} has these artifacts too. Importing an artifact into a hosted repository claims it, so builds cannot download its other versions from the upstream:`,
     ...truncatedList(artifacts.map(({ artifact }) => artifact)),
   ])
-  if (asCached && lines.length > 0)
+  if (asCached && lines.length > 0) {
     lines.push(
       '--as-cached could not cache all files of these artifacts, ' +
         'because the upstream lacks some files or has different content for them.',
     )
+  }
   const { repositories, groups } = hidden.unchecked
   if (groups.length > 0) {
     const reason = asCached
@@ -244,7 +246,9 @@ function hiddenArtifactWarnings(
       ...truncatedList(groups),
     )
   }
-  if (lines.length === 0 || (asCached && groups.length === 0)) return lines
+  if (lines.length === 0) return []
+  // Repeating --as-cached helps only if an upstream could not be queried.
+  if (asCached && groups.length === 0) return lines
   return [
     ...lines,
     `To import upstream artifacts as cached files instead: ${command} --as-cached`,

@@ -35,8 +35,9 @@ export async function listServices(session: Session): CommandOutcome {
   if (services.some(({ newer }) => newer !== undefined)) {
     notes.push('To run the newer versions: aether infra upgrade [name]')
   }
-  for (const name of installable)
+  for (const name of installable) {
     notes.push(`${name} is also available: aether infra install ${shellWord(name)}`)
+  }
   const table = plainTable(['service', 'version', 'state', 'newer'], rows)
   const text = [table, ...(notes.length > 0 ? ['', ...notes] : [])].join('\n')
   return ok({ data: response.value, text })
@@ -89,10 +90,10 @@ export async function upgrade(
   const restart = new RollingRestart(session)
   const changes: VersionChange[] = []
   for (const service of selected) {
-    const to = version ?? service.newer
-    if (to === undefined || to === service.version) continue
-    restart.print(`${service.name}: ${service.version} → ${to}`)
-    const changed = await changeVersion(service, to, session)
+    const targetVersion = version ?? service.newer
+    if (targetVersion === undefined || targetVersion === service.version) continue
+    restart.print(`${service.name}: ${service.version} → ${targetVersion}`)
+    const changed = await changeVersion(service, targetVersion, session)
     if (!changed.ok) return changed
     changes.push(changed.value)
   }
@@ -122,8 +123,8 @@ async function installJar(jar: string, session: Session): CommandOutcome {
     const detail = `${jar} is not a service: its Slice-Artifact ${groupId}:${artifactId}:${version} has the wrong groupId`
     return err(refused(detail, `Services must have the groupId ${SERVICE_GROUP}.`))
   }
-  const described = await readServiceJar(path)
-  if (!described.ok) return err(refused(`${jar} is not a service: ${described.error.detail}`))
+  const serviceJar = await readServiceJar(path)
+  if (!serviceJar.ok) return err(refused(`${jar} is not a service: ${serviceJar.error.detail}`))
   return deployService(jar, slice.value.manifest, session)
 }
 

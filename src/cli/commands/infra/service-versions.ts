@@ -43,8 +43,8 @@ export async function changeVersion(
     if (isInside || next === undefined) return ok(change)
     const timeoutMs = (next.nodes.length + 1) * NODE_TIMEOUT_MS
     if (performance.now() - startMs > timeoutMs) {
-      const done = next.nodes.join(', ') || 'none'
-      const message = `timed out waiting for ${name} ${to}; upgraded so far: ${done}`
+      const upgradedNodes = next.nodes.join(', ') || 'none'
+      const message = `timed out waiting for ${name} ${to}; upgraded so far: ${upgradedNodes}`
       return err(
         refused(
           message,
@@ -66,7 +66,7 @@ export async function checkVersionChange(
 ): Promise<Result<Service, Failure>> {
   const services = await fetchServices(session)
   if (!services.ok) return services
-  const found = services.value.find((it) => it.name === name)
+  const found = services.value.find((service) => service.name === name)
   if (found === undefined) return err(refused(`the service ${name} no longer exists`))
   const { failure } = found
   if (failure?.version !== to) return ok(found)

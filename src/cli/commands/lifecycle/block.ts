@@ -55,7 +55,13 @@ export async function block(
 export async function blockList(session: Session): CommandOutcome {
   const listed = await callAdmin(session, ARTIFACT_REPO, listBlocks, {})
   if (!listed.ok) return listed
-  const rows = listed.value.blocks.map((it) => [it.target, it.reason, showTime(it.timeMs), it.by])
+  const { blocks } = listed.value
+  const rows = blocks.map(({ target, reason, timeMs, by }) => [
+    target,
+    reason,
+    showTime(timeMs),
+    by,
+  ])
   const table = plainTable(['target', 'reason', 'since (UTC)', 'by'], rows)
   return ok({ data: listed.value, text: rows.length === 0 ? 'Nothing is blocked.' : table })
 }

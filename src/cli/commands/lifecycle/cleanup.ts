@@ -20,7 +20,7 @@ type CleanupRequest = {
 /** Maximum rows per table, a screen or two. `--json` lists up to 1,000. */
 const ROWS_MAX = 50
 
-const OLDER_SERVER =
+const OLDER_SERVER_WARNING =
   'This preview omits the builds that the limit would delete, because the server runs an older ' +
   'version of artifact-repo. Run aether infra upgrade.'
 
@@ -32,21 +32,19 @@ export async function cleanup(request: CleanupRequest, session: Session): Comman
     response.value
   const { needed = [], neededVersions = 0, warnings = [], surplus } = response.value
   for (const warning of warnings) warn(session, warning)
-  if (request.settings?.['snapshotBuildsMax'] && surplus === undefined) warn(session, OLDER_SERVER)
-  const removedRows = listed.map((it) => [it.artifact, showBytes(it.bytes)])
-  const keptRows = needed.map((it) => [it.artifact, it.reason])
-  const oldBuildRows = surplus?.listed.map((it) => [
-    it.artifact,
-    `${it.builds}`,
-    showBytes(it.bytes),
+  if (request.settings?.['snapshotBuildsMax'] && surplus === undefined) {
+    warn(session, OLDER_SERVER_WARNING)
+  }
+  const removedRows = listed.map((entry) => [entry.artifact, showBytes(entry.bytes)])
+  const keptRows = needed.map((entry) => [entry.artifact, entry.reason])
+  const oldBuildRows = (surplus?.listed ?? []).map((entry) => [
+    entry.artifact,
+    `${entry.builds}`,
+    showBytes(entry.bytes),
   ])
   const lines = [
     ...truncatedTable(['version', 'size'], removedRows, versions),
-    ...truncatedTable(
-      ['version', 'old builds', 'size'],
-      oldBuildRows ?? [],
-      surplus?.versions ?? 0,
-    ),
+    ...truncatedTable(['version', 'old builds', 'size'], oldBuildRows, surplus?.versions ?? 0),
     ...truncatedTable(['kept', 'reason'], keptRows, neededVersions),
   ]
   const versionSummary = `${showCount(versions, 'version')} (${showAmount({ files, bytes })})`
@@ -77,7 +75,7 @@ function truncatedTable(
 ): readonly string[] {
   if (rows.length === 0) return []
   const shown = rows.slice(0, ROWS_MAX)
-  const more =
-    total > shown.length ? [`and ${(total - shown.length).toLocaleString('en')} more`] : []
+  const omittedCount = total - shown.length
+  const more = omittedCount > 0 ? [`and ${omittedCount.toLocaleString('en')} more`] : []
   return [plainTable(headings, shown), ...more]
 }

@@ -30,12 +30,12 @@ export async function promoteBuild(
     const amount = `${showCount(files, 'file')}, ${showBytes(bytes)}`
     return `  ${artifact} (${amount})${isNew ? '' : ` is in ${to} already`}`
   })
-  const [firstLeft] = leftBehind
-  if (firstLeft !== undefined) {
+  const [firstLeftBehind] = leftBehind
+  if (firstLeftBehind !== undefined) {
     lines.push(
       `These artifacts are also needed, but remain in ${from} and are missing from ${to}:`,
       ...leftBehind.map(({ artifact, reason }) => `  ${artifact} (${reason})`),
-      `Promote each: aether promote ${shellWord(firstLeft.artifact)} --from ${shellWord(from)} --to ${shellWord(to)}`,
+      `Promote each: aether promote ${shellWord(firstLeftBehind.artifact)} --from ${shellWord(from)} --to ${shellWord(to)}`,
     )
   }
   const heading = `${dryRun ? 'Would promote' : 'Promoted'} from ${from} to ${to}:`

@@ -48,7 +48,7 @@ export async function remove(target: string, flags: DeleteFlags, session: Sessio
   lines.push(...(deleted.value.warnings ?? []))
   if (!flags.purge && purgedFiles > 0) {
     lines.push(
-      `The disk is full, so ${showCount(purgedFiles, 'file')} ${purgedFiles === 1 ? 'was' : 'were'} deleted without going to the trash. ` +
+      `The disk is full, so ${showCount(purgedFiles, 'file was', 'files were')} deleted without going to the trash. ` +
         'The deletion is permanent.',
     )
   }
@@ -88,8 +88,8 @@ export async function list(
     item.deletion,
   ])
   const table = plainTable(['what', 'repository', 'size', 'deleted (UTC)', 'by', 'deletion'], rows)
-  const shown = items.length < total.items ? ` The latest ${items.length} are shown.` : ''
-  const summary = `${showCount(total.items, 'item')}: ${showAmount(total)}.${shown}`
+  const truncationNote = items.length < total.items ? ` The latest ${items.length} are shown.` : ''
+  const summary = `${showCount(total.items, 'item')}: ${showAmount(total)}.${truncationNote}`
   return ok({ data: listed.value, text: `${table}\n${summary}` })
 }
 
@@ -114,10 +114,11 @@ export async function restore(
   const lines = [`Restored ${showCount(items, 'item')}: ${showAmount(restored.value)}.`]
   if (skippedItems > 0) lines.push(`Still in the trash: ${showCount(skippedItems, 'item')}.`)
   lines.push(...skipped.map(({ name, reason }) => `  ${name}: ${reason}`))
-  if (hasEarlier && target !== undefined)
+  if (hasEarlier && target !== undefined) {
     lines.push(
       `Only the latest deletion of ${target} was undone. To see earlier deletions: aether trash list ${shellWord(target)}`,
     )
+  }
   const text = lines.map(plain).join('\n')
   return ok({ data: restored.value, text, exitCode: skippedItems > 0 ? 1 : 0 })
 }

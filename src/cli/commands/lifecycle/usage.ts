@@ -22,28 +22,31 @@ export async function usage(artifact: string | undefined, session: Session): Com
   const { entries, sinceMs } = found.value
   const since = sinceMs === undefined ? '' : ` since ${showTime(sinceMs)} UTC`
   if (entries.length === 0) {
-    return ok({
-      data: found.value,
-      text: plain(`No downloads${artifact ? ` of ${artifact}` : ''}${since}.`),
-    })
+    const subject = artifact ? ` of ${artifact}` : ''
+    return ok({ data: found.value, text: plain(`No downloads${subject}${since}.`) })
   }
   const isOneVersion = artifact?.split(':').length === 3
-  const headings = ['version', 'repository', 'downloads', 'POM', 'last use (UTC)', 'users']
-  const rows = entries.map((entry) => [
-    entry.version ?? '',
-    entry.repository,
-    String(entry.downloads),
-    String(entry.pomDownloads),
-    showTime(entry.lastUsedMs),
-    namesOf(entry.users ?? []),
-  ])
   // Per-repository totals have no version or users. The users of a single version get a separate
   // table below.
   const showsVersion = Boolean(artifact)
   const showsUsers = showsVersion && !isOneVersion
-  const columns = (row: readonly string[]) =>
-    row.slice(showsVersion ? 0 : 1, showsUsers ? undefined : -1)
-  const tables = [plainTable(columns(headings), rows.map(columns))]
+  const headings = [
+    ...(showsVersion ? ['version'] : []),
+    'repository',
+    'downloads',
+    'POM',
+    'last use (UTC)',
+    ...(showsUsers ? ['users'] : []),
+  ]
+  const rows = entries.map((entry) => [
+    ...(showsVersion ? [entry.version ?? ''] : []),
+    entry.repository,
+    String(entry.downloads),
+    String(entry.pomDownloads),
+    showTime(entry.lastUsedMs),
+    ...(showsUsers ? [namesOf(entry.users ?? [])] : []),
+  ])
+  const tables = [plainTable(headings, rows)]
   const users = entries.flatMap(({ repository, users = [] }) =>
     users.map(({ name, lastUsedMs }) => [name, repository, showTime(lastUsedMs)]),
   )

@@ -69,9 +69,11 @@ function receiveByPaste(environment: CliEnvironment): Receiver {
 async function receiveOnLoopback(): Promise<Receiver> {
   const listener = createServer().listen(0, '127.0.0.1')
   await once(listener, 'listening')
-  const state = `${(listener.address() as AddressInfo).port}.${randomText()}`
+  const { port } = listener.address() as AddressInfo
+  // The server's callback reads the port from the state, to redirect the browser to this process.
+  const state = `${port}.${randomText()}`
   const { promise: callbackQuery, resolve } = Promise.withResolvers<string>()
-  const timer = setTimeout(resolve, SIGN_IN_TIMEOUT_MS, '')
+  const timer = setTimeout(() => resolve(''), SIGN_IN_TIMEOUT_MS)
   listener.on('request', ({ url = '' }, response) => {
     const query = url.slice(url.indexOf('?') + 1)
     const isCallback = new URLSearchParams(query).get('state') === state

@@ -75,21 +75,24 @@ export async function stats(name: string, flags: KindFlag, session: Session): Co
 /** Implements `aether messaging tail`. With `--follow --json`, prints one JSON line per message. */
 export async function tail(name: string, flags: TailFlags, session: Session): CommandOutcome {
   const { follow, ...input } = flags
-  let read = await callAdmin(session, MESSAGING, tailMessages, { name, ...input })
-  if (read.ok && !follow) {
-    const { messages } = read.value
+  let batch = await callAdmin(session, MESSAGING, tailMessages, { name, ...input })
+  if (batch.ok && !follow) {
+    const { messages } = batch.value
     return ok({
       data: { messages },
       text: messages.map(formatMessage).join('\n') || 'It is empty.',
     })
   }
-  while (read.ok) {
-    const { messages, next: from } = read.value
-    const lines = messages.map((it) => `${session.json ? JSON.stringify(it) : formatMessage(it)}\n`)
-    await new Promise((resolve) => session.environment.stdout.write(lines.join(''), resolve))
-    read = await callAdmin(session, MESSAGING, tailMessages, { name, ...input, from })
+  while (batch.ok) {
+    const { messages, next: from } = batch.value
+    const lines = messages.map((message) =>
+      session.json ? JSON.stringify(message) : formatMessage(message),
+    )
+    const text = lines.map((line) => `${line}\n`).join('')
+    await new Promise((resolve) => session.environment.stdout.write(text, resolve))
+    batch = await callAdmin(session, MESSAGING, tailMessages, { name, ...input, from })
   }
-  return read
+  return batch
 }
 
 /** Implements `aether messaging send`. Reads the message from stdin if `argument` is undefined. */
@@ -120,7 +123,8 @@ export async function deadLetters(
   const found = await callAdmin(session, MESSAGING, listDeadLetters, { name, ...flags })
   if (!found.ok) return found
   const lines = found.value.messages.map(({ subscription, error, ...message }) => {
-    return `${formatMessage(message)}\n  ${plain(subscription ? `${subscription}: ${error}` : error)}`
+    const reason = subscription ? `${subscription}: ${error}` : error
+    return `${formatMessage(message)}\n  ${plain(reason)}`
   })
   return ok({ data: found.value, text: lines.join('\n') || 'There are no dead letters.' })
 }
@@ -131,21 +135,24 @@ export async function redrive(
   flags: SubscriptionFlags,
   session: Session,
 ): CommandOutcome {
-  const done = await callAdmin(session, MESSAGING, redriveDeadLetters, { name, ...flags })
-  if (!done.ok) return done
-  const text = `Delivering ${showCount(done.value.count, 'dead letter')} of ${done.value.name} again.`
-  return ok({ data: done.value, text })
+  const response = await callAdmin(session, MESSAGING, redriveDeadLetters, { name, ...flags })
+  if (!response.ok) return response
+  const text = `Delivering ${showCount(response.value.count, 'dead letter')} of ${response.value.name} again.`
+  return ok({ data: response.value, text })
 }
 
 /** Implements `aether messaging delete`. */
 export async function remove(name: string, flags: KindFlag, session: Session): CommandOutcome {
-  const done = await callAdmin(session, MESSAGING, deleteDestination, { name, ...flags })
-  return done.ok ? ok({ data: done.value, text: `Deleted ${done.value.name}.` }) : done
+  const response = await callAdmin(session, MESSAGING, deleteDestination, { name, ...flags })
+  return response.ok
+    ? ok({ data: response.value, text: `Deleted ${response.value.name}.` })
+    : response
 }
 
 function formatMessage(message: Infer<typeof StoredMessage>): string {
   const { timestampMs, partition, offset, key, value, encoding } = message
   const fields = [
+    // `toJSON` returns null for a timestamp outside the range of `Date`.
     new Date(timestampMs).toJSON() ?? `${timestampMs}`,
     `${partition}:${offset}`,
     encoding && `(${encoding})`,

@@ -158,7 +158,7 @@ export class ConfigurationSteps {
     if (!shown.ok) return shown
     printLines(session, ['', ...linesOf(shown.value)])
     if (!(await promptYesNo(TEXTS[kind].question, session.environment))) {
-      const commands = kind === 'cleanup' ? plan.changes.flatMap(cleanupCommandOf) : []
+      const commands = kind === 'cleanup' ? plan.changes.flatMap(cleanupCommandsFor) : []
       printLines(session, [TEXTS[kind].waiting, ...commands.map((command) => `  Or: ${command}`)])
       return ok('waiting')
     }
@@ -171,7 +171,9 @@ export class ConfigurationSteps {
   async #apply({ changes, record }: RunPlan): Promise<Result<void, Failure>> {
     const session = this.#session
     // Users are created after grants, so a warning that one of their groups is empty is premature.
-    const groups = this.users.changes.flatMap((user) => user.groups.map((it) => `group:${it}`))
+    const groups = this.users.changes.flatMap((user) =>
+      user.groups.map((group) => `group:${group}`),
+    )
     const applied = await applyChanges(changes, session, (text) => warn(session, text), groups)
     if (!applied.ok) return applied
     for (const warning of applied.value.warnings) warn(session, warning)
@@ -191,7 +193,7 @@ export class ConfigurationSteps {
  * Returns the `aether repo set` command for a change of cleanup rules. Returns an empty list for
  * any other change, and for a change that removes a rule.
  */
-function cleanupCommandOf({ name, calls: [call] }: Change): readonly string[] {
+function cleanupCommandsFor({ name, calls: [call] }: Change): readonly string[] {
   const settings = call?.kind === 'set-cleanup' ? Object.entries(call.settings) : []
   if (settings.length === 0 || settings.some(([, value]) => value === null)) return []
   const quotedFlags = settings.map(([key, value]) =>

@@ -30,12 +30,13 @@ export async function withEdits(
   // Without the original, every difference counts as an edit, so the file is used as it is.
   if (original === undefined) return ok(file)
   const merged = new Map<string, RepositoryEntry>(file.repositories)
-  for (const [name, theirs] of translation.repositories) {
+  for (const [name, sourceRepository] of translation.repositories) {
     const base = original.repositories.get(name)
-    const ours = file.repositories.get(name)
-    const entry = repositoryEntry(theirs)
-    if (base === undefined && ours === undefined) merged.set(name, entry)
-    if (base && ours) merged.set(name, mergeEntry(base, entry, ours).entry)
+    const edited = file.repositories.get(name)
+    const current = repositoryEntry(sourceRepository)
+    // If only one of the two files has the repository, the user added or removed it.
+    if (base === undefined && edited === undefined) merged.set(name, current)
+    if (base && edited) merged.set(name, mergeEntry(base, current, edited).entry)
   }
   for (const name of original.repositories.keys()) {
     if (!translation.repositories.has(name)) merged.delete(name)

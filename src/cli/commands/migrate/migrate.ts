@@ -154,11 +154,11 @@ class Migration implements Disposable {
     const restrictions = await steps.confirm('restrictions')
     if (!restrictions.ok) return restrictions
     const copied = await this.#copy(survey.value)
-    const copy = copied.ok ? copied.value.data : copied.error.data
-    const data = { ...planned, restrictions: restrictions.value, copy }
+    const copyReport = copied.ok ? copied.value.data : copied.error.data
+    const data = { ...planned, restrictions: restrictions.value, copy: copyReport }
     if (copied.ok) {
       printLines(session, [copied.value.text])
-    } else if (Object(copy).comparison === undefined) {
+    } else if (partialImportReport(copied.error).comparison === undefined) {
       // The copy stopped early. A copy that finished with leftovers is still compared below.
       return err({ ...copied.error, data })
     }
@@ -181,10 +181,13 @@ class Migration implements Disposable {
     const session = this.#session
     const { url, remote } = this.#sourceServer
     const original = this.#translated.translation
-    const before = await this.#configure(original)
-    if (!before.ok) return before
-    const { file, state } = before.value.steps.first
-    const storesFiles = (name: string) => (file.repositories.get(name)?.type ?? 'group') !== 'group'
+    const initialSetup = await this.#configure(original)
+    if (!initialSetup.ok) return initialSetup
+    const { file, state } = initialSetup.value.steps.first
+    const storesFiles = (name: string) => {
+      const type = file.repositories.get(name)?.type
+      return type !== undefined && type !== 'group'
+    }
     const copied = new Map([...original.names].filter(([, targetName]) => storesFiles(targetName)))
     const requestsBefore = remote.requests
     const source = await sourceAt(url, { remote, repositories: copied }, session)
@@ -194,11 +197,12 @@ class Migration implements Disposable {
     const inventory = await this.#takeInventory(source.value, existing)
     if (!inventory.ok) return inventory
     const translation = fittedToContent(original, inventory.value)
+    // `fittedToContent` adds a remark for each repository that it changes.
     const isUnchanged = translation.remarks.length === original.remarks.length
-    const after = isUnchanged ? before : await this.#configure(translation)
-    if (!after.ok) return after
+    const finalSetup = isUnchanged ? initialSetup : await this.#configure(translation)
+    if (!finalSetup.ok) return finalSetup
     return ok({
-      ...after.value,
+      ...finalSetup.value,
       translation,
       source: source.value,
       copied,
@@ -262,7 +266,7 @@ class Migration implements Disposable {
       'Differences from the source server, and what to do:',
       ...remarks.value.flatMap(bulleted),
       '',
-      ...this.#loadLines(survey, requests),
+      ...this.#describeSourceLoad(survey, requests),
       ...written,
     ])
     return ok({
@@ -315,7 +319,7 @@ class Migration implements Disposable {
     return ok([[heading, ...someLines(lines, count)].join('\n')])
   }
 
-  #loadLines({ inventory }: Survey, requests: number): readonly string[] {
+  #describeSourceLoad({ inventory }: Survey, requests: number): readonly string[] {
     const { product } = this.#translated
     const requestsSent = this.#sourceServer.remote.requests
     return [
@@ -333,8 +337,7 @@ class Migration implements Disposable {
     const flags = { repositories: copied, acceptLeftovers }
     const imported = await importSource(this.#sourceServer.url, source, flags, this.#session)
     if (imported.ok) return imported
-    const missing: readonly { file: string; why: string }[] =
-      Object(imported.error.data).missing ?? []
+    const { missing = [] } = partialImportReport(imported.error)
     if (missing.length === 0 || acceptLeftovers !== undefined) return imported
     const path = besideFile(this.#path, 'leftovers.txt')
     const text = missing.map(({ file, why }) => `${leftoverLine(file, why)}\n`).join('')
@@ -358,7 +361,7 @@ class Migration implements Disposable {
       remote,
       repositoriesUrl: this.#translated.product === 'Nexus' ? `${url}repository/` : url,
       reads: reads.value,
-      onAsked: (questions) => progress.show(questions),
+      onAsked: (requestCount) => progress.show(requestCount),
     })
     const startMs = performance.now()
     await comparison.compare(endpoints)
@@ -374,16 +377,26 @@ class Migration implements Disposable {
   }
 }
 
+/** The fields of a failed import's `data` that a migration reads. */
+type PartialImportReport = {
+  readonly comparison?: object
+  readonly missing?: readonly { readonly file: string; readonly why: string }[]
+}
+
+function partialImportReport(failure: Failure): PartialImportReport {
+  return failure.data ?? {}
+}
+
 const DAILY_LIMIT_NOTE =
   'The migration counts toward the daily request limit of Nexus Community. Above the limit, Nexus rejects new components. See the Usage Center in Nexus. To send fewer requests, first import a copy of the Nexus blob store: aether import <directory>'
 
 /**
- * Estimates the requests that copying and comparing will send. Without the Nexus API, the
+ * Estimates the number of requests that copying and comparing will send. Without the Nexus API, the
  * comparison lists the files twice more and requests their checksums.
  */
 function estimateRequests({ source, copied, inventory, endpoints, listings }: Survey): number {
-  const comparing = source.list ? copied.size : 2 * (listings + inventory.files)
-  return inventory.downloads + comparing + requestsFor(endpoints)
+  const comparisonRequests = source.list ? copied.size : 2 * (listings + inventory.files)
+  return inventory.downloads + comparisonRequests + requestsFor(endpoints)
 }
 
 function bulleted(remark: string): readonly string[] {

@@ -36,14 +36,20 @@ const CONCURRENT_READS_MAX = 32
 /** Maximum number of failed reads in the JSON output. Further failures are only counted. */
 const LISTED_MAX = 1_000
 
+const READS_PER_PROGRESS_UPDATE = 100
+
 /** The log pattern in Nexus's `etc/jetty/logback-access.xml`, which extends Common Log Format. */
 const LOG_LINE = /^\S+ \S+ (.+?) \[[^\]]+\] "([A-Z]+) (\S+) HTTP[^"]*" (\d{3}) (.*)/
 
+/** A file's URL path in the layout of Nexus 3 or Nexus 2. Captures the repository and the path. */
 const FILE_URL = /^.*?\/(?:repository|content\/(?:repositories|groups))\/([^/]+)\/+(.*[^/])$/
 const NEXUS_API_URL = /^\/(?:[^/]+\/)?service\//
 const AETHER_USER_AGENT = /"(?:Aether\/\d[\d.]*|aether-cli)"/
 
-/** The server generates this file, so no repository stores it and no upstream gets the request. */
+/**
+ * Path of the prefixes file. The server generates it, so no repository stores it and no upstream
+ * gets the request.
+ */
 const PREFIXES_FILE = /^\.meta\/prefixes\.txt(\.(md5|sha1|sha256|sha512))?$/
 
 /**
@@ -105,12 +111,12 @@ export async function replay(
 class Replay {
   readonly #reads: OwnReads
   readonly #otherFormats: ReadonlySet<string>
-  readonly #skipped = new Set<string>()
+  readonly #skippedRepositories = new Set<string>()
   readonly #seen = new BloomFilter()
   readonly #failed: FailedRead[] = []
   /** Number of reads per repository, for repositories that don't exist on this server. */
   readonly #missingRepositories = new Map<string, number>()
-  #count = 0
+  #readCount = 0
   #failedCount = 0
 
   constructor(reads: OwnReads, otherFormats: ReadonlySet<string>) {
@@ -122,15 +128,16 @@ class Replay {
     const inFlight = new Set<Promise<void>>()
     for await (const line of createInterface({ input, crlfDelay: Number.POSITIVE_INFINITY })) {
       const read = parseLogLine(line)
-      const key = `${read?.isAnonymous} ${read?.target}`
-      if (read === undefined || this.#seen.has(key)) continue
+      if (read === undefined) continue
+      const key = `${read.isAnonymous} ${read.target}`
+      if (this.#seen.has(key)) continue
       if (this.#otherFormats.has(read.repository)) {
-        this.#skipped.add(read.repository)
+        this.#skippedRepositories.add(read.repository)
         continue
       }
       this.#seen.add(key)
-      this.#count += 1
-      if (this.#count % 100 === 0) onRead(this.#count)
+      this.#readCount += 1
+      if (this.#readCount % READS_PER_PROGRESS_UPDATE === 0) onRead(this.#readCount)
       const done: Promise<void> = this.#replayRead(read).finally(() => inFlight.delete(done))
       inFlight.add(done)
       if (inFlight.size >= CONCURRENT_READS_MAX) await Promise.race(inFlight)
@@ -164,40 +171,37 @@ class Replay {
   }
 
   outcome(): Awaited<CommandOutcome> {
-    if (this.#count === 0) {
+    if (this.#readCount === 0) {
       const next = 'Specify log/request.log in the Nexus data directory, or its .gz files.'
       return err(refused('the log contains no successful reads of Maven or raw files', next))
     }
     const failed = this.#failed.toSorted((a, b) => a.target.localeCompare(b.target))
     const lackingRepositories = Object.fromEntries(this.#missingRepositories)
-    const skippedRepositories = [...this.#skipped].sort()
+    const skippedRepositories = [...this.#skippedRepositories].sort()
     const skipped = `Skipped repositories of other formats: ${plain(skippedRepositories.join(', '))}`
     const notes =
       skippedRepositories.length > 0 ? [skipped, AUTHENTICATION_NOTE] : [AUTHENTICATION_NOTE]
     const data = {
-      reads: this.#count,
+      reads: this.#readCount,
       failedReads: this.#failedCount,
       failed,
       lackingRepositories,
       skippedRepositories,
     }
-    const reads = showCount(this.#count, 'distinct read')
-    if (this.#failedCount === 0)
+    const reads = showCount(this.#readCount, 'distinct read')
+    if (this.#failedCount === 0) {
       return ok({ data, text: [`All ${reads} would pass.`, ...notes].join('\n') })
+    }
     const missingRepositoryReads = [...this.#missingRepositories.values()].reduce(
       (sum, count) => sum + count,
       0,
     )
+    const repositoryLines = [...this.#missingRepositories].map(
+      ([name, count]) => `  there is no repository ${name}: ${showCount(count, 'read')}`,
+    )
     const lines = [
-      ...[...this.#missingRepositories].map(
-        ([name, count]) => `  there is no repository ${name}: ${showCount(count, 'read')}`,
-      ),
-      ...someLines(
-        failed.map(
-          ({ target, isAnonymous, why }) => `${target}${isAnonymous ? ' (anonymous)' : ''}: ${why}`,
-        ),
-        this.#failedCount - missingRepositoryReads,
-      ),
+      ...repositoryLines,
+      ...someLines(failed.map(describeFailedRead), this.#failedCount - missingRepositoryReads),
       ...(missingRepositoryReads > 0 ? [UNKNOWN_FORMAT_NOTE] : []),
       ...notes,
     ]
@@ -208,6 +212,10 @@ class Replay {
       data,
     })
   }
+}
+
+function describeFailedRead({ target, isAnonymous, why }: FailedRead): string {
+  return isAnonymous ? `${target} (anonymous): ${why}` : `${target}: ${why}`
 }
 
 const UNKNOWN_FORMAT_NOTE =

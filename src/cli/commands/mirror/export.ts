@@ -65,14 +65,14 @@ export async function exportParts(flags: ExportFlags, session: Session): Command
     parts: parts.map(({ gone: _, ...part }) => part),
     gone: [...gone],
   }
-  return ok({ data, text: reportOf(flags, parts, files, gone) })
+  return ok({ data, text: formatReport(flags, parts, files, gone) })
 }
 
 /** Implements `aether mirror list`. */
 export async function list(session: Session): CommandOutcome {
-  const known = await fetchSites(session)
-  if (!known.ok) return known
-  const sites = known.value
+  const listed = await fetchSites(session)
+  if (!listed.ok) return listed
+  const sites = listed.value
   if (sites.length === 0) {
     const text =
       'No builds have been recorded yet. To record one: aether mirror record <site> -- mvn verify'
@@ -120,12 +120,12 @@ async function writeNextPart(
   let path = directory
   try {
     const read = await frame.head()
-    const head = read.ok ? (read.value as PartHeader & { readonly isComplete?: true }) : undefined
-    if (head?.isComplete) return ok(undefined)
-    const manifest = head && parseManifest(utf8(head.manifest))
-    if (head === undefined || !manifest?.ok) {
-      return err(refused(`${server.url} did not return a bundle part`))
-    }
+    const notAPart = refused(`${server.url} did not return a bundle part`)
+    if (!read.ok || !read.value) return err(notAPart)
+    const head = read.value as PartHeader & { readonly isComplete?: true }
+    if (head.isComplete) return ok(undefined)
+    const manifest = parseManifest(utf8(head.manifest))
+    if (!manifest.ok) return err(notAPart)
     await mkdir(directory, { recursive: true })
     const suffix = manifest.value.advisories ? '-advisories.zip' : '.zip'
     path = join(directory, `${site}-${formatTimestamp(manifest.value.createdMs)}${suffix}`)
@@ -195,12 +195,12 @@ async function checkSiteExists(name: string, session: Session): Promise<Result<s
   if (!sites.ok) return sites
   const names = sites.value.map((site) => site.name)
   if (names.includes(name)) return ok(name)
-  const known = names.length === 0 ? '' : `; available sites: ${names.join(', ')}`
+  const availableSites = names.length === 0 ? '' : `; available sites: ${names.join(', ')}`
   const next = `To create the site, record a build: aether mirror record ${shellWord(name)} -- mvn verify`
-  return err(refused(`there is no site ${name}${known}`, next))
+  return err(refused(`there is no site ${name}${availableSites}`, next))
 }
 
-function reportOf(
+function formatReport(
   { output, for: site }: ExportFlags,
   parts: readonly WrittenPart[],
   files: number,
@@ -217,7 +217,7 @@ function reportOf(
     return `${path}  ${contents}, ${(sizeBytes / 1e6).toFixed(1)} MB${withdrawn}`
   })
   const signer = parts.at(-1)?.signer
-  const trust =
+  const trustAdvice =
     signer === undefined
       ? []
       : [
@@ -225,7 +225,7 @@ function reportOf(
         ]
   // The `*` stays unquoted, so that the shell expands it.
   const quotedZips = `${shellWord(join(output, '.'))}/*.zip`
-  const unsigned = [
+  const signingAdvice = [
     'The parts are not signed, since the server has no key yet. Sign them with your own key:',
     `  aether mirror key mirror.key && aether mirror approve ${quotedZips} --key mirror.key`,
   ]
@@ -233,7 +233,7 @@ function reportOf(
   return [
     ...lines,
     `${showCount(files, 'file')} for ${site}. At the site, run: aether mirror import ${quotedZips}`,
-    ...(parts.every(({ isSigned }) => isSigned) ? trust : unsigned),
+    ...(parts.every(({ isSigned }) => isSigned) ? trustAdvice : signingAdvice),
     ...(missing.length === 0 ? [] : ['These files are missing or blocked:', ...missing]),
   ].join('\n')
 }

@@ -23,7 +23,9 @@ import { Progress } from '../../output/progress.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { exportHint, withRecording } from './record.ts'
 
-/** Maximum concurrent fetches: enough to hide latency. More could look like an attack upstream. */
+/**
+ * Maximum concurrent fetches: enough to hide latency. An upstream could mistake more for an attack.
+ */
 const FETCHES_MAX = 8
 
 /**
@@ -87,7 +89,7 @@ class ArtifactFetcher {
   readonly #progress: Progress
   readonly #poms: EffectivePoms
   /** Versions whose POM says that they also have Gradle metadata in a `.module` file. */
-  readonly #withModule = new Set<string>()
+  readonly #versionsWithModuleFile = new Set<string>()
   readonly #semaphore = new Semaphore(FETCHES_MAX, Number.POSITIVE_INFINITY)
   readonly #missing: string[] = []
   readonly #leftOut: string[] = []
@@ -170,18 +172,25 @@ class ArtifactFetcher {
     if (pom === undefined) return []
     const path = artifactPath({ ...gav, extension: 'pom' })
     await this.#prefetch(`${path}.asc`)
-    if (this.#withModule.has(formatGav(gav)))
+    if (this.#versionsWithModuleFile.has(formatGav(gav))) {
       await this.#prefetch(path.replace(/\.pom$/, '.module'))
-    return [...(pom.parent === undefined ? [] : [pom.parent]), ...pom.imports].filter(isValidGav)
+    }
+    const parents = pom.parent === undefined ? [] : [pom.parent]
+    return [...parents, ...pom.imports].filter(isValidGav)
   }
 
   async #readPom(gav: Gav): Promise<Uint8Array | undefined> {
     const path = artifactPath({ ...gav, extension: 'pom' })
     const read = await this.#server.read(this.#server.urlOf(this.#repository, path))
-    if (!read.ok) this.#failure ??= read.error
-    if (!read.ok || read.value === undefined) return undefined
+    if (!read.ok) {
+      this.#failure ??= read.error
+      return undefined
+    }
+    if (read.value === undefined) return undefined
     this.#countFile(read.value.length)
-    if (Buffer.from(read.value).includes(MODULE_MARKER)) this.#withModule.add(formatGav(gav))
+    if (Buffer.from(read.value).includes(MODULE_MARKER)) {
+      this.#versionsWithModuleFile.add(formatGav(gav))
+    }
     return read.value
   }
 
@@ -190,8 +199,11 @@ class ArtifactFetcher {
    */
   async #prefetch(path: string): Promise<boolean> {
     const stat = await this.#server.stat(this.#server.urlOf(this.#repository, path))
-    if (!stat.ok) this.#failure ??= stat.error
-    if (!stat.ok || stat.value === undefined) return false
+    if (!stat.ok) {
+      this.#failure ??= stat.error
+      return false
+    }
+    if (stat.value === undefined) return false
     this.#countFile(stat.value.sizeBytes)
     return true
   }
@@ -211,6 +223,6 @@ function extensionsOf(wanted: Wanted, packaging: string): readonly string[] {
   if (wanted.extension === undefined && wanted.classifier !== undefined) return ['jar']
   const { extension = 'jar' } = ofType(wanted, wanted.extension ?? packaging)
   if (!/^[\w.-]+$/.test(extension)) return ['jar']
-  const mayBeJar = extension === packaging && !/^(?:jar|pom)$/.test(extension)
-  return mayBeJar ? [extension, 'jar'] : [extension]
+  const isCustomPackaging = extension === packaging && !['jar', 'pom'].includes(extension)
+  return isCustomPackaging ? [extension, 'jar'] : [extension]
 }

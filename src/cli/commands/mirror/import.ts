@@ -58,7 +58,8 @@ export async function importParts(
     const imported = await withPart(path, (part) => importPart(part, flags, session))
     if (imported.ok) parts.push(imported.value)
     else failures.push(imported.error)
-    // An error that is not specific to this part would fail the remaining parts too.
+    // Only a rejection is specific to this part. Any other error would fail the remaining parts
+    // too.
     if (!imported.ok && imported.error.kind !== 'refused') break
   }
   const rejectedFiles = parts.flatMap((part) => part.refused)
@@ -72,20 +73,22 @@ export async function importParts(
   lines.push(...parts.flatMap((part) => part.warnings).map((warning) => plain(warning)))
   const withdrawn = parts.flatMap((part) => part.withdrawn)
   const missingNotice = await describeMissingFiles(session)
-  const [first] = failures
-  if (first !== undefined || rejectedFiles.length > 0) {
-    const more = failures.slice(1).map(({ message }) => message)
-    const why = rejectedFiles.map((file) => `  ${plain(file.name)}: ${plain(file.why)}`)
-    const message =
-      first?.message ??
-      `${showCount(rejectedFiles.length, 'file was', 'files were')} rejected; all others were imported`
-    return err({ ...(first ?? refused(message)), lines: [...more, ...why, ...lines] })
+  const rejectionLines = rejectedFiles.map((file) => `  ${plain(file.name)}: ${plain(file.why)}`)
+  const [firstFailure, ...otherFailures] = failures
+  if (firstFailure !== undefined) {
+    const otherMessages = otherFailures.map(({ message }) => message)
+    return err({ ...firstFailure, lines: [...otherMessages, ...rejectionLines, ...lines] })
   }
-  if (withdrawn.length > 0)
+  if (rejectedFiles.length > 0) {
+    const message = `${showCount(rejectedFiles.length, 'file was', 'files were')} rejected; all others were imported`
+    return err({ ...refused(message), lines: [...rejectionLines, ...lines] })
+  }
+  if (withdrawn.length > 0) {
     lines.push(
       `${showCount(withdrawn.length, 'file was', 'files were')} skipped as withdrawn ` +
         '(deleted or blocked) on the exporting server.',
     )
+  }
   if (missingNotice !== undefined) lines.push(missingNotice)
   for (const name of new Set(parts.flatMap((part) => part.online))) {
     const remedy = `aether repo set ${shellWord(name)} --offline`
@@ -108,14 +111,14 @@ function removalLines(names: readonly string[]): readonly string[] {
 
 /** Implements `aether mirror missing`. */
 export async function missing(session: Session): CommandOutcome {
-  const read = await callRepository(session.server, listMissing, {})
-  if (!read.ok) return read
-  const lines = read.value.sites.flatMap(({ site, files, missing }) => [
+  const listed = await callRepository(session.server, listMissing, {})
+  if (!listed.ok) return listed
+  const lines = listed.value.sites.flatMap(({ site, files, missing }) => [
     `${site}: ${missing.length} of ${files} files are missing`,
     ...missing.map((file) => `  ${plain(nameOf(file))}`),
   ])
   const text = lines.length === 0 ? 'No bundle parts have been imported yet.' : lines.join('\n')
-  return ok({ data: read.value, text })
+  return ok({ data: listed.value, text })
 }
 
 async function importPart(
@@ -204,10 +207,10 @@ async function uploadPart(
     ...(head.hasAdvisories && advisories ? [{ name: ADVISORIES, ...advisories }] : []),
     ...files.map((file) => ({ name: nameOf(file), sizeBytes: file.sizeBytes })),
   ]
-  const line = frameHead(head)
-  const sizeBytes = entries.reduce((sum, entry) => sum + entry.sizeBytes, line.length)
+  const headerLine = frameHead(head)
+  const sizeBytes = entries.reduce((sum, entry) => sum + entry.sizeBytes, headerLine.length)
   async function* pieces(): AsyncGenerator<Uint8Array, undefined> {
-    yield line
+    yield headerLine
     for (const { name } of entries) yield* zip.bytesOf(name)
   }
   const progress = new Progress(session, path, sizeBytes)
@@ -225,9 +228,9 @@ const BLOCK_BYTES = 256 * 1_024
 
 /** Returns a notice about files in parts that are not imported yet, or undefined if none are. */
 async function describeMissingFiles({ server }: Session): Promise<string | undefined> {
-  const read = await callRepository(server, listMissing, {})
-  if (!read.ok) return undefined
-  const count = read.value.sites.reduce((sum, { missing }) => sum + missing.length, 0)
+  const listed = await callRepository(server, listMissing, {})
+  if (!listed.ok) return undefined
+  const count = listed.value.sites.reduce((sum, { missing }) => sum + missing.length, 0)
   if (count === 0) return undefined
   return `${showCount(count, 'file is', 'files are')} still missing because some bundle parts have not been imported yet: aether mirror missing`
 }

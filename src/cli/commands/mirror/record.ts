@@ -21,13 +21,13 @@ export async function record(
   command: readonly string[],
   session: Session,
 ): CommandOutcome {
-  const ran = await withRecording(site, session, (token) =>
+  const outcome = await withRecording(site, session, (token) =>
     inPrivateDirectory('aether-record-', (directory) =>
       recordBuild(directory, command, token, session),
     ),
   )
-  if (!ran.ok) return ran
-  const { result, recorded } = ran.value
+  if (!outcome.ok) return outcome
+  const { result, recorded } = outcome.value
   const { exitCode } = result
   const sites = await fetchSites(session)
   const files = sites.ok ? sites.value.find(({ name }) => name === site)?.files : undefined
@@ -66,17 +66,17 @@ async function recordBuild(
   const url = `${baseUrl}/repository/${repository}`
   const wrapperVariables = { MVNW_REPOURL: url, MVNW_USERNAME: 'record', MVNW_PASSWORD: token }
   const variables = { ...env, ...(wrappers.hasMaven && wrapperVariables) }
-  const recorded = { baseUrl, repository, token, realm }
-  const prepared = await redirectBuild(command, variables, recorded, directory, cwd)
+  const destination = { baseUrl, repository, token, realm }
+  const prepared = await redirectBuild(command, variables, destination, directory, cwd)
   if (!prepared.ok) return prepared
   const build = prepared.value
-  const ran = await runBuild(build, session)
-  if (!ran.ok) return ran
+  const outcome = await runBuild(build, session)
+  if (!outcome.ok) return outcome
   const notes = [...wrappers.notes]
-  if (ran.value === 0) notes.push(...(await recordPlugins(build, session, notice)))
+  if (outcome.value === 0) notes.push(...(await recordPlugins(build, session, notice)))
   notes.push(...(await recordBypassed(build.localRepository, recorder)))
   await recordSbtCache(directory, recorder)
-  return ok({ exitCode: ran.value, notes })
+  return ok({ exitCode: outcome.value, notes })
 }
 
 const NO_REQUESTS_NOTE =
@@ -96,16 +96,20 @@ async function recordPlugins(
   notice: (line: string) => void,
 ): Promise<readonly string[]> {
   if (maven === undefined) return []
-  const resolves = async (names: readonly string[]) => {
+  const tryResolve = async (names: readonly string[]) => {
     const goals = names.map((name) => `org.apache.maven.plugins:maven-${name}-plugin:help`)
-    const ran = await runBuild({ words: [...maven, '-B', '-N', ...goals], env }, session, 'ignore')
-    return ran.ok && ran.value === 0
+    const outcome = await runBuild(
+      { words: [...maven, '-B', '-N', ...goals], env },
+      session,
+      'ignore',
+    )
+    return outcome.ok && outcome.value === 0
   }
   notice(`also recording these Maven plugins: ${COMMON_PLUGINS.join(', ')}`)
-  if (await resolves(COMMON_PLUGINS)) return []
+  if (await tryResolve(COMMON_PLUGINS)) return []
   const notes: string[] = []
   for (const name of COMMON_PLUGINS) {
-    if (await resolves([name])) continue
+    if (await tryResolve([name])) continue
     notes.push(
       `The plugin for mvn ${shellWord(name)} was not recorded: Maven could not resolve it.`,
     )
@@ -136,11 +140,11 @@ export async function withRecording<T>(
   if (!started.ok) return started
   const { name, token } = started.value
   const end = () => callRepository(server, endRecording, { name })
-  const done = await work(token).catch(async (cause) => {
+  const workResult = await work(token).catch(async (cause) => {
     await end()
     throw cause
   })
   const ended = await end()
-  if (!done.ok) return done
-  return ok({ result: done.value, recorded: ended.ok ? ended.value.files : undefined })
+  if (!workResult.ok) return workResult
+  return ok({ result: workResult.value, recorded: ended.ok ? ended.value.files : undefined })
 }

@@ -12,9 +12,9 @@ import type { CommandOutcome, Session } from '../../session/session.ts'
  * repository, followed by upstream errors and their fixes.
  */
 export async function status({ server }: Session): CommandOutcome {
-  const read = await callRepository(server, listUpstreams, {})
-  if (!read.ok) return read
-  const { remotes, silent } = read.value
+  const listed = await callRepository(server, listUpstreams, {})
+  if (!listed.ok) return listed
+  const { remotes, silent: unresponsiveNodes } = listed.value
   const lines =
     remotes.length === 0
       ? ['No proxy repositories yet. To add one: aether repo add central']
@@ -23,14 +23,14 @@ export async function status({ server }: Session): CommandOutcome {
           ...remotes.flatMap(missingStatusNote),
           ...remotes.flatMap(errorLinesOf),
         ]
-  if (silent.length > 0) {
-    const names = silent.map(plain).join(', ')
+  if (unresponsiveNodes.length > 0) {
+    const names = unresponsiveNodes.map(plain).join(', ')
     lines.push(
       '',
       `Statistics exclude ${names}, which did not respond. To check the nodes: aether cluster status`,
     )
   }
-  return ok({ data: read.value, text: lines.join('\n') })
+  return ok({ data: listed.value, text: lines.join('\n') })
 }
 
 const HEADINGS = ['repository', 'state', 'hit ratio', 'files', 'size', 'requests', 'url']
@@ -49,10 +49,11 @@ function rowOf(remote: UpstreamSummary): readonly string[] {
 }
 
 function stateOf(upstream: UpstreamSummary): string {
-  const { state, waitMs, on } = upstream
+  const { state, waitMs, on: nodes } = upstream
+  const label = state === 'blocked' ? 'BLOCKED' : shownState(upstream)
   const pause = waitMs === undefined ? '' : ` for ${Math.ceil(waitMs / 1_000)} s`
-  const where = on === undefined || state === 'ok' ? '' : ` on ${on.join(', ')}`
-  return `${state === 'blocked' ? 'BLOCKED' : shownState(upstream)}${pause}${where}`
+  const where = nodes === undefined || state === 'ok' ? '' : ` on ${nodes.join(', ')}`
+  return `${label}${pause}${where}`
 }
 
 function missingStatusNote({ name, missingStatus = 404 }: UpstreamSummary): readonly string[] {
@@ -72,7 +73,8 @@ function errorLinesOf({
   if (state === 'ok' && !isFailing && advice === undefined) return []
   const shown = state === 'offline' ? [] : errors.slice(0, ERRORS_SHOWN)
   const errorLines = shown.map(({ timeMs, node, reason }) => {
-    return `  ${new Date(timeMs).toISOString().slice(0, 19)}Z  ${node}  ${reason}`
+    const time = new Date(timeMs).toISOString().slice(0, 'YYYY-MM-DDThh:mm:ss'.length)
+    return `  ${time}Z  ${node}  ${reason}`
   })
   const adviceLines = advice === undefined ? [] : [`  ${advice}`]
   return ['', `${name}:`, ...errorLines, ...adviceLines].map(plain)

@@ -11,14 +11,14 @@ import type { CommandOutcome, Session } from '../../session/session.ts'
 
 /** Implements `aether mirror key` without a file. Prints the server's public signing key. */
 export async function serverKey({ server, json, environment }: Session): CommandOutcome {
-  const read = await callRepository(server, getSigningKey, {})
-  if (!read.ok) return read
-  const { publicKey } = read.value
+  const response = await callRepository(server, getSigningKey, {})
+  if (!response.ok) return response
+  const { publicKey } = response.value
   if (!json) {
     const next = `On the air-gapped server: aether mirror trust ${shellWord(publicKey)}`
     environment.stderr.write(`The public key of ${server.url}. ${next}\n`)
   }
-  return ok({ data: read.value, text: publicKey })
+  return ok({ data: response.value, text: publicKey })
 }
 
 /** Implements `aether mirror trust`. Lists the trusted keys, or adds or removes a key. */
