@@ -4,7 +4,6 @@ import { stringify } from 'smol-toml'
 import {
   type AppliedRevision,
   applyBlueprint,
-  type BlueprintStatus,
   deleteBlueprint,
   getBlueprintHistory,
   listBlueprints,
@@ -16,7 +15,6 @@ import {
   scaleBlueprint,
 } from '../../../api-types/blueprints.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
 import { callApi } from '../../../client/api.ts'
 import { badUsage, type Failure, fileFailure } from '../../../client/failure.ts'
@@ -24,9 +22,8 @@ import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { showTime } from '../lifecycle/format.ts'
-import { quoteLogLine } from './blueprint-wait.ts'
+import { formatStatus, redundantRoutesText } from './blueprint-format.ts'
 import { fetchBlueprintStatus, untilHealthy } from './blueprint-watch.ts'
-import { shownReasonOf, shownStateOf } from './instance-state.ts'
 
 /**
  * Runs `aether blueprint apply`, which validates and applies the file, and then waits until all
@@ -230,133 +227,4 @@ function changeText({ slice, kind, instances, from, to, java }: SliceChange): st
   const count = kind === 'removed' ? '' : `, ${showCount(instances, 'instance')}`
   const runtime = java === undefined ? '' : ` on Java ${java}`
   return plain(`  ${kind.padEnd(9)} ${slice}: ${versions}${count}${runtime}`)
-}
-
-/** Formats a blueprint's status: a summary line, then the instances, then the URLs. */
-function formatStatus(status: BlueprintStatus): string {
-  const { name, revision, state, slices, instances, urls, failure, canary } = status
-  const lines = [`${name} revision ${revision} is ${state}: ${formatHealthyCounts(slices)}`]
-  if (status.environment !== undefined) lines.push(plain(`environment: ${status.environment}`))
-  lines.push(...javaText(status))
-  if (status.unplaced !== undefined) lines.push(plain(status.unplaced))
-  lines.push(...taskText(status))
-  if (canary !== undefined) {
-    const share = `revision ${canary.revision} gets ${canary.percent}% of the requests`
-    lines.push(`${share}: ${formatHealthyCounts(canary.slices)}`)
-  }
-  if (failure !== undefined) {
-    const { revision: failedRevision, slice, reason, log } = failure
-    lines.push(
-      plain(`revision ${failedRevision} failed: ${slice}: ${reason}`),
-      ...log.map(quoteLogLine),
-    )
-  }
-  if (instances.length > 0) lines.push('', instanceTable(status))
-  lines.push(...crashText(status))
-  for (const { id, ports = {} } of instances) {
-    const portLabels = Object.entries(ports).map(([portName, port]) => `${portName} ${port}`)
-    if (portLabels.length > 0) lines.push(plain(`ports of ${id}: ${portLabels.join(', ')}`))
-  }
-  for (const { id, log = [] } of instances) {
-    if (log.length > 0) lines.push('', `${id}:`, ...log.map(quoteLogLine))
-  }
-  lines.push(...detachedText(status), ...scalingText(status))
-  if (urls.length > 0) lines.push('', ...urls.map(plain))
-  lines.push(...redundantRoutesText(status.superfluous))
-  if (canary !== undefined) {
-    lines.push(
-      '',
-      `Next: aether blueprint promote ${shellWord(name)}, or aether blueprint rollback ${shellWord(name)}.`,
-    )
-  }
-  return lines.join('\n')
-}
-
-const BYTES_PER_MB = 1_024 * 1_024
-
-function instanceTable({ instances, revision, canary }: BlueprintStatus): string {
-  const revisionOf = ({ isCanary }: BlueprintStatus['instances'][number]) =>
-    canary && isCanary ? canary.revision : revision
-  const rows = instances.map((instance) => [
-    instance.id,
-    ...(canary ? canaryCells(instance, revisionOf(instance)) : []),
-    instance.node,
-    shownStateOf(instance),
-    String(instance.restarts),
-    `${Math.round(instance.memoryBytes / BYTES_PER_MB)} MB`,
-    shownReasonOf(instance) ?? '',
-  ])
-  const canaryColumns = canary ? ['revision', 'requests', 'failed'] : []
-  const columns = ['instance', ...canaryColumns, 'node', 'state', 'restarts', 'memory', 'reason']
-  return plainTable(columns, rows)
-}
-
-function javaText({ slices, canary, missingJavas = [] }: BlueprintStatus): readonly string[] {
-  const versionsOf = (all: BlueprintStatus['slices'], prefix: string) =>
-    all.flatMap(({ name, java }) => (java === undefined ? [] : `${prefix}${name} on Java ${java}`))
-  const versions = [...versionsOf(slices, ''), ...versionsOf(canary?.slices ?? [], 'canary ')]
-  const summary = versions.length === 0 ? [] : [`runtime: ${versions.join(', ')}`]
-  return [...summary, ...missingJavas].map(plain)
-}
-
-/** Lists the unfinished tasks, and says whether the rollout is waiting for one of them. */
-function taskText({ tasks = [], awaitedTask, canary, revision }: BlueprintStatus): string[] {
-  const unfinished = tasks.filter(({ state }) => state === 'pending' || state === 'running')
-  return unfinished.map(({ id, reason }) => {
-    if (id !== awaitedTask?.id) return plain(`task ${id} ${reason}`)
-    return plain(
-      `revision ${canary?.revision ?? revision} is waiting for its task ${id}, which ${reason}`,
-    )
-  })
-}
-
-function crashText({ instances }: BlueprintStatus): readonly string[] {
-  return instances.flatMap(({ id, lastCrash }) => {
-    if (lastCrash === undefined) return []
-    return plain(`last crash of ${id}, ${showTime(lastCrash.atMs)} UTC: ${lastCrash.reason}`)
-  })
-}
-
-function detachedText({ detachedDirectories = [] }: BlueprintStatus): readonly string[] {
-  const places = detachedDirectories.map(({ id, node }) => `${id} on ${node}`)
-  return places.length === 0 ? [] : ['', plain(`detached data directories: ${places.join(', ')}`)]
-}
-
-/** Formats the autoscaler's latest decisions. `--json` lists more of them. */
-function scalingText({ scalingDecisions = [] }: BlueprintStatus): readonly string[] {
-  const rows = scalingDecisions
-    .slice(-DECISIONS_SHOWN)
-    .map(({ atMs, slice, from, to, reason }) => [showTime(atMs), slice, `${from} → ${to}`, reason])
-  return rows.length === 0
-    ? []
-    : ['', plainTable(['scaled (UTC)', 'slice', 'instances', 'why'], rows)]
-}
-
-const DECISIONS_SHOWN = 5
-
-/** Returns the table cells that compare canary instances with stable instances. */
-function canaryCells(
-  { requests = 0, failures = 0 }: BlueprintStatus['instances'][number],
-  revision: number,
-): readonly string[] {
-  return [revision, requests, failures].map(String)
-}
-
-/** Lists the redundant `[routing]` entries, which can be removed from the file. */
-function redundantRoutesText(routes: readonly string[] = []): readonly string[] {
-  if (routes.length === 0) return []
-  const lines = routes.map((route) => plain(`  "${route}"`))
-  return [
-    '',
-    'These entries in [routing] are redundant, because the slices already register the same routes:',
-    ...lines,
-  ]
-}
-
-function formatHealthyCounts(slices: BlueprintStatus['slices']): string {
-  const counts = slices.map(({ name, healthy, wanted, autoscaling }) => {
-    const range = autoscaling ? ` (scales from ${autoscaling.min} to ${autoscaling.max})` : ''
-    return `${name} ${healthy} of ${wanted}${range}`
-  })
-  return counts.join(', ') || 'it has no slices'
 }
