@@ -36,11 +36,18 @@ export async function clusterDrain(
   const removed = await untilRemoved(id, started.value, session)
   if (!removed.ok) return removed
   // Wait until the drained node stops. The other members may need its vote to learn of the removal.
-  if (removed.value.self === id) {
-    while ((await fetchClusterStatus(session)).ok) await sleep(POLL_INTERVAL_MS)
-  }
+  if (removed.value.self === id) await untilStopped(id, session)
   const text = `${id} was drained and has left the cluster. You can now shut it down.`
   return ok({ data: removed.value, text })
+}
+
+/** Waits until the node no longer responds. Behind a load balancer, another node then responds. */
+async function untilStopped(id: string, session: Session): Promise<void> {
+  for (;;) {
+    const status = await fetchClusterStatus(session)
+    if (!status.ok || status.value.self !== id) return
+    await sleep(POLL_INTERVAL_MS)
+  }
 }
 
 async function cancel(id: string, session: Session): CommandOutcome {

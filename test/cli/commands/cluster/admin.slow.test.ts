@@ -283,6 +283,17 @@ test('drain fails when the member is not draining, and --cancel ends a drain', a
   ])
 })
 
+test('drain exits when a load balancer switches from the drained node to another', async () => {
+  const members = STATUS.members.filter(({ id }) => id !== 'n2')
+  const server = await startServer((request, response) => {
+    const self = request.method === 'PUT' ? 'n2' : 'n1'
+    response.end(JSON.stringify({ ...STATUS, self, members }))
+    return true
+  })
+  const drained = await aether(['cluster', 'drain', 'n2', '--server', server.url])
+  expect(drained).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('n2 was drained') })
+})
+
 test('replicas takes 3 or 5, and says when there are too few members', async () => {
   const { server, run } = await answering(200, STATUS)
   for (const count of ['1', '4', 'five']) expect((await run(['replicas', count])).exitCode).toBe(2)
