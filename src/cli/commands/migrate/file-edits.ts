@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
-import { ok, type Result } from '../../../base/result.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
 import { TomlFile } from '../../../base/toml.ts'
-import type { Failure } from '../../../client/failure.ts'
+import { type Failure, fileFailure } from '../../../client/failure.ts'
 import type { Configuration, RepositoryEntry } from '../../../configuration/configuration.ts'
 import { repositoryEntry } from '../../../configuration/entries.ts'
 import { ConfigurationFile } from '../../../configuration/read-file.ts'
@@ -26,7 +26,9 @@ export async function withEdits(
   const plan = await planFile(path, { prune: false, needsSecrets: false }, session)
   if (!plan.ok) return plan
   const { file, state } = plan.value
-  const original = await readOriginal(resolve(session.environment.cwd, originalOf(path)))
+  const saved = await readOriginal(resolve(session.environment.cwd, originalOf(path)))
+  if (!saved.ok) return saved
+  const original = saved.value
   // Without the original, every difference counts as an edit, so the file is used as it is.
   if (original === undefined) return ok(file)
   const merged = new Map<string, RepositoryEntry>(file.repositories)
@@ -51,8 +53,15 @@ export async function withEdits(
   return ok({ repositories, grants: new Map(grants), blocks, trust, webhooks })
 }
 
-async function readOriginal(path: string): Promise<Translated | undefined> {
-  const bytes = await readFile(path).catch(() => undefined)
-  const toml = bytes && TomlFile.read(bytes)
-  return toml?.ok ? new ConfigurationFile(toml.value.table) : undefined
+/** Reads the saved original. Returns undefined if it does not exist or is not valid TOML. */
+async function readOriginal(path: string): Promise<Result<Translated | undefined, Failure>> {
+  let bytes: Uint8Array
+  try {
+    bytes = await readFile(path)
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException
+    return code === 'ENOENT' ? ok(undefined) : err(fileFailure(path, error))
+  }
+  const toml = TomlFile.read(bytes)
+  return ok(toml.ok ? new ConfigurationFile(toml.value.table) : undefined)
 }

@@ -1,5 +1,5 @@
 /** `aether migrate` into a real node, from recorded answers. The long tests have a real Nexus. */
-import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
+import { appendFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
@@ -53,6 +53,17 @@ function publish(repository: string, coordinates: string): string {
 }
 
 describe('the plan', () => {
+  test('fails if the original of an edited file exists but cannot be read', async () => {
+    await migrate('--dry-run')
+    const file = join(cwd, '127.0.0.1.toml')
+    appendFileSync(file, MINE)
+    rmSync(`${file}.orig`)
+    mkdirSync(`${file}.orig`)
+    const { exitCode, stderr } = await cli(`migrate ${nexus.url} --dry-run`)
+    expect(exitCode).not.toBe(0)
+    expect(stderr).toContain('127.0.0.1.toml.orig')
+  })
+
   test('asks first, and leaves an edited file alone', async () => {
     await node.json('repo', 'set', 'snapshots', '--keep-versions', '1')
     const before = (await cli('config export')).stdout
