@@ -103,8 +103,16 @@ export class RollingRestart {
    */
   async upgradeServices(): Promise<Result<readonly VersionChange[], Failure>> {
     const services = await fetchServices(this.#session)
-    // Nodes of earlier releases have no upgradable services.
-    if (!services.ok) return ok([])
+    if (!services.ok) {
+      // Warn only about transient errors: earlier releases have no upgradable services to list.
+      if (isTransient(services.error)) {
+        warn(
+          this.#session,
+          `no service is upgraded, because the services could not be listed: ${services.error.message}`,
+        )
+      }
+      return ok([])
+    }
     const changes: VersionChange[] = []
     for (const service of services.value) {
       if (service.deployed === undefined) continue

@@ -37,6 +37,8 @@ class Cluster {
   links: object[] = []
   /** The node whose check fails. */
   unfit: string | undefined
+  /** The HTTP status of the service list. The first release has no such route. */
+  servicesStatus = 404
   readonly asked: string[] = []
   /** Called with each request; true when it has been answered. */
   intercept: (line: string) => number | undefined = () => undefined
@@ -46,8 +48,9 @@ class Cluster {
 
   async run(...flags: string[]) {
     const server = await startServer((request, response) => {
-      // As a node of the first release, which has no services that change.
-      if (request.url === '/api/v1/services') return problem(response, 404, 'Not Found', 'No.')
+      if (request.url === '/api/v1/services') {
+        return problem(response, this.servicesStatus, 'No', 'No.')
+      }
       const [, checked] = /members\/(\w+)\/restart-check/.exec(request.url) ?? []
       if (checked !== undefined) return this.#check(checked, response)
       const status = this.intercept(`${request.method} ${request.url}`)
@@ -123,6 +126,14 @@ test('a wait that times out names the nodes that stall', async () => {
   cluster.members[2].vitals.stalls = { count: 9, totalMs: 9_000, longestMs: 1_500 }
   const { stderr } = await cluster.run('--timeout', '1')
   expect(stderr).toContain('n3 is still catching up on 7 partitions; n3 has stalled 9 times')
+})
+
+test('a service list that is unavailable causes a warning', async () => {
+  const cluster = new Cluster()
+  cluster.servicesStatus = 500
+  const { exitCode, stderr } = await cluster.run()
+  expect(exitCode).toBe(0)
+  expect(stderr).toContain('no service is upgraded, because the services could not be listed')
 })
 
 test('no node restarts when the last one would not come back', async () => {
