@@ -326,8 +326,9 @@ function describeUnavailability({ self, members, hasQuorum }: ClusterStatus): st
   return hasQuorum && isReady ? undefined : `${self} is not ready`
 }
 
+/** Removes counts and durations, but keeps the digits of node names such as `node-2`. */
 function withoutNumbers(reason: string): string {
-  return reason.replace(/\b\d+\b/g, '')
+  return reason.replace(/(?<!-)\b\d+\b/g, '')
 }
 
 /**

@@ -2,6 +2,8 @@ import { expect, test } from 'vitest'
 import { VERSION } from '../../../../src/node/program-version.ts'
 import { aether, startServer } from '../../fixture.ts'
 
+const STATUS = { cluster: 'c', epoch: 1, slot: 1, self: 'n1', hasQuorum: true, waiting: [] }
+
 /** `infra upgrade` at a cluster whose node n2 has these versions in turn, and then the last. */
 async function upgrade(seconds: string, versions: readonly (string | undefined)[]) {
   let asked = 0
@@ -9,15 +11,7 @@ async function upgrade(seconds: string, versions: readonly (string | undefined)[
     const members = [VERSION, versions[Math.min(asked++, versions.length - 1)]].map(
       (version, at) => ({ id: `n${at + 1}`, vitals: { isReady: true, version } }),
     )
-    const status = {
-      cluster: 'c',
-      epoch: 1,
-      slot: 1,
-      self: 'n1',
-      hasQuorum: true,
-      members,
-      waiting: [],
-    }
+    const status = { ...STATUS, members }
     const services = [{ name: 'artifact-repo', version: VERSION }]
     response.end(JSON.stringify(request.url === '/api/v1/cluster' ? status : { services }))
     return true
@@ -39,4 +33,21 @@ test('a node that keeps its version ends it, and no service is touched', async (
   expect(ran.exitCode).toBe(1)
   expect(ran.stderr).toContain(`no service was upgraded: n2 does not run ${VERSION} yet`)
   expect(requests).not.toContain('GET /api/v1/services')
+})
+
+test('a wait for node-3 is reported after a wait for node-2', async () => {
+  let upgradedCount = 0
+  const server = await startServer((request, response) => {
+    upgradedCount += 1
+    const members = [1, 2, 3].map((number) => ({
+      id: `node-${number}`,
+      vitals: { isReady: true, version: number <= upgradedCount ? VERSION : '0.0.1' },
+    }))
+    const status = { ...STATUS, self: 'node-1', members }
+    const services = [{ name: 'artifact-repo', version: VERSION }]
+    response.end(JSON.stringify(request.url === '/api/v1/cluster' ? status : { services }))
+    return true
+  })
+  const ran = await aether(['infra', 'upgrade', '--wait-for-nodes', '20', '--server', server.url])
+  expect(ran.stdout).toMatch(/^node-2 does not run .*\nnode-3 does not run /)
 })
