@@ -104,8 +104,10 @@ export async function upgrade(
   }
   const upgradedLines = changes.map(({ name, to }) => `${name} ${to} runs on all nodes`)
   const scope = 'outdated' in outdated ? `on ${status.value.self}` : 'available'
-  const upToDateLines = selected.map(
-    ({ name, version }) => `${name} ${version} is the newest version ${scope}`,
+  const upToDateLines = selected.map(({ name, version, newer }) =>
+    newer === undefined
+      ? `${name} ${version} is the newest version ${scope}`
+      : `${name} ${version} is already running`,
   )
   return ok({
     data: { upgraded: changes, ...outdated },

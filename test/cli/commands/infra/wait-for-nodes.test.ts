@@ -51,3 +51,14 @@ test('a wait for node-3 is reported after a wait for node-2', async () => {
   const ran = await aether(['infra', 'upgrade', '--wait-for-nodes', '20', '--server', server.url])
   expect(ran.stdout).toMatch(/^node-2 does not run .*\nnode-3 does not run /)
 })
+
+test('a requested version that already runs is not called the newest', async () => {
+  const server = await startServer((request, response) => {
+    const status = { ...STATUS, members: [] }
+    const services = [{ name: 'files', version: '1.0.0', newer: '2.0.0' }]
+    response.end(JSON.stringify(request.url === '/api/v1/cluster' ? status : { services }))
+    return true
+  })
+  const ran = await aether(['infra', 'upgrade', 'files', '1.0.0', '--server', server.url])
+  expect(ran).toMatchObject({ exitCode: 0, stdout: 'files 1.0.0 is already running\n' })
+})
