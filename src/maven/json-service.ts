@@ -38,12 +38,9 @@ export class JsonService {
           this.#service.exists(repository, artifact, caller),
         )
       case 'versions':
-        return this.#read(input, caller, ({ repository = PUBLIC, artifact }) => {
-          const [groupId = '', artifactId, ...rest] = artifact.split(':')
-          if (artifactId !== undefined && rest.length === 0 && !artifact.includes('/'))
-            return this.#service.versions(repository, groupId, artifactId, caller, 'stored')
-          return err(refusal('invalid', `'${artifact}' is not 'groupId:artifactId'.`))
-        })
+        return this.#read(input, caller, ({ repository = PUBLIC, artifact }) =>
+          this.#listVersions(repository, artifact, caller),
+        )
       case 'resolve':
         return this.#read(input, caller, ({ repository = PUBLIC, artifact }) =>
           this.#resolve(repository, artifact, caller),
@@ -63,6 +60,18 @@ export class JsonService {
     if (!maySomewhere(caller, 'read')) return err(forbidden())
     const request = ReadInput.safeParse(input)
     return request.success ? read(request.data) : err(invalid(request.error))
+  }
+
+  #listVersions(
+    repository: string,
+    artifact: string,
+    caller: Principal,
+  ): Awaitable<Result<unknown, Refusal>> {
+    const [groupId = '', artifactId, ...rest] = artifact.split(':')
+    if (artifactId === undefined || rest.length > 0 || artifact.includes('/')) {
+      return err(refusal('invalid', `'${artifact}' is not 'groupId:artifactId'.`))
+    }
+    return this.#service.versions(repository, groupId, artifactId, caller, 'stored')
   }
 
   async #resolve(

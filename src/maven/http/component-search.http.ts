@@ -29,7 +29,7 @@ export async function searchAsNexus(
   if (!maySomewhere(principal, 'read')) return forbidden()
   const parsed = parseNexusQuery([...parameters])
   if (!parsed.ok) return parsed.error
-  const query = resultKind === 'download' ? forDownload(parsed.value) : parsed.value
+  const query = resultKind === 'download' ? withDefaultRepository(parsed.value) : parsed.value
   const scope = scopeOf(
     parts.repositories,
     principal,
@@ -37,13 +37,13 @@ export async function searchAsNexus(
   )
   if (!scope.ok) return scope.error
   if (resultKind === 'download') return redirectToMatch(parts.search, exchange, scope.value, query)
-  const position = positionOf(query.continuationToken)
+  const position = parseContinuationToken(query.continuationToken)
   if (!position.ok) return position.error
   const page = await findPage(parts.search, scope.value, query, position.value)
   if (!page.ok) return page.error
   const { components, rawFiles, next } = page.value
-  const all = components.flatMap(({ files }) => files)
-  const formatter = await NexusItems.of(parts, exchange, [...all, ...rawFiles], '')
+  const mavenFiles = components.flatMap(({ files }) => files)
+  const formatter = await NexusItems.of(parts, exchange, [...mavenFiles, ...rawFiles], '')
   if (!formatter.ok) return formatter.error
   const items =
     resultKind === 'assets'
@@ -57,10 +57,10 @@ export async function searchAsNexus(
 }
 
 /**
- * Defaults a Maven download without a checksum to `public`, so that scripts get the same file as
- * builds.
+ * Defaults the repository of a Maven download to `public`, so that scripts get the same file as
+ * builds. A search by checksum still covers all repositories.
  */
-function forDownload(query: NexusQuery): NexusQuery {
+function withDefaultRepository(query: NexusQuery): NexusQuery {
   if (query.checksums.length > 0 || !query.isMaven) return query
   return { ...query, repository: query.repository ?? 'public' }
 }
@@ -85,50 +85,61 @@ async function redirectToMatch(
 ): Promise<Refusal | undefined> {
   const page = await findPage(parts, scope, query)
   if (!page.ok) return page.error
-  const matching = page.value.components.flatMap((it) => (it.isUnlisted ? [] : it.matching))
+  const { components, rawFiles, next } = page.value
+  const matching = components.flatMap((each) => (each.isUnlisted ? [] : each.matching))
   const files = query.classifier === undefined ? preferMainFiles(matching) : matching
-  const [first] = files
-  if (first === undefined) {
-    const [raw] = page.value.rawFiles
-    if (raw !== undefined) {
-      const isOneFile = page.value.rawFiles.every(({ layout }) => layout.path === raw.layout.path)
-      const isDecided = isOneFile || query.sort !== undefined || query.checksums.length > 0
-      return isDecided ? redirectTo(exchange, raw.repository, raw.layout.path) : SEVERAL_RAW_FILES
-    }
-    if (page.value.next === undefined) return refusal('not-found', 'There is no such file.')
-    return refusal(
-      'invalid',
-      'Too many artifacts match. Narrow the search with the group and name parameters.',
-    )
+  // The matches of a checksum search all have the same content, so any of them will do.
+  const acceptsFirstMatch = query.sort !== undefined || query.checksums.length > 0
+
+  const [file] = files
+  if (file !== undefined) {
+    // The builds of a SNAPSHOT count as one match, and the newest build comes first.
+    const isUnique = files.every((each) => matchKeyOf(each) === matchKeyOf(file))
+    if (!isUnique && !acceptsFirstMatch) return SEVERAL_MAVEN_FILES
+    return redirectTo(exchange, file.repository, file.place.path)
   }
-  // Files with the same checksum count as one match. So do the builds of a SNAPSHOT, and the newest
-  // build comes first.
-  const nameOf = ({ layout: { directory, coordinates } }: VersionFile) =>
-    `${directory}:${coordinates.classifier}:${coordinates.extension}`
-  const isUnique = query.checksums.length > 0 || files.every((it) => nameOf(it) === nameOf(first))
-  if (!isUnique && query.sort === undefined) {
-    const advice =
-      'specify maven.extension and maven.classifier, and add sort=version to get the newest'
-    return refusal('invalid', `Several files match: ${advice}.`)
+
+  const [rawFile] = rawFiles
+  if (rawFile !== undefined) {
+    const isUnique = rawFiles.every(({ layout }) => layout.path === rawFile.layout.path)
+    if (!isUnique && !acceptsFirstMatch) return SEVERAL_RAW_FILES
+    return redirectTo(exchange, rawFile.repository, rawFile.layout.path)
   }
-  return redirectTo(exchange, first.repository, first.place.path)
+
+  if (next === undefined) return refusal('not-found', 'There is no such file.')
+  return refusal(
+    'invalid',
+    'Too many artifacts match. Narrow the search with the group and name parameters.',
+  )
 }
+
+function matchKeyOf({ layout: { directory, coordinates } }: VersionFile): string {
+  return `${directory}:${coordinates.classifier}:${coordinates.extension}`
+}
+
+const SEVERAL_MAVEN_FILES = refusal(
+  'invalid',
+  'Several files match: specify maven.extension and maven.classifier, and add sort=version to get the newest.',
+)
 
 const SEVERAL_RAW_FILES = refusal(
   'invalid',
   'Several files match: specify the whole path as the name, or add sort=name&direction=desc to get the last.',
 )
 
+/** Number of directories in `/service/rest/v1/search/assets/`, where the download URL is. */
+const DOWNLOAD_URL_DEPTH = 5
+
 function redirectTo({ request, response }: Exchange, repository: string, path: string): undefined {
   // Use a relative path to the server root, because the server may be mounted under a prefix.
   const hasTrailingSlash = /download\/(?:\?|$)/i.test(request.url ?? '')
-  const rootPath = '../'.repeat(hasTrailingSlash ? 6 : 5)
+  const rootPath = '../'.repeat(hasTrailingSlash ? DOWNLOAD_URL_DEPTH + 1 : DOWNLOAD_URL_DEPTH)
   const location = `${rootPath}repository/${repository}/${encodePath(path)}`
   response.writeHead(302, { Location: location, 'Content-Length': 0 }).end()
   return undefined
 }
 
-function positionOf(token: string | undefined): Result<Position | undefined, Refusal> {
+function parseContinuationToken(token: string | undefined): Result<Position | undefined, Refusal> {
   if (token === undefined) return ok(undefined)
   try {
     const [batch, skipped] = JSON.parse(Buffer.from(token, 'base64url').toString())

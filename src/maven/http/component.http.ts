@@ -18,12 +18,13 @@ import { refuse } from './problem.http.ts'
 import { isStaging, refuseStaging } from './staging.http.ts'
 
 /**
- * Parts per form, enough for twenty files with their fields. Files up to 64 KiB stay in memory
- * until the form is complete.
+ * Limit on the parts of a form, enough for twenty files with their fields. Files up to 64 KiB stay
+ * in memory until the form is complete.
  */
 const PARTS_MAX = 64
 /**
- * Concurrent form uploads. Together they use a few hundred megabytes at most, and usually far less.
+ * Limit on concurrent form uploads. Together they use a few hundred megabytes at most, and usually
+ * far less.
  */
 const FORMS_MAX = 64
 /**
@@ -72,14 +73,14 @@ export class ComponentHttp {
         maySomewhere(principal, 'read') ? refusal('not-found', SUPPORTED_ENDPOINTS) : forbidden(),
       )
     }
-    const [name = '', ...others] = new URLSearchParams(target[1]).getAll('repository')
+    const [name = '', ...otherNames] = new URLSearchParams(target[1]).getAll('repository')
     const destination = await findFormTarget(this.#parts, exchange, repositoryNameFor(name))
     if (!destination.ok) return destination
-    if (others.length > 0) return err(refusal('invalid', ONE_REPOSITORY))
+    if (otherNames.length > 0) return err(refusal('invalid', ONE_REPOSITORY))
     if (preconditionOf(request.headers) !== undefined) return err(preconditionUnsupported())
     const sums = announcedSums(request.headers)
     if (!sums.ok) return sums
-    const form = formOf(request)
+    const form = createFormParser(request)
     if (form === undefined) return err(refusal('invalid', NO_FORM))
     if (this.#activeForms >= FORMS_MAX) {
       return err(
@@ -141,7 +142,8 @@ async function readForm(
   }
 }
 
-function formOf({ headers }: IncomingMessage): busboy.Busboy | undefined {
+/** Creates the parser for a form, or returns undefined if the request's body is not a form. */
+function createFormParser({ headers }: IncomingMessage): busboy.Busboy | undefined {
   try {
     return busboy({ headers, limits: LIMITS })
   } catch {

@@ -30,7 +30,7 @@ export class DirectoryHttp {
     const visible = visibleRepositories(this.#parts.repositories, exchange.principal)
     const names = visible.map(({ name }) => name).sort()
     const children = names.map((name) => ({ name, isDirectory: true }))
-    const { head, bytes } = pageOf([], children)
+    const { head, bytes } = renderPage([], children)
     sendBytes(exchange, head, bytes)
     return undefined
   }
@@ -62,7 +62,7 @@ export class DirectoryHttp {
     if (!children.ok) return children
     if (children.value === undefined && path !== '') return ok(undefined)
     const names = path.split('/').filter(Boolean)
-    return ok(pageOf([repository.name, ...names], children.value ?? []))
+    return ok(renderPage([repository.name, ...names], children.value ?? []))
   }
 }
 
@@ -74,7 +74,7 @@ export function redirectToListing({ response }: Exchange, name: string): undefin
   return undefined
 }
 
-function pageOf(path: readonly string[], children: readonly Child[]): Page {
+function renderPage(path: readonly string[], children: readonly Child[]): Page {
   const bytes = Buffer.from(renderListing(path, children))
   return { head: generatedHead('text/html; charset=utf-8', bytes), bytes }
 }

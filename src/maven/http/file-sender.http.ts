@@ -14,7 +14,7 @@ import { sendBytes, sendCached, sendFile } from './response.http.ts'
  */
 export type SendResult = Promise<Refusal | undefined> | undefined
 
-/** Cached checksum responses, about 1 KB each. Enough for the files of a few dozen projects. */
+/** Limit on cached checksum responses, about 1 KB each. It covers a few dozen projects. */
 const CHECKSUM_RESPONSES_MAX = 4_096
 
 const NO_BYTES = new Uint8Array()
@@ -43,7 +43,7 @@ export class FileSender {
       return isSent ? undefined : sendFile(exchange, head, blobs, sums.sha256)
     }
     const isHead = exchange.request.method === 'HEAD'
-    const bytes = isHead ? NO_BYTES : (blobs.cached(sums.sha256) ?? this.#localBody(found))
+    const bytes = isHead ? NO_BYTES : this.#peekInlineBody(found)
     if (bytes === undefined) return this.#sendInline(exchange, found, head)
     sendBytes(exchange, head, bytes)
     return undefined
@@ -63,7 +63,10 @@ export class FileSender {
     sendBytes(exchange, head, generated.bytes)
   }
 
-  #localBody({ place, stored }: FoundFile): Uint8Array | undefined {
+  /** Returns an inline file's content from the memory cache or from this node's replica. */
+  #peekInlineBody({ place, stored }: FoundFile): Uint8Array | undefined {
+    const cached = this.#store.blobs.cached(stored.record.sums.sha256)
+    if (cached !== undefined) return cached
     const bytes = this.#store.peekBody(place, stored)
     if (bytes !== undefined) this.#store.blobs.offerToCache?.(stored.record.sums.sha256, bytes)
     return bytes
@@ -76,6 +79,7 @@ export class FileSender {
   ): Promise<Refusal | undefined> {
     const source = await this.#store.sourceOf(place, stored)
     if (!source.ok) return source.error
+    // An inline record always has an inline source, so this check only narrows the type.
     if (source.value.kind !== 'inline') return undefined
     this.#store.blobs.offerToCache?.(stored.record.sums.sha256, source.value.bytes)
     sendBytes(exchange, head, source.value.bytes)

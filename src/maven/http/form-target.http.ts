@@ -14,21 +14,25 @@ export async function findFormTarget(
   name: string,
 ): Promise<Result<FormTarget, Refusal>> {
   const { repositories, stageStore } = parts
-  const stageInUrl = stageNamed(repositories, name)
-  const id = stageInUrl ?? markerOf(request)
+  const stageIdInUrl = stageNamed(repositories, name)
+  const id = stageIdInUrl ?? markerOf(request)
   if (id !== undefined && !maySomewhere(principal, 'deploy')) return err(forbidden())
   const found = id === undefined ? ok(undefined) : await stageStore.read(id)
   if (!found.ok) return found
   const stage = found.value?.stage
-  if (stageInUrl && stage === undefined) return noSuchStage(stageInUrl)
-  const repository =
-    stageInUrl && stage
-      ? findDestination(repositories, principal, stage)
-      : findWritable(repositories, principal, name, 'deploy')
+  if (stage === undefined) {
+    if (stageIdInUrl) return noSuchStage(stageIdInUrl)
+    // An unknown marker is ignored, because a build sends its marker to every server.
+    const writable = findWritable(repositories, principal, name, 'deploy')
+    return writable.ok ? ok({ repository: writable.value }) : writable
+  }
+
+  const repository = stageIdInUrl
+    ? findDestination(repositories, principal, stage)
+    : findWritable(repositories, principal, name, 'deploy')
   if (!repository.ok) return repository
-  if (stage === undefined) return ok({ repository: repository.value })
   const router = new UploadRouter(parts)
-  const addressed = stageInUrl ? undefined : repository.value
+  const addressed = stageIdInUrl ? undefined : repository.value
   return ok({
     repository: repository.value,
     staging: {

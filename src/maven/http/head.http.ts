@@ -32,8 +32,8 @@ export function sandboxFor(mediaType: string): string {
 }
 
 /**
- * Caches for a year, the usual maximum. Omits `public`, which would let a shared cache serve the
- * file to clients without a token.
+ * `Cache-Control` for a year, the usual maximum. It omits `public`, which would let a shared cache
+ * serve the file to clients without a token.
  */
 const IMMUTABLE = 'max-age=31536000, immutable'
 const REVALIDATE = 'no-cache'

@@ -58,7 +58,10 @@ export type MavenHttpParts = DeleteRequestParts & {
   readonly serverId: string
 }
 
-/** Concurrent uploads. Bounds their memory, since each buffers at most a few hundred kilobytes. */
+/**
+ * Limit on concurrent uploads. It bounds memory, since each upload buffers at most a few hundred
+ * kilobytes.
+ */
 const UPLOADS_MAX = 512
 
 /**
@@ -156,7 +159,7 @@ export class MavenHttp {
     const { repository: name, path } = target
     if (target.isDirectory) return this.#readDirectory(exchange, target)
     const layout = parseLayout(path)
-    const prefixes = prefixesAt(layout)
+    const prefixes = prefixesContentFor(layout)
     // The root and the prefixes file belong to the whole repository, and reveal nothing about its
     // files.
     const isRepositoryWide = path === '' || prefixes !== undefined
@@ -180,12 +183,14 @@ export class MavenHttp {
     const failure = isArchetypeCatalog(layout)
       ? await this.#readCatalog(exchange, target, repository, layout)
       : await this.#readFile(exchange, target, repository, layout)
+    if (failure === undefined) return undefined
+
     const denial =
-      failure?.kind === 'blocked'
+      failure.kind === 'blocked'
         ? await withoutHiddenBlock(this.#parts, principal, { name, layout }, failure)
         : failure
-    const redacted = denial && redact(repositories, principal, { name, layout }, denial)
-    const isMiss = redacted?.kind === 'not-found' || redacted?.kind === 'withheld'
+    const redacted = redact(repositories, principal, { name, layout }, denial)
+    const isMiss = redacted.kind === 'not-found' || redacted.kind === 'withheld'
     if (isMiss && needsCredentials(repositories, principal, found.value)) return forbidden()
     return redacted
   }
@@ -209,14 +214,16 @@ export class MavenHttp {
       ? await reader.file(repository, layout, useOf(exchange))
       : await reader.open(repository, layout, useOf(exchange))
     if (!file.ok) {
-      if (layout.kind !== 'other' || file.error.kind !== 'not-found') return file.error
-      const found = await isVisibleDirectory(
+      const mayBeDirectory = layout.kind === 'other' && file.error.kind === 'not-found'
+      if (!mayBeDirectory) return file.error
+      const isDirectory = await isVisibleDirectory(
         this.#parts,
         repository,
         target.path,
         exchange.principal,
       )
-      if (!found.ok || !found.value) return file.error
+      // The file is known to be absent, so a failed directory lookup only loses the redirect.
+      if (!isDirectory.ok || !isDirectory.value) return file.error
       return redirectToListing(exchange, target.segments.at(-1) ?? '')
     }
     if (file.value.kind === 'stored') return this.#sender.file(exchange, file.value, target.path)
@@ -242,17 +249,16 @@ export class MavenHttp {
   async #readDirectory(exchange: Exchange, target: RequestPath): Promise<Refusal | undefined> {
     const layout = parseLayout([...target.segments, 'index.html'].join('/'))
     const found = await findReadableFor(this.#parts, exchange.principal, target.repository, layout)
-    if (found.ok && layout.kind === 'other') {
-      const page = await this.#parts.reader.file(found.value, layout, useOf(exchange))
-      if (page.ok) return this.#sender.file(exchange, page.value, layout.path)
-      const request = { name: target.repository, layout }
-      const failure = await withoutHiddenBlock(this.#parts, exchange.principal, request, page.error)
-      if (failure.kind !== 'not-found' && failure.kind !== 'blocked') return failure
-      const listingError = await this.#directories.list(exchange, target)
-      if (listingError?.kind === 'not-found' && failure.kind === 'blocked') return failure
-      return listingError
-    }
-    return this.#directories.list(exchange, target)
+    if (!found.ok || layout.kind !== 'other') return this.#directories.list(exchange, target)
+
+    const page = await this.#parts.reader.file(found.value, layout, useOf(exchange))
+    if (page.ok) return this.#sender.file(exchange, page.value, layout.path)
+    const request = { name: target.repository, layout }
+    const failure = await withoutHiddenBlock(this.#parts, exchange.principal, request, page.error)
+    if (failure.kind !== 'not-found' && failure.kind !== 'blocked') return failure
+    const listingError = await this.#directories.list(exchange, target)
+    if (listingError?.kind === 'not-found' && failure.kind === 'blocked') return failure
+    return listingError
   }
 
   async #write(exchange: Exchange, target: RequestPath): Promise<Refusal | undefined> {
@@ -276,7 +282,7 @@ export class MavenHttp {
     if (target.isDirectory || target.path === '') {
       return refusal('invalid', 'This is a directory. Add the name of the file.')
     }
-    if (prefixesAt(parseLayout(target.path)) !== undefined) {
+    if (prefixesContentFor(parseLayout(target.path)) !== undefined) {
       return refusal('read-only', 'The server generates this file itself.')
     }
     const announced = parseUploadHeaders(exchange)
@@ -309,20 +315,20 @@ export class MavenHttp {
   ): Promise<Result<Stored, Refusal>> {
     const { request, principal } = exchange
     const isByChecksum = request.headers['x-checksum-deploy'] === 'true'
-    const known = isByChecksum
+    const existingBody = isByChecksum
       ? await findBodyByChecksum(this.#parts.store.blobs, sums, principal)
       : undefined
-    if (known?.ok === false) return known
+    if (existingBody?.ok === false) return existingBody
     const upload = await this.#parts.deployer.begin({
       repository,
       path,
       actor: clientActor('deploy', principal, clientAddressOf(exchange)),
       ...announced,
-      ...(known && { sizeBytes: known.value.sizeBytes }),
+      ...(existingBody && { sizeBytes: existingBody.value.sizeBytes }),
     })
     if (!upload.ok) return upload
     exchange.acceptBody()
-    const body = new CheckedBody(known?.value.body ?? bodyOf(request), sums)
+    const body = new CheckedBody(existingBody?.value.body ?? bodyOf(request), sums)
     const stored = await upload.value.receive(body)
     if (stored.ok) return stored
     const isUnreadable = isByChecksum && stored.error.kind === 'interrupted'
@@ -332,7 +338,7 @@ export class MavenHttp {
 }
 
 /** Returns the generated `.meta/prefixes.txt` or its checksum, or undefined for other paths. */
-function prefixesAt(layout: LayoutPath): Buffer | undefined {
+function prefixesContentFor(layout: LayoutPath): Buffer | undefined {
   if (layout.path === PREFIXES_PATH) return NO_PREFIXES
   if (layout.kind !== 'checksum' || layout.target.path !== PREFIXES_PATH) return undefined
   return Buffer.from(hash(layout.algorithm, NO_PREFIXES, 'hex'))

@@ -37,8 +37,8 @@ type Target = {
   readonly jar: JarName
   readonly ticket: string | undefined
   /**
-   * Path within the jar. A directory is empty or ends with a slash. Undefined if the URL has no
-   * slash after the version.
+   * Path within the jar. The path of a directory is empty or ends with a slash. Undefined if the
+   * URL has no slash after the version.
    */
   readonly entry: string | undefined
   /** The relative URL of the server's root. */
@@ -68,27 +68,29 @@ export class JarContentsHttp {
     const target = parseTarget(request.url ?? '')
     if (!target.ok) return maySomewhere(principal, 'read') ? target.error : forbidden()
     const { jar, ticket, entry } = target.value
-    const granted = ticket === undefined ? ok(undefined) : await tickets.verify(jar, ticket)
-    if (!granted.ok) return granted.error
-    const usesCredentials = granted.value === undefined && !principal.isAnonymous
+    const ticketRepository =
+      ticket === undefined ? ok(undefined) : await tickets.verify(jar, ticket)
+    if (!ticketRepository.ok) return ticketRepository.error
+    const hasValidTicket = ticketRepository.value !== undefined
+    const usesCredentials = !hasValidTicket && !principal.isAnonymous
     // Without this header, another site could load a script from the jar with the browser's saved
     // credentials. Sandboxed pages also count as another site, so they are opened with a ticket.
     if (usesCredentials) exchange.response.setHeader('Cross-Origin-Resource-Policy', 'same-origin')
     const repository =
-      granted.value === undefined
+      ticketRepository.value === undefined
         ? this.#readableGroup(exchange, jar)
-        : repositories.find(granted.value)
+        : repositories.find(ticketRepository.value)
     if (!repository.ok) return repository.error
-    if (jar.version === LATEST && granted.value === undefined) {
+    if (jar.version === LATEST && !hasValidTicket) {
       return this.#redirectToLatest(exchange, repository.value, target.value)
     }
-    const file = await this.#fileOf(exchange, repository.value, jar)
+    const file = await this.#findJar(exchange, repository.value, jar)
     if (!file.ok) {
-      const isHidden = !granted.value && this.#hidesMembers(exchange, repository.value)
-      return isHidden && file.error.kind === 'not-found' ? forbidden() : file.error
+      const mayBeHidden = !hasValidTicket && this.#hidesMembers(exchange, repository.value)
+      return mayBeHidden && file.error.kind === 'not-found' ? forbidden() : file.error
     }
     const isPage = isNavigation(exchange)
-    const needsTicket = usesCredentials || (jar.classifier === 'javadoc' && !granted.value)
+    const needsTicket = usesCredentials || (jar.classifier === 'javadoc' && !hasValidTicket)
     if (isPage && needsTicket) {
       const issued = await tickets.issue(jar, file.value.repository)
       if (issued.ok) return redirect(exchange, { ...target.value, ticket: issued.value })
@@ -97,7 +99,7 @@ export class JarContentsHttp {
     // A sandboxed page has no origin, so it can fetch only what all origins may fetch. Allow that
     // only with a ticket, or any site could use a visitor's browser to read anonymously readable
     // files.
-    if (granted.value) exchange.response.setHeader('Access-Control-Allow-Origin', '*')
+    if (hasValidTicket) exchange.response.setHeader('Access-Control-Allow-Origin', '*')
     if (entry === undefined) return redirect(exchange, target.value)
     const opened = await this.#jars.open(file.value)
     if (!opened.ok) return opened.error
@@ -116,15 +118,16 @@ export class JarContentsHttp {
     return needsCredentials(this.#parts.repositories, principal, readable)
   }
 
-  async #fileOf(
+  async #findJar(
     exchange: Exchange,
     repository: Repository,
     jar: JarName,
   ): Promise<Result<FoundFile, Refusal>> {
     const layout = parseLayout(artifactPath({ ...jar, extension: 'jar' }))
     const { principal } = exchange
-    const counted = useOf(exchange)
-    const use = counted && { ...counted, isDownload: false }
+    const requestUse = useOf(exchange)
+    // Viewing an entry is a use of the jar, but not a download.
+    const use = requestUse && { ...requestUse, isDownload: false }
     const name = `${jar.groupId}:${jar.artifactId}:${jar.version}`
     const notFound = () => err(refusal('not-found', `${name} has no ${jar.classifier} jar.`))
     if (layout.kind !== 'artifact') return notFound()
@@ -155,8 +158,8 @@ export class JarContentsHttp {
 }
 
 /**
- * Reports whether the request is a browser navigation. Over plain HTTP, browsers send only the
- * second header.
+ * Reports whether the request is a browser navigation. Over plain HTTP, browsers omit
+ * `Sec-Fetch-Mode`, but still send `Upgrade-Insecure-Requests`.
  */
 function isNavigation({ request: { headers } }: Exchange): boolean {
   return headers['sec-fetch-mode'] === 'navigate' || headers['upgrade-insecure-requests'] === '1'
@@ -180,11 +183,12 @@ function parseTarget(url: string): Result<Target, Refusal> {
   const [groupId = '', artifactId = '', version = '', ...rest] = segments
   const file = parseCoordinates(`${groupId}:${artifactId}:jar:${classifier}:${version}`)
   if (!file.ok) return err(refusal('not-found', usage))
-  const ticket = TICKET.test(rest[0] ?? '') ? rest.shift() : undefined
+  const ticket = TICKET.test(rest[0] ?? '') ? rest[0] : undefined
+  const entrySegments = ticket === undefined ? rest : rest.slice(1)
   return ok({
     jar: { classifier, groupId, artifactId, version },
     ticket,
-    entry: rest.length === 0 ? undefined : rest.join('/'),
+    entry: entrySegments.length === 0 ? undefined : entrySegments.join('/'),
     root: '../'.repeat(segments.length),
     query,
   })

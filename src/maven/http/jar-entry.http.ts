@@ -44,14 +44,16 @@ export async function sendEntry(
   const entry = jar.entries.get(file)
   if (entry !== undefined) {
     const mediaType = isJavadoc ? mediaTypeOf(file) : sourceTypeOf(file)
-    const hasScript = isPage && mediaType.startsWith('text/html') && entry.sizeBytes > 0
-    return sendBody(exchange, blobs, { jar, entry, mediaType, hasScript })
+    const addsSandboxScript = isPage && mediaType.startsWith('text/html') && entry.sizeBytes > 0
+    return sendBody(exchange, blobs, { jar, entry, mediaType, hasScript: addsSandboxScript })
   }
   const children = childrenOf(jar, isDirectory ? path : `${path}/`)
   if (children.length === 0 && path !== '') return refusal('not-found', `The jar has no ${path}.`)
   if (!isDirectory) return redirectToListing(exchange, path.slice(path.lastIndexOf('/') + 1))
-  const title = [`${name.artifactId}-${name.version}-${name.classifier}.jar`, ...path.split('/')]
-  const bytes = Buffer.from(renderListing(title.slice(0, -1), children, path !== ''))
+  const jarFileName = `${name.artifactId}-${name.version}-${name.classifier}.jar`
+  const directories = path.split('/').slice(0, -1)
+  const hasParent = path !== ''
+  const bytes = Buffer.from(renderListing([jarFileName, ...directories], children, hasParent))
   sendBytes(exchange, generatedHead('text/html; charset=utf-8', bytes), bytes)
   return undefined
 }
@@ -67,13 +69,14 @@ function sourceTypeOf(path: string): string {
 }
 
 function childrenOf({ entries }: StoredJar, directory: string): Child[] {
-  const below = [...entries.keys()]
+  const descendants = [...entries.keys()]
     .filter((name) => name.startsWith(directory))
     .map((name) => name.slice(directory.length))
     // Skip names with empty, `.` or `..` segments, whose links would lead out of the jar.
     .filter((name) => !/(?:^|\/)\.{0,2}(?:\/|$)/.test(name))
     .sort()
-  const names = below.length > FLAT_FILES_MAX ? below.map((it) => it.replace(/\/.*/s, '/')) : below
+  const topLevelName = (name: string) => name.replace(/\/.*/s, '/')
+  const names = descendants.length > FLAT_FILES_MAX ? descendants.map(topLevelName) : descendants
   return Array.from(new Set(names), (name) => {
     return { name: name.replace(/\/$/, ''), isDirectory: name.endsWith('/') }
   })
@@ -89,7 +92,7 @@ type Body = {
 async function sendBody(
   { request, response }: Exchange,
   blobs: BlobStore,
-  { jar, entry, mediaType, hasScript }: Body,
+  { jar, entry, mediaType, hasScript: addsSandboxScript }: Body,
 ): Promise<Refusal | undefined> {
   if (entry.sizeBytes > ENTRY_BYTES_MAX) {
     return refusal('invalid', 'This entry is too large to be shown. Download the jar.')
@@ -98,7 +101,7 @@ async function sendBody(
   if (!range.ok) return range.error
   response.writeHead(200, {
     'Content-Type': mediaType,
-    'Content-Length': entry.sizeBytes + (hasScript ? SANDBOX_SCRIPT.length : 0),
+    'Content-Length': entry.sizeBytes + (addsSandboxScript ? SANDBOX_SCRIPT.length : 0),
     'Content-Security-Policy': sandboxFor(mediaType),
     'X-Content-Type-Options': 'nosniff',
     // The URL may contain a ticket.
@@ -113,7 +116,7 @@ async function sendBody(
   const stored = copiesOf(pieces(blobs, jar.source, range.value))
   const transform = (body: AsyncIterable<Uint8Array>) => {
     const checked = checkSize(entry.sizeBytes, body)
-    return hasScript ? withSandboxScript(checked) : checked
+    return addsSandboxScript ? withSandboxScript(checked) : checked
   }
   const sent =
     entry.method === 'deflated'

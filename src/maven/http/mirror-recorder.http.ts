@@ -1,14 +1,15 @@
-import { ok, type Result } from '../../base/result.ts'
 import type { Exchange, HttpHandler } from '../../slice/index.ts'
 import type { Mirror } from '../bundles/mirror.ts'
 import { type ChecksumPath, type LayoutPath, parseLayout } from '../model/layout.ts'
 import { parseRequestUrl } from '../model/path.ts'
-import type { Refusal } from '../model/refusal.ts'
 import type { Middleware } from './middleware.ts'
 import { refuse } from './problem.http.ts'
 
 /** The file that a request refers to. */
-type Requested = { readonly repository: string; readonly layout: Exclude<LayoutPath, ChecksumPath> }
+type RequestedFile = {
+  readonly repository: string
+  readonly layout: Exclude<LayoutPath, ChecksumPath>
+}
 
 type ErrorResponse = Parameters<Exchange['refuse']>
 
@@ -18,16 +19,17 @@ type ErrorResponse = Parameters<Exchange['refuse']>
  */
 export function recordDownloads(mirror: Mirror): Middleware {
   return (next) => (exchange) => {
-    const { records } = exchange.principal
-    const requested = records === undefined ? undefined : requestedIn(exchange)
-    if (records && requested) return record(exchange, records, requested, next)
-    return next(exchange)
+    const site = exchange.principal.records
+    if (!site) return next(exchange)
+    const requested = parseRequestedFile(exchange)
+    if (requested === undefined) return next(exchange)
+    return record(exchange, site, requested, next)
   }
 
   async function record(
     exchange: Exchange,
     site: string,
-    requested: Requested,
+    requested: RequestedFile,
     next: HttpHandler,
   ): Promise<void> {
     const { repository, layout } = requested
@@ -41,12 +43,11 @@ export function recordDownloads(mirror: Mirror): Middleware {
     const errorResponse = await runDeferringError(next, exchange)
     const status = errorResponse?.[0].status ?? exchange.response.statusCode
     if (NO_FILE_STATUSES.has(status)) await mirror.sites.drop(site, recording, name)
-    const notedAbsent: Result<void, Refusal> =
-      status === 404 && layout.kind === 'artifact'
-        ? await mirror.answers.noteAbsent(site, layout.path)
-        : ok(undefined)
-    if (!notedAbsent.ok) refuse(exchange, notedAbsent.error)
-    else if (errorResponse !== undefined) exchange.refuse(...errorResponse)
+    if (status === 404 && layout.kind === 'artifact') {
+      const notedAbsent = await mirror.answers.noteAbsent(site, layout.path)
+      if (!notedAbsent.ok) return refuse(exchange, notedAbsent.error)
+    }
+    if (errorResponse !== undefined) exchange.refuse(...errorResponse)
   }
 }
 
@@ -79,7 +80,7 @@ async function runDeferringError(
  * Returns the file that a read request refers to. A checksum request counts for its file, which
  * Gradle may have cached.
  */
-function requestedIn({ request }: Exchange): Requested | undefined {
+function parseRequestedFile({ request }: Exchange): RequestedFile | undefined {
   if (request.method !== 'GET' && request.method !== 'HEAD') return undefined
   const target = parseRequestUrl(request.url ?? '')
   if (!target.ok || target.value.isDirectory) return undefined

@@ -20,21 +20,21 @@ export type NexusItemParts = {
 
 /** Formats the files of one response. */
 export class NexusItems {
-  readonly #root: string
+  readonly #rootUrl: string
   readonly #pathPrefix: string
   /** The last download time of each version, by its `sortKeyOf`. */
   readonly #lastUses: ReadonlyMap<string, number>
 
   private constructor(root: string, pathPrefix: string, lastUses: ReadonlyMap<string, number>) {
-    this.#root = root
+    this.#rootUrl = root
     this.#pathPrefix = pathPrefix
     this.#lastUses = lastUses
   }
 
   /**
-   * Reads the download times of `files` and returns a formatter for them. `pathPrefix` exists
-   * because Nexus 3.71 starts paths with a slash, while Aether's search has been released without
-   * it.
+   * Reads the download times of `files` and returns a formatter for them. `pathPrefix` is put
+   * before each asset's path: Nexus 3.71 starts paths with a slash, but Aether's search omits the
+   * slash to stay compatible with its earlier releases.
    */
   static async of(
     parts: NexusItemParts,
@@ -94,7 +94,7 @@ export class NexusItems {
     const { path } = layout
     const usedMs = this.#lastUseMs(file)
     return {
-      downloadUrl: `${this.#root}/repository/${repository}/${encodePath(path)}`,
+      downloadUrl: `${this.#rootUrl}/repository/${repository}/${encodePath(path)}`,
       path: this.#pathPrefix + path,
       id: encodeId(`${repository}:${path}`),
       repository,
@@ -118,8 +118,8 @@ export class NexusItems {
    */
   #lastUseMs(file: RepositoryFile): number {
     const { imported } = file.stored.record
-    const counted = this.#lastUses.get(sortKeyOf(versionOf(file))) ?? 0
-    return Math.max(counted, imported?.downloadedMs ?? imported?.timeMs ?? 0)
+    const countedMs = this.#lastUses.get(sortKeyOf(versionOf(file))) ?? 0
+    return Math.max(countedMs, imported?.downloadedMs ?? imported?.timeMs ?? 0)
   }
 }
 

@@ -37,8 +37,8 @@ export function rewriteTarget(target: string): string {
  */
 export function oldUrlHandler(
   repositories: Repositories,
-  repository: HttpHandler,
-  service: HttpHandler,
+  repositoryHandler: HttpHandler,
+  serviceHandler: HttpHandler,
 ): HttpHandler {
   return (exchange) => {
     const { request } = exchange
@@ -47,8 +47,8 @@ export function oldUrlHandler(
     if (rejected !== undefined) return refuse(exchange, rejected)
     request.url = rewriteTarget(request.url ?? '')
     const path = request.url.replace(AUTHORITY, '')
-    if (path.startsWith('/repository/')) return repository(exchange)
-    if (path.startsWith('/service/')) return service(exchange)
+    if (path.startsWith('/repository/')) return repositoryHandler(exchange)
+    if (path.startsWith('/service/')) return serviceHandler(exchange)
     return refuse(exchange, NO_SUCH_URL)
   }
 }

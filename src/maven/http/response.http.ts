@@ -13,7 +13,7 @@ import { NON_FATAL_HEADERS } from './problem.http.ts'
 /** Sends a body from memory, honouring conditional and range requests. */
 export function sendBytes(exchange: Exchange, head: Head, bytes: Uint8Array): void {
   const { request, response } = exchange
-  const decision = decideOn(request, head)
+  const decision = evaluateConditions(request, head)
   if (respondWithoutBody(exchange, head, decision)) return
   if (decision.kind === 'part') {
     writePartHead(response, head, decision.range)
@@ -112,13 +112,13 @@ export async function sendFile(
 ): Promise<Refusal | undefined> {
   if (sendCached(exchange, head, blobs, digest)) return undefined
   const { request, response } = exchange
-  const decision = decideOn(request, head)
+  const decision = evaluateConditions(request, head)
   if (respondWithoutBody(exchange, head, decision)) return undefined
   const range = decision.kind === 'part' ? decision.range : undefined
   const opened = await blobs.get(digest, range)
   if (!opened.ok) return readRefusal(opened.error)
   try {
-    return await stream(opened.value, response, () => {
+    return await streamBlob(opened.value, response, () => {
       if (range === undefined) response.writeHead(200, head.fields)
       else writePartHead(response, head, range)
     })
@@ -138,7 +138,7 @@ export async function sendArriving(
 ): Promise<void> {
   if (body.bytes !== undefined) return sendBytes(exchange, head, body.bytes)
   const { request, response } = exchange
-  const decision = decideOn(request, head)
+  const decision = evaluateConditions(request, head)
   if (respondWithoutBody(exchange, head, decision)) return
   const range = decision.kind === 'part' ? decision.range : { start: 0, end: body.sizeBytes }
   if (decision.kind === 'part') writePartHead(response, head, range)
@@ -165,7 +165,7 @@ export function isConditional({ headers }: IncomingMessage): boolean {
  * Streams a blob. Delays the headers until the first piece is verified, so that damage at the start
  * can still produce an error response.
  */
-async function stream(
+async function streamBlob(
   reader: BlobReader,
   response: ServerResponse,
   writeHead: () => void,
@@ -187,6 +187,7 @@ async function stream(
   }
 }
 
+/** Writes a piece, in smaller parts with TLS. Resolves with false if the client disconnects. */
 async function writeAll(response: ServerResponse, piece: Uint8Array): Promise<boolean> {
   const partBytes = isEncrypted(response) ? ENCRYPTED_PIECE_BYTES : piece.length
   for (let at = 0; at < piece.length; at += partBytes) {
@@ -264,7 +265,7 @@ const CONDITIONS = [
   'range',
 ] as const
 
-function decideOn({ headers, method }: IncomingMessage, head: Head): Decision {
+function evaluateConditions({ headers, method }: IncomingMessage, head: Head): Decision {
   if (!CONDITIONS.some((name) => headers[name] !== undefined)) return FULL
   const ifRange = headers['if-range']
   return decide(
@@ -289,8 +290,10 @@ function writePartHead(response: ServerResponse, head: Head, range: ByteRange): 
 }
 
 function withoutLength(fields: readonly string[]): string[] {
-  return fields.filter((_, at) => {
-    const name = at % 2 === 0 ? fields[at] : fields[at - 1]
+  return fields.filter((field, at) => {
+    // Names and values alternate.
+    const isName = at % 2 === 0
+    const name = isName ? field : fields[at - 1]
     return name !== 'Content-Length'
   })
 }

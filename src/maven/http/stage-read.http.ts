@@ -76,7 +76,7 @@ export class StageReadHttp {
     const layout = parseLayout(target.path)
     if (!mayUseFile(principal, 'read', stage.repository, layout)) return passOn()
     const staged = this.#repositoryOf(stage)
-    const source = await this.#sourceOf(principal, staged, target.repository, layout)
+    const source = await this.#findSource(principal, staged, target.repository, layout)
     if (!source.ok) return source.error
     return source.value ? this.#send(exchange, staged, source.value, layout) : passOn()
   }
@@ -85,7 +85,7 @@ export class StageReadHttp {
    * Returns the repository to serve the path from, or undefined if the stage does not affect the
    * path. The names of staged artifacts are never sent to an upstream.
    */
-  async #sourceOf(
+  async #findSource(
     principal: Principal,
     staged: HostedRepository,
     name: string,
@@ -95,11 +95,12 @@ export class StageReadHttp {
     const file = layout.kind === 'checksum' ? layout.target : layout
     if (file.kind === 'other') {
       const found = await store.file(recordKeyOf(staged.name, file))
-      return found.ok ? ok(found.value && staged) : found
+      if (!found.ok) return found
+      return ok(found.value === undefined ? undefined : staged)
     }
-    const known = await facts.of(staged.name, file.artifactDirectory)
-    if (!known.ok) return known
-    const { files } = known.value
+    const stagedFacts = await facts.of(staged.name, file.artifactDirectory)
+    if (!stagedFacts.ok) return stagedFacts
+    const { files } = stagedFacts.value
     if (file.kind === 'artifact') {
       const hasVersion = files.some(({ baseVersion }) => baseVersion === file.baseVersion)
       return ok(hasVersion ? staged : undefined)
@@ -110,8 +111,9 @@ export class StageReadHttp {
     const underlying = findReadableForFile(repositories, principal, name, file)
     if (!underlying.ok) return ok(staged)
     // Publishing will claim the artifact and hide its upstream versions, so hide them here too.
-    const others = files.length > 0 ? hostedOf(underlying.value) : membersOf(underlying.value)
-    return ok({ type: 'group', name, members: [staged, ...others] })
+    const underlyingMembers =
+      files.length > 0 ? hostedOf(underlying.value) : membersOf(underlying.value)
+    return ok({ type: 'group', name, members: [staged, ...underlyingMembers] })
   }
 
   async #send(

@@ -27,7 +27,7 @@ const MOUNT = `/repository/${STAGE_PREFIX}`
  *
  *     /repository/stage-<id>/<path>              the stage only
  *     /repository/stage-<id>-in/<name>/<path>    a repository with the stage overlaid
- *     PUT /repository/<name>/<path>              an upload with a stage marker (see `markerOf`)
+ *     PUT /repository/<name>/<path>              an upload with a marker (see `parseStageMarker`)
  */
 export function serveStages(parts: StageHttpParts): Middleware {
   return (next) => new StageHttp(parts, next).handle
@@ -39,7 +39,7 @@ class StageHttp {
   readonly #router: UploadRouter
   readonly #reads: StageReadHttp
 
-  /** `next` handles all other requests. */
+  /** Creates a handler that passes the requests without a stage to `next`. */
   constructor(parts: StageHttpParts, next: HttpHandler) {
     this.#parts = parts
     this.#next = next
@@ -66,35 +66,38 @@ class StageHttp {
     if (!target.ok) return this.#passOn(exchange)
     const id = view?.id ?? stageNamed(this.#parts.repositories, target.value.repository)
     if (id === undefined) {
-      return marker ? this.#writeMarked(exchange, marker, target.value) : this.#passOn(exchange)
+      return marker ? this.#writeWithMarker(exchange, marker, target.value) : this.#passOn(exchange)
     }
     const isReading = method === 'GET' || method === 'HEAD'
     if (!maySomewhere(exchange.principal, isReading ? 'read' : 'deploy')) return forbidden()
     const stage = await this.#router.find(id)
     if (!stage.ok) return stage.error
     if (!isReading && method !== 'PUT') return rejectMethod(exchange, id)
-    if (view !== undefined) return this.#view(exchange, stage.value, target.value)
+    if (view !== undefined) return this.#serveView(exchange, stage.value, target.value)
     return isReading
       ? this.#reads.read(exchange, stage.value, target.value)
       : this.#write(exchange, stage.value, target.value, undefined)
   }
 
-  #view(exchange: Exchange, stage: StageRecord, named: RequestPath): Handled {
-    if (exchange.request.method === 'PUT') return this.#writeAddressed(exchange, stage, named)
-    const target = { ...named, repository: repositoryNameFor(named.repository) }
+  #serveView(exchange: Exchange, stage: StageRecord, viewTarget: RequestPath): Handled {
+    if (exchange.request.method === 'PUT')
+      return this.#writeViaRepository(exchange, stage, viewTarget)
+    const target = { ...viewTarget, repository: repositoryNameFor(viewTarget.repository) }
     return this.#reads.readView(exchange, stage, target, () => this.#passOn(exchange))
   }
 
-  async #writeMarked(exchange: Exchange, id: string, target: RequestPath): Handled {
+  /** Handles an upload whose user agent or token carries the stage marker `id`. */
+  async #writeWithMarker(exchange: Exchange, id: string, target: RequestPath): Handled {
     if (!maySomewhere(exchange.principal, 'deploy')) return this.#passOn(exchange)
     const found = await this.#parts.stageStore.read(id)
     if (!found.ok) return found.error
     // A build sends its marker to every server, so the stage may be on another server.
     if (found.value === undefined) return this.#passOn(exchange)
-    return this.#writeAddressed(exchange, found.value.stage, target)
+    return this.#writeViaRepository(exchange, found.value.stage, target)
   }
 
-  #writeAddressed(exchange: Exchange, stage: StageRecord, target: RequestPath): Handled {
+  /** Handles an upload for a stage whose URL names a regular repository. */
+  #writeViaRepository(exchange: Exchange, stage: StageRecord, target: RequestPath): Handled {
     const name = repositoryNameFor(target.repository)
     const addressed = findWritable(this.#parts.repositories, exchange.principal, name, 'deploy')
     // The regular handler rejects these requests, or imports a copy into a proxy repository.

@@ -30,7 +30,9 @@ export async function findModulesToDelete(
     mayBeModuleOf(request.target, directory),
   )
   if (!idle.ok) return idle
-  const build = await findBuild(parts, name, request.target, request.modules === true)
+  const build = await findBuild(parts, name, request.target, {
+    withModules: request.modules === true,
+  })
   if (!build.ok) return build
   const { artifactDirectories, version } = build.value
   const artifacts = artifactDirectories.map((directory) => versionName(directory, version))

@@ -29,7 +29,7 @@ export async function warnOfStagedNeeds(
 ): Promise<Result<readonly string[], Refusal>> {
   const stages = repository.type === 'hosted' ? await activeStages(parts) : ok([])
   if (!stages.ok) return stages
-  const stored = new StoredNeeds(parts).addStages(stages.value)
+  const storedNeeds = new StoredNeeds(parts).addStages(stages.value)
   const isDeleted = (need: Need) => selectors.some((selector) => selects(selector, need))
   const warnings: string[] = []
   for (const stage of stages.value) {
@@ -40,7 +40,7 @@ export async function warnOfStagedNeeds(
         ...artifactAt(dependent.value.artifactDirectory),
       }
       if (!principal.may('read', target)) continue
-      const need = await firstNeedIn(stored, repository.name, dependent.value, isDeleted)
+      const need = await findFirstNeed(storedNeeds, repository.name, dependent.value, isDeleted)
       if (!need.ok) return need
       if (need.value === undefined) continue
       warnings.push(
@@ -56,25 +56,26 @@ export async function warnOfStagedNeeds(
  * Returns the first matching dependency of `dependent` that is in `repository` but not in the
  * dependent's own stage.
  */
-async function firstNeedIn(
-  stored: StoredNeeds,
+async function findFirstNeed(
+  storedNeeds: StoredNeeds,
   repository: string,
   dependent: StoredVersion,
   matches: (need: Need) => boolean,
 ): Promise<Result<Need | undefined, Refusal>> {
-  const found = await stored.of(dependent)
+  const found = await storedNeeds.of(dependent)
   if (!found.ok) return found
-  for (const need of found.value.needs.filter((it) => it.isTransitive && matches(it))) {
+  for (const need of found.value.needs.filter((each) => each.isTransitive && matches(each))) {
     const needed = { artifactDirectory: artifactDirectoryOf(need), version: need.version }
-    const isStaged = await stored.has({ ...needed, repository: dependent.repository })
+    const isStaged = await storedNeeds.has({ ...needed, repository: dependent.repository })
     if (!isStaged.ok) return isStaged
-    const isInRepository = await stored.has({ ...needed, repository })
+    const isInRepository = await storedNeeds.has({ ...needed, repository })
     if (!isInRepository.ok) return isInRepository
     if (isInRepository.value && !isStaged.value) return ok(need)
   }
   return ok(undefined)
 }
 
+/** Reports whether the selector covers the needed version, or a path inside that version. */
 function selects(selector: Selector, need: Need): boolean {
   const artifactDirectory = artifactDirectoryOf(need)
   if (selector.kind === 'artifact' && selector.artifactDirectory !== artifactDirectory) return false

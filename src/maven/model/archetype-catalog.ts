@@ -83,10 +83,18 @@ export class CatalogParser {
     const isInEntry = ENTRY_PATH.every((name, depth) => this.#openElements[depth] === name)
     const name = this.#openElements.pop()
     if (!isInEntry) return
+    const isEntry = this.#openElements.length < ENTRY_PATH.length
+    const isChildOfEntry = this.#openElements.length === ENTRY_PATH.length
+    if (isEntry) this.#finishEntry()
+    else if (isChildOfEntry) this.#setField(name)
+  }
+
+  #setField(name: string | undefined): void {
     const field = FIELDS.find((each) => each === name)
-    if (this.#openElements.length === ENTRY_PATH.length && field)
-      this.#entry[field] = this.#text.trim()
-    if (this.#openElements.length >= ENTRY_PATH.length) return
+    if (field) this.#entry[field] = this.#text.trim()
+  }
+
+  #finishEntry(): void {
     const { groupId, artifactId, version } = this.#entry
     if (groupId && artifactId && version) this.#completed.push(this.#entry)
     this.#entry = {}

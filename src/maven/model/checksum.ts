@@ -18,7 +18,10 @@ export type ChecksumRefusal = {
   readonly detail: string
 }
 
-/** Size limit of a checksum file. A grouped SHA-512 and the longest path fit twice. */
+/**
+ * Size limit of a checksum file. It is more than twice what a SHA-512 in digit groups and the
+ * longest path need.
+ */
 export const CHECKSUM_FILE_BYTES_MAX = 4_096
 
 /**

@@ -37,20 +37,26 @@ const FULL: Decision = { kind: 'full' }
 
 /** Chooses the response to a GET, with the precedence of RFC 9110 §13.2.2. */
 export function decide(conditions: RequestConditions, validators: Validators): Decision {
-  const { ifMatch, ifNoneMatch, ifModifiedSince, ifUnmodifiedSince } = conditions
-  if (ifMatch !== undefined) {
-    if (!matchesEtag(ifMatch, validators.etag, 'strongly')) return { kind: 'precondition-failed' }
-  } else if (ifUnmodifiedSince !== undefined) {
-    const sinceMs = Date.parse(ifUnmodifiedSince)
-    if (toSeconds(validators.modifiedMs) > toSeconds(sinceMs))
-      return { kind: 'precondition-failed' }
-  }
-  if (ifNoneMatch !== undefined) {
-    if (matchesEtag(ifNoneMatch, validators.etag, 'weakly')) return { kind: 'not-modified' }
-  } else if (ifModifiedSince !== undefined) {
-    if (matchesDate(ifModifiedSince, validators)) return { kind: 'not-modified' }
-  }
+  if (failsPrecondition(conditions, validators)) return { kind: 'precondition-failed' }
+  if (isNotModified(conditions, validators)) return { kind: 'not-modified' }
   return decideRange(conditions, validators)
+}
+
+function failsPrecondition(
+  { ifMatch, ifUnmodifiedSince }: RequestConditions,
+  validators: Validators,
+): boolean {
+  if (ifMatch !== undefined) return !matchesEtag(ifMatch, validators.etag, 'strongly')
+  if (ifUnmodifiedSince === undefined) return false
+  return toSeconds(validators.modifiedMs) > toSeconds(Date.parse(ifUnmodifiedSince))
+}
+
+function isNotModified(
+  { ifNoneMatch, ifModifiedSince }: RequestConditions,
+  validators: Validators,
+): boolean {
+  if (ifNoneMatch !== undefined) return matchesEtag(ifNoneMatch, validators.etag, 'weakly')
+  return ifModifiedSince !== undefined && matchesDate(ifModifiedSince, validators)
 }
 
 function decideRange({ range, ifRange }: RequestConditions, validators: Validators): Decision {

@@ -69,7 +69,9 @@ export function parseCoordinates(text: string): Result<Coordinates, CoordinatesR
 /** Formats coordinates in Maven's shortest notation. This is the inverse of `parseCoordinates`. */
 export function formatCoordinates(coordinates: Coordinates): string {
   const { groupId, artifactId, version, classifier, extension } = coordinates
-  if (classifier !== undefined || `${extension}${version}`.includes('@')) {
+  // In a shorter notation, an `@` would be parsed as the start of Gradle's extension.
+  const hasAtSign = extension.includes('@') || version.includes('@')
+  if (classifier !== undefined || hasAtSign) {
     return `${groupId}:${artifactId}:${extension}:${classifier ?? ''}:${version}`
   }
   if (extension !== 'jar') return `${groupId}:${artifactId}:${extension}:${version}`

@@ -51,7 +51,8 @@ export type VersionMark = {
   readonly version: string
   readonly timeMs: number
   /**
-   * Set if the mark instead keeps the version unlisted until all its release's modules are served.
+   * Whether the mark is a reservation rather than a confirmation. A reservation keeps the version
+   * unlisted until all modules of its release are served.
    */
   readonly isReservation?: true
 }

@@ -25,11 +25,13 @@ export function isRelease(layout: LayoutPath): layout is ArtifactPath & { snapsh
   return layout.kind === 'artifact' && layout.snapshot === undefined
 }
 
+const CACHED_PATHS_MAX = 2_048
+
 /**
  * Parses a path that has passed `checkPath`. Cached, because each request parses the same few paths
  * several times.
  */
-export const parseLayout = /* @__PURE__ */ memoize(2_048, readLayout)
+export const parseLayout = /* @__PURE__ */ memoize(CACHED_PATHS_MAX, readLayout)
 
 /** Parses like `parseLayout`, but without the cache, whose library would enlarge the console. */
 export function readLayout(path: string): LayoutPath {
@@ -158,6 +160,7 @@ function otherPath(path: string): OtherPath {
   const artifactDirectory = path.slice(0, Math.max(0, path.lastIndexOf('/')))
   const [, name, version = ''] = SBT_PLUGIN.exec(artifactDirectory) ?? []
   const stem = `${artifactDirectory}/${name}-${version}`
+  // An extension or a classifier must follow the plugin's name and version.
   const isPluginFile = path.startsWith(stem) && /^[.-]/.test(path.slice(stem.length))
   return { kind: 'other', path, artifactDirectory, version: isPluginFile ? version : undefined }
 }
@@ -182,7 +185,7 @@ function parseArtifactPath(
   return {
     kind: 'artifact',
     path,
-    artifactDirectory: directory.slice(0, -baseVersion.length - 1),
+    artifactDirectory: directory.slice(0, directory.lastIndexOf('/')),
     coordinates: { groupId, artifactId, version: version.fileVersion, ...ending },
     directory,
     baseVersion,
@@ -234,7 +237,8 @@ function parseEnding(
   if (rest.startsWith('.')) {
     const extension = rest.slice(1)
     // `app-1.0.1.jar` in the directory `1.0` is misplaced. It does not have the extension `1.jar`.
-    return extension === '' || /^[0-9]+(?:\.|$)/.test(extension) ? undefined : { extension }
+    const continuesVersion = /^[0-9]+(?:\.|$)/.test(extension)
+    return extension === '' || continuesVersion ? undefined : { extension }
   }
   const [, classifier, extension] = CLASSIFIER_AND_EXTENSION.exec(rest) ?? []
   if (classifier !== undefined && extension !== undefined) return { classifier, extension }
@@ -244,26 +248,23 @@ function parseEnding(
 function parseMetadataPath(path: string, directories: readonly string[]): MetadataPath | undefined {
   const directory = directories.join('/')
   const name = directories.at(-1) ?? ''
-  const parentGroup = groupIdOf(directories.slice(0, -2))
+  const parentGroupId = groupIdOf(directories.slice(0, -2))
   const parent = directories.at(-2)
-  if (
-    isSnapshot(name) &&
-    baseVersionOf(name) === name &&
-    parentGroup !== undefined &&
-    parent !== undefined
-  ) {
+  const isSnapshotDirectory = isSnapshot(name) && baseVersionOf(name) === name
+  if (isSnapshotDirectory && parentGroupId !== undefined && parent !== undefined) {
     return {
       kind: 'metadata',
       path,
-      artifactDirectory: directory.slice(0, -name.length - 1),
+      artifactDirectory: directory.slice(0, directory.lastIndexOf('/')),
       directory,
-      level: { kind: 'version', groupId: parentGroup, artifactId: parent, baseVersion: name },
+      level: { kind: 'version', groupId: parentGroupId, artifactId: parent, baseVersion: name },
     }
   }
   const groupId = groupIdOf(directories)
-  const ownGroup = groupIdOf(directories.slice(0, -1))
-  if (groupId === undefined && ownGroup === undefined) return
-  const artifact = ownGroup === undefined ? undefined : { groupId: ownGroup, artifactId: name }
+  const artifactGroupId = groupIdOf(directories.slice(0, -1))
+  if (groupId === undefined && artifactGroupId === undefined) return
+  const artifact =
+    artifactGroupId === undefined ? undefined : { groupId: artifactGroupId, artifactId: name }
   return {
     kind: 'metadata',
     path,

@@ -10,26 +10,31 @@ import { err, ok, type Result } from '../../base/result.ts'
 
 /** Parses a raw request target below `/repository/<repository>`, in origin or absolute form. */
 export function parseRequestUrl(rawUrl: string): Result<RequestPath, PathRefusal> {
-  return rawUrl.length <= SEGMENT_BYTES_MAX ? parseShortUrl(rawUrl) : parseUncommonUrl(rawUrl)
+  return rawUrl.length <= SEGMENT_BYTES_MAX ? parseCachedUrl(rawUrl) : parseWithAllChecks(rawUrl)
 }
 
-/** Parses a short target. Cached, because builds request the same files repeatedly. */
-const parseShortUrl = /* @__PURE__ */ memoize(2_048, (rawUrl): Result<RequestPath, PathRefusal> => {
+const CACHED_URLS_MAX = 2_048
+
+/** `parseShortUrl` with a cache, because builds request the same files repeatedly. */
+const parseCachedUrl = /* @__PURE__ */ memoize(CACHED_URLS_MAX, parseShortUrl)
+
+/** Parses a target that is too short to exceed any length limit on paths. */
+function parseShortUrl(rawUrl: string): Result<RequestPath, PathRefusal> {
   const plain = PLAIN_TARGET.exec(rawUrl)
-  if (plain === null) return parseUncommonUrl(rawUrl)
-  const [, repository, slashAndPath, slash] = plain as unknown as [string, string, string, string]
-  if (repository.length > REPOSITORY_NAME_LENGTH_MAX) return parseUncommonUrl(rawUrl)
+  if (plain === null) return parseWithAllChecks(rawUrl)
+  const [, repository = '', slashAndPath = '', trailingSlash] = plain
+  if (repository.length > REPOSITORY_NAME_LENGTH_MAX) return parseWithAllChecks(rawUrl)
   const path = slashAndPath.slice(1)
   return ok({
     repository,
     path,
     segments: path === '' ? [] : path.split('/'),
-    isDirectory: slash !== '',
+    isDirectory: trailingSlash === '/',
     isResolved: false,
     hasQuery: false,
     authority: undefined,
   })
-})
+}
 
 /**
  * Validates a decoded path, and returns its segments. The path must have no leading or trailing
@@ -121,7 +126,7 @@ const FORBIDDEN = /[\\;?#:<>|*"]/
  */
 const INVISIBLE = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/u
 
-function parseUncommonUrl(rawUrl: string): Result<RequestPath, PathRefusal> {
+function parseWithAllChecks(rawUrl: string): Result<RequestPath, PathRefusal> {
   const [, authority, absolutePath] = ABSOLUTE_FORM.exec(rawUrl) ?? []
   const target = absolutePath ?? rawUrl
   if (!target.startsWith(PREFIX)) {
@@ -173,6 +178,7 @@ function resolve(rawPath: string): Result<Resolved, PathRefusal> {
   // Encoded slashes were rejected, so the raw and decoded segments correspond.
   for (const [index, segment] of decoded.value.split('/').entries()) {
     if (rawSegments[index] === '..') {
+      // The first segment is the repository name, which must stay.
       if (segments.length < 2)
         return pathError('outside', 'The path points outside the repository.')
       segments.pop()
@@ -255,7 +261,8 @@ function checkSegment(segment: string, index: number): PathRefusal | undefined {
   if (isDotSegment(segment)) {
     return { kind: 'dot-segment', detail: `The segment "${segment}" is not allowed in a path.` }
   }
-  if (segment.startsWith('.') && !(index === 0 && HIDDEN_ROOTS.includes(segment))) {
+  const isAllowedRoot = index === 0 && HIDDEN_ROOTS.includes(segment)
+  if (segment.startsWith('.') && !isAllowedRoot) {
     return {
       kind: 'hidden-segment',
       detail:

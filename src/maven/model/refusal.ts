@@ -20,12 +20,13 @@ export type Refusal = {
   /** Whether `detail` reveals the content of another repository, which some readers may not see. */
   readonly namesOtherRepository?: boolean
   /**
-   * The error that an offline upstream would give if that other repository were empty. It is sent
-   * to readers who may not see that repository.
+   * The error to send instead to readers who may not see the repository that `detail` reveals. It
+   * is the error that an offline upstream would give if that repository were empty.
    */
   readonly ifUnknown?: Refusal | undefined
   /**
-   * Whether one of our own versions is missing, and is `withheld` because a bundle may deliver it.
+   * Whether the error is `withheld` because one of our own versions is missing, and a bundle may
+   * still deliver it.
    */
   readonly isAwaited?: boolean
   /**

@@ -41,6 +41,7 @@ export function parseArtifactSelector(text: string): Result<ArtifactSelector, Re
     const detail = `"${text}" is not group:artifact or group:artifact:version.`
     return invalidValue(text, detail)
   }
+  // Validate the parts as the coordinates of a jar, with a placeholder for a missing version.
   const checked = parseCoordinates(`${groupId}:${artifactId}:jar::${version ?? '1'}`)
   if (!checked.ok) return invalidValue(text, checked.error.detail)
   if (version !== undefined && baseVersionOf(version) !== version) {

@@ -66,17 +66,31 @@ const BY_URL: readonly (readonly [RegExp, string])[] = [
  */
 export function spdxOf(name = '', url = ''): string | undefined {
   const words = normalizeName(name)
-  const lookUp = (table: typeof BY_NAME, text: string) => table.find(([it]) => it.test(text))?.[1]
-  const byName = lookUp(BY_NAME, words) ?? gnuLicenceOf(words)
+  const byName = lookUp(BY_NAME, words) ?? parseGnuLicence(words)
+  if (byName !== undefined) return byName
   // A name with additions, such as "Apache 2.0 with Commons Clause", is a different licence from
   // the one at its URL.
-  if (byName !== undefined || /\b(?:with|and|or|plus)\b|\+/i.test(name)) return byName
+  const hasAdditions = /\b(?:with|and|or|plus)\b|\+/i.test(name)
+  if (hasAdditions) return undefined
   return lookUp(BY_URL, (url || name).toLowerCase().trim())
 }
 
+function lookUp(table: typeof BY_NAME, text: string): string | undefined {
+  const [, expression] = table.find(([pattern]) => pattern.test(text)) ?? []
+  return expression
+}
+
+/** Limit on the part of a name that is matched. It bounds the work of the patterns. */
+const NAME_LENGTH_MAX = 200
+
+/**
+ * Reduces a licence name to its distinguishing words: `The Apache Software License, Version 2.0`
+ * becomes `apache 2 0`. It also drops an abbreviation in parentheses, and expands `2+` to
+ * `2 or later`.
+ */
 function normalizeName(name: string): string {
   return name
-    .slice(0, 200)
+    .slice(0, NAME_LENGTH_MAX)
     .toLowerCase()
     .replace(/\((?:[a-z]{3,4}|[a-z\d .-]*licen[sc]e)\)/g, ' ')
     .replace(/(\d)\+$/, '$1 or later')
@@ -87,7 +101,7 @@ function normalizeName(name: string): string {
     .trim()
 }
 
-function gnuLicenceOf(words: string): string | undefined {
+function parseGnuLicence(words: string): string | undefined {
   const [, kind, letter, major, minor = '0', orLater] = GNU.exec(words) ?? []
   let prefix = letter ?? ''
   if (kind !== undefined) prefix = kind === 'affero' ? 'a' : 'l'

@@ -38,7 +38,10 @@ export function versionsContaining(layout: LayoutPath): readonly VersionRef[] {
   }
 }
 
-/** Returns the file's version if its path shows one, for rules that apply to all versions. */
+/**
+ * Returns the one version that the file's path most likely shows, or undefined if it shows none.
+ * Rules that apply to all versions use it.
+ */
 export function versionOfFile(layout: LayoutPath): VersionRef | undefined {
   const candidates = versionsContaining(layout)
   if (layout.kind !== 'other') return candidates[0]
@@ -63,15 +66,18 @@ export function versionsAt(directory: string): readonly VersionRef[] {
   return numbered.length > 0 ? numbered : all
 }
 
-/** Reports whether a directory belongs to the owner's version, or to any version if it has none. */
+/**
+ * Reports whether a directory belongs to `owner.version`, or to any version of the owner's artifact
+ * if `owner.version` is undefined.
+ */
 export function isDirectoryOf(
   owner: { readonly artifactDirectory: string; readonly version: string | undefined },
   directory: string,
 ): boolean {
-  return versionsAt(directory).some(
-    ({ artifactDirectory, version }) =>
-      artifactDirectory === owner.artifactDirectory && version === (owner.version ?? version),
-  )
+  return versionsAt(directory).some(({ artifactDirectory, version }) => {
+    if (artifactDirectory !== owner.artifactDirectory) return false
+    return owner.version === undefined || version === owner.version
+  })
 }
 
 /** Converts Ivy's `com.acme/lib` to Maven's `com/acme/lib`. */
@@ -98,7 +104,8 @@ export function withCoordinates(layout: LayoutPath): ArtifactPath | undefined {
   if (layout.kind !== 'other' || layout.version === undefined) return undefined
   const { path, artifactDirectory: directory } = layout
   const artifactId = directory.split('/').at(-2) ?? ''
-  const ending = path.slice(`${directory}/${artifactId.replace(SBT_SUFFIX, '')}`.length)
-  const renamed = parseLayout(`${directory}/${artifactId}${ending}`)
+  const pluginName = artifactId.replace(SBT_SUFFIX, '')
+  const versionAndEnding = path.slice(`${directory}/${pluginName}`.length)
+  const renamed = parseLayout(`${directory}/${artifactId}${versionAndEnding}`)
   return renamed.kind === 'artifact' ? { ...renamed, path } : undefined
 }

@@ -19,14 +19,16 @@ export type Interval = {
 export function parseVersionRange(text: string): VersionRange | undefined {
   const intervals = parseIntervals(text)
   if (intervals === undefined) return undefined
-  return (version) => intervals.some((it) => it.isHighEnough(version) && it.isLowEnough(version))
+  return (version) =>
+    intervals.some((each) => each.isHighEnough(version) && each.isLowEnough(version))
 }
 
 /** Returns the intervals of a range, or undefined if `text` is not a range. */
 export function parseIntervals(text: string): readonly Interval[] | undefined {
   const intervals: Interval[] = []
+  // The pattern is sticky, so each match begins where the previous match ended.
   INTERVAL.lastIndex = 0
-  for (let at = 0; at < text.length; at = INTERVAL.lastIndex) {
+  while (INTERVAL.lastIndex < text.length) {
     const matched = INTERVAL.exec(text)
     if (matched === null) return undefined
     const [, opening, low = '', comma, high = '', closing] = matched
@@ -45,6 +47,7 @@ export function parseIntervals(text: string): readonly Interval[] | undefined {
 
 function singleVersionInterval(brackets: string, version: string): Interval | undefined {
   if (brackets !== '[]' || version === '') return undefined
+  // `[1.2.*]` means `[1.2.min,1.2.max]`.
   const [, stem] = /^(.*)\*$/.exec(version) ?? []
   const [low, high] = stem === undefined ? [version, version] : [`${stem}min`, `${stem}max`]
   return intervalBetween(low, high, { excludesLow: false, excludesHigh: false })
@@ -59,12 +62,14 @@ function intervalBetween(
   if (low !== '' && high !== '' && compareVersions(low, high) > 0) return undefined
   return {
     isHighEnough(version) {
-      const fromLow = low === '' ? 1 : compareVersions(version, low)
-      return excludesLow ? fromLow > 0 : fromLow >= 0
+      if (low === '') return true
+      const order = compareVersions(version, low)
+      return excludesLow ? order > 0 : order >= 0
     },
     isLowEnough(version) {
-      const fromHigh = high === '' ? -1 : compareVersions(version, high)
-      return excludesHigh ? fromHigh < 0 : fromHigh <= 0
+      if (high === '') return true
+      const order = compareVersions(version, high)
+      return excludesHigh ? order < 0 : order <= 0
     },
   }
 }

@@ -41,7 +41,8 @@ type KeptVersion = StoredVersion & { readonly entries: readonly Entry[] }
 type Dependent = StoredVersion & { readonly build?: string }
 
 /**
- * Versions removed per run. Their names take about 60 MB of memory. The next run removes the rest.
+ * Limit on the versions that one run removes. Their names take about 60 MB of memory. The next run
+ * removes the rest.
  */
 const VERSIONS_MAX = 500_000
 
@@ -51,7 +52,7 @@ const VERSIONS_MAX = 500_000
  */
 const VISITED_NEEDS_MAX = 100_000
 
-const NONE: Result<readonly StoredVersion[], never> = ok([])
+const NO_VERSIONS: Result<readonly StoredVersion[], never> = ok([])
 
 /**
  * The versions that a cleanup will remove from a repository. A version that a kept version needs is
@@ -61,7 +62,7 @@ export class Candidates {
   readonly #parts: CandidatesParts
   readonly #repository: string
   readonly #onNeeded: (needed: Needed) => void
-  readonly #stored: StoredNeeds
+  readonly #storedNeeds: StoredNeeds
   readonly #byArtifact = new Map<string, Map<string, Amount>>()
   /** The SNAPSHOT versions that may have surplus builds, by `g:a:v`. */
   readonly #withSurplus = new Map<string, StoredVersion>()
@@ -75,18 +76,18 @@ export class Candidates {
   /** Needs that have already been looked up in the proxy caches. */
   readonly #followedNeeds = new Set<string>()
   #siteByVersion: ReadonlyMap<string, string> = new Map()
-  /** Set while `keepNeeded` runs. */
+  /** The cache of parsed needs. It is set only while `keepNeeded` runs. */
   #cache: NeedsCache | undefined
-  #count = 0
+  #candidateCount = 0
   #isFull = false
   /** The error for the first POM that could not be read completely. */
-  #fault: string | undefined
+  #firstPomError: string | undefined
 
   constructor(parts: CandidatesParts, repository: string, onNeeded: (needed: Needed) => void) {
     this.#parts = parts
     this.#repository = repository
     this.#onNeeded = onNeeded
-    this.#stored = new StoredNeeds(parts)
+    this.#storedNeeds = new StoredNeeds(parts)
   }
 
   /** Protects the versions that air-gapped sites need. Must be called before `add`. */
@@ -102,17 +103,19 @@ export class Candidates {
       this.#onNeeded({ artifact, reason: `recorded for the site ${site}` })
       return
     }
-    this.#isFull ||= this.#count >= VERSIONS_MAX
+    this.#isFull ||= this.#candidateCount >= VERSIONS_MAX
     if (this.#isFull) return
     const versions = this.#byArtifact.get(artifactDirectory) ?? new Map<string, Amount>()
     this.#byArtifact.set(artifactDirectory, versions.set(version, amount))
-    this.#count += 1
+    this.#candidateCount += 1
   }
 
   /** Adds a SNAPSHOT version that may have more builds than the repository's limit. */
   addSurplus(artifactDirectory: string, version: string): void {
-    this.#isFull ||= this.#withSurplus.size >= VERSIONS_MAX
-    if (this.#withSurplus.size >= VERSIONS_MAX) return
+    if (this.#withSurplus.size >= VERSIONS_MAX) {
+      this.#isFull = true
+      return
+    }
     const stored = { repository: this.#repository, artifactDirectory, version }
     this.#withSurplus.set(versionName(artifactDirectory, version), stored)
   }
@@ -131,7 +134,7 @@ export class Candidates {
   }
 
   get #isEmpty(): boolean {
-    return this.#count === 0 && this.#withSurplus.size === 0
+    return this.#candidateCount === 0 && this.#withSurplus.size === 0
   }
 
   has(artifactDirectory: string, version: string): boolean {
@@ -147,10 +150,10 @@ export class Candidates {
     const warnings = this.#isFull
       ? [`One run removes at most ${VERSIONS_MAX} versions. The next run continues with the rest.`]
       : []
-    if (this.#fault === undefined) return warnings
+    if (this.#firstPomError === undefined) return warnings
     return [
       ...warnings,
-      `Some dependencies of the kept versions could not be determined. ${this.#fault}.`,
+      `Some dependencies of the kept versions could not be determined. ${this.#firstPomError}.`,
     ]
   }
 
@@ -162,7 +165,7 @@ export class Candidates {
     if (this.#isEmpty) return
     const filter = await readNeedFilter(this.#parts)
     if (!filter.ok) return yield filter
-    const cache = new NeedsCache(this.#parts, this.#stored, filter.value)
+    const cache = new NeedsCache(this.#parts, this.#storedNeeds, filter.value)
     this.#cache = cache
     try {
       yield* this.#scanKeptVersions()
@@ -174,22 +177,21 @@ export class Candidates {
 
   async *#scanKeptVersions(): Stream<void> {
     const read = async (dependent: KeptVersion) => {
-      const needs = await this.#needsOf(dependent, dependent.entries)
+      const needs = await this.#readNeeds(dependent, dependent.entries)
       return needs.ok ? ok({ dependent, needs: needs.value }) : needs
     }
     const stages = await activeStages(this.#parts)
     if (!stages.ok) return yield stages
-    this.#stored.addStages(stages.value)
+    this.#storedNeeds.addStages(stages.value)
     // Scan stages first, so that a stage published during the scan is found in its destination.
     for (const { name } of [...stages.value, ...this.#parts.repositories.hosted()]) {
       if (this.#isEmpty) return
       const directories = allDirectoriesIn(this.#parts.tree, name)
-      const keptVersions = flatMapAhead(directories, (each) => this.#keptVersionsIn(each))
+      const keptVersions = flatMapAhead(directories, (each) => this.#readKeptVersions(each))
       for await (const found of mapAhead(keptVersions, read)) {
         if (this.#isEmpty) return
-        const kept = found.ok
-          ? await this.#keepTransitively(found.value.dependent, found.value.needs)
-          : found
+        if (!found.ok) return yield found
+        const kept = await this.#keepTransitively(found.value.dependent, found.value.needs)
         if (!kept.ok) return yield kept
         yield kept
       }
@@ -198,37 +200,41 @@ export class Candidates {
 
   /** Drops a version from the candidates, together with its direct and transitive needs. */
   async keep(artifactDirectory: string, version: string): Promise<Result<void, Refusal>> {
-    if (this.#byArtifact.get(artifactDirectory)?.delete(version)) this.#count -= 1
+    const wasCandidate = this.#byArtifact.get(artifactDirectory)?.delete(version)
+    if (wasCandidate) this.#candidateCount -= 1
     const dependent = { repository: this.#repository, artifactDirectory, version }
-    const needs = await this.#stored.of(dependent)
+    const needs = await this.#storedNeeds.of(dependent)
     return needs.ok ? this.#keepTransitively(dependent, needs.value) : needs
   }
 
-  async #needsOf(
+  async #readNeeds(
     dependent: Dependent,
     entries?: readonly Entry[],
   ): Promise<Result<Needs, Refusal>> {
     await this.#parts.pace.pause()
     const { repository, artifactDirectory, version, build } = dependent
-    if (build !== undefined) return this.#needsOfBuild(dependent, build)
+    if (build !== undefined) return this.#readNeedsOfBuild(dependent, build)
     // Cache only indexed versions: the search index deletes a version's cache entry with the
     // version, and it does not cover stages.
     const isIndexed = repository !== UNINDEXED && this.#parts.repositories.find(repository).ok
-    if (this.#cache === undefined || !isIndexed) return this.#stored.of(dependent, entries)
+    if (this.#cache === undefined || !isIndexed) return this.#storedNeeds.of(dependent, entries)
     const key = { repository, artifactDirectory }
     const records = entries ? ok(entries) : await readWholeVersion(this.#parts, key, version)
     return records.ok ? this.#cache.of(dependent, records.value) : records
   }
 
-  async #needsOfBuild(dependent: StoredVersion, build: string): Promise<Result<Needs, Refusal>> {
+  async #readNeedsOfBuild(
+    dependent: StoredVersion,
+    build: string,
+  ): Promise<Result<Needs, Refusal>> {
     const { repository, artifactDirectory, version } = dependent
     const stem = `${artifactDirectory}/${version}/${idsOf(artifactDirectory).artifactId}-${build}.`
     const partitionKey = partitionKeyOf(repository, artifactDirectory)
     const buildFiles = await this.#parts.store.scan(partitionKey, stem, (entry) => entry)
-    return buildFiles.ok ? this.#stored.of(dependent, buildFiles.value.entries) : buildFiles
+    return buildFiles.ok ? this.#storedNeeds.of(dependent, buildFiles.value.entries) : buildFiles
   }
 
-  async *#keptVersionsIn(directory: ListedDirectory): Stream<KeptVersion> {
+  async *#readKeptVersions(directory: ListedDirectory): Stream<KeptVersion> {
     const { repository, artifactDirectory } = directory
     for await (const found of wholeVersionsIn(this.#parts, directory)) {
       if (!found.ok) return yield found
@@ -238,6 +244,7 @@ export class Candidates {
     }
   }
 
+  /** Drops the candidates that `first` needs, directly or through other versions. */
   async #keepTransitively(first: StoredVersion, firstNeeds: Needs): Promise<Result<void, Refusal>> {
     for (const names of [this.#appliedNeeds, this.#followedNeeds]) {
       if (names.size > VISITED_NEEDS_MAX) names.clear()
@@ -245,21 +252,21 @@ export class Candidates {
     const proxies = this.#parts.repositories.proxies().map(({ name }) => name)
     const pending: Dependent[] = [first]
     for (let dependent = pending.pop(); dependent !== undefined; dependent = pending.pop()) {
-      const found = dependent === first ? ok(firstNeeds) : await this.#needsOf(dependent)
+      const found = dependent === first ? ok(firstNeeds) : await this.#readNeeds(dependent)
       if (!found.ok) return found
       const { needs, fault } = found.value
       const isHosted = !proxies.includes(dependent.repository)
       if (fault && isHosted) {
-        this.#fault ??= `For ${versionName(dependent.artifactDirectory, dependent.version)}, ${fault.detail}`
+        this.#firstPomError ??= `For ${versionName(dependent.artifactDirectory, dependent.version)}, ${fault.detail}`
       }
       const relevantNeeds = isHosted ? needs : needs.filter(({ isTransitive }) => isTransitive)
       for (const need of relevantNeeds) {
         // Avoid awaiting needs that match no candidate, as is true for most needs from a large BOM.
         const kept = this.#byArtifact.get(artifactDirectoryOf(need))?.size
-          ? await this.#keepMatching(need, dependent, fault !== undefined)
-          : NONE
+          ? await this.#keepMatching(need, dependent, fault)
+          : NO_VERSIONS
         if (!kept.ok) return kept
-        const copy = isFollowed(need) ? await this.#copyOf(need, proxies) : NONE
+        const copy = isFollowed(need) ? await this.#findCachedCopy(need, proxies) : NO_VERSIONS
         if (!copy.ok) return copy
         for (const each of kept.value) pending.push(each)
         pending.push(...copy.value, ...this.#keepBuild(need, dependent))
@@ -273,7 +280,9 @@ export class Candidates {
    */
   #keepBuild(need: Need, dependent: StoredVersion): readonly Dependent[] {
     const build = need.build ?? need.version
-    if (this.#withSurplus.size === 0 || baseVersionOf(build) === build) return []
+    if (this.#withSurplus.size === 0) return []
+    const isTimestamped = baseVersionOf(build) !== build
+    if (!isTimestamped) return []
     const artifactDirectory = artifactDirectoryOf(need)
     const stored = this.#withSurplus.get(versionName(artifactDirectory, baseVersionOf(build)))
     const artifact = versionName(artifactDirectory, build)
@@ -286,15 +295,15 @@ export class Candidates {
   async #keepMatching(
     need: Need,
     dependent: StoredVersion,
-    hasFault: boolean,
+    pomError: Needs['fault'],
   ): Promise<Result<readonly StoredVersion[], Refusal>> {
     const artifactDirectory = artifactDirectoryOf(need)
     const versions = this.#byArtifact.get(artifactDirectory)
-    if (versions === undefined) return NONE
+    if (versions === undefined) return NO_VERSIONS
     // The unreadable POM could define the version as anything, so keep all versions.
-    const isAnyVersion = hasFault && isUnknown(need.version)
+    const isAnyVersion = pomError !== undefined && isUnknown(need.version)
     const name = `${dependent.repository}:${isAnyVersion}:${artifactDirectory}:${need.version}`
-    if (this.#appliedNeeds.has(name)) return NONE
+    if (this.#appliedNeeds.has(name)) return NO_VERSIONS
     this.#appliedNeeds.add(name)
     const matching = isAnyVersion
       ? ok([...versions.keys()])
@@ -306,13 +315,13 @@ export class Candidates {
       // not keep the parent's copy in staging.
       const isElsewhere = dependent.repository !== this.#repository
       const hasOwnCopy = isElsewhere
-        ? await this.#stored.has({ ...dependent, artifactDirectory, version })
+        ? await this.#storedNeeds.has({ ...dependent, artifactDirectory, version })
         : ok(false)
       if (!hasOwnCopy.ok) return hasOwnCopy
       if (hasOwnCopy.value) continue
       const wasCandidate = versions.delete(version)
       if (!wasCandidate) continue
-      this.#count -= 1
+      this.#candidateCount -= 1
       const neededAs = `${reasonOf(need, dependent)} in ${dependent.repository}`
       const reason = isAnyVersion ? `${neededAs}, in an unknown version` : neededAs
       this.#onNeeded({ artifact: versionName(artifactDirectory, version), reason })
@@ -326,7 +335,10 @@ export class Candidates {
     version: string,
   ): Promise<Result<readonly string[], Refusal>> {
     if (rangeOf(version) === undefined) return ok([version])
-    const usable = await this.#stored.usable({ repository: this.#repository, artifactDirectory })
+    const usable = await this.#storedNeeds.usable({
+      repository: this.#repository,
+      artifactDirectory,
+    })
     return usable.ok ? ok(usable.value.chosenFor(version)) : usable
   }
 
@@ -334,20 +346,20 @@ export class Candidates {
    * Returns the cached upstream copy of a need, which may in turn need hosted versions. Each copy
    * is returned only once.
    */
-  async #copyOf(
+  async #findCachedCopy(
     need: Need,
     proxies: readonly string[],
   ): Promise<Result<readonly StoredVersion[], Refusal>> {
     const artifactDirectory = artifactDirectoryOf(need)
     const name = `${artifactDirectory}:${need.version}`
-    if (this.#followedNeeds.has(name)) return NONE
+    if (this.#followedNeeds.has(name)) return NO_VERSIONS
     this.#followedNeeds.add(name)
     for (const repository of proxies) {
       const copy = { repository, artifactDirectory, version: need.version }
-      const isCached = await this.#stored.has(copy)
+      const isCached = await this.#storedNeeds.has(copy)
       if (!isCached.ok) return isCached
       if (isCached.value) return ok([copy])
     }
-    return NONE
+    return NO_VERSIONS
   }
 }

@@ -15,7 +15,8 @@ type Parts = Omit<CleanupParts, 'artifactsInUse'> & {
 }
 
 /**
- * Poll interval. It also leaves about this long to correct new rules before they remove anything.
+ * Poll interval. It also gives an administrator up to this long to correct new rules before they
+ * remove anything.
  */
 const INTERVAL_MS = 10 * 60_000
 

@@ -31,7 +31,10 @@ const RETRY_MS = 60 * 60_000
 export class CleanupSchedule {
   readonly #parts: CleanupScheduleParts
   /** This node's last failed run, by repository. */
-  readonly #failed = new Map<string, { readonly startedMs: number; readonly detail: string }>()
+  readonly #lastFailures = new Map<
+    string,
+    { readonly startedMs: number; readonly detail: string }
+  >()
 
   constructor(parts: CleanupScheduleParts) {
     this.#parts = parts
@@ -63,7 +66,7 @@ export class CleanupSchedule {
       }
       if (claimed.value === newRun) await this.#run(repository, lastRun, newRun, isStopping)
       // Keep reporting a failure until any node starts the next run.
-      const failed = this.#failed.get(name)
+      const failed = this.#lastFailures.get(name)
       if (failed && failed.startedMs === claimed.value?.startedMs)
         failures.push(`${name}: ${failed.detail}`)
     }
@@ -82,7 +85,7 @@ export class CleanupSchedule {
     const hasChanged = () => JSON.stringify(repositories.settings[name]) !== settings
     const done = await run(repository, () => isStopping() || hasChanged())
     if (done.ok) await lastRun.update(() => ({ startedMs, isFinished: true }))
-    else this.#failed.set(name, { startedMs, detail: done.error.detail })
+    else this.#lastFailures.set(name, { startedMs, detail: done.error.detail })
   }
 }
 

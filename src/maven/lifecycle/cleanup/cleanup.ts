@@ -57,8 +57,8 @@ export type CleanupReport = Amount & {
 }
 
 /**
- * Artifacts are removed concurrently in batches of up to this many versions. Their writes then
- * share disk syncs, and delay deploys no more than one large artifact would.
+ * Limit on the versions in a batch, whose artifacts are removed concurrently. Their writes share
+ * disk syncs, and delay deploys no more than one large artifact would.
  */
 const BATCH_VERSIONS_MAX = 32
 
@@ -90,7 +90,7 @@ export class Cleanup {
   readonly #needed: Needed[] = []
   #removedAmount = NOTHING
   #removedVersions = 0
-  #allVersions = 0
+  #examinedVersions = 0
   #neededVersions = 0
 
   constructor(parts: CleanupParts, options: CleanupOptions) {
@@ -131,7 +131,7 @@ export class Cleanup {
     return ok({
       ...this.#removedAmount,
       versions: this.#removedVersions,
-      keptVersions: this.#allVersions - this.#removedVersions,
+      keptVersions: this.#examinedVersions - this.#removedVersions,
       listed: this.#listed,
       surplus: surplus.value,
       neededVersions: this.#neededVersions,
@@ -141,7 +141,7 @@ export class Cleanup {
         ...this.#limits.warnings,
         ...this.#rules.warnings,
         ...this.#candidates.warnings,
-        ...warningsOnBuilds(surplus.value),
+        ...surplusWarnings(surplus.value),
       ],
     })
   }
@@ -154,8 +154,8 @@ export class Cleanup {
       const { artifactDirectory, versions, removable, withSurplus } = examined.value
       if (versions === 0) continue
       this.#limits.note(artifactDirectory)
-      this.#allVersions += versions
-      onProgress?.({ message: 'examining versions', done: this.#allVersions })
+      this.#examinedVersions += versions
+      onProgress?.({ message: 'examining versions', done: this.#examinedVersions })
       for (const { version, amount } of removable) {
         this.#candidates.add(artifactDirectory, version, amount)
       }
@@ -178,7 +178,8 @@ export class Cleanup {
       if (!shouldRemove.ok) return shouldRemove
       if (shouldRemove.value) removable.push(summary)
     }
-    const withSurplus = covered.filter(({ builds }) => builds > (this.#buildsMax ?? Infinity))
+    const buildsMax = this.#buildsMax ?? Infinity
+    const withSurplus = covered.filter(({ builds }) => builds > buildsMax)
     return ok({ artifactDirectory, versions: summaries.value.length, removable, withSurplus })
   }
 
@@ -196,7 +197,8 @@ export class Cleanup {
 
   #countCandidates(): Result<void, never> {
     for (const [artifactDirectory, versions] of this.#candidates.byArtifact) {
-      for (const [version, amount] of versions) this.#count(artifactDirectory, version, amount)
+      for (const [version, amount] of versions)
+        this.#addToReport(artifactDirectory, version, amount)
     }
     return ok(undefined)
   }
@@ -204,9 +206,9 @@ export class Cleanup {
   async #removeCandidates(cause: RemovalCause): Promise<Result<void, Refusal>> {
     const { repository } = this.#options
     for (const batch of batchesOf(this.#candidates.byArtifact)) {
-      const ranked = await allOf(batch.map((each) => this.#rankAgain(each)))
+      const ranked = await collectResults(batch.map((each) => this.#rankAgain(each)))
       if (!ranked.ok) return ranked
-      const removed = await allOf(
+      const removed = await collectResults(
         ranked.value.map(({ artifactDirectory, ranking }) => {
           const versions = this.#stillRemovable(artifactDirectory, ranking)
           return this.#parts.remover.removeVersions(repository, artifactDirectory, versions, {
@@ -268,7 +270,7 @@ export class Cleanup {
    * removed.
    */
   async *#stillRemovable(artifactDirectory: string, ranking: Ranking): Stream<VersionFiles> {
-    for await (const found of this.#versionsIn(this.#keyOf(artifactDirectory))) {
+    for await (const found of this.#readVersions(this.#keyOf(artifactDirectory))) {
       if (!found.ok) return yield found
       const { version, files } = found.value
       if (!this.#candidates.has(artifactDirectory, version)) continue
@@ -277,7 +279,7 @@ export class Cleanup {
       const shouldRemove = await this.#checkAgain(artifactDirectory, summary.value, ranking)
       if (!shouldRemove.ok) return yield shouldRemove
       if (!shouldRemove.value) continue
-      this.#count(artifactDirectory, version, summary.value.amount)
+      this.#addToReport(artifactDirectory, version, summary.value.amount)
       this.#options.onProgress?.({ message: 'removing versions', done: this.#removedVersions })
       yield found
     }
@@ -298,7 +300,7 @@ export class Cleanup {
     return kept.ok ? ok(false) : kept
   }
 
-  #count(artifactDirectory: string, version: string, amount: Amount): void {
+  #addToReport(artifactDirectory: string, version: string, amount: Amount): void {
     this.#removedVersions += 1
     this.#removedAmount = addAmounts(this.#removedAmount, amount)
     if (this.#listed.length >= LISTED_MAX) return
@@ -313,7 +315,7 @@ export class Cleanup {
     key: ArtifactKey | ListedDirectory,
   ): Promise<Result<VersionSummary[], Refusal>> {
     const summaries: VersionSummary[] = []
-    for await (const found of this.#versionsIn(key)) {
+    for await (const found of this.#readVersions(key)) {
       if (!found.ok) return found
       const { version, files } = found.value
       const summary = await this.#rules.summarize(key.artifactDirectory, version, files)
@@ -328,7 +330,7 @@ export class Cleanup {
    * Yields an artifact's versions. Skips versions stored only in Ivy's layout, because there is no
    * way to tell which are needed.
    */
-  async *#versionsIn(key: ArtifactKey | ListedDirectory): Stream<WholeVersion> {
+  async *#readVersions(key: ArtifactKey | ListedDirectory): Stream<WholeVersion> {
     const { isCancelled } = this.#options
     for await (const found of wholeVersionsIn(this.#parts, key)) {
       if (!found.ok) return yield found
@@ -361,7 +363,7 @@ function* batchesOf(byArtifact: Candidates['byArtifact']): Generator<readonly st
  * Collects the results of all tasks. Waits for every task even after a failure, so that no write
  * happens after the failure is reported.
  */
-async function allOf<T>(
+async function collectResults<T>(
   tasks: readonly Promise<Result<T, Refusal>>[],
 ): Promise<Result<T[], Refusal>> {
   await Promise.allSettled(tasks)
@@ -377,7 +379,7 @@ async function allOf<T>(
  * Describes the removed builds in a warning, because the 0.6.0 CLI prints warnings but ignores
  * `surplus`.
  */
-function warningsOnBuilds(surplus: BuildsReport | undefined): readonly string[] {
+function surplusWarnings(surplus: BuildsReport | undefined): readonly string[] {
   if (!surplus?.builds) return []
   const builds = `${showCount(surplus.builds, 'old build')} (${showBytes(surplus.bytes)})`
   return [

@@ -7,7 +7,7 @@ import { artifactDirectoryOf } from '../../policy/access/scope.ts'
 import type { Repositories } from '../../repositories/repository.ts'
 import type { Tree } from '../../store/tree.ts'
 
-/** Filters with the same digest accept the same needs. */
+/** A predicate on needs. Filters with the same digest accept the same needs. */
 export type NeedFilter = { readonly digest: string; readonly accepts: (need: Need) => boolean }
 
 /** Reports whether builds read the POM of this need, which may in turn need hosted versions. */
@@ -16,8 +16,9 @@ export function isFollowed({ role }: Need): boolean {
 }
 
 /**
- * Builds a filter that accepts followed needs, and needs of an organisation with hosted files, such
- * as `com/acme`. The filter is valid for all versions stored before this call.
+ * Builds a filter that accepts the needs whose POM builds read (see `isFollowed`), and the needs of
+ * an organisation with hosted files, such as `com/acme`. The filter is valid for all versions
+ * stored before this call.
  */
 export async function readNeedFilter(parts: {
   readonly tree: Tree

@@ -34,10 +34,17 @@ export type NeedsCacheParts = {
   readonly hosting: Hosting | undefined
 }
 
-type Row = readonly [string, string, string, Role, boolean]
+/** The stored form of a need. */
+type Row = readonly [
+  groupId: string,
+  artifactId: string,
+  version: string,
+  role: Role,
+  isTransitive: boolean,
+]
 
 /** A stored entry. `poms` holds the coordinates of the parents and BOMs. */
-type Cached = {
+type CacheEntry = {
   readonly digest: string
   readonly poms: readonly string[]
   readonly rows: readonly Row[]
@@ -57,17 +64,17 @@ const UNPACKED_BYTES_MAX = 64 * ENTRY_BYTES_MAX
 export class NeedsCache {
   readonly #parts: NeedsCacheParts
   readonly #space: MapSpace
-  readonly #stored: StoredNeeds
+  readonly #storedNeeds: StoredNeeds
   readonly #filter: NeedFilter
   /** Entries waiting to be written, by bucket and then by sort key. */
   readonly #unwritten = new Map<string, Map<string, Uint8Array>>()
-  /** Resolves after the last queued write: true if more entries may be written. */
-  #writing: Promise<boolean> | undefined
+  /** The last queued write. It resolves with true if more entries may be written. */
+  #lastWrite: Promise<boolean> | undefined
 
   constructor(parts: NeedsCacheParts, stored: StoredNeeds, filter: NeedFilter) {
     this.#parts = parts
     this.#space = parts.map.space(SEARCH_SPACE)
-    this.#stored = stored
+    this.#storedNeeds = stored
     this.#filter = filter
   }
 
@@ -75,7 +82,7 @@ export class NeedsCache {
   async of(dependent: StoredVersion, entries: readonly Entry[]): Promise<Result<Needs, Refusal>> {
     const cached = await this.#readIfCurrent(dependent, entries)
     if (cached !== undefined) return ok({ needs: cached, fault: undefined })
-    const parsed = await this.#stored.of(dependent, entries)
+    const parsed = await this.#storedNeeds.of(dependent, entries)
     if (!parsed.ok || parsed.value.inputs === undefined) return parsed
     const { inputs } = parsed.value
     const needs = parsed.value.needs.filter(this.#filter.accepts)
@@ -87,7 +94,7 @@ export class NeedsCache {
   /** Writes the remaining entries, and waits for all writes. */
   async flush(): Promise<void> {
     for (const bucket of [...this.#unwritten.keys()]) await this.#write(bucket)
-    await this.#writing
+    await this.#lastWrite
   }
 
   async #readIfCurrent(
@@ -99,7 +106,7 @@ export class NeedsCache {
       const found = await this.#space.get(bucket, cleanupNeedsKey(dependent, dependent.version))
       if (!found.ok || found.value === undefined) return undefined
       const { digest, poms, rows } = unpack(found.value.value)
-      const current = await this.#stored.pomDigests(dependent.repository, poms)
+      const current = await this.#storedNeeds.pomDigests(dependent.repository, poms)
       if (!current.ok || this.#digestOf(entries, current.value) !== digest) return undefined
       return rows.map(needOf)
     } catch {
@@ -113,8 +120,8 @@ export class NeedsCache {
       const record = decodeRecord(value)
       return [sortKey, record.sums.sha256, isQuarantined(record)]
     })
-    const program = this.#parts.context.identity?.digest
-    return sha256Hex(JSON.stringify([program, this.#filter.digest, files, pomDigests]))
+    const serviceDigest = this.#parts.context.identity?.digest
+    return sha256Hex(JSON.stringify([serviceDigest, this.#filter.digest, files, pomDigests]))
   }
 
   async #add(dependent: StoredVersion, value: Uint8Array): Promise<void> {
@@ -132,15 +139,20 @@ export class NeedsCache {
       ([sortKey, value]) => ({ kind: 'put', sortKey, value }) as const,
     )
     this.#unwritten.delete(bucket)
-    const previous = this.#writing ?? this.#hasDiskSpace().catch(() => false)
-    const write = async () => (await this.#parts.store.write(this.#space, bucket, operations)).ok
-    this.#writing = previous.then((mayWrite) => mayWrite && write()).catch(() => false)
+    const writeIfAllowed = async (mayWrite: boolean) => {
+      if (!mayWrite) return false
+      const written = await this.#parts.store.write(this.#space, bucket, operations)
+      return written.ok
+    }
+    // The first write has no predecessor, and depends on the free space instead.
+    const previous = this.#lastWrite ?? this.#hasDiskSpace().catch(() => false)
+    this.#lastWrite = previous.then(writeIfAllowed).catch(() => false)
     await previous
   }
 
   /**
-   * Reports whether the disk has room for cache entries. When space is low, it is left to the
-   * removals.
+   * Reports whether the disk has room for cache entries. The last free space is saved for the
+   * cleanup's removals.
    */
   async #hasDiskSpace(): Promise<boolean> {
     const space = await this.#parts.hosting?.freeSpace()
@@ -151,7 +163,13 @@ export class NeedsCache {
 /** Drops duplicates, since each profile repeats most needs of its POM. */
 function rowsOf(needs: readonly Need[]): readonly Row[] {
   const rows = needs.map(
-    (it): Row => [it.groupId, it.artifactId, it.build ?? it.version, it.role, it.isTransitive],
+    ({ groupId, artifactId, version, build, role, isTransitive }): Row => [
+      groupId,
+      artifactId,
+      build ?? version,
+      role,
+      isTransitive,
+    ],
   )
   return [...new Map(rows.map((row) => [JSON.stringify(row), row])).values()]
 }
@@ -160,12 +178,12 @@ function needOf([groupId, artifactId, version, role, isTransitive]: Row): Need {
   return need({ groupId, artifactId, version }, role, isTransitive)
 }
 
-function pack(cached: Cached): Uint8Array {
+function pack(cached: CacheEntry): Uint8Array {
   const json = encodeJson(cached)
   return json.length > PLAIN_BYTES_MAX ? gzipSync(json) : json
 }
 
-function unpack(value: Uint8Array): Cached {
+function unpack(value: Uint8Array): CacheEntry {
   if (value[0] !== GZIP_FIRST_BYTE) return decodeJson(value)
   return decodeJson(gunzipSync(value, { maxOutputLength: UNPACKED_BYTES_MAX }))
 }

@@ -19,8 +19,9 @@ export class Ranking {
   }
 
   add(version: string, isUsable: boolean): void {
-    const final = isFinal(version) ? [this.#finalReleases] : []
-    for (const { usable, all } of [this.#listsFor(version), ...final]) {
+    const lists = [this.#listsFor(version)]
+    if (isFinal(version)) lists.push(this.#finalReleases)
+    for (const { usable, all } of lists) {
       all.add(version)
       if (isUsable) usable.add(version)
     }

@@ -87,7 +87,7 @@ type DeployState = 'finished' | 'under-way' | 'lacks-files'
  */
 const IN_USE_AGE_MS_MAX = 1_000
 
-/** Number of cached publication ids, which take a few megabytes. */
+/** Limit on cached publication ids, which take a few megabytes. */
 const PUBLICATIONS_MAX = 50_000
 
 const UNWRITTEN_COUNTS = refusal(
@@ -108,7 +108,7 @@ export class RuleCheck {
   /**
    * The last time at which download counts were lost. Any version may have been downloaded then.
    */
-  #uncountedMs = 0
+  #lastCountGapMs = 0
   #inUse: { readonly names: Promise<Result<InUse, Refusal>>; readonly readMs: number } | undefined
 
   constructor(parts: RuleCheckParts, options: RuleCheckOptions) {
@@ -131,17 +131,18 @@ export class RuleCheck {
     if (!gap.ok) return gap
     this.#otherFilesCountedSinceMs = otherSince.value ?? store.nowMs()
     this.#countedSinceMs = since.value ?? store.nowMs()
-    this.#uncountedMs = gap.value ?? 0
+    this.#lastCountGapMs = gap.value ?? 0
     return ok(undefined)
   }
 
   get warnings(): readonly string[] {
-    const untilMs =
-      this.#uncountedMs + (parseDuration(this.#options.repository.keepUsed ?? '') ?? 0)
-    if (this.#uncountedMs === 0 || untilMs <= this.#parts.store.nowMs()) return []
-    const cause = `On ${dayOf(this.#uncountedMs)}, a node could not save its download counts.`
+    if (this.#lastCountGapMs === 0) return []
+    const keepUsedMs = parseDuration(this.#options.repository.keepUsed ?? '') ?? 0
+    const isGapRecent = this.#lastCountGapMs + keepUsedMs > this.#parts.store.nowMs()
+    if (!isGapRecent) return []
+    const cause = `On ${dayOf(this.#lastCountGapMs)}, a node could not save its download counts.`
     return [
-      `${cause} Until those counts are saved, the keep-used rule assumes that every version was downloaded on ${dayOf(this.#uncountedMs)}.`,
+      `${cause} Until those counts are saved, the keep-used rule assumes that every version was downloaded on ${dayOf(this.#lastCountGapMs)}.`,
     ]
   }
 
@@ -163,7 +164,7 @@ export class RuleCheck {
       ? ok(true)
       : await this.#isMarkedComplete(artifactDirectory, version, readable)
     if (!isListed.ok) return isListed
-    const deploy = await this.#deployState(artifactDirectory, version, facts, records)
+    const deploy = await this.#readDeployState(artifactDirectory, version, facts, records)
     if (!deploy.ok) return deploy
     const block = this.#parts.policy.blockOnVersion(artifactDirectory, version, facts)
     const hasOtherFiles = files.some(({ sortKey }) => parseLayout(sortKey).kind === 'other')
@@ -196,22 +197,23 @@ export class RuleCheck {
     const { repository } = this.#options
     const { name, keepVersions = 1, keepUsed, dropReleasedSnapshots } = repository
     const { version, deploy } = summary
-    const inUse = await this.#namesInUse()
+    const inUse = await this.#readNamesInUse()
     if (!inUse.ok) return inUse
     const isDeploying =
       deploy === 'under-way' || (deploy === 'lacks-files' && ranking.hasUsable(version))
-    const recorded: Candidate = {
+    const preliminary: Candidate = {
       isNewest: ranking.isNewest(version),
       isAmongNewest: ranking.isInTop(keepVersions, version),
       isBusy: isDeploying || inUse.value.versions.has(versionName(artifactDirectory, version)),
       deployedMs: summary.deployedMs,
-      downloadedMs: Math.max(summary.importedDownloadMs, this.#uncountedMs) || undefined,
+      downloadedMs: laterTime(summary.importedDownloadMs, this.#lastCountGapMs),
       countedSinceMs: summary.countedSinceMs,
+      // Assume the value that favours removal until the release is looked up.
       isReleased: true,
     }
     const nowMs = this.#parts.store.reachedMs()
     // Skip the lookups below if the version is kept anyway. They can only add reasons to keep it.
-    if (!isRemovable(repository, recorded, nowMs)) return ok(false)
+    if (!isRemovable(repository, preliminary, nowMs)) return ok(false)
     const key = { repository: name, artifactDirectory, version }
     const downloads = keepUsed === undefined ? ok(undefined) : await this.#parts.downloads.of(key)
     if (!downloads.ok) return downloads
@@ -219,9 +221,8 @@ export class RuleCheck {
       ? await isReleasedSnapshot(this.#parts, key)
       : ok(false)
     if (!isReleased.ok) return isReleased
-    const downloadedMs =
-      Math.max(downloads.value?.lastMs ?? 0, recorded.downloadedMs ?? 0) || undefined
-    const candidate = { ...recorded, downloadedMs, isReleased: isReleased.value }
+    const downloadedMs = laterTime(downloads.value?.lastMs, preliminary.downloadedMs)
+    const candidate = { ...preliminary, downloadedMs, isReleased: isReleased.value }
     return ok(isRemovable(repository, candidate, nowMs))
   }
 
@@ -229,11 +230,11 @@ export class RuleCheck {
    * Reports whether a blueprint or a service runs exactly `g:a:v`, as opposed to one of its builds.
    */
   async isInUse(artifact: string): Promise<Result<boolean, Refusal>> {
-    const inUse = await this.#namesInUse()
+    const inUse = await this.#readNamesInUse()
     return inUse.ok ? ok(inUse.value.exact.has(artifact)) : inUse
   }
 
-  async #deployState(
+  async #readDeployState(
     artifactDirectory: string,
     version: string,
     facts: readonly FileFact[],
@@ -275,12 +276,12 @@ export class RuleCheck {
     return found.ok ? ok(isNamed(files, found.value.mark)) : found
   }
 
-  #namesInUse(): Promise<Result<InUse, Refusal>> {
+  #readNamesInUse(): Promise<Result<InUse, Refusal>> {
     const readMs = this.#parts.store.nowMs()
     if (this.#inUse === undefined || Math.abs(readMs - this.#inUse.readMs) > IN_USE_AGE_MS_MAX) {
       const names = this.#parts
         .artifactsInUse()
-        .then((read) => (read.ok ? ok(inUseOf(read.value)) : read))
+        .then((read) => (read.ok ? ok(parseNamesInUse(read.value)) : read))
       this.#inUse = { names, readMs }
     }
     return this.#inUse.names
@@ -293,7 +294,12 @@ export class RuleCheck {
  */
 type InUse = { readonly exact: ReadonlySet<string>; readonly versions: ReadonlySet<string> }
 
-function inUseOf(artifacts: readonly string[]): InUse {
+/** Returns the later of two times, or undefined if both are missing or 0, which means never. */
+function laterTime(aMs = 0, bMs = 0): number | undefined {
+  return Math.max(aMs, bMs) || undefined
+}
+
+function parseNamesInUse(artifacts: readonly string[]): InUse {
   const namesWith = (mapVersion: (version: string) => string) =>
     artifacts.map((artifact) => {
       const parsed = parseCoordinates(artifact)
@@ -301,5 +307,8 @@ function inUseOf(artifacts: readonly string[]): InUse {
       const { groupId, artifactId, version } = parsed.value
       return `${groupId}:${artifactId}:${mapVersion(version)}`
     })
-  return { exact: new Set(namesWith((it) => it)), versions: new Set(namesWith(baseVersionOf)) }
+  return {
+    exact: new Set(namesWith((version) => version)),
+    versions: new Set(namesWith(baseVersionOf)),
+  }
 }

@@ -20,7 +20,8 @@ export class RuleLimits {
   constructor({ cleanupInclude = [], cleanupExclude = [] }: CleanupRules) {
     this.#include = cleanupInclude
     this.#exclude = cleanupExclude
-    this.#unmatched = new Map([...cleanupInclude, ...cleanupExclude].map((it) => [it, undefined]))
+    const patterns = [...cleanupInclude, ...cleanupExclude]
+    this.#unmatched = new Map(patterns.map((pattern) => [pattern, undefined]))
   }
 
   covers(artifactDirectory: string): boolean {
@@ -36,9 +37,13 @@ export class RuleLimits {
   note(artifactDirectory: string): void {
     const { groupId, artifactId } = idsOf(artifactDirectory)
     for (const [pattern, suggestion] of this.#unmatched) {
+      if (matchesArtifact(pattern, artifactDirectory)) {
+        this.#unmatched.delete(pattern)
+        continue
+      }
       const name = pattern.includes(':') ? `${groupId}:${artifactId}` : groupId
-      if (matchesArtifact(pattern, artifactDirectory)) this.#unmatched.delete(pattern)
-      else this.#unmatched.set(pattern, nearest(pattern, suggestion ? [suggestion, name] : [name]))
+      const names = suggestion ? [suggestion, name] : [name]
+      this.#unmatched.set(pattern, nearest(pattern, names))
     }
   }
 

@@ -52,7 +52,10 @@ export type BuildsReport = Amount & {
   readonly listed: readonly TrimmedVersion[]
 }
 
-/** Entries listed in a report, enough to check the rules. The trash lists all removed versions. */
+/**
+ * Limit on the entries in a report, enough to check the rules. The trash lists all removed
+ * versions.
+ */
 export const LISTED_MAX = 1_000
 
 const IN_USE = 'needed to run or roll back an application'
@@ -85,9 +88,9 @@ export class SurplusBuilds {
     const { store, facts, remover, pace } = this.#parts
     const { repository, cause } = this.#options
     await pace.pause()
-    const known = await facts.ofVersion(repository.name, artifactDirectory, version)
-    if (!known.ok) return known
-    const surplus = await this.#surplusOf(artifactDirectory, version, known.value)
+    const versionFacts = await facts.ofVersion(repository.name, artifactDirectory, version)
+    if (!versionFacts.ok) return versionFacts
+    const surplus = await this.#findRemovableFiles(artifactDirectory, version, versionFacts.value)
     if (!surplus.ok) return surplus
     if (surplus.value.length === 0) return ok(undefined)
     const paths = new Set(surplus.value.map(({ path }) => path))
@@ -95,18 +98,18 @@ export class SurplusBuilds {
     if (!stored.ok) return stored
     const files = stored.value?.files.filter(({ sortKey }) => paths.has(sortKey)) ?? []
     if (cause !== undefined) {
-      const marked = await this.#keepListed(artifactDirectory, version, known.value, paths)
+      const marked = await this.#keepListed(artifactDirectory, version, versionFacts.value, paths)
       if (!marked.ok) return marked
       const selected = { version, files }
       const removed = await remover.removeFiles(repository, artifactDirectory, selected, { cause })
       if (!removed.ok) return removed
     }
     const builds = new Set(surplus.value.map(({ fileVersion }) => fileVersion)).size
-    this.#count(versionName(artifactDirectory, version), builds, amountIn(files))
+    this.#addToReport(versionName(artifactDirectory, version), builds, amountIn(files))
     return ok(undefined)
   }
 
-  async #surplusOf(
+  async #findRemovableFiles(
     artifactDirectory: string,
     baseVersion: string,
     facts: ArtifactFacts,
@@ -114,13 +117,14 @@ export class SurplusBuilds {
     const { store, policy } = this.#parts
     const { buildsMax, isInUse, reasonToKeep, onNeeded } = this.#options
     const directory = { ...idsOf(artifactDirectory), baseVersion }
-    const all = new SnapshotBuilds(facts, directory)
-    const surplus = all.surplus(buildsMax)
+    const allBuilds = new SnapshotBuilds(facts, directory)
+    const surplus = allBuilds.surplus(buildsMax)
     if (surplus.length === 0) return ok(surplus)
     const kept = new Set<FileFact | undefined>()
     // If the newest builds are blocked, clients resolve older builds, so keep those.
     const served = policy.listedBuilds(artifactDirectory, facts)
-    if (served !== facts) {
+    const hasBlockedBuilds = served !== facts
+    if (hasBlockedBuilds) {
       const unused = new Set(new SnapshotBuilds(served, directory).surplus(buildsMax))
       for (const file of served.files) if (!unused.has(file)) kept.add(file)
     }
@@ -130,17 +134,18 @@ export class SurplusBuilds {
       onNeeded({ artifact: versionName(artifactDirectory, baseVersion), reason: IN_USE })
       return ok([])
     }
-    const complete = new Set(all.order.finished.map(({ version }) => version))
+    const finishedBuilds = new Set(allBuilds.order.finished.map(({ version }) => version))
     for (const [build, files] of Map.groupBy(surplus, ({ fileVersion }) => fileVersion)) {
       const artifact = versionName(artifactDirectory, build)
       const isRunning = await isInUse(artifact)
       if (!isRunning.ok) return isRunning
       const reason = isRunning.value ? IN_USE : reasonToKeep(artifact)
       const isDeploying =
-        !complete.has(build) && isRecent({ timeMs: newestTimeMs(files) }, [], store.reachedMs())
+        !finishedBuilds.has(build) &&
+        isRecent({ timeMs: newestTimeMs(files) }, [], store.reachedMs())
       if (reason === undefined && !isDeploying) continue
       if (reason !== undefined) onNeeded({ artifact, reason })
-      for (const file of [...files, ...all.inheritedBy(build)]) kept.add(file)
+      for (const file of [...files, ...allBuilds.inheritedBy(build)]) kept.add(file)
     }
     return ok(surplus.filter((file) => !kept.has(file)))
   }
@@ -172,7 +177,7 @@ export class SurplusBuilds {
     return err(storeRefusal(written.error))
   }
 
-  #count(artifact: string, builds: number, amount: Amount): void {
+  #addToReport(artifact: string, builds: number, amount: Amount): void {
     this.#versions += 1
     this.#builds += builds
     this.#removedAmount = addAmounts(this.#removedAmount, amount)

@@ -6,7 +6,7 @@ import { versionName } from '../../model/selector.ts'
 import { artifactDirectoryOf } from '../../policy/access/scope.ts'
 import type { Build } from './modules.ts'
 
-type Move = Build & {
+type PromotedBuild = Build & {
   readonly from: string
   readonly to: string
   /** Reports whether the caller may know that the source repository has this artifact. */
@@ -24,13 +24,13 @@ const LISTED_MAX = 1_000
  * repository but not in the destination.
  */
 export async function leftBehind(
-  stored: StoredNeeds,
-  move: Move,
+  storedNeeds: StoredNeeds,
+  build: PromotedBuild,
 ): Promise<Result<LeftBehind, Refusal>> {
-  const dependents = move.artifactDirectories.map((artifactDirectory) => ({
-    repository: move.from,
+  const dependents = build.artifactDirectories.map((artifactDirectory) => ({
+    repository: build.from,
     artifactDirectory,
-    version: move.version,
+    version: build.version,
   }))
   const seen = new Set(
     dependents.map(({ artifactDirectory, version }) => versionName(artifactDirectory, version)),
@@ -39,7 +39,7 @@ export async function leftBehind(
   const warnings: string[] = []
   // The loop also visits the entries that it appends.
   for (const dependent of dependents) {
-    const found = await stored.of(dependent)
+    const found = await storedNeeds.of(dependent)
     if (!found.ok) return found
     const { fault } = found.value
     // A missing POM is normal: often nobody has fetched an upstream parent yet.
@@ -51,14 +51,19 @@ export async function leftBehind(
     for (const need of found.value.needs) {
       const artifactDirectory = artifactDirectoryOf(need)
       const requested = versionName(artifactDirectory, need.version)
-      if (seen.has(requested) || !move.isVisible(artifactDirectory)) continue
-      const version = await versionLeftBehind(stored, move, need)
+      if (seen.has(requested) || !build.isVisible(artifactDirectory)) continue
+      const version = await findVersionLeftBehind(storedNeeds, build, need)
       if (!version.ok) return version
-      const artifact = version.value && versionName(artifactDirectory, version.value)
-      if (version.value && artifact && !seen.has(artifact)) {
+      if (!version.value) {
+        seen.add(requested)
+        continue
+      }
+      // For a version range, `artifact` differs from `requested`, and may have been seen before.
+      const artifact = versionName(artifactDirectory, version.value)
+      if (!seen.has(artifact)) {
         needed.push({ artifact, reason: reasonOf(need, dependent) })
         if (needed.length === LISTED_MAX) return ok({ needed, warnings })
-        dependents.push({ repository: move.from, artifactDirectory, version: version.value })
+        dependents.push({ repository: build.from, artifactDirectory, version: version.value })
         seen.add(artifact)
       }
       seen.add(requested)
@@ -71,20 +76,20 @@ export async function leftBehind(
  * Returns the source version that satisfies `need`, or undefined if the destination or the
  * promotion itself satisfies it.
  */
-async function versionLeftBehind(
-  stored: StoredNeeds,
-  move: Move,
+async function findVersionLeftBehind(
+  storedNeeds: StoredNeeds,
+  build: PromotedBuild,
   need: Need,
 ): Promise<Result<string | undefined, Refusal>> {
   const artifactDirectory = artifactDirectoryOf(need)
   const matches = rangeOf(need.version) ?? ((version: string) => version === need.version)
-  if (move.artifactDirectories.includes(artifactDirectory) && matches(move.version))
+  if (build.artifactDirectories.includes(artifactDirectory) && matches(build.version))
     return ok(undefined)
-  const inSource = await stored.usable({ repository: move.from, artifactDirectory })
+  const inSource = await storedNeeds.usable({ repository: build.from, artifactDirectory })
   if (!inSource.ok) return inSource
   const chosen = inSource.value.chosenFor(need.version).at(-1)
   if (chosen === undefined) return ok(undefined)
-  const inDestination = await stored.usable({ repository: move.to, artifactDirectory })
+  const inDestination = await storedNeeds.usable({ repository: build.to, artifactDirectory })
   if (!inDestination.ok) return inDestination
   return ok(inDestination.value.chosenFor(need.version).length > 0 ? undefined : chosen)
 }

@@ -8,7 +8,7 @@ import { isUnknown } from '../../dependencies/needs.ts'
 import { POM_BYTES_MAX } from '../../model/pom.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { isPattern, parentOf, parseArtifactSelector } from '../../model/selector.ts'
-import { artifactDirectoryOf } from '../../policy/access/scope.ts'
+import { artifactDirectoryOf, idsOf } from '../../policy/access/scope.ts'
 import { bytesOf } from '../../store/content.ts'
 import { partitionKeyOf } from '../../store/partition-key.ts'
 import type { ArtifactStore } from '../../store/store.ts'
@@ -36,21 +36,28 @@ export async function findBuild(
   parts: ModulesParts,
   repository: string,
   text: string,
-  withModules: boolean,
+  { withModules }: { readonly withModules: boolean },
 ): Promise<Result<Build, Refusal>> {
   const hasWildcard = isPattern(text)
+  // The parser rejects `*`, so a valid character stands in for it.
   const selector = parseArtifactSelector(hasWildcard ? text.replace('*', '_') : text)
   if (!selector.ok) return selector
   const { artifactDirectory, version, artifactId } = selector.value
   if (version === undefined)
     return err(refusal('invalid', `Specify a version, for example ${text}:1.0`))
   if (!hasWildcard && !withModules) return ok({ version, artifactDirectories: [artifactDirectory] })
-  const all = await artifactsWithVersion(parts, repository, parentOf(artifactDirectory), version)
+  const all = await findArtifactsWithVersion(
+    parts,
+    repository,
+    parentOf(artifactDirectory),
+    version,
+  )
   if (!all.ok) return all
-  const isSelected = (each: string) =>
-    hasWildcard
-      ? each.slice(each.lastIndexOf('/') + 1).startsWith(artifactId.slice(0, -1))
-      : each === artifactDirectory
+  const isSelected = (directory: string) => {
+    if (!hasWildcard) return directory === artifactDirectory
+    const prefix = artifactId.slice(0, -1)
+    return idsOf(directory).artifactId.startsWith(prefix)
+  }
   const selected = all.value.filter(isSelected)
   if (!withModules) return ok({ version, artifactDirectories: selected })
   const projects: Project[] = []
@@ -97,12 +104,17 @@ export async function findUnknownModules(
     readProject(store, repository, artifactDirectory, version),
   )
   if (!projects.ok) return projects
-  const versionOf = new Map(versions.map((each) => [each.artifactDirectory, each.version]))
-  const { unknown } = reactorOf([...versionOf.keys()], projects.value)
-  return ok(unknown.map((it) => ({ ...it, version: versionOf.get(it.artifactDirectory) ?? '' })))
+  const versionByDirectory = new Map(versions.map((each) => [each.artifactDirectory, each.version]))
+  const { unknown } = reactorOf([...versionByDirectory.keys()], projects.value)
+  return ok(
+    unknown.map((each) => ({
+      ...each,
+      version: versionByDirectory.get(each.artifactDirectory) ?? '',
+    })),
+  )
 }
 
-async function artifactsWithVersion(
+async function findArtifactsWithVersion(
   { store, tree }: ModulesParts,
   repository: string,
   group: string,
@@ -127,14 +139,15 @@ async function readProject(
   version: string,
 ): Promise<Result<Project, Refusal>> {
   const standalone = ok({ artifactDirectory, parent: undefined, modules: [] })
-  const artifactId = artifactDirectory.slice(artifactDirectory.lastIndexOf('/') + 1)
+  const { artifactId } = idsOf(artifactDirectory)
   const path = `${artifactDirectory}/${version}/${artifactId}-${version}.pom`
   const key = { partitionKey: partitionKeyOf(repository, artifactDirectory), path }
   const found = await store.file(key)
   if (!found.ok) return found
   if (!found.value || found.value.record.sizeBytes > POM_BYTES_MAX) return standalone
   const source = await store.sourceOf(key, found.value)
-  const bytes = source.ok ? await bytesOf(store.blobs, source.value) : source
+  if (!source.ok) return source
+  const bytes = await bytesOf(store.blobs, source.value)
   if (!bytes.ok) return bytes
   const pom = parseDeclaredPom(bytes.value)
   if (!pom.ok) return standalone

@@ -74,7 +74,7 @@ async function runPromotion(
   if (!to.ok) return to
   if (to.value.adminOnly && !principal.may('administer')) return err(forbidden())
   if (input.from === input.to) return err(refusal('invalid', '--from and --to are the same.'))
-  const build = await findBuild(parts, input.from, artifact, modules)
+  const build = await findBuild(parts, input.from, artifact, { withModules: modules })
   if (!build.ok) return build
   const { version, artifactDirectories } = build.value
   if (artifactDirectories.length === 0)
@@ -82,13 +82,13 @@ async function runPromotion(
   const stored = new StoredNeeds(parts)
   const isVisible = (repository: string, artifactDirectory: string) =>
     principal.may('read', { repository, ...artifactAt(artifactDirectory) })
-  const left = await leftBehind(stored, {
+  const unpromoted = await leftBehind(stored, {
     ...build.value,
     from: input.from,
     to: input.to,
     isVisible: (artifactDirectory) => isVisible(input.from, artifactDirectory),
   })
-  if (!left.ok) return left
+  if (!unpromoted.ok) return unpromoted
   const versions = artifactDirectories.map((artifactDirectory) => ({ artifactDirectory, version }))
   const needs = await needsOfRelease(
     { stored, repositories: parts.repositories },
@@ -112,12 +112,12 @@ async function runPromotion(
     to: input.to,
     dryRun,
     artifacts: promoted.value,
-    leftBehind: left.value.needed,
+    leftBehind: unpromoted.value.needed,
     warnings: [
       ...unknownModuleWarnings(build.value, input.from),
       ...missing,
       ...snapshots,
-      ...left.value.warnings,
+      ...unpromoted.value.warnings,
     ],
   })
 }

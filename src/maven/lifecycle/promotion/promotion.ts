@@ -66,7 +66,8 @@ export class Promotion {
       const planned = await mapModules(artifactDirectories, (each) => this.#plan(request, each))
       if (!planned.ok) return planned
       const plans = planned.value.toSorted((a, b) => a.level - b.level)
-      const files = plans.flatMap(({ own, others }) => [own, ...others]).flatMap((it) => it.files)
+      const modules = plans.flatMap(({ own, others }) => [own, ...others])
+      const files = modules.flatMap((module) => module.files)
       const { bytes } = amountOf(files.filter(isNew))
       const fits = bytes > 0 ? await this.#parts.admission.checkQuota(to, bytes) : ok(undefined)
       if (!fits.ok) return fits
@@ -90,7 +91,7 @@ export class Promotion {
     if (!found.ok) return found
     const [first, ...rest] = partsOfVersion(artifactDirectory, { version, files: found.value })
     if (first === undefined) {
-      const groupAndArtifact = artifact.slice(0, -version.length - 1)
+      const groupAndArtifact = artifact.slice(0, -`:${version}`.length)
       const command = `aether versions ${shellWord(groupAndArtifact)} --repository ${shellWord(from.name)}`
       return err(
         refusal(
@@ -124,10 +125,10 @@ export class Promotion {
   }
 
   #write(request: PromotionRequest, plans: readonly Plan[], newBytes: number) {
-    const [only] = plans
-    // A version without Maven file names gets no completion mark, so only a publication can make it
-    // final.
-    if (only?.own.version !== undefined && plans.length === 1) return this.#copy(request, only)
+    const onlyPlan = plans.length === 1 ? plans[0] : undefined
+    // A version without Maven file names gets no completion mark, so it needs a publication even if
+    // it is the only version.
+    if (onlyPlan?.own.version !== undefined) return this.#copy(request, onlyPlan)
     return this.#publish(request, plans, newBytes)
   }
 
@@ -164,6 +165,7 @@ export class Promotion {
   async #copy({ actor, from, to, version }: PromotionRequest, { promoted, own, others }: Plan) {
     const { store, tree, admission } = this.#parts
     const { artifactDirectory, plugin } = own
+    // The first batch of a module has its essential files. It is written last, with the mark.
     const writes = [...others, own].flatMap((module) =>
       essentialsFirst(module.files, (file) => file.to.path, FILES_PER_WRITE)
         .map((batch, at) => {
@@ -182,7 +184,8 @@ export class Promotion {
     }
     const admitted = await admission.admit({ actor, repository: to, writes, summary })
     await Promise.all(writes.map((write) => write.end()))
-    if (!admitted.ok || admitted.value === 'conflict' || plugin === undefined) return admitted
+    if (!admitted.ok || admitted.value === 'conflict') return admitted
+    if (plugin === undefined) return admitted
     const added = await tree.addPlugin(to.name, parentOf(artifactDirectory), plugin)
     return added.ok ? admitted : added
   }

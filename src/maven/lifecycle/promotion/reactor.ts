@@ -27,8 +27,8 @@ export function reactorOf(
   readonly artifactDirectories: readonly string[]
   readonly unknown: readonly UnknownModules[]
 } {
-  const childrenOf = Map.groupBy(projects, ({ parent }) => parent)
-  const byName = Map.groupBy(
+  const childrenByParent = Map.groupBy(projects, ({ parent }) => parent)
+  const byArtifactId = Map.groupBy(
     projects,
     ({ artifactDirectory }) => idsOf(artifactDirectory).artifactId,
   )
@@ -39,11 +39,12 @@ export function reactorOf(
   const matched = new Set<Project>()
   // The loop also visits the members that it adds.
   for (const project of members) {
-    const children = childrenOf.get(project.artifactDirectory) ?? []
+    const children = childrenByParent.get(project.artifactDirectory) ?? []
     for (const child of children) members.add(child)
     const unmatchedEntries: string[] = []
     for (const module of project.modules) {
-      const found = childNamed(module, children) ?? projectNamed(module, project, byName)
+      const found =
+        findChild(module, children) ?? findProjectByConvention(module, project, byArtifactId)
       if (found === undefined) unmatchedEntries.push(module)
       else {
         members.add(found)
@@ -55,7 +56,7 @@ export function reactorOf(
   // A child's artifactId may differ completely from its directory name, so each unmatched child
   // accounts for one unmatched entry.
   const unknown = [...unmatched].flatMap(([{ artifactDirectory }, modules]) => {
-    const unmatchedChildren = (childrenOf.get(artifactDirectory) ?? []).filter(
+    const unmatchedChildren = (childrenByParent.get(artifactDirectory) ?? []).filter(
       (child) => !matched.has(child),
     )
     return modules.length > unmatchedChildren.length ? { artifactDirectory, modules } : []
@@ -66,7 +67,8 @@ export function reactorOf(
   }
 }
 
-function childNamed(module: string, children: readonly Project[]): Project | undefined {
+/** Finds the child whose artifactId is the module's directory name, or ends with that name. */
+function findChild(module: string, children: readonly Project[]): Project | undefined {
   const name = segmentsOf(module).at(-1)
   return (
     children.find(({ artifactDirectory }) => artifactDirectory.endsWith(`/${name}`)) ??
@@ -79,20 +81,20 @@ function childNamed(module: string, children: readonly Project[]): Project | und
  * promotion cannot be undone, so only conventional names match: for the module `bom` of
  * `crm-parent`, these are `crm-bom` and `bom`.
  */
-function projectNamed(
+function findProjectByConvention(
   module: string,
   { artifactDirectory }: Project,
-  byName: ReadonlyMap<string, readonly Project[]>,
+  byArtifactId: ReadonlyMap<string, readonly Project[]>,
 ): Project | undefined {
   const { groupId, artifactId } = idsOf(artifactDirectory)
   const stem = artifactId.replace(/-(?:parent|root|aggregator|reactor|project|build|pom)$/, '')
   const segments = segmentsOf(module)
   const names = [segments.join('-'), segments.at(-1) ?? '']
   for (const name of [...names.map((each) => `${stem}-${each}`), ...names]) {
-    const named = byName.get(name) ?? []
-    const inGroup = named.find((each) => idsOf(each.artifactDirectory).groupId === groupId)
-    if (named.length === 1) return named[0]
-    if (named.length > 1) return inGroup
+    const candidates = byArtifactId.get(name) ?? []
+    if (candidates.length === 0) continue
+    if (candidates.length === 1) return candidates[0]
+    return candidates.find((each) => idsOf(each.artifactDirectory).groupId === groupId)
   }
   return undefined
 }

@@ -57,14 +57,18 @@ export class Completion {
     const all = await journal.all()
     if (!all.ok || all.value.length === 0) return all
     const restoreState = await this.restoreState()
-    if (!restoreState.ok) return restoreState.error === RESTORING ? ok(undefined) : restoreState
+    if (!restoreState.ok) {
+      // A running restore is not a failure: a later run recovers the publications.
+      return restoreState.error === RESTORING ? ok(undefined) : restoreState
+    }
     let failure: Refusal | undefined
     for (const { id, isFinished, renewedMs, restoreState: recordedRestoreState } of all.value) {
       if (signal.aborted) break
       const isRestored = recordedRestoreState !== restoreState.value
       const isAbandoned = Math.abs(store.nowMs() - renewedMs) >= ABANDONED_AFTER_MS
-      if (isFinished && !isRestored) await this.#removeRecord(id)
-      else if (isRestored || isAbandoned) {
+      if (isFinished && !isRestored) {
+        await this.#removeRecord(id)
+      } else if (isRestored || isAbandoned) {
         const aborted = await journal.abort(id)
         const completed = aborted.ok ? await this.complete(id) : aborted
         if (!completed.ok) failure ??= completed.error
@@ -106,7 +110,8 @@ export class Completion {
 
   async #stateAfterRestore(publication: Publication) {
     const { id, state } = publication
-    if (state !== 'decided') return ok(state === 'preparing' ? ('aborted' as const) : state)
+    if (state === 'preparing') return ok('aborted' as const)
+    if (state !== 'decided') return ok(state)
     const modules = await this.#parts.journal.modules(id)
     if (!modules.ok) return modules
     const steps = new ModuleSteps(this.#parts, publication)
@@ -131,7 +136,7 @@ export class Completion {
     const runByLevel = async (
       message: string,
       order: typeof levels,
-      step: (it: Module) => Done,
+      step: (module: Module) => Done,
     ) => {
       progress.begin(message, modules.length)
       for (const level of order) {
@@ -145,14 +150,14 @@ export class Completion {
       return ok(undefined)
     }
     if (publication.state === 'undone')
-      return runByLevel('removing the files', levels.reverse(), (it) => steps.undo(it))
+      return runByLevel('removing the files', levels.toReversed(), (module) => steps.undo(module))
     if (publication.state === 'aborted')
-      return runByLevel('cancelling the version reservations', [ascending], (it) =>
-        steps.release(it),
+      return runByLevel('cancelling the version reservations', [ascending], (module) =>
+        steps.release(module),
       )
-    const served = await runByLevel('publishing the files', levels, (it) => steps.serve(it))
+    const served = await runByLevel('publishing the files', levels, (module) => steps.serve(module))
     if (!served.ok) return served
-    return runByLevel('updating the version lists', levels, (it) => steps.list(it))
+    return runByLevel('updating the version lists', levels, (module) => steps.list(module))
   }
 
   async #updateStage({ id, stage, state, actor }: Publication): Done {

@@ -35,7 +35,7 @@ export type ReleaseNeeds = {
 /** Maven's CI-friendly version properties, which the release build sets on its command line. */
 const CI_FRIENDLY = /\$\{(?:revision|sha1|changelist)\}/
 
-/** A dependency outside the release, and the first module that declares it. */
+/** A dependency outside the release, and a module that declares it. */
 type ExternalNeed = { readonly need: Need; readonly dependent: Version }
 
 export async function needsOfRelease(
@@ -45,7 +45,7 @@ export async function needsOfRelease(
   const { from, versions } = release
   const byDirectory = Map.groupBy(versions, ({ artifactDirectory }) => artifactDirectory)
   const edges = new Map<string, Set<string>>()
-  const outside = new Map<string, ExternalNeed>()
+  const externalNeeds = new Map<string, ExternalNeed>()
   const unread: string[] = []
   const unresolved: string[] = []
   for (const dependent of versions) {
@@ -62,20 +62,24 @@ export async function needsOfRelease(
       const matches = matcherOf(need)
       const sibling = byDirectory.get(artifactDirectory)?.find(({ version }) => matches(version))
       const name = versionName(artifactDirectory, need.version)
-      if (fault === undefined && need.isTransitive && CI_FRIENDLY.test(need.version))
+      // If a POM could not be read, that POM may define the property.
+      const hasUndefinedProperty = fault === undefined && CI_FRIENDLY.test(need.version)
+      if (need.isTransitive && hasUndefinedProperty)
         unresolved.push(
           `${nameOf(dependent)} depends on ${name}, but the dependency's version uses a property that no POM defines.`,
         )
       if (sibling !== undefined) {
         if (need.isTransitive) needed.add(nameOf(sibling))
-      } else if (affectsConsumers({ need, dependent }) && !outside.get(name)?.need.isTransitive) {
-        outside.set(name, { need, dependent })
+        continue
       }
+      const external = { need, dependent }
+      const isAlreadyTransitive = externalNeeds.get(name)?.need.isTransitive
+      if (affectsConsumers(external) && !isAlreadyTransitive) externalNeeds.set(name, external)
     }
   }
   const describe = ([name, { need, dependent }]: readonly [string, ExternalNeed]) =>
     `${name}, ${reasonOf(need, { repository: from, ...dependent })},`
-  const released = [...outside].filter(([, { need }]) => !isSnapshot(need.version))
+  const released = [...externalNeeds].filter(([, { need }]) => !isSnapshot(need.version))
   const missingFlags = await mapModules(released, ([, external]) =>
     isMissing(parts, release, external),
   )
@@ -86,7 +90,7 @@ export async function needsOfRelease(
       .filter((_, at) => missingFlags.value[at])
       .map((each) => `${describe(each)} is neither in '${from}' nor in '${release.to}'.`)
       .concat(unresolved),
-    snapshots: [...outside]
+    snapshots: [...externalNeeds]
       .filter(([, { need }]) => isSnapshot(need.version))
       .map((each) => `${describe(each)} is a SNAPSHOT.`),
     unread,
@@ -130,6 +134,8 @@ async function isMissing(
     .all()
     .map((repository) => membersOf(repository).map(({ name }) => name))
     .filter((names) => names.includes(to))
+  const isHosted = (repository: string) =>
+    repositories.hosted().some(({ name }) => name === repository)
   let wasRemoved = false
   for (const repository of new Set([from, to, ...groupsWithDestination.flat()])) {
     if (!isVisible(repository, artifactDirectory)) continue
@@ -138,23 +144,27 @@ async function isMissing(
     if (isStored.value) return ok(false)
     const removed = await stored.wasRemoved({ repository, artifactDirectory, version })
     if (!removed.ok) return removed
-    wasRemoved ||= removed.value && repositories.hosted().some(({ name }) => name === repository)
+    if (removed.value && isHosted(repository)) wasRemoved = true
   }
   if (wasRemoved) return ok(true)
-  if (!isSameBuild && role !== 'parent') return ok(false)
-  if (isSameBuild || need.groupId === idsOf(dependent.artifactDirectory).groupId) return ok(true)
+  if (isSameBuild) return ok(true)
+  if (role !== 'parent') return ok(false)
+  // A parent is our own if it is in the module's group, or has other versions in the destination.
+  if (need.groupId === idsOf(dependent.artifactDirectory).groupId) return ok(true)
   const otherVersions = await stored.usable({ repository: to, artifactDirectory })
   return otherVersions.ok ? ok(otherVersions.value.size > 0) : otherVersions
 }
 
 /**
  * Reports whether two groupIds share their first two segments, as `com.acme.shop` and
- * `com.acme.web` do.
+ * `com.acme.web` do. If a groupId has only one segment, only that segment is compared.
  */
 function isSameOrganisation({ groupId }: Need, { artifactDirectory }: Version): boolean {
-  const mine = idsOf(artifactDirectory).groupId.split('.')
-  const other = groupId.split('.')
-  return mine.slice(0, 2).every((name, at) => name === (other[at] ?? name))
+  const organisation = idsOf(artifactDirectory).groupId.split('.', 2)
+  const neededOrganisation = groupId.split('.', 2)
+  return organisation.every(
+    (segment, at) => at >= neededOrganisation.length || segment === neededOrganisation[at],
+  )
 }
 
 /**
@@ -168,7 +178,8 @@ function levelsOf(edges: ReadonlyMap<string, ReadonlySet<string>>): ReadonlyMap<
     const ready = remaining.filter(([name, needed]) =>
       [...needed].every((other) => other === name || levels.has(other)),
     )
-    for (const [name] of ready.length > 0 ? ready : remaining) levels.set(name, level)
+    const isCycle = ready.length === 0
+    for (const [name] of isCycle ? remaining : ready) levels.set(name, level)
     remaining = remaining.filter(([name]) => !levels.has(name))
   }
   return levels

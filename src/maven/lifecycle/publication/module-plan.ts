@@ -51,8 +51,8 @@ export type ModulePlan = {
 }
 
 /**
- * Modules processed concurrently. Their writes share disk syncs, and other clients wait behind at
- * most this many writes.
+ * Limit on the modules processed concurrently. Their writes share disk syncs, and other clients
+ * wait behind at most this many writes.
  */
 const MODULE_CONCURRENCY = 32
 
@@ -62,17 +62,22 @@ export async function planModule(
   module: SourceModule,
 ): Promise<Result<ModulePlan, Refusal>> {
   const { artifactDirectory, version } = module
-  const [present, plugin, isUsable] = await Promise.all([
-    filesAt(store, to, module),
+  const [destinationFiles, plugin, isUsable] = await Promise.all([
+    readModuleFiles(store, to, module),
     version === undefined ? ok(undefined) : tree.plugin(from.name, artifactDirectory),
     isListed(store, from, module),
   ])
-  if (!present.ok) return present
+  if (!destinationFiles.ok) return destinationFiles
   if (!plugin.ok) return plugin
   if (!isUsable.ok) return isUsable
-  const isListedAtDestination = await isListed(store, to, { ...module, files: present.value })
+  const isListedAtDestination = await isListed(store, to, {
+    ...module,
+    files: destinationFiles.value,
+  })
   if (!isListedAtDestination.ok) return isListedAtDestination
-  const existing = new Map(present.value.map((entry) => [entry.sortKey, store.decode(entry)]))
+  const existing = new Map(
+    destinationFiles.value.map((entry) => [entry.sortKey, store.decode(entry)]),
+  )
   const files = module.files.map((entry): CopiedFile => {
     const path = entry.sortKey
     return {
@@ -97,7 +102,7 @@ export async function planModule(
     version,
     files,
     plugin: plugin.value,
-    presence: presenceOf(isListedAtDestination.value, present.value),
+    presence: presenceOf(isListedAtDestination.value, destinationFiles.value),
     incomplete: isIncomplete ? incompleteRefusal(from, module) : undefined,
     refusals,
     clashes: files.filter(isClash).map(({ to: { path } }) => clashRefusal(to, path)),
@@ -144,7 +149,7 @@ export async function mapModules<In, Out>(
  * Reads a repository's files of the module: all files of its version or, without a version, the
  * files at the module's paths.
  */
-async function filesAt(
+async function readModuleFiles(
   store: ArtifactStore,
   { name }: HostedRepository,
   { artifactDirectory, version, files }: SourceModule,

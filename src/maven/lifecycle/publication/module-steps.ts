@@ -65,8 +65,8 @@ export class ModuleSteps {
     return retryOnConflict(FILE_CONTENDED, async (conflicts) => {
       const prepared = await reservations.prepared(this.#publication.id, key)
       if (!prepared.ok) return prepared
-      // `artifact-repo` before 0.5.0 ignores reservations. Files that it has deployed in the
-      // meantime are kept.
+      // `artifact-repo` before 0.5.0 ignores reservations. After a conflict, look for files that it
+      // has deployed in the meantime, and keep them.
       const paths = conflicts === 0 ? [] : prepared.value.map(pathOf)
       const taken = await readEntries(store, partitionKeyOfModule(key), paths)
       if (!taken.ok) return taken
@@ -79,6 +79,7 @@ export class ModuleSteps {
           })),
         )
         .map((moves) => this.#moveWrite(key, moves))
+      // The essential files are written last. `list` adds the audit event.
       return this.#admit({ ...module, audited: NOTHING }, writes.reverse())
     })
   }
@@ -94,17 +95,20 @@ export class ModuleSteps {
     return retryOnConflict(FILE_CONTENDED, async () => {
       const reserved = await reservations.read(key)
       if (!reserved.ok || reserved.value?.publication !== id) return reserved
-      const added =
-        plugin && (await tree.addPlugin(repository, parentOf(artifactDirectory), plugin))
-      if (added?.ok === false) return added
+      if (plugin) {
+        const added = await tree.addPlugin(repository, parentOf(artifactDirectory), plugin)
+        if (!added.ok) return added
+      }
       const { condition } = reserved.value
-      const all: MapOperation[] = [{ kind: 'delete', sortKey: reservationKey(key), condition }]
+      const operations: MapOperation[] = [
+        { kind: 'delete', sortKey: reservationKey(key), condition },
+      ]
       if (version !== undefined) {
         const value = encodeMark({ timeMs: Math.max(timeMs, store.nowMs()) })
-        all.push({ kind: 'put', sortKey: completeKey(artifactDirectory, version), value })
+        operations.push({ kind: 'put', sortKey: completeKey(artifactDirectory, version), value })
       }
       return this.#admit(module, [
-        { artifactDirectory, files: [], operations: async () => ok(all) },
+        { artifactDirectory, files: [], operations: async () => ok(operations) },
       ])
     })
   }
@@ -116,7 +120,7 @@ export class ModuleSteps {
   /** Moves the files that the publication has added to the trash. */
   async undo(module: Module): Done {
     const { store, remover } = this.#parts
-    const served = await this.#servedFiles(module)
+    const served = await this.#readServedFiles(module)
     if (!served.ok) return served
     if (served.value.length === 0) return this.release(module)
     this.#undoCause ??= newRemovalCause(store, serverActor('partialRelease'))
@@ -139,12 +143,12 @@ export class ModuleSteps {
       this.#keyOf(module),
     )
     if (!prepared.ok) return prepared
-    const served = await this.#servedFiles(module)
+    const served = await this.#readServedFiles(module)
     if (!served.ok) return served
     return ok(prepared.value.length + served.value.length >= module.newFiles)
   }
 
-  async #servedFiles({ artifactDirectory, version }: Module) {
+  async #readServedFiles({ artifactDirectory, version }: Module) {
     const { id, repository } = this.#publication
     const all = versionsIn(this.#parts.store, repository, artifactDirectory, version)
     const found = await firstOf(version === undefined ? looseFilesOf(all) : all)

@@ -67,14 +67,18 @@ export class Publisher {
     if (begun.value === undefined) return ok('conflict')
     const { id } = begun.value
     const prepared = await this.#prepareAll(begun.value, request)
-    const decided = prepared.ok
-      ? await journal.update(id, ({ state }) =>
-          state === 'preparing' ? { state: 'decided' } : undefined,
-        )
-      : await journal.abort(id)
-    if (!decided.ok) return prepared.ok ? decided : prepared
+    if (!prepared.ok) {
+      const aborted = await journal.abort(id)
+      if (!aborted.ok) return prepared
+      await this.#completion.complete(id, request.onProgress)
+      return prepared.error === OUTDATED ? ok('conflict') : prepared
+    }
+
+    const decided = await journal.update(id, ({ state }) =>
+      state === 'preparing' ? { state: 'decided' } : undefined,
+    )
+    if (!decided.ok) return decided
     const completed = await this.#completion.complete(id, request.onProgress)
-    if (!prepared.ok) return prepared.error === OUTDATED ? ok('conflict') : prepared
     // If the record is gone, another node has finished the publication, with either outcome.
     if (decided.value?.state !== 'decided') return ok('conflict')
     return completed.ok ? ok('published') : err(unfinishedRefusal(completed.error))
@@ -105,7 +109,7 @@ export class Publisher {
     if (!restoreState.ok) return restoreState
     const timeMs = store.nowMs()
     const publication: Publication = {
-      id: timeMs.toString(36).padStart(9, '0') + sha256Hex(store.newRequestId()).slice(0, 7),
+      id: publicationId(timeMs, store.newRequestId()),
       repository,
       state: 'preparing',
       isFinished: false,
@@ -157,21 +161,22 @@ export class Publisher {
     const key = { repository: publication.repository, artifactDirectory, version }
     const sortKey = reservationKey(key)
     const value = encodeReservation({ publication: publication.id, hides: presence !== 'listed' })
-    let reserved: Version | undefined
+    let reservationVersion: Version | undefined
     for (let at = 0; at < files.length; ) {
       const reservationOperation: MapOperation =
-        reserved === undefined
+        reservationVersion === undefined
           ? { kind: 'put', sortKey, value, condition: 'absent' }
-          : { kind: 'check', sortKey, condition: reserved }
+          : { kind: 'check', sortKey, condition: reservationVersion }
       const batch = files.slice(at, at + FILES_PER_WRITE)
       const written = await this.#copy(publication, key, batch, reservationOperation)
       if (!written.ok) return written
       if (written.value !== 'reserved') {
-        reserved ??= written.value
+        reservationVersion ??= written.value
         at += FILES_PER_WRITE
         continue
       }
-      if (reserved !== undefined) return err(OUTDATED)
+      // Either this publication has lost its reservation, or another publication holds it.
+      if (reservationVersion !== undefined) return err(OUTDATED)
       const freed = await this.#waitForHolder(publication, key, renew)
       if (!freed.ok) return freed
     }
@@ -196,7 +201,10 @@ export class Publisher {
     const release = () =>
       Promise.all(preparedCopies.map(({ record }) => record && store.release(record)))
     const failed = copies.find((copy) => !copy.ok)
-    if (failed !== undefined) return release().then(() => failed)
+    if (failed !== undefined) {
+      await release()
+      return failed
+    }
     const absenceChecks = files.filter(isNew).map(({ to }): MapOperation => {
       return { kind: 'check', sortKey: to.path, condition: 'absent' }
     })
@@ -225,14 +233,27 @@ export class Publisher {
     const { reservations, journal } = this.#parts
     const holder = await reservations.holderOf(key)
     if (!holder.ok || holder.value === undefined) return holder
-    const other = holder.value.id
-    const aborted = id < other ? await journal.abort(other) : DONE
-    const finished = aborted.ok ? await this.waitFor(other, renew) : aborted
+    const holderId = holder.value.id
+    const isOlderThanHolder = id < holderId
+    if (isOlderThanHolder) {
+      const aborted = await journal.abort(holderId)
+      if (!aborted.ok) return aborted
+    }
+    const finished = await this.waitFor(holderId, renew)
     return finished.ok ? renew() : finished
   }
 }
 
 const DONE = ok(undefined)
+
+const ID_TIME_LENGTH = 9
+const ID_HASH_LENGTH = 7
+
+/** Builds an id that begins with the time in base 36, so that older publications sort first. */
+function publicationId(timeMs: number, requestId: string): string {
+  const time = timeMs.toString(36).padStart(ID_TIME_LENGTH, '0')
+  return time + sha256Hex(requestId).slice(0, ID_HASH_LENGTH)
+}
 
 function unfinishedRefusal({ detail }: Refusal): Refusal {
   const explanation =

@@ -26,7 +26,7 @@ export class CopyWrite implements AdmittedWrite {
   readonly artifactDirectory: string
   readonly files: readonly NewFile[]
   readonly #store: ArtifactStore
-  readonly #copied: readonly CopiedFile[]
+  readonly #filesToCopy: readonly CopiedFile[]
   readonly #versionToMark: string | undefined
   /**
    * Prepared records that are not stored yet. Their blob references must be released on failure.
@@ -44,14 +44,14 @@ export class CopyWrite implements AdmittedWrite {
       .filter(({ existing }) => existing === undefined)
       .map(({ to, stored }) => ({ layout: parseLayout(to.path), record: stored.record }))
     this.#store = store
-    this.#copied = files
+    this.#filesToCopy = files
     this.#versionToMark = versionToMark
   }
 
   async operations(): Promise<Result<readonly MapOperation[], Refusal>> {
     const timeMs = this.#store.nowMs()
     const copies = await Promise.all(
-      this.#copied.map((it) => prepareCopy(this.#store, it, { timeMs })),
+      this.#filesToCopy.map((file) => prepareCopy(this.#store, file, { timeMs })),
     )
     const prepared = copies.flatMap((copy) => (copy.ok ? copy.value : []))
     this.#unrecorded = prepared.flatMap(({ record }) => record ?? [])
@@ -60,7 +60,8 @@ export class CopyWrite implements AdmittedWrite {
       const sortKey = completeKey(this.artifactDirectory, this.#versionToMark)
       operations.push({ kind: 'put', sortKey, value: encodeMark({ timeMs }) })
     }
-    return copies.find((copy) => !copy.ok) ?? ok(operations)
+    const failed = copies.find((copy) => !copy.ok)
+    return failed ?? ok(operations)
   }
 
   onRecorded(): void {

@@ -26,6 +26,7 @@ type OpenElement = {
   readonly name: string
   text: string
   readonly children: XmlElement[]
+  /** The parser's element count when this element was opened. */
   readonly elementsBefore: number
 }
 
@@ -59,7 +60,7 @@ export class BuildListParser {
 
   /** Parses the next piece. The first piece must contain the XML declaration, if there is one. */
   write(piece: Uint8Array): void {
-    this.#recordingErrors(() => {
+    this.#runUnlessFailed(() => {
       this.#decoder ??= xmlDecoder(piece)
       if (this.#decoder === undefined)
         throw new Error('The metadata does not use the encoding in its XML declaration')
@@ -71,7 +72,7 @@ export class BuildListParser {
 
   /** Finishes parsing, and returns the metadata or an error message. */
   end(): Result<Metadata, string> {
-    this.#recordingErrors(() => this.#parser.close())
+    this.#runUnlessFailed(() => this.#parser.close())
     if (this.#error !== undefined) return err(this.#error)
     const [root] = this.#document.children
     if (root?.name !== 'metadata') return err('Its root element is not <metadata>')
@@ -80,7 +81,7 @@ export class BuildListParser {
     return ok({ ...metadataIn(root), snapshotVersions: kept.map(({ file }) => file) })
   }
 
-  #recordingErrors(step: () => void): void {
+  #runUnlessFailed(step: () => void): void {
     if (this.#error !== undefined) return
     try {
       step()
@@ -115,8 +116,10 @@ export class BuildListParser {
 
   #keep(file: SnapshotVersion): void {
     const kind = endingOf(file)
-    if (checksumExtension(`file${kind}`) !== undefined) return
-    const entries = [{ file, order: orderOf(file) }, ...(this.#entries.get(kind) ?? [])]
+    // `checksumExtension` takes a path, so the ending needs some name before it.
+    const isChecksum = checksumExtension(`file${kind}`) !== undefined
+    if (isChecksum) return
+    const entries = [{ file, order: sortKeyOf(file) }, ...(this.#entries.get(kind) ?? [])]
     entries.sort((a, b) => compareText(b.order, a.order))
     this.#entries.set(kind, entries.slice(0, BUILDS_MAX))
     if (this.#entries.size > ENTRIES_MAX)
@@ -124,7 +127,11 @@ export class BuildListParser {
   }
 }
 
-function orderOf({ value, updated }: SnapshotVersion): string {
+/** Digits of the longest build number that `sortKeyOf` matches. */
+const BUILD_NUMBER_DIGITS = 15
+
+/** Returns a key that sorts builds by their timestamp, and then by their build number. */
+function sortKeyOf({ value, updated }: SnapshotVersion): string {
   const [, timestamp = updated, number = ''] = /(\d{8}\.\d{6})-(\d{1,15})$/.exec(value) ?? []
-  return timestamp.replace('.', '') + number.padStart(15, '0')
+  return timestamp.replace('.', '') + number.padStart(BUILD_NUMBER_DIGITS, '0')
 }

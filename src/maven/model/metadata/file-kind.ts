@@ -11,16 +11,16 @@ import type { FileFact } from '../file-fact.ts'
  * 3. the file name.
  */
 export class FileKinds {
-  readonly #statedByEnding = new Map<string, FileKind>()
+  readonly #declaredByEnding = new Map<string, FileKind>()
 
   constructor(files: readonly FileFact[]) {
     for (const { kind } of statedKinds(files))
-      if (kind !== undefined) this.#statedByEnding.set(endingOf(kind), kind)
+      if (kind !== undefined) this.#declaredByEnding.set(endingOf(kind), kind)
   }
 
   of({ kind, classifier, extension }: FileFact): FileKind {
     const parsed = { classifier, extension }
-    return kind ?? this.#statedByEnding.get(endingOf(parsed)) ?? parsed
+    return kind ?? this.#declaredByEnding.get(endingOf(parsed)) ?? parsed
   }
 }
 
@@ -36,7 +36,10 @@ export function mayInheritKind({ kind, classifier, extension }: FileFact): boole
   return kind === undefined && isAmbiguous({ classifier, extension: signedExtension })
 }
 
-/** Reports whether a file name of this kind has more than one classifier and extension split. */
+/**
+ * Reports whether a file name of this kind can be split into classifier and extension in more than
+ * one way.
+ */
 export function isAmbiguous({ classifier, extension }: FileKind): boolean {
   return classifier !== undefined && `${classifier}${extension}`.includes('.')
 }

@@ -46,14 +46,19 @@ function versioningOf(metadata: Metadata): object | undefined {
     lastUpdated,
     snapshotVersions:
       snapshotVersions.length > 0
-        ? {
-            snapshotVersion: snapshotVersions.map(({ classifier, extension, value, updated }) =>
-              definedFields({ classifier, extension, value, updated: updated || undefined }),
-            ),
-          }
+        ? { snapshotVersion: snapshotVersions.map(snapshotVersionOf) }
         : undefined,
   })
   return Object.keys(versioning).length > 0 ? versioning : undefined
+}
+
+function snapshotVersionOf({
+  classifier,
+  extension,
+  value,
+  updated,
+}: Metadata['snapshotVersions'][number]): object {
+  return definedFields({ classifier, extension, value, updated: updated || undefined })
 }
 
 function pluginOf({ name, prefix, artifactId }: Metadata['plugins'][number]): object {

@@ -27,7 +27,9 @@ export type VersionSummary = {
   /** Whether a client's metadata upload has named the version since its first file arrived. */
   readonly isNamed: boolean
   readonly updatedMs: number
-  /** The result of `statedKinds` for the version's files. Undefined instead of empty. */
+  /**
+   * The latest file with a declared kind, for each file name ending. Undefined if there is none.
+   */
   readonly statedKinds: readonly FileFact[] | undefined
 }
 
@@ -35,14 +37,14 @@ export type VersionSummary = {
 export function summarizeVersion(version: string, { files, marks }: ArtifactFacts): VersionSummary {
   const ownMarks = marks.filter((mark) => mark.version === version)
   const mark = ownMarks.find(({ isReservation }) => !isReservation)
-  const stated = statedKinds(files)
+  const declaringFiles = statedKinds(files)
   return {
     version,
     isListed: listedVersions(files, ownMarks).length > 0,
     isStored: listableFiles(files, ownMarks).length > 0,
     isNamed: isNamed(files, mark),
     updatedMs: newestTimeMs([...files.filter(({ quarantined }) => !quarantined), ...ownMarks]),
-    statedKinds: stated.length > 0 ? stated : undefined,
+    statedKinds: declaringFiles.length > 0 ? declaringFiles : undefined,
   }
 }
 
@@ -91,10 +93,10 @@ export function listedVersions(
   const damaged = new Set(
     facts.filter((fact) => fact.quarantined && !fact.snapshot).map((fact) => fact.baseVersion),
   )
-  const listed = [...byVersion].filter(
-    ([version, files]) =>
-      isNamed(files, markOf.get(version)) || (isComplete(files) && !damaged.has(version)),
-  )
+  const listed = [...byVersion].filter(([version, files]) => {
+    if (isNamed(files, markOf.get(version))) return true
+    return isComplete(files) && !damaged.has(version)
+  })
   return sortVersions(listed.map(([version]) => version))
 }
 
@@ -120,11 +122,13 @@ export function groupMetadata(plugins: readonly PluginPrefix[]): Metadata | unde
 export function mergeMetadata(members: readonly Metadata[]): Metadata | undefined {
   if (members.length === 0) return undefined
   const versions = sortVersions(members.flatMap((member) => member.versions))
-  const named = members.flatMap(({ latest, release }) => [latest, release]).filter(isDefined)
+  const mentionedVersions = members
+    .flatMap(({ latest, release }) => [latest, release])
+    .filter(isDefined)
   return {
     ...smallestField(members, 'groupId'),
     ...smallestField(members, 'artifactId'),
-    ...highestOf(sortVersions([...versions, ...named])),
+    ...highestOf(sortVersions([...versions, ...mentionedVersions])),
     versions,
     snapshotVersions: [],
     ...latestUpdate(members),
@@ -138,8 +142,8 @@ export function withoutVersions(
   isExcluded: (version: string) => boolean,
 ): Metadata {
   const { latest, release, ...rest } = metadata
-  const named = [...metadata.versions, latest, release].filter(isDefined)
-  if (!named.some(isExcluded)) return metadata
+  const mentionedVersions = [...metadata.versions, latest, release].filter(isDefined)
+  if (!mentionedVersions.some(isExcluded)) return metadata
   const versions = metadata.versions.filter((version) => !isExcluded(version))
   return { ...rest, ...highestOf(sortVersions(versions)), versions }
 }
@@ -176,9 +180,8 @@ export type SnapshotVersion = FileKind & {
 /** Reports whether the files include a POM and, unless its packaging is `pom`, a main file. */
 export function isComplete(files: readonly FileFact[]): boolean {
   const poms = files.filter((file) => file.classifier === undefined && file.extension === 'pom')
-  return (
-    poms.some(({ packaging }) => packaging === 'pom') || (poms.length > 0 && files.some(isMainFile))
-  )
+  if (poms.length === 0) return false
+  return poms.some(({ packaging }) => packaging === 'pom') || files.some(isMainFile)
 }
 
 export function marksByVersion(marks: readonly VersionMark[]): ReadonlyMap<string, VersionMark> {
@@ -242,11 +245,16 @@ export function newestTimeMs(records: readonly { readonly timeMs: number }[]): n
   return records.reduce((newest, { timeMs }) => Math.max(newest, timeMs), 0)
 }
 
+/** Formats a time as `yyyyMMddHHmmss` in UTC. */
 export function formatTime(timeMs: number): string {
-  return new Date(timeMs).toISOString().replace(/[-:T]/g, '').slice(0, 14)
+  const digits = new Date(timeMs).toISOString().replace(/[-:T]/g, '')
+  return digits.slice(0, 'yyyyMMddHHmmss'.length)
 }
 
-/** Converts `yyyyMMddHHmmss` to epoch milliseconds. Returns undefined for any other format. */
+/**
+ * Converts `yyyyMMddHHmmss` to epoch milliseconds. Returns undefined for any other format. A field
+ * that is out of range carries over, as in `Date.UTC`.
+ */
 export function parseTime(time = ''): number | undefined {
   const parts = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)$/.exec(time)
   if (parts === null) return undefined

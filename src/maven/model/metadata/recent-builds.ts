@@ -25,8 +25,9 @@ export function withoutOldBuilds(facts: RecentFacts, baseVersion: string): Recen
     artifactId: '',
     baseVersion,
   }).order
-  const beforeNewest = builds.filter(({ since }) => since < (newest?.since ?? ''))
-  const limit = beforeNewest.at(-OPEN_BUILDS)?.since
+  if (newest === undefined) return facts
+  const beforeNewest = builds.filter(({ sortTimestamp }) => sortTimestamp < newest.sortTimestamp)
+  const limit = beforeNewest.at(-OPEN_BUILDS)?.sortTimestamp
   if (limit === undefined || limit <= (facts.omittedUpTo ?? '')) return facts
   const isOld = ({ timestamp }: Build) => timestamp <= limit
   const old = builds.filter(isOld)
@@ -48,7 +49,10 @@ export function withoutOldBuilds(facts: RecentFacts, baseVersion: string): Recen
 export function isRecentBuild({ files, omittedUpTo }: RecentFacts, build: string): boolean {
   if (omittedUpTo === undefined) return true
   const matching = buildsOf(files.filter(({ fileVersion }) => fileVersion === build))
-  return isNamedAfter(build, omittedUpTo) && matching.every(({ since }) => since > omittedUpTo)
+  return (
+    isNamedAfter(build, omittedUpTo) &&
+    matching.every(({ sortTimestamp }) => sortTimestamp > omittedUpTo)
+  )
 }
 
 /** Reports whether the timestamp in `build` is later than `timestamp`. True if it has none. */
@@ -79,7 +83,9 @@ function relevantFiles(files: readonly FileFact[]): readonly FileFact[] {
 }
 
 function lastOfEachEnding(files: readonly FileFact[], count = 1): readonly FileFact[] {
-  return [...Map.groupBy(files, endingOf).values()].flatMap((same) => same.slice(-count))
+  return [...Map.groupBy(files, endingOf).values()].flatMap((sameEnding) =>
+    sameEnding.slice(-count),
+  )
 }
 
 function buildNumberOf({ snapshot }: FileFact): number {

@@ -20,17 +20,17 @@ export function resolvableVersions(
   const withPom = versionsWith(files, isPom)
   const withMainFile = versionsWith(files, (file) => isMainFile(file) || file.packaging === 'pom')
   const withVariant = versionsWith(files, isVariant)
-  const known = sortVersions([...new Set(files.map(({ baseVersion }) => baseVersion))])
+  const allVersions = sortVersions([...new Set(files.map(({ baseVersion }) => baseVersion))])
   const withRequiredFile = withMainFile.size > 0 ? withMainFile : withVariant
   const isUsable = (version: string) => {
     if (publishedVersions.has(version)) return withMainFile.has(version) || withVariant.has(version)
     return withPom.has(version) && withRequiredFile.has(version)
   }
-  const highest = known.findLastIndex(isUsable)
-  const candidates = highest < 0 ? known : known.slice(0, highest + 1)
-  return candidates.filter(
-    (version) => isUsable(version) || (publishedVersions.has(version) && withPom.has(version)),
-  )
+  const lastUsableIndex = allVersions.findLastIndex(isUsable)
+  const candidates = lastUsableIndex < 0 ? allVersions : allVersions.slice(0, lastUsableIndex + 1)
+  const hasPublishedPom = (version: string) =>
+    publishedVersions.has(version) && withPom.has(version)
+  return candidates.filter((version) => isUsable(version) || hasPublishedPom(version))
 }
 
 export function isPom({ classifier, extension }: VersionFile): boolean {

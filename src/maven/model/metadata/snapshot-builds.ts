@@ -102,11 +102,15 @@ export class SnapshotBuilds {
     return this.inheritedBy(version).find((fact) => endingOf(fact) === endingOf(file))
   }
 
-  /** Returns all files of a server-assigned build, both its own and the inherited files. */
+  /**
+   * Returns all files of a server-assigned build, both its own and the inherited files. Returns no
+   * files for any other build.
+   */
   inheritedBy(version: string): readonly FileFact[] {
     const at = this.#finished.findIndex(
       (build) => build.isServerAssigned && build.version === version,
     )
+    if (at < 0) return []
     const files = newestFilesByEnding(this.#finished.slice(0, at + 1))
     return Array.from(files.values(), ({ fact }) => fact)
   }
@@ -116,16 +120,15 @@ export class SnapshotBuilds {
    * metadata names or that newer builds inherit.
    */
   surplus(count: number): readonly FileFact[] {
-    const kept = publicationsOf(this.#finished).at(-count) ?? []
-    const [oldest] = kept
-    if (oldest === undefined) return []
-    const inherited = newestFilesByEnding(
-      this.#finished.slice(0, this.#finished.indexOf(oldest) + kept.length),
-    )
+    const oldestKeptPublication = publicationsOf(this.#finished).at(-count) ?? []
+    const [oldestKeptBuild] = oldestKeptPublication
+    if (oldestKeptBuild === undefined) return []
+    const publicationEnd = this.#finished.indexOf(oldestKeptBuild) + oldestKeptPublication.length
+    const inherited = newestFilesByEnding(this.#finished.slice(0, publicationEnd))
     const used = new Set(
       [...this.#currentFiles.values(), ...inherited.values()].map(({ fact }) => fact),
     )
-    const older = this.#builds.slice(0, this.#builds.indexOf(oldest))
+    const older = this.#builds.slice(0, this.#builds.indexOf(oldestKeptBuild))
     return older.flatMap(({ files }) => files).filter((fact) => !used.has(fact))
   }
 
@@ -141,7 +144,7 @@ export class SnapshotBuilds {
         .map(({ fact, build }) => ({
           ...this.#kinds.of(fact),
           value: fact.fileVersion,
-          updated: build.since.replace('.', ''),
+          updated: build.sortTimestamp.replace('.', ''),
         }))
         .sort(compareFileKinds),
       lastUpdated: formatTime(newestTimeMs(this.#builds.flatMap(({ files }) => files))),
@@ -211,7 +214,7 @@ export type Build = Extract<SnapshotName, { readonly kind: 'timestamped' }> & {
   /**
    * Timestamp that orders the build: its own timestamp or its arrival time, whichever is earlier.
    */
-  readonly since: string
+  readonly sortTimestamp: string
 }
 
 type CurrentFile = { readonly fact: FileFact; readonly build: Build }
@@ -222,9 +225,11 @@ export function buildsOf(facts: readonly FileFact[]): readonly Build[] {
     .flatMap(([version, files]): Build[] => {
       const snapshot = files[0]?.snapshot
       if (snapshot?.kind !== 'timestamped') return []
-      const arrived = buildTime(Math.min(...files.map(({ timeMs }) => timeMs)))
-      const since = snapshot.timestamp < arrived ? snapshot.timestamp : arrived
-      return [{ ...snapshot, version, files, isServerAssigned: files.some(isAssigned), since }]
+      const arrivalTimestamp = buildTime(Math.min(...files.map(({ timeMs }) => timeMs)))
+      const sortTimestamp =
+        snapshot.timestamp < arrivalTimestamp ? snapshot.timestamp : arrivalTimestamp
+      const isServerAssigned = files.some(isAssigned)
+      return [{ ...snapshot, version, files, isServerAssigned, sortTimestamp }]
     })
     .sort(compareBuilds)
 }
@@ -240,12 +245,11 @@ function publicationsOf(builds: readonly Build[]): readonly (readonly Build[])[]
   for (const build of builds) {
     const buildEndings = build.files.map(endingOf)
     const last = publications.at(-1)
-    const continues =
-      build.isServerAssigned &&
-      last?.[0]?.isServerAssigned &&
-      !buildEndings.some((it) => endings.has(it))
-    if (continues) last.push(build)
-    else {
+    const areBothServerAssigned = build.isServerAssigned && last?.[0]?.isServerAssigned
+    const repeatsKind = buildEndings.some((ending) => endings.has(ending))
+    if (areBothServerAssigned && !repeatsKind) {
+      last.push(build)
+    } else {
       publications.push([build])
       endings.clear()
     }
@@ -256,7 +260,7 @@ function publicationsOf(builds: readonly Build[]): readonly (readonly Build[])[]
 
 function compareBuilds(a: Build, b: Build): number {
   return (
-    compareText(a.since, b.since) ||
+    compareText(a.sortTimestamp, b.sortTimestamp) ||
     compareText(a.timestamp, b.timestamp) ||
     a.buildNumber - b.buildNumber ||
     compareText(a.version, b.version)

@@ -1,8 +1,8 @@
 import { type Metadata, withoutVersions } from './metadata.ts'
 
 /**
- * Reports whether XML can represent the text. Only U+FFFE and U+FFFF are valid in paths but not
- * XML.
+ * Reports whether XML can represent the text. Of the characters that paths allow, XML forbids only
+ * U+FFFE and U+FFFF.
  */
 export function fitsXml(text: string | undefined): boolean {
   return text === undefined || !/[\uFFFE\uFFFF]/.test(text)
