@@ -50,10 +50,11 @@ if (exitCode !== 0) process.exitCode = exitCode
 // connections must not keep the process alive.
 if (isNode) setTimeout(() => process.exit(), EXIT_GRACE_MS).unref()
 
+// Only a node restarts. Other commands may pass on the same exit code from a task or a build, and
+// must not be repeated.
+const mustRestart = isNode && process.exitCode === EXIT_RESTART
 // Restart in place, so that the supervisor does not see an exit. This is skipped if it would close
 // the IPC channel to a parent command, or if the system has no `execve`.
-// Other commands pass on the exit code of a task or a build, and must not be repeated.
-const mustRestart = isNode && process.exitCode === EXIT_RESTART
 if (mustRestart && !process.connected && process.execve !== undefined) {
   const { node, launcher } = successor()
   // The new admin token was already printed, so the restarted process must not replace it again.

@@ -31,7 +31,7 @@ const MISLEADING: ReadonlySet<string> = new Set(['cluster create'])
  */
 export function defineAliases(program: Command): void {
   addAliases(program, TOP_LEVEL)
-  for (const noun of program.commands) addAliases(noun, SUBCOMMANDS)
+  for (const command of program.commands) addAliases(command, SUBCOMMANDS)
   defineList(program)
 }
 
@@ -58,5 +58,5 @@ function defineList(program: Command): void {
 
 /** Finds a subcommand by its name or one of its aliases. */
 export function subcommandOf(parent: Command, name: string): Command | undefined {
-  return parent.commands.find((it) => it.name() === name || it.aliases().includes(name))
+  return parent.commands.find((child) => child.name() === name || child.aliases().includes(name))
 }

@@ -54,7 +54,7 @@ export function defineCompletion(program: Command, write: (text: string) => void
     .command('complete [before...]', { hidden: true })
     .option('--word <text>', 'the part of the word that was typed so far', '')
     .action((before: string[], { word }: { word: string }) => {
-      const matching = candidates(program, before, word).filter(([it]) => it.startsWith(word))
+      const matching = candidates(program, before, word).filter(([name]) => name.startsWith(word))
       write(matching.map((candidate) => `${candidate.join('\t')}\n`).join(''))
     })
 }
@@ -66,24 +66,36 @@ function candidates(program: Command, before: readonly string[], word: string): 
   const help = command.createHelp()
   const inherited = program.options.filter(({ long }) => long !== '--repository')
   const options = [...help.visibleOptions(command), ...(command === program ? [] : inherited)]
-  const optionWithValue = (flag: string | undefined) =>
-    options.find((it) => it.required && flag !== undefined && isNamed(it, flag))
-  const option = optionWithValue(before.at(-1))
-  if (option !== undefined) return choicesOf(option)
-  if (word.startsWith('-')) return options.map((it) => [it.long ?? it.flags, it.description])
-  if (command.commands.length > 0) {
-    return help.visibleCommands(command).map((it) => [it.name(), help.subcommandDescription(it)])
+  const pendingOption = findOptionWithValue(options, before.at(-1))
+  if (pendingOption !== undefined) return choicesOf(pendingOption)
+  if (word.startsWith('-')) {
+    return options.map(({ long, flags, description }) => [long ?? flags, description])
   }
-  const positionals = before
-    .slice(before.findIndex((it) => namesOf(command).includes(it)) + 1)
-    .filter(
-      (it, index, all) => !it.startsWith('-') && optionWithValue(all[index - 1]) === undefined,
-    )
-  return choicesOf(command.registeredArguments[positionals.length])
+  if (command.commands.length > 0) {
+    const subcommands = help.visibleCommands(command)
+    return subcommands.map((child) => [child.name(), help.subcommandDescription(child)])
+  }
+  const commandIndex = before.findIndex((arg) => namesOf(command).includes(arg))
+  const position = countPositionals(before.slice(commandIndex + 1), options)
+  return choicesOf(command.registeredArguments[position])
 }
 
-function isNamed({ long, short }: Option, flag: string): boolean {
-  return flag === long || flag === short
+/** Counts the arguments that are neither options nor option values. */
+function countPositionals(args: readonly string[], options: readonly Option[]): number {
+  const positionals = args.filter((arg, index) => {
+    const isOptionValue = findOptionWithValue(options, args[index - 1]) !== undefined
+    return !arg.startsWith('-') && !isOptionValue
+  })
+  return positionals.length
+}
+
+/** Finds the option that `flag` names, if that option requires a value. */
+function findOptionWithValue(
+  options: readonly Option[],
+  flag: string | undefined,
+): Option | undefined {
+  if (flag === undefined) return undefined
+  return options.find(({ required, long, short }) => required && (flag === long || flag === short))
 }
 
 function choicesOf(parameter: Argument | Option | undefined): Candidate[] {

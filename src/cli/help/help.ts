@@ -1,6 +1,6 @@
 import { type Command, Help } from 'commander'
 import { withoutServer } from '../input/global-options.ts'
-import { defineAliases } from './aliases.ts'
+import { defineAliases, subcommandOf } from './aliases.ts'
 import { EXAMPLES } from './examples.ts'
 import { GROUPS } from './groups.ts'
 import { TOPICS } from './topics.ts'
@@ -52,9 +52,11 @@ function positionOf(command: Command): number {
 
 /** Returns a command's own examples, and the first example of each subcommand. */
 export function examplesOf(command: Command): readonly string[] {
-  const byCommand = Map.groupBy(EXAMPLES, (example) =>
-    findCommand(rootOf(command), example.split(' ').slice(1, 3)),
-  )
+  const byCommand = Map.groupBy(EXAMPLES, (example) => {
+    // The two words after `aether` can name a command and its subcommand.
+    const commandWords = example.split(' ').slice(1, 3)
+    return findCommand(rootOf(command), commandWords)
+  })
   return [...byCommand].flatMap(([owner, examples]) => {
     if (owner === command) return examples
     return owner.parent === command ? examples.slice(0, 1) : []
@@ -63,10 +65,9 @@ export function examplesOf(command: Command): readonly string[] {
 
 /** Returns the deepest command that the arguments name, or the program if they name none. */
 export function findCommand(program: Command, args: readonly string[]): Command {
-  return args.reduce(
-    (command, arg) => command.commands.find((it) => namesOf(it).includes(arg)) ?? command,
-    program,
-  )
+  let command = program
+  for (const arg of args) command = subcommandOf(command, arg) ?? command
+  return command
 }
 
 export function namesOf(command: Command): string[] {

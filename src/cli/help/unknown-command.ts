@@ -63,18 +63,19 @@ export function unknownCommandFailure(parent: Command, next: string): Failure {
 }
 
 function suggestCommands(word: string, parent: Command): readonly Command[] {
-  const shown = parent.createHelp().visibleCommands(parent)
-  const visible = parent.commands.filter((it) => shown.includes(it))
+  const inHelp = parent.createHelp().visibleCommands(parent)
+  const visible = parent.commands.filter((command) => inHelp.includes(command))
   // The word may be a subcommand without its parent, as in `aether restore`.
-  const nested = visible.flatMap((noun) => subcommandOf(noun, word) ?? [])
+  const nested = visible.flatMap((command) => subcommandOf(command, word) ?? [])
   if (nested.length > 0) return nested
-  const synonymNames = [word, ownValue(SYNONYMS, word) ?? []].flat()
+  const synonymNames = [word, ...(ownValue(SYNONYMS, word) ?? [])]
   const [synonym] = synonymNames.flatMap((name) => subcommandOf(parent, name) ?? [])
   if (synonym !== undefined) return [synonym]
-  if (word.length < TYPO_LENGTH_MIN) return visible.filter((it) => it.name() === `${word}s`)
-  const mistyped = visible.filter((it) => namesOf(it).some((name) => isTypo(word, name)))
+  const plural = `${word}s`
+  if (word.length < TYPO_LENGTH_MIN) return visible.filter((command) => command.name() === plural)
+  const mistyped = visible.filter((command) => namesOf(command).some((name) => isTypo(word, name)))
   if (mistyped.length > 0) return mistyped
-  return visible.filter((it) => it.name().startsWith(word))
+  return visible.filter((command) => command.name().startsWith(word))
 }
 
 /** Reports whether one letter is wrong, missing or extra, or two adjacent letters are swapped. */

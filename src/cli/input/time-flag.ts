@@ -10,8 +10,10 @@ export function parseTime(text: string): number {
   const ageMs = parseDuration(text)
   if (ageMs !== undefined) return Math.max(0, Date.now() - ageMs)
   const [, date, time = '00:00', zone = 'Z'] = DATE_TIME.exec(text) ?? []
-  const timeMs = parseTimestamp(`${date}T${time}${zone}`)
-  if (timeMs >= 0) return timeMs
+  if (date !== undefined) {
+    const timeMs = parseTimestamp(`${date}T${time}${zone}`)
+    if (timeMs >= 0) return timeMs
+  }
   throw new InvalidArgumentError('Use a value such as 30m, 7d, 2026-12-01 or 2026-12-01T14:30.')
 }
 

@@ -37,11 +37,15 @@ function format(line: string): string {
   const entry = parse(line)
   if (entry === undefined) return line
   const { level, time, msg, err, ...fields } = entry
-  const words = [String(time).slice(11, 19)]
+  const timeOfDay = String(time).slice('YYYY-MM-DDT'.length, 'YYYY-MM-DDThh:mm:ss'.length)
+  const words = [timeOfDay]
   if (level !== 'info') words.push(String(level).toUpperCase())
   words.push(String(msg))
   for (const [name, value] of Object.entries(fields)) words.push(`${name}=${textOf(value)}`)
-  if (err !== undefined) words.push(`(${textOf((err as { message?: unknown }).message ?? err)})`)
+  if (err !== undefined) {
+    const { message } = err as { message?: unknown }
+    words.push(`(${textOf(message ?? err)})`)
+  }
   return words.join(' ')
 }
 

@@ -22,19 +22,23 @@ import type { CommandOutcome, Session } from '../../session/session.ts'
 import { publicKeyIn } from './trust.ts'
 
 /**
- * Implements `aether mirror verify`. If `trusted` is given, each part must be signed by that key.
+ * Implements `aether mirror verify`. If `keyOrPath` is given, each part must be signed by that key.
  */
 export async function verify(
   paths: readonly string[],
-  trusted: string | undefined,
+  keyOrPath: string | undefined,
   session: Session,
 ): CommandOutcome {
-  const trustedKey = trusted === undefined ? undefined : await publicKeyIn(trusted, session)
-  if (trustedKey?.ok === false) return trustedKey
-  const key = trustedKey?.value
+  let trustedKey: string | undefined
+  if (keyOrPath !== undefined) {
+    const publicKey = await publicKeyIn(keyOrPath, session)
+    if (!publicKey.ok) return publicKey
+    trustedKey = publicKey.value
+  }
   const verified = await forEachPart(paths, async (part) => {
     const checked = await checkPart(part, session)
-    if (!checked.ok || key === undefined || part.signers.includes(key)) return checked
+    if (!checked.ok) return checked
+    if (trustedKey === undefined || part.signers.includes(trustedKey)) return checked
     const signedBy = describeSigners(part.signers)
     return err(
       refused(`${part.path} is ${signedBy}`, 'Only accept parts signed with a key that you trust.'),
@@ -75,25 +79,33 @@ export async function approve(
  * public key for other servers to trust.
  */
 export async function key(path: string, session: Session): CommandOutcome {
-  const pair = generateKeyPairSync('ed25519')
-  const pem = pair.privateKey.export({ type: 'pkcs8', format: 'pem' })
-  // Only the owner may read the key file. An existing file is never overwritten.
-  const created = await writeFile(path, pem, { flag: 'wx', mode: 0o600, flush: true }).then(
-    () => true,
-    (cause: NodeJS.ErrnoException) => (cause.code === 'EEXIST' ? false : cause),
-  )
-  if (created instanceof Error) return err(fileFailure(path, created))
+  const created = await createKeyFile(path)
+  if (!created.ok) return created
+  const isNew = created.value
   const signingKey = await loadSigningKey(path)
   if (!signingKey.ok) return signingKey
   const { publicKey } = signingKey.value
   const { json, environment } = session
   if (!json) {
-    const instruction = created
+    const instruction = isNew
       ? `Created ${path}; keep it secret. Pass this public key`
       : `Pass the public key of ${path}`
     environment.stderr.write(`${instruction} to aether mirror trust:\n`)
   }
-  return ok({ data: { path, publicKey, isNew: created }, text: publicKey })
+  return ok({ data: { path, publicKey, isNew }, text: publicKey })
+}
+
+/** Writes a new private key that only its owner may read. Returns false if the file exists. */
+async function createKeyFile(path: string): Promise<Result<boolean, Failure>> {
+  const { privateKey } = generateKeyPairSync('ed25519')
+  const pem = privateKey.export({ type: 'pkcs8', format: 'pem' })
+  try {
+    await writeFile(path, pem, { flag: 'wx', mode: 0o600, flush: true })
+    return ok(true)
+  } catch (cause) {
+    if ((cause as NodeJS.ErrnoException).code === 'EEXIST') return ok(false)
+    return err(fileFailure(path, cause))
+  }
 }
 
 type CheckedPart = {

@@ -38,14 +38,14 @@ export async function stop(
   const { env, stderr } = environment
   const onWait = () =>
     void stderr.write('aether: stopping; waiting for in-flight requests to finish\n')
-  // This function may drop root privileges, so it must be the command's last action.
+  // `stopLocal` may drop root privileges, so it must be the command's last action.
   const stopLocal = (url?: string) => stopLocalNode({ flags, env, url, mayEnterUnit: true }, onWait)
   if (flags.data !== undefined || flags.config !== undefined) {
     if (server !== undefined)
       return err(badUsage('--server cannot be used with --data or --config'))
     if (node !== undefined) return err(badUsage('--node cannot be used with --data or --config'))
     const stopped = await stopLocal()
-    return stopped.ok ? ok(reportOf(stopped.value)) : err(explain(stopped.error))
+    return stopped.ok ? ok(reportOf(stopped.value)) : err(toFailure(stopped.error))
   }
   const hasServer = Boolean(server ?? env['AETHER_SERVER'])
   const hasToken = Boolean(token ?? env['AETHER_TOKEN'])
@@ -56,7 +56,8 @@ export async function stop(
   const session = await openSession()
   if (!session.ok) return session
   const outcome = await stopServer(session.value.server, node, onWait)
-  if (outcome.ok || node !== undefined || outcome.error.kind !== 'no-connection') return outcome
+  if (outcome.ok || node !== undefined) return outcome
+  if (outcome.error.kind !== 'no-connection') return outcome
   // A node that was killed, or stopped as a service, may have left its instances running.
   const local = await stopLocal(hasServer ? session.value.server.url : undefined)
   return outcomeIfFound(local) ?? err({ ...outcome.error, next: STOP_LOCALLY_HINT })
@@ -69,15 +70,15 @@ async function stopServer(
 ): CommandOutcome {
   const accepted = await callApi(server, stopNode, { query: { node: nodeId } })
   if (!accepted.ok) {
-    const { statusCode = 0 } = accepted.error
-    const next =
-      { 404: OLDER_RELEASE_HINT, 503: STOP_LOCALLY_HINT }[statusCode] ?? accepted.error.next
-    return err({ ...accepted.error, next })
+    const { error } = accepted
+    if (error.statusCode === 404) return err({ ...error, next: OLDER_RELEASE_HINT })
+    if (error.statusCode === 503) return err({ ...error, next: STOP_LOCALLY_HINT })
+    return accepted
   }
   onWait()
   const { process, node } = accepted.value
   const exit = await waitForExit(process)
-  if (exit === 'still-running') return err(explain({ kind: exit, pid: process.pid }))
+  if (exit === 'still-running') return err(toFailure({ kind: exit, pid: process.pid }))
   const { url } = server
   const name = node === undefined ? url : `the node ${node}`
   const data = { url, node, stopped: true }
@@ -108,8 +109,9 @@ async function waitUntilDown(server: Server, node: string | undefined): Promise<
  */
 async function isResponding(server: Server, node: string | undefined): Promise<boolean> {
   if (!(await server.request('GET', '/health/live')).ok) return false
-  const status = node === undefined ? undefined : await callApi(server, getCluster)
-  if (!status?.ok) return true
+  if (node === undefined) return true
+  const status = await callApi(server, getCluster)
+  if (!status.ok) return true
   return status.value.members.some(({ id, isConnected }) => id === node && isConnected)
 }
 
@@ -119,7 +121,7 @@ function outcomeIfFound(
 ): Result<Report, Failure> | undefined {
   if (!stopped.ok) {
     const hasFoundProcess = 'pid' in stopped.error
-    return hasFoundProcess ? err(explain(stopped.error)) : undefined
+    return hasFoundProcess ? err(toFailure(stopped.error)) : undefined
   }
   return stopped.value.ended === 'nothing' ? undefined : ok(reportOf(stopped.value))
 }
@@ -134,7 +136,7 @@ function reportOf({ data, ended, isNodeUnknown }: Stopped): Report {
   return { data: { data, stopped: ended !== 'nothing' }, text }
 }
 
-function explain(failure: StopFailure): Failure {
+function toFailure(failure: StopFailure): Failure {
   switch (failure.kind) {
     case 'bad-config':
       return badUsage(failure.detail)

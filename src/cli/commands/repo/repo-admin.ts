@@ -53,7 +53,7 @@ export async function repoAdd(
     const next = `aether repo add ${shellWord(name)} --type cache --size 50GB`
     return err(badUsage(`the build cache ${name} requires --size`, next))
   }
-  const url = await defaultUrlOf(name, type, flags, session)
+  const url = await findDefaultUrl(name, type, flags, session)
   if (!url.ok) return url
   const settings = await settingsOf({ ...flags, ...url.value }, name, environment)
   if (!settings.ok) return settings
@@ -167,13 +167,23 @@ async function mergeExceptions(
   if (!listed.ok) return listed
   const existing = listed.value.repositories.find((each) => each.name === name)
   const { checksumOverrides = [], minAgeExempt = [] } = existing ?? {}
-  const pathOf = (text = '') => text.slice(0, text.lastIndexOf('='))
-  const others = checksumOverrides.filter((each) => pathOf(each) !== pathOf(override))
-  const releases = new Set([...minAgeExempt, ...(exempt?.match(/[^\s,]+/g) ?? [])])
   return ok({
-    ...(override && { checksumOverrides: [...others, override] }),
-    ...(exempt && { minAgeExempt: [...releases] }),
+    ...(override && { checksumOverrides: withOverride(checksumOverrides, override) }),
+    ...(exempt && { minAgeExempt: withExemptions(minAgeExempt, exempt) }),
   })
+}
+
+/** Adds a `path=checksum` override, which replaces an earlier override for the same path. */
+function withOverride(overrides: readonly string[], added: string): string[] {
+  const pathOf = (override: string) => override.slice(0, override.lastIndexOf('='))
+  const others = overrides.filter((override) => pathOf(override) !== pathOf(added))
+  return [...others, added]
+}
+
+/** Adds the exemptions in `flagValue`, which are separated by commas or whitespace. */
+function withExemptions(exemptions: readonly string[], flagValue: string): string[] {
+  const added = flagValue.match(/[^\s,]+/g) ?? []
+  return [...new Set([...exemptions, ...added])]
 }
 
 function printWarnings(
@@ -193,15 +203,16 @@ async function setAllOffline(
   if (name !== undefined || offline === undefined || Object.keys(others).length > 0) {
     return err(badUsage('--all can only be used with --offline or --no-offline'))
   }
-  const switched = await callRepository(server, setOffline, { offline })
-  if (!switched.ok) return switched
+  const changed = await callRepository(server, setOffline, { offline })
+  if (!changed.ok) return changed
   const text = offline
     ? 'All proxy repositories are offline: cached files are served, and no upstream is contacted.'
     : 'Proxy repositories are online again, unless they were set offline individually.'
-  return ok({ data: switched.value, text })
+  return ok({ data: changed.value, text })
 }
 
-async function defaultUrlOf(
+/** Looks up the default URL of a `central` proxy. Every other proxy must specify its URL. */
+async function findDefaultUrl(
   name: string,
   type: string,
   { url }: RepoFlags,
@@ -218,17 +229,17 @@ async function defaultUrlOf(
 
 function describeAdded(
   { name, type, url = '', deployed }: Repository & { deployed?: Deployed | undefined },
-  server: string,
+  serverUrl: string,
   joinsPublic: boolean,
 ): string {
-  const repositoriesUrl = `${server}/repository`
+  const repositoriesUrl = `${serverUrl}/repository`
   if (type === 'cache') return describeAddedCache(name, `${repositoriesUrl}/${name}`)
   if (type === 'group') return `Added ${name}. Builds resolve from ${repositoriesUrl}/${name}.`
   if (!joinsPublic)
     return `Added ${name} at ${repositoriesUrl}/${name}. It is not in the public group.`
   if (type === 'proxy') {
     const text = `Added ${name} (${plain(url)}). Builds use it through ${repositoriesUrl}/public.`
-    const setup = `To stop builds from contacting the upstream directly, use the build settings shown at ${server}/`
+    const setup = `To stop builds from contacting the upstream directly, use the build settings shown at ${serverUrl}/`
     return [
       text,
       `To let every signed-in user read it, run: ${grantReadCommand(name)}`,
@@ -262,13 +273,14 @@ function tableOf(repositories: readonly Repository[]): string {
 function describeSettings(repository: Repository): string {
   const notes = customSettings(repository)
     .filter(({ name }) => name !== 'url' && name !== 'members')
-    .map((setting) => `${flagOf(setting.name)} ${shownValue(setting, repository)}`.trim())
+    .map((setting) => `${flagOf(setting.name)} ${formatSettingValue(setting, repository)}`.trim())
   const { hits, misses } = repository
   if (hits !== undefined) notes.push(`hits ${hits}`, `misses ${misses}`)
-  return [...notes, ...(repository.isDeclared ? ['in aether.toml'] : [])].join('; ')
+  if (repository.isDeclared) notes.push('in aether.toml')
+  return notes.join('; ')
 }
 
-function shownValue({ name, type }: Setting, repository: Repository): string {
+function formatSettingValue({ name, type }: Setting, repository: Repository): string {
   const value = repository[name]
   const { checksumOverrides, usedBytes } = repository
   if (name === 'checksumOverrides') return `(${checksumOverrides?.length})`

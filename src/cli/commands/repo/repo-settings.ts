@@ -28,8 +28,9 @@ export type RepoFlags = Readonly<Record<string, string | boolean | undefined>> &
 }
 
 /**
- * Converts flags to the settings to send. An empty flag becomes null, which restores the default,
- * or an empty list for a setting that accepts one.
+ * Converts flags to the settings to send, and prompts for a password or token if one is needed. An
+ * empty flag becomes null, which restores the default, or an empty list for a setting that accepts
+ * one.
  */
 export async function settingsOf(
   { all: _, dryRun: __, password, certificateAuthority, ...flags }: RepoFlags,
@@ -58,23 +59,33 @@ export async function settingsOf(
     }
     settings['password'] = value
   }
-  // Setting one password source clears the other sources, and likewise for authentication methods.
-  // Removing the authentication method also removes the password.
-  if (PASSWORD_SOURCES.some((key) => key in settings)) {
+  clearReplacedCredentials(settings)
+  return ok(settings)
+}
+
+/**
+ * Sets the credential settings that this change replaces to null. A proxy has only one password
+ * source and one authentication method. Removing the method also removes the password.
+ */
+function clearReplacedCredentials(settings: Record<string, unknown>): void {
+  const changesPassword = PASSWORD_SOURCES.some((key) => key in settings)
+  const setsMethod = AUTH_METHODS.some((key) => settings[key])
+  const removesMethod = !setsMethod && AUTH_METHODS.some((key) => key in settings)
+  if (changesPassword) {
     for (const key of PASSWORD_SOURCES) settings[key] ??= null
   }
-  if (AUTH_METHODS.some((key) => settings[key])) {
+  if (setsMethod) {
     for (const key of AUTH_METHODS) settings[key] ??= null
-  } else if (AUTH_METHODS.some((key) => key in settings)) {
+  }
+  if (removesMethod) {
     for (const key of PASSWORD_SOURCES) settings[key] = null
   }
-  return ok(settings)
 }
 
 const LIST_SETTINGS = ALL_SETTINGS.filter(({ type }) => type === 'list').map(
   ({ name }): string => name,
 )
-const EMPTY_LIST_SETTINGS = ALL_SETTINGS.filter((it) => it.keepsEmpty).map(
+const EMPTY_LIST_SETTINGS = ALL_SETTINGS.filter(({ keepsEmpty }) => keepsEmpty).map(
   ({ name }): string => name,
 )
 const AUTH_METHODS = ['username', 'bearer', 'header']

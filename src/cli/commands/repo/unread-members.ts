@@ -21,8 +21,9 @@ export async function warnOfUnreadableMembers<Changed extends { readonly ok: boo
   if (!hasRepositoryGrants) return change()
   const before = await callRepository(server, listRepositories, {})
   const changed = await change()
-  const after = changed.ok ? await callRepository(server, listRepositories, {}) : undefined
-  if (!before.ok || !after?.ok) return changed
+  if (!changed.ok) return changed
+  const after = await callRepository(server, listRepositories, {})
+  if (!before.ok || !after.ok) return changed
   const lists = { before: before.value.repositories, after: after.value.repositories }
   for (const warning of unreadMembers(group, lists, grants.value.grants)) warn(session, warning)
   return changed

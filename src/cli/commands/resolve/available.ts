@@ -31,29 +31,28 @@ export async function availableVersions(
   const url = server.urlOf(repository, `${directory}/maven-metadata.xml`)
   const bytes = await server.read(url)
   if (!bytes.ok) return bytes
-  const metadata = bytes.value && parseMetadataHint(bytes.value)
-  if (metadata?.ok === false && metadata.error.kind === 'malformed') {
-    return err(refused(`${url} is not valid Maven metadata: ${metadata.error.detail}`))
-  }
-  const versions = new Set(metadata?.ok ? metadata.value.versions : [])
+  const metadataVersions = parseVersions(bytes.value, url)
+  if (!metadataVersions.ok) return metadataVersions
+  const versions = new Set(metadataVersions.value)
   const inMetadata = sortVersions(versions)
   const listed = await listDirectory(directory)
   if (!listed.ok) return listed
   const ambiguous: string[] = []
   for (const name of listed.value) {
+    if (!name.endsWith('/')) continue
     const version = name.slice(0, -1)
-    if (!name.endsWith('/') || versions.has(version)) continue
+    if (versions.has(version)) continue
     if (/^\d/.test(version) || isSnapshot(version)) versions.add(version)
     else ambiguous.push(version)
   }
-  // A subdirectory may be an artifact of a nested groupId. It is a version only if it contains
-  // files that are named after it.
+  // An ambiguous subdirectory may be an artifact of a nested groupId. It is a version only if it
+  // contains files that are named after it.
   for (let start = 0; start < ambiguous.length; start += CONCURRENT_REQUESTS_MAX) {
-    const listings = ambiguous
-      .slice(start, start + CONCURRENT_REQUESTS_MAX)
-      .map(async (version) => {
-        return { version, names: await listDirectory(`${directory}/${version}`) }
-      })
+    const batch = ambiguous.slice(start, start + CONCURRENT_REQUESTS_MAX)
+    const listings = batch.map(async (version) => ({
+      version,
+      names: await listDirectory(`${directory}/${version}`),
+    }))
     for (const { version, names } of await Promise.all(listings)) {
       if (!names.ok) return names
       if (names.value.some((name) => name.startsWith(`${artifactId}-${version}`))) {
@@ -75,7 +74,8 @@ export async function availableVersions(
     for (const version of ascending.toReversed()) {
       const artifact = `${groupId}:${artifactId}:${version}`
       const source = await callRepository(server, explainArtifact, { artifact, repository })
-      if (!source.ok || source.value.found?.url === undefined) return version
+      const isCached = source.ok && source.value.found?.url !== undefined
+      if (!isCached) return version
     }
     return undefined
   }
@@ -90,6 +90,18 @@ export async function availableVersions(
     const html = new TextDecoder().decode(page.value)
     return ok([...html.matchAll(LINK)].map(([, href = '']) => decodeURIComponent(href)))
   }
+}
+
+/** Parses the versions in a `maven-metadata.xml`. Fails only if the file is malformed. */
+function parseVersions(
+  bytes: Uint8Array | undefined,
+  url: string,
+): Result<readonly string[], Failure> {
+  if (bytes === undefined) return ok([])
+  const metadata = parseMetadataHint(bytes)
+  if (metadata.ok) return ok(metadata.value.versions)
+  if (metadata.error.kind !== 'malformed') return ok([])
+  return err(refused(`${url} is not valid Maven metadata: ${metadata.error.detail}`))
 }
 
 /** Pattern for links to the direct children of a directory. */

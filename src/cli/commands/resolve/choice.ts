@@ -17,11 +17,9 @@ export async function chooseVersion(
 ): Promise<Result<string, Failure>> {
   const [notation = '', ...extension] = text.split('@')
   const parts = notation.split(':')
-  // The version is the last part in Maven's notation, and the third part in Gradle's.
-  const versionIndexes = parts.length === 4 ? [3, 2] : [parts.length - 1]
-  for (const index of versionIndexes) {
+  for (const index of possibleVersionIndexes(parts)) {
     const wanted = parts[index] ?? ''
-    const matches = index < 2 ? undefined : versionMatcher(wanted)
+    const matches = versionMatcher(wanted)
     if (matches === undefined) continue
     const [groupId = '', artifactId = ''] = parts
     const versions = await availableVersions(groupId, artifactId, repository, session)
@@ -34,11 +32,22 @@ export async function chooseVersion(
       )
       return err(await explainNotFound(repository, session, failure))
     }
-    const isBeforeClassifier = index === 2 && parts.length === 4 && extension.length === 0
-    const extensions = isBeforeClassifier ? ['jar'] : extension
-    return ok([parts.with(index, version).join(':'), ...extensions].join('@'))
+    const chosen = parts.with(index, version).join(':')
+    const endsWithClassifier = index < parts.length - 1
+    // `@jar` marks Gradle's notation, so that the classifier is not parsed as the version.
+    if (endsWithClassifier && extension.length === 0) return ok(`${chosen}@jar`)
+    return ok([chosen, ...extension].join('@'))
   }
   return ok(text)
+}
+
+/**
+ * Returns the positions at which coordinates may have their version. It is the last part in Maven's
+ * notation, `g:a:war:1.0`, and the third part in Gradle's notation, `g:a:1.0:sources`.
+ */
+function possibleVersionIndexes(parts: readonly string[]): readonly number[] {
+  if (parts.length < 3) return []
+  return parts.length === 4 ? [3, 2] : [parts.length - 1]
 }
 
 function versionMatcher(wanted: string): VersionRange | undefined {

@@ -13,8 +13,9 @@ export async function explainNotFound(
   { server }: Session,
   failure: Failure,
 ): Promise<Failure> {
-  const found = await server.stat(server.urlOf(repository, ''))
-  if (!found.ok || found.value !== undefined) return failure
+  const root = await server.stat(server.urlOf(repository, ''))
+  const isRepositoryMissing = root.ok && root.value === undefined
+  if (!isRepositoryMissing) return failure
   return refused(
     `${server.url} has no repository ${repository}`,
     `Its repositories are listed at ${server.url}/repository/.`,
@@ -47,7 +48,9 @@ export async function explainMissingFile(
   const message = `${artifact}:${version} has no file ${basename(artifactPath(coordinates))} in ${location}`
   const parsed = parsePom(pom.value)
   const packaging = parsed.ok ? parsed.value.packaging : extension
-  if (classifier !== undefined || packaging === extension || !EXTENSIONS.has(packaging)) {
+  const isWrongExtension =
+    classifier === undefined && packaging !== extension && EXTENSIONS.has(packaging)
+  if (!isWrongExtension) {
     return refused(message, `Its files are listed at ${new URL('.', pomUrl)}`)
   }
   const main = `${artifact}:${version}@${packaging}`

@@ -76,6 +76,7 @@ function withExtension(text: string): string {
 
 type Received = { readonly sizeBytes: number; readonly sha256: string; readonly sha1: string }
 
+/** Writes the download to `target`. A regular file is replaced only after verification. */
 async function receive(
   download: Download,
   url: string,
@@ -162,10 +163,11 @@ async function transfer(
     progress.end()
   }
   const received = { sizeBytes, sha256: sha256.digest('hex'), sha1: sha1.digest('hex') }
-  return verify(received, download, url, session)
+  return verifyChecksum(received, download, url, session)
 }
 
-async function verify(
+/** Compares the download with the SHA-256 in its response, or else with its `.sha1` file. */
+async function verifyChecksum(
   received: Received,
   download: Download,
   url: string,

@@ -8,7 +8,8 @@ import { fetchAs } from '../../../outbound/fetch.ts'
 export function configuredContextPath(settings: readonly string[]): string | undefined {
   for (const setting of settings.toReversed()) {
     const [, name = '', path] = /^([^=]*)=((?:\/[\w.~-]+)+)\/?$/.exec(setting) ?? []
-    if (CONTEXT_PATH_SETTING.test(name.replace(/[^a-z]/gi, ''))) return path
+    const nameWithoutSeparators = name.replace(/[^a-z]/gi, '')
+    if (CONTEXT_PATH_SETTING.test(nameWithoutSeparators)) return path
   }
   return undefined
 }
@@ -29,22 +30,33 @@ export async function detectContextPath(url: string): Promise<string | undefined
   const prefix = new URL(url).pathname.slice(0, -1)
   const page = await probe(url)
   if (page === undefined) return undefined
-  if (page !== 'missing') {
-    // A context path shows as a redirect to a page whose links all start with the page's own
-    // top-level directory, without the route's prefix.
-    const directory = /^(\/[\w.~-]+)\//.exec(page.url.pathname.slice(prefix.length))?.[1]
-    if (directory === undefined || directory === prefix) return undefined
-    const links = [...page.html.matchAll(/\b(?:href|src)=["']?(\/[^/"'\s>]+)\//gi)]
-    const isLinkBase = links.length > 0 && links.every(([, base]) => base === directory)
-    return isLinkBase ? directory : undefined
-  }
-  // The program receives `/shop/shop/` as `/shop/`. A JSON response there suggests an API resource,
-  // not a context path.
+  if (page !== 'missing') return contextPathFromLinks(page, prefix)
+
+  // Test whether the prefix itself is the context path: the program receives `/shop/shop/` as
+  // `/shop/`.
   const doubled = await get(new URL(`${url}${prefix.slice(1)}/`))
-  if (doubled === undefined || doubled.status === 404 || doubled.type.includes('json'))
-    return undefined
+  if (doubled === undefined || doubled.status === 404) return undefined
+  // A JSON response suggests an API resource, not a context path.
+  if (doubled.type.includes('json')) return undefined
+  // The response proves nothing if the program responds to every path.
   return (await isMissing(`${url}no-such-path/`)) ? prefix : undefined
 }
+
+/**
+ * Infers the context path from the page to which the program redirected. It is the page's top-level
+ * directory below the route's prefix, if all root-relative links start with that directory.
+ */
+function contextPathFromLinks(page: ProbeResponse, prefix: string): string | undefined {
+  const programPath = page.url.pathname.slice(prefix.length)
+  const directory = /^(\/[\w.~-]+)\//.exec(programPath)?.[1]
+  if (directory === undefined || directory === prefix) return undefined
+  const links = [...page.html.matchAll(ROOT_RELATIVE_LINK)]
+  const isLinkBase = links.length > 0 && links.every(([, base]) => base === directory)
+  return isLinkBase ? directory : undefined
+}
+
+/** Pattern for a link such as `href="/shop/app.css"`. It captures the top-level directory. */
+const ROOT_RELATIVE_LINK = /\b(?:href|src)=["']?(\/[^/"'\s>]+)\//gi
 
 /** Reports whether `url` leads to a 404 or a redirect loop. */
 export async function isMissing(url: string): Promise<boolean> {

@@ -21,7 +21,8 @@ export async function warnOfReplacement(name: string, session: Session): Promise
 
 async function isHandWritten(status: BlueprintStatus, { server }: Session): Promise<boolean> {
   const { name, slices, requires } = status
-  if (slices.length !== 1 || requires.some(({ service }) => service !== 'http-routing')) return true
+  const requiresOtherService = requires.some(({ service }) => service !== 'http-routing')
+  if (slices.length !== 1 || requiresOtherService) return true
   const history = await callApi(server, getBlueprintHistory, { params: { name } })
   // A `release` token may not read the history, so fall back to checking the instance count.
   if (!history.ok) return slices.some(({ wanted }) => wanted !== 1)

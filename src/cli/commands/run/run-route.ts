@@ -25,7 +25,7 @@ export async function applyWithWorkingRoute(choice: RouteChoice, session: Sessio
   const configuredPath = configuredContextPath(settings)
   // Keep the current route at first, so that the running version stays reachable during the
   // rollout.
-  const currentPrefix = await keptPrefixOf(name, session)
+  const currentPrefix = await fetchPreservedPrefix(name, session)
   if (currentPrefix !== undefined) {
     const replaced = await apply(currentPrefix)
     if (!replaced.ok || configuredPath === currentPrefix) return replaced
@@ -36,26 +36,32 @@ export async function applyWithWorkingRoute(choice: RouteChoice, session: Sessio
     }
   }
   const applied = await apply()
-  const url = applied.ok ? urlOf(applied.value) : undefined
-  const found = url && (configuredPath ?? (await detectContextPath(url)))
-  if (!found) return applied
-  const rerouted = await apply(found)
+  if (!applied.ok) return applied
+  const url = urlOf(applied.value)
+  if (!url) return applied
+  const contextPath = configuredPath ?? (await detectContextPath(url))
+  if (contextPath === undefined) return applied
+  const rerouted = await apply(contextPath)
   const note = rerouted.ok
-    ? `${name} has the context path ${found}/, so its route is now ${found}/ too. Aether forwards requests without removing that prefix`
-    : `${name} has the context path ${found}/, which cannot be used as its route. Route by host name instead: --route ${shellWord(name)}.example`
+    ? `${name} has the context path ${contextPath}/, so its route is now ${contextPath}/ too. Aether forwards requests without removing that prefix`
+    : `${name} has the context path ${contextPath}/, which cannot be used as its route. Route by host name instead: --route ${shellWord(name)}.example`
   if (!session.json) session.environment.stderr.write(`note: ${plain(note)}\n`)
   return rerouted.ok ? rerouted : applied
 }
 
 /**
- * Returns the prefix of the blueprint's route, if it has only one and that preserves its prefix.
+ * Returns the prefix of the blueprint's current route, if it has exactly one route, which preserves
+ * its prefix and applies to all hosts.
  */
-async function keptPrefixOf(name: string, session: Session): Promise<string | undefined> {
+async function fetchPreservedPrefix(name: string, session: Session): Promise<string | undefined> {
   const listed = await listRoutes(session)
-  const all = listed.ok ? listed.value.routes : []
-  const [route, ...others] = all.filter((it) => it.blueprint === name && it.source === 'blueprint')
-  const keepsPrefix = route?.keepsPrefix && route.host === undefined && others.length === 0
-  return keepsPrefix ? route.path.slice(0, -'/*'.length) : undefined
+  if (!listed.ok) return undefined
+  const [route, ...others] = listed.value.routes.filter(
+    ({ blueprint, source }) => blueprint === name && source === 'blueprint',
+  )
+  if (route === undefined || others.length > 0) return undefined
+  if (!route.keepsPrefix || route.host !== undefined) return undefined
+  return route.path.slice(0, -'/*'.length)
 }
 
 /**

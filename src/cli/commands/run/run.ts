@@ -73,7 +73,7 @@ export async function run(
     ? apply()
     : applyWithWorkingRoute({ name, settings, apply }, session))
   if (applied.ok) return applied
-  // Remove the line numbers, which refer to a generated file that the user has not seen.
+  // Leave out the line numbers, which refer to a generated file that the user has not seen.
   const faults = applied.error.problem?.faults ?? []
   const lines = faults.length > 0 ? faults.map(({ detail }) => `  ${detail}`) : applied.error.lines
   const isNotDeployed = !isFile && faults.some(({ kind }) => kind === 'not-deployed')
@@ -98,7 +98,10 @@ function programOf(
     const name = chosenName ?? nameOf(stem)
     if (name === '')
       return err(badUsage(`${jarOrCoordinates} has no usable name`, 'Choose one with --name.'))
-    const artifact = [GROUP, name, ...(extension === 'jar' ? [] : [extension]), VERSION].join(':')
+    const artifact =
+      extension === 'jar'
+        ? `${GROUP}:${name}:${VERSION}`
+        : `${GROUP}:${name}:${extension}:${VERSION}`
     return ok({ name, artifact, slice: name, isFile: true })
   }
   const slice = sliceNameOf(parseSliceArtifact(jarOrCoordinates)?.artifactId ?? '')
@@ -116,18 +119,23 @@ function nameOf(stem: string): string {
 
 /**
  * Returns the blueprint name for a jar with a classifier: `shop` for `shop-1.0-all.jar`, so that
- * the next version replaces it. Returns undefined if a blueprint exists under the name that older
- * releases chose, `shop-1-0-all`, so that it keeps that name.
+ * the next version replaces it. Returns undefined for other jars. Also returns undefined if a
+ * blueprint exists under the name that older releases chose, `shop-1-0-all`, so that it keeps that
+ * name.
  */
 async function nameWithoutClassifier(file: string, session: Session): Promise<string | undefined> {
   const [, stem = ''] = ARCHIVE.exec(basename(file)) ?? []
-  const [, artifactId] = /^(.+?)-\d+(?:\.\d+)+[-.].*[a-z]/i.exec(stem) ?? []
+  const [, artifactId] = STEM_WITH_CLASSIFIER.exec(stem) ?? []
   if (artifactId === undefined) return undefined
   const name = sliceNameOf(artifactId.replace(/[^a-z0-9]+/gi, '-'))
-  if (name === nameOf(stem) || (await fetchBlueprintStatus(nameOf(stem), session)).ok)
-    return undefined
-  return name
+  const legacyName = nameOf(stem)
+  if (name === legacyName) return undefined
+  const legacyBlueprint = await fetchBlueprintStatus(legacyName, session)
+  return legacyBlueprint.ok ? undefined : name
 }
+
+/** Pattern for a file name stem such as `shop-1.0-all`. It captures the part before the version. */
+const STEM_WITH_CLASSIFIER = /^(.+?)-\d+(?:\.\d+)+[-.].*[a-z]/i
 
 /** The groupId and version under which `aether run` stores jars. */
 const GROUP = 'run'

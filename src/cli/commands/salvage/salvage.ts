@@ -15,7 +15,7 @@ import { describeLosses, lossesOf } from './losses.ts'
 export type SalvageFlags = { readonly config?: string; readonly data?: string }
 
 /** Maximum lines per list in the terminal. The report file has the full lists. */
-const SHOWN_MAX = 20
+const LIST_LINES_MAX = 20
 
 /** Implements `aether salvage`, which copies a stopped node's readable data to `target`. */
 export async function salvage(
@@ -43,15 +43,15 @@ export async function salvage(
     const losses = lossesOf(salvaged, files)
     const report = join(to, 'salvage-report.txt')
     await writeFile(report, `${describeLosses(losses, Number.POSITIVE_INFINITY)}\n`)
-    const startCommand =
-      losses.control === 'diverged'
-        ? divergedCopyStartCommand(to)
-        : `aether start --data ${shellWord(to)}`
+    const hasDiverged = losses.control === 'diverged'
+    const startCommand = hasDiverged
+      ? divergedCopyStartCommand(to)
+      : `aether start --data ${shellWord(to)}`
     const text = [
-      describeLosses(losses, SHOWN_MAX),
+      describeLosses(losses, LIST_LINES_MAX),
       '',
       `${from} was not modified. The full report is in ${report}.`,
-      node.unitUser === undefined || losses.control === 'diverged'
+      node.unitUser === undefined || hasDiverged
         ? `Start the node with the copy as its data directory, and keep its other settings: ${startCommand}`
         : unitStartHint(node, from, to),
     ]

@@ -27,10 +27,10 @@ export async function search(
     if (session.repository !== undefined) {
       warn(session, '--repository has no effect on --reindex, which indexes all repositories')
     }
-    const done = await callAdmin(session, ARTIFACT_REPO, reindex, {})
-    if (!done.ok) return done
-    const text = `Indexed ${showCount(done.value.artifacts, 'artifact')}.`
-    if (words.length === 0) return ok({ data: done.value, text })
+    const indexed = await callAdmin(session, ARTIFACT_REPO, reindex, {})
+    if (!indexed.ok) return indexed
+    const text = `Indexed ${showCount(indexed.value.artifacts, 'artifact')}.`
+    if (words.length === 0) return ok({ data: indexed.value, text })
   }
   const input = { q: words.join(' '), repository: session.repository, limit: flags.limit }
   const found = await callAdmin(session, ARTIFACT_REPO, findArtifacts, input)

@@ -31,17 +31,19 @@ export async function gradleChanges(request: WriteRequest): Promise<Result<Chang
   const stored = propertiesIn(text)
   const password = stored.get(`${id}Password`)
   const urlKey = `${id}ServerUrl`
-  const url = serverUrlIn(oldScript.value) ?? stored.get(urlKey)
-  const server = await passwordOwner(url, password, request)
-  if (server === 'other' && !request.replaceMirror) {
+  const scriptUrl = parseServerUrl(oldScript.value)
+  const url = scriptUrl ?? stored.get(urlKey)
+  const owner = await passwordOwner(url, password, request)
+  if (owner === 'other' && !request.replaceMirror) {
     return err(
       refused(`the server ID ${id} in ${dirname(path)} belongs to another server`, ID_IS_TAKEN),
     )
   }
-  const storesToken = await mayStoreToken({ path, password, server }, request)
+  const storesToken = await mayStoreToken({ path, password, server: owner }, request)
   if (!storesToken.ok) return storesToken
   const script = initScript(oldScript.value, request)
-  if (script === undefined && server === 'other' && serverUrlIn(oldScript.value) !== undefined) {
+  const isOldScriptForeign = owner === 'other' && scriptUrl !== undefined
+  if (script === undefined && isOldScriptForeign) {
     const message = `${oldScript.value.path} would send your token to another server`
     return err(
       refused(message, 'Nothing was changed. Delete that file, or choose another ID with --id.'),
@@ -55,14 +57,18 @@ export async function gradleChanges(request: WriteRequest): Promise<Result<Chang
     const changed = withProperties(text, { ...gradleLogin(id, token), ...serverProperty })
     return [{ ...properties.value, text: changed }, ...scripts]
   }
-  const notes = scripts.map(() => 'Gradle uses this server instead of mavenCentral().')
+  const notes = script ? ['Gradle uses this server instead of mavenCentral().'] : []
   return ok({ files, storesToken: storesToken.value, notes })
 }
 
-function serverUrlIn({ text }: UserFile): string | undefined {
+function parseServerUrl({ text }: UserFile): string | undefined {
   return /^def address = new URI\(["'](.+?)["']\)/m.exec(text)?.[1]
 }
 
+/**
+ * Determines which server the stored password belongs to. Without a recorded URL, it belongs to
+ * this server if Maven has the same password for this server.
+ */
 async function passwordOwner(
   url: string | undefined,
   password: string | undefined,
@@ -88,7 +94,8 @@ function initScript(
     )
     return undefined
   }
-  const redirectsAll = mirrorOf ? mirrorOf === ALL_EXTERNAL : /^def all = true/m.test(text)
+  const oldScriptRedirectsAll = /^def all = true/m.test(text)
+  const redirectsAll = mirrorOf ? mirrorOf === ALL_EXTERNAL : oldScriptRedirectsAll
   const script = gradleInitScript({ id, baseUrl, urls: proxies.urls, redirectsAll })
   return { path, text: `${script}\n`, encoding: 'latin1' }
 }

@@ -43,7 +43,7 @@ export async function mavenChanges(request: WriteRequest): Promise<Result<Change
   }
   const before = withoutForeignProfile(parsed.value, request)
   if (!before.ok) return before
-  const global = await globalSettings(environment.env)
+  const global = await readGlobalSettings(environment.env)
   const plan = { id, baseUrl, hasCentral: proxies.hasCentral, mirrorOf, global }
   const chosen = await chooseSettings(before.value, plan, request)
   if (!chosen.ok) return chosen
@@ -80,10 +80,10 @@ export async function mavenPassword({
   access,
   environment,
 }: WriteRequest): Promise<string | undefined> {
-  const file = await readUserFile(mavenSettingsPath(environment.env))
-  const parsed = file.ok ? SettingsFile.parse(file.value.text) : undefined
-  const stored = parsed?.ok ? storedPasswordIn(parsed.value, access) : undefined
-  return stored?.server === 'this' ? stored.password : undefined
+  const settings = await tryReadSettings(mavenSettingsPath(environment.env))
+  if (settings === undefined) return undefined
+  const { server, password } = storedPasswordIn(settings, access)
+  return server === 'this' ? password : undefined
 }
 
 function withoutForeignProfile(
@@ -123,9 +123,7 @@ async function chooseSettings(
       ),
     )
   }
-  const changed = shouldReplace
-    ? withMirror(withProfile(withoutConflictingMirrors(file, plan), plan), plan, conflicting)
-    : withProfile(file, plan)
+  const changed = shouldReplace ? replaceMirrors(file, plan, conflicting) : withProfile(file, plan)
   for (const mirror of winningMirrors(changed, plan)) {
     const next = shouldReplace
       ? 'Remove the mirror from that file.'
@@ -136,6 +134,15 @@ async function chooseSettings(
     )
   }
   return ok(changed)
+}
+
+function replaceMirrors(
+  file: SettingsFile,
+  plan: MirrorPlan,
+  conflicting: readonly Mirror[],
+): SettingsFile {
+  const withoutConflicts = withoutConflictingMirrors(file, plan)
+  return withMirror(withProfile(withoutConflicts, plan), plan, conflicting)
 }
 
 function confirmReplacement(
@@ -152,9 +159,16 @@ function describeMirror({ id, mirrorOf, url, isGlobal }: Mirror): string {
   return `the mirror ${id} of ${mirrorOf} (${url.replace(/\/\/[^/]*@/, '//')})${where}`
 }
 
-async function globalSettings(env: Variables): Promise<SettingsFile | undefined> {
+async function readGlobalSettings(env: Variables): Promise<SettingsFile | undefined> {
   const home = mavenHome(env)
-  const file = home === undefined ? undefined : await readUserFile(join(home, 'conf/settings.xml'))
-  const parsed = file?.ok ? SettingsFile.parse(file.value.text) : undefined
-  return parsed?.ok ? parsed.value : undefined
+  if (home === undefined) return undefined
+  return tryReadSettings(join(home, 'conf/settings.xml'))
+}
+
+/** Reads a `settings.xml`. Returns undefined if it is unreadable or invalid. */
+async function tryReadSettings(path: string): Promise<SettingsFile | undefined> {
+  const file = await readUserFile(path)
+  if (!file.ok) return undefined
+  const parsed = SettingsFile.parse(file.value.text)
+  return parsed.ok ? parsed.value : undefined
 }

@@ -74,8 +74,8 @@ export function withoutConflictingMirrors(file: SettingsFile, plan: MirrorPlan):
 }
 
 /**
- * Adds this server's mirror at the top of the list, if it is needed. The mirror inherits the `*`
- * pattern of a `replaced` mirror. A `<mirrorOf>` that the user has customized is kept.
+ * Adds this server's mirror at the top of the list, if it is needed, or updates the `<mirrorOf>` of
+ * the existing mirror.
  */
 export function withMirror(
   file: SettingsFile,
@@ -84,17 +84,7 @@ export function withMirror(
 ): SettingsFile {
   const own = file.entry('mirrors', plan.id)
   const currentPattern = own && parseMirror(own).mirrorOf
-  const wildcardPattern = replaced
-    .map(({ mirrorOf }) => mirrorOf)
-    .find((each) => each.includes('*') && isMirrorOf(each, MAVEN_CENTRAL))
-  const keptPattern =
-    currentPattern && isMirrorOf(currentPattern, MAVEN_CENTRAL) ? currentPattern : undefined
-  const centralPattern = plan.hasCentral
-    ? (wildcardPattern ?? keptPattern ?? MAVEN_CENTRAL.id)
-    : keptPattern
-  // A global mirror cannot be edited, so override it with a user mirror for this server's ID.
-  const overridePattern = replaced.some(({ isGlobal }) => isGlobal) ? plan.id : undefined
-  const mirrorOf = mirrorOfFor(plan, plan.mirrorOf ?? centralPattern ?? overridePattern)
+  const mirrorOf = mirrorOfFor(plan, choosePattern(plan, currentPattern, replaced))
   if (mirrorOf === undefined) return file
   const text = escapeXml(mirrorOf)
   if (own !== undefined) {
@@ -105,6 +95,27 @@ export function withMirror(
   const usesDefaults = plan.mirrorOf === undefined && replaced.length === 0
   if (usesDefaults && centralMirror(file, plan) !== undefined) return file
   return file.addFirst('mirrors', mirrorLines(plan, text))
+}
+
+/**
+ * Chooses the `<mirrorOf>` pattern for this server's mirror. Unless the user requested a pattern,
+ * it inherits the `*` pattern of a `replaced` mirror, or keeps a current pattern that covers
+ * Central.
+ */
+function choosePattern(
+  plan: MirrorPlan,
+  currentPattern: string | undefined,
+  replaced: readonly Mirror[],
+): string | undefined {
+  if (plan.mirrorOf !== undefined) return plan.mirrorOf
+  const wildcardMirror = replaced.find(
+    ({ mirrorOf }) => mirrorOf.includes('*') && isMirrorOf(mirrorOf, MAVEN_CENTRAL),
+  )
+  if (plan.hasCentral && wildcardMirror !== undefined) return wildcardMirror.mirrorOf
+  if (currentPattern && isMirrorOf(currentPattern, MAVEN_CENTRAL)) return currentPattern
+  if (plan.hasCentral) return MAVEN_CENTRAL.id
+  // A global mirror cannot be edited, so override it with a user mirror for this server's ID.
+  return replaced.some(({ isGlobal }) => isGlobal) ? plan.id : undefined
 }
 
 /**

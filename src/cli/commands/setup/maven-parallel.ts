@@ -1,4 +1,6 @@
-/** Applies `--parallel` to the user's `settings.xml`, and reports anything that would defeat it. */
+/**
+ * Applies `--parallel` to the user's `settings.xml`, and reports what prevents parallel downloads.
+ */
 import { globSync } from 'node:fs'
 import {
   PARALLEL_PROFILE,

@@ -46,13 +46,12 @@ export function storedPasswordIn(
 export function withProfile(file: SettingsFile, server: MavenServer): SettingsFile {
   const { id, baseUrl } = server
   const repositoriesUrl = `${baseUrl}/repository/`
+  const stagePrefix = repositoriesUrl + STAGE_PREFIX
   const isConfigured = file.entries('profiles').some((profile) => {
     // An inactive profile for `public` counts too, since the user may toggle it on purpose.
     const prefix = isAlwaysActive(file, profile) ? repositoriesUrl : `${repositoriesUrl}public`
     const urls = repositoriesIn(profile).map(urlOf)
-    return urls.some(
-      (url) => url.startsWith(prefix) && !url.startsWith(repositoriesUrl + STAGE_PREFIX),
-    )
+    return urls.some((url) => url.startsWith(prefix) && !url.startsWith(stagePrefix))
   })
   if (isConfigured || file.entry('profiles', id)) return file
   return withActiveProfile(file.add('profiles', profileLines(server)), id)

@@ -62,6 +62,7 @@ export async function sbtChanges(request: WriteRequest): Promise<Result<Changes,
 }
 
 const SECTION_HEADER = '[repositories]'
+const LOCAL_REPOSITORY_LINE = /^\s*(?:maven-)?local\s*$/
 
 /** Lines of a `repositories` file that match sbt's built-in defaults. */
 export const DEFAULT_REPOSITORIES = [SECTION_HEADER, 'local', SBT_CENTRAL]
@@ -75,18 +76,19 @@ function withRepository(text: string, access: BuildAccess): string {
   const lineEnd = text.includes('\r\n') ? '\r\n' : '\n'
   const serverLine = sbtRepositoryLine(access)
   const existingLines = text === '' ? [] : text.replace(/\r?\n$/, '').split(/\r?\n/)
-  if (existingLines.some((line) => line.trim() === serverLine) && !proxies.hasCentral) return text
+  const hasServerLine = existingLines.some((line) => line.trim() === serverLine)
+  if (hasServerLine && !proxies.hasCentral) return text
   const isHeader = (line: string) =>
     line.trim().endsWith(SECTION_HEADER) && !line.trim().startsWith('#')
-  const all = existingLines.some(isHeader)
+  const linesWithHeader = existingLines.some(isHeader)
     ? existingLines
     : [...existingLines, ...DEFAULT_REPOSITORIES]
-  const isReplaced = (line: string) =>
-    line.split(':')[0]?.trim() === id || (proxies.hasCentral && line.trim() === SBT_CENTRAL)
-  const lines = all
+  const hasSameId = (line: string) => line.split(':')[0]?.trim() === id
+  const isProxiedCentral = (line: string) => proxies.hasCentral && line.trim() === SBT_CENTRAL
+  const lines = linesWithHeader
     .filter((line) => line.trim() !== serverLine)
-    .map((line) => (isReplaced(line) ? `# ${line}` : line))
+    .map((line) => (hasSameId(line) || isProxiedCentral(line) ? `# ${line}` : line))
   let insertIndex = lines.findIndex(isHeader) + 1
-  while (/^\s*(?:maven-)?local\s*$/.test(lines[insertIndex] ?? '')) insertIndex += 1
+  while (LOCAL_REPOSITORY_LINE.test(lines[insertIndex] ?? '')) insertIndex += 1
   return lines.toSpliced(insertIndex, 0, serverLine).join(lineEnd) + lineEnd
 }

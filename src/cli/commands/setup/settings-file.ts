@@ -3,7 +3,7 @@ import { element } from '../../../base/build-settings/snippet.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { append, childOf, insertBefore, parseXml, remove, type XmlElement } from './xml-edit.ts'
 
-const EMPTY = '<settings xmlns="http://maven.apache.org/SETTINGS/1.0.0">\n</settings>\n'
+const EMPTY_SETTINGS = '<settings xmlns="http://maven.apache.org/SETTINGS/1.0.0">\n</settings>\n'
 
 /** An immutable `settings.xml`: its text and its parsed elements. Edits return a new instance. */
 export class SettingsFile {
@@ -12,7 +12,7 @@ export class SettingsFile {
 
   /** Parses a file. The error is a clause that the caller embeds in its message. */
   static parse(text: string): Result<SettingsFile, string> {
-    const xml = text.trim() === '' ? EMPTY : text
+    const xml = text.trim() === '' ? EMPTY_SETTINGS : text
     const root = parseXml(xml)
     if (!root.ok) return root
     if (root.value.name !== 'settings') return err('its root element is not <settings>')
@@ -49,14 +49,15 @@ export class SettingsFile {
   remove(section: string, entry: XmlElement): SettingsFile {
     const changed = this.edit((xml) => remove(xml, entry))
     const parent = childOf(changed.root, section)
-    const isEmpty =
-      parent && /^<[^>]*>\s*<[^>]*>$/.test(changed.text.slice(parent.start, parent.end))
+    if (parent === undefined) return changed
+    const sectionXml = changed.text.slice(parent.start, parent.end)
+    const isEmpty = /^<[^>]*>\s*<[^>]*>$/.test(sectionXml)
     return isEmpty ? changed.edit((xml) => remove(xml, parent)) : changed
   }
 
   /** Reports whether the file is just the empty template. */
   get isBlank(): boolean {
-    return this.text === EMPTY
+    return this.text === EMPTY_SETTINGS
   }
 
   /**

@@ -30,8 +30,10 @@ export async function setup(tool: BuildTool, flags: SetupFlags, session: Session
   const access = await fetchBuildAccess(session.server, flags)
   if (!access.ok) return access
   const snippets = setupSnippets(tool, access.value)
-  const versionWarning = flags.parallel && (await checkMavenVersion(session.environment))
-  if (versionWarning) warn(session, versionWarning)
+  if (flags.parallel) {
+    const versionWarning = await checkMavenVersion(session.environment)
+    if (versionWarning) warn(session, versionWarning)
+  }
   const writeCommand = `aether setup ${shellWord(tool)} --write`
   const command = flags.parallel ? `${writeCommand} --parallel` : writeCommand
   if (!flags.write) {
@@ -46,7 +48,7 @@ export async function setup(tool: BuildTool, flags: SetupFlags, session: Session
     })
   }
   const { environment } = session
-  const token = await tokenFor(access.value, session)
+  const token = await chooseBuildToken(access.value, session)
   if (!token.ok) return token
   const { replaceMirror, replacePassword } = flags
   const request = {
@@ -93,16 +95,16 @@ function checkFlags(tool: BuildTool, flags: SetupFlags): Failure | undefined {
  * Chooses the token for builds: a new token if the user is signed in, and otherwise the token that
  * the user passed explicitly.
  */
-async function tokenFor(
+async function chooseBuildToken(
   { mayDeploy, mayRead }: BuildAccess,
   session: Session,
 ): Promise<Result<WriteRequest['token'], Failure>> {
   const { server, environment } = session
-  const me = await callApi(server, whoAmI)
-  if (!me.ok) return me
-  if (me.value.loginToken !== undefined) return ok(NEW_TOKEN)
+  const identity = await callApi(server, whoAmI)
+  if (!identity.ok) return identity
+  if (identity.value.loginToken !== undefined) return ok(NEW_TOKEN)
   const { token } = server
-  const isAdministrator = me.value.permissions.some(({ action }) => action === 'administer')
+  const isAdministrator = identity.value.permissions.some(({ action }) => action === 'administer')
   // A node saves its admin token for the local user's commands. Builds must not get that token.
   const isExplicitToken = token !== undefined && token !== savedToken(server.url, environment.env)
   if (isExplicitToken && isAdministrator) {

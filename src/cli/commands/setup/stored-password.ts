@@ -40,8 +40,8 @@ export async function mayStoreToken(
     ? 'is encrypted or refers to a variable'
     : 'may belong to another server'
   const problem = `password for ${access.id} in ${path} ${reason}`
-  if (await promptYesNo(`The ${problem}. Replace it with your token in plain text?`, environment))
-    return ok(true)
+  const question = `The ${problem}. Replace it with your token in plain text?`
+  if (await promptYesNo(question, environment)) return ok(true)
   if (isKeepable) {
     warn(
       { environment },

@@ -46,11 +46,14 @@ export async function readUserFile(path: string): Promise<Result<UserFile, Failu
   try {
     const bytes = await readFile(path)
     const byteOrderMark = bytes.length % 2 === 0 ? bytes.toString('hex', 0, 2) : ''
-    if (byteOrderMark === 'fffe')
-      return ok({ path, text: bytes.toString('utf16le'), encoding: 'utf16le' })
-    if (byteOrderMark !== 'feff')
-      return ok({ path, text: bytes.toString('latin1'), encoding: 'latin1' })
-    return ok({ path, text: bytes.swap16().toString('utf16le'), encoding: 'utf16be' })
+    switch (byteOrderMark) {
+      case 'fffe':
+        return ok({ path, text: bytes.toString('utf16le'), encoding: 'utf16le' })
+      case 'feff':
+        return ok({ path, text: bytes.swap16().toString('utf16le'), encoding: 'utf16be' })
+      default:
+        return ok({ path, text: bytes.toString('latin1'), encoding: 'latin1' })
+    }
   } catch (cause) {
     const isMissing = (cause as NodeJS.ErrnoException).code === 'ENOENT'
     return isMissing ? ok({ path, text: '', encoding: 'latin1' }) : err(fileFailure(path, cause))
@@ -73,7 +76,8 @@ export async function writeUserFile({
   if (encoding === 'utf16be') bytes.swap16()
   try {
     if (!existsSync(path)) {
-      await writePrivately(path, bytes, await createDirectory(dirname(path)))
+      const directoryOwner = await createDirectory(dirname(path))
+      await writePrivately(path, bytes, directoryOwner)
       return ok(undefined)
     }
     const before = await readFile(path)
@@ -114,7 +118,7 @@ async function writePrivately(
 ): Promise<void> {
   await writeDurably(path, bytes, {
     mode: 0o600,
-    owner: process.getuid?.() === 0 ? owner : undefined,
+    owner: isRoot() ? owner : undefined,
   })
 }
 
@@ -123,14 +127,18 @@ async function writePrivately(
  * files: the owner of the nearest existing directory.
  */
 async function createDirectory(directory: string): Promise<Owner | undefined> {
-  if (existsSync(directory)) return process.getuid?.() === 0 ? stat(directory) : undefined
+  if (existsSync(directory)) return isRoot() ? stat(directory) : undefined
   const owner = await createDirectory(dirname(directory))
   await mkdir(directory, { recursive: true })
   await chownIfRoot(owner, directory)
   return owner
 }
 
-/** Changes the owner if the process runs as root. Other users are not permitted to. */
+/** Changes the owner if the process runs as root, since only root may do that. */
 async function chownIfRoot(owner: Owner | undefined, path: string): Promise<void> {
-  if (owner !== undefined && process.getuid?.() === 0) await lchown(path, owner.uid, owner.gid)
+  if (owner !== undefined && isRoot()) await lchown(path, owner.uid, owner.gid)
+}
+
+function isRoot(): boolean {
+  return process.getuid?.() === 0
 }

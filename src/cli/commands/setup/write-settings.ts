@@ -99,12 +99,12 @@ export async function writeSettings(
     changes.push(planned.value)
   }
   const requestedToken = changes.some(({ storesToken }) => storesToken) ? request.token : undefined
-  const found =
+  const buildToken =
     requestedToken === NEW_TOKEN
-      ? await newBuildToken(server)
+      ? await createBuildToken(server)
       : ok<BuildToken>({ token: requestedToken })
-  if (!found.ok) return found
-  const { token, name } = found.value
+  if (!buildToken.ok) return buildToken
+  const { token, name } = buildToken.value
   const files = changes.flatMap((each) => each.files(each.storesToken ? token : undefined))
   const backups: string[] = []
   for (const file of files) {
@@ -136,7 +136,7 @@ function undoCommand(tool: BuildTool, id: string): string {
  * Creates a deploy-only token. The sign-in token is not reused, because builds run third-party
  * code.
  */
-async function newBuildToken(server: Server): Promise<Result<BuildToken, Failure>> {
+async function createBuildToken(server: Server): Promise<Result<BuildToken, Failure>> {
   const name = `builds-${randomBytes(4).toString('hex')}`
   const created = await callApi(server, createOwnToken, { body: { name, role: 'deploy' } })
   return created.ok ? ok({ name, token: created.value.token }) : created
@@ -147,12 +147,12 @@ export async function fetchBuildAccess(
   server: Server,
   { id, mirrorOf, parallel }: BuildFlags,
 ): Promise<Result<BuildAccess, Failure>> {
-  const withoutToken = new Server(server.url, undefined, () => {})
-  const anonymous = await callApi(withoutToken, whoAmI)
+  const anonymousServer = new Server(server.url, undefined, () => {})
+  const anonymous = await callApi(anonymousServer, whoAmI)
   if (!anonymous.ok && anonymous.error.statusCode !== 401) return anonymous
   const proxies = await fetchPublicProxies(server)
   if (!proxies.ok) return proxies
-  const signIn = await callApi(withoutToken, signInMethod)
+  const signIn = await callApi(anonymousServer, signInMethod)
   if (!signIn.ok) return signIn
   const anonymousPermissions = new PermissionIndex(anonymous.ok ? anonymous.value.permissions : [])
   return ok({
@@ -174,5 +174,6 @@ export async function fetchBuildAccess(
 async function fetchPublicProxies(server: Server): Promise<Result<PublicProxies, Failure>> {
   const found = await callRepository(server, listPublicProxies, {})
   if (found.ok) return found
-  return [403, 404].includes(found.error.statusCode ?? 0) ? ok(NO_PROXIES) : found
+  const { statusCode } = found.error
+  return statusCode === 403 || statusCode === 404 ? ok(NO_PROXIES) : found
 }

@@ -17,20 +17,20 @@ export type XmlElement = {
 export function parseXml(xml: string): Result<XmlElement, string> {
   const parser = sax.parser(true)
   const document: XmlElement = { name: '', children: [], text: '', start: 0, end: xml.length }
-  const open = [document]
+  const openElements = [document]
   const addText = (text: string) => {
-    const current = open.at(-1)
+    const current = openElements.at(-1)
     if (current !== undefined) current.text += text
   }
   parser.ontext = addText
   parser.oncdata = addText
   parser.onopentag = ({ name }) => {
     const element = { name, children: [], text: '', start: parser.startTagPosition - 1, end: 0 }
-    open.at(-1)?.children.push(element)
-    open.push(element)
+    openElements.at(-1)?.children.push(element)
+    openElements.push(element)
   }
   parser.onclosetag = () => {
-    const element = open.pop()
+    const element = openElements.pop()
     if (element !== undefined) element.end = parser.position
   }
   parser.onerror = (error) => {
@@ -56,10 +56,17 @@ export function append(xml: string, parent: XmlElement, lines: readonly string[]
   const lineEnd = lineEndOf(xml)
   const indent = indentAt(xml, start)
   const added = lines.map((line) => `${lineEnd}${indent}  ${line}`).join('')
-  const before = xml.startsWith('/>', end - 2)
-    ? `${xml.slice(0, end - 2)}>`
-    : xml.slice(0, xml.lastIndexOf('</', end - 1)).replace(/[ \t\r\n]+$/, '')
+  const before = withoutEndTag(xml.slice(0, end))
   return `${before}${added}${lineEnd}${indent}</${name}>${xml.slice(end)}`
+}
+
+/**
+ * Removes the final end tag and the whitespace before it. A final self-closing tag becomes a start
+ * tag instead.
+ */
+function withoutEndTag(xml: string): string {
+  if (xml.endsWith('/>')) return `${xml.slice(0, -'/>'.length)}>`
+  return xml.slice(0, xml.lastIndexOf('</')).replace(/[ \t\r\n]+$/, '')
 }
 
 /** Replaces or adds a text-only child. `content` must already be escaped. */
@@ -91,7 +98,9 @@ type CommentedOut = Span & { readonly xml: string; readonly element: XmlElement 
  */
 export function findCommentedOut(xml: string, note: string): readonly CommentedOut[] {
   const comments = xml.matchAll(new RegExp(`<!-- ${note}: (.*?) -->`, 'gs'))
-  return [...comments].flatMap(({ 0: comment, 1: content = '', index: start }) => {
+  return [...comments].flatMap((match) => {
+    const [comment, content = ''] = match
+    const start = match.index
     const original = content.replace(/- (?=-)/g, '-')
     const element = parseXml(original)
     if (!element.ok) return []
@@ -113,5 +122,6 @@ function lineEndOf(xml: string): string {
 }
 
 function indentAt(xml: string, offset: number): string {
-  return /^[ \t]*/.exec(xml.slice(xml.lastIndexOf('\n', offset) + 1, offset))?.[0] ?? ''
+  const lineStart = xml.lastIndexOf('\n', offset) + 1
+  return /^[ \t]*/.exec(xml.slice(lineStart, offset))?.[0] ?? ''
 }

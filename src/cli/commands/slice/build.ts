@@ -57,6 +57,7 @@ export async function buildSlice(
   color: boolean,
 ): Promise<Result<BuiltSlice, Failure>> {
   const { folder, artifactId } = project
+  // A failed build rejects with an error that has `errors` and `warnings`, like a build result.
   const bundled = await build(bundleOptions(project)).catch((failure) => failure)
   if (bundled.errors.length > 0) {
     const lines = await describeMessages('error', bundled.errors, { folder, color })
@@ -140,15 +141,23 @@ export async function checkTypes(
     if (compiler === undefined || tsconfig === undefined) continue
     const pretty = String(isColoured(environment))
     const args = [compiler, '--noEmit', '--pretty', pretty, '--project', tsconfig]
-    const output = await new Promise<string | undefined>((resolveOutput) => {
-      execFile(process.execPath, args, { cwd: environment.cwd }, (error, stdout) =>
-        resolveOutput(error === null ? undefined : stdout || error.message),
-      )
-    })
-    if (output === undefined) continue
-    return err({ ...refused('the compiler reported errors:'), lines: output.trimEnd().split('\n') })
+    const compiled = await runCompiler(args, environment.cwd)
+    if (!compiled.ok) {
+      const lines = compiled.error.trimEnd().split('\n')
+      return err({ ...refused('the compiler reported errors:'), lines })
+    }
   }
   return ok(undefined)
+}
+
+/** Runs the TypeScript compiler in a child process. The error is the compiler's output. */
+function runCompiler(args: readonly string[], cwd: string): Promise<Result<void, string>> {
+  return new Promise((resolveResult) => {
+    execFile(process.execPath, args, { cwd }, (error, stdout) => {
+      if (error === null) resolveResult(ok(undefined))
+      else resolveResult(err(stdout || error.message))
+    })
+  })
 }
 
 function findTsconfig({ folder }: SliceProject): string | undefined {

@@ -74,6 +74,7 @@ const sliceApiFallback: Plugin = {
     onResolve(
       { filter: /^aether\/slice(\/(test|messaging|placement|service))?$/ },
       async ({ path, pluginData, ...resolveOptions }) => {
+        // The call to `resolve` below runs this callback again, with the plugin as `pluginData`.
         if (pluginData === sliceApiFallback) return undefined
         const found = await resolve(path, { ...resolveOptions, pluginData: sliceApiFallback })
         return found.errors.length === 0
@@ -102,20 +103,26 @@ export async function describeMessages(
   messages: readonly Message[],
   { folder, color }: { readonly folder: string; readonly color: boolean },
 ): Promise<readonly string[]> {
-  const annotated = messages.map((message) => withAdvice(message, folder))
+  const annotated = messages.map((message) => withInstallHint(withRelativePath(message, folder)))
   const texts = await formatMessages(annotated, { kind, color })
   return texts.map((text) => text.trimEnd())
 }
 
-function withAdvice(message: Message, folder: string): Message {
-  const { location, text } = message
-  const name = /^Could not resolve "((?:@[^/"]+\/)?[^./"][^/"]*)/.exec(text)?.[1]
-  const advice = { location: null, text: `Install it: npm install ${shellWord(name ?? '')}` }
-  const keepsPath = location === null || relative('', folder) === ''
-  const file = keepsPath ? location?.file : join(relative('', folder), location.file)
-  return {
-    ...message,
-    ...(location !== null && { location: { ...location, file: file ?? '' } }),
-    ...(name !== undefined && { notes: [advice] }),
-  }
+/** Makes the message's file path relative to the working directory instead of `folder`. */
+function withRelativePath(message: Message, folder: string): Message {
+  const { location } = message
+  const relativeFolder = relative('', folder)
+  if (location === null || relativeFolder === '') return message
+  return { ...message, location: { ...location, file: join(relativeFolder, location.file) } }
 }
+
+/** Replaces esbuild's notes about a missing package with the command that installs it. */
+function withInstallHint(message: Message): Message {
+  const name = UNRESOLVED_PACKAGE.exec(message.text)?.[1]
+  if (name === undefined) return message
+  const hint = { location: null, text: `Install it: npm install ${shellWord(name)}` }
+  return { ...message, notes: [hint] }
+}
+
+/** Pattern for esbuild's error about an unresolved package. It captures the package name. */
+const UNRESOLVED_PACKAGE = /^Could not resolve "((?:@[^/"]+\/)?[^./"][^/"]*)/

@@ -24,15 +24,16 @@ export function defineSliceCommands(
     .description('create a project with a slice and its test')
     .option('--java', 'create a Java project for Maven instead of a TypeScript project')
     .option('--gradle', 'create a Java project for Gradle 8.2 or newer')
-    .action((name: string, { java, gradle = false }: NewFlags) =>
-      java || gradle
-        ? run(async (session) =>
-            (await import('./new-java.ts')).newJavaSlice(name, gradle, session),
-          )
-        : runLocally(async ({ environment }) =>
-            (await import('./new.ts')).newSlice(name, environment),
-          ),
-    )
+    .action((name: string, { java, gradle = false }: NewFlags) => {
+      if (java || gradle) {
+        return run(async (session) =>
+          (await import('./new-java.ts')).newJavaSlice(name, gradle, session),
+        )
+      }
+      return runLocally(async ({ environment }) =>
+        (await import('./new.ts')).newSlice(name, environment),
+      )
+    })
   withoutServer(slice.command('update [folder]'))
     .description("update a project's Aether dependency to this version")
     .action((folder = '.') =>

@@ -52,7 +52,7 @@ export async function descriptorOf(
     )
   }
   const serviceToml = existsSync(path) ? await readFile(path, 'utf8') : ''
-  const admin = await adminTables(project, entries)
+  const admin = await readAdminTables(project, entries)
   if (!admin.ok) return admin
   const contents = Buffer.from(serviceToml + admin.value)
   const parsed = parseDescriptor(contents)
@@ -65,7 +65,7 @@ export async function descriptorOf(
  * Returns the module's admin methods as TOML tables. Imports the module in a child process, without
  * starting the slice.
  */
-async function adminTables(
+async function readAdminTables(
   project: SliceProject,
   entries: readonly JarEntry[],
 ): Promise<Result<string, Failure>> {
@@ -86,11 +86,7 @@ async function adminTables(
     const admin: readonly object[] = JSON.parse(await readFile(output, 'utf8'))
     return ok(admin.length === 0 ? '' : `\n${stringify({ admin })}`)
   } catch (cause) {
-    const { stderr = '', message, killed } = cause as Error & { stderr?: string; killed?: boolean }
-    const thrown = /^\w*Error\b.*/m.exec(stderr)?.[0] ?? (stderr.trim() || message)
-    const reason = killed
-      ? `importing the module takes more than ${IMPORT_TIMEOUT_MS / 1_000} s`
-      : thrown
+    const reason = describeImportError(cause as ImportError)
     const next =
       'The build imports the module, which runs its top-level code. Move code that needs a node or the network into start().'
     return err(
@@ -99,4 +95,13 @@ async function adminTables(
   } finally {
     await rm(directory, { recursive: true, force: true })
   }
+}
+
+type ImportError = Error & { readonly stderr?: string; readonly killed?: boolean }
+
+function describeImportError({ stderr = '', message, killed }: ImportError): string {
+  if (killed) return `importing the module takes more than ${IMPORT_TIMEOUT_MS / 1_000} s`
+  const errorLine = /^\w*Error\b.*/m.exec(stderr)?.[0]
+  if (errorLine !== undefined) return errorLine
+  return stderr.trim() || message
 }

@@ -13,7 +13,7 @@ type ReadResult = Result<DevBlueprint, Failure>
 export function watchBlueprints(
   folder: string,
   read: () => ReadResult,
-  onChange: (read: ReadResult) => void,
+  onChange: (result: ReadResult) => void,
 ): { dispose(): void } {
   let timer: NodeJS.Timeout | undefined
   const readAgain = (): ReadResult => {

@@ -36,7 +36,8 @@ export const DEV_GROUP = 'dev'
 export const DEV_VERSION = '1-SNAPSHOT'
 
 /**
- * Skips the health wait: a developer wants the new code immediately, and sees crashes in the log.
+ * The setting that skips the health wait. A developer wants the new code immediately, and sees
+ * crashes in the log.
  */
 const NO_HEALTH_WAIT = { min_healthy_time: 0 }
 
@@ -56,35 +57,34 @@ export function devBlueprint(
   neighbours: readonly SourceProject[],
   debugging?: Debugging,
 ): DevBlueprint {
-  for (const file of tomlFilesNear(folder)) {
+  for (const file of findTomlFiles(folder)) {
     const read = readBlueprintTable(readFileSync(file))
     const table: BlueprintTable = read.ok ? read.value.table : {}
     const isReferenced = (project: Project) =>
       Object.entries(table.slices ?? {}).some((entry) => runsProject(entry, project))
     if (table.blueprint === undefined || !localProjects.some(isReferenced)) continue
-    const candidates = [
-      ...localProjects,
-      ...neighbours.filter((it) => localProjects.every(isOther(it))),
-    ]
-    return { ...adaptForDevelopment(table, candidates.filter(isReferenced), debugging), file }
+    const localFolders = new Set(localProjects.map((project) => project.folder))
+    const otherProjects = neighbours.filter((project) => !localFolders.has(project.folder))
+    const projects = [...localProjects, ...otherProjects].filter(isReferenced)
+    return { ...adaptForDevelopment(table, projects, debugging), file }
   }
-  const [first] = localProjects
-  const name = devName(
-    localProjects.length === 1 && first !== undefined ? first.artifactId : 'slices',
-  )
-  const ports = debugging === undefined ? [] : debugPorts(localProjects, debugging)
-  const slices = localProjects.map((project) => [
-    devArtifact(project),
-    settingsOf(project, {}, ports),
-  ])
+  return generateBlueprint(localProjects, debugging)
+}
+
+function generateBlueprint(
+  projects: readonly SourceProject[],
+  debugging: Debugging | undefined,
+): DevBlueprint {
+  const onlyProject = projects.length === 1 ? projects[0] : undefined
+  const name = devName(onlyProject?.artifactId ?? 'slices')
+  const ports = debugging === undefined ? [] : debugPorts(projects, debugging)
+  const slices = projects.map((project) => [devArtifact(project), devSettings(project, {}, ports)])
   const text = stringify({
     blueprint: { name, requires: ['http-routing'], ...NO_HEALTH_WAIT },
     slices: Object.fromEntries(slices),
-    routing: Object.fromEntries(
-      localProjects.map(({ artifactId }) => [`/${artifactId}/*`, artifactId]),
-    ),
+    routing: Object.fromEntries(projects.map(({ artifactId }) => [`/${artifactId}/*`, artifactId])),
   })
-  return { name, file: undefined, projects: localProjects, text, debugPorts: ports }
+  return { name, file: undefined, projects, text, debugPorts: ports }
 }
 
 /**
@@ -95,13 +95,13 @@ export function findBlueprintSyntaxError(
   folder: string,
   localProjects: readonly SourceProject[],
 ): Failure | undefined {
-  for (const file of tomlFilesNear(folder)) {
+  for (const file of findTomlFiles(folder)) {
     const bytes = readFileSync(file)
     const read = readBlueprintTable(bytes)
     const text = decodeUserText(bytes)
     if (read.ok) continue
-    const mentionsSlice = localProjects.some((it) =>
-      text.includes(`${it.groupId}:${it.artifactId}:`),
+    const mentionsSlice = localProjects.some(({ groupId, artifactId }) =>
+      text.includes(`${groupId}:${artifactId}:`),
     )
     if (!mentionsSlice) continue
     return refused(`${relative('', file)}, line ${read.error.line}: ${read.error.detail}`)
@@ -114,7 +114,7 @@ export function blueprintFolders(folder: string): readonly string[] {
   return [...new Set([folder, dirname(folder)])]
 }
 
-function tomlFilesNear(folder: string): readonly string[] {
+function findTomlFiles(folder: string): readonly string[] {
   return blueprintFolders(folder).flatMap((directory) =>
     readdirSync(directory)
       .filter((name) => name.endsWith('.toml') && !name.startsWith('.'))
@@ -142,12 +142,13 @@ function runsProject(
   [key, settings]: [string, unknown],
   { groupId, artifactId }: Project,
 ): boolean {
-  const { artifact = key } = Object(settings) as SliceTable
+  const { artifact = key } = asSliceTable(settings)
   return `${artifact}`.startsWith(`${groupId}:${artifactId}:`)
 }
 
-function isOther({ folder }: Project) {
-  return (other: Project) => other.folder !== folder
+/** Returns a `[slices]` value as a table. Other values count as an empty table. */
+function asSliceTable(value: unknown): SliceTable {
+  return typeof value === 'object' && value !== null ? (value as SliceTable) : {}
 }
 
 /**
@@ -162,13 +163,13 @@ function adaptForDevelopment(
   const name = devName(table.blueprint?.name ?? '')
   const entries = Object.entries(table.slices ?? {})
   const slices = entries.map((entry) => {
-    const [key, given] = entry
-    const project = projects.find((it) => runsProject(entry, it))
-    const settings = typeof given === 'object' && given !== null ? given : {}
+    const [key, value] = entry
+    const project = projects.find((candidate) => runsProject(entry, candidate))
+    const settings = asSliceTable(value)
     if (project === undefined) return [key, { ...settings, instances: 1 }]
     // A project has one debug port, which goes to the first slice that runs it.
-    const isFirst = entries.find((it) => runsProject(it, project)) === entry
-    const dev = settingsOf(project, { ...settings }, isFirst ? ports : [])
+    const isFirst = entries.find((candidate) => runsProject(candidate, project)) === entry
+    const dev = devSettings(project, settings, isFirst ? ports : [])
     const artifact = devArtifact(project)
     return 'artifact' in settings ? [key, { ...dev, artifact }] : [artifact, dev]
   })
@@ -177,13 +178,13 @@ function adaptForDevelopment(
   return { name, projects, text, debugPorts: ports }
 }
 
-function settingsOf(project: Project, given: SliceTable, ports: readonly DebugPort[]): object {
+function devSettings(project: Project, declared: SliceTable, ports: readonly DebugPort[]): object {
   // Source maps make stack traces point to source lines.
-  const env = { NODE_OPTIONS: '--enable-source-maps', ...given.env }
+  const env = { NODE_OPTIONS: '--enable-source-maps', ...declared.env }
   // Dependencies are stored under generated coordinates, which only the uploaded POM lists.
   const classpathSetting = 'tool' in project ? { classpath: 'pom' } : {}
   const debug = ports.find(({ slice }) => slice === project.artifactId)
-  return withDebugging({ ...given, ...classpathSetting, instances: 1, env }, debug)
+  return withDebugging({ ...declared, ...classpathSetting, instances: 1, env }, debug)
 }
 
 function devArtifact({ artifactId }: Project): string {
@@ -194,5 +195,9 @@ function devArtifact({ artifactId }: Project): string {
  * Returns a development name, so that the real blueprint is not replaced if the node also runs it.
  */
 function devName(name: string): string {
-  return `${name.slice(0, 36)}-dev`
+  return name.slice(0, NAME_LENGTH_MAX - DEV_SUFFIX.length) + DEV_SUFFIX
 }
+
+const DEV_SUFFIX = '-dev'
+/** Maximum length of a blueprint name. */
+const NAME_LENGTH_MAX = 40

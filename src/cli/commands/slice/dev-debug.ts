@@ -21,7 +21,7 @@ const NODE_PORT = 9_229
  */
 const DEBUG_START_TIMEOUT = '12h'
 
-/** Matches the JVM and Node options that open a debug port. */
+/** Pattern for the JVM and Node options that open a debug port. */
 const DEBUG_OPTION = /-agentlib:jdwp|-Xrunjdwp|--inspect/
 
 /** Assigns consecutive debug ports to the slices. */
@@ -31,8 +31,9 @@ export function debugPorts(
 ): readonly DebugPort[] {
   return projects.map((project, index) => {
     const isJava = isJavaProject(project)
-    const offset = projects.slice(0, index).filter((it) => isJavaProject(it) === isJava).length
-    const defaultPort = (isJava ? JAVA_PORT : NODE_PORT) + offset
+    const sameRuntime = projects.filter((other) => isJavaProject(other) === isJava)
+    const firstPort = isJava ? JAVA_PORT : NODE_PORT
+    const defaultPort = firstPort + sameRuntime.indexOf(project)
     return {
       slice: project.artifactId,
       isJava,
@@ -57,14 +58,15 @@ export function withDebugging(settings: SliceTable, debug: DebugPort | undefined
     start_timeout: DEBUG_START_TIMEOUT,
   }
   if (hasOwnDebugPort || debug === undefined) return pausable
-  const address = `127.0.0.1:${debug.port}`
-  const [name, option] = debug.isJava
-    ? [
-        'JAVA_TOOL_OPTIONS',
-        `-agentlib:jdwp=transport=dt_socket,server=y,suspend=n,address=${address}`,
-      ]
-    : ['NODE_OPTIONS', `--allow-inspector --disable-warning=PERM0004 --inspect=${address}`]
-  return { ...pausable, env: { ...env, [name]: `${env[name] ?? ''} ${option}`.trim() } }
+  const variable = debug.isJava ? 'JAVA_TOOL_OPTIONS' : 'NODE_OPTIONS'
+  const options = `${env[variable] ?? ''} ${debugOptions(debug)}`.trim()
+  return { ...pausable, env: { ...env, [variable]: options } }
+}
+
+function debugOptions({ port, isJava }: DebugPort): string {
+  const address = `127.0.0.1:${port}`
+  if (isJava) return `-agentlib:jdwp=transport=dt_socket,server=y,suspend=n,address=${address}`
+  return `--allow-inspector --disable-warning=PERM0004 --inspect=${address}`
 }
 
 function isJavaProject(project: Project): boolean {

@@ -36,12 +36,12 @@ export class JavaWatch {
   readonly #options: JavaWatchOptions
   readonly #watchers: FSWatcher[]
   readonly #abort = new AbortController()
-  #builds = Promise.resolve()
+  #buildQueue = Promise.resolve()
   #timer: NodeJS.Timeout | undefined
   #isQueued = false
   readonly #tool: JavaBuild
   /** Modification times of the uploaded dependencies, by path. */
-  readonly #stored = new Map<string, number>()
+  readonly #uploadedModifiedMs = new Map<string, number>()
 
   constructor(options: JavaWatchOptions) {
     this.#options = options
@@ -49,10 +49,13 @@ export class JavaWatch {
     this.#tool = new JavaBuild({ project, session, directory, signal: this.#abort.signal })
     const { folder } = project
     const sources = join(folder, 'src/main')
-    this.#watchers = [
-      watch(folder, (_, name) => BUILD_FILE.test(name ?? '') && this.#onChange()),
-      ...(existsSync(sources) ? [watch(sources, { recursive: true }, () => this.#onChange())] : []),
-    ]
+    const buildFileWatcher = watch(folder, (_, name) => {
+      if (BUILD_FILE.test(name ?? '')) this.#onChange()
+    })
+    this.#watchers = [buildFileWatcher]
+    if (existsSync(sources)) {
+      this.#watchers.push(watch(sources, { recursive: true }, () => this.#onChange()))
+    }
     // A watcher fails if a folder is removed while it is being read.
     for (const watcher of this.#watchers) watcher.on('error', () => this.#onChange())
     this.#enqueue()
@@ -76,7 +79,7 @@ export class JavaWatch {
   #enqueue(): void {
     if (this.#isQueued) return
     this.#isQueued = true
-    this.#builds = this.#builds.then(async () => {
+    this.#buildQueue = this.#buildQueue.then(async () => {
       this.#isQueued = false
       const build = await this.#build().catch(({ message }: Error) => err(refused(message)))
       if (!this.#abort.signal.aborted) this.#options.onBuild(build)
@@ -100,10 +103,10 @@ export class JavaWatch {
       // The jar of a sibling module can change while its path stays the same.
       const modifiedMs = statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0
       const isAetherLibrary = dependency.group === JAVA_LIBRARY.groupId
-      if (isAetherLibrary || this.#stored.get(path) === modifiedMs) continue
+      if (isAetherLibrary || this.#uploadedModifiedMs.get(path) === modifiedMs) continue
       const stored = await this.#deploy(path, dependency, [])
       if (!stored.ok) return stored
-      this.#stored.set(path, modifiedMs)
+      this.#uploadedModifiedMs.set(path, modifiedMs)
     }
     const artifact = this.#options.project.artifactId
     return this.#deploy(jar, { group: DEV_GROUP, artifact, version: DEV_VERSION }, dependencies)
@@ -137,6 +140,8 @@ function dependencyOf(path: string): Gav {
 function pomOf(own: Gav, dependencies: readonly Gav[]): string {
   const coordinatesXml = ({ group, artifact, version }: Gav) =>
     `<groupId>${group}</groupId><artifactId>${artifact}</artifactId><version>${version}</version>`
-  const list = dependencies.map((it) => `<dependency>${coordinatesXml(it)}</dependency>\n`).join('')
+  const list = dependencies
+    .map((gav) => `<dependency>${coordinatesXml(gav)}</dependency>\n`)
+    .join('')
   return `<project><modelVersion>4.0.0</modelVersion>${coordinatesXml(own)}\n<dependencies>\n${list}</dependencies></project>\n`
 }

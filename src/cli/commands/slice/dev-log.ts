@@ -40,11 +40,11 @@ const RETRY_MS = 100
 function formatLine({ instance, text }: LogLine, projects: readonly Project[]): string {
   const slice = instance.split('.')[1] ?? instance
   const folder = projects.find(({ artifactId }) => artifactId === slice)?.folder
-  const lines = messageIn(text).split('\n')
-  return lines
-    .map((line) =>
-      folder === undefined ? line : line.replace(UNPACKED_JAR_PATH, sourceFolder(folder)),
-    )
+  const message = formatMessage(text)
+  const withSourcePaths =
+    folder === undefined ? message : message.replace(UNPACKED_JAR_PATH, sourceFolder(folder))
+  return withSourcePaths
+    .split('\n')
     .map((line) => `${slice} | ${plain(line)}`)
     .join('\n')
 }
@@ -54,19 +54,19 @@ function sourceFolder(folder: string): string {
   return path === '' ? '' : path + sep
 }
 
-/** Matches the directory into which a running slice's jar is unpacked. */
+/** Pattern for the directory into which a running slice's jar is unpacked. */
 const UNPACKED_JAR_PATH = /(?:file:\/\/)?\/[^\s()]*\/jars\/[0-9a-f]{64}\/files\/?/g
 
-function messageIn(text: string): string {
+function formatMessage(text: string): string {
   if (!text.startsWith('{')) return text
   try {
     const { level, message, ...fields } = JSON.parse(text)
     if (typeof message !== 'string') return text
-    const words = level === 'info' ? [] : [String(level).toUpperCase()]
+    const levelLabel = level === 'info' ? [] : [String(level).toUpperCase()]
     const pairs = Object.entries(fields).map(([name, value]) => {
       return `${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`
     })
-    return [...words, message, ...pairs].join(' ')
+    return [...levelLabel, message, ...pairs].join(' ')
   } catch {
     return text
   }

@@ -40,7 +40,7 @@ export async function openNode(
   if (isPortInUse || !isLocal) {
     const probe = await callApi(server, listBlueprints)
     if (probe.ok) return ok({ session })
-    const { statusCode = 0 } = probe.error
+    const { statusCode } = probe.error
     if (!isLocal || statusCode === 401 || statusCode === 403) return probe
   }
   // If another program occupies the port, use any free port.
@@ -72,7 +72,7 @@ async function startNode(
   })
   const startup = await Promise.race([own.announced, own.exited])
   if (!('url' in startup)) return err({ ...refused('the node has exited:'), lines })
-  const token = tokenOf(folder, startup.token)
+  const token = saveOrLoadToken(folder, startup.token)
   // Save the token for commands that run in other terminals.
   if (token !== undefined) saveToken(startup.url, token, env)
   const stop = async () => {
@@ -88,7 +88,7 @@ async function startNode(
  * Returns the admin token, and saves it in `folder` because a node prints it only on its first
  * start.
  */
-function tokenOf(folder: string, newToken: string | undefined): string | undefined {
+function saveOrLoadToken(folder: string, newToken: string | undefined): string | undefined {
   const file = join(folder, 'token')
   if (newToken !== undefined) writeDurablySync(file, newToken, { mode: 0o600 })
   return existsSync(file) ? readFileSync(file, 'utf8') : undefined

@@ -41,32 +41,35 @@ export async function developSlices(
   session: Session,
 ): CommandOutcome {
   const { cwd } = session.environment
-  const home = resolve(cwd, folder)
-  const own = findProjects(home, folder)
-  if (!own.ok) return own
-  const service = own.value.filter(isModule).find(({ groupId }) => groupId === SERVICE_GROUP)
+  const root = resolve(cwd, folder)
+  const projects = findProjects(root, folder)
+  if (!projects.ok) return projects
+  const service = projects.value
+    .filter(isJavaScriptProject)
+    .find(({ groupId }) => groupId === SERVICE_GROUP)
   if (service !== undefined) {
     const { artifactId, version } = service
     const next = `Run: aether slice build, then aether infra install ${shellWord(artifactId)}-${shellWord(version)}.jar`
     return err(refused(`${artifactId} is a service, so a blueprint cannot run it as a slice`, next))
   }
   const readBlueprint = () => {
-    const failure = findBlueprintSyntaxError(home, own.value)
+    const failure = findBlueprintSyntaxError(root, projects.value)
     if (failure !== undefined) return err(failure)
-    const neighbours = findProjects(dirname(home), folder)
-    return ok(devBlueprint(home, own.value, neighbours.ok ? neighbours.value : [], debugging))
+    const neighbours = findProjects(dirname(root), folder)
+    return ok(devBlueprint(root, projects.value, neighbours.ok ? neighbours.value : [], debugging))
   }
   const blueprint = readBlueprint()
   if (!blueprint.ok) return blueprint
-  const node = await openNode(join(home, '.aether'), session)
+  const node = await openNode(join(root, '.aether'), session)
   if (!node.ok) return node
   const development = new DevLoop(node.value, blueprint.value)
-  const watch = watchBlueprints(home, readBlueprint, (read) => development.updateBlueprint(read))
+  const watch = watchBlueprints(root, readBlueprint, (read) => development.updateBlueprint(read))
   const { own: ownNode } = node.value
   const signal = new Promise<void>((settle) => {
     for (const name of SIGNALS) process.once(name, () => settle())
   })
-  await Promise.race([development.run(), signal, ...(ownNode === undefined ? [] : [ownNode.ended])])
+  const stopEvents = ownNode === undefined ? [signal] : [signal, ownNode.ended]
+  await Promise.race([development.run(), ...stopEvents])
   watch.dispose()
   await development.stop()
   return ok({ data: undefined, text: '' })
@@ -77,18 +80,18 @@ function findProjects(
   folder: string,
   displayPath: string,
 ): Result<readonly SourceProject[], Failure> {
-  const modules = findSlices(folder, displayPath)
+  const javaScript = findSlices(folder, displayPath)
   const java = findJavaSlices(folder)
-  const isModuleFolder = modules.ok && modules.value[0]?.folder === folder
-  if (!java.ok) return isModuleFolder ? modules : java
-  if (java.value.length === 0) return modules
+  const isJavaScriptFolder = javaScript.ok && javaScript.value[0]?.folder === folder
+  if (!java.ok) return isJavaScriptFolder ? javaScript : java
+  if (java.value.length === 0) return javaScript
   if (java.value[0]?.folder === folder) return java
   // `findSlices` reports bad usage if there are no JavaScript slices.
-  if (!modules.ok) return modules.error.kind === 'bad-usage' ? java : modules
-  return ok([...modules.value, ...java.value])
+  if (!javaScript.ok) return javaScript.error.kind === 'bad-usage' ? java : javaScript
+  return ok([...javaScript.value, ...java.value])
 }
 
-function isModule(project: SourceProject): project is SliceProject {
+function isJavaScriptProject(project: SourceProject): project is SliceProject {
   return 'entry' in project
 }
 
@@ -167,7 +170,8 @@ class DevLoop {
     for (const name of this.#watchers.keys()) {
       if (!projects.some(({ artifactId }) => artifactId === name)) this.#unwatch(name)
     }
-    for (const project of projects.filter((it) => !this.#watchers.has(it.artifactId))) {
+    const added = projects.filter(({ artifactId }) => !this.#watchers.has(artifactId))
+    for (const project of added) {
       this.#unbuilt.add(project.artifactId)
       this.#watchers.set(project.artifactId, this.#watch(project))
     }
@@ -180,7 +184,9 @@ class DevLoop {
       .get(name)
       ?.then((watcher) => watcher.dispose())
       .catch(() => {})
-    for (const slices of [this.#watchers, this.#unbuilt, this.#pendingBuilds]) slices.delete(name)
+    this.#watchers.delete(name)
+    this.#unbuilt.delete(name)
+    this.#pendingBuilds.delete(name)
   }
 
   async stop(): Promise<void> {
@@ -193,7 +199,7 @@ class DevLoop {
   }
 
   async #watch(project: SourceProject): Promise<{ dispose(): Promise<void> }> {
-    if (isModule(project)) {
+    if (isJavaScriptProject(project)) {
       return watchSlice(project, (build) => {
         const isBroken = build.errors.length > 0
         if (isBroken) void this.#printBuildErrors(project, build)
@@ -258,7 +264,8 @@ class DevLoop {
     this.#revision = revision
     const names = [...changed.keys()].join(', ') || basename(file)
     void this.#report(revision, names, startMs)
-    void this.#checkTypes(projects.filter(isModule).filter((it) => changed.has(it.artifactId)))
+    const changedProjects = projects.filter(({ artifactId }) => changed.has(artifactId))
+    void this.#checkTypes(changedProjects.filter(isJavaScriptProject))
   }
 
   /**
@@ -288,12 +295,12 @@ class DevLoop {
     if (!extra.ok) return extra
     const name = basename(mainModulePath(project))
     const module = files.find(({ path }) => basename(path) === name)
-    const map = files.flatMap(({ path, contents }) =>
-      path.endsWith('.map') ? { name: `${mainModulePath(project)}.map`, contents } : [],
-    )
+    const sourceMaps = files
+      .filter(({ path }) => path.endsWith('.map'))
+      .map(({ contents }) => ({ name: `${mainModulePath(project)}.map`, contents }))
     const jar = await packSliceJar(project, module?.contents ?? Buffer.alloc(0), [
       ...extra.value,
-      ...map,
+      ...sourceMaps,
     ])
     const path = join(this.#directory, `${project.artifactId}.jar`)
     writeFileSync(path, jar)

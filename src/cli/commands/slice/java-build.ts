@@ -35,10 +35,10 @@ export class JavaBuild {
   }
 
   run(): Promise<Result<BuiltJar, Failure>> {
-    return this.#options.project.tool === 'Maven' ? this.#maven() : this.#gradle()
+    return this.#options.project.tool === 'Maven' ? this.#runMaven() : this.#runGradle()
   }
 
-  async #maven(): Promise<Result<BuiltJar, Failure>> {
+  async #runMaven(): Promise<Result<BuiltJar, Failure>> {
     const { project, session } = this.#options
     const pom = readFileSync(join(project.folder, 'pom.xml'), 'latin1')
     const isResolved = pom === this.#resolvedPom
@@ -59,7 +59,7 @@ export class JavaBuild {
     return err(refused(`Maven produced no jar with a Slice-Class for ${artifactId} in target`))
   }
 
-  async #gradle(): Promise<Result<BuiltJar, Failure>> {
+  async #runGradle(): Promise<Result<BuiltJar, Failure>> {
     const { directory, project, session } = this.#options
     const script = join(directory, `${project.artifactId}.init.gradle`)
     writeFileSync(script, INIT_SCRIPT)
@@ -82,7 +82,8 @@ export class JavaBuild {
     const { project, session, signal } = this.#options
     const { folder, artifactId, tool } = project
     const { env } = session.environment
-    const wrapper = ['.', '..'].map((it) => join(folder, it, `${command}w`)).find(existsSync)
+    const wrapperName = `${command}w`
+    const wrapper = [join(folder, wrapperName), join(folder, '..', wrapperName)].find(existsSync)
     const options = {
       cwd: folder,
       // A short-lived JVM is faster without the optimising compiler.
@@ -98,7 +99,7 @@ export class JavaBuild {
           const next = `Install ${tool} and JDK ${JAVA_LIBRARY.javaLeast} or newer, or add the ${tool} wrapper to the project.`
           resolve(err(refused(message, next)))
         } else {
-          const lines = errorsIn(`${stdout}${stderr}`, folder)
+          const lines = extractErrors(`${stdout}${stderr}`, folder)
           resolve(err({ ...refused(`${artifactId} cannot be built:`), lines }))
         }
       })
@@ -126,21 +127,25 @@ const INIT_SCRIPT = `allprojects { project ->
 /** Returns the newest jar that has a `Slice-Class`. Jars of earlier versions remain in `target`. */
 async function findSliceJar(target: string): Promise<string | undefined> {
   const jars = globSync('*.jar', { cwd: target }).map((name) => join(target, name))
-  for (const jar of jars.sort((a, b) => statSync(b).mtimeMs - statSync(a).mtimeMs)) {
+  const newestFirst = jars.toSorted((a, b) => statSync(b).mtimeMs - statSync(a).mtimeMs)
+  for (const jar of newestFirst) {
     const manifest = await readFromJar(jar, /^META-INF\/MANIFEST\.MF$/)
     if (/^Slice-Class: /im.test(new TextDecoder().decode(manifest))) return jar
   }
   return undefined
 }
 
-/** Matches the point where Maven or Gradle starts to repeat errors or to suggest flags. */
+/** Pattern for the point where Maven or Gradle starts to repeat errors or to suggest flags. */
 const END_OF_ERRORS =
   /\[ERROR\] +(?:-> \[Help 1\]|Failed .*Compilation failure)|^\* Try:|(?<=^\d+ errors?\s+)FAILURE:/m
 
-function errorsIn(output: string, folder: string): readonly string[] {
+const ANSI_COLOR_CODE = /\p{Cc}\[\d*m/gu
+
+/** Extracts the error lines from a build's output, with paths relative to `folder`. */
+function extractErrors(output: string, folder: string): readonly string[] {
   const [report = ''] = output.split(END_OF_ERRORS)
   return (report.trim() === '' ? output : report)
-    .replace(/\p{Cc}\[\d*m/gu, '')
+    .replace(ANSI_COLOR_CODE, '')
     .split('\n')
     .map((line) => plain(line.replace(/^\[ERROR\] ?/, '').replaceAll(folder + sep, '')))
     .filter((line) => line.trim() !== '' && !line.startsWith('COMPILATION ERROR'))

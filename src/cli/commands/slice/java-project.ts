@@ -20,7 +20,7 @@ export function findJavaSlices(folder: string): Result<readonly JavaProject[], F
     const paths = found.length === 0 && hasJavaSlice(folder) ? [folder] : found.sort()
     const projects: JavaProject[] = []
     for (const path of paths) {
-      const project = projectIn(path)
+      const project = readProject(path)
       if (!project.ok) return project
       projects.push(project.value)
     }
@@ -46,8 +46,8 @@ function readTexts(folder: string, names: readonly string[]): string {
   return files.map((file) => decodeUserText(readFileSync(file))).join('\n')
 }
 
-function projectIn(folder: string): Result<JavaProject, Failure> {
-  const project = isMavenSlice(folder) ? mavenProjectIn(folder) : ok(gradleProjectIn(folder))
+function readProject(folder: string): Result<JavaProject, Failure> {
+  const project = isMavenSlice(folder) ? readMavenProject(folder) : ok(readGradleProject(folder))
   if (!project.ok || SLICE_NAME.test(project.value.artifactId)) return project
   const displayPath = relative('', folder) || 'the project'
   const rule = 'Use at most 40 lowercase letters, digits and -.'
@@ -60,7 +60,7 @@ function projectIn(folder: string): Result<JavaProject, Failure> {
   )
 }
 
-function mavenProjectIn(folder: string): Result<JavaProject, Failure> {
+function readMavenProject(folder: string): Result<JavaProject, Failure> {
   const file = join(folder, 'pom.xml')
   const pom = parsePom(readFileSync(file))
   if (!pom.ok) return err(refused(`${relative('', file)} is not a POM: ${pom.error.detail}`))
@@ -72,14 +72,15 @@ function mavenProjectIn(folder: string): Result<JavaProject, Failure> {
  * Reads the name and group from the usual assignments in the build files, because Gradle takes
  * seconds to start. A subproject inherits the group from its parent folder.
  */
-function gradleProjectIn(folder: string): JavaProject {
+function readGradleProject(folder: string): JavaProject {
   const settings = readTexts(folder, ['settings.gradle.kts', 'settings.gradle'])
-  const [, artifactId = basename(folder)] =
-    /rootProject\.name\s*=\s*["'](.+?)["']/.exec(settings) ?? []
-  const builds = [folder, dirname(folder)].map((it) =>
-    readTexts(it, [...GRADLE_BUILDS, 'gradle.properties']),
+  const artifactId = NAME_ASSIGNMENT.exec(settings)?.[1] ?? basename(folder)
+  const builds = [folder, dirname(folder)].map((directory) =>
+    readTexts(directory, [...GRADLE_BUILDS, 'gradle.properties']),
   )
-  const [, groupId = ''] =
-    /^\s*group\s*[= ]\s*["']?([\w.-]+)["']?\s*$/m.exec(builds.join('\n')) ?? []
+  const groupId = GROUP_ASSIGNMENT.exec(builds.join('\n'))?.[1] ?? ''
   return { folder, groupId, artifactId, tool: 'Gradle' }
 }
+
+const NAME_ASSIGNMENT = /rootProject\.name\s*=\s*["'](.+?)["']/
+const GROUP_ASSIGNMENT = /^\s*group\s*[= ]\s*["']?([\w.-]+)["']?\s*$/m

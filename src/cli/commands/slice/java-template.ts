@@ -33,9 +33,10 @@ export const GRADLE: BuildTool = {
 /** Returns the files of a new Java project, keyed by path. The sample slice stores orders. */
 export function javaProjectFiles(template: JavaTemplate): Readonly<Record<string, string>> {
   const { name, version, serverUrl, isGradle } = template
+  // An identifier must not start with a digit.
   const pascalCaseName = name
     .replace(/^(?=\d)/, 'run-')
-    .replace(/(?:^|-+)(.)/g, (_, it) => it.toUpperCase())
+    .replace(/(?:^|-+)(.)/g, (_, letter) => letter.toUpperCase())
   // The suffix avoids clashes with Java keywords and with the sample's other type names.
   const className = `${pascalCaseName}Slice`
   const build = isGradle

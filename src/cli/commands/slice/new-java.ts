@@ -35,7 +35,7 @@ export function newJavaSlice(
 async function installLibrary(env: Variables): Promise<string> {
   const { version, read } = BUNDLED_JAVA_LIBRARY
   const library = `${JAVA_LIBRARY.groupId}:${JAVA_LIBRARY.artifactId}:${version}`
-  const repository = await localRepository(env)
+  const repository = await findLocalRepository(env)
   const directory = join(repository, JAVA_LIBRARY.directory, version)
   try {
     for (const name of Object.values(libraryFileNames(version))) {
@@ -54,7 +54,8 @@ async function installLibrary(env: Variables): Promise<string> {
 /** Size limit for `settings.xml`, far larger than any handwritten file. */
 const SETTINGS_BYTES_MAX = 1_024 * 1_024
 
-async function localRepository(env: Variables): Promise<string> {
+/** Finds Maven's local repository: from Maven's options, from `settings.xml`, or the default. */
+async function findLocalRepository(env: Variables): Promise<string> {
   const options = `${env['MAVEN_ARGS'] ?? ''} ${env['MAVEN_OPTS'] ?? ''}`
   const [, fromOptions] = /-Dmaven\.repo\.local=(\S+)/.exec(options) ?? []
   if (fromOptions !== undefined) return resolve(fromOptions)

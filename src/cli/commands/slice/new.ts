@@ -41,9 +41,11 @@ export async function newProject(
   let project: NewProject
   try {
     mkdirSync(folder, { recursive: true })
-    const found = readdirSync(folder).filter((it) => !it.startsWith('.'))
-    if (found.length > 0) {
-      return err(refused(`${path} is not empty: it contains ${found[0]}`, 'Choose another name.'))
+    const visibleEntries = readdirSync(folder).filter((entry) => !entry.startsWith('.'))
+    if (visibleEntries.length > 0) {
+      return err(
+        refused(`${path} is not empty: it contains ${visibleEntries[0]}`, 'Choose another name.'),
+      )
     }
     project = await prepare(name, folder)
     for (const [file, text] of Object.entries(project.files)) {

@@ -1,5 +1,5 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { join, normalize, relative } from 'node:path'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { badUsage, type Failure, fileFailure, refused } from '../../../client/failure.ts'
 
@@ -27,7 +27,7 @@ type Manifest = {
   readonly aether?: { readonly group?: string }
 }
 
-/** Matches the slice names that a blueprint accepts. */
+/** Pattern for the slice names that a blueprint accepts. */
 export const SLICE_NAME = /^[a-z0-9](?:[a-z0-9-]{0,38}[a-z0-9])?$/
 
 /** Entry modules to try if `package.json` has no `main`. */
@@ -50,7 +50,7 @@ export function findSlices(
 ): Result<readonly SliceProject[], Failure> {
   const manifest = readManifest(folder)
   if (!manifest.ok) return manifest
-  if (manifest.value?.aether !== undefined) return combineResults([sliceIn(folder, manifest.value)])
+  if (manifest.value?.aether !== undefined) return asList(toSliceProject(folder, manifest.value))
   let subfolders: string[]
   try {
     subfolders = readdirSync(folder, { withFileTypes: true })
@@ -60,13 +60,17 @@ export function findSlices(
   } catch (error) {
     return err(fileFailure(displayPath, error))
   }
-  const found = subfolders.flatMap((path) => {
-    const subManifest = readManifest(path)
+  const found: SliceProject[] = []
+  for (const subfolder of subfolders) {
+    const subManifest = readManifest(subfolder)
     if (!subManifest.ok) return subManifest
-    return subManifest.value?.aether === undefined ? [] : sliceIn(path, subManifest.value)
-  })
-  if (found.length > 0) return combineResults(found)
-  if (manifest.value !== undefined) return combineResults([sliceIn(folder, manifest.value)])
+    if (subManifest.value?.aether === undefined) continue
+    const project = toSliceProject(subfolder, subManifest.value)
+    if (!project.ok) return project
+    found.push(project.value)
+  }
+  if (found.length > 0) return ok(found)
+  if (manifest.value !== undefined) return asList(toSliceProject(folder, manifest.value))
   return err(
     badUsage(`there is no slice in ${displayPath}: it has no package.json`, hintFor(folder)),
   )
@@ -82,9 +86,8 @@ function hintFor(folder: string): string {
     : 'Create one with: aether slice new my-slice'
 }
 
-function combineResults<T>(results: readonly Result<T, Failure>[]): Result<readonly T[], Failure> {
-  const failed = results.find((result) => !result.ok)
-  return failed ?? ok(results.flatMap((result) => (result.ok ? [result.value] : [])))
+function asList(project: Result<SliceProject, Failure>): Result<readonly SliceProject[], Failure> {
+  return project.ok ? ok([project.value]) : project
 }
 
 /** Reads a folder's `package.json`. Returns undefined if there is none. */
@@ -99,7 +102,7 @@ function readManifest(folder: string): Result<Manifest | undefined, Failure> {
   }
 }
 
-function sliceIn(folder: string, manifest: Manifest): Result<SliceProject, Failure> {
+function toSliceProject(folder: string, manifest: Manifest): Result<SliceProject, Failure> {
   const { name = '', version = '', aether = {}, files = [] } = manifest
   const path = relative('', join(folder, 'package.json'))
   const reject = (problem: string, next: string) => err(refused(`${path} ${problem}`, next))
@@ -113,7 +116,7 @@ function sliceIn(folder: string, manifest: Manifest): Result<SliceProject, Failu
   if (groupId === undefined || !/^[\w.-]+$/.test(groupId)) {
     return reject("does not specify the slice's group", 'Add: "aether": { "group": "com.acme" }')
   }
-  const entry = manifest.main ?? DEFAULT_ENTRIES.find((it) => existsSync(join(folder, it)))
+  const entry = manifest.main ?? DEFAULT_ENTRIES.find((file) => existsSync(join(folder, file)))
   if (entry === undefined) return reject('has no main module', 'Add: "main": "src/slice.ts"')
-  return ok({ folder, groupId, artifactId, version, entry: join(entry), files })
+  return ok({ folder, groupId, artifactId, version, entry: normalize(entry), files })
 }

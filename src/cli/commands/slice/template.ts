@@ -5,6 +5,7 @@ import { shellWord } from '../../../base/shell-word.ts'
  * package.
  */
 export function projectFiles(name: string, program: string): Readonly<Record<string, string>> {
+  // The method is named after the slice, in camel case. An identifier must not start with a digit.
   const method = name
     .replace(/^(?=\d)/, 'run-')
     .replace(/-+(.)/g, (_, letter: string) => letter.toUpperCase())
@@ -36,7 +37,7 @@ export function projectFiles(name: string, program: string): Readonly<Record<str
   }
 }
 
-/** Allows only the syntax that Node can run by stripping types. */
+/** A compiler configuration that allows only the syntax that Node can run by stripping types. */
 const TSCONFIG = `{
   "compilerOptions": {
     "target": "es2024",
@@ -83,14 +84,14 @@ async function keep({ item }: Input) {
 }
 
 function sliceTest(name: string, method: string): string {
-  const service = /^[a-z][a-z0-9]*$/.test(name) ? name : `'${name}'`
+  const propertyKey = /^[a-z][a-z0-9]*$/.test(name) ? name : `'${name}'`
   return `import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { startSlices } from 'aether/slice/test'
 import { slice } from './slice.ts'
 
 test('keeps what it is given', async () => {
-  const started = await startSlices({ ${service}: slice })
+  const started = await startSlices({ ${propertyKey}: slice })
   const { id } = await started.service('${name}').${method}({ item: 'book' })
   const entry = await started.map('entries').get(id)
   assert.deepEqual(entry?.value, { item: 'book' })

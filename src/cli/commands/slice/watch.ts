@@ -1,4 +1,4 @@
-import { type BuildContext, context, type Message, type OutputFile } from 'esbuild'
+import { type BuildContext, context, type Message, type OutputFile, type Plugin } from 'esbuild'
 import { bundleOptions } from './bundle.ts'
 import type { SliceProject } from './project.ts'
 
@@ -14,9 +14,9 @@ export async function watchSlice(
   onBuild: (build: Build) => void,
 ): Promise<BuildContext> {
   const options = bundleOptions(project)
-  const reporter = {
+  const reporter: Plugin = {
     name: 'report-build',
-    setup({ onEnd }: { onEnd(done: (result: BuildEnd) => void): void }) {
+    setup({ onEnd }) {
       onEnd(({ outputFiles = [], errors }) => onBuild({ files: outputFiles, errors }))
     },
   }
@@ -24,9 +24,4 @@ export async function watchSlice(
   const buildContext = await context({ ...options, sourcemap: 'linked', plugins })
   await buildContext.watch()
   return buildContext
-}
-
-type BuildEnd = {
-  readonly outputFiles?: OutputFile[] | undefined
-  readonly errors: readonly Message[]
 }

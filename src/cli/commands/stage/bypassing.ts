@@ -20,6 +20,7 @@ export async function findBypassing(
   const { repository, openedMs } = stage
   const staged = new Set(stage.artifacts.map(({ artifact }) => artifact))
   const versions = new Set([...staged].map((name) => name.split(':')[2]))
+  // Files outside Maven's layout are listed by directory instead of `g:a:v`, and have no group.
   const groups = [...staged].flatMap((name) => /^[^:]+(?=:)/.exec(name) ?? [])
   const paths = new Set(groups.map((group) => group.replaceAll('.', '/')))
   const found: string[] = []
@@ -30,8 +31,9 @@ export async function findBypassing(
     for (const entry of entries.value.filter(({ updatedMs }) => updatedMs >= openedMs)) {
       const { kind, artifact = '', name: version } = entry
       if (kind === 'directory' || kind === 'artifact') paths.add(entry.path)
+      if (kind !== 'version' || !versions.has(version)) continue
       const name = `${artifact}:${version}`
-      if (kind !== 'version' || !versions.has(version) || staged.has(name)) continue
+      if (staged.has(name)) continue
       const pom = await callAdmin(session, ARTIFACT_REPO, getPom, { artifact, version, repository })
       if (!pom.ok) return pom
       if (staged.has(pom.value.parent ?? '')) found.push(name)
@@ -50,7 +52,10 @@ async function listEntries(
   let after: string | undefined
   do {
     const page = await callAdmin(session, ARTIFACT_REPO, browse, { repository, path, after })
-    if (!page.ok) return [403, 404].includes(page.error.statusCode ?? 0) ? ok([]) : page
+    if (!page.ok) {
+      const { statusCode } = page.error
+      return statusCode === 403 || statusCode === 404 ? ok([]) : page
+    }
     entries.push(...page.value.entries)
     after = page.value.next
   } while (after !== undefined)

@@ -12,12 +12,11 @@ type Run = (work: (session: Session) => CommandOutcome) => Promise<void>
 export function defineStage(program: Command, run: Run): void {
   const commands = () => import('./stage.ts')
   const stage = program.command('stage').description('stage a release and publish it atomically')
-  withCheckOptions(
-    withOpenOptions(
-      stage.command('run <command...>'),
-      'the repository that the build deploys to; "releases" if Aether cannot detect it',
-    ),
+  const runCommand = withOpenOptions(
+    stage.command('run <command...>'),
+    'the repository that the build deploys to; "releases" if Aether cannot detect it',
   )
+  withCheckOptions(runCommand)
     .description(
       'run a build that deploys to a new stage, and publish the stage if the build succeeds',
     )
@@ -60,9 +59,9 @@ export function defineStage(program: Command, run: Run): void {
     .action((id: string) => run(async (session) => (await commands()).drop(id, session)))
 }
 
-function withOpenOptions(command: Command, destination: string): Command {
+function withOpenOptions(command: Command, defaultDestination: string): Command {
   return command
-    .addOption(repositoryOption(`where the stage is published (default: ${destination})`))
+    .addOption(repositoryOption(`where the stage is published (default: ${defaultDestination})`))
     .option(
       '--with <name>',
       'share the stage with a token, user:<name> or trust:<rule>, which can then deploy, publish and drop; repeatable',

@@ -60,24 +60,25 @@ export async function testStage(
   }
   return inPrivateDirectory('aether-stage-', async (directory) => {
     const view = { url, token: server.token, repository }
-    const build = await consumerBuild(view, words, session, directory)
-    const buildResult = build.ok ? await runBuild(build.value, session) : build
+    const build = await prepareConsumerBuild(view, words, session, directory)
+    if (!build.ok) return build
+    const buildResult = await runBuild(build.value, session)
     if (!buildResult.ok) return buildResult
     const exitCode = buildResult.value
-    const used = await usedModules(id, directory, session)
+    const used = await findUsedModules(id, directory, session)
     if (used?.length === 0) warn(session, NOTHING_USED_WARNING)
     const result = exitCode === 0 ? 'succeeded' : `failed (exit code ${exitCode})`
     const lines = used?.length
       ? [
           `The build ${result}. It used these modules of stage ${id}:`,
-          ...used.map((it) => `  ${it}`),
+          ...used.map((module) => `  ${module}`),
         ]
       : [`The build ${result}.`]
     return ok({ data: { id, exitCode, used }, text: lines.map(plain).join('\n'), exitCode })
   })
 }
 
-async function consumerBuild(
+async function prepareConsumerBuild(
   view: StageView,
   words: readonly string[],
   { environment: { env: baseEnv, cwd } }: Session,
@@ -133,14 +134,14 @@ function withStageRepository(settings: string, url: string, token: string | unde
 /**
  * Returns the staged modules found in the temporary caches, or undefined if they cannot be listed.
  */
-async function usedModules(id: string, directory: string, session: Session) {
-  const shown = await readStage(id, {}, session)
-  if (!shown.ok || shown.value.state !== 'open') return undefined
+async function findUsedModules(id: string, directory: string, session: Session) {
+  const stageDetails = await readStage(id, {}, session)
+  if (!stageDetails.ok || stageDetails.value.state !== 'open') return undefined
   const isCached = (name: string) => {
     const [group = '', artifact = '', version = ''] = name.split(':')
     const mavenPath = ['repository', ...group.split('.'), artifact, version, '_remote.repositories']
     const gradlePath = ['gradle/caches/modules-2/files-2.1', group, artifact, version]
     return [mavenPath, gradlePath].some((path) => existsSync(join(directory, ...path)))
   }
-  return shown.value.artifacts.map(({ artifact }) => artifact).filter(isCached)
+  return stageDetails.value.artifacts.map(({ artifact }) => artifact).filter(isCached)
 }

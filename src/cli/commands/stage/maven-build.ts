@@ -57,6 +57,10 @@ const RUN_MAVEN_DIRECTLY = `Run mvn directly instead of from a script. To keep u
  */
 type Redirects = ReadonlyMap<string, readonly string[]>
 
+/**
+ * Returns the Maven build command, adapted to deploy to the stage. The command may be Maven itself,
+ * or a script that starts Maven.
+ */
 export async function stagedMavenBuild(
   target: StageTarget & { readonly id: string },
   build: BuildCommand,
@@ -66,46 +70,51 @@ export async function stagedMavenBuild(
   const cwd = realpathSync(session.environment.cwd)
   const userAgent = `Apache-Maven/${stageMarker(target.id)}`
   const markerFlags = USER_AGENT_PROPERTIES.map((name) => `-D${name}=${userAgent}`)
-  const marked = { words: build.words, env: withMavenProperties(build.env, markerFlags) }
+  const markedBuild = { words: build.words, env: withMavenProperties(build.env, markerFlags) }
   const isScript = !isMavenProgram(build.words[0] ?? '')
-  const nearby = isScript ? pomFilesNear(cwd) : []
-  if (isScript && nearby.length === 0) return ok(marked)
+  const nearbyPoms = isScript ? findPomFiles(cwd) : []
+  if (isScript && nearbyPoms.length === 0) return ok(markedBuild)
   const read = await readMavenCommand(build, cwd)
   if (!read.ok) return read
   const command = read.value
-  const pomFiles = isScript ? nearby : [command.pomFile]
+  const pomFiles = isScript ? nearbyPoms : [command.pomFile]
   const project = new MavenProject(command, pomFetcher(target, session))
   const modules = (await project.modules(pomFiles)).map(
     (module) => new DeployTargets(module, command.properties, project.settingsProfiles),
   )
-  const { redirectUrl: url, changesDestination, warnings } = planMaven(target, modules, isScript)
+  const { redirectUrl, changesDestination, warnings } = planMaven(target, modules, isScript)
   for (const warning of warnings) warn(session, warning)
   const { isModern, isMaven4 } = command.launcher
   if (isScript && dropsMarker(command, modules)) {
     const message =
       'the server cannot stage the uploads: your command starts Maven through a script, and this version of Maven then does not tell the server which stage to use'
-    if (url === undefined || !isModern) return err(refused(message, RUN_MAVEN_DIRECTLY))
+    const canRedirect = redirectUrl !== undefined && isModern
+    if (!canRedirect) return err(refused(message, RUN_MAVEN_DIRECTLY))
     warn(
       session,
       `${message}. This affects only plugins that configure their own deploy URL. ${RUN_MAVEN_DIRECTLY}`,
     )
   }
-  if (isScript && url === undefined && !isMaven4) return ok(marked)
-  const redirects = redirectsOf(command, modules, pomFiles, cwd)
+  const needsChangedSettings = !isScript || redirectUrl !== undefined || isMaven4
+  if (!needsChangedSettings) return ok(markedBuild)
+  const redirects = planRedirects(command, modules, pomFiles, cwd)
   const change = (settings: string) => {
     let changed = settings
     if (isMaven4) changed = withHeaderLists(changed, missingServerIds(command, modules))
-    if (url) changed = withRedirects(withToken(changed, target.token), redirects, url)
+    if (redirectUrl)
+      changed = withRedirects(withToken(changed, target.token), redirects, redirectUrl)
     return withUserAgent(changed, userAgent)
   }
-  const names = redirects.get(cwd) ?? []
-  const redirectFlags = url ? names.map((name) => deployFlag({ id: SERVER_ID, url }, name)) : []
+  const propertyNames = redirects.get(cwd) ?? []
+  const redirectFlags = redirectUrl
+    ? propertyNames.map((name) => deployFlag({ id: SERVER_ID, url: redirectUrl }, name))
+    : []
   // Flags override the command's own properties, and also reach a Maven daemon.
   const words = isScript ? build.words : [...build.words, ...markerFlags, ...redirectFlags]
   // Maven 3.8 started by a script gets neither our settings nor the token. Redirect it anyway: a
   // 401 is better than a release to the wrong repository.
   const needsVariables = isScript && !isModern && changesDestination
-  const env = needsVariables ? withMavenProperties(marked.env, redirectFlags) : marked.env
+  const env = needsVariables ? withMavenProperties(markedBuild.env, redirectFlags) : markedBuild.env
   return withChangedSettings({ words, env }, command, change, { directory, cwd })
 }
 
@@ -130,7 +139,7 @@ function dropsMarker(
 }
 
 /** Finds the POMs that a script probably builds. */
-function pomFilesNear(cwd: string): readonly string[] {
+function findPomFiles(cwd: string): readonly string[] {
   const rootPom = join(cwd, 'pom.xml')
   if (existsSync(rootPom)) return [rootPom]
   return globSync('*/pom.xml', { cwd }).map((file) => join(cwd, file))
@@ -160,7 +169,7 @@ function missingServerIds(
   return [...used].filter((id) => id !== SERVER_ID && !present.includes(id))
 }
 
-function redirectsOf(
+function planRedirects(
   { properties }: MavenCommand,
   modules: readonly DeployTargets[],
   pomFiles: readonly string[],
@@ -168,8 +177,8 @@ function redirectsOf(
 ): Redirects {
   // Set the release property, which takes precedence, only if needed. Without it, a script's own
   // `-DaltDeploymentRepository` still applies.
-  const needsBoth = modules.some((module) => module.hasReleaseRedirect)
-  const forRelease = needsBoth ? [RELEASE_REDIRECT, ANY_REDIRECT] : [ANY_REDIRECT]
+  const hasReleaseRedirect = modules.some((module) => module.hasReleaseRedirect)
+  const forRelease = hasReleaseRedirect ? [RELEASE_REDIRECT, ANY_REDIRECT] : [ANY_REDIRECT]
   const mayBeSnapshot = modules.some((module) => module.mayBeSnapshot)
   const forProject = mayBeSnapshot ? [RELEASE_REDIRECT] : forRelease
   const redirects = new Map([[cwd, forProject]])

@@ -32,28 +32,32 @@ export function planMaven(
   modules: readonly DeployTargets[],
   isScript: boolean,
 ): MavenPlan {
-  const declared = modules.map((module) => module.releaseUrls())
-  const urls = [...new Set(declared.flatMap((each) => each ?? []))]
-  const names = [...new Set(urls.flatMap((url) => repositoryAt(url, target) ?? []))]
-  const isKnown = modules.length > 0 && !declared.includes(undefined)
+  const urlsByModule = modules.map((module) => module.releaseUrls())
+  const urls = [...new Set(urlsByModule.flatMap((each) => each ?? []))]
+  const repositories = [...new Set(urls.flatMap((url) => repositoryAt(url, target) ?? []))]
+  const areUrlsKnown = modules.length > 0 && !urlsByModule.includes(undefined)
   const scriptMaySetUrl = isScript && modules.some((module) => module.hasVariableUrl)
-  const isCertain = isKnown && !scriptMaySetUrl
-  const isRedirected = names.length <= 1 && (isCertain || target.isExplicit)
+  const isCertain = areUrlsKnown && !scriptMaySetUrl
+  const isRedirected = repositories.length <= 1 && (isCertain || target.isExplicit)
   const otherHosts = urls.flatMap((url) => otherHostAt(url, target) ?? [])
   const warnings = new Set(modules.flatMap((module) => pluginWarnings(module, target)))
   if (!isRedirected) {
-    if (!isKnown) warnings.add(UNKNOWN_DESTINATION)
+    if (!areUrlsKnown) warnings.add(UNKNOWN_DESTINATION)
     for (const host of otherHosts)
       warnings.add(`This build may deploy to ${host}, ${BYPASSES_STAGE}.`)
     return { redirectUrl: undefined, changesDestination: false, warnings: [...warnings] }
   }
-  const otherRepository = names.find((name) => name !== target.repository)
-  if (otherRepository !== undefined && target.isExplicit) {
+  const otherRepository = repositories.find((name) => name !== target.repository)
+  const overridesRepository = otherRepository !== undefined && target.isExplicit
+  if (overridesRepository) {
     warnings.add(
       `The project deploys to '${otherRepository}', but --repository overrides that: the stage will be published to '${target.repository}'.`,
     )
   }
-  if (names.length === 0 && otherHosts.length > 0 && !target.isExplicit) {
+  const deploysHere = repositories.length > 0
+  const deploysElsewhere = otherHosts.length > 0
+  const deploysOnlyElsewhere = deploysElsewhere && !deploysHere
+  if (deploysOnlyElsewhere && !target.isExplicit) {
     warnings.add(
       `The project deploys to a repository on ${otherHosts[0]}, but the stage will be published to '${DEFAULT_DESTINATION}' on this server. To choose another repository, add --repository.`,
     )
@@ -62,10 +66,7 @@ export function planMaven(
     otherRepository === undefined || target.isExplicit
       ? target.url
       : stageView(target.url, otherRepository)
-  const changesDestination =
-    names.length === 0 ||
-    otherHosts.length > 0 ||
-    (target.isExplicit && otherRepository !== undefined)
+  const changesDestination = !deploysHere || deploysElsewhere || overridesRepository
   return { redirectUrl, changesDestination, warnings: [...warnings] }
 }
 
@@ -75,11 +76,12 @@ export function planMaven(
  */
 function repositoryAt(url: string, target: StageTarget): string | undefined {
   const parsed = URL.parse(url.replace(/^dav:/, ''))
-  const [, found] = REPOSITORY_PATH.exec(parsed?.pathname ?? '') ?? []
-  if (!parsed?.host || found === undefined || url.startsWith(target.url)) return undefined
-  const name = repositoryNameFor(found)
-  const isOurs = isSameServer(parsed.href, target.url) || target.destinations.includes(name)
-  return isOurs ? name : undefined
+  if (!parsed?.host || url.startsWith(target.url)) return undefined
+  const nameInUrl = REPOSITORY_PATH.exec(parsed.pathname)?.[1]
+  if (nameInUrl === undefined) return undefined
+  const name = repositoryNameFor(nameInUrl)
+  const isOnThisServer = isSameServer(parsed.href, target.url) || target.destinations.includes(name)
+  return isOnThisServer ? name : undefined
 }
 
 /**

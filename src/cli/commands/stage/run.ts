@@ -49,32 +49,45 @@ export async function runStaged(
     : err({ ...outcome.error, data: { ...outcome.error.data, releasedOutside } })
 }
 
+type OpenedRun = { readonly stage: Stage; readonly target: RunTarget }
+
 const OLD_SERVER_WARNING =
   'A node is older than 0.6.0, so a plugin that configures its own deploy URL bypasses the stage, possibly without a warning.'
 
 /** Opens the stage. Falls back to a plain stage if the server does not support stage markers. */
-async function openRun(
+async function openRun(flags: RunFlags, session: Session): Promise<Result<OpenedRun, Failure>> {
+  const run = await callAdmin(session, ARTIFACT_REPO, openStageRun, await openInput(flags, session))
+  if (!run.ok) {
+    const { statusCode } = run.error
+    const isUnsupported = statusCode === 404 || statusCode === 501
+    return isUnsupported ? openPlainStage(flags, session) : run
+  }
+  const stage = run.value
+  const common = commonTargetFields(stage, session)
+  const repository = common.isExplicit ? stage.repository : undefined
+  const target = { ...common, repository, destinations: stage.destinations, readsMarkers: true }
+  return ok({ stage, target })
+}
+
+async function openPlainStage(
   flags: RunFlags,
   session: Session,
-): Promise<Result<{ readonly stage: Stage; readonly target: RunTarget }, Failure>> {
-  const run = await callAdmin(session, ARTIFACT_REPO, openStageRun, await openInput(flags, session))
-  if (!run.ok && ![404, 501].includes(run.error.statusCode ?? 0)) return run
-  const opened = run.ok ? ok({ data: run.value }) : await open(flags, session)
+): Promise<Result<OpenedRun, Failure>> {
+  const opened = await open(flags, session)
   if (!opened.ok) return opened
-  if (!run.ok) warn(session, OLD_SERVER_WARNING)
+  warn(session, OLD_SERVER_WARNING)
   const stage = opened.value.data
-  const isExplicit = session.repository !== undefined
-  const target = {
-    id: stage.id,
-    // The build runs on this machine, which may be unable to reach `public_url`.
-    url: session.server.url + stage.path,
-    token: session.server.token,
-    repository: isExplicit || !run.ok ? stage.repository : undefined,
-    isExplicit,
-    destinations: run.ok ? run.value.destinations : [stage.repository],
-    readsMarkers: run.ok,
-  }
+  const { repository } = stage
+  const common = commonTargetFields(stage, session)
+  const target = { ...common, repository, destinations: [repository], readsMarkers: false }
   return ok({ stage, target })
+}
+
+/** Returns the fields of a `RunTarget` that do not depend on the server's version. */
+function commonTargetFields({ id, path }: Stage, { server, repository }: Session) {
+  // The build runs on this machine, which may be unable to reach `public_url`.
+  const url = server.url + path
+  return { id, url, token: server.token, isExplicit: repository !== undefined }
 }
 
 /**
@@ -118,15 +131,15 @@ async function abandon(
  * some problems can be fixed.
  */
 async function finish(stage: Stage, flags: RunFlags, session: Session): CommandOutcome {
-  const shown = await readStage(stage.id, flags.hold ? flags : {}, session)
-  if (!shown.ok) return err(withStageId(shown.error, stage, flags))
-  if (shown.value.state === 'open' && shown.value.files === 0) {
+  const details = await readStage(stage.id, flags.hold ? flags : {}, session)
+  if (!details.ok) return err(withStageId(details.error, stage, flags))
+  if (details.value.state === 'open' && details.value.files === 0) {
     return err({ ...NOTHING_DEPLOYED, data: await dropOrWarn(stage, session) })
   }
-  const bypassing = await findBypassing(shown.value, session)
+  const bypassing = await findBypassing(details.value, session)
   if (!bypassing.ok) return err(withStageId(bypassing.error, stage, flags))
-  if (bypassing.value.length > 0) return err(bypassFailure(shown.value, bypassing.value, flags))
-  if (flags.hold) return ok(await reportOf(shown.value, flags, session))
+  if (bypassing.value.length > 0) return err(bypassFailure(details.value, bypassing.value, flags))
+  if (flags.hold) return ok(await reportOf(details.value, flags, session))
   const published = await publish(stage.id, flags, session)
   return published.ok ? published : err(withStageId(published.error, stage, flags))
 }

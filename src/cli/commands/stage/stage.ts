@@ -44,8 +44,9 @@ async function stageUrl({ server }: Session, { path }: Stage): Promise<string> {
 }
 
 export async function openInput(flags: OpenFlags, session: Session) {
-  const builds = (await areBuildsAnonymous(session)) ? ['anonymous'] : []
-  return { repository: session.repository, with: [...(flags.with ?? []), ...builds] }
+  const sharedWith = [...(flags.with ?? [])]
+  if (await areBuildsAnonymous(session)) sharedWith.push('anonymous')
+  return { repository: session.repository, with: sharedWith }
 }
 
 /**
@@ -73,7 +74,7 @@ export async function open(flags: OpenFlags, session: Session) {
     `With Maven: mvn deploy ${shellWord(deployFlag({ id: DEFAULT_ID, url }))}`,
     `Then: aether stage publish ${shellWord(id)}`,
   ]
-  return ok({ data: { ...opened.value, url }, text: textOf(lines) })
+  return ok({ data: { ...opened.value, url }, text: joinPlainLines(lines) })
 }
 
 /** Runs `aether stage list`. */
@@ -81,8 +82,8 @@ export async function list({ all }: ListFlags, session: Session) {
   const input = { repository: session.repository, all }
   const listed = await callAdmin(session, ARTIFACT_REPO, listStages, input)
   if (!listed.ok) return listed
-  const root = await publicUrlOf(session.server)
-  const stages = listed.value.stages.map((stage) => ({ ...stage, url: root + stage.path }))
+  const publicUrl = await publicUrlOf(session.server)
+  const stages = listed.value.stages.map((stage) => ({ ...stage, url: publicUrl + stage.path }))
   const rows = stages.map(({ id, state, repository, artifact = '', openedBy, openedMs }) => [
     id,
     state,
@@ -115,10 +116,11 @@ export async function reportOf(
   const { id, repository, state, outcome, openedBy, expiresMs, faults, warnings } = shown
   for (const warning of warnings) warn(session, warning)
   const url = await stageUrl(session, shown)
+  const problemLines = faults.map(({ detail }) => `  ${detail}`)
   const verdict =
     faults.length === 0
       ? [`No problems found. To publish it: ${stageCommand('publish', id, checks)}`]
-      : [`It has ${showCount(faults.length, 'problem')}:`, ...faults.map((it) => `  ${it.detail}`)]
+      : [`It has ${showCount(faults.length, 'problem')}:`, ...problemLines]
   const details = [
     `URL: ${url}`,
     `It can be used by ${[openedBy, ...shown.with].join(', ')}, and expires on ${showTime(expiresMs)} UTC.`,
@@ -127,7 +129,7 @@ export async function reportOf(
     ...verdict,
   ]
   const head = `Stage ${id} for ${repository} is ${state}${outcome ? `: ${outcome}` : ''}.`
-  const text = textOf([head, ...(state === 'open' ? details : [])])
+  const text = joinPlainLines([head, ...(state === 'open' ? details : [])])
   return { data: { ...shown, url }, text, exitCode: faults.length > 0 ? 1 : 0 }
 }
 
@@ -152,7 +154,7 @@ export async function publish(stage: string, checks: StageChecks, session: Sessi
   for (const warning of warnings) warn(session, warning)
   const head = `Stage ${id} is published in ${repository} (${showAmount(published.value)})`
   const lines = [head + (artifacts.length > 0 ? ':' : '.'), ...artifactLines(published.value)]
-  return ok({ data: published.value, text: textOf(lines) })
+  return ok({ data: published.value, text: joinPlainLines(lines) })
 }
 
 /** Runs `aether stage drop`. */
@@ -183,6 +185,6 @@ function showAmount({ files, bytes }: Pick<PublishedStage, 'files' | 'bytes'>): 
   return `${showCount(files, 'file')}, ${showBytes(bytes)}`
 }
 
-function textOf(lines: readonly string[]): string {
+function joinPlainLines(lines: readonly string[]): string {
   return lines.map(plain).join('\n')
 }

@@ -46,8 +46,8 @@ function consumerTable({ consumers, total }: SpaceReport): string[] {
     const type = repository === undefined ? '' : (KIND_NAMES[kind] ?? kind)
     return [consumerName(consumer), type, size, showGrowth(growth), remedy]
   })
-  const sum = ['total', '', showBytes(total.bytes), showGrowth(total.growth), '']
-  return [plainTable(['content', 'type', 'size', 'growth', 'to reduce it'], [...rows, sum])]
+  const totalRow = ['total', '', showBytes(total.bytes), showGrowth(total.growth), '']
+  return [plainTable(['content', 'type', 'size', 'growth', 'to reduce it'], [...rows, totalRow])]
 }
 
 function artifactTable({ largestArtifacts }: SpaceReport): string[] {

@@ -14,7 +14,7 @@ import { describeSpace } from './space.ts'
 const NO_OBJECT_STORE =
   'No node has an object store. To use one, set s3 = "s3://bucket/prefix" in [storage].'
 
-const UNCHECKED =
+const UNCHECKED_REASON =
   'Either the store is slow or unresponsive, or those nodes run an older Aether version.'
 
 const OLDER_SERVER = 'the server runs an older version of artifact-repo. See aether infra list.'
@@ -71,11 +71,10 @@ function summaryOf({ nodes, silent }: StorageStatus): string {
   if (storages.length < nodes.length || settings.size > 1)
     return 'Give all nodes the same [storage] settings.'
   if (!storages.every(({ isCounted }) => isCounted)) return COUNTING
-  const isMovingBack = storages.some((it) => it.isMovingBack)
-  const remainingBytes = storages.reduce(
-    (sum, it) => sum + (isMovingBack ? it.offloadedBytes : it.localBytes),
-    0,
-  )
+  const isMovingBack = storages.some((storage) => storage.isMovingBack)
+  const remainingBytes = storages
+    .map(({ offloadedBytes, localBytes }) => (isMovingBack ? offloadedBytes : localBytes))
+    .reduce((sum, bytes) => sum + bytes, 0)
   if (remainingBytes > 0)
     return `${showBytes(remainingBytes)} left to move ${isMovingBack ? 'back to disk' : 'to the store'}.`
   if (isMovingBack) {
@@ -84,7 +83,9 @@ function summaryOf({ nodes, silent }: StorageStatus): string {
   if (storages.some(({ failure }) => failure !== undefined)) {
     return 'Requests for uncached large files return 503 while the store cannot be read.'
   }
-  const unchecked = nodes.flatMap(({ node, storage }) => (storage?.isChecked ? [] : node))
+  const unchecked = nodes.filter(({ storage }) => !storage?.isChecked).map(({ node }) => node)
   if (unchecked.length === 0) return 'All large files are in the object store.'
-  return plain(`It is not known whether ${unchecked.join(', ')} can read the store. ${UNCHECKED}`)
+  return plain(
+    `It is not known whether ${unchecked.join(', ')} can read the store. ${UNCHECKED_REASON}`,
+  )
 }

@@ -5,7 +5,7 @@ type Run = (work: (session: Session) => CommandOutcome) => Promise<void>
 
 /** Adds `aether task …`. */
 export function defineTask(program: Command, run: Run): void {
-  const admin = () => import('./task-admin.ts')
+  const loadAdmin = () => import('./task-admin.ts')
   const task = program.command('task').description("run a slice's jar once, such as for a data fix")
   task
     .command('run <blueprint> [slice] [arguments...]')
@@ -14,9 +14,7 @@ export function defineTask(program: Command, run: Run): void {
     .allowUnknownOption()
     .action(
       (_blueprint: string, _slice: unknown, _args: unknown, _flags: unknown, command: Command) => {
-        // Commander drops the `--`, without which the first argument would be taken for the slice.
-        const typed: readonly string[] = Reflect.get(program, 'rawArgs')
-        const args = typed.includes('--') ? typed.slice(typed.indexOf('--') + 1) : []
+        const args = argumentsAfterDashes(program)
         const names = command.args.slice(0, command.args.length - args.length)
         const option = names.find((name) => name.startsWith('-'))
         if (option !== undefined) {
@@ -28,19 +26,29 @@ export function defineTask(program: Command, run: Run): void {
             'write the blueprint and slice before --, and the arguments after it',
           )
         }
-        return run(async (session) => (await admin()).runOnce(blueprint, slice, args, session))
+        return run(async (session) => (await loadAdmin()).runOnce(blueprint, slice, args, session))
       },
     )
   task
     .command('list <blueprint>')
     .description('list running and recent tasks')
-    .action((name: string) => run(async (session) => (await admin()).list(name, session)))
+    .action((name: string) => run(async (session) => (await loadAdmin()).list(name, session)))
   task
     .command('logs <id>')
     .description("print a task's output until it has finished, and exit with its exit code")
-    .action((id: string) => run(async (session) => (await admin()).attach(id, session)))
+    .action((id: string) => run(async (session) => (await loadAdmin()).attach(id, session)))
   task
     .command('stop <id>')
     .description('stop a task, and wait until it has exited')
-    .action((id: string) => run(async (session) => (await admin()).stop(id, session)))
+    .action((id: string) => run(async (session) => (await loadAdmin()).stop(id, session)))
+}
+
+/**
+ * Returns the arguments after `--`. They are read from the raw command line, because Commander
+ * drops the `--`, and the first argument could then be mistaken for the optional slice.
+ */
+function argumentsAfterDashes(program: Command): readonly string[] {
+  const rawArgs: readonly string[] = Reflect.get(program, 'rawArgs')
+  const dashesIndex = rawArgs.indexOf('--')
+  return dashesIndex === -1 ? [] : rawArgs.slice(dashesIndex + 1)
 }

@@ -11,7 +11,7 @@ import { paramsOf, TaskPrinter } from './task-output.ts'
 /** Exit code for a task that has none of its own. Docker and `timeout` use it in the same way. */
 const NO_EXIT_CODE = 125
 
-/** `aether task run shop web -- --reindex` */
+/** Implements `aether task run`. Starts a task, and prints its output until it finishes. */
 export async function runOnce(
   name: string,
   slice: string | undefined,
@@ -32,7 +32,7 @@ export async function runOnce(
   return attach(id, session)
 }
 
-/** `aether task logs shop.web.task-3fa9c1d0`. With `--json`, all output goes to stderr. */
+/** Implements `aether task logs`. With `--json`, all output goes to stderr. */
 export async function attach(id: string, session: Session): CommandOutcome {
   const { stdout, stderr } = session.environment
   const streams = { stdout: session.json ? stderr : stdout, stderr }
@@ -45,6 +45,7 @@ export async function attach(id: string, session: Session): CommandOutcome {
   return ok({ data: task.value, text: '', exitCode })
 }
 
+/** Implements `aether task list`. */
 export async function list(name: string, { server }: Session): CommandOutcome {
   const listed = await callApi(server, listTasks, { params: { name } })
   if (!listed.ok) return listed
@@ -59,6 +60,7 @@ export async function list(name: string, { server }: Session): CommandOutcome {
   return ok({ data: listed.value, text: rows.length > 0 ? table : `${name} has no recent tasks.` })
 }
 
+/** Implements `aether task stop`, which waits until the task has finished. */
 export async function stop(id: string, session: Session): CommandOutcome {
   const requested = await callApi(session.server, stopTask, { params: paramsOf(id) })
   if (!requested.ok) return requested

@@ -36,7 +36,7 @@ export class TaskPrinter {
     this.#streams = streams
   }
 
-  /** Prints until the task has finished, and resolves with it. */
+  /** Prints output until the task has finished, and returns the finished task. */
   async untilFinished(): Promise<Result<Task, Failure>> {
     let unavailableSinceMs: number | undefined
     for (;;) {
@@ -56,7 +56,10 @@ export class TaskPrinter {
     }
   }
 
-  /** Prints what is new. Resolves with the task if it has finished, and nothing is left to print. */
+  /**
+   * Prints the output since the last call. Returns the task once it has finished and all its output
+   * is printed.
+   */
   async printNew(): Promise<Result<Task | undefined, Failure>> {
     for (;;) {
       const request = { params: paramsOf(this.#id), query: this.#position }
@@ -70,7 +73,8 @@ export class TaskPrinter {
       if (output?.hasMore) continue
       if (!isFinished) return ok(undefined)
       if (output === undefined) {
-        if (++this.#failedAttempts < OUTPUT_ATTEMPTS_MAX) return ok(undefined)
+        this.#failedAttempts += 1
+        if (this.#failedAttempts < OUTPUT_ATTEMPTS_MAX) return ok(undefined)
         const text = `output may be missing, because ${task.node} is not responding`
         await this.#printLines([{ stream: 'aether', text }])
       }
@@ -89,7 +93,7 @@ export class TaskPrinter {
     for (const { stream, text } of lines) {
       const target = stream === 'stdout' ? this.#streams.stdout : this.#streams.stderr
       target.write(`${stream === 'aether' ? 'aether: ' : ''}${plain(text)}\n`)
-      // A reader that has closed its pipe is no reason to stop waiting for the result.
+      // Ignore a closed pipe, because the command must still wait for the task's exit code.
       if (target.writableNeedDrain) await once(target, 'drain').catch(() => {})
     }
   }

@@ -55,14 +55,14 @@ async function runChecks(session: Session): Promise<Result<Nodes, Failure>> {
   const started = new Set(response.value.nodes.filter(({ check }) => check).map(({ node }) => node))
   let silentPolls = 0
   while (response.ok) {
-    const nodes: Nodes = response.value.nodes.map((it) =>
-      started.has(it.node) ? it : { node: it.node },
+    const nodes: Nodes = response.value.nodes.map((status) =>
+      started.has(status.node) ? status : { node: status.node },
     )
     const running = nodes.filter(({ check }) => check && !['none', 'done'].includes(check.state))
     const hasSilentNode = nodes.some(({ node, check }) => started.has(node) && !check)
     silentPolls = hasSilentNode ? silentPolls + 1 : 0
-    const isWaiting = silentPolls > 0 && silentPolls < SILENT_POLLS_MAX
-    if (running.length === 0 && !isWaiting) return ok(nodes)
+    const waitsForSilentNode = hasSilentNode && silentPolls < SILENT_POLLS_MAX
+    if (running.length === 0 && !waitsForSilentNode) return ok(nodes)
     progress.show({ message: progressOf(nodes, running) })
     await sleep(POLL_MS)
     response = await callApi(session.server, getVerification)
@@ -89,21 +89,20 @@ function tableOf(nodes: Nodes): string[] {
 }
 
 function errorLines(nodes: Nodes, unreadable: Unreadable): string[] {
-  const errors = nodes.flatMap(({ node, check }) => {
-    if (check === undefined) return [`${node} was not checked: it is not responding.`]
-    if (check.state !== 'done') return [`${node} was not checked: it restarted during the check.`]
-    const { damagedRecords, missingChunks, problems } = check
-    return [
-      ...(damagedRecords > 0
-        ? [`${node} has ${showCount(damagedRecords, 'damaged record')}.`]
-        : []),
-      ...(missingChunks > 0
-        ? [`${node} has no intact copy of ${showCount(missingChunks, 'chunk')}.`]
-        : []),
-      ...problems.map((problem) => `${node} was not checked completely: ${problem}.`),
-    ]
-  })
-  return [...errors.map(plain), ...describeUnreadable(unreadable)]
+  return [...nodes.flatMap(nodeErrors).map(plain), ...describeUnreadable(unreadable)]
+}
+
+function nodeErrors({ node, check }: Nodes[number]): string[] {
+  if (check === undefined) return [`${node} was not checked: it is not responding.`]
+  if (check.state !== 'done') return [`${node} was not checked: it restarted during the check.`]
+  const { damagedRecords, missingChunks, problems } = check
+  const errors: string[] = []
+  if (damagedRecords > 0) errors.push(`${node} has ${showCount(damagedRecords, 'damaged record')}.`)
+  if (missingChunks > 0) {
+    errors.push(`${node} has no intact copy of ${showCount(missingChunks, 'chunk')}.`)
+  }
+  for (const problem of problems) errors.push(`${node} was not checked completely: ${problem}.`)
+  return errors
 }
 
 function verdictOf(nodes: Nodes): string {

@@ -72,7 +72,8 @@ export async function remove(name: string, { server }: Session): CommandOutcome 
 
 function lastAttemptOf({ lastAttempt }: WebhookStatus): string {
   if (lastAttempt === undefined) return 'none'
-  const time = new Date(lastAttempt.timeMs).toISOString().slice(0, 19).replace('T', ' ')
+  const isoTime = new Date(lastAttempt.timeMs).toISOString()
+  const time = isoTime.slice(0, 'YYYY-MM-DDThh:mm:ss'.length).replace('T', ' ')
   const result = lastAttempt.error === undefined ? 'delivered' : `failed: ${lastAttempt.error}`
   return `${time} ${result}`
 }

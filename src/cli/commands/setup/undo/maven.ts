@@ -52,15 +52,22 @@ class MavenUndo {
   #undoLogin(): boolean {
     const server = this.#file.entry('servers', this.#id)
     if (server === undefined || textIn(server, 'username') !== TOKEN_USER) return false
-    const earlier = this.#original?.entry('servers', this.#id)
-    if (earlier === undefined || textIn(earlier, 'username') === TOKEN_USER) {
+    const earlierXml = this.#earlierLoginXml()
+    if (earlierXml === undefined) {
       this.#remove('servers', server)
     } else {
-      const xml = this.#original?.text.slice(earlier.start, earlier.end) ?? ''
-      this.#file = this.#file.edit((text) => replace(text, server, xml))
+      this.#file = this.#file.edit((text) => replace(text, server, earlierXml))
       this.#steps.push(`restored your earlier login for the server ${this.#id}`)
     }
     return textIn(server, 'password') !== TOKEN_FROM_VARIABLE
+  }
+
+  /** Returns the user's own `<server>` entry from the backup, if there is one. */
+  #earlierLoginXml(): string | undefined {
+    if (this.#original === undefined) return undefined
+    const server = this.#original.entry('servers', this.#id)
+    if (server === undefined || textIn(server, 'username') === TOKEN_USER) return undefined
+    return this.#original.text.slice(server.start, server.end)
   }
 
   #removeProfile(id: string): void {
@@ -99,6 +106,7 @@ class MavenUndo {
     }
   }
 
+  /** Removes the exclusion of this server that `--write` added to other mirrors. */
   #restoreMirrorOf(): void {
     const exclusion = `!${this.#id},`
     for (const mirror of this.#file.entries('mirrors').toReversed()) {
@@ -113,7 +121,9 @@ class MavenUndo {
 
 function isAetherProfile(profile: XmlElement): boolean {
   const id = textIn(profile, 'id')
-  return repositoriesIn(profile).some((it) => textIn(it, 'id') === id && isAetherSource(it))
+  return repositoriesIn(profile).some(
+    (repository) => textIn(repository, 'id') === id && isAetherSource(repository),
+  )
 }
 
 function isAetherSource(source: XmlElement): boolean {

@@ -79,8 +79,11 @@ function gradleReversals(id: string, env: Variables): readonly Reversal[] {
       ? { text: '', steps: ['removed the init script'] }
       : { text, steps: [] }
   return [
-    { path: join(dirname(path), 'init.d', `${id}.gradle`), undo: (it) => ok(undoScript(it)) },
-    { path, undo: (it) => ok(undoLogin(it, `${id}Username`, keys)) },
+    {
+      path: join(dirname(path), 'init.d', `${id}.gradle`),
+      undo: (versions) => ok(undoScript(versions)),
+    },
+    { path, undo: (versions) => ok(undoLogin(versions, `${id}Username`, keys)) },
   ]
 }
 
@@ -88,7 +91,13 @@ function sbtReversals(id: string, env: Variables): readonly Reversal[] {
   const directory = join(homeOf(env), '.sbt')
   const keys = ['realm', 'host', 'user', 'password']
   return [
-    { path: join(directory, 'repositories'), undo: (it) => ok(undoSbtRepositories(it, id)) },
-    { path: join(directory, `${id}.credentials`), undo: (it) => ok(undoLogin(it, 'user', keys)) },
+    {
+      path: join(directory, 'repositories'),
+      undo: (versions) => ok(undoSbtRepositories(versions, id)),
+    },
+    {
+      path: join(directory, `${id}.credentials`),
+      undo: (versions) => ok(undoLogin(versions, 'user', keys)),
+    },
   ]
 }
