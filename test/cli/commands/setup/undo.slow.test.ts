@@ -1,4 +1,4 @@
-import { globSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { globSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { BUILD_TOOLS } from '../../../../src/base/build-settings/snippet.ts'
@@ -138,4 +138,18 @@ test('a damaged settings.xml is not changed, and --undo takes no flag of --write
     stderr: expect.stringContaining('Nothing was changed'),
   })
   expect(await user.run('setup maven --undo --parallel')).toMatchObject({ exitCode: 2 })
+})
+
+test('an unreadable backup is an error, since it may hold the login to restore', async () => {
+  const user = userWith(NEXUS_FILES)
+  await user.ok(`setup maven --write --id nexus ${REPLACE}`)
+  const backup = join(user.home, `${SETTINGS}.aether-backup`)
+  rmSync(backup)
+  mkdirSync(backup)
+  const before = filesOf(user)
+  expect(await user.run('setup maven --undo --id nexus')).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining(backup),
+  })
+  expect(filesOf(user)).toEqual(before)
 })

@@ -58,7 +58,8 @@ async function planChange({ path, undo }: Reversal): Promise<Result<Change, Fail
   const file = await readUserFile(path)
   if (!file.ok) return file
   const backup = await readUserFile(firstBackupOf(path))
-  const undone = undo({ text: file.value.text, original: backup.ok ? backup.value.text : '' })
+  if (!backup.ok) return backup
+  const undone = undo({ text: file.value.text, original: backup.value.text })
   if (undone.ok) return ok({ ...file.value, ...undone.value })
   const next = 'Nothing was changed. Fix the file, then run this command again.'
   return err(refused(`${path} cannot be read: ${undone.error}`, next))
