@@ -101,8 +101,8 @@ class DevLoop {
   readonly #node: DevNode
   readonly #session: Session
   #blueprint: DevBlueprint
-  /** True if the blueprint has changed since it was last applied. */
-  #hasBlueprintChanged = false
+  /** True if a build has finished or the blueprint has changed since the last update began. */
+  #hasChanges = false
   readonly #directory = mkdtempSync(join(tmpdir(), 'aether-slice-'))
   /** Finished builds that have not been uploaded yet, by artifactId. */
   readonly #pendingBuilds = new Map<string, StoreBuild>()
@@ -130,8 +130,7 @@ class DevLoop {
     this.#print(`building ${names}${file === undefined ? '' : `, for ${relative('', file)}`}`)
     await this.#watchProjects()
     for (;;) {
-      const hasChanges = this.#pendingBuilds.size > 0 || this.#hasBlueprintChanged
-      if (hasChanges && this.#unbuilt.size === 0) {
+      if (this.#hasChanges && this.#unbuilt.size === 0) {
         await this.#update()
       } else {
         await new Promise<void>((resolve) => {
@@ -157,7 +156,7 @@ class DevLoop {
       return
     }
     this.#blueprint = read.value
-    this.#hasBlueprintChanged = true
+    this.#hasChanges = true
     this.#watchProjects().catch(({ message }: Error) => this.#print(message))
     this.#wake()
   }
@@ -222,6 +221,7 @@ class DevLoop {
     }
     this.#unbuilt.delete(artifactId)
     this.#pendingBuilds.set(artifactId, store)
+    this.#hasChanges = true
     this.#wake()
   }
 
@@ -237,19 +237,23 @@ class DevLoop {
     this.#print([`${artifactId} cannot be built:`, ...lines].join('\n'))
   }
 
-  /** Uploads the changed slices and applies the blueprint. */
+  /**
+   * Uploads the changed slices and applies the blueprint. If an upload fails, the builds that were
+   * not uploaded stay pending until the next change.
+   */
   async #update(): Promise<void> {
     const startMs = performance.now()
     const { text, projects, file = 'the blueprint' } = this.#blueprint
     const changed = new Map(this.#pendingBuilds)
-    this.#pendingBuilds.clear()
-    this.#hasBlueprintChanged = false
-    for (const store of changed.values()) {
+    this.#hasChanges = false
+    for (const [artifactId, store] of changed) {
       const stored = await store()
       if (!stored.ok) {
         this.#printFailure(stored)
         return
       }
+      const hasNewerBuild = this.#pendingBuilds.get(artifactId) !== store
+      if (!hasNewerBuild) this.#pendingBuilds.delete(artifactId)
     }
     const applied = await applyText(
       Buffer.from(text),
