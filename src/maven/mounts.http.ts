@@ -63,7 +63,7 @@ export function mountAll(core: Core, { catalog, mirror, caches }: Features): voi
     downloads: core.downloads,
     flushDownloads: core.flushDownloads,
   })
-  const nexus = oldUrlHandler(repositories, repository, components.handle)
+  const nexusUrls = oldUrlHandler(repositories, repository, components.handle)
   const contents = new JarContentsHttp({
     repositories,
     store,
@@ -79,9 +79,10 @@ export function mountAll(core: Core, { catalog, mirror, caches }: Features): voi
   context.http.mount('/sources/', jarContents)
   context.http.mount('/badge/', badge)
   context.http.mount('/repository/', repository)
-  for (const prefix of OLD_PREFIXES) context.http.mount(prefix, nexus)
+  for (const prefix of OLD_PREFIXES) context.http.mount(prefix, nexusUrls)
 }
 
+/** Creates a handler that accepts only GET and HEAD, and sends the error that `respond` returns. */
 function readOnly(respond: (exchange: Exchange) => Promise<Refusal | undefined>): HttpHandler {
   return async (exchange) => {
     if (exchange.request.method !== 'GET' && exchange.request.method !== 'HEAD') {

@@ -143,7 +143,10 @@ function compareItem(a: Item, b: Item): number {
   return a.text < b.text ? -1 : 1
 }
 
-/** Compares the items from `start` on with zero padding. `isNumber` limits this to one kind. */
+/**
+ * Compares the items from `start` on with zero padding. If `isNumber` is set, it compares only the
+ * numbers (true) or only the words (false).
+ */
 function compareToPadding(items: readonly Item[], start: number, isNumber?: boolean): number {
   for (let i = start; i < items.length; i++) {
     const item = items[i] as Item
@@ -194,19 +197,26 @@ function trimZeros(items: Item[]): void {
   for (let i = items.length - 1; i > 0; i--) {
     const item = items[i] as Item
     const continuesRun = items[i - 1]?.isNumber === item.isNumber
-    const isTrimmed: boolean =
-      atRunEnd && item.weight === 0 && (continuesRun || i === items.length - 1)
+    const isTrailingZero: boolean = atRunEnd && item.weight === 0
+    const isLastItem = i === items.length - 1
+    const isTrimmed: boolean = isTrailingZero && (continuesRun || isLastItem)
     if (isTrimmed) items.splice(i, 1)
     atRunEnd = isTrimmed || !continuesRun
   }
 }
 
+const DIGIT_0 = '0'.charCodeAt(0)
+const DIGIT_9 = '9'.charCodeAt(0)
+const DOT = '.'.charCodeAt(0)
+const HYPHEN = '-'.charCodeAt(0)
+const UNDERSCORE = '_'.charCodeAt(0)
+
 function isDigit(version: string, at: number): boolean {
   const code = version.charCodeAt(at)
-  return code >= 0x30 && code <= 0x39
+  return code >= DIGIT_0 && code <= DIGIT_9
 }
 
 function isSeparator(version: string, at: number): boolean {
   const code = version.charCodeAt(at)
-  return code === 0x2e || code === 0x2d || code === 0x5f
+  return code === DOT || code === HYPHEN || code === UNDERSCORE
 }

@@ -55,7 +55,7 @@ export type XmlElement = {
   readonly name: string
   readonly text: string
   readonly children: readonly XmlElement[]
-  /** The element's attributes. Absent instead of empty. */
+  /** The element's attributes, or undefined if it has none. */
   readonly attributes?: Readonly<Record<string, string>>
 }
 
@@ -101,6 +101,7 @@ function parse(source: string): Result<XmlElement, XmlRefusal> {
     parser.write(source).close()
   } catch (error) {
     const [reason] = error instanceof Error ? error.message.split('\n') : []
+    // The errors of `sax` have no codes.
     if (reason === 'Invalid character entity') return malformed(UNKNOWN_ENTITY)
     return malformed(`is not well-formed XML: ${reason?.replace(/\.$/, '')}`)
   }
@@ -131,6 +132,7 @@ function prune(
   let depth = 0
   let elements = 0
   let textStart = 0
+  // The output is `pruned`, followed by the source from `keptFrom` on.
   let pruned = ''
   let keptFrom = 0
   let isSkipping = false
@@ -147,15 +149,16 @@ function prune(
       pruned += source.slice(keptFrom, start)
       keptFrom = end
     } else if (kind === 'open') {
-      const isEmpty = source[end - 2] === '/'
+      const isSelfClosing = source.endsWith('/>', end)
       if (depth === 0 && elements > 0) return malformed('has more than one root element')
-      if (depth === 1 && children && !children.includes(tagName(source, start))) {
+      const isFiltered = depth === 1 && children !== undefined
+      if (isFiltered && !children.includes(tagName(source, start))) {
         pruned += source.slice(keptFrom, start)
         keptFrom = end
-        isSkipping = !isEmpty
+        isSkipping = !isSelfClosing
       }
       if (!isSkipping) elements++
-      if (!isEmpty) depth++
+      if (!isSelfClosing) depth++
     } else if (kind === 'close') {
       depth--
       if (depth < 0) return malformed('has an unmatched closing tag')
@@ -178,8 +181,8 @@ function prune(
 const TEXT_OUTSIDE = 'has text outside its root element'
 
 /**
- * The kinds of markup that begin with `<`. Besides tags, they may contain text that looks like
- * tags.
+ * The kinds of markup that begin with `<`. `characters` is a CDATA section. Comments, CDATA
+ * sections, processing instructions and the DOCTYPE may contain text that looks like tags.
  */
 type Markup =
   | 'open'
@@ -210,11 +213,11 @@ function kindAt(source: string, start: number): Markup {
 function endOfMarkup(source: string, start: number, kind: Markup): number {
   switch (kind) {
     case 'comment':
-      return endOf(source, '-->', start + '<!--'.length)
+      return indexAfter(source, '-->', start + '<!--'.length)
     case 'characters':
-      return endOf(source, ']]>', start + '<![CDATA['.length)
+      return indexAfter(source, ']]>', start + '<![CDATA['.length)
     case 'instruction':
-      return endOf(source, '?>', start + '<?'.length)
+      return indexAfter(source, '?>', start + '<?'.length)
     case 'document-type':
       return endOfDocumentType(source, start)
     default:
@@ -233,7 +236,8 @@ function hasText(source: string, start: number, end: number): boolean {
   return source.slice(start, end).trim() !== ''
 }
 
-function endOf(source: string, closing: string, from: number): number {
+/** Returns the index after the next occurrence of `closing`, or -1. */
+function indexAfter(source: string, closing: string, from: number): number {
   const at = source.indexOf(closing, from)
   return at < 0 ? -1 : at + closing.length
 }
@@ -246,7 +250,7 @@ function endOfTag(source: string, start: number): number {
     const end = END_OR_QUOTE.lastIndex
     const found = source.charAt(end - 1)
     if (found === '>') return end
-    at = endOf(source, found, end)
+    at = indexAfter(source, found, end)
   }
   return -1
 }
@@ -264,7 +268,7 @@ function endOfDocumentType(source: string, start: number): number {
     if (delimiter === '>' && !isInSubset) return end
     if (delimiter === '[' || delimiter === ']') isInSubset = delimiter === '['
     const closing = CLOSING.get(delimiter)
-    at = closing === undefined ? end : endOf(source, closing, end)
+    at = closing === undefined ? end : indexAfter(source, closing, end)
   }
   return -1
 }
@@ -288,18 +292,24 @@ export function decodeXml(bytes: Uint8Array): string | undefined {
   return xmlDecoder(bytes)?.decode(bytes)
 }
 
-/** Creates the decoder for a document that begins with these bytes. */
+/**
+ * Creates the decoder for a document that begins with these bytes. Returns undefined if the
+ * document declares UTF-16 but uses another encoding.
+ */
 export function xmlDecoder(bytes: Uint8Array): TextDecoder | undefined {
   const [first, second] = bytes
   const utf16 = UTF_16_STARTS.find(({ start }) => start[0] === first && start[1] === second)
   if (utf16 !== undefined) return new TextDecoder(utf16.encoding)
-  const start = UTF_8.decode(bytes.subarray(0, 200))
+  const start = UTF_8.decode(bytes.subarray(0, DECLARATION_BYTES_MAX))
   const declared = /^<\?xml[^>]*?\sencoding\s*=\s*["']([\w.-]+)["']/.exec(start)?.[1]
   const decoder = decoderOf(declared ?? 'utf-8')
   return decoder.encoding.startsWith('utf-16') ? undefined : decoder
 }
 
 const UTF_8 = new TextDecoder('utf-8')
+
+/** Bytes searched for the encoding. The XML declaration comes first, and is much shorter. */
+const DECLARATION_BYTES_MAX = 200
 
 /** The first two bytes of a UTF-16 document: a byte order mark or `<`. */
 const UTF_16_STARTS = [

@@ -74,16 +74,17 @@ export class DownloadPolicy {
     const { repositories, advisoryRule, minimumAge } = this.#parts
     const blocked = this.checkBlocks(layout, record.sums)
     if (blocked !== undefined) return { kind: 'refused', refusal: blocked }
-    const member = record.origin && repositories.find(repository)
-    if (!member?.ok || member.value.type !== 'proxy') return SERVED
-    const standsInFor = record.origin?.standsInFor
+    if (!record.origin) return SERVED
+    const member = repositories.find(repository)
+    if (!member.ok || member.value.type !== 'proxy') return SERVED
+    const { standsInFor, redirectedTo } = record.origin
     const proxy = standsInFor === undefined ? member.value : { ...member.value, standsInFor }
     const restriction = this.restrictionOnCopy(layout, record)
     if (restriction !== undefined) {
       const detail = `${layout.path} is not served: ${restriction.reason}.`
       return { kind: 'refused', refusal: { kind: 'withheld', detail } }
     }
-    const governing = this.#governingProxies(proxy, record.origin?.redirectedTo)
+    const governing = this.#governingProxies(proxy, redirectedTo)
     for (const { name } of governing) {
       const refusal = advisoryRule.check(name, layout)
       if (refusal !== undefined) return { kind: 'refused', refusal }
@@ -162,8 +163,9 @@ export class DownloadPolicy {
       return { target, reason }
     }
     const { publisher } = record
-    const member = publisher === undefined ? undefined : this.#parts.repositories.find(publisher)
-    if (!member?.ok || member.value.type !== 'proxy') return undefined
+    if (publisher === undefined) return undefined
+    const member = this.#parts.repositories.find(publisher)
+    if (!member.ok || member.value.type !== 'proxy') return undefined
     const groupId = exclusiveElsewhere(member.value, { artifactDirectory })?.groupId
     if (groupId === undefined) return undefined
     return { target: groupId, reason: `the groupId ${groupId} is exclusive to another proxy` }
@@ -184,8 +186,8 @@ export class DownloadPolicy {
   ): Blocked {
     const { blocks } = this.#parts
     const versionBlock = blocks.onVersion(artifactDirectory, version)
-    if (versionBlock !== undefined || !blocks.hasChecksums || version.endsWith('SNAPSHOT'))
-      return toBlocked(versionBlock)
+    if (versionBlock !== undefined) return toBlocked(versionBlock)
+    if (!blocks.hasChecksums || version.endsWith('SNAPSHOT')) return undefined
     return toBlocked(files.map((sums) => blocks.onChecksum(sums)).find(Boolean))
   }
 
@@ -226,8 +228,8 @@ export class DownloadPolicy {
       ),
     )
     const kindOf = (file: FileFact) => file.baseVersion + endingOf(file)
-    const kinds = new Set([...served].map(kindOf))
-    const files = facts.files.filter((file) => served.has(file) || !kinds.has(kindOf(file)))
+    const servedKinds = new Set([...served].map(kindOf))
+    const files = facts.files.filter((file) => served.has(file) || !servedKinds.has(kindOf(file)))
     return files.length === facts.files.length ? facts : { files, marks: facts.marks }
   }
 
@@ -252,9 +254,13 @@ export class DownloadPolicy {
     if (layout.kind === 'artifact') {
       const { partitionKey } = found?.place ?? recordKeyOf(repository, layout)
       counter.count(partitionKey, layout, user, isDownload)
-    } else counter.countOther(repository, layout, user, isDownload)
-    if (isDownload && found?.isFinal === false && isImmutable(layout))
+    } else {
+      counter.countOther(repository, layout, user, isDownload)
+    }
+    const isStillReplaceable = found?.isFinal === false
+    if (isDownload && isStillReplaceable && isImmutable(layout)) {
       firstDownloads.note(found, principal)
+    }
   }
 }
 

@@ -24,7 +24,7 @@ import type { ArtifactStore } from '../store/store.ts'
 
 type MinimumAgeParts = {
   readonly store: ArtifactStore
-  /** Tries to fetch a POM, and returns the proxy that has the copy if the fetch succeeded. */
+  /** Tries to fetch a POM, and returns the proxy in which to look for the copy. */
   readonly fetch: (proxy: ProxyRepository, layout: ArtifactPath) => Promise<ProxyRepository>
 }
 
@@ -76,10 +76,7 @@ export class MinimumAge {
     const pomMs = await this.#pomPublishedMs(holder, artifactDirectory, baseVersion)
     const sinceMs = Math.min(fileMs, pomMs ?? fileMs)
     if (!this.#isFresh(proxy, sinceMs)) return undefined
-    const availableAt = new Date(sinceMs + minAgeMs(proxy))
-      .toISOString()
-      .slice(0, 16)
-      .replace('T', ' ')
+    const availableAt = formatUtcMinute(sinceMs + minAgeMs(proxy))
     const rule = `'${proxy.name}' serves only versions that are at least ${proxy.minAge} old`
     const name = versionName(artifactDirectory, baseVersion)
     const remedy = `To allow this version now: aether repo set ${shellWord(proxy.name)} --min-age-exempt ${shellWord(name)}`
@@ -89,7 +86,7 @@ export class MinimumAge {
 
   /**
    * Removes fresh versions from an artifact's metadata. Metadata has no per-version dates, so this
-   * fetches the POMs of each release line from the top, until it finds a version that is old
+   * fetches the POMs of each release line, highest version first, until it finds one that is old
    * enough.
    */
   async filter(
@@ -99,10 +96,9 @@ export class MinimumAge {
   ): Promise<Metadata> {
     const updatedMs = parseTime(metadata.lastUpdated) ?? this.#parts.store.nowMs()
     if (!this.#isFresh(proxy, updatedMs)) return metadata
-    const descending = sortVersions(metadata.versions.filter((it) => !isSnapshot(it))).reverse()
-    const lines = Map.groupBy(descending, (version) => /^\d+(?:\.\d+)?/.exec(version)?.[0])
+    const newestLines = releaseLinesOf(metadata.versions).slice(0, LINES_MAX)
     const fresh = new Set<string>()
-    await concurrently([...lines.values()].slice(0, LINES_MAX), FETCH_CONCURRENCY, async (line) => {
+    await concurrently(newestLines, FETCH_CONCURRENCY, async (line) => {
       for (const version of line.slice(0, FRESH_MAX)) {
         const sinceMs = await this.#pomPublishedMs(holder, artifactDirectory, version)
         // A version of unknown age stays listed. Its files are checked when a build requests them.
@@ -138,6 +134,17 @@ export class MinimumAge {
     const record = found.ok ? found.value?.record : undefined
     return record && publishedMs(timesOf(record))
   }
+}
+
+/** Groups the releases by major and minor version, all in descending order. */
+function releaseLinesOf(versions: readonly string[]): string[][] {
+  const descending = sortVersions(versions.filter((version) => !isSnapshot(version))).reverse()
+  const lines = Map.groupBy(descending, (version) => /^\d+(?:\.\d+)?/.exec(version)?.[0])
+  return [...lines.values()]
+}
+
+function formatUtcMinute(timeMs: number): string {
+  return new Date(timeMs).toISOString().slice(0, 'YYYY-MM-DDThh:mm'.length).replace('T', ' ')
 }
 
 function isExempt(

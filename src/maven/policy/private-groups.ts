@@ -17,5 +17,7 @@ export function coveringGroup(groups: readonly string[], directory: string): str
  * record.
  */
 export function isFetched({ origin, timeMs, isBrought }: CopyRecord): boolean {
-  return origin !== undefined && !isBrought && (origin.checkedMs ?? timeMs) >= timeMs
+  if (origin === undefined || isBrought) return false
+  const { checkedMs = timeMs } = origin
+  return checkedMs >= timeMs
 }

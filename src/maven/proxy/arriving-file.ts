@@ -12,7 +12,8 @@ export type ArrivingFile = Pick<FileRecord, 'sizeBytes' | 'timeMs'> & {
   /** The group members that were skipped. See `Origin`. */
   readonly standsInFor: readonly string[] | undefined
   /**
-   * The checksums that the upstream announced. They are verified once the body can be fully read.
+   * The checksums that the upstream announced. No client can read the body to its end before they
+   * are verified.
    */
   readonly sums: Partial<Sums>
   readonly body: SharedBody

@@ -10,6 +10,7 @@ import { findReadable } from '../policy/access/readable.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
 import { redirectTarget } from '../repositories/redirect-target.ts'
 import {
+  type Member,
   membersOf,
   proxiesOf,
   type Repositories,
@@ -17,6 +18,7 @@ import {
 } from '../repositories/repository.ts'
 import type { FactSource } from '../store/facts.ts'
 import { partitionKeyOf } from '../store/partition-key.ts'
+import { isFileKey, type Origin } from '../store/record.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { directoriesIn } from '../store/walk.ts'
@@ -77,10 +79,10 @@ export class ArtifactSources {
   }
 
   async explain(through: string, text: string): Promise<Result<Source, Refusal>> {
-    const layout = layoutOf(text)
+    const layout = parseArtifactLayout(text)
     if (!layout.ok) return layout
     const repository = this.#parts.repositories.find(through)
-    return repository.ok ? this.#sourceOf(repository.value, layout.value) : repository
+    return repository.ok ? this.#findSource(repository.value, layout.value) : repository
   }
 
   /**
@@ -91,39 +93,40 @@ export class ArtifactSources {
     through: string,
     text: string,
   ): Promise<Result<Source, Refusal>> {
-    const layout = layoutOf(text)
+    const layout = parseArtifactLayout(text)
     if (!layout.ok) return layout
     const { repositories } = this.#parts
     const repository = findReadable(repositories, caller, through, layout.value.coordinates)
-    const source = repository.ok ? await this.#sourceOf(repository.value, layout.value) : repository
+    if (!repository.ok) return repository
+    const source = await this.#findSource(repository.value, layout.value)
     if (!source.ok) return source
     const maySeeBlock = await maySeeBlockOn(this.#parts, caller, layout.value.artifactDirectory)
     if (!maySeeBlock.ok) return maySeeBlock
     const { found, blocked, asked, spared } = source.value
     // A reason with a remedy names other repositories, and reveals that the artifact is there.
-    const { elsewhere = [], bySettings = [] } = Object.groupBy(spared, ({ remedy }) =>
-      remedy === undefined ? 'bySettings' : 'elsewhere',
-    )
+    const revealing = spared.filter(({ remedy }) => remedy !== undefined)
+    const bySettings = spared.filter(({ remedy }) => remedy === undefined)
     const maySeeArtifact =
       found !== undefined ||
       repositories.hosted().some(({ name }) => mayUseFile(caller, 'read', name, layout.value))
-    const names = elsewhere.map((each) => each.repository)
-    const explained = names.map((name) => ({ repository: name, reason: FROM_ELSEWHERE }))
-    return ok({
-      ...source.value,
-      blocked: maySeeBlock.value ? blocked : undefined,
-      asked: maySeeArtifact ? asked : [...asked, ...names],
-      spared: maySeeArtifact ? [...bySettings, ...explained] : bySettings,
-    })
+    const names = revealing.map((each) => each.repository)
+    const visible = { ...source.value, blocked: maySeeBlock.value ? blocked : undefined }
+    // A hidden artifact must look like an unknown artifact, for which these proxies are queried.
+    if (!maySeeArtifact) return ok({ ...visible, asked: [...asked, ...names], spared: bySettings })
+    const redacted = names.map((name) => ({ repository: name, reason: FROM_ELSEWHERE }))
+    return ok({ ...visible, spared: [...bySettings, ...redacted] })
   }
 
-  async #sourceOf(repository: Repository, layout: ArtifactPath): Promise<Result<Source, Refusal>> {
+  async #findSource(
+    repository: Repository,
+    layout: ArtifactPath,
+  ): Promise<Result<Source, Refusal>> {
     const { ownership, facts, policy } = this.#parts
     const verdict = await ownership.judge(proxiesOf(repository), layout)
     if (!verdict.ok) return verdict
     const { groupId, artifactId, version } = layout.coordinates
     const offline = verdict.value.asked.filter((proxy) => proxy.offline)
-    const sparedAsOffline = offline.map(({ name }) => ({
+    const offlineExclusions = offline.map(({ name }) => ({
       repository: name,
       reason: 'it is offline',
     }))
@@ -137,13 +140,17 @@ export class ArtifactSources {
       through: repository.name,
       blocked: policy.blockOnVersion(layout.artifactDirectory, version, []),
       asked: verdict.value.asked.filter((proxy) => !proxy.offline).map(({ name }) => name),
-      spared: [...spared, ...sparedAsOffline],
+      spared: [...spared, ...offlineExclusions],
     }
     let restrictedCopyMessage: string | undefined
     for (const member of membersOf(repository)) {
-      const known = await facts.ofVersion(member.name, layout.artifactDirectory, layout.baseVersion)
-      if (!known.ok) return known
-      const path = pathIn(known.value, version)
+      const versionFacts = await facts.ofVersion(
+        member.name,
+        layout.artifactDirectory,
+        layout.baseVersion,
+      )
+      if (!versionFacts.ok) return versionFacts
+      const path = pathIn(versionFacts.value, version)
       if (path === undefined) continue
       const place = { partitionKey: partitionKeyOf(member.name, layout.artifactDirectory), path }
       const stored = await this.#parts.store.file(place)
@@ -156,16 +163,9 @@ export class ArtifactSources {
       }
       const { publisher, timeMs, origin } = stored.value.record
       const url = origin === undefined ? {} : { url: origin.url }
-      const files = known.value.files.filter(({ fileVersion }) => fileVersion === version)
+      const files = versionFacts.value.files.filter(({ fileVersion }) => fileVersion === version)
       const blocked = policy.blockOnVersion(layout.artifactDirectory, version, files)
-      const target =
-        member.type === 'proxy'
-          ? redirectTarget(this.#parts.repositories, member, origin?.redirectedTo)
-          : undefined
-      const skipped = this.#parts.repositories
-        .proxies()
-        .filter(({ name }) => origin?.standsInFor?.includes(name))
-      const refused = [member, ...(target ? [target.proxy] : []), ...skipped]
+      const refused = this.#governingMembers(member, origin)
         .map((each) => policy.checkBeforeFetch(each, jar))
         .find((each) => each !== undefined)
       return ok({
@@ -179,6 +179,20 @@ export class ArtifactSources {
       ...source,
       refused: restrictedCopyMessage ?? policy.checkBeforeFetch(repository, jar)?.detail,
     })
+  }
+
+  /**
+   * Returns the repositories whose rules apply to a stored file: its own member, the proxy for a
+   * redirect's target, and the group members that were skipped.
+   */
+  #governingMembers(member: Member, origin: Origin | undefined): readonly Member[] {
+    const { repositories } = this.#parts
+    const target =
+      member.type === 'proxy'
+        ? redirectTarget(repositories, member, origin?.redirectedTo)
+        : undefined
+    const skipped = repositories.proxies().filter(({ name }) => origin?.standsInFor?.includes(name))
+    return target ? [member, target.proxy, ...skipped] : [member, ...skipped]
   }
 
   /**
@@ -218,7 +232,8 @@ export class ArtifactSources {
    * revalidates it with the upstreams. Returns the artifact's directory.
    */
   async expireMetadata(artifact: string): Promise<Result<string, Refusal>> {
-    const layout = layoutOf(`${artifact}:1`)
+    // The parser requires a version, which does not affect the artifact's directory.
+    const layout = parseArtifactLayout(`${artifact}:1`)
     if (!layout.ok) return layout
     const { artifactDirectory } = layout.value
     const { repositories, store } = this.#parts
@@ -230,7 +245,7 @@ export class ArtifactSources {
         ({ sortKey }) => sortKey,
       )
       if (!scanned.ok) return scanned
-      const isMetadata = (path: string) => path.endsWith(`/${METADATA_FILE}`) && !path.includes(':')
+      const isMetadata = (path: string) => path.endsWith(`/${METADATA_FILE}`) && isFileKey(path)
       for (const path of scanned.value.entries.filter(isMetadata)) {
         const changed = await store.changeFile(
           { partitionKey, path },
@@ -243,7 +258,7 @@ export class ArtifactSources {
   }
 }
 
-function layoutOf(text: string): Result<ArtifactPath, Refusal> {
+function parseArtifactLayout(text: string): Result<ArtifactPath, Refusal> {
   const coordinates = parseCoordinates(text)
   if (!coordinates.ok) return invalidValue(text, coordinates.error.detail)
   const layout = parseLayout(artifactPath(coordinates.value))

@@ -20,9 +20,10 @@ export type AwaitedVersionsParts = {
 const ARRIVALS = 'arrivals'
 
 /**
- * Avoids a 404 for an unknown version of our own on a server that imports bundles. The version may
- * arrive with the next bundle, and Maven would cache a 404 for a day. This applies only to group
- * repositories, because publishers query a hosted repository to see whether a version is free.
+ * Replaces the 404 for an unknown version of one of our own artifacts, on a server that imports
+ * bundles. The version may arrive with the next bundle, and Maven would cache a 404 for a day. This
+ * applies only to group repositories, because publishers query a hosted repository to see whether a
+ * version is free.
  */
 export class AwaitedVersions {
   readonly #parts: AwaitedVersionsParts
@@ -33,26 +34,25 @@ export class AwaitedVersions {
   }
 
   /**
-   * Returns the error to send instead of a 404 for a file that no upstream is queried for.
-   * `offline` is an offline member's error for third-party artifacts. Reusing it avoids revealing a
-   * hidden artifact.
+   * Returns the error to send instead of a 404, for a file for which no upstream is queried.
+   * `offlineError` is what an offline member returns for third-party artifacts. It is reused, so
+   * that the response does not reveal a hidden artifact.
    */
   async check(
     repository: Repository,
     layout: ArtifactPath,
-    offline: Refusal | undefined,
+    offlineError: Refusal | undefined,
   ): Promise<Refusal | undefined> {
     if (repository.type !== 'group') return undefined
-    const conditions = [
-      () => this.#hasImportedBundle(),
-      async () => (offline === undefined ? this.#isOwnGroup(repository, layout) : ok(true)),
-    ]
-    for (const condition of conditions) {
-      const holds = await condition()
-      if (!holds.ok) return holds.error
-      if (!holds.value) return undefined
+    const isImporter = await this.#hasImportedBundle()
+    if (!isImporter.ok) return isImporter.error
+    if (!isImporter.value) return undefined
+    if (offlineError === undefined) {
+      const isOwnGroup = await this.#isOwnGroup(repository, layout)
+      if (!isOwnGroup.ok) return isOwnGroup.error
+      if (!isOwnGroup.value) return undefined
     }
-    const state = await this.#stateOf(repository, layout)
+    const state = await this.#classifyMissing(repository, layout)
     if (!state.ok) return state.error
     if (state.value === 'absent') return undefined
     const { groupId, artifactId, version } = layout.coordinates
@@ -64,7 +64,7 @@ export class AwaitedVersions {
       )
     }
     const detail = `${groupId}:${artifactId}:${version} has not been imported from a bundle yet.`
-    const error = offline ?? refusal('withheld', detail)
+    const error = offlineError ?? refusal('withheld', detail)
     return { ...error, isAwaited: error.kind === 'withheld' }
   }
 
@@ -96,7 +96,7 @@ export class AwaitedVersions {
    * Classifies a missing file. It is `absent` if its version is stored without it or a recorded
    * build got a 404 for it, and `removed` if it was deleted deliberately.
    */
-  async #stateOf(
+  async #classifyMissing(
     repository: Repository,
     { path, directory, artifactDirectory }: ArtifactPath,
   ): Promise<Result<'absent' | 'removed' | 'unknown', Refusal>> {

@@ -85,34 +85,36 @@ export class CacheImport {
     file: ImportedCopy,
     openBody: () => AsyncIterableIterator<Uint8Array, undefined>,
   ): Promise<Result<Stored, Refusal>> {
-    const begun = await this.#begin(file)
-    if (!begun.ok) return begun
-    const { layout, existing, origin } = begun.value
+    const request = await this.#prepare(file)
+    if (!request.ok) return request
+    const { layout, existing, origin } = request.value
     const { path } = file
     const keepsExisting = existing && !isImmutable(layout) && !isNewer(origin, existing.record)
     const isUpToDate = keepsExisting || hasSameSums(existing, file.sums)
-    if (isUpToDate && !begun.value.isRestricted) return ok({ outcome: 'unchanged', path })
+    if (isUpToDate && !request.value.isRestricted) return ok({ outcome: 'unchanged', path })
     const { store, uploadBytesMax } = this.#parts
     const isMetadata = layout.kind === 'metadata'
     const maxBytes = isMetadata ? METADATA_BYTES_MAX : uploadBytesMax
     // SHA-1 and SHA-256 are computed anyway while the body is received.
     const { sha1, sha256, ...otherSums } = file.sums
-    const checked = new CheckedBody(openBody(), otherSums)
-    const content = await receiveBody(checked, store.blobs, { maxBytes })
-    if (!content.ok) return checked.refusal === undefined ? content : err(checked.refusal)
+    const checkedBody = new CheckedBody(openBody(), otherSums)
+    const content = await receiveBody(checkedBody, store.blobs, { maxBytes })
+    if (!content.ok) return checkedBody.refusal === undefined ? content : err(checkedBody.refusal)
     const { sums } = content.value
-    const matchesSha1 = (sha1 ?? sums.sha1) === sums.sha1
-    const matchesSha256 = (sha256 ?? sums.sha256) === sums.sha256
-    const isIntact = matchesSha1 && matchesSha256
-    const needsStoring = isIntact
-      ? await this.#needsStoring(begun.value, content.value, file.sums)
-      : err(refusal('invalid', `${path} does not match the checksum in the request.`))
-    if (needsStoring.ok && needsStoring.value) return this.#store(begun.value, content.value, file)
+    const matchesSha1 = sha1 === undefined || sha1 === sums.sha1
+    const matchesSha256 = sha256 === undefined || sha256 === sums.sha256
+    if (!matchesSha1 || !matchesSha256) {
+      await store.release(content.value)
+      return err(refusal('invalid', `${path} does not match the checksum in the request.`))
+    }
+    const needsStoring = await this.#needsStoring(request.value, content.value, file.sums)
+    if (needsStoring.ok && needsStoring.value)
+      return this.#store(request.value, content.value, file)
     await store.release(content.value)
     return needsStoring.ok ? ok({ outcome: 'unchanged', path }) : needsStoring
   }
 
-  async #begin({
+  async #prepare({
     actor,
     repository,
     path,
@@ -225,8 +227,8 @@ export class CacheImport {
     if (Object.keys(expected).length > 0) return ok(undefined)
     const start = await bytesOf(blobs, source, { start: 0, end: Math.min(START_BYTES, sizeBytes) })
     if (!start.ok) return start
-    const last = { start: Math.max(0, sizeBytes - END_BYTES), end: sizeBytes }
-    const end = await bytesOf(blobs, source, last)
+    const endRange = { start: Math.max(0, sizeBytes - END_BYTES), end: sizeBytes }
+    const end = await bytesOf(blobs, source, endRange)
     return end.ok ? ok(formatError(layout.path, start.value, end.value)) : end
   }
 }
@@ -237,7 +239,7 @@ function isNewer({ checkedMs }: Origin, { origin }: FileRecord): boolean {
 
 /** Reports whether the existing file is known to have the announced checksums. */
 function hasSameSums(existing: StoredFile | undefined, announced: AnnouncedSums): boolean {
-  const known = existing?.record.sums
-  const common = CHECKSUM_ALGORITHMS.filter((each) => known?.[each] && announced[each])
-  return common.length > 0 && common.every((each) => known?.[each] === announced[each])
+  const storedSums = existing?.record.sums
+  const common = CHECKSUM_ALGORITHMS.filter((each) => storedSums?.[each] && announced[each])
+  return common.length > 0 && common.every((each) => storedSums?.[each] === announced[each])
 }

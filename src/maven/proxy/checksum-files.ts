@@ -10,13 +10,16 @@ import { type Get, type MissingStatus, probe } from './upstream-probe.ts'
 import { causeOfResponse, failureWithoutResponse, type UpstreamFault } from './upstream-refusal.ts'
 
 /**
- * After this many consecutive files that needed a checksum file, it is requested in parallel with
- * the next file. An upstream that misses many files or sends checksum headers gets no such
- * requests.
+ * Streak length from which a checksum file is requested concurrently with its file. The streak
+ * counts recent files that needed a checksum file, so it stays short for an upstream that sends
+ * checksum headers or is missing many files.
  */
 const STREAK_MIN = 4
 
-/** Cap on the streak. A 404 only shortens it, so an occasional missing file adds no round trips. */
+/**
+ * Cap on the streak. A 404 subtracts `STREAK_MIN` instead of resetting the streak, so concurrent
+ * requests continue after an occasional missing file.
+ */
 const STREAK_MAX = 3 * STREAK_MIN
 
 /** The first bytes of a checksum file, or undefined if the upstream has none. */
@@ -50,8 +53,10 @@ export class ChecksumFiles {
     else this.#shortenStreak(exchange)
     if (exchange.kind === 'not-found' || exchange.kind === 'excluded') return ok(undefined)
     if (exchange.kind === 'found') {
-      const start = startOf(exchange.response.body, CHECKSUM_FILE_BYTES_MAX)
-      return start.then(ok, (error) => err(interruptionOf(path, error)))
+      return startOf(exchange.response.body, CHECKSUM_FILE_BYTES_MAX).then(
+        (bytes) => ok(bytes),
+        (error) => err(interruptionOf(path, error)),
+      )
     }
     if (exchange.kind === 'paused') {
       const maySkip = !exchange.by.isDenied
@@ -64,10 +69,11 @@ export class ChecksumFiles {
     const { response } = exchange
     const { status, explanation } = response
     if (exchange.kind === 'denied' && isAmbiguous(response)) {
-      // Checksum files are optional and no client gets a 404 from this, so weaker evidence
-      // suffices.
+      // Checksum files are optional, and no client gets a 404 from this decision. It therefore
+      // needs less evidence than `classify` does to treat a denial as "not found".
       if (this.#proxy.notFoundStatuses?.includes(status)) return ok(undefined)
-      const mayBeMissing = (this.#missingStatus().knownFor(response) ?? status) === status
+      const missingStatus = this.#missingStatus().knownFor(response)
+      const mayBeMissing = missingStatus === undefined || missingStatus === status
       if (mayBeMissing && (await probe(get, [request.path])) === 'serves') return ok(undefined)
     }
     const reason = `it answers ${status} for ${path}`
@@ -91,8 +97,8 @@ export class ChecksumFiles {
   }
 
   #shortenStreak({ kind }: Exchange): void {
-    const shortened = Math.min(this.#streak, STREAK_MAX) - STREAK_MIN
-    this.#streak = kind === 'not-found' ? Math.max(0, shortened) : 0
+    const cappedStreak = Math.min(this.#streak, STREAK_MAX)
+    this.#streak = kind === 'not-found' ? Math.max(0, cappedStreak - STREAK_MIN) : 0
   }
 }
 

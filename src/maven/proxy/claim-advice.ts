@@ -34,12 +34,16 @@ export type Spared = {
   readonly claim?: FoundClaim
 }
 
-/** Limits for manual uploads. A team's own groupId soon has more artifacts or versions. */
+/**
+ * Limits up to which a groupId may consist of manually uploaded third-party jars. A groupId in
+ * which the team develops soon has more artifacts or versions.
+ */
 const UPLOADED_ARTIFACTS_MAX = 10
 const UPLOADED_VERSIONS_MAX = 3
 
 /** Size limit of a POM generated for an uploaded jar, which has little more than coordinates. */
 const GENERATED_POM_BYTES_MAX = 1_024
+/** Content that shows that a POM belongs to a project, and was not generated for an upload. */
 const PROJECT_POM_CONTENT =
   /<(?:parent|dependencies|build|properties|distributionManagement|scm|name)>|gradle-metadata/
 
@@ -53,16 +57,16 @@ type Advice = { readonly reason?: string; readonly remedy: (proxy: string) => st
 export async function withClaimAdvice(
   parts: ClaimAdviceParts,
   layout: ArtifactPath | OtherPath,
-  spared: readonly Spared[],
+  excluded: readonly Spared[],
 ): Promise<readonly Spared[]> {
-  const claim = spared.find((each) => each.claim)?.claim
-  if (claim === undefined || layout.kind !== 'artifact') return spared
+  const claim = excluded.find((each) => each.claim)?.claim
+  if (claim === undefined || layout.kind !== 'artifact') return excluded
   const advice = await (claim.target.kind === 'group'
     ? adviceForSibling(parts, claim, layout)
     : adviceForClaimed(parts, claim.target, layout))
-  if (!advice.ok || advice.value === undefined) return spared
+  if (!advice.ok || advice.value === undefined) return excluded
   const { reason, remedy } = advice.value
-  return spared.map((each) =>
+  return excluded.map((each) =>
     each.claim ? { ...each, reason: reason ?? each.reason, remedy: remedy(each.proxy.name) } : each,
   )
 }
@@ -73,6 +77,7 @@ export function generalRemedy({ kind, name }: ClaimTarget): string {
   return `${deploy}To see the claim: aether claim list ${shellWord(name)}`
 }
 
+/** Returns specific advice, if there is any, for an artifact that is itself claimed. */
 async function adviceForClaimed(
   parts: ClaimAdviceParts,
   target: ClaimTarget,
@@ -109,6 +114,7 @@ async function wasFetched(
   return found.ok ? ok(found.value.some(({ entry }) => entry.kind === 'foreign')) : found
 }
 
+/** Returns specific advice, if there is any, for an artifact whose group is claimed. */
 async function adviceForSibling(
   parts: ClaimAdviceParts,
   claim: FoundClaim,
@@ -146,13 +152,13 @@ async function findUploadedJar(
     if (versions.value.length > UPLOADED_VERSIONS_MAX || versions.value.some(isSnapshot)) {
       return ok(undefined)
     }
-    const known = await facts.of(entry.repository, directory)
-    if (!known.ok) return known
+    const artifactFacts = await facts.of(entry.repository, directory)
+    if (!artifactFacts.ok) return artifactFacts
     const key = { repository: entry.repository, artifactDirectory: directory }
-    const isBuilt = await hasProjectPom(parts, key, known.value.files)
+    const isBuilt = await hasProjectPom(parts, key, artifactFacts.value.files)
     if (!isBuilt.ok) return isBuilt
     if (isBuilt.value) return ok(undefined)
-    const jar = known.value.files.find(isMainFile)
+    const jar = artifactFacts.value.files.find(isMainFile)
     upload ??= jar && `${target.name}:${name}:${jar.baseVersion}`
   }
   return ok(upload)

@@ -1,4 +1,4 @@
-/** The only place that decides what an upstream's response means. */
+/** Classifies the responses of upstreams. No other module decides what a status means. */
 import type { RemoteResponse } from '../../slice/index.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 
@@ -47,8 +47,10 @@ export function classify(response: ResponseHead, context: ResponseContext): Clas
       return 'found'
     case 206:
       return 'range' in headers ? 'found' : 'failed'
-    case 304:
-      return 'if-none-match' in headers || 'if-modified-since' in headers ? 'found' : 'failed'
+    case 304: {
+      const isConditional = 'if-none-match' in headers || 'if-modified-since' in headers
+      return isConditional ? 'found' : 'failed'
+    }
     case 404:
     case 410:
       return 'not-found'

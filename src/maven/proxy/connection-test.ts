@@ -62,7 +62,7 @@ const CAUSES = {
 
 type Cause = keyof typeof CAUSES
 
-const FAILED_STEPS: Readonly<Record<RemoteCause, Cause>> = {
+const CAUSE_BY_REMOTE_CAUSE: Readonly<Record<RemoteCause, Cause>> = {
   dns: 'dns',
   unreachable: 'connection',
   slow: 'connection',
@@ -89,7 +89,7 @@ export function testConnection(
     const message = `${proxy.url} was not tested, since the repository is offline.`
     return Promise.resolve({ result: 'offline', message })
   }
-  const timeout = failed(proxy, 'connection', `no response within ${TEST_MS_MAX / 1_000} s`)
+  const timeout = failedTest(proxy, 'connection', `no response within ${TEST_MS_MAX / 1_000} s`)
   return Promise.race([sendTest(parts, proxy), parts.sleep(TEST_MS_MAX).then(() => timeout)])
 }
 
@@ -101,16 +101,16 @@ async function sendTest(
   if (!sent.ok) {
     const { reason, cause = releasedUpstreamCause(reason) } = sent.error
     const detail = cause === 'not-tls' ? 'the port does not use TLS' : reason
-    return failed(proxy, FAILED_STEPS[cause], detail)
+    return failedTest(proxy, CAUSE_BY_REMOTE_CAUSE[cause], detail)
   }
   const explanation = await readExplanation(sent.value, sleep)
-  return judgeResponse(proxy, { ...sent.value, explanation })
+  return interpretResponse(proxy, { ...sent.value, explanation })
 }
 
-function judgeResponse(proxy: ProxyRepository, response: ResponseHead): UpstreamTest {
+function interpretResponse(proxy: ProxyRepository, response: ResponseHead): UpstreamTest {
   const { reason, explanation } = failureOf(response)
   const detail = explanation === undefined ? reason : `${reason}: "${explanation}"`
-  if (isFromHttpProxy(response)) return failed(proxy, causeAtHttpProxy(response), detail)
+  if (isFromHttpProxy(response)) return failedTest(proxy, causeAtHttpProxy(response), detail)
   switch (classify(response, { proxy, path: IMPOSSIBLE_PATH, knownFile: 'unknown' })) {
     case 'not-found': {
       const caveat = hasCredentials(proxy)
@@ -120,18 +120,18 @@ function judgeResponse(proxy: ProxyRepository, response: ResponseHead): Upstream
       return { result: 'reachable', message: message + caveat }
     }
     case 'denied': {
-      const test = failed(proxy, 'password', detail)
+      const test = failedTest(proxy, 'password', detail)
       if (!isAmbiguous(response)) return test
       return { ...test, advice: `${test.advice}. ${notFoundRemedy(proxy, response.status)}` }
     }
     case 'found':
-      return failed(
+      return failedTest(
         proxy,
         'response',
         'it returned 200 for a missing file, which suggests a sign-in page',
       )
     default:
-      return failed(proxy, 'response', detail)
+      return failedTest(proxy, 'response', detail)
   }
 }
 
@@ -142,7 +142,7 @@ function causeAtHttpProxy({ headers }: ResponseHead): Cause {
   return code.startsWith('ERR_CONNECT_FAIL') ? 'connection' : 'proxy'
 }
 
-function failed({ name, url }: ProxyRepository, cause: Cause, detail: string): UpstreamTest {
+function failedTest({ name, url }: ProxyRepository, cause: Cause, detail: string): UpstreamTest {
   const { problem, advice, flags } = CAUSES[cause]
   const command = `aether repo set ${shellWord(name)}`
   return {

@@ -3,7 +3,7 @@
  * every `.tar.gz` as gzip, some compress everything, and buckets repeat whatever label the uploader
  * set. The checksum decides whether to decompress. Without a checksum, the file name decides.
  */
-import { err, ok, type Result } from '../../base/result.ts'
+import { ok, type Result } from '../../base/result.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { bytesOf, pieces } from '../store/content.ts'
 import type { ArtifactStore } from '../store/store.ts'
@@ -15,6 +15,8 @@ import { startOf } from './explanation.ts'
 const ENCODINGS = ['gzip', 'deflate', 'br', 'zstd'] as const
 export type Encoding = (typeof ENCODINGS)[number]
 
+const GZIP_MAGIC_BYTES = 2
+
 /** Decompresses a stream. Reading the result throws if the body is not in this encoding. */
 export type Decompress = (
   encoding: Encoding,
@@ -24,7 +26,11 @@ export type Decompress = (
 /** Returns the outermost compression in the header. Labels such as `UTF-8` are ignored. */
 export function encodingOf(header = ''): Encoding | undefined {
   const labels = header.split(',').map((label) => label.trim().toLowerCase().replace(/^x-/, ''))
-  return labels.flatMap((label) => ENCODINGS.filter((known) => known === label)).at(-1)
+  return labels.findLast(isEncoding)
+}
+
+function isEncoding(label: string): label is Encoding {
+  return ENCODINGS.some((encoding) => encoding === label)
 }
 
 type EncodedBody = {
@@ -45,7 +51,8 @@ export async function extractFile(
   encoded: EncodedBody,
 ): Promise<Result<Content, Refusal>> {
   const file = await chooseBody(parts, encoded)
-  if (!file.ok || file.value !== encoded.body) await parts.store.release(encoded.body)
+  const keepsOriginal = file.ok && file.value === encoded.body
+  if (!keepsOriginal) await parts.store.release(encoded.body)
   return file
 }
 
@@ -59,7 +66,7 @@ async function chooseBody(
   if (matches(body)) return ok(body)
   const magic = await bytesOf(store.blobs, body.source, {
     start: 0,
-    end: Math.min(2, body.sizeBytes),
+    end: Math.min(GZIP_MAGIC_BYTES, body.sizeBytes),
   })
   if (!magic.ok) return magic
   if (encoding === 'gzip' && !isGzip(magic.value)) return ok(body)
@@ -68,8 +75,10 @@ async function chooseBody(
   const isArchive = encoding === 'gzip' && start !== undefined && isGzipArchive(path, start)
   if (isArchive && !hasChecksum) return ok(body)
   const file = await receiveBody(decompressed(), store.blobs, { maxBytes })
-  if (!file.ok) return isArchive ? ok(body) : err(file.error)
-  if (!isArchive || matches(file.value)) return file
+  if (!isArchive) return file
+  // A gzip archive stays compressed, unless the checksum matches its decompressed content.
+  if (!file.ok) return ok(body)
+  if (matches(file.value)) return file
   await store.release(file.value)
   return ok(body)
 }

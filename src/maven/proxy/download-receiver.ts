@@ -39,8 +39,8 @@ import {
 
 /** The state of a download whose body has begun to arrive. */
 type Download = {
-  readonly arriving: Arriving
-  readonly answer: RemoteResponse
+  readonly incoming: IncomingFile
+  readonly response: RemoteResponse
   readonly expectation: Promise<Result<Expectation, Fault>>
   /** The checksums of an earlier, evicted copy of the file. */
   readonly earlierSums: ExpectedSums
@@ -57,19 +57,19 @@ type ReceiverParts = {
   readonly sleep: (ms: number) => Promise<void>
 }
 
-/** A file that an upstream is sending. */
-export type Arriving = Requested & {
+/** A file that an upstream is sending, with the callbacks that report its progress. */
+export type IncomingFile = Requested & {
   readonly place: RecordKey
   /** The redirect target, if it belongs to another proxy. See `Origin`. */
   readonly redirectedTo: string | undefined
   /** The cached copy that the download replaces. */
   readonly existing: StoredFile | undefined
   /** Called when clients can start to read the file, which may be before it is stored. */
-  readonly begin: (file: ArrivingFile) => void
+  readonly onReadable: (file: ArrivingFile) => void
   /** Called if the download fails after clients may have started to read it. */
-  readonly fail: () => void
+  readonly onFailure: () => void
   /** Called if the waiting clients received the file, but it could not be stored. */
-  readonly passedOn: (sums: Sums) => void
+  readonly onPassThrough: (sums: Sums) => void
 }
 
 /**
@@ -91,26 +91,27 @@ export class DownloadReceiver {
     this.#parts = parts
   }
 
-  async take(arriving: Arriving, answer: RemoteResponse): Promise<ReceiveResult> {
-    const { headers, body, discard } = answer
+  async receive(incoming: IncomingFile, response: RemoteResponse): Promise<ReceiveResult> {
+    const { headers, body, discard } = response
     const { store, storage, uploadBytesMax } = this.#parts
-    const isMetadata = arriving.layout.kind === 'metadata'
-    const evicted = overrideOf(arriving) ? ok({}) : await storage.evictedSums(arriving.place)
-    if (!evicted.ok || areDifferent(knownSums(arriving, answer), evicted.value)) {
+    const isMetadata = incoming.layout.kind === 'metadata'
+    const evicted = overrideOf(incoming) ? ok({}) : await storage.evictedSums(incoming.place)
+    if (!evicted.ok) {
       discard()
-      return err({
-        by: 'us',
-        refusal: evicted.ok ? changedReleaseRefusal(arriving) : evicted.error,
-      })
+      return err({ by: 'us', refusal: evicted.error })
     }
-    const metadataBytesMax = isBuildList(arriving.layout)
+    if (areDifferent(knownSums(incoming, response), evicted.value)) {
+      discard()
+      return err({ by: 'us', refusal: changedReleaseRefusal(incoming) })
+    }
+    const metadataBytesMax = isBuildList(incoming.layout)
       ? BUILD_LIST_BYTES_MAX
       : METADATA_BYTES_MAX
     const length = headers['content-length']
     const download: Download = {
-      arriving,
-      answer,
-      expectation: expectationOf(arriving, answer),
+      incoming,
+      response,
+      expectation: expectationOf(incoming, response),
       earlierSums: evicted.value,
       timeMs: store.nowMs(),
       limits: {
@@ -139,7 +140,7 @@ export class DownloadReceiver {
       await this.#parts.store.release(body)
       return expected
     }
-    const { path } = download.arriving.layout
+    const { path } = download.incoming.layout
     const { maxBytes } = download.limits
     const encoded = { path, encoding, body, expected: expected.value.sums, maxBytes }
     const file = await extractFile(this.#parts, encoded)
@@ -153,34 +154,35 @@ export class DownloadReceiver {
 
   /** Stores a fully received file. A long build list is first verified, then shortened. */
   async #storeReceived(download: Download, content: Content): Promise<ReceiveResult> {
-    const { arriving, answer } = download
-    const isLong = isBuildList(arriving.layout) && content.sizeBytes > SHORT_BUILD_LIST_BYTES_MAX
+    const { incoming, response } = download
+    const isLong = isBuildList(incoming.layout) && content.sizeBytes > SHORT_BUILD_LIST_BYTES_MAX
     if (!isLong) return this.#verifyAndRecord(download, content)
     const { store, sleep } = this.#parts
-    const mismatch = checksumMismatch(content.sums, knownSums(arriving, answer))
-    const bytes = mismatch
-      ? err<Fault>({ by: 'file', reason: mismatch })
-      : await shortenBuildList(store.blobs, content.source, sleep)
+    const mismatch = checksumMismatch(content.sums, knownSums(incoming, response))
+    if (mismatch !== undefined) {
+      await store.release(content)
+      return err({ by: 'file', reason: mismatch })
+    }
+    const bytes = await shortenBuildList(store.blobs, content.source, sleep)
     await store.release(content)
     if (!bytes.ok) return bytes
     const limits = { maxBytes: METADATA_BYTES_MAX }
     const short = await receiveBody(streamOf([bytes.value]), store.blobs, limits)
     if (!short.ok) return err(faultOf(short.error))
-    return this.#verifyAndRecord(
-      { ...download, expectation: Promise.resolve(ok({ sums: {} })) },
-      short.value,
-    )
+    // The upstream's checksums do not apply to the shortened list.
+    const expectation = Promise.resolve(ok({ sums: {} }))
+    return this.#verifyAndRecord({ ...download, expectation }, short.value)
   }
 
   /** Stores a body while clients read it. They still receive the file if the disk is full. */
   async #receiveShared(download: Download, sizeBytes: number): Promise<ReceiveResult> {
-    const { arriving, answer, expectation, limits } = download
+    const { incoming, response, expectation, limits } = download
     const { store } = this.#parts
-    const body = this.#share(answer.body, sizeBytes)
-    const { path } = arriving.layout
-    const begin = (first: Uint8Array) => {
+    const body = this.#share(response.body, sizeBytes)
+    const { path } = incoming.layout
+    const onFirstBytes = (first: Uint8Array) => {
       if (isErrorPage(path, first)) return
-      offer(download, body, knownSums(arriving, answer))
+      offer(download, body, knownSums(incoming, response))
     }
     this.#sharedBodyCount += 1
     try {
@@ -188,7 +190,7 @@ export class DownloadReceiver {
         body.setPartialBlob(stored)
         void this.#verifyEarly(download, body, stored)
       }
-      const content = await receiveBody(body.streamForStorage(begin), store.blobs, {
+      const content = await receiveBody(body.streamForStorage(onFirstBytes), store.blobs, {
         ...limits,
         begun,
       })
@@ -196,9 +198,9 @@ export class DownloadReceiver {
         ? await this.#verifyAndRecord(download, content.value, body)
         : err(faultOf(content.error))
       if (!content.ok && content.error.kind === 'no-space') {
-        const sums = await body.passOn()
+        const sums = await body.passThrough()
         if (sums !== undefined && (await matchesExpectedSums(expectation, sums))) {
-          arriving.passedOn(sums)
+          incoming.onPassThrough(sums)
           body.verify(sums)
           return result
         }
@@ -206,7 +208,7 @@ export class DownloadReceiver {
       if (result.ok) body.markRecorded()
       else {
         body.fail('the file could not be fetched')
-        arriving.fail()
+        incoming.onFailure()
       }
       return result
     } finally {
@@ -240,32 +242,31 @@ export class DownloadReceiver {
     content: Content,
     body?: SharedBody,
   ): Promise<ReceiveResult> {
-    const { arriving, expectation, earlierSums } = download
-    const { headers } = download.answer
+    const { incoming, expectation, earlierSums } = download
+    const { headers } = download.response
     const expected = await expectation
-    const received = { content, contentType: headers['content-type'] }
-    const checked = expected.ok
-      ? await verify(this.#parts.store.blobs, arriving, {
-          ...received,
-          expectation: expected.value,
-        })
-      : expected
+    if (!expected.ok) {
+      await this.#parts.store.release(content)
+      return expected
+    }
+    const received = { content, contentType: headers['content-type'], expectation: expected.value }
+    const checked = await verify(this.#parts.store.blobs, incoming, received)
     if (!checked.ok) {
       await this.#parts.store.release(content)
       return checked
     }
     if (areDifferent(content.sums, earlierSums)) {
       await this.#parts.store.release(content)
-      return err({ by: 'us', refusal: changedReleaseRefusal(arriving) })
+      return err({ by: 'us', refusal: changedReleaseRefusal(incoming) })
     }
 
-    body?.store(content.sums)
-    if (arriving.layout.kind !== 'metadata') this.#offerInline(download, content)
+    body?.markStored(content.sums)
+    if (incoming.layout.kind !== 'metadata') this.#offerInline(download, content)
     const { etag, 'last-modified': lastModified } = headers
-    const { proxy, redirectedTo } = arriving
+    const { proxy, redirectedTo } = incoming
     const { url, standsInFor } = proxy
     const origin = { url, etag, lastModified, redirectedTo, standsInFor }
-    const verified = expected.ok ? algorithmsOf(expected.value.sums) : []
+    const verified = algorithmsOf(expected.value.sums)
     return this.#record(download, content, { origin, verified })
   }
 
@@ -276,7 +277,7 @@ export class DownloadReceiver {
     { origin, verified }: Pick<FileRecord, 'verified'> & { origin: Omit<Origin, 'checkedMs'> },
   ): Promise<ReceiveResult> {
     const { timeMs } = download
-    const { proxy, layout, existing } = download.arriving
+    const { proxy, layout, existing } = download.incoming
     const { sizeBytes, sums, source, reference } = content
     const record: FileRecord = {
       sizeBytes,
@@ -302,11 +303,13 @@ export class DownloadReceiver {
     offer(download, SharedBody.of(source.bytes, sums, this.#parts.store.blobs), sums)
   }
 
+  /** Returns the error of a failed write. On a full disk, clients still receive a small file. */
   #handleRecordError(download: Download, content: Content, refusal: Refusal): ReceiveResult {
-    const { arriving } = download
+    const { incoming } = download
     if (refusal.kind === 'no-space' && content.source.kind === 'inline') {
-      arriving.passedOn(content.sums)
-      if (arriving.layout.kind === 'metadata') this.#offerInline(download, content)
+      incoming.onPassThrough(content.sums)
+      // Files other than metadata were offered before the write.
+      if (incoming.layout.kind === 'metadata') this.#offerInline(download, content)
     }
     return err({ by: 'us', refusal })
   }
@@ -314,13 +317,13 @@ export class DownloadReceiver {
 
 /** Lets the waiting clients read the file. */
 function offer(
-  { arriving, answer, timeMs }: Download,
+  { incoming, response, timeMs }: Download,
   body: SharedBody,
   sums: Partial<Sums>,
 ): void {
-  const repository = arriving.proxy.name
-  const lastModified = answer.headers['last-modified']
-  arriving.begin({
+  const repository = incoming.proxy.name
+  const lastModified = response.headers['last-modified']
+  incoming.onReadable({
     kind: 'arriving',
     sizeBytes: body.sizeBytes,
     timeMs,
@@ -328,8 +331,8 @@ function offer(
     body,
     repository,
     lastModified,
-    redirectedTo: arriving.redirectedTo,
-    standsInFor: arriving.proxy.standsInFor,
+    redirectedTo: incoming.redirectedTo,
+    standsInFor: incoming.proxy.standsInFor,
   })
 }
 
@@ -337,7 +340,7 @@ function offer(
  * Returns the error for a release that has changed upstream. As for a hosted release, new content
  * is accepted only on explicit request.
  */
-function changedReleaseRefusal({ proxy, layout }: Arriving): Refusal {
+function changedReleaseRefusal({ proxy, layout }: IncomingFile): Refusal {
   const detail = `${layout.path} has changed at ${proxy.url} since '${proxy.name}' first fetched it. Release files must not change, so the new content was rejected.`
   return refusal('withheld', detail)
 }

@@ -7,6 +7,13 @@ import { isErrorPage, latin1Of, START_BYTES, textOf } from './error-page.ts'
 /** The checksums that an upstream publishes for a file. Empty if it publishes none. */
 export type ExpectedSums = Partial<Pick<Sums, 'sha256' | 'sha1'>>
 
+const ALGORITHMS = ['sha256', 'sha1'] as const
+
+/** Layout of a zip's end-of-central-directory record (PKWARE's APPNOTE, 4.3.16). */
+const ZIP_END_RECORD_BYTES = 22
+const ZIP_END_SIGNATURE = 0x06054b50
+const ZIP_COMMENT_LENGTH_OFFSET = 20
+
 /**
  * Prefixes of checksum headers. Central, Nexus and Artifactory send the first. Mirrors of Central
  * in Google Cloud Storage and S3 send the others.
@@ -15,7 +22,7 @@ const SUM_HEADERS = ['x-checksum-', 'x-goog-meta-checksum-', 'x-amz-meta-checksu
 
 /** Returns the checksums in a response's headers. */
 export function announcedSums(headers: Readonly<Record<string, string | undefined>>): ExpectedSums {
-  const found = (['sha256', 'sha1'] as const).flatMap((algorithm) => {
+  const found = ALGORITHMS.flatMap((algorithm) => {
     const sums = SUM_HEADERS.flatMap((name) => headers[name + algorithm] ?? [])
     const parsed = sums.map((sum) => parseChecksumFile(sum, algorithm)).find(({ ok }) => ok)
     return parsed?.ok ? [[algorithm, parsed.value]] : []
@@ -53,13 +60,11 @@ export function areDifferent(first: ExpectedSums, second: ExpectedSums): boolean
 }
 
 export function algorithmsOf(sums: ExpectedSums): readonly ('sha256' | 'sha1')[] {
-  return (['sha256', 'sha1'] as const).filter((algorithm) => sums[algorithm] !== undefined)
+  return ALGORITHMS.filter((algorithm) => sums[algorithm] !== undefined)
 }
 
-/**
- * Bytes checked at the end of a file: a zip's 22-byte end record, and a comment of up to 64 KiB.
- */
-export const END_BYTES = 22 + 65_535
+/** Bytes checked at the end of a file: a zip's end record, and a comment of up to 64 KiB. */
+export const END_BYTES = ZIP_END_RECORD_BYTES + 65_535
 
 const ZIP = /\.(?:jar|war|ear|aar|rar|hpi|zip)$/i
 const XML = /\.(?:pom|xml)$/i
@@ -88,7 +93,7 @@ export function formatError(path: string, start: Uint8Array, end: Uint8Array): s
   }
   const text = textOf(start)
   if (text === undefined) return undefined
-  const ending = latin1Of(end.subarray(-START_BYTES)).replaceAll('\0', '')
+  const ending = decodeEnding(end)
   if (JSON_FILE.test(path) && !(JSON_START.test(text) && JSON_END.test(ending))) {
     return 'the received file is not a complete JSON file'
   }
@@ -104,25 +109,31 @@ function startsAsXml(start: Uint8Array): boolean {
   return /^\W*</.test(latin1Of(start))
 }
 
-/**
- * Reports whether the file ends like complete XML. Dropping zero bytes makes this work for UTF-16,
- * and element names are then the same in all encodings that POMs use.
- */
+/** Reports whether the file ends like complete XML. */
 function endsAsXml(path: string, end: Uint8Array): boolean {
-  const ending = latin1Of(end.subarray(-START_BYTES)).replaceAll('\0', '')
+  const ending = decodeEnding(end)
   return path.endsWith('.pom') ? /<\/(?:[\w.-]+:)?project\s*>/.test(ending) : />\s*$/.test(ending)
 }
 
 /**
+ * Decodes the last bytes of a text. Zero bytes are dropped, so that ASCII characters are the same
+ * in UTF-16 as in the other encodings that POMs use.
+ */
+function decodeEnding(end: Uint8Array): string {
+  return latin1Of(end.subarray(-START_BYTES)).replaceAll('\0', '')
+}
+
+/**
  * Reports whether the bytes end with a zip end-of-central-directory record, followed by a comment
- * of the declared length (PKWARE's APPNOTE, 4.3.16).
+ * of the declared length.
  */
 function endsAsZip(end: Uint8Array): boolean {
-  for (let at = end.length - 22; at >= 0; at--) {
-    const isRecord =
-      end[at] === 0x50 && end[at + 1] === 0x4b && end[at + 2] === 0x05 && end[at + 3] === 0x06
-    const commentBytes = (end[at + 20] ?? 0) + (end[at + 21] ?? 0) * 256
-    if (isRecord && at + 22 + commentBytes === end.length) return true
+  const view = new DataView(end.buffer, end.byteOffset, end.length)
+  const isLittleEndian = true
+  for (let at = end.length - ZIP_END_RECORD_BYTES; at >= 0; at--) {
+    if (view.getUint32(at, isLittleEndian) !== ZIP_END_SIGNATURE) continue
+    const commentBytes = view.getUint16(at + ZIP_COMMENT_LENGTH_OFFSET, isLittleEndian)
+    if (at + ZIP_END_RECORD_BYTES + commentBytes === end.length) return true
   }
   return false
 }

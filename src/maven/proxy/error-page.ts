@@ -20,7 +20,9 @@ export function isErrorPage(path: string, start: Uint8Array): boolean {
   if (XML_ERROR.test(markup) || isJsonError(text)) return true
   if (text.length <= PLAIN_ERROR_LENGTH_MAX && PLAIN_ERROR.test(text)) return true
   if (isHtmlName(path)) return HTML_ERROR_TITLE.test(markup)
-  return HTML_DOCUMENT.test(markup) || (!/\.xml$/i.test(path) && HTML_FRAGMENT.test(markup))
+  if (HTML_DOCUMENT.test(markup)) return true
+  const isXmlName = /\.xml$/i.test(path)
+  return !isXmlName && HTML_FRAGMENT.test(markup)
 }
 
 export function isHtmlName(path: string): boolean {
@@ -32,10 +34,15 @@ export function isHtmlName(path: string): boolean {
  */
 export function textOf(bytes: Uint8Array): string | undefined {
   const latin1 = latin1Of(bytes.subarray(0, START_BYTES))
-  const isUtf16 = /^(?:\xff\xfe|\xfe\xff)/.test(latin1)
-  const text = isUtf16 ? latin1.slice(2).replaceAll('\0', '') : latin1.replace(/^\xef\xbb\xbf/, '')
-  return /[^\t\n\f\r\x20-\xff]/.test(text) ? undefined : text
+  const text = UTF_16_BOM.test(latin1)
+    ? latin1.replace(UTF_16_BOM, '').replaceAll('\0', '')
+    : latin1.replace(UTF_8_BOM, '')
+  return CONTROL_CHARACTER.test(text) ? undefined : text
 }
+
+const UTF_16_BOM = /^(?:\xff\xfe|\xfe\xff)/
+const UTF_8_BOM = /^\xef\xbb\xbf/
+const CONTROL_CHARACTER = /[^\t\n\f\r\x20-\xff]/
 
 /** Decodes at most a few KB as Latin-1. Spread syntax would be ten times slower than `apply`. */
 export function latin1Of(bytes: Uint8Array): string {
@@ -77,6 +84,7 @@ const HTML_ERROR_TITLE = new RegExp(
 
 /** JSON keys in errors from Artifactory, GitLab, GitHub, Spring, OAuth and RFC 9457. */
 const ERROR_KEY = /^(?:errors?|message|detail)$/i
+/** JSON keys that may accompany an error key. Any other key indicates a real document. */
 const ERROR_CONTEXT_KEY = new RegExp(
   '^(?:status|status_?code|code|type|title|instance|path|timestamp|success|request_?id|' +
     'error_[a-z]+|documentation_url)$',
@@ -86,6 +94,6 @@ const ERROR_CONTEXT_KEY = new RegExp(
 function isJsonError(text: string): boolean {
   if (!text.startsWith('{')) return false
   const keys = Object.keys(parseJsonObject(text) ?? {})
-  const others = keys.filter((key) => !ERROR_KEY.test(key))
-  return others.length < keys.length && others.every((key) => ERROR_CONTEXT_KEY.test(key))
+  if (!keys.some((key) => ERROR_KEY.test(key))) return false
+  return keys.every((key) => ERROR_KEY.test(key) || ERROR_CONTEXT_KEY.test(key))
 }

@@ -11,7 +11,10 @@ const GROUPS_MAX = 10
 /** Limit on reads, since every repository listing includes the proposal. */
 const LOOKUPS_MAX = 100
 
-/** Reports whether other upstreams are excluded from the artifacts that this proxy has supplied. */
+/**
+ * Reports whether an artifact that this proxy has supplied must not come from other upstreams,
+ * although the proxy has no `exclusive` setting.
+ */
 export function keepsItsArtifacts(proxy: ProxyRepository): boolean {
   return proxy.exclusive === undefined && hasCredentials(proxy)
 }
@@ -37,7 +40,7 @@ export async function exclusiveProposal(
   return ok(proposed)
 }
 
-/** Returns the topmost groupIds with cached artifacts. */
+/** Returns the topmost groupIds with cached artifacts, or none if the search exceeds a limit. */
 async function cachedGroups(
   { store, tree }: EvidenceParts,
   { name: repository }: ProxyRepository,

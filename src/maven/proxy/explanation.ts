@@ -24,22 +24,24 @@ export async function readExplanation(
   return explanationOf(response.statusText ?? '', body || new Uint8Array())
 }
 
-/** A reason phrase this long is not a standard one. Nexus puts its explanation there. */
+/** Length from which a reason phrase is not a standard phrase. Nexus puts its explanation there. */
 const CUSTOM_PHRASE_LENGTH_MIN = 32
 
 export function explanationOf(statusText: string, body: Uint8Array): string | undefined {
   const text = decodeUserText(body).trim()
   const phrase = statusText.length >= CUSTOM_PHRASE_LENGTH_MIN ? statusText : undefined
-  const message = messageIn(parseJsonObject(text)) ?? phrase ?? visibleText(text)
+  const message = findJsonMessage(parseJsonObject(text)) ?? phrase ?? visibleText(text)
   const line = message.replace(/[\s\p{C}]+/gu, ' ').trim()
   if (line.length <= LENGTH_MAX) return line || undefined
   // Artifactory gives its reason after the path, so the end is kept.
   const half = LENGTH_MAX / 2
-  return `${line.slice(0, half - 3)}...${line.slice(-half)}`.toWellFormed()
+  const ellipsis = '...'
+  const head = line.slice(0, half - ellipsis.length)
+  return `${head}${ellipsis}${line.slice(-half)}`.toWellFormed()
 }
 
 /** Finds the message in the JSON errors of Artifactory, GitHub, GitLab and RFC 9457. */
-function messageIn(json: Readonly<Record<string, unknown>> | undefined): string | undefined {
+function findJsonMessage(json: Readonly<Record<string, unknown>> | undefined): string | undefined {
   const { errors, detail, message, error } = json ?? {}
   const first: unknown = Array.isArray(errors) ? errors[0]?.message : undefined
   return [first, detail, message, error].find((each) => typeof each === 'string')
@@ -57,7 +59,7 @@ function visibleText(text: string): string {
   const isBinary = text.includes('\0')
   if (isBinary) return ''
   // Use only the message of an S3 error, since its other elements repeat the request's signature.
-  const markup = /<Message>([^<]*)/.exec(text)?.[1] ?? squidErrorIn(text) ?? text
+  const markup = /<Message>([^<]*)/.exec(text)?.[1] ?? findSquidError(text) ?? text
   return markup
     .replace(/<(script|style)\b.*?(?:<\/\1>|$)|<!--.*?(?:-->|$)/gis, ' ')
     .replace(/<[^<>]*>?/g, ' ')
@@ -65,7 +67,7 @@ function visibleText(text: string): string {
 }
 
 /** Finds the cause in Squid's error page. It is in the middle, which truncation would remove. */
-function squidErrorIn(page: string): string | undefined {
+function findSquidError(page: string): string | undefined {
   const code = /<body id="?(ERR_\w+)/.exec(page)?.[1]
   const cause = /<blockquote id="error">(.*?)<\/blockquote>/s.exec(page)?.[1]
   if (code === undefined || cause === undefined) return undefined

@@ -5,12 +5,13 @@ import type { ArtifactStore } from '../store/store.ts'
 
 /** Delay before a fetch is announced to other nodes. Most fetches finish sooner. */
 const ANNOUNCE_AFTER_MS = 250
+/** Renewal interval. It is well below `LEASE_TIMEOUT_MS`, which allows for slow writes. */
 const RENEW_MS = 2_000
 
 /** Interval at which a waiting node polls another node's lease. */
 const POLL_INTERVAL_MS = 100
 
-/** A lease that is not renewed for this long belongs to a crashed or unreachable node. */
+/** Time without a renewal after which a lease's node counts as crashed or unreachable. */
 const LEASE_TIMEOUT_MS = 10_000
 
 /**
@@ -38,15 +39,15 @@ export class FetchLeases {
 
   /**
    * Runs `fetch` under a lease. If another node holds the lease, waits for its release and returns
-   * `may-be-here` instead.
+   * `may-be-here` instead, since that node has probably stored the file.
    */
   async share<Outcome>(
     place: RecordKey,
     fetch: () => Promise<Outcome>,
   ): Promise<Outcome | 'may-be-here'> {
-    const waited = await this.#wait(place)
-    if (waited === 'may-be-here') return waited
-    const lease = { isHeld: true, written: Promise.resolve(waited) }
+    const waitResult = await this.#wait(place)
+    if (waitResult === 'may-be-here') return waitResult
+    const lease = { isHeld: true, written: Promise.resolve(waitResult) }
     void this.#renew(place, lease)
     try {
       return await fetch()
@@ -63,19 +64,22 @@ export class FetchLeases {
    */
   async #wait(place: RecordKey): Promise<Version | undefined | 'may-be-here'> {
     const { store, sleep } = this.#parts
-    let last: Version | undefined
+    let lastVersion: Version | undefined
     let unrenewedMs = 0
     for (let waitedMs = 0; waitedMs < WAIT_MS_MAX; waitedMs += POLL_INTERVAL_MS) {
       const found = await store.tree.get(place.partitionKey, keyOf(place))
       if (!found.ok) return undefined
-      if (found.value === undefined) return last === undefined ? undefined : 'may-be-here'
+      if (found.value === undefined) {
+        const wasReleased = lastVersion !== undefined
+        return wasReleased ? 'may-be-here' : undefined
+      }
       const { version } = found.value
-      const isUnchanged = last !== undefined && isSameVersion(last, version)
+      const isUnchanged = lastVersion !== undefined && isSameVersion(lastVersion, version)
       unrenewedMs = isUnchanged ? unrenewedMs + POLL_INTERVAL_MS : 0
-      last = version
+      lastVersion = version
       if (unrenewedMs >= LEASE_TIMEOUT_MS) {
-        const taken = await this.#write(place, version)
-        if (taken !== undefined) return taken
+        const newVersion = await this.#write(place, version)
+        if (newVersion !== undefined) return newVersion
       }
       await sleep(POLL_INTERVAL_MS)
     }
@@ -107,6 +111,7 @@ export class FetchLeases {
   }
 }
 
+/** This node's lease. `written` resolves with its stored version, or undefined if it has none. */
 type Lease = { isHeld: boolean; written: Promise<Version | undefined> }
 
 /**

@@ -7,7 +7,10 @@ import type { Tree } from '../store/tree.ts'
 
 export type KnownFilesParts = { readonly store: ArtifactStore; readonly tree: Tree }
 
-/** Files per probe. The upstream may have deleted one, and more would worsen a rate limit. */
+/**
+ * Files per probe. The upstream may have deleted the first file, but many requests would worsen a
+ * rate limit.
+ */
 const PROBED_MAX = 2
 
 /** Recent files kept. One extra is needed, because the failing file may be among them. */
@@ -44,7 +47,7 @@ export class KnownFiles {
   async except(path: string): Promise<readonly string[]> {
     const found = new Set(this.#recent.filter((each) => each !== path))
     if (found.size >= PROBED_MAX) return [...found].slice(0, PROBED_MAX)
-    for await (const stored of this.#stored()) {
+    for await (const stored of this.#storedPaths()) {
       if (stored !== path) found.add(stored)
       if (found.size >= PROBED_MAX) break
     }
@@ -52,7 +55,7 @@ export class KnownFiles {
   }
 
   /** Yields stored files, which include those fetched by other nodes or before a restart. */
-  async *#stored(): AsyncGenerator<string> {
+  async *#storedPaths(): AsyncGenerator<string> {
     const { store, tree } = this.#parts
     const { name, url } = this.#proxy
     const directories = ['']

@@ -23,27 +23,31 @@ export async function collectMetadata(
 ): Promise<Collected> {
   const { read, hasCopy, isPaused, deadline } = sources
   if (upstreams.length < 2) return readInOrder(upstreams, sources)
-  const cached = await Promise.all(upstreams.map(hasCopy))
-  const ready = upstreams.filter((proxy, at) => cached[at] || !isPaused(proxy))
-  if (cached.includes(true)) {
-    const timeout = cached.includes(false) ? deadline().then(() => err(LATE)) : undefined
+  const hasCopies = await Promise.all(upstreams.map(hasCopy))
+  const cached = upstreams.filter((_, at) => hasCopies[at])
+  const ready = upstreams.filter((proxy) => cached.includes(proxy) || !isPaused(proxy))
+  const areAllReady = ready.length === upstreams.length
+  if (cached.length > 0) {
+    // A cached list can be served, so the client waits for the others only until the deadline.
+    const areAllCached = cached.length === upstreams.length
+    const timeout = areAllCached ? undefined : deadline().then(() => err(LATE))
     const responses = ready.map((proxy) => {
-      const isCached = cached[upstreams.indexOf(proxy)]
-      if (isCached || timeout === undefined) return read(proxy)
+      if (timeout === undefined || cached.includes(proxy)) return read(proxy)
       return Promise.race([read(proxy), timeout])
     })
     const merged = merge(await Promise.all(responses))
-    if (hasLists(merged) || ready.length === upstreams.length) return merged
-  } else if (ready.length < upstreams.length) {
+    if (hasLists(merged) || areAllReady) return merged
+  } else if (!areAllReady) {
     const found = await readInOrder(ready, sources)
     if (hasLists(found)) return found
   }
+  // Paused upstreams are waited for only if no other upstream has a list.
   return readInOrder(upstreams, sources)
 }
 
 /**
  * Reads the upstreams in order until one has a list, and then the rest concurrently. It stops at a
- * failed upstream that must not be skipped, since a later list could come from an impostor.
+ * failed upstream that must not be skipped, since an attacker could have published a later list.
  */
 async function readInOrder(
   upstreams: readonly ProxyRepository[],
@@ -69,7 +73,9 @@ function hasLists(collected: Collected): boolean {
 
 /** Returns all lists. If there is none, returns the first failure, which must not become a 404. */
 function merge(responses: readonly ListingResult[]): Collected {
-  const found = responses.flatMap((response) => (response.ok ? (response.value ?? []) : []))
+  const found = responses.flatMap((response) =>
+    response.ok && response.value ? [response.value] : [],
+  )
   if (found.length > 0) return ok(found)
   return responses.find(isFailure) ?? ok([])
 }

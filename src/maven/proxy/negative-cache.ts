@@ -55,7 +55,7 @@ export class NegativeCache {
       if (key.includes(`/${artifactDirectory}/`)) this.#entries.delete(key)
   }
 
-  /** Forgets the missing files in these directories. */
+  /** Forgets the missing files that are directly in these directories. */
   forgetBelow(directories: ReadonlySet<string>): void {
     if (directories.size === 0) return
     for (const key of [...this.#entries.keys()]) {

@@ -45,9 +45,11 @@ export class OfflineAnswers {
     layout: ArtifactPath | OtherPath,
   ): Promise<Result<FetchOutcome, Refusal>> {
     if (layout.kind === 'other') return ABSENT
-    const known = await this.#parts.facts.of(name, layout.artifactDirectory)
-    if (!known.ok) return known
-    const files = known.value.files.filter(({ baseVersion }) => baseVersion === layout.baseVersion)
+    const artifactFacts = await this.#parts.facts.of(name, layout.artifactDirectory)
+    if (!artifactFacts.ok) return artifactFacts
+    const files = artifactFacts.value.files.filter(
+      ({ baseVersion }) => baseVersion === layout.baseVersion,
+    )
     if (files.some(({ path }) => path === layout.path)) return COPIED
     const mayArrive =
       files.length === 0 ? ok(true) : await this.#isMainFileMissing(name, layout, files)
@@ -62,7 +64,7 @@ export class OfflineAnswers {
     return err(refusal('withheld', detail))
   }
 
-  /** Returns the refusal of the first offline proxy whose upstream may have the file. */
+  /** Returns the error of the first offline proxy whose upstream may have the file. */
   async refusalOf(
     proxies: readonly ProxyRepository[],
     layout: ArtifactPath | OtherPath,
@@ -86,7 +88,7 @@ export class OfflineAnswers {
   ): Promise<Result<boolean, Refusal>> {
     const pom = files.find(isPom)
     if (!pom || !isMainFile(coordinates) || files.some(isMainFile)) return ok(false)
-    const packaging = await this.#packagingOf(
+    const packaging = await this.#readPackaging(
       recordKeyOf(repository, { artifactDirectory, path: pom.path }),
     )
     return packaging.ok ? ok(packaging.value !== 'pom') : packaging
@@ -109,7 +111,9 @@ export class OfflineAnswers {
     if (!files.ok) return files
     const versions = resolvableVersions(files.value, copy?.versions ?? [])
     const listed = { versions, snapshotVersions: [], plugins: copy?.plugins ?? [] }
-    if (level.artifact === undefined || versions.length === 0) return ok(copy && listed)
+    if (level.artifact === undefined || versions.length === 0) {
+      return ok(copy === undefined ? undefined : listed)
+    }
     return ok(mergeMetadata([{ ...level.artifact, ...listed }]))
   }
 
@@ -118,8 +122,8 @@ export class OfflineAnswers {
     partitionKey: PartitionKey,
     facts: ArtifactFacts,
   ): Promise<Result<readonly FileFact[], Refusal>> {
-    const known = this.#filesWithPackaging.get(facts)
-    if (known !== undefined) return ok(known)
+    const cached = this.#filesWithPackaging.get(facts)
+    if (cached !== undefined) return ok(cached)
     const versionsWithMainFile = new Set(
       facts.files.filter(isMainFile).map(({ baseVersion }) => baseVersion),
     )
@@ -127,7 +131,7 @@ export class OfflineAnswers {
     for (const file of facts.files) {
       const isPomOnly = isPom(file) && !versionsWithMainFile.has(file.baseVersion)
       const place = { partitionKey, path: file.path }
-      const packaging = isPomOnly ? await this.#packagingOf(place) : ok(file.packaging)
+      const packaging = isPomOnly ? await this.#readPackaging(place) : ok(file.packaging)
       if (!packaging.ok) return packaging
       files.push({ ...file, packaging: packaging.value })
     }
@@ -136,13 +140,14 @@ export class OfflineAnswers {
   }
 
   /** Reads a POM's packaging. A relocation counts as `pom`, since it has no main file either. */
-  async #packagingOf(place: RecordKey): Promise<Result<string | undefined, Refusal>> {
+  async #readPackaging(place: RecordKey): Promise<Result<string | undefined, Refusal>> {
     const { store } = this.#parts
     const found = await store.file(place)
     if (!found.ok) return found
     if (!found.value || found.value.record.sizeBytes > POM_BYTES_MAX) return ok(undefined)
     const source = await store.sourceOf(place, found.value)
-    const bytes = source.ok ? await bytesOf(store.blobs, source.value) : source
+    if (!source.ok) return source
+    const bytes = await bytesOf(store.blobs, source.value)
     if (!bytes.ok) return bytes
     const pom = parsePom(bytes.value)
     if (!pom.ok) return ok(undefined)

@@ -60,22 +60,25 @@ export class Ownership {
       const reason = `${group} is listed in private_groups`
       return ok(verdictOf(proxies, [], { reason, remedy: DEPLOY_THE_VERSION }))
     }
-    const spared: Spared[] = []
-    const permitted = proxies.filter((proxy) => {
+    const bySettings: Spared[] = []
+    const permitted: ProxyRepository[] = []
+    for (const proxy of proxies) {
       const exclusion = exclusionBySettings(proxy, layout)
-      if (exclusion !== undefined) spared.push({ proxy, ...exclusion })
-      return exclusion === undefined
-    })
-    if (permitted.length === 0) return ok({ asked: [], spared })
+      if (exclusion === undefined) permitted.push(proxy)
+      else bySettings.push({ proxy, ...exclusion })
+    }
+    if (permitted.length === 0) return ok<Verdict>({ asked: [], spared: bySettings })
     const decided = await this.#decide(permitted, layout)
     if (!decided.ok) return decided
-    return ok({ ...decided.value, spared: [...spared, ...decided.value.spared] })
+    const allExcluded = [...bySettings, ...decided.value.spared]
+    return ok<Verdict>({ asked: decided.value.asked, spared: allExcluded })
   }
 
   /**
-   * Selects the upstreams for the plugin prefixes of a directory that `judge` has treated as an
-   * artifact of a claimed group. Returns undefined unless the directory is evidently a separate
-   * group, since the request would otherwise reveal the name of an internal artifact.
+   * Selects the upstreams for a group's plugin prefixes, in case `judge` has mistaken the group's
+   * directory for an artifact of a claimed group. Returns undefined unless the directory is
+   * evidently a separate group, since the request would otherwise reveal the name of an internal
+   * artifact.
    */
   async judgeAsGroup(
     proxies: readonly ProxyRepository[],
@@ -84,11 +87,15 @@ export class Ownership {
     if (level.kind === 'version' || level.groupId === undefined) return ok(undefined)
     if (proxies.length === 0) return ok(undefined)
     let isGroup = PLUGIN_GROUP.test(directory)
-    for (const { name } of isGroup ? [] : proxies) {
-      const subdirectories = await this.#parts.tree.directories(name, directory)
-      if (!subdirectories.ok) return subdirectories
-      isGroup ||= !subdirectories.value.every(isVersionNumber)
+    if (!isGroup) {
+      for (const { name } of proxies) {
+        const subdirectories = await this.#parts.tree.directories(name, directory)
+        if (!subdirectories.ok) return subdirectories
+        // An artifact's directory contains only versions.
+        if (!subdirectories.value.every(isVersionNumber)) isGroup = true
+      }
     }
+    // The rules for the group are those for any artifact in it, here the placeholder `_`.
     const anyPlugin = parseLayout(`${directory}/_/${METADATA_FILE}`)
     if (!isGroup || anyPlugin.kind !== 'metadata') return ok(undefined)
     const artifactClaims = await this.#parts.claims.find([targetAt('artifact', directory)])
@@ -104,12 +111,18 @@ export class Ownership {
     const trusted = proxies.filter(({ allow }) => isBelow(allow, layout))
     const found = await this.#parts.claims.find(targetsCovering(layout))
     if (!found.ok) return found
-    const shared = proxies.filter((it) => found.value.some(({ entry }) => isSharedWith(entry, it)))
+    const shared = proxies.filter((proxy) =>
+      found.value.some(({ entry }) => isSharedWith(entry, proxy)),
+    )
     const claim = found.value.find(({ target, entry }) => holdsFor(target, entry))
     if (claim?.target.kind === 'group') {
       // An import or bundle delivers a group's hosted files and proxy copies in any order, so
       // proxies with imported copies stay allowed.
-      const imported = await this.#sourcesOf(proxies, layout, ({ isBrought }) => isBrought === true)
+      const imported = await this.#findSources(
+        proxies,
+        layout,
+        ({ isBrought }) => isBrought === true,
+      )
       if (!imported.ok) return imported
       return ok(claimedVerdict(proxies, [...shared, ...trusted, ...imported.value], claim))
     }
@@ -132,29 +145,31 @@ export class Ownership {
     layout: UpstreamPath,
   ): Promise<Result<Verdict, Refusal>> {
     const candidates = proxies.length < 2 ? [] : proxies.filter(keepsItsArtifacts)
-    const keepers = await this.#sourcesOf(candidates, layout, () => true)
-    if (!keepers.ok) return keepers
-    const [keeper] = keepers.value
-    if (keeper === undefined) return ok({ asked: proxies, spared: [] })
-    const sources = await this.#sourcesOf(proxies, layout, () => true)
+    const exclusiveSources = await this.#findSources(candidates, layout, () => true)
+    if (!exclusiveSources.ok) return exclusiveSources
+    const [owner] = exclusiveSources.value
+    if (owner === undefined) return ok<Verdict>({ asked: proxies, spared: [] })
+    const sources = await this.#findSources(proxies, layout, () => true)
     if (!sources.ok) return sources
-    const asked = proxies.filter((it) => sources.value.includes(it) || trusted.includes(it))
+    const allowed = proxies.filter(
+      (proxy) => sources.value.includes(proxy) || trusted.includes(proxy),
+    )
     // A command with only this groupId would leave the upstream's other groupIds unprotected.
     const { groupId } = idsOf(layout.artifactDirectory)
     const proposal =
-      keeper.allow.length > 0
-        ? proposeExclusive(keeper.name, keeper.allow)
-        : `run aether doctor for a proposal, which may include ${groupId}, and ${proposeExclusive(keeper.name, [])}`
+      owner.allow.length > 0
+        ? proposeExclusive(owner.name, owner.allow)
+        : `run aether doctor for a proposal, which may include ${groupId}, and ${proposeExclusive(owner.name, [])}`
     return ok(
-      verdictOf(proxies, asked, {
-        reason: `this artifact comes from '${keeper.name}', which has credentials and no exclusive setting`,
+      verdictOf(proxies, allowed, {
+        reason: `this artifact comes from '${owner.name}', which has credentials and no exclusive setting`,
         remedy: `To replace this rule, ${proposal}`,
       }),
     )
   }
 
   /** Returns the proxies that have cached a file of the artifact that satisfies `matches`. */
-  async #sourcesOf(
+  async #findSources(
     proxies: readonly ProxyRepository[],
     { kind, artifactDirectory }: UpstreamPath,
     matches: (file: FileFact) => boolean,
@@ -162,9 +177,9 @@ export class Ownership {
     if (kind === 'other') return ok([])
     const sources: ProxyRepository[] = []
     for (const proxy of proxies) {
-      const known = await this.#parts.facts.of(proxy.name, artifactDirectory)
-      if (!known.ok) return known
-      if (known.value.files.some(matches)) sources.push(proxy)
+      const artifactFacts = await this.#parts.facts.of(proxy.name, artifactDirectory)
+      if (!artifactFacts.ok) return artifactFacts
+      if (artifactFacts.value.files.some(matches)) sources.push(proxy)
     }
     return ok(sources)
   }
@@ -174,12 +189,12 @@ export class Ownership {
    * even if its artifact is shared.
    */
   async #isVersionDeployed(layout: UpstreamPath): Promise<Result<boolean, Refusal>> {
-    const named = layout.kind === 'metadata' ? layout.level : layout
-    if (named.kind !== 'artifact' && named.kind !== 'version') return ok(false)
+    const location = layout.kind === 'metadata' ? layout.level : layout
+    if (location.kind !== 'artifact' && location.kind !== 'version') return ok(false)
     for (const { name } of this.#parts.repositories.hosted()) {
       const versions = await this.#parts.facts.versions(name, layout.artifactDirectory)
       if (!versions.ok) return versions
-      if (versions.value.has(named.baseVersion)) return ok(true)
+      if (versions.value.has(location.baseVersion)) return ok(true)
     }
     return ok(false)
   }
@@ -218,16 +233,15 @@ function claimedVerdict(
   const { target, entry } = claim
   const subject = target.kind === 'group' ? `the group ${target.name}` : target.name
   const reason = `${subject} is claimed as your own, since it was deployed to '${entry.repository}'`
-  const asked = proxies.filter((proxy) => allowed.includes(proxy))
-  return verdictOf(proxies, asked, { reason, remedy: generalRemedy(target), claim })
+  const allowedInOrder = proxies.filter((proxy) => allowed.includes(proxy))
+  return verdictOf(proxies, allowedInOrder, { reason, remedy: generalRemedy(target), claim })
 }
 
 function verdictOf(
   proxies: readonly ProxyRepository[],
-  asked: readonly ProxyRepository[],
+  allowed: readonly ProxyRepository[],
   exclusion: Omit<Spared, 'proxy'>,
 ): Verdict {
-  const others = proxies.filter((proxy) => !asked.includes(proxy))
-  const spared = others.map((proxy) => ({ proxy, ...exclusion }))
-  return { asked, spared }
+  const others = proxies.filter((proxy) => !allowed.includes(proxy))
+  return { asked: allowed, spared: others.map((proxy) => ({ proxy, ...exclusion })) }
 }

@@ -158,8 +158,8 @@ export class Proxies {
 
   /** Returns the checksums of a file that was fetched but could not be stored. */
   sumsOf(repository: Repository, layout: ArtifactPath | OtherPath): Sums | undefined {
-    const sums = proxiesOf(repository).map((proxy) => this.#copies.passedOn(proxy, layout))
-    return sums.find((known) => known !== undefined)
+    const sums = proxiesOf(repository).map((proxy) => this.#copies.passThroughSums(proxy, layout))
+    return sums.find((each) => each !== undefined)
   }
 
   /** Clears the negative cache for an artifact, so that its missing files are requested again. */
@@ -244,8 +244,10 @@ export class Proxies {
     if (deleted !== undefined) return err(deleted)
     const advised = await withClaimAdvice(this.#parts, layout, spared)
     // A proxy's own settings are worth mentioning only if no upstream was queried.
-    const reason = advised.find(({ remedy }) => remedy) ?? (isNoneQueried ? advised[0] : undefined)
-    if (reason) return err({ ...sparedRefusal(repository, layout, reason, advised), ifUnknown })
+    const fallback = isNoneQueried ? advised[0] : undefined
+    const reported = advised.find(({ remedy }) => remedy) ?? fallback
+    if (reported)
+      return err({ ...exclusionRefusal(repository, layout, reported, advised), ifUnknown })
     const hasUpstreams = this.#parts.repositories.proxies().length > 0
     return hasUpstreams ? ABSENT : missWithoutUpstreams(repository, layout)
   }
@@ -284,18 +286,18 @@ function missWithoutUpstreams(
  * Returns the error for a file whose upstream is excluded. A request to the proxy repository itself
  * gets `withheld` instead of a 404, because the file may exist upstream.
  */
-function sparedRefusal(
+function exclusionRefusal(
   repository: Repository,
   { path }: ArtifactPath | OtherPath,
   { proxy, reason, remedy = '' }: Spared,
   all: readonly Spared[],
 ): Refusal {
-  const others = all.filter((it) => it.reason === reason && it.proxy !== proxy)
-  const otherProxies = others.map((it) => ` (nor is '${it.proxy.name}')`).join('')
-  const choiceAdvice =
-    others.some((it) => it.remedy !== remedy) && remedy !== ''
-      ? ' Find out which upstream publishes this library. Allow downloads only from the proxy for that upstream.'
-      : ''
+  const others = all.filter((other) => other.reason === reason && other.proxy !== proxy)
+  const otherProxies = others.map((other) => ` (nor is '${other.proxy.name}')`).join('')
+  const hasSeveralRemedies = remedy !== '' && others.some((other) => other.remedy !== remedy)
+  const choiceAdvice = hasSeveralRemedies
+    ? ' Find out which upstream publishes this library. Allow downloads only from the proxy for that upstream.'
+    : ''
   const explanation =
     `'${proxy.name}' is not queried${otherProxies} because ${reason}.${choiceAdvice} ${remedy}`.trim()
   const error =

@@ -92,8 +92,8 @@ export class ProxyStorage {
 
   /** Queues a change of the proxy's usage. The numbers are negative for removed files. */
   add({ name }: ProxyRepository, { files, bytes }: Usage): void {
-    const known = this.#pendingChanges.get(name) ?? NO_USAGE
-    this.#pendingChanges.set(name, { files: known.files + files, bytes: known.bytes + bytes })
+    const pending = this.#pendingChanges.get(name) ?? NO_USAGE
+    this.#pendingChanges.set(name, { files: pending.files + files, bytes: pending.bytes + bytes })
     this.#job.wake(FLUSH_DELAY_MS)
   }
 
@@ -114,8 +114,8 @@ export class ProxyStorage {
   }
 
   async usage({ name }: ProxyRepository): Promise<Result<Usage, Refusal>> {
-    const known = await this.#usageEntry(name).read()
-    return known.ok ? ok(known.value ?? NEVER_COUNTED) : known
+    const stored = await this.#usageEntry(name).read()
+    return stored.ok ? ok(stored.value ?? NEVER_COUNTED) : stored
   }
 
   #proxies(): readonly ProxyRepository[] {
@@ -153,24 +153,30 @@ export class ProxyStorage {
         files: Math.max(0, usage.files + added.files),
         bytes: Math.max(0, usage.bytes + added.bytes),
       }))
+      if (!updated.ok) {
+        failure = updated
+        continue
+      }
       const proxy = this.#proxies().find((each) => each.name === name)
-      const isFull = updated.ok && needsEviction(updated.value ?? NEVER_COUNTED, proxy)
-      const done = isFull && proxy ? await this.#recountIfDue(proxy, POLL_INTERVAL_MS) : updated
-      if (!done.ok) failure = done
+      if (proxy === undefined || !needsEviction(updated.value ?? NEVER_COUNTED, proxy)) continue
+      const recounted = await this.#recountIfDue(proxy, POLL_INTERVAL_MS)
+      if (!recounted.ok) failure = recounted
     }
     return failure
   }
 
-  /** Recounts if the latest recount is `periodMs` old. A conditional write picks a single node. */
+  /**
+   * Recounts if the latest recount is at least `periodMs` old. A conditional write of the start
+   * time ensures that only one node recounts.
+   */
   async #recountIfDue(proxy: ProxyRepository, periodMs: number): Promise<Result<unknown, Refusal>> {
     const nowMs = this.#parts.store.nowMs()
-    let claim: StoredUsage | undefined
-    const claimed = await this.#usageEntry(proxy.name).update((usage = NEVER_COUNTED) => {
-      const isDue = Math.abs(nowMs - usage.tidiedMs) >= periodMs
-      claim = isDue ? { ...usage, tidiedMs: nowMs } : undefined
-      return claim
+    let isDue = false
+    const updated = await this.#usageEntry(proxy.name).update((usage = NEVER_COUNTED) => {
+      isDue = Math.abs(nowMs - usage.tidiedMs) >= periodMs
+      return isDue ? { ...usage, tidiedMs: nowMs } : undefined
     })
-    return claimed.ok && claim !== undefined ? this.recount(proxy) : claimed
+    return updated.ok && isDue ? this.recount(proxy) : updated
   }
 
   /** Counts the files, and evicts the least recently used files if the proxy is over its limit. */
@@ -198,7 +204,8 @@ export class ProxyStorage {
       const subject = `copies in ${proxy.name}`
       this.#parts.audit.enqueue({ by: 'aether', action: 'evict', subject, detail: amount })
     }
-    // Include the growth during the count. Evictions are subtracted later, like any removal.
+    // The changes that were written during the count are added if they are positive. Evictions are
+    // subtracted later, like any removal.
     const usage = before.value
     const updated = await this.#usageEntry(proxy.name).update((current = NEVER_COUNTED) => ({
       files: files + Math.max(0, current.files - usage.files),
@@ -228,6 +235,7 @@ export class ProxyStorage {
         found.push({ place: { partitionKey, path: entry.sortKey }, stored })
       })
       if (!scanned.ok) return scanned
+      // Trimming at twice the limit bounds the memory without a sort for each directory.
       if (found.length > 2 * CANDIDATES_MAX) found = leastRecentlyUsed(found)
     }
     return ok({ files, bytes, oldest: leastRecentlyUsed(found) })
@@ -280,7 +288,6 @@ function leastRecentlyUsed(files: CachedFile[]): CachedFile[] {
 /**
  * Reports whether files must be evicted. An offline proxy never evicts, since it cannot refetch.
  */
-function needsEviction({ bytes }: Usage, proxy: ProxyRepository | undefined): boolean {
-  const { storageBytesMax = 0, offline = true } = proxy ?? {}
+function needsEviction({ bytes }: Usage, { storageBytesMax, offline }: ProxyRepository): boolean {
   return storageBytesMax > 0 && !offline && bytes > storageBytesMax
 }

@@ -28,7 +28,9 @@ export async function* resumedBody(
       const rest = await get({ range, 'if-range': validator })
       if (!rest.ok) throw cause
       const { status, headers, discard } = rest.value
-      if (status !== 206 || !headers['content-range']?.startsWith(`bytes ${receivedBytes}-`)) {
+      const isRequestedRange =
+        status === 206 && headers['content-range']?.startsWith(`bytes ${receivedBytes}-`)
+      if (!isRequestedRange) {
         discard()
         throw cause
       }

@@ -34,8 +34,8 @@ export class Retries {
   }
 
   /**
-   * Returns the delay after a failed attempt. Allows one delayed attempt if all immediate attempts
-   * may have hit the same short outage.
+   * Returns the delay after a failed attempt. After the immediate attempts it allows one delayed
+   * attempt, if they may all have hit the same short outage.
    */
   afterFailure(isOutage: boolean, durationMs: number): number | undefined {
     const { hasCopy, hasFailed } = this.#options
@@ -61,6 +61,7 @@ export class Retries {
     }
   }
 
+  /** Adds a delay to the total, and returns it unless the total then exceeds `totalMsMax`. */
   #spend(ms: number, totalMsMax: number): number | undefined {
     this.#waitedMs += ms
     return this.#waitedMs > totalMsMax ? undefined : ms

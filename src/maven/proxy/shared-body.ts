@@ -28,7 +28,7 @@ type Piece = {
   refCount: number
   isEvicted: boolean
 }
-type Reader = { at: number }
+type Reader = { position: number }
 /**
  * A response body that several clients read while it is being stored, each at its own pace. The
  * latest bytes are in memory (the window). A client that falls behind or joins late reads earlier
@@ -41,16 +41,18 @@ export class SharedBody {
   readonly #windowBytesMax: () => number
   readonly #window: Piece[] = []
   readonly #readers = new Set<Reader>()
-  #stored: PartialBlob | undefined
+  #partialBlob: PartialBlob | undefined
   #bytes: Uint8Array | undefined
-  #isPassedOn = false
+  /** Whether the body could not be stored, and is only streamed to its readers. */
+  #isPassThrough = false
   #arrivedBytes = 0
   #verifiedSums: Sums | undefined
   #isRecorded = false
   /** The blob's digest, once the blob is stored. */
   #digest: Digest | undefined
   #failureReason: string | undefined
-  #change = Promise.withResolvers<void>()
+  /** A signal that resolves, and is replaced, whenever a waiting task may be able to continue. */
+  #nextChange = Promise.withResolvers<void>()
 
   /** `windowBytesMax` returns the current limit on the bytes that are kept in memory. */
   constructor(
@@ -93,7 +95,7 @@ export class SharedBody {
 
   /** Sets the partial blob to which the bytes are being written. */
   readonly setPartialBlob = (stored: PartialBlob): void => {
-    this.#stored = stored
+    this.#partialBlob = stored
   }
 
   /** Whether the body can be read from its start. Always true unless it could not be stored. */
@@ -118,7 +120,7 @@ export class SharedBody {
   }
 
   /** Marks the file as verified and stored. Readers then get evicted bytes from its blob. */
-  store(sums: Sums): void {
+  markStored(sums: Sums): void {
     this.#digest = sums.sha256
     this.verify(sums)
   }
@@ -143,23 +145,24 @@ export class SharedBody {
    * Streams the rest of a body that could not be stored, at the pace of its slowest reader, and
    * returns its checksums. Returns undefined if the start has left memory, or no reader is left.
    */
-  async passOn(): Promise<Sums | undefined> {
+  async passThrough(): Promise<Sums | undefined> {
     if (this.#window[0]?.start !== 0) return undefined
-    this.#isPassedOn = true
-    const hashes = [createHash('sha256'), createHash('sha1')] as const
-    const update = ({ bytes }: Piece) => hashes.forEach((hash) => void hash.update(bytes))
+    this.#isPassThrough = true
+    const sha256 = createHash('sha256')
+    const sha1 = createHash('sha1')
+    const update = ({ bytes }: Piece) => {
+      sha256.update(bytes)
+      sha1.update(bytes)
+    }
     this.#window.forEach(update)
     while (this.#readers.size > 0) {
-      const change = this.#change.promise
+      const change = this.#nextChange.promise
       if (this.#arrivedBytes - this.#slowestPosition() >= this.#windowBytesMax()) {
         await change
         continue
       }
       const step = await this.#source.next()
-      if (step.done) {
-        const [sha256, sha1] = hashes.map((hash) => hash.digest('hex'))
-        return { sha256: sha256 as Digest, sha1: sha1 as string }
-      }
+      if (step.done) return { sha256: sha256.digest('hex') as Digest, sha1: sha1.digest('hex') }
       update(this.#add(step.value))
     }
     return undefined
@@ -170,32 +173,36 @@ export class SharedBody {
    * requested. Throws if the body fails.
    */
   async *read({ start, end }: ByteRange): AsyncGenerator<Uint8Array> {
-    const reader: Reader = { at: start }
+    const reader: Reader = { position: start }
     this.#readers.add(reader)
     let buffer: Uint8Array | undefined
     try {
-      while (reader.at < end) {
-        const change = this.#change.promise
+      while (reader.position < end) {
+        const change = this.#nextChange.promise
         if (!this.#verifiedSums && this.#failureReason !== undefined) {
           throw new Error(this.#failureReason)
         }
         const limit = Math.min(end, this.#readableBytes())
-        const recent = this.#pieceInMemory(reader.at, limit)
-        let piece = recent?.bytes.subarray(reader.at - recent.start, limit - recent.start)
+        // The bytes come from memory, else from the finished blob, else from the partial blob.
+        const memoryPiece = this.#pieceInMemory(reader.position, limit)
+        let piece = memoryPiece?.bytes.subarray(
+          reader.position - memoryPiece.start,
+          limit - memoryPiece.start,
+        )
         if (piece === undefined && this.#digest !== undefined) {
           const source = { kind: 'blob', digest: this.#digest } as const
-          yield* pieces(this.#blobs, source, { start: reader.at, end })
+          yield* pieces(this.#blobs, source, { start: reader.position, end })
           return
         }
-        if (piece === undefined && reader.at < limit) {
+        if (piece === undefined && reader.position < limit) {
           buffer ??= new Uint8Array(READ_BYTES)
-          const wanted = buffer.subarray(0, limit - reader.at)
-          const count = (await this.#stored?.read(reader.at, wanted)) ?? 0
-          if (count > 0) piece = wanted.subarray(0, count)
+          const target = buffer.subarray(0, limit - reader.position)
+          const count = (await this.#partialBlob?.read(reader.position, target)) ?? 0
+          if (count > 0) piece = target.subarray(0, count)
         }
         if (piece === undefined) {
           if (this.#failureReason !== undefined) throw new Error(this.#failureReason)
-          if (!this.#isAvailableFrom(reader.at)) {
+          if (!this.#isAvailableFrom(reader.position)) {
             throw new Error(
               'cannot read the file from a shared upstream download: the start of the file is no longer in memory',
             )
@@ -204,18 +211,18 @@ export class SharedBody {
           continue
         }
         // Read the length before yielding: it becomes 0 when the piece's memory is freed.
-        const next = reader.at + piece.length
-        if (recent !== undefined) recent.refCount += 1
+        const next = reader.position + piece.length
+        if (memoryPiece !== undefined) memoryPiece.refCount += 1
         try {
           yield piece
         } finally {
-          if (recent !== undefined) {
-            recent.refCount -= 1
-            freeIfUnused(recent)
+          if (memoryPiece !== undefined) {
+            memoryPiece.refCount -= 1
+            freeIfUnused(memoryPiece)
           }
         }
-        reader.at = next
-        if (this.#isPassedOn) this.#notifyChange()
+        reader.position = next
+        if (this.#isPassThrough) this.#notifyChange()
       }
     } finally {
       this.#readers.delete(reader)
@@ -229,8 +236,8 @@ export class SharedBody {
     for (const { bytes } of this.#window.splice(0)) freeBuffer(bytes)
   }
 
-  #isAvailableFrom(at: number): boolean {
-    return !this.#isPassedOn || at >= (this.#window[0]?.start ?? 0)
+  #isAvailableFrom(position: number): boolean {
+    return !this.#isPassThrough || position >= (this.#window[0]?.start ?? 0)
   }
 
   #readableBytes(): number {
@@ -238,10 +245,11 @@ export class SharedBody {
     return Math.min(this.#arrivedBytes, this.sizeBytes - HELD_BACK_BYTES)
   }
 
-  /** Returns the piece in memory that contains the byte at `at`, provided that `at < limit`. */
-  #pieceInMemory(at: number, limit: number): Piece | undefined {
-    if (at >= limit || at < (this.#window[0]?.start ?? limit)) return undefined
-    return this.#window.findLast(({ start }) => start <= at)
+  /** Returns the piece in memory that contains the byte at `position`, if that is below `limit`. */
+  #pieceInMemory(position: number, limit: number): Piece | undefined {
+    const oldest = this.#window[0]
+    if (oldest === undefined || position < oldest.start || position >= limit) return undefined
+    return this.#window.findLast(({ start }) => start <= position)
   }
 
   #add(bytes: Uint8Array): Piece {
@@ -249,7 +257,8 @@ export class SharedBody {
     this.#window.push(piece)
     this.#arrivedBytes += bytes.length
     const evictableBytes = this.#evictableBytes()
-    while ((this.#window[1]?.start ?? Number.POSITIVE_INFINITY) <= evictableBytes) {
+    // The oldest piece ends where the second piece starts. The newest piece is never evicted.
+    while (this.#window[1] !== undefined && this.#window[1].start <= evictableBytes) {
       const evicted = this.#window.shift()
       if (evicted === undefined) break
       evicted.isEvicted = true
@@ -261,19 +270,20 @@ export class SharedBody {
 
   /** Returns how many bytes at the start of the body may leave memory. */
   #evictableBytes(): number {
-    if (this.#isPassedOn) return this.#slowestPosition()
-    const storedBytes = this.#stored?.sizeBytes ?? 0
+    if (this.#isPassThrough) return this.#slowestPosition()
+    const storedBytes = this.#partialBlob?.sizeBytes ?? 0
     const excessBytes = this.#arrivedBytes - this.#windowBytesMax()
-    return Math.min(Math.max(storedBytes, excessBytes), this.#arrivedBytes - RECENT_BYTES)
+    const bytesBeforeRecent = this.#arrivedBytes - RECENT_BYTES
+    return Math.min(Math.max(storedBytes, excessBytes), bytesBeforeRecent)
   }
 
   #slowestPosition(): number {
-    return Math.min(...Array.from(this.#readers, ({ at }) => at))
+    return Math.min(...Array.from(this.#readers, ({ position }) => position))
   }
 
   #notifyChange(): void {
-    this.#change.resolve()
-    this.#change = Promise.withResolvers()
+    this.#nextChange.resolve()
+    this.#nextChange = Promise.withResolvers()
   }
 }
 

@@ -15,7 +15,10 @@ import {
 import { readExplanation } from './explanation.ts'
 import { type Ticket, UpstreamHealth } from './upstream-health.ts'
 
-/** The transport's connection limit. Requests wait here instead, where a pause can stop them. */
+/**
+ * The transport's connection limit. Further requests wait in this client's queue, so that the
+ * circuit breaker can still stop them.
+ */
 const REQUESTS_MAX = 32
 
 /** Maximum queue length, which exceeds the parallel downloads of a thousand builds. */
@@ -78,7 +81,10 @@ const BUSY: Exchange = {
   cause: 'timeout',
 }
 
-/** Sends single requests to an upstream: queue, circuit breaker, transport, classification. */
+/**
+ * Sends single requests to an upstream through a queue and a circuit breaker, and classifies the
+ * responses.
+ */
 export class UpstreamClient {
   readonly #parts: UpstreamClientParts
   readonly #proxy: ProxyRepository
@@ -141,7 +147,8 @@ export class UpstreamClient {
       })
     }
     this.#pending += 1
-    const timeout = this.#pending > REQUESTS_MAX ? this.#parts.sleep(QUEUE_MS_MAX) : undefined
+    const mustWait = this.#pending > REQUESTS_MAX
+    const timeout = mustWait ? this.#parts.sleep(QUEUE_MS_MAX) : undefined
     void this.#queue
       .run(occupySlot, timeout)
       .then(() => {
@@ -171,12 +178,13 @@ export class UpstreamClient {
       route.admission?.breaker.fail(route.admission.ticket, clock.nowMs(), { isDenied })
       return route.stop ?? { kind: 'no-response', reason, cause, redirect: route.redirect }
     }
-    const answer = sent.value
-    // Nodes before 0.6.0 follow redirects without calling `mayRedirect`.
-    if (answer.redirectedTo && !route.redirect) mayRedirect(answer.redirectedTo)
+    const response = sent.value
+    // Nodes before 0.6.0 follow redirects without calling `mayRedirect`, so the target is checked
+    // here.
+    if (response.redirectedTo && !route.redirect) mayRedirect(response.redirectedTo)
     route.admission?.breaker.recordResponse()
-    if (route.stop === undefined) return this.#classify(answer, path, headers, route.redirect)
-    answer.discard()
+    if (route.stop === undefined) return this.#classify(response, path, headers, route.redirect)
+    response.discard()
     return route.stop
   }
 
@@ -198,7 +206,7 @@ export class UpstreamClient {
   }
 
   async #classify(
-    answer: RemoteResponse,
+    response: RemoteResponse,
     path: string,
     headers: RequestHeaders,
     redirect: Redirect | undefined,
@@ -206,20 +214,21 @@ export class UpstreamClient {
     const { clock, healthOf, sleep } = this.#parts
     const proxy = redirect?.proxy ?? this.#proxy
     const context = { proxy, path, headers }
-    const kind = classify(answer, context)
-    if (kind === 'found') return { kind, response: answer, redirect }
+    const kind = classify(response, context)
+    if (kind === 'found') return { kind, response, redirect }
     if (kind === 'not-found') {
-      answer.discard()
-      return { kind, response: answer, redirect }
+      response.discard()
+      return { kind, response, redirect }
     }
     if (kind === 'rate-limited') {
-      const isDenied = !allowsSkipping(answer)
-      healthOf(proxy).pauseForRateLimit(clock.nowMs(), retryAfterMsOf(answer, clock.nowMs()), {
+      const isDenied = !allowsSkipping(response)
+      healthOf(proxy).pauseForRateLimit(clock.nowMs(), retryAfterMsOf(response, clock.nowMs()), {
         isDenied,
       })
     }
-    const response = { ...answer, explanation: await readExplanation(answer, sleep) }
-    return { kind: classify(response, context), response, redirect }
+    // The explanation may change the result, for example to `not-found` for a version policy.
+    const explained = { ...response, explanation: await readExplanation(response, sleep) }
+    return { kind: classify(explained, context), response: explained, redirect }
   }
 
   #rateLimitOf(proxy: ProxyRepository): Paused | undefined {
@@ -234,7 +243,8 @@ export function indicatesOutage(exchange: Exchange): boolean {
   return exchange.kind === 'failed' && isOutage(exchange.response)
 }
 
-function withEndCallback(answer: RemoteResponse, onEnd: () => void): RemoteResponse {
+/** Wraps a response, so that `onEnd` is called when its body has been read or discarded. */
+function withEndCallback(response: RemoteResponse, onEnd: () => void): RemoteResponse {
   let hasEnded = false
   const end = () => {
     hasEnded = true
@@ -242,14 +252,14 @@ function withEndCallback(answer: RemoteResponse, onEnd: () => void): RemoteRespo
   }
   async function* body(): AsyncGenerator<Uint8Array> {
     try {
-      yield* answer.body
+      yield* response.body
     } finally {
       end()
     }
   }
   const discard = () => {
-    if (!hasEnded) answer.discard()
+    if (!hasEnded) response.discard()
     end()
   }
-  return { ...answer, body: body(), discard }
+  return { ...response, body: body(), discard }
 }

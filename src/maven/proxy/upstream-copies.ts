@@ -40,7 +40,7 @@ export type UpstreamPath = ArtifactPath | MetadataPath | OtherPath
 export const REFRESH_MS_MAX = 5_000
 
 /** Maximum number of unstored files whose checksums are kept: enough for a large build. */
-const PASSED_ON_MAX = 10_000
+const PASS_THROUGH_SUMS_MAX = 10_000
 
 /**
  * Fetches upstream files and caches them in their proxy repository. Immutable files are fetched
@@ -60,7 +60,7 @@ export class UpstreamCopies {
   /** Fetches in progress, shared by all requests for the same file. */
   readonly #inFlight = new Map<string, SharedFetch>()
   /** Checksums of files that reached clients while the disk was full. */
-  readonly #passedOn = boundedMap<string, Sums>(PASSED_ON_MAX)
+  readonly #passThroughSums = boundedMap<string, Sums>(PASS_THROUGH_SUMS_MAX)
 
   constructor(parts: UpstreamCopiesParts) {
     this.#parts = parts
@@ -72,7 +72,7 @@ export class UpstreamCopies {
   /** Fetches a file unless a current copy exists. */
   async fetch(proxy: ProxyRepository, path: UpstreamPath): Promise<Result<FetchOutcome, Refusal>> {
     const copy = await this.#refreshMutable(proxy, path)
-    return copy ?? this.#sharedFetch(proxy, path).ended
+    return copy ?? this.#sharedFetch(proxy, path).outcome
   }
 
   /**
@@ -87,10 +87,11 @@ export class UpstreamCopies {
     if (copy !== undefined) return copy
     for (;;) {
       const fetch = this.#sharedFetch(proxy, path)
-      const begun = await fetch.begun()
-      if (begun.kind === 'ended') return fetch.ended
-      if (begun.body.isReadableFromStart) return ok(begun)
-      await fetch.ended
+      const file = await fetch.whenReadable()
+      if (file.kind === 'ended') return fetch.outcome
+      if (file.body.isReadableFromStart) return ok(file)
+      // The start of a file that is not being stored has left memory, so it is fetched again.
+      await fetch.outcome
     }
   }
 
@@ -99,7 +100,7 @@ export class UpstreamCopies {
     this.#isClosed = true
     for (const body of this.#bodies) body.interrupt(STOPPING)
     while (this.#bodies.size > 0) {
-      await Promise.all(Array.from(this.#inFlight.values(), ({ ended }) => ended))
+      await Promise.all(Array.from(this.#inFlight.values(), ({ outcome }) => outcome))
     }
   }
 
@@ -124,15 +125,18 @@ export class UpstreamCopies {
 
   /** Returns the file if this node has verified it and is still writing its record. */
   verified(proxy: ProxyRepository, path: UpstreamPath): ArrivingFile | undefined {
-    return this.#inFlight.get(fetchKeyOf(proxy, path))?.verified
+    return this.#inFlight.get(fetchKeyOf(proxy, path))?.verifiedFile
   }
 
   /** Returns the checksums of a file that was fetched but could not be stored. */
-  passedOn(proxy: ProxyRepository, path: UpstreamPath): Sums | undefined {
-    return this.#passedOn.get(keyOf(proxy, path))
+  passThroughSums(proxy: ProxyRepository, path: UpstreamPath): Sums | undefined {
+    return this.#passThroughSums.get(keyOf(proxy, path))
   }
 
-  /** Returns the other proxy whose rules are the reason that the file counts as missing. */
+  /**
+   * Returns the redirect target if the file counts as missing because that proxy's rules stopped
+   * the redirect.
+   */
   excludedBy(proxy: ProxyRepository, path: UpstreamPath): RedirectTarget | undefined {
     const url = this.#negativeCache.excludedUrl(keyOf(proxy, path))
     const target = redirectTarget(this.#parts.repositories, proxy, url)
@@ -178,7 +182,7 @@ export class UpstreamCopies {
     if (found.value === undefined) return undefined
     if (this.isCurrent(proxy, path, found.value)) return COPIED
     const timeout = this.#parts.sleep(REFRESH_MS_MAX).then(() => COPIED)
-    return Promise.race([this.#sharedFetch(proxy, path).ended, timeout])
+    return Promise.race([this.#sharedFetch(proxy, path).outcome, timeout])
   }
 
   /** Starts or joins the shared fetch of a file. The fetch continues if its clients disconnect. */
@@ -197,7 +201,7 @@ export class UpstreamCopies {
     proxy: ProxyRepository,
     path: UpstreamPath,
     fetch: SharedFetch,
-    hasWaited = false,
+    { hasWaited = false } = {},
   ): Promise<Result<FetchOutcome, Refusal>> {
     // Another request may have fetched the file since the caller looked it up.
     const found = await this.#parts.store.file(placeOf(proxy, path))
@@ -205,9 +209,9 @@ export class UpstreamCopies {
     const copy = found.value
     if (copy !== undefined && this.isCurrent(proxy, path, copy)) return COPIED
     const key = keyOf(proxy, path)
-    const ownCopy = copy && isFromUpstreamOf(proxy, copy) ? copy : undefined
+    const copyFromUpstream = copy && isFromUpstreamOf(proxy, copy) ? copy : undefined
     // If the copy came from this upstream, the file counts as gone only after a second miss.
-    const missesUntilGone = ownCopy === undefined ? 1 : 2
+    const missesUntilGone = copyFromUpstream === undefined ? 1 : 2
     const outcomeAfter = (misses: number) => (misses >= missesUntilGone ? ABSENT : COPIED)
     const isRuleLifted = this.#negativeCache.excludedUrl(key) && !this.excludedBy(proxy, path)
     if (isRuleLifted) this.#negativeCache.forget(key)
@@ -215,10 +219,10 @@ export class UpstreamCopies {
     if (missCount > 0) return outcomeAfter(missCount)
     const download = () => this.#download(proxy, path, copy, fetch)
     const usesLease = copy === undefined && proxy.via === undefined && !hasWaited
-    const fetched = await (usesLease
-      ? this.#leases.share(placeOf(proxy, path), download)
-      : download())
-    if (fetched === 'may-be-here') return this.#update(proxy, path, fetch, true)
+    const fetched = usesLease
+      ? await this.#leases.share(placeOf(proxy, path), download)
+      : await download()
+    if (fetched === 'may-be-here') return this.#update(proxy, path, fetch, { hasWaited: true })
     if (!fetched.ok) {
       if (copy === undefined) return fetched
       this.upstreamOf(proxy).history.count('outdated')
@@ -264,7 +268,7 @@ export class UpstreamCopies {
     proxy: ProxyRepository,
     layout: UpstreamPath,
     existing: StoredFile | undefined,
-    { begin, fail }: SharedFetch,
+    { offer, fail }: SharedFetch,
   ): Promise<Result<FetchResult, Refusal>> {
     const upstream = this.upstreamOf(proxy)
     const headers = viaHeader(proxy, this.#parts.serverId)
@@ -275,24 +279,24 @@ export class UpstreamCopies {
       isArtifact: layout.kind === 'artifact',
       hasCopy: existing !== undefined,
     }
-    const arriving = {
+    const incoming = {
       proxy,
       upstream,
       request,
       layout,
       place: placeOf(proxy, layout),
       existing,
-      begin,
-      fail,
-      passedOn: (sums: Sums) => this.#passedOn.set(keyOf(proxy, layout), sums),
+      onReadable: offer,
+      onFailure: fail,
+      onPassThrough: (sums: Sums) => this.#passThroughSums.set(keyOf(proxy, layout), sums),
     }
     return upstream.fetch(request, async ({ response, redirect }, earlySha1) => {
       const body = new InterruptibleBody(response.body)
       if (this.#isClosed) body.interrupt(STOPPING)
       this.#bodies.add(body)
       try {
-        const file = { ...arriving, earlySha1, redirectedTo: redirect?.url }
-        return await this.#receiver.take(file, { ...response, body })
+        const file = { ...incoming, earlySha1, redirectedTo: redirect?.url }
+        return await this.#receiver.receive(file, { ...response, body })
       } finally {
         this.#bodies.delete(body)
       }
@@ -302,20 +306,21 @@ export class UpstreamCopies {
   /** Returns the state of a proxy's upstream on this node. Changed settings get a fresh state. */
   upstreamOf(proxy: ProxyRepository): Upstream {
     const key = settingsKeyOf(proxy)
-    let known = this.#upstreams.get(key)
-    if (known === undefined) {
+    let upstream = this.#upstreams.get(key)
+    if (upstream === undefined) {
       const healthOf = (each: ProxyRepository) => this.upstreamOf(each).health
       const { store, tree, repositories, remotes, count, sleep, log } = this.#parts
-      known = new Upstream(
+      upstream = new Upstream(
         { store, tree, repositories, remotes, count, sleep, log, clock: this.#clock, healthOf },
         proxy,
       )
-      this.#upstreams.set(key, known)
+      this.#upstreams.set(key, upstream)
     }
-    return known
+    return upstream
   }
 }
 
+/** The fields of a proxy that are derived from a request or from other proxies' settings. */
 const WITHOUT_DERIVED_FIELDS = {
   via: undefined,
   standsInFor: undefined,

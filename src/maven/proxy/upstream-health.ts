@@ -109,6 +109,7 @@ export class UpstreamHealth {
     if (remainingMsOf(this.#rateLimit, nowMs) === 0) this.#rateLimitCount = 0
   }
 
+  /** Records an incident, unless another result has been recorded since the ticket was issued. */
   fail({ round }: Ticket, nowMs: number, { isDenied = false } = {}): void {
     if (round !== this.#round) return
     this.#isDenied = isDenied

@@ -53,7 +53,7 @@ export class UpstreamMetadata {
     if (proxy.offline) return this.#readOffline(proxy, layout)
     const opened = await copies.open(proxy, layout)
     if (!opened.ok) return opened
-    if (opened.value.kind === 'arriving') return readPassedOn(proxy, opened.value)
+    if (opened.value.kind === 'arriving') return readUnstored(proxy, opened.value)
     const copy = opened.value.kind === 'copied' ? await this.readCopy(proxy, layout) : ok(undefined)
     if (!copy.ok) return copy
     const target = copy.value
@@ -65,8 +65,8 @@ export class UpstreamMetadata {
   /** Lists the versions of which the proxy has cached files. */
   async listCached(proxy: ProxyRepository, layout: MetadataPath): Promise<ListingResult> {
     if (proxy.offline) return this.#readOffline(proxy, layout)
-    const known = await this.#parts.facts.of(proxy.name, layout.artifactDirectory)
-    return known.ok ? ok({ proxy, metadata: storedMetadata(known.value.files) }) : known
+    const facts = await this.#parts.facts.of(proxy.name, layout.artifactDirectory)
+    return facts.ok ? ok({ proxy, metadata: storedMetadata(facts.value.files) }) : facts
   }
 
   /**
@@ -89,14 +89,17 @@ export class UpstreamMetadata {
     const { sums, origin } = found.value.record
     const redirectedTo = origin?.redirectedTo
     const key = `${place.partitionKey} ${place.path}`
-    const known = this.#parsed.get(key)
-    if (known?.sha256 === sums.sha256) return ok({ proxy, metadata: known.metadata, redirectedTo })
+    const cached = this.#parsed.get(key)
+    if (cached?.sha256 === sums.sha256)
+      return ok({ proxy, metadata: cached.metadata, redirectedTo })
     const source = await store.sourceOf(place, found.value)
-    const bytes = source.ok ? await bytesOf(store.blobs, source.value) : source
-    const parsed = bytes.ok ? parse(bytes.value) : bytes
+    if (!source.ok) return source
+    const bytes = await bytesOf(store.blobs, source.value)
+    if (!bytes.ok) return bytes
+    const parsed = parse(bytes.value)
     if (!parsed.ok) return parsed
     const metadata = parsed.value
-    const previousVersions = new Set(known?.metadata.versions)
+    const previousVersions = new Set(cached?.metadata.versions)
     const newVersions = metadata.versions.filter((version) => !previousVersions.has(version))
     copies.forgetMissingVersions(proxy, layout.artifactDirectory, newVersions)
     this.#parsed.set(key, { sha256: sums.sha256, metadata })
@@ -104,8 +107,8 @@ export class UpstreamMetadata {
   }
 }
 
-/** Reads metadata that could not be stored because the disk is full. */
-async function readPassedOn(
+/** Reads metadata that could not be stored because the disk is full. Its body is in memory. */
+async function readUnstored(
   proxy: ProxyRepository,
   { body, redirectedTo }: ArrivingFile,
 ): Promise<ListingResult> {

@@ -61,6 +61,9 @@ const OBSERVATION_TTL_MS = 60 * 60_000
 /** Maximum number of tracked servers. An upstream redirects to only a few. */
 const OBSERVATIONS_MAX = 16
 
+/** The server key of responses that were not redirected. */
+const UPSTREAM_ITSELF = ''
+
 type Observation = { readonly status: number; readonly timeMs: number }
 
 /** Learns the status that an upstream, or a server it redirects to, returns for missing files. */
@@ -76,7 +79,8 @@ export class MissingStatus {
 
   /** The status that the upstream itself uses for missing files. It is shown to operators. */
   get current(): number | undefined {
-    return this.#statusIfFresh(this.#observed.get('')) ?? this.#statusIfFresh(this.#probed.get(''))
+    const observed = this.#statusIfFresh(this.#observed.get(UPSTREAM_ITSELF))
+    return observed ?? this.#statusIfFresh(this.#probed.get(UPSTREAM_ITSELF))
   }
 
   /** Records a response that was classified as "not found". */
@@ -86,8 +90,9 @@ export class MissingStatus {
   }
 
   /**
-   * Returns the status to compare a denial with. For a 403, a real 404 overrides the probe: a CDN
-   * that rejects cache misses also rejects the impossible path. JitPack uses both 401 and 404.
+   * Returns the status for missing files of the server that sent the denial, if it is known. For a
+   * 403, an observed 404 overrides the probe, because a CDN that rejects cache misses also rejects
+   * the impossible path. For a 401 it does not, because JitPack uses both 401 and 404.
    */
   knownFor(denial: ResponseHead): number | undefined {
     const server = serverOf(denial)
@@ -121,7 +126,7 @@ export class MissingStatus {
   }
 }
 
-/** Returns the origin to which the request was redirected, or '' for the upstream itself. */
+/** Returns the origin to which the request was redirected, or `UPSTREAM_ITSELF`. */
 function serverOf({ redirectedTo }: ResponseHead): string {
-  return redirectedTo === undefined ? '' : new URL(redirectedTo).origin
+  return redirectedTo === undefined ? UPSTREAM_ITSELF : new URL(redirectedTo).origin
 }

@@ -13,8 +13,11 @@ import {
   SIGN_IN_PAGE,
 } from './classification.ts'
 
-/** Bounds of the `Retry-After` for clients. A longer value would make them fail immediately. */
-const RETRY_AFTER_S = 5
+/**
+ * Bounds of the `Retry-After` for clients. Above the maximum, clients would fail instead of
+ * waiting.
+ */
+const RETRY_AFTER_S_MIN = 5
 const RETRY_AFTER_S_MAX = 60
 
 /**
@@ -65,7 +68,7 @@ export function failureWithoutResponse(
 export function unavailable(proxy: ProxyRepository, failure: Failure, pauseMs = 0): Refusal {
   const { reason, explanation, remedy = 'Try again.' } = failure
   const problem = `'${proxy.name}' cannot fetch this file from ${proxy.url} (${reason}).`
-  const retryAfterS = Math.max(RETRY_AFTER_S, Math.ceil(pauseMs / 1_000))
+  const retryAfterS = Math.max(RETRY_AFTER_S_MIN, Math.ceil(pauseMs / 1_000))
   return {
     ...withExplanation(refusal('unavailable', problem), proxy, explanation, [remedy]),
     retryAfterS: Math.min(retryAfterS, RETRY_AFTER_S_MAX),

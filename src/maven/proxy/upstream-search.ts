@@ -45,7 +45,10 @@ type Miss =
 /** The kinds of miss that are reported as errors, most important first. */
 const REPORTED_MISS_KINDS = ['failed', 'unknown', 'excluded'] as const
 
-/** The search for one file. It returns `absent` only if all deciding upstreams report that. */
+/**
+ * The search for one file. It returns `absent` only if none of the upstreams that decide the result
+ * has the file or has failed.
+ */
 export class UpstreamSearch<Found extends ArrivingFile> {
   readonly #parts: UpstreamSearchParts
   readonly #request: SearchRequest<Found>
@@ -72,9 +75,9 @@ export class UpstreamSearch<Found extends ArrivingFile> {
   /** Requests the file from each of the upstreams that has not responded yet, until it is found. */
   async #findIn(upstreams: readonly ProxyRepository[]): Promise<Searched<Found> | undefined> {
     for (const proxy of upstreams) {
-      const known = this.#misses.get(proxy)
-      const hasResponded = known !== undefined && known.kind !== 'paused'
-      const result = hasResponded ? err(known) : await this.#fetchFrom(proxy)
+      const earlierMiss = this.#misses.get(proxy)
+      const hasResponded = earlierMiss !== undefined && earlierMiss.kind !== 'paused'
+      const result = hasResponded ? err(earlierMiss) : await this.#fetchFrom(proxy)
       if (result.ok) return result
       const miss = result.error
       this.#misses.set(proxy, miss)
@@ -94,7 +97,8 @@ export class UpstreamSearch<Found extends ArrivingFile> {
       if (found.value.kind !== 'absent') return found
       return err(await this.#classifyAbsence(proxy))
     }
-    const isUnknown = found.error.kind === (proxy.offline ? 'withheld' : 'looped')
+    const { kind } = found.error
+    const isUnknown = proxy.offline ? kind === 'withheld' : kind === 'looped'
     return err({ kind: isUnknown ? 'unknown' : 'failed', refusal: found.error })
   }
 
@@ -125,9 +129,9 @@ export class UpstreamSearch<Found extends ArrivingFile> {
     for (const proxy of upstreams) {
       // A client receives a POM before its record is written.
       const isArriving = pom.kind === 'artifact' && copies.verified(proxy, pom) !== undefined
-      const known = await facts.of(proxy.name, layout.artifactDirectory)
-      if (!known.ok) return known
-      const isStored = known.value.files.some((file) => file.baseVersion === baseVersion)
+      const artifactFacts = await facts.of(proxy.name, layout.artifactDirectory)
+      if (!artifactFacts.ok) return artifactFacts
+      const isStored = artifactFacts.value.files.some((file) => file.baseVersion === baseVersion)
       if (isArriving || isStored) suppliers.push(proxy)
     }
     return ok(suppliers.length > 0 ? suppliers : upstreams)

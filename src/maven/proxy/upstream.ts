@@ -78,6 +78,11 @@ type ReceiveBody = (
 
 export type FetchResult = { readonly outcome: Fetched; readonly redirect?: Redirect | undefined }
 
+type FailureScope =
+  | { readonly kind: 'none' }
+  | { readonly kind: 'one-file'; readonly path: string }
+  | { readonly kind: 'server' }
+
 type Attempt =
   | { readonly kind: 'final'; readonly result: Result<FetchResult, Refusal> }
   | { readonly kind: 'failed'; readonly failure: Failure; readonly isOutage: boolean }
@@ -97,11 +102,9 @@ export class Upstream {
   readonly #knownFiles: KnownFiles
   readonly #failedAtMs = boundedMap<string, number>(FAILED_FILES.max)
   #missingStatus: MissingStatus
-  /**
-   * The single path that has failed since the last success. It is undefined if nothing has failed,
-   * and null if the failures were not limited to one file.
-   */
-  #onlyFailingPath: string | null | undefined
+  /** The files that have failed since the last success. */
+  #failureScope: FailureScope = { kind: 'none' }
+  /** The `UpstreamHealth.round` of the latest probe, so that each incident is probed only once. */
   #diagnosedRound: number | undefined
   /** Whether the latest attempt got no response, or an incomplete response. */
   #isUnresponsive = false
@@ -159,8 +162,9 @@ export class Upstream {
     request: UpstreamRequest,
     receive: ReceiveBody,
   ): Promise<Result<FetchResult, Refusal>> {
-    const failedAgoMs = this.#nowMs() - (this.#failedAtMs.get(request.path) ?? -Infinity)
-    const hasFailed = failedAgoMs < FAILED_FILES.rememberedMs
+    const failedAtMs = this.#failedAtMs.get(request.path)
+    const hasFailed =
+      failedAtMs !== undefined && this.#nowMs() - failedAtMs < FAILED_FILES.rememberedMs
     const retries = new Retries({ hasCopy: request.hasCopy, hasFailed })
     let failureToReport: Failure | undefined
     for (;;) {
@@ -187,13 +191,13 @@ export class Upstream {
   }
 
   /**
-   * Makes one attempt to fetch the file. `isRepeated` is true if the file was just denied, and a
-   * probe has since been served a known file.
+   * Makes one attempt to fetch the file. `isRepeated` is true if the file was just denied, and the
+   * upstream has since served a known file to a probe.
    */
   async #attempt(
     request: UpstreamRequest,
     receive: ReceiveBody,
-    isRepeated = false,
+    { isRepeated = false } = {},
   ): Promise<Attempt> {
     const sent = this.#client.request(request.path, { ...request.headers, ...request.conditions })
     const earlySha1 = this.checksums.readEarly(request)
@@ -223,17 +227,16 @@ export class Upstream {
           this.history.fail(request.path, 'failed', failureWithoutResponse(this.#proxy, exchange)),
         )
       case 'no-response':
-        this.#onlyFailingPath = null
-        return this.#recordFailure(request, failureWithoutResponse(this.#proxy, exchange), true)
+        this.#failureScope = { kind: 'server' }
+        return this.#recordFailure(request, failureWithoutResponse(this.#proxy, exchange), {
+          isOutage: true,
+        })
       case 'failed': {
         const { response } = exchange
         if (response.status === LOOP_DETECTED) return this.#finish(request, 'looped', redirect)
         const remedy = versionsRemedy(this.#proxy, response.status)
-        return this.#recordFailure(
-          request,
-          { ...failureOf(response), remedy },
-          indicatesOutage(exchange),
-        )
+        const failure = { ...failureOf(response), remedy }
+        return this.#recordFailure(request, failure, { isOutage: indicatesOutage(exchange) })
       }
     }
   }
@@ -253,7 +256,7 @@ export class Upstream {
     this.#knownFiles.add(path)
     let current: RemoteResponse = response
     const body = resumedBody(response, async (headers) => {
-      const rest = await this.#getter(request)(path, headers)
+      const rest = await this.#followUpGet(request)(path, headers)
       if (rest.kind !== 'found') return err(rest)
       current = rest.response
       return ok(current)
@@ -265,7 +268,7 @@ export class Upstream {
     if (fault.by === 'us') return { kind: 'final', result: err(fault.refusal) }
     this.#knownFiles.remove(path)
     this.#isUnresponsive = fault.by === 'upstream' && fault.isSilent
-    return this.#recordFailure(request, fault, fault.by === 'upstream')
+    return this.#recordFailure(request, fault, { isOutage: fault.by === 'upstream' })
   }
 
   /** Collects the evidence that `classify` needs to distinguish a missing file from a denial. */
@@ -284,9 +287,9 @@ export class Upstream {
     const denial = isAnonymous ? response : undefined
     let knownFile: ProbeOutcome = isRepeated ? 'serves' : await this.#probe(request, denial)
     if (knownFile === 'serves' && isAnonymous && !isRepeated) {
-      const isLearned = await this.#missingStatus.learn(this.#getter(request), response)
+      const isLearned = await this.#missingStatus.learn(this.#followUpGet(request), response)
       // A ban may have ended just before the probe, so the file is requested once more.
-      if (isLearned) return this.#attempt(request, receive, true)
+      if (isLearned) return this.#attempt(request, receive, { isRepeated: true })
       knownFile = 'fails'
     }
     const missingStatus = this.#missingStatus.knownFor(response)
@@ -295,21 +298,24 @@ export class Upstream {
       case 'not-found':
         return this.#finish(request, 'absent', redirect)
       case 'failed':
-        return this.#recordFailure(request, failureOf(response), true)
+        return this.#recordFailure(request, failureOf(response), { isOutage: true })
       case 'rate-limited':
         this.#parts.healthOf(proxy).pauseForRateLimit(this.#nowMs(), undefined, { isDenied: true })
         return this.#recordRateLimit(request, response, remedy)
-      default:
-        if (knownFile !== 'unknown' || response.status !== 403) return this.#deny(path, response)
+      default: {
+        // Without a known file to probe with, a 403 may be a ban, a denial or a missing file.
+        const isInconclusive = knownFile === 'unknown' && response.status === 403
+        if (!isInconclusive) return this.#deny(path, response)
         return this.#giveUp(this.history.fail(path, 'refused', { ...failureOf(response), remedy }))
+      }
     }
   }
 
   async #probe(request: UpstreamRequest, denial?: ResponseHead): Promise<ProbeOutcome> {
-    return probe(this.#getter(request), await this.#knownFiles.except(request.path), denial)
+    return probe(this.#followUpGet(request), await this.#knownFiles.except(request.path), denial)
   }
 
-  #getter({ headers }: UpstreamRequest): Get {
+  #followUpGet({ headers }: UpstreamRequest): Get {
     return (path, extraHeaders) => this.#client.followUp(path, { ...headers, ...extraHeaders })
   }
 
@@ -317,7 +323,7 @@ export class Upstream {
     this.history.succeed(path, outcome)
     this.health.succeed(this.#nowMs())
     this.#failedAtMs.delete(path)
-    this.#onlyFailingPath = undefined
+    this.#failureScope = { kind: 'none' }
     return { kind: 'final', result: ok({ outcome, redirect }) }
   }
 
@@ -346,12 +352,11 @@ export class Upstream {
   async #recordFailure(
     request: UpstreamRequest,
     failure: Failure,
-    isOutage: boolean,
+    { isOutage }: { readonly isOutage: boolean },
   ): Promise<Attempt> {
     const { path } = request
     const recorded = this.history.fail(path, 'failed', failure)
-    const isOnlyFailingPath = this.#onlyFailingPath === undefined || this.#onlyFailingPath === path
-    this.#onlyFailingPath = isOnlyFailingPath ? path : null
+    this.#failureScope = withFailedPath(this.#failureScope, path)
     const state = this.health.state(this.#nowMs())
     if (state.kind === 'blocked' && this.#diagnosedRound !== this.health.round) {
       this.#diagnosedRound = this.health.round
@@ -362,12 +367,12 @@ export class Upstream {
   }
 
   /**
-   * Probes a blocked upstream, and unblocks it if only some files fail. Otherwise logs `reason`,
+   * Probes a blocked upstream, and unblocks it if only some files fail. Otherwise it logs `reason`,
    * which is set only for a new block.
    */
   async #diagnose(request: UpstreamRequest, reason: string | undefined): Promise<void> {
     const outcome = await this.#probe(request).catch(() => 'fails')
-    const mayBeOneFile = outcome === 'unknown' && this.#onlyFailingPath !== null
+    const mayBeOneFile = outcome === 'unknown' && this.#failureScope.kind !== 'server'
     if (outcome === 'serves' || mayBeOneFile) {
       this.health.recordResponse()
       if (outcome === 'serves') this.#isUnresponsive = false
@@ -381,4 +386,10 @@ export class Upstream {
   #nowMs(): number {
     return this.#parts.clock.nowMs()
   }
+}
+
+/** Adds a failed file to the scope. Failures of different files are attributed to the server. */
+function withFailedPath(scope: FailureScope, path: string): FailureScope {
+  if (scope.kind === 'none') return { kind: 'one-file', path }
+  return scope.kind === 'one-file' && scope.path === path ? scope : { kind: 'server' }
 }

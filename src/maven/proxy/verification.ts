@@ -43,10 +43,11 @@ export type Expectation = {
 /** Returns the file's checksum from `checksum_overrides`, which replaces all other checks. */
 export function overrideOf({ proxy, layout }: Requested): ExpectedSums | undefined {
   const prefix = `${layout.path}=`
-  const sums = (proxy.checksumOverrides ?? []).flatMap((each) =>
-    each.startsWith(prefix) && !each.includes('=', prefix.length) ? each.slice(prefix.length) : [],
-  )
-  const sum = sums.at(-1)?.toLowerCase()
+  const sum = (proxy.checksumOverrides ?? [])
+    .filter((override) => override.startsWith(prefix))
+    .map((override) => override.slice(prefix.length).toLowerCase())
+    // A further `=` means that the override is for a longer path, which itself contains a `=`.
+    .findLast((value) => !value.includes('='))
   if (sum === undefined) return undefined
   return (sum.length === SHA1_LENGTH ? { sha1: sum } : { sha256: sum }) as ExpectedSums
 }
@@ -66,14 +67,16 @@ export async function expectationOf(
   response: RemoteResponse,
 ): Promise<Result<Expectation, Fault>> {
   const { layout } = requested
-  const known = knownSums(requested, response)
-  // Metadata may change between the two requests.
-  if (layout.kind === 'metadata' || algorithmsOf(known).length > 0) return ok({ sums: known })
+  const sumsInResponse = knownSums(requested, response)
+  // Metadata's checksum file is not requested, because metadata may change between the two
+  // requests.
+  if (layout.kind === 'metadata' || algorithmsOf(sumsInResponse).length > 0)
+    return ok({ sums: sumsInResponse })
   // Download sites, such as Gradle's, publish SHA-256 only.
   const algorithms = layout.kind === 'other' ? (['sha1', 'sha256'] as const) : (['sha1'] as const)
   let expectation: Expectation = { sums: {} }
   for (const algorithm of algorithms) {
-    const found = await checksumFileOf(requested, algorithm)
+    const found = await fetchChecksumFile(requested, algorithm)
     if (!found.ok) return found
     if (found.value === undefined) continue
     const sums = sumInFile(found.value, algorithm)
@@ -83,7 +86,7 @@ export async function expectationOf(
   return ok(expectation)
 }
 
-async function checksumFileOf(
+async function fetchChecksumFile(
   { upstream, request, earlySha1 }: Requested,
   algorithm: 'sha1' | 'sha256',
 ): Promise<ChecksumFile> {
@@ -94,7 +97,7 @@ async function checksumFileOf(
 }
 
 /** A file that was received completely. */
-type Received = {
+type ReceivedFile = {
   readonly content: Content
   readonly contentType: string | undefined
   readonly expectation: Expectation
@@ -107,7 +110,7 @@ type Received = {
 export async function verify(
   blobs: BlobStore,
   requested: Requested,
-  received: Received,
+  received: ReceivedFile,
 ): Promise<ReceiveResult> {
   const { proxy, layout } = requested
   const defect = await findDefect(blobs, requested, received)
@@ -124,7 +127,7 @@ export async function verify(
 async function findDefect(
   blobs: BlobStore,
   requested: Requested,
-  received: Received,
+  received: ReceivedFile,
 ): Promise<Result<string | undefined, Refusal>> {
   const { kind, path } = requested.layout
   const { source, sizeBytes, sums } = received.content
@@ -148,8 +151,8 @@ async function findDefect(
   if (!start.ok) return start
   // A cache that has stored an error page publishes the checksum of that page.
   if (hasChecksum) return ok(isErrorPage(path, start.value) ? ERROR_PAGE : undefined)
-  const last = { start: Math.max(0, sizeBytes - END_BYTES), end: sizeBytes }
-  const end = await bytesOf(blobs, source, last)
+  const endRange = { start: Math.max(0, sizeBytes - END_BYTES), end: sizeBytes }
+  const end = await bytesOf(blobs, source, endRange)
   if (!end.ok) return end
   if (isServedAsErrorPage(path, start.value, received)) return ok(ERROR_PAGE)
   return ok(formatError(path, start.value, end.value))
@@ -167,15 +170,16 @@ const ERROR_PAGE = 'it sent an error page instead of the file'
 function isServedAsErrorPage(
   path: string,
   start: Uint8Array,
-  { contentType = '', expectation: { pageForMissing } }: Received,
+  { contentType = '', expectation: { pageForMissing } }: ReceivedFile,
 ): boolean {
   const text = textOf(start)
   if (text === undefined) return false
-  const missing = pageForMissing && textOf(pageForMissing)
+  const missingFilePage = pageForMissing && textOf(pageForMissing)
   // A page may contain the requested path, which ends in `.sha1` for the checksum.
   const withoutSuffix = (page: string) =>
     page.replace(/\.sha(?:1|256)/g, '').slice(0, COMPARED_LENGTH)
-  if (missing !== undefined && withoutSuffix(missing) === withoutSuffix(text)) return true
+  if (missingFilePage !== undefined && withoutSuffix(missingFilePage) === withoutSuffix(text))
+    return true
   if (/^application\/problem\+/i.test(contentType)) return true
   return /^text\/html\b/i.test(contentType) && !isHtmlName(path) && !hasKnownFormat(path)
 }

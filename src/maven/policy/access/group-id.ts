@@ -65,14 +65,15 @@ export function groupIdOfDirectory(directory: string): string | undefined {
   if (dottedIndex === 0) return names[0]
   if (dottedIndex < 0) return names.join('.') || undefined
   const isVersion = /^\d/.test(names[dottedIndex] ?? '')
-  return names.slice(0, isVersion ? dottedIndex - 1 : dottedIndex).join('.') || undefined
+  const artifactIndex = isVersion ? dottedIndex - 1 : dottedIndex
+  return names.slice(0, artifactIndex).join('.') || undefined
 }
 
 /** Interprets a directory as an artifact directory, and returns its permission target. */
 export function artifactAt(artifactDirectory: string): Target {
   const slash = artifactDirectory.lastIndexOf('/')
   const parent = artifactDirectory.slice(0, Math.max(0, slash))
-  // A directory with a dot contains no artifacts, so only the group applies.
+  // A parent whose path has a dot is not a group directory, so its children are not artifacts.
   const artifactId = parent.includes('.') ? undefined : artifactDirectory.slice(slash + 1)
   return { groupId: groupIdOfDirectory(parent), artifactId }
 }

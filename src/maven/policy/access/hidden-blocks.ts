@@ -36,7 +36,8 @@ export async function withoutHiddenBlock(
   const file = layout.kind === 'checksum' ? layout.target : layout
   const mayRead = (member: Member) => mayUseFile(principal, 'read', member.name, file)
   const versions = versionsContaining(file)
-  for (const { artifactDirectory } of versions.length > 0 ? versions : [file]) {
+  const locations = versions.length > 0 ? versions : [file]
+  for (const { artifactDirectory } of locations) {
     const visible = await isVisible(parts, artifactDirectory, mayRead)
     if (!visible.ok) return visible.error
     if (!visible.value) return refusal('not-found', `'${name}' has no ${file.path}.`)
@@ -64,11 +65,13 @@ async function isVisible(
       if (has.value) holders.push(member)
     }
   }
-  return ok(holders.some(mayRead) || holders.every(({ type }) => type === 'proxy'))
+  const wasDeployed = holders.some(({ type }) => type !== 'proxy')
+  return ok(holders.some(mayRead) || !wasDeployed)
 }
 
 /** Returns the artifact's directories in the Maven and Ivy layouts. A block covers both. */
 function directoryVariantsOf(artifactDirectory: string): ReadonlySet<string> {
+  // Ivy keeps the dots of the groupId, so every slash except the last becomes a dot.
   const ivyDirectory = artifactDirectory.replace(/\/(?=.*\/)/g, '.')
   return new Set([artifactDirectory, mavenDirectoryOf(artifactDirectory), ivyDirectory])
 }

@@ -28,7 +28,10 @@ export function findReadable(
   if (principal.may('read', { groupId })) return found
   const isReadable = (member: Member) =>
     principal.may('read', { repository: member.name, groupId, artifactId })
-  return narrow(found, isReadable) ?? err(forbidden({ action: 'read', repository: name, groupId }))
+  return (
+    filterMembers(found, isReadable) ??
+    err(forbidden({ action: 'read', repository: name, groupId }))
+  )
 }
 
 /** Returns the repository with only the members in which the principal may read the file. */
@@ -43,7 +46,8 @@ export async function findReadableFor(
 }
 
 /**
- * Filters like `findReadableFor`, but synchronously. Metadata also needs `withoutHiddenMetadata`.
+ * Filters the members like `findReadableFor`, but without I/O. For a metadata file, the caller must
+ * also apply `withoutHiddenMetadata`.
  */
 export function findReadableForFile(
   repositories: Repositories,
@@ -53,9 +57,10 @@ export function findReadableForFile(
 ): Result<Repository, Refusal> {
   const groupId = groupIdOfFile(layout)
   const unfiltered = findUnlessChallenged(repositories, principal, name)
-  const found = principal.may('read', { groupId })
-    ? unfiltered
-    : narrow(unfiltered, (member) => mayUseFile(principal, 'read', member.name, layout))
+  if (principal.may('read', { groupId })) return unfiltered
+  const found = filterMembers(unfiltered, (member) =>
+    mayUseFile(principal, 'read', member.name, layout),
+  )
   return found ?? err(forbidden({ action: 'read', repository: name, groupId }))
 }
 
@@ -77,11 +82,14 @@ export async function withoutHiddenMetadata(
   const all = membersOf(repository)
   const members: Member[] = []
   for (const member of all) {
-    const isHidden = principal.may('read', { repository: member.name, groupId, artifactId })
-      ? ok(false)
-      : await hasArtifactFiles(store, member, file.artifactDirectory, file.artifactDirectory)
-    if (!isHidden.ok) return isHidden
-    if (!isHidden.value) members.push(member)
+    if (principal.may('read', { repository: member.name, groupId, artifactId })) {
+      members.push(member)
+      continue
+    }
+    const { artifactDirectory } = file
+    const hasVersions = await hasArtifactFiles(store, member, artifactDirectory, artifactDirectory)
+    if (!hasVersions.ok) return hasVersions
+    if (!hasVersions.value) members.push(member)
   }
   const hidesPlugins = members.some(
     ({ name }) => !principal.may('read', { repository: name, groupId: groupIdOfFile(file) }),
@@ -97,10 +105,11 @@ export async function hasArtifactFiles(
   artifactDirectory: string,
   directory: string,
 ): Promise<Result<boolean, Refusal>> {
+  const isInVersionDirectory = (path: string) => path.includes('/', artifactDirectory.length + 1)
   const scanned = await store.scan(
     partitionKeyOf(name, artifactDirectory),
     `${directory}/`,
-    ({ sortKey }) => sortKey.includes('/', artifactDirectory.length + 1),
+    ({ sortKey }) => isInVersionDirectory(sortKey),
   )
   return scanned.ok ? ok(scanned.value.entries.includes(true)) : scanned
 }
@@ -120,7 +129,9 @@ export function findBrowsable(
     maySeeDirectory(principal, member, directory) ||
     principal.may('read', { repository: member.name, ...artifactAbove })
   const groupId = groupIdOfDirectory(directory)
-  return narrow(found, isVisible) ?? err(forbidden({ action: 'read', repository: name, groupId }))
+  return (
+    filterMembers(found, isVisible) ?? err(forbidden({ action: 'read', repository: name, groupId }))
+  )
 }
 
 /**
@@ -159,7 +170,8 @@ export function redact(
   if (!error.namesOtherRepository) return error
   const groupId = groupIdOfFile(layout)
   if (principal.may('read', { groupId })) return error
-  // A reader who may see the artifact needs a 404 for its optional files.
+  // A principal who may see the artifact gets a 404, which builds need for optional files. Other
+  // principals get the error for an unknown artifact.
   const maySeeArtifact = repositories
     .hosted()
     .some((hosted) => mayUseFile(principal, 'read', hosted.name, layout))
@@ -204,7 +216,7 @@ function isChallenged({ isAnonymous }: Principal, repository: Repository): boole
  * Filters a repository's members. Returns undefined both for an unknown repository and if no member
  * remains, because clients must not be able to tell these apart.
  */
-function narrow(
+function filterMembers(
   found: Result<Repository, Refusal>,
   isKept: (member: Member) => boolean,
 ): Result<Repository, never> | undefined {

@@ -34,13 +34,14 @@ export function scopeOf(
   name: string | undefined,
 ): Result<Scope, Refusal> {
   if (name === undefined) {
-    const hosted = repositories.hosted().filter((it) => it.name !== UNINDEXED)
+    const hosted = repositories.hosted().filter((repository) => repository.name !== UNINDEXED)
     return ok(new Scope(principal, [...hosted, ...repositories.proxies()]))
   }
   const found = findBrowsable(repositories, principal, name, '')
   return found.ok ? ok(new Scope(principal, membersOf(found.value))) : found
 }
 
+/** The repositories that a request covers, and what its principal may read in them. */
 export class Scope {
   readonly principal: Principal
   readonly #members: readonly Member[]
@@ -74,7 +75,7 @@ export class Scope {
     return this.#members.filter(({ name }) => this.sees({ repository: name, artifactDirectory }))
   }
 
-  /** Returns the repository names of `membersFor`, together with the artifact directory. */
+  /** Returns the artifact directory with the names of the repositories in which it is visible. */
   placesOf(artifactDirectory: string): {
     readonly repositories: readonly string[]
     readonly artifactDirectory: string

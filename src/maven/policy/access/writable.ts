@@ -9,6 +9,7 @@ import {
 } from '../../../slice/index.ts'
 import { type LayoutPath, parseLayout } from '../../model/layout.ts'
 import { forbidden, type Refusal } from '../../model/refusal.ts'
+import { parentOf } from '../../model/selector.ts'
 import {
   accountOf,
   type HostedRepository,
@@ -35,9 +36,8 @@ export function findWritable(
     const appliesToAllRepositories = principal.permissions?.some(
       (each) => each.repository === undefined && principal.may(action, targetOf(each)),
     )
-    return appliesToAllRepositories || principal.may(action)
-      ? hosted
-      : err(forbidden({ action, repository: name }))
+    if (appliesToAllRepositories || principal.may(action)) return hosted
+    return err(forbidden({ action, repository: name }))
   }
   if (hosted.value.adminOnly && !principal.may('administer')) return err(forbidden())
   if (maySomewhere(principal, action, { repository: hosted.value.name })) return hosted
@@ -56,8 +56,8 @@ export function checkDeploy(
 }
 
 /**
- * Returns the part of shared group and artifact metadata that the principal is limited to changing.
- * Returns undefined if there is no limit.
+ * Returns the only part of a `maven-metadata.xml` that the principal may change, since one file may
+ * describe both a group and an artifact. Returns undefined if there is no such limit.
  */
 export function metadataLimitOf(
   principal: Principal,
@@ -67,11 +67,10 @@ export function metadataLimitOf(
   const repository = accountOf(hosted).name
   const layout = parseLayout(path)
   if (layout.kind !== 'metadata') return undefined
-  if (!principal.may('deploy', { repository, ...artifactAt(layout.artifactDirectory) }))
-    return 'group'
-  return principal.may('deploy', { repository, groupId: groupIdOfFile(layout) })
-    ? undefined
-    : 'artifact'
+  const artifact = artifactAt(layout.artifactDirectory)
+  if (!principal.may('deploy', { repository, ...artifact })) return 'group'
+  if (!principal.may('deploy', { repository, groupId: groupIdOfFile(layout) })) return 'artifact'
+  return undefined
 }
 
 /** Fails unless the principal may delete the file at `path`, or everything below that directory. */
@@ -92,7 +91,7 @@ export async function checkDelete(
   const pathCheck = check(layout.kind === 'artifact' ? layout.coordinates : { groupId })
   if (!pathCheck.ok) return pathCheck
   // A group's directory may also be an artifact or version directory of a parent group.
-  for (const artifactDirectory of [path, path.slice(0, Math.max(0, path.lastIndexOf('/')))]) {
+  for (const artifactDirectory of [path, parentOf(path)]) {
     const artifactCheck = check(artifactAt(artifactDirectory))
     if (artifactCheck.ok) continue
     const isAffected = await hasArtifactFiles(store, repository, artifactDirectory, path)

@@ -30,10 +30,22 @@ export type BlockTarget = { readonly text: string } & (
 
 const CHECKSUM = /^(?:(?:sha-?1:)?([0-9a-f]{40})|(?:sha-?256:)?([0-9a-f]{64}))$/
 
-/** Parses a library or a checksum. `complaint` follows the input in the error if it is neither. */
+/** A hash algorithm's name. It begins a malformed or unsupported checksum, and is not a groupId. */
+const ALGORITHM_NAME = /^(?:sha-?\d+|md5)$/i
+
+/** Text without whitespace, slashes, wildcards or range operators. */
+const SINGLE_VERSION = /^[^\s[\](),*<>=^~/]+$/
+
+/** Gradle's `1.+`, and Maven's `LATEST` and `RELEASE`. */
+const DYNAMIC_VERSION = /\+$|^(?:LATEST|RELEASE)$/
+
+/**
+ * Parses a library or a checksum. If the input is neither, the error quotes it and appends
+ * `invalidClause`.
+ */
 export function parseBlockTarget(
   input: string,
-  complaint = 'cannot be blocked',
+  invalidClause = 'cannot be blocked',
 ): Result<BlockTarget, Refusal> {
   const [, sha1, sha256] = CHECKSUM.exec(input.toLowerCase()) ?? []
   const hex = sha1 ?? sha256
@@ -42,8 +54,8 @@ export function parseBlockTarget(
     return ok({ kind: 'checksum', algorithm, hex, text: `${algorithm}:${hex}` })
   }
   const [groupId = '', artifactId, version, ...rest] = input.split(':')
-  if (artifactId === undefined || rest.length > 0 || /^(?:sha-?\d+|md5)$/i.test(groupId)) {
-    return invalidValue(input, `"${input}" ${complaint}. ${SYNTAX_HINT}`)
+  if (artifactId === undefined || rest.length > 0 || ALGORITHM_NAME.test(groupId)) {
+    return invalidValue(input, `"${input}" ${invalidClause}. ${SYNTAX_HINT}`)
   }
   const artifact = parseArtifactSelector(`${groupId}:${artifactId}`)
   if (!artifact.ok) return invalidValue(input, artifact.error.detail)
@@ -69,8 +81,8 @@ export function blockReason(input: string): string {
  * use, such as `^1.0`, which would block nothing.
  */
 function parseVersions(text: string): VersionRange | undefined {
-  if (/^[[(]/.test(text)) return parseVersionRange(text)
-  if (!/^[^\s[\](),*<>=^~/]+$/.test(text) || /\+$|^(?:LATEST|RELEASE)$/.test(text)) return undefined
+  if (text.startsWith('[') || text.startsWith('(')) return parseVersionRange(text)
+  if (!SINGLE_VERSION.test(text) || DYNAMIC_VERSION.test(text)) return undefined
   return (version) => compareVersions(version, text) === 0
 }
 
@@ -141,7 +153,8 @@ export class Blocks {
   }
 
   onFile(layout: LayoutPath, sums: Partial<Sums>): Block | undefined {
-    return this.#all.length === 0 ? undefined : (this.#onPath(layout) ?? this.onChecksum(sums))
+    if (this.#all.length === 0) return undefined
+    return this.#onPath(layout) ?? this.onChecksum(sums)
   }
 
   /** Reports whether any version or file of the artifact could be blocked. */

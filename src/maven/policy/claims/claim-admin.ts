@@ -22,8 +22,10 @@ export function claimMethods(
     defineAdminMethod(api.listClaims, async ({ target: name, after }, { principal }) => {
       const target = name === undefined ? ok(undefined) : parseClaimTarget(name)
       if (!target.ok) return target
-      const isComplete =
-        target.value?.kind === 'artifact' || (await derivation().catchUp(after === undefined))
+      // The lookup of a single artifact derives its missing claims, so it is always complete.
+      const isSingleArtifact = target.value?.kind === 'artifact'
+      const isFirstPage = after === undefined
+      const isComplete = isSingleArtifact || (await derivation().catchUp({ mayWait: isFirstPage }))
       const page = await listClaims(parts(), principal, target.value, after)
       return page.ok ? ok({ ...page.value, isComplete }) : page
     }),
@@ -42,8 +44,8 @@ export async function removeClaim(parts: ClaimParts, name: string) {
   const { target, ownEntry, claimedGroup } = found.value
   if (ownEntry === undefined || !isClaimed(ownEntry))
     return notFound(name, 'is not claimed directly')
-  const opened: ClaimEntry = { ...ownEntry, kind: 'open', sharedWith: [] }
-  const written = await parts.claimStore.entry(target).update(() => opened)
+  const openEntry: ClaimEntry = { ...ownEntry, kind: 'open', sharedWith: [] }
+  const written = await parts.claimStore.entry(target).update(() => openEntry)
   if (!written.ok) return written
   const privateGroup = coveringGroup(parts.privateGroups, target.directory)
   return ok({ target: name, claimedGroup: claimedGroup?.target.name, privateGroup })
@@ -79,6 +81,7 @@ async function unshare(parts: ClaimParts, sharing: Sharing) {
   return written.ok ? ok(sharing) : written
 }
 
+/** Parses a target name, and finds the target's own entry and the claim on its group. */
 async function lookUp({ claims }: ClaimParts, name: string) {
   const target = parseClaimTarget(name)
   if (!target.ok) return target
@@ -86,8 +89,8 @@ async function lookUp({ claims }: ClaimParts, name: string) {
   if (!found.ok) return found
   return ok({
     target: target.value,
-    ownEntry: found.value.find((it) => it.target.name === name)?.entry,
-    claimedGroup: found.value.find((it) => it.target.name !== name && isClaimed(it.entry)),
+    ownEntry: found.value.find((claim) => claim.target.name === name)?.entry,
+    claimedGroup: found.value.find((claim) => claim.target.name !== name && isClaimed(claim.entry)),
   })
 }
 
@@ -115,7 +118,8 @@ function findProxyToShareWith(
   }
   const isAllowed = proxy.allow.length === 0 || coveringGroup(proxy.allow, artifactDirectory)
   if (isAllowed && !coveringGroup(proxy.deny, artifactDirectory)) return ok(proxy)
-  const command = `aether repo set ${shellWord(upstream)} ${isAllowed ? '--deny' : '--allow'} <groups>`
+  const flag = isAllowed ? '--deny' : '--allow'
+  const command = `aether repo set ${shellWord(upstream)} ${flag} <groups>`
   return err(
     refusal('policy', `The settings of '${upstream}' exclude ${name}. First run: ${command}`),
   )

@@ -9,7 +9,7 @@ import { JsonEntry } from '../../store/json-entry.ts'
 import type { ArtifactKey } from '../../store/partition-key.ts'
 import { directoriesIn } from '../../store/walk.ts'
 import { causeOf, type EvidenceParts, firstFile } from './claim-evidence.ts'
-import type { Claims } from './claims.ts'
+import { type Claims, isRestoreRunning } from './claims.ts'
 
 type DerivationParts = EvidenceParts & {
   readonly claims: Claims
@@ -26,7 +26,7 @@ const WITH_CLAIMS = '0.5.0'
 /** Job interval. It bounds the delay after a restore, unless a list request wakes the job first. */
 const INTERVAL_MS = 60_000
 
-/** Throttling of the walk, which leaves most of a node's time to builds. */
+/** Throttling of the walk, so that it does not slow down builds. */
 const DIRECTORIES_PER_PAUSE = 20
 const PAUSE_MS = 50
 
@@ -42,7 +42,7 @@ const WAIT_MS_MAX = 3_000
 export class ClaimDerivation {
   readonly #parts: DerivationParts
   readonly #job: Job
-  /** The result of `#state` at the last complete run. */
+  /** The result of `#readState` at the last complete run. */
   #completedState: string | undefined
 
   constructor(parts: DerivationParts) {
@@ -62,31 +62,37 @@ export class ClaimDerivation {
   }
 
   /** Reports whether all claims are stored. With `mayWait`, it wakes the job and waits briefly. */
-  async catchUp(mayWait: boolean): Promise<boolean> {
-    const state = await this.#state()
+  async catchUp({ mayWait }: { readonly mayWait: boolean }): Promise<boolean> {
+    const state = await this.#readState()
     if (!state.ok) return false
-    if (!mayWait) return state.value === this.#completedState
-    if (state.value !== this.#completedState) this.#job.wake(0)
-    for (let ms = 0; state.value !== this.#completedState && ms < WAIT_MS_MAX; ms += PAUSE_MS) {
+    const isComplete = () => state.value === this.#completedState
+    if (isComplete()) return true
+    if (!mayWait) return false
+    this.#job.wake(0)
+    for (let waitedMs = 0; !isComplete() && waitedMs < WAIT_MS_MAX; waitedMs += PAUSE_MS) {
       await this.#parts.sleep(PAUSE_MS)
     }
-    return state.value === this.#completedState
+    return isComplete()
   }
 
   async run(signal: AbortSignal): Promise<Result<unknown, Refusal>> {
     const { store, map } = this.#parts
-    const state = await this.#state()
-    if (!state.ok || state.value === this.#completedState) return state
-    const isRestoring = state.value.endsWith('running')
-    if (isRestoring) return state
-    const generation = new JsonEntry<string>(store, map.space('claims'), 'derivation', 'generation')
-    const stored = await generation.read()
+    const state = await this.#readState()
+    if (!state.ok) return state
+    if (state.value === this.#completedState || isRestoreRunning(state.value)) return state
+    const derivedGeneration = new JsonEntry<string>(
+      store,
+      map.space('claims'),
+      'derivation',
+      'generation',
+    )
+    const stored = await derivedGeneration.read()
     if (!stored.ok) return stored
     if (stored.value !== state.value) {
       const walked = await this.#walk(signal)
       if (!walked.ok || signal.aborted) return walked
       // If this write fails, for example on a full disk, the next start just repeats the walk.
-      if (state.value === this.#generation) await generation.update(() => state.value)
+      if (state.value === this.#generation) await derivedGeneration.update(() => state.value)
     }
     this.#completedState = state.value
     return state
@@ -123,8 +129,11 @@ export class ClaimDerivation {
     return this.#parts.hosting?.generation?.(WITH_CLAIMS)
   }
 
-  /** Returns the generation or, if there is none, the restore state. */
-  async #state(): Promise<Result<string, Refusal>> {
+  /**
+   * Returns the generation or, if there is none, the restore state. The repositories are walked
+   * again whenever this value changes.
+   */
+  async #readState(): Promise<Result<string, Refusal>> {
     const generation = this.#generation
     if (generation !== undefined) return ok(generation)
     const state = (await this.#parts.hosting?.restoreState()) ?? ok(undefined)

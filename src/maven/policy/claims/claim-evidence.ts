@@ -46,6 +46,7 @@ export async function findDeploy(
   return ok(undefined)
 }
 
+/** Returns the deploy that stored the file. */
 export function causeOf(repository: string, file: Entry): ClaimCause {
   const { publisher, timeMs } = decodeRecord(file.value)
   return { repository, by: publisher, timeMs }
@@ -83,6 +84,7 @@ export async function hasCopies(
   return ok(false)
 }
 
+/** Returns the artifact's first file of this kind whose sort key begins with `keyPrefix`. */
 export async function firstFile(
   store: ArtifactStore,
   { repository, artifactDirectory }: ArtifactKey,

@@ -24,7 +24,7 @@ type StoppedCopy = { readonly repository: string; readonly path: string; readonl
 /** Page size. Each claim takes several reads, and a page should be ready within a second. */
 const PAGE_CLAIMS = 500
 
-/** Limit on listed copies. Nobody reads a longer list. */
+/** Limit on listed copies, which keeps the response small. */
 const COPIES_MAX = 1_000
 
 /** Lists a page of the claims whose target the principal may read in the claiming repository. */
@@ -56,13 +56,14 @@ async function* claimsMatching(
 ): Stream<FoundClaim> {
   if (filter?.kind === 'artifact') {
     const found = await claims.find(withGroup(filter))
-    const results = found.ok ? found.value.map((each) => ok(each)) : [found]
-    return yield* results
+    if (!found.ok) return yield found
+    return yield* found.value.map((claim) => ok(claim))
   }
   const prefix = filter?.name ?? ''
   for await (const found of claimStore.entries(prefix, after)) {
     if (!found.ok) return yield found
     const [name, entry] = found.value
+    // The filter `com.acme` covers `com.acme.shop` and `com.acme:app`, but not `com.acmeevil`.
     const isInGroup = prefix === '' || /^(?:[.:]|$)/.test(name.slice(prefix.length))
     if (isInGroup) yield ok({ target: targetNamed(name), entry })
   }
@@ -107,7 +108,8 @@ async function hiddenUpstreams(
     if (!has.value) continue
     const covering = await claims.find(withGroup(target))
     if (!covering.ok) return covering
-    if (!covering.value.some((it) => isSharedWith(it.entry, proxy))) names.push(proxy.name)
+    const isShared = covering.value.some((claim) => isSharedWith(claim.entry, proxy))
+    if (!isShared) names.push(proxy.name)
   }
   return ok(names)
 }
@@ -122,9 +124,11 @@ async function hasClaimedCopies(
   if (!mayHave.ok || !mayHave.value) return mayHave
   if (kind !== 'group')
     return hasCopies(parts.store, { repository: proxy.name, artifactDirectory: directory })
-  return coveringGroup(proxy.allow, directory) ? ok(false) : isGroupFetched(parts, target, [proxy])
+  const isTrustedForGroup = coveringGroup(proxy.allow, directory) !== undefined
+  return isTrustedForGroup ? ok(false) : isGroupFetched(parts, target, [proxy])
 }
 
+/** Lists the fetched files that are not served, because `private_groups` covers their groupId. */
 export async function listStoppedCopies(
   parts: ClaimParts,
 ): Promise<Result<{ copies: StoppedCopy[]; isComplete: boolean }, Refusal>> {

@@ -77,6 +77,7 @@ export function isClaimed(entry: ClaimEntry | undefined): boolean {
   return entry?.kind === 'claimed' || entry?.kind === 'claimed-module'
 }
 
+/** Reports whether the entry claims the target. `claimed-module` claims only a `module` target. */
 export function holdsFor(target: ClaimTarget, entry: ClaimEntry | undefined): boolean {
   return target.kind === 'module' ? isClaimed(entry) : entry?.kind === 'claimed'
 }
@@ -85,6 +86,7 @@ export function isSharedWith({ sharedWith }: ClaimEntry, proxy: ProxyRepository)
   return sharedWith.some(({ name, url }) => name === proxy.name && url === proxy.url)
 }
 
+/** Returns an entry that claims nothing, to which shares can be added. */
 export function unclaimed(cause: ClaimCause): ClaimEntry {
   return { ...cause, kind: 'open', sharedWith: [] }
 }

@@ -45,7 +45,8 @@ export function withGroup(target: ClaimTarget): readonly ClaimTarget[] {
 /** Returns the targets that a deploy of the file claims. */
 export function targetsClaimedBy(layout: LayoutPath): readonly ClaimTarget[] {
   if (layout.kind === 'artifact') return withGroup(targetAt('artifact', layout.artifactDirectory))
-  const module = layout.kind === 'other' && IVY_MODULE.exec(layout.artifactDirectory)?.[1]
+  if (layout.kind !== 'other') return []
+  const module = IVY_MODULE.exec(layout.artifactDirectory)?.[1]
   return module ? [targetAt('module', module)] : []
 }
 
@@ -54,14 +55,12 @@ export function targetsCovering(layout: LayoutPath): readonly ClaimTarget[] {
   const ownDirectory = layout.artifactDirectory
   if (layout.kind !== 'other') return withGroup(targetAt('artifact', ownDirectory))
   // A file outside Maven's layout may be in a group, artifact or version directory.
-  const directories = [
-    ownDirectory,
-    parentOf(ownDirectory),
-    parentOf(parentOf(ownDirectory)),
-  ].filter((it) => it !== '')
+  const parent = parentOf(ownDirectory)
+  const possibleArtifacts = [ownDirectory, parent].filter((path) => path !== '')
+  const possibleGroups = [ownDirectory, parent, parentOf(parent)].filter((path) => path !== '')
   return [
-    ...directories.slice(0, 2).map((it) => targetAt('artifact', it)),
+    ...possibleArtifacts.map((directory) => targetAt('artifact', directory)),
     ...targetsClaimedBy(layout),
-    ...directories.map((it) => targetAt('group', it)),
+    ...possibleGroups.map((directory) => targetAt('group', directory)),
   ]
 }

@@ -51,7 +51,7 @@ export class Claims {
     if (outermost === undefined) return ok([])
     // For an upstream's library, this single round of reads is all that the lookup costs.
     const [holders, ...entries] = await Promise.all([
-      this.#holdersOf(outermost.directory),
+      this.#findHolders(outermost.directory),
       ...targets.map((target) => this.#parts.claimStore.entry(target).read()),
     ])
     if (!holders.ok) return holders
@@ -70,18 +70,20 @@ export class Claims {
     // A stage makes no claims: they would hide the upstream's versions before anything is
     // published.
     if (isStageName(cause.repository)) return ok(undefined)
-    const targets = new Map(files.flatMap(targetsClaimedBy).map((it) => [it.name, it]))
+    const targets = new Map(files.flatMap(targetsClaimedBy).map((target) => [target.name, target]))
     // The local replica is checked first, so a deploy with existing claims does not wait for the
     // claims partition. If it races with the removal of its claim, the deploy counts as earlier.
     const unsettled = [...targets.values()].filter(
-      (it) => !isSettled(it, this.#parts.claimStore.known(it)),
+      (target) => !isSettled(target, this.#parts.claimStore.known(target)),
     )
     const claimed = await Promise.all(
       unsettled.map(async (target) => {
         const stored = await this.#parts.claimStore.entry(target).read()
         if (!stored.ok || isSettled(target, stored.value)) return stored
         const entry = await this.#newEntry(target, cause)
-        return entry.ok ? this.#store({ target, entry: entry.value }, isSettled) : entry
+        return entry.ok
+          ? this.#writeUnlessSettled({ target, entry: entry.value }, isSettled)
+          : entry
       }),
     )
     return claimed.find((each) => !each.ok) ?? ok(undefined)
@@ -98,8 +100,12 @@ export class Claims {
       if (!cause.ok) return cause
       if (cause.value === undefined) continue
       const entry = await this.#newEntry(target, cause.value)
-      if (!entry.ok || (await this.#mayBeRestoring())) return entry
-      const written = await this.#store({ target, entry: entry.value }, isSettledForDerivation)
+      if (!entry.ok) return entry
+      if (await this.#mayBeRestoring()) return entry
+      const written = await this.#writeUnlessSettled(
+        { target, entry: entry.value },
+        isSettledForDerivation,
+      )
       // A failed write is ignored, so that reads keep working on a full disk.
       return written.ok ? written : entry
     }
@@ -110,11 +116,12 @@ export class Claims {
     const isForeign =
       target.kind === 'group' ? await isGroupFetched(this.#parts, target) : ok(false)
     if (!isForeign.ok) return isForeign
+    if (isForeign.value) return ok({ ...cause, kind: 'foreign', sharedWith: [] })
     const kind = target.kind === 'module' ? 'claimed-module' : 'claimed'
-    return ok({ ...cause, kind: isForeign.value ? 'foreign' : kind, sharedWith: [] })
+    return ok({ ...cause, kind, sharedWith: [] })
   }
 
-  #store({ target, entry }: FoundClaim, isSettled: IsSettled) {
+  #writeUnlessSettled({ target, entry }: FoundClaim, isSettled: IsSettled) {
     return this.#parts.claimStore.entry(target).update((before) => {
       if (isSettled(target, before)) return undefined
       return { ...entry, sharedWith: before?.sharedWith ?? [] }
@@ -127,11 +134,11 @@ export class Claims {
    */
   async #mayBeRestoring(): Promise<boolean> {
     const state = (await this.#parts.hosting?.restoreState()) ?? ok(undefined)
-    return !state.ok || state.value?.endsWith('running') === true
+    return !state.ok || isRestoreRunning(state.value)
   }
 
   /** Returns the hosted repositories that ever had a file below the directory. */
-  async #holdersOf(directory: string): Promise<Result<readonly string[], Refusal>> {
+  async #findHolders(directory: string): Promise<Result<readonly string[], Refusal>> {
     const { repositories, tree } = this.#parts
     const lookups = repositories
       .hosted()
@@ -143,4 +150,9 @@ export class Claims {
     }
     return ok(holders)
   }
+}
+
+/** Reports whether a value of `Hosting.restoreState` belongs to an unfinished restore. */
+export function isRestoreRunning(state: string | undefined): boolean {
+  return state?.endsWith('running') === true
 }

@@ -13,7 +13,8 @@ type CountGapsParts = {
 const PREFIX = 'downloads/unwritten/'
 
 /**
- * Grace period. Shorter failures are elections and restarts, and lose no more than a crash does.
+ * Time for which writes may fail without a marker. Shorter failures come from elections and
+ * restarts, and risk no more counts than a crash does.
  */
 const GRACE_MS = 60_000
 
@@ -51,9 +52,10 @@ export class CountGaps {
    */
   async report(isWritten: boolean, droppedMs: number | undefined): Promise<void> {
     const nowMs = this.#parts.nowMs()
-    this.#failingSinceMs = isWritten ? undefined : (this.#failingSinceMs ?? nowMs)
-    const isFailing = nowMs - (this.#failingSinceMs ?? nowMs) >= GRACE_MS
-    const timeMs = isFailing ? nowMs : droppedMs
+    if (isWritten) this.#failingSinceMs = undefined
+    else this.#failingSinceMs ??= nowMs
+    const failingMs = this.#failingSinceMs === undefined ? 0 : nowMs - this.#failingSinceMs
+    const timeMs = failingMs >= GRACE_MS ? nowMs : droppedMs
     const marker = this.#marker
     if (timeMs === undefined) {
       if (marker === undefined) return
@@ -62,6 +64,7 @@ export class CountGaps {
     } else if (marker === undefined || Math.abs(timeMs - marker.timeMs) >= REFRESH_MS) {
       const key = marker?.key ?? PREFIX + this.#parts.newRequestId()
       const isStored = await this.#write({ kind: 'put', key, value: String(timeMs) })
+      // After a failed write, the time 0 makes the next call write again.
       this.#marker = { key, timeMs: isStored ? timeMs : 0 }
     }
   }

@@ -20,7 +20,10 @@ type Tally = {
  */
 const PENDING_MAX = 50_000
 
-/** Key prefix of the platform's own services. A server that served only these counts as empty. */
+/**
+ * Key prefix of the platform's own services. Their downloads are not counted, and do not make the
+ * server count as in use.
+ */
 const UNCOUNTED_PREFIX = partitionKeyOf('infra', '')
 
 /** Counts downloads in memory, and writes them in batches. A crash loses the unwritten counts. */
@@ -64,12 +67,12 @@ export class DownloadCounter {
    * coordinates, it only updates the last use.
    */
   countOther(repository: string, layout: LayoutPath, user: string, isDownload: boolean): void {
-    const owner = versionOfFile(layout)
-    if (owner === undefined) return
-    const partitionKey = partitionKeyOf(repository, owner.artifactDirectory)
-    const named = withCoordinates(layout)
-    if (named === undefined) this.#recordUse(partitionKey, owner.version, user)
-    else this.count(partitionKey, named, user, isDownload)
+    const ownVersion = versionOfFile(layout)
+    if (ownVersion === undefined) return
+    const partitionKey = partitionKeyOf(repository, ownVersion.artifactDirectory)
+    const artifactLayout = withCoordinates(layout)
+    if (artifactLayout === undefined) this.#recordUse(partitionKey, ownVersion.version, user)
+    else this.count(partitionKey, artifactLayout, user, isDownload)
   }
 
   /**
@@ -106,15 +109,17 @@ export class DownloadCounter {
     }
     const tally = { downloads: 0, pomDownloads: 0, lastMs: 0, users: new Map() }
     const versions = this.#pending.get(partitionKey) ?? new Map<string, Tally>()
-    this.#pending.set(partitionKey, versions.set(version, tally))
+    versions.set(version, tally)
+    this.#pending.set(partitionKey, versions)
     this.#pendingCount += 1
     this.noteUse(partitionKey)
     return tally
   }
 
   async #write(): Promise<boolean> {
-    if (this.#startTimeState === 'due' && (await this.#store.begin(this.#startedMs)).ok) {
-      this.#startTimeState = 'written'
+    if (this.#startTimeState === 'due') {
+      const written = await this.#store.begin(this.#startedMs)
+      if (written.ok) this.#startTimeState = 'written'
     }
     const merged = new Map(this.#unwritten.map((each) => [sortKeyOf(each), each]))
     const add = (added: Counted) => {
@@ -126,7 +131,8 @@ export class DownloadCounter {
       for (const [version, tally] of versions) {
         const counts = countsIn(tally)
         add({ repository, artifactDirectory, version, counts })
-        add({ repository, artifactDirectory: '', version: '', counts: { ...counts, users: [] } })
+        const repositoryTotal = { repository, artifactDirectory: '', version: '' }
+        add({ ...repositoryTotal, counts: { ...counts, users: [] } })
       }
     }
     this.#pending = new Map()

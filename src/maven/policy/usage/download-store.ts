@@ -46,16 +46,20 @@ export class DownloadStore {
     return this.#since.read()
   }
 
-  /** Returns the counting start for files without Maven names, uncounted before 0.6.0. */
+  /**
+   * Returns the time at which counting started for files without Maven names. Versions before 0.6.0
+   * did not count these files.
+   */
   otherFilesSinceMs(): Promise<Result<number | undefined, Refusal>> {
     return this.#otherFilesSince.read()
   }
 
   /** Stores `timeMs` as the start of counting, unless a start time is already stored. */
   async begin(timeMs: number): Promise<Result<number | undefined, Refusal>> {
-    const unlessKnown = (known: number | undefined) => (known === undefined ? timeMs : undefined)
-    const begun = await this.#otherFilesSince.update(unlessKnown)
-    return begun.ok ? this.#since.update(unlessKnown) : begun
+    const unlessSet = (storedMs: number | undefined) =>
+      storedMs === undefined ? timeMs : undefined
+    const updated = await this.#otherFilesSince.update(unlessSet)
+    return updated.ok ? this.#since.update(unlessSet) : updated
   }
 
   async of(key: VersionKey): Promise<Result<Downloads | undefined, Refusal>> {
@@ -70,7 +74,7 @@ export class DownloadStore {
       onlyVersion === undefined ? `${artifactDirectory}:` : `${artifactDirectory}:${onlyVersion}:`
     for await (const page of pagesIn(this.#space, bucketOf(artifactDirectory), prefix)) {
       if (!page.ok) return yield page
-      for (const { sortKey, value } of page.value) yield ok(countedOf(sortKey, value))
+      for (const { sortKey, value } of page.value) yield ok(decodeEntry(sortKey, value))
     }
   }
 
@@ -79,7 +83,7 @@ export class DownloadStore {
     for (let bucket = 0; bucket < BUCKETS; bucket++) {
       for await (const page of pagesIn(this.#space, String(bucket), '')) {
         if (!page.ok) return yield page
-        yield ok(page.value.map(({ sortKey, value }) => countedOf(sortKey, value)))
+        yield ok(page.value.map(({ sortKey, value }) => decodeEntry(sortKey, value)))
       }
     }
   }
@@ -142,7 +146,7 @@ export function sortKeyOf({ repository, artifactDirectory, version }: VersionKey
   return `${artifactDirectory}:${version}:${repository}`
 }
 
-function countedOf(sortKey: string, value: Uint8Array): Counted {
+function decodeEntry(sortKey: string, value: Uint8Array): Counted {
   const [artifactDirectory = '', version = '', repository = ''] = sortKey.split(':')
   return { repository, artifactDirectory, version, counts: decode(value) }
 }

@@ -31,22 +31,33 @@ export const USERS_MAX = 50
 
 /** Merges two statistics. It is commutative, so the order in which nodes write does not matter. */
 export function mergeDownloads(a: Downloads, b: Downloads): Downloads {
-  const days = new Map(Object.entries(a.days))
-  for (const [day, [downloads, poms]] of Object.entries(b.days)) {
-    const [earlier, earlierPoms] = days.get(day) ?? [0, 0]
-    days.set(day, [earlier + downloads, earlierPoms + poms])
-  }
-  const byTime = [...a.users, ...b.users].sort((x, y) => x.lastMs - y.lastMs)
-  const users = [...new Map(byTime.map((user) => [user.name, user])).values()]
   return {
     downloads: a.downloads + b.downloads,
     pomDownloads: a.pomDownloads + b.pomDownloads,
     lastMs: Math.max(a.lastMs, b.lastMs),
-    days: Object.fromEntries([...days].sort(([x], [y]) => (x < y ? -1 : 1)).slice(-DAYS_MAX)),
-    users: users
-      .sort((x, y) => y.lastMs - x.lastMs || (x.name < y.name ? -1 : 1))
-      .slice(0, USERS_MAX),
+    days: mergeDays(a.days, b.days),
+    users: mergeUsers(a.users, b.users),
   }
+}
+
+/** Adds up the counts of each day, and keeps the latest days. */
+function mergeDays(a: Downloads['days'], b: Downloads['days']): Downloads['days'] {
+  const days = new Map(Object.entries(a))
+  for (const [day, [downloads, poms]] of Object.entries(b)) {
+    const [otherDownloads, otherPoms] = days.get(day) ?? [0, 0]
+    days.set(day, [otherDownloads + downloads, otherPoms + poms])
+  }
+  const oldestFirst = [...days].sort(([x], [y]) => (x < y ? -1 : 1))
+  return Object.fromEntries(oldestFirst.slice(-DAYS_MAX))
+}
+
+/** Returns the most recent users, each with the time of their latest request. */
+function mergeUsers(a: readonly User[], b: readonly User[]): readonly User[] {
+  const oldestFirst = [...a, ...b].sort((x, y) => x.lastMs - y.lastMs)
+  const latestByName = new Map(oldestFirst.map((user) => [user.name, user]))
+  return [...latestByName.values()]
+    .sort((x, y) => y.lastMs - x.lastMs || (x.name < y.name ? -1 : 1))
+    .slice(0, USERS_MAX)
 }
 
 export function dayOf(timeMs: number): string {

@@ -36,6 +36,7 @@ async function readUsage(
       : findBrowsable(repositories, principal, repository, '')
   if (!requested.ok) return requested
   const members = requested.value && membersOf(requested.value).map(({ name }) => name)
+  // Without an artifact, the empty directory selects the repositories' totals.
   const { artifactDirectory = '', version, groupId, artifactId } = selector.value ?? {}
   await flushDownloads()
   const since = await downloads.sinceMs()
@@ -45,10 +46,11 @@ async function readUsage(
   for await (const each of downloads.ofArtifact(artifactDirectory, version)) {
     if (!each.ok) return each
     const { repository, counts } = each.value
-    if (members?.includes(repository) === false) continue
+    if (members !== undefined && !members.includes(repository)) continue
     if (!principal.may('read', { repository, groupId, artifactId })) continue
     total = mergeDownloads(total, { ...counts, users: [] })
     found.push({ ...each.value, counts: { ...counts, days: {} } })
+    // Trimming at twice the limit bounds the memory without a sort for each entry.
     if (found.length >= 2 * ENTRIES_MAX) found = mostRecent(found)
   }
   const entries = mostRecent(found)
@@ -63,7 +65,7 @@ async function readUsage(
         pomDownloads,
         lastUsedMs: lastMs,
         users: showsUsers
-          ? users.map((it) => ({ name: it.name, lastUsedMs: it.lastMs }))
+          ? users.map((user) => ({ name: user.name, lastUsedMs: user.lastMs }))
           : undefined,
       }
     })
