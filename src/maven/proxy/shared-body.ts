@@ -143,7 +143,8 @@ export class SharedBody {
 
   /**
    * Streams the rest of a body that could not be stored, at the pace of its slowest reader, and
-   * returns its checksums. Returns undefined if the start has left memory, or no reader is left.
+   * returns its checksums. Returns undefined if the start has left memory, the source fails, or no
+   * reader is left.
    */
   async passThrough(): Promise<Sums | undefined> {
     if (this.#window[0]?.start !== 0) return undefined
@@ -161,7 +162,8 @@ export class SharedBody {
         await change
         continue
       }
-      const step = await this.#source.next()
+      const step = await this.#source.next().catch(() => undefined)
+      if (step === undefined) return undefined
       if (step.done) return { sha256: sha256.digest('hex') as Digest, sha1: sha1.digest('hex') }
       update(this.#add(step.value))
     }

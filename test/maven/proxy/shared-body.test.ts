@@ -17,3 +17,15 @@ test('the memory of a recorded file is given back when its last reader has ended
   expect((await reader.next()).done).toBe(true)
   expect(pieces.map(({ length }) => length)).toEqual([0, 0])
 })
+
+test('a body that breaks while it is passed through has no checksums', async () => {
+  async function* source() {
+    yield new Uint8Array(PIECE_BYTES)
+    throw new Error('the connection was closed')
+  }
+  const sizeBytes = 2 * PIECE_BYTES
+  const body = new SharedBody(source(), sizeBytes, { windowBytesMax: () => sizeBytes })
+  for await (const _ of body.streamForStorage(() => {})) break
+  await body.read({ start: 0, end: sizeBytes }).next()
+  expect(await body.passThrough()).toBeUndefined()
+})
