@@ -176,7 +176,7 @@ export class DownloadReceiver {
 
   /** Stores a body while clients read it. They still receive the file if the disk is full. */
   async #receiveShared(download: Download, sizeBytes: number): Promise<ReceiveResult> {
-    const { incoming, response, expectation, limits } = download
+    const { incoming, response, limits } = download
     const { store } = this.#parts
     const body = this.#share(response.body, sizeBytes)
     const { path } = incoming.layout
@@ -199,7 +199,7 @@ export class DownloadReceiver {
         : err(faultOf(content.error))
       if (!content.ok && content.error.kind === 'no-space') {
         const sums = await body.passThrough()
-        if (sums !== undefined && (await matchesExpectedSums(expectation, sums))) {
+        if (sums !== undefined && (await isVerifiedBySums(download, sums))) {
           incoming.onPassThrough(sums)
           body.verify(sums)
           return result
@@ -218,16 +218,11 @@ export class DownloadReceiver {
   }
 
   /** Verifies the body once it is received, so that clients need not wait until it is stored. */
-  async #verifyEarly(
-    { expectation, earlierSums }: Download,
-    body: SharedBody,
-    { whole }: PartialBlob,
-  ): Promise<void> {
+  async #verifyEarly(download: Download, body: SharedBody, { whole }: PartialBlob): Promise<void> {
     const blob = await whole
     if (blob === undefined) return
     const sums = { sha256: blob.digest, sha1: blob.sha1 }
-    const isVerified = await matchesExpectedSums(expectation, sums)
-    if (isVerified && !areDifferent(sums, earlierSums)) body.verify(sums)
+    if (await isVerifiedBySums(download, sums)) body.verify(sums)
   }
 
   #share(source: AsyncIterable<Uint8Array>, sizeBytes: number): SharedBody {
@@ -345,13 +340,14 @@ function changedReleaseRefusal({ proxy, layout }: IncomingFile): Refusal {
   return refusal('withheld', detail)
 }
 
-/** Reports whether an expected checksum is known and matches the file. */
-async function matchesExpectedSums(
-  expectation: Download['expectation'],
+/** Reports whether the file matches a known expected checksum, and any evicted copy. */
+async function isVerifiedBySums(
+  { expectation, earlierSums }: Download,
   sums: Sums,
 ): Promise<boolean> {
   const expected = await expectation
   if (!expected.ok || algorithmsOf(expected.value.sums).length === 0) return false
+  if (areDifferent(sums, earlierSums)) return false
   return checksumMismatch(sums, expected.value.sums) === undefined
 }
 

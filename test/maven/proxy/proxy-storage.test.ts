@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { proxySettings } from '../../../src/maven/repositories/repository.ts'
 import { file, openProxy } from './proxy-fixture.ts'
@@ -92,4 +93,13 @@ test('evicts nothing of an offline repository, which could not get it back', asy
   await proxy.get(jarOf('a'))
   await proxy.note()
   expect(await isHere(jarOf('b'))).toBe(true)
+})
+
+test('a release that has changed since it was evicted is not served on a full disk', async () => {
+  await fetchJars('a', 'b', 'c', 'd')
+  const changed = 'x'.repeat(900_000)
+  proxy.remotes.answer(jarOf('a'), { body: changed })
+  proxy.remotes.answer(`${jarOf('a')}.sha1`, { body: hash('sha1', changed) })
+  proxy.disk.capacityBytes = 0
+  expect((await proxy.get(jarOf('a'))).slice(0, 10)).toBe('cut')
 })
