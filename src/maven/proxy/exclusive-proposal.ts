@@ -35,7 +35,9 @@ export async function exclusiveProposal(
   for (const groupId of candidates.value) {
     const directory = groupId.replaceAll('.', '/')
     const cached = await Promise.all(others.map(({ name }) => parts.tree.has(name, directory)))
-    if (cached.every((has) => has.ok && !has.value)) proposed.push(groupId)
+    const failed = cached.find((has) => !has.ok)
+    if (failed !== undefined) return failed
+    if (!cached.some((has) => has.ok && has.value)) proposed.push(groupId)
   }
   return ok(proposed)
 }

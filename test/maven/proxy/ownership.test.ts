@@ -1,5 +1,6 @@
 import { Readable } from 'node:stream'
 import { afterAll, beforeEach, expect, test } from 'vitest'
+import { exclusiveProposal } from '../../../src/maven/proxy/exclusive-proposal.ts'
 import {
   proxySettings,
   type RepositorySettings,
@@ -63,4 +64,16 @@ test('a group that was used before something was deployed to it is shared', asyn
   proxy.asked()
   expect(await proxy.get(pomOf('org/lib/patched', '2.0'))).toBe('not-found')
   expect(proxy.asked()).toEqual([])
+})
+
+test('no exclusive groupIds are proposed if the store cannot be read', async () => {
+  const vendor = proxySettings({ url: 'https://vendor.example', allow: ['com.vendor'] })
+  const core = proxy.startCore({ configuration: { repositories: { vendor, other: vendor } } })
+  const { value } = core.repositories.find('vendor')
+  expect(await exclusiveProposal(core, value)).toEqual({ ok: true, value: ['com.vendor'] })
+  core.store.tree.get = async () => ({
+    ok: false,
+    error: { kind: 'unavailable', reason: 'no quorum' },
+  })
+  expect(await exclusiveProposal(core, value)).toMatchObject({ ok: false })
 })
