@@ -52,7 +52,9 @@ export class BlockStore {
   async add(requested: Block): Promise<Result<Block, Refusal>> {
     const target = parseBlockTarget(requested.target)
     if (!target.ok) return target
-    if (this.#parts.blocks.all.length >= BLOCKS_MAX) {
+    const { all } = this.#parts.blocks
+    const isReplacement = all.some((block) => block.target === target.value.text)
+    if (all.length >= BLOCKS_MAX && !isReplacement) {
       const detail =
         `The limit of ${BLOCKS_MAX} blocks has been reached. Remove some blocks, ` +
         'or merge them into version ranges.'

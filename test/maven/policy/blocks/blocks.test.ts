@@ -155,3 +155,12 @@ describe('of an upstream', () => {
     expect(await get(path('1'))).toBe('jar')
   })
 })
+
+test('an existing block can be replaced when the block limit is reached', async () => {
+  const { block, blockStore } = await openLifecycle()
+  const existing = `sha1:${hash('sha1', 'evil')}`
+  block(...Array(10_000).fill(existing))
+  const add = (target) => blockStore.add({ target, reason: 'CVE-2', by: 'admin', timeMs: 1 })
+  expect(await add('g:new')).toMatchObject({ error: { kind: 'policy' } })
+  expect(await add(existing)).toMatchObject({ value: { reason: 'CVE-2' } })
+})
