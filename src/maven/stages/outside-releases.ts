@@ -21,14 +21,14 @@ export async function findOutsideReleases(
   principal: Principal,
 ): Promise<Result<OutsideReleases, Refusal>> {
   if (audit.eventsSince === undefined) return err(OLD_NODE)
-  const found = new Map<string, Release>()
-  const oldestFirst = () => [...found.values()].reverse()
+  const releases = new Map<string, Release>()
+  const oldestFirst = () => [...releases.values()].reverse()
   for await (const page of audit.eventsSince(stage.openedMs)) {
     if (!page.ok) return err(storeRefusal(page.error))
     for (const event of page.value.filter((each) => belongsToRun(each, stage, principal))) {
       const release = releaseOf(event)
-      if (release !== undefined) found.set(`${release.repository} ${release.artifact}`, release)
-      if (found.size >= RELEASES_MAX) return ok({ releases: oldestFirst(), hasMore: true })
+      if (release !== undefined) releases.set(`${release.repository} ${release.artifact}`, release)
+      if (releases.size >= RELEASES_MAX) return ok({ releases: oldestFirst(), hasMore: true })
     }
   }
   return ok({ releases: oldestFirst(), hasMore: false })
@@ -54,9 +54,13 @@ function belongsToRun(
 function releaseOf({ action, artifact }: AuditEvent): Release | undefined {
   if (artifact === undefined || (action !== 'deploy' && action !== 'promote')) return undefined
   const { repository, path, groupId, artifactId, version } = artifact
-  const owner = version === undefined ? versionOfFile(parseLayout(path)) : undefined
-  if (isSnapshot(version ?? owner?.version ?? '')) return undefined
-  const directory = owner ? `${owner.artifactDirectory}/${owner.version}` : parentOf(path)
-  const name = version === undefined ? `${directory}/` : `${groupId}:${artifactId}:${version}`
-  return { repository, artifact: name }
+  if (version !== undefined) {
+    if (isSnapshot(version)) return undefined
+    return { repository, artifact: `${groupId}:${artifactId}:${version}` }
+  }
+  // A file without coordinates is reported by its version directory, or else by its own directory.
+  const owner = versionOfFile(parseLayout(path))
+  if (owner === undefined) return { repository, artifact: `${parentOf(path)}/` }
+  if (isSnapshot(owner.version)) return undefined
+  return { repository, artifact: `${owner.artifactDirectory}/${owner.version}/` }
 }

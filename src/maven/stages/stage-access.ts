@@ -48,11 +48,10 @@ export function withStagePermissions(
 ): Principal {
   return {
     ...principal,
-    may: (action, target) =>
-      principal.may(
-        action,
-        target?.repository === name ? { ...target, repository: destination?.name } : target,
-      ),
+    may: (action, target) => {
+      if (target?.repository !== name) return principal.may(action, target)
+      return principal.may(action, { ...target, repository: destination?.name })
+    },
   }
 }
 

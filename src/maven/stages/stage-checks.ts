@@ -50,6 +50,9 @@ export type CheckedStage = Verdict & { readonly modules: readonly PlannedModule[
 
 export const EMPTY: StageFault = { kind: 'empty', detail: 'Nothing was deployed to the stage.' }
 
+/** Dependency level of a module that is not in the dependency graph. Real levels start at 1. */
+export const NO_LEVEL = 0
+
 export async function checkStage(
   parts: CheckParts,
   request: CheckRequest,
@@ -96,9 +99,10 @@ export async function checkStage(
   ]
   return ok({
     modules: plans.value.map((plan) => {
-      return { ...plan, level: levels.get(moduleName(plan)) ?? 0, audited: amountOf(plan.files) }
+      const level = levels.get(moduleName(plan)) ?? NO_LEVEL
+      return { ...plan, level, audited: amountOf(plan.files) }
     }),
-    faults: [...new Map(faults.map((fault) => [fault.detail, fault])).values()],
+    faults: withoutDuplicates(faults),
     warnings: [
       ...unknownModules.value.map(
         (parent) =>
@@ -123,19 +127,19 @@ async function checkContents(
     version === undefined ? [] : artifactDirectory,
   )
   const unlisted = new Set(plans.filter(({ incomplete }) => incomplete).map(moduleName))
-  const [versions, hidden] = await Promise.all([
+  const [versionFindings, libraryWarnings] = await Promise.all([
     mapModules(wholeVersions, (module) => {
       const isUnlisted = unlisted.has(moduleName(module))
       return checkVersion(parts.store, from.name, { ...module, isUnlisted })
     }),
     hiddenLibraryWarnings(parts, principal, artifacts),
   ])
-  if (!versions.ok) return versions
-  if (!hidden.ok) return hidden
-  const all = [...versions.value, checkLeftovers(plans)]
+  if (!versionFindings.ok) return versionFindings
+  if (!libraryWarnings.ok) return libraryWarnings
+  const all = [...versionFindings.value, checkLeftovers(plans)]
   return ok({
     faults: all.flatMap(({ faults }) => faults),
-    warnings: [...all.flatMap(({ warnings }) => warnings), ...hidden.value],
+    warnings: [...all.flatMap(({ warnings }) => warnings), ...libraryWarnings.value],
   })
 }
 
@@ -149,15 +153,16 @@ function faultsOf(plan: ModulePlan, destination: string): readonly StageFault[] 
   const deleteCommand = `aether delete ${shellWord(name)} --modules --repository ${shellWord(destination)}`
   const existsMessage = `'${destination}' already has ${name}. Release a new version. If nobody uses the existing version, an administrator can delete it: ${deleteCommand}`
   const isTaken = version !== undefined && presence !== 'absent'
-  return [
-    ...faultsOfKind(
-      'rule',
-      refusals.map(({ needed, detail }) =>
-        needed === undefined ? detail : `It needs permission to ${describePermission(needed)}.`,
-      ),
-    ),
-    ...faultsOfKind('exists', isTaken ? [existsMessage] : clashes.map(({ detail }) => detail)),
-  ]
+  const brokenRules = refusals.map(({ needed, detail }) =>
+    needed === undefined ? detail : `It needs permission to ${describePermission(needed)}.`,
+  )
+  const conflicts = isTaken ? [existsMessage] : clashes.map(({ detail }) => detail)
+  return [...faultsOfKind('rule', brokenRules), ...faultsOfKind('exists', conflicts)]
+}
+
+function withoutDuplicates(faults: readonly StageFault[]): readonly StageFault[] {
+  const byDetail = new Map(faults.map((fault) => [fault.detail, fault]))
+  return [...byDetail.values()]
 }
 
 function faultsOfKind(kind: StageFault['kind'], details: readonly string[]): readonly StageFault[] {

@@ -21,8 +21,8 @@ const DAY_MS = 24 * 60 * 60_000
 const OPEN_DAYS = 14
 
 /**
- * Time for which a finished stage is kept, so that clients can query its outcome. No upload in
- * progress lasts longer.
+ * Time for which a finished stage is kept, so that clients can query its outcome. It is also longer
+ * than any upload that may still be in progress.
  */
 const RETENTION_MS = DAY_MS
 
@@ -49,11 +49,12 @@ export class StageExpiry {
     if (!stages.ok) return stages
     for (const stage of stages.value.filter((each) => !isActiveStage(each))) {
       if (signal.aborted) break
-      const isOld = this.#parts.store.reachedMs() - (stage.endedMs ?? 0) >= RETENTION_MS
-      const done = isOld ? await this.#deleteStage(stage) : await this.empty(stage)
+      const isPastRetention = this.#parts.store.reachedMs() - (stage.endedMs ?? 0) >= RETENTION_MS
+      const done = isPastRetention ? await this.#deleteStage(stage) : await this.empty(stage)
       if (!done.ok) return done
     }
-    // Update the minimum version: an older `artifact-repo` may run once no stage is in progress.
+    // This empty change updates the minimum version of `artifact-repo`. An older version may run
+    // again once no stage is in progress.
     return guard.change(undefined, async () => ok(undefined))
   }
 
@@ -80,6 +81,7 @@ export class StageExpiry {
         : `it was not published within ${OPEN_DAYS} days`
       let isDroppedHere = false
       const dropped = await stageStore.update(stage.id, ({ state }) => {
+        // Another request may have closed the stage since it was read.
         isDroppedHere = state === 'open'
         return isDroppedHere ? { state: 'dropped', endedMs: store.nowMs(), outcome } : undefined
       })
@@ -96,16 +98,16 @@ export class StageExpiry {
   async empty(stage: StageRecord): Promise<Result<unknown, Refusal>> {
     if (stage.isEmptied) return ok(undefined)
     const deleted = await this.#deleteFiles(stage)
-    return deleted.ok
-      ? this.#parts.stageStore.update(stage.id, () => ({ isEmptied: true }))
-      : deleted
+    if (!deleted.ok) return deleted
+    return this.#parts.stageStore.update(stage.id, () => ({ isEmptied: true }))
   }
 
   async #deleteStage(stage: StageRecord): Promise<Result<unknown, Refusal>> {
     const files = await this.#deleteFiles(stage)
     if (!files.ok) return files
     const directories = await deleteDirectories(this.#parts, stageName(stage.id))
-    return directories.ok ? this.#parts.stageStore.remove(stage.id) : directories
+    if (!directories.ok) return directories
+    return this.#parts.stageStore.remove(stage.id)
   }
 
   /**
@@ -113,8 +115,9 @@ export class StageExpiry {
    * the copies in the destination.
    */
   #deleteFiles({ id, repository, state }: StageRecord): Promise<Result<void, Refusal>> {
-    const { quota, ...unlimited } = this.#parts.repositories.hostedOrRemoved(repository)
-    const destination = state === 'published' || !quota ? unlimited : { ...unlimited, quota }
+    const withQuota = this.#parts.repositories.hostedOrRemoved(repository)
+    const { quota: _, ...withoutQuota } = withQuota
+    const destination = state === 'published' ? withoutQuota : withQuota
     return deleteFiles(this.#parts, stageRepository(id, destination))
   }
 }

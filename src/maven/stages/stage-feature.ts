@@ -88,11 +88,10 @@ export function stageMethods(stages: () => Stages): AdminMethod[] {
       stages().outsideReleases(id, principal),
     ),
     defineAdminMethod(listStages, async ({ repository, all = false }, { principal }) => {
-      const listed = await stages().list(
-        principal,
-        (stage) =>
-          (all || isActiveStage(stage)) && stage.repository === (repository ?? stage.repository),
-      )
+      const listed = await stages().list(principal, (stage) => {
+        if (repository !== undefined && stage.repository !== repository) return false
+        return all || isActiveStage(stage)
+      })
       return listed.ok ? ok({ stages: listed.value }) : listed
     }),
     defineAdminMethod(showStage, ({ id, ...checks }, call) => stages().show(id, checks, call)),

@@ -41,12 +41,12 @@ export async function readModules(
   name: string,
 ): Promise<Result<readonly SourceModule[], Refusal>> {
   const modules: SourceModule[] = []
-  let files = 0
+  let fileCount = 0
   for await (const module of modulesIn(parts, name)) {
     if (!module.ok) return module
     modules.push(module.value)
-    files += module.value.files.length
-    if (files > FILES_MAX) {
+    fileCount += module.value.files.length
+    if (fileCount > FILES_MAX) {
       const detail = `'${name}' has more than ${FILES_MAX} files. Release them in several stages.`
       return err(refusal('too-large', detail))
     }
@@ -68,7 +68,8 @@ export function fingerprintOf(store: ArtifactStore, modules: readonly SourceModu
 }
 
 /**
- * Permanently deletes all files. Directories are kept, so that a late upload can still be found.
+ * Permanently deletes all files of a stage. Directories are kept, so that a later run still finds
+ * the file of an upload that was in progress.
  */
 export function deleteFiles(
   { store, tree, removal }: StageFileParts,

@@ -40,7 +40,7 @@ import {
   noSuchStage,
   stageAccessDenied,
 } from './stage-access.ts'
-import { type CheckedStage, type CheckParts, checkStage, EMPTY } from './stage-checks.ts'
+import { type CheckedStage, type CheckParts, checkStage, EMPTY, NO_LEVEL } from './stage-checks.ts'
 import { type ExpiryParts, expiresMs, StageExpiry } from './stage-expiry.ts'
 import { fingerprintOf, modulesIn, readModules } from './stage-files.ts'
 
@@ -99,9 +99,8 @@ export class Stages {
 
   async open(repository: string, sharedWith: readonly string[], call: Call): StageResult<Stage> {
     const destination = this.#findStageable(repository, call.principal)
-    return destination.ok
-      ? this.#add({ repository: destination.value }, sharedWith, call)
-      : destination
+    if (!destination.ok) return destination
+    return this.#add({ repository: destination.value }, sharedWith, call)
   }
 
   /**
@@ -129,7 +128,8 @@ export class Stages {
 
   async outsideReleases(id: string, principal: Principal): StageResult<OutsideReleases> {
     const found = await this.#find(id, principal)
-    return found.ok ? findOutsideReleases(this.#parts.audit, found.value.stage, principal) : found
+    if (!found.ok) return found
+    return findOutsideReleases(this.#parts.audit, found.value.stage, principal)
   }
 
   /** Returns the name of the hosted repository, if the principal may stage a release for it. */
@@ -189,14 +189,15 @@ export class Stages {
   ): StageResult<Stage[]> {
     const all = await this.#parts.stageStore.all()
     if (!all.ok) return all
-    const own = all.value.filter((stage) => mayManage(principal, stage))
-    const current = await this.#refresh(own)
+    const manageable = all.value.filter((stage) => mayManage(principal, stage))
+    const current = await this.#refresh(manageable)
     if (!current.ok) return current
     const wanted = current.value.filter(isWanted).sort((a, b) => b.openedMs - a.openedMs)
     const views = await mapModules(wanted, async (stage) => {
       if (stage.state !== 'open') return ok(viewOf(stage))
       const first = await firstOf(modulesIn(this.#parts, stageName(stage.id)))
-      return first.ok ? ok(viewOf(stage, first.value && moduleName(first.value))) : first
+      if (!first.ok) return first
+      return ok(viewOf(stage, first.value && moduleName(first.value)))
     })
     return views.ok ? ok([...views.value]) : views
   }
@@ -240,7 +241,8 @@ export class Stages {
       const stage = dropped.value
       if (stage.state === 'publishing') return 'conflict'
       if (stage.state === 'published') return err(cannotDrop(stage))
-      if (found.value.stage.state === 'open') await call.audit(stageName(id))
+      const wasOpen = found.value.stage.state === 'open'
+      if (wasOpen) await call.audit(stageName(id))
       // Delete the files before responding, because the next build may need the quota immediately.
       const emptied = await this.#expiry.empty(stage)
       onEnded()
@@ -333,13 +335,14 @@ export class Stages {
   /** Finds the stage like `#find`, but first waits for its latest publication to finish. */
   async #findSettled(id: string, principal: Principal): Promise<Result<StoredStage, Refusal>> {
     const publisher = new Publisher(this.#parts)
-    let awaited: string | undefined
+    let awaitedId: string | undefined
     for (;;) {
       const found = await this.#find(id, principal)
-      const latest = found.ok ? found.value.stage.publication?.id : undefined
-      if (latest === undefined || latest === awaited) return found
-      awaited = latest
-      const ended = await publisher.waitFor(latest)
+      if (!found.ok) return found
+      const latestId = found.value.stage.publication?.id
+      if (latestId === undefined || latestId === awaitedId) return found
+      awaitedId = latestId
+      const ended = await publisher.waitFor(latestId)
       if (!ended.ok) return ended
     }
   }
@@ -369,11 +372,12 @@ function summaryViewOf(stage: StageRecord): PublishedStage {
 
 /**
  * Returns the stage with its modules. Dependencies are listed first, so the first module is usually
- * the build's parent POM.
+ * the build's parent POM. Modules without a dependency level are listed last.
  */
 function contentsOf(stage: StageRecord, { modules, warnings }: CheckedStage): PublishedStage {
+  const rankOf = (level: number) => (level === NO_LEVEL ? Number.MAX_SAFE_INTEGER : level)
   const artifacts = modules
-    .toSorted((a, b) => (a.level || Infinity) - (b.level || Infinity) || 0)
+    .toSorted((a, b) => rankOf(a.level) - rankOf(b.level))
     .map((module) => ({ artifact: moduleName(module), ...module.audited }))
   const amount = artifacts.reduce(addAmounts, NOTHING)
   return { ...viewOf(stage, artifacts[0]?.artifact), ...amount, artifacts, warnings }

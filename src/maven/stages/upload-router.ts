@@ -55,11 +55,12 @@ export class UploadRouter {
     const { stage, principal, addressed } = upload
     if (addressed === undefined) {
       const destination = findDestination(this.#parts.repositories, principal, stage)
-      return destination.ok ? this.#enter(upload, destination.value) : destination
+      if (!destination.ok) return destination
+      return this.#routeToStage(upload, destination.value)
     }
     const isStaged = await this.#isPartOfRelease(upload, addressed)
     if (!isStaged.ok) return isStaged
-    return isStaged.value ? this.#enter(upload, addressed) : ok(addressed)
+    return isStaged.value ? this.#routeToStage(upload, addressed) : ok(addressed)
   }
 
   /**
@@ -88,11 +89,12 @@ export class UploadRouter {
     const isDestination = addressed.name === stage.repository
     // A file without coordinates, such as a project site, may go to another repository.
     if (file.kind !== 'metadata') return ok(isDestination || stage.isUnbound === true)
-    // Metadata is staged only if its files were. They may have been SNAPSHOTs.
+    // Metadata is staged only if the stage has files in its directory. Otherwise it may describe
+    // SNAPSHOTs, which bypass the stage.
     return isDestination ? this.#parts.tree.has(stageName(stage.id), file.directory) : ok(false)
   }
 
-  async #enter(
+  async #routeToStage(
     { stage, principal, layout }: StagedUpload,
     destination: HostedRepository,
   ): Promise<Result<HostedRepository, Refusal>> {
@@ -103,7 +105,7 @@ export class UploadRouter {
     if (!bound.ok) return bound
     if (bound.value === undefined) return noSuchStage(stage.id)
     if (bound.value.repository !== destination.name) {
-      return err(secondRepository(bound.value, destination.name))
+      return err(secondRepositoryRefusal(bound.value, destination.name))
     }
     return ok(stageRepository(stage.id, destination))
   }
@@ -122,7 +124,7 @@ function rejectUnlessOpen(stage: StageRecord): Refusal | undefined {
   return { ...refusal('read-only', detail), summary: describeClosedStage(stage) }
 }
 
-function secondRepository({ id, repository }: StageRecord, other: string): Refusal {
+function secondRepositoryRefusal({ id, repository }: StageRecord, other: string): Refusal {
   const summary = `stage ${id} is for '${repository}'; deploy to '${other}' in a separate staged build`
   const detail = `Stage ${id} is for '${repository}', and this upload is for '${other}'. Release these modules separately: aether stage run --repository ${shellWord(other)} -- <build>`
   return { ...refusal('policy', detail), summary }

@@ -36,12 +36,10 @@ export async function checkVersion(
   const pomFile = fileOfKind(files, 'pom')
   const bytes = pomFile && (await readDescriptor(store, pomFile))
   if (bytes?.ok === false) return bytes
-  const options = { root: 'project', bytesMax: POM_BYTES_MAX, children: POM_ELEMENTS }
-  const parsed = bytes?.value && parseXml(bytes.value, options)
-  const pom = parsed?.ok ? parsed.value : undefined
+  const pom = bytes?.value && parseProject(bytes.value)
   const name = moduleName(module)
-  const faults = pom === undefined ? [] : unresolvedVersion(module, pom)
-  const gap = damageIn(store, module) ?? gapOf(module, files, pom)
+  const faults = pom === undefined ? [] : checkDeclaredVersion(module, pom)
+  const gap = findDamage(store, module) ?? findGap(module, files, pom)
   if (gap === undefined) return ok({ faults, warnings: [] })
   // Uploaded metadata shows that the build deployed everything it meant to. A gap in such a version
   // is only a warning, unless it is fatal.
@@ -52,12 +50,19 @@ export async function checkVersion(
   return ok({ faults, warnings: [`${name} may be incomplete: ${gap.clause}.`] })
 }
 
-function damageIn(store: ArtifactStore, { files }: SourceModule): Gap | undefined {
+/** Parses the elements of a POM that the checks need. Returns undefined if that fails. */
+function parseProject(bytes: Uint8Array): XmlElement | undefined {
+  const options = { root: 'project', bytesMax: POM_BYTES_MAX, children: POM_ELEMENTS }
+  const parsed = parseXml(bytes, options)
+  return parsed.ok ? parsed.value : undefined
+}
+
+function findDamage(store: ArtifactStore, { files }: SourceModule): Gap | undefined {
   const damaged = files.find((entry) => isQuarantined(store.decode(entry).record))
   return damaged && { clause: `${damaged.sortKey} did not match its checksum`, isFatal: true }
 }
 
-function gapOf(
+function findGap(
   module: SourceModule,
   files: readonly VersionFile[],
   pom: XmlElement | undefined,
@@ -68,8 +73,8 @@ function gapOf(
     return { clause: `its POM ${baseNameOf(module)}.pom is missing`, isFatal: false }
   const kinds = files.map(({ layout }) => layout.coordinates)
   const packaging = textOf(pom, 'packaging') ?? 'jar'
-  const isRelocated =
-    childrenOf(childrenOf(pom, 'distributionManagement')[0], 'relocation').length > 0
+  const [distribution] = childrenOf(pom, 'distributionManagement')
+  const isRelocated = childrenOf(distribution, 'relocation').length > 0
   if (packaging === 'pom' || isRelocated || kinds.some(isMainFile)) return undefined
   const extension = JAR_PACKAGINGS.includes(packaging) ? 'jar' : packaging
   // Native libraries often have only files with classifiers.
@@ -81,8 +86,11 @@ function gapOf(
   return { clause: `its main file ${baseNameOf(module)}.${extension} is missing`, isFatal }
 }
 
-/** Finds a property such as `${revision}` that only the releasing build could resolve. */
-function unresolvedVersion(module: SourceModule, pom: XmlElement): readonly string[] {
+/**
+ * Checks for a version with a property, such as `${revision}`, that only the releasing build could
+ * resolve.
+ */
+function checkDeclaredVersion(module: SourceModule, pom: XmlElement): readonly string[] {
   const name = moduleName(module)
   const [parent] = childrenOf(pom, 'parent')
   const parentVersion = textOf(parent, 'version')
@@ -99,9 +107,10 @@ function unresolvedVersion(module: SourceModule, pom: XmlElement): readonly stri
     /\$\{([^}]+)\}/g,
     (whole, key: string) => childrenOf(properties, key)[0]?.text.trim() ?? whole,
   )
-  const mayBeDefinedElsewhere =
-    resolved.includes('${') && (parent !== undefined || resolved !== declared)
-  if (resolved === module.version || mayBeDefinedElsewhere) return []
+  if (resolved === module.version) return []
+  // A remaining property may be defined in the parent, or be nested in a property of this POM.
+  const mayResolveFurther = parent !== undefined || resolved !== declared
+  if (resolved.includes('${') && mayResolveFurther) return []
   return [
     `The POM of ${name} declares the version ${declared}. ` +
       `Builds will not read that value as ${module.version}, which is the version being published. ${FLATTEN_ADVICE}`,

@@ -6,6 +6,9 @@ import {
 } from '../../base/port.ts'
 import type { ArtifactStore } from './store.ts'
 
+/** Maximum size of one UTF-16 code unit of a key in UTF-8. */
+const CHARACTER_BYTES_MAX = 3
+
 type WriteResult = ReturnType<ArtifactStore['write']>
 
 /** Writes that are sent as a single write. */
@@ -42,17 +45,29 @@ export class CombinedWrites {
     partitionKey: string,
     operations: readonly MapOperation[],
   ): WriteResult {
-    const open = this.#open.get(partitionKey)
-    const added = operations.filter(
-      (operation) => !open?.operations.some((queued) => isSameCheck(queued, operation)),
-    )
-    const group = open && canJoin(open, added) ? open : this.#begin(space, partitionKey)
-    group.operations.push(...(group === open ? added : operations))
+    const group = this.#addToGroup(space, partitionKey, operations)
     group.writes += 1
     group.sizeBytes += sizeOf(operations)
     const written = await group.written
     const isSharedConflict = !written.ok && written.error.kind === 'conflict' && group.writes > 1
     return isSharedConflict ? this.#store.write(space, partitionKey, operations) : written
+  }
+
+  /** Adds the operations to the open group if they can join it, and otherwise to a new group. */
+  #addToGroup(space: MapSpace, partitionKey: string, operations: readonly MapOperation[]): Group {
+    const open = this.#open.get(partitionKey)
+    if (open !== undefined) {
+      const added = operations.filter(
+        (operation) => !open.operations.some((queued) => isSameCheck(queued, operation)),
+      )
+      if (canJoin(open, added)) {
+        open.operations.push(...added)
+        return open
+      }
+    }
+    const group = this.#begin(space, partitionKey)
+    group.operations.push(...operations)
+    return group
   }
 
   #begin(space: MapSpace, partitionKey: string): Group {
@@ -88,10 +103,11 @@ function canJoin(group: Group, added: readonly MapOperation[]): boolean {
   )
 }
 
-/** Returns an upper bound of the size in bytes. A key character takes at most three bytes. */
+/** Returns an upper bound of the operations' size in bytes. */
 function sizeOf(operations: readonly MapOperation[]): number {
-  return operations.reduce(
-    (sum, each) => sum + 3 * each.sortKey.length + (each.kind === 'put' ? each.value.length : 0),
-    0,
-  )
+  return operations.reduce((sum, operation) => {
+    const keyBytes = operation.sortKey.length * CHARACTER_BYTES_MAX
+    const valueBytes = operation.kind === 'put' ? operation.value.length : 0
+    return sum + keyBytes + valueBytes
+  }, 0)
 }

@@ -35,8 +35,8 @@ export async function checksumOf(
   sums: Sums,
   algorithm: ChecksumAlgorithm,
 ): Promise<Result<string, Refusal>> {
-  const known = sums[algorithm]
-  if (known !== undefined) return ok(known)
+  const storedSum = sums[algorithm]
+  if (storedSum !== undefined) return ok(storedSum)
   const sum = createHash(algorithm)
   const read = await eachPiece(blobs, source, (piece) => sum.update(piece))
   return read.ok ? ok(sum.digest('hex')) : read
@@ -52,9 +52,9 @@ export async function bytesOf(
   range?: ByteRange,
 ): Promise<Result<Uint8Array, Refusal>> {
   if (source.kind === 'inline') return ok(sliceRange(source.bytes, range))
-  const pieces: Uint8Array[] = []
-  const read = await eachPiece(blobs, source, (piece) => pieces.push(piece.slice()), range)
-  return read.ok ? ok(concat(pieces)) : read
+  const copies: Uint8Array[] = []
+  const read = await eachPiece(blobs, source, (piece) => copies.push(piece.slice()), range)
+  return read.ok ? ok(concat(copies)) : read
 }
 
 /**

@@ -21,11 +21,14 @@ export type Amount = { readonly files: number; readonly bytes: number }
 
 export const NOTHING: Amount = { files: 0, bytes: 0 }
 
+/** Operations that move a small file: a delete and a put each for its record and its body. */
+const OPERATIONS_PER_MOVE_MAX = 4
+
 /**
- * Maximum moves in one write. A small file takes four operations, because its record and its body
- * are each deleted and put. Four more are left for additions to the write, such as its audit event.
+ * Maximum moves in one write. The operations of one move are left free for additions to the write,
+ * such as its audit event.
  */
-export const MOVES_PER_WRITE = OPERATIONS_MAX / 4 - 1
+export const MOVES_PER_WRITE = OPERATIONS_MAX / OPERATIONS_PER_MOVE_MAX - 1
 
 /**
  * Returns the operations of one write that performs all moves, provided that no entry has changed.
@@ -36,7 +39,7 @@ export async function moveOperations(
   partitionKey: PartitionKey,
   moves: readonly Move[],
 ): Promise<Result<readonly MapOperation[], Refusal>> {
-  const prepared = await Promise.all(moves.map((move) => operationsFor(store, partitionKey, move)))
+  const prepared = await Promise.all(moves.map((move) => prepareMove(store, partitionKey, move)))
   const operations: MapOperation[] = []
   for (const result of prepared) {
     if (!result.ok) return err(storeRefusal(result.error))
@@ -52,7 +55,7 @@ export async function releaseRemoved(store: ArtifactStore, moves: readonly Move[
   await Promise.all(removed.map((record) => store.release(record)))
 }
 
-async function operationsFor(
+async function prepareMove(
   store: ArtifactStore,
   partitionKey: PartitionKey,
   { entry, to }: Move,

@@ -34,11 +34,13 @@ export async function scanVersion(
 ): Scanned {
   const { artifactDirectory } = artifact
   const partitionKey = partitionKeyOfArtifact(artifact)
-  const add = (entry: Pick<Entry, 'sortKey' | 'value'>) =>
-    view.dependsOn(entry.sortKey) && view.apply(factEntryOf(artifactDirectory, entry))
+  const add = (entry: Pick<Entry, 'sortKey' | 'value'>) => {
+    if (view.dependsOn(entry.sortKey)) view.apply(factEntryOf(artifactDirectory, entry))
+  }
   const partitionVersion = await store.artifacts.version(partitionKey)
   if (!partitionVersion.ok) return err(storeRefusal(partitionVersion.error))
   if (isSnapshot(version)) {
+    // Each build has its own mark, in which a timestamp and build number replace `SNAPSHOT`.
     const markPrefix = completeKey(artifactDirectory, version.slice(0, -'SNAPSHOT'.length))
     const marks = await store.scan(partitionKey, markPrefix, add)
     if (!marks.ok) return marks
@@ -67,9 +69,9 @@ export async function scanVersions(
   const { artifactDirectory } = artifact
   const partitionKey = partitionKeyOfArtifact(artifact)
   const prefix = `${artifactDirectory}/`
-  const first = await store.artifacts.scan(partitionKey, prefix)
-  if (!first.ok) return err(storeRefusal(first.error))
-  const { entries, next, version } = first.value
+  const firstPage = await store.artifacts.scan(partitionKey, prefix)
+  if (!firstPage.ok) return err(storeRefusal(firstPage.error))
+  const { entries, next, version } = firstPage.value
   const isSinglePage = next === undefined
   const marks = isSinglePage
     ? ok(entries.filter(({ sortKey }) => !isFileKey(sortKey)))
@@ -82,7 +84,7 @@ export async function scanVersions(
     const scanned = await store.scan(partitionKey, prefix, (entry) => summaries.add(entry))
     if (!scanned.ok) return scanned
   }
-  return ok({ versions: summaries.finish(), entries: summaries.entries, version })
+  return ok({ versions: summaries.finish(), entries: summaries.entryCount, version })
 }
 
 async function scanMarks(
@@ -90,7 +92,8 @@ async function scanMarks(
   artifact: ArtifactKey,
 ): Promise<Result<readonly Entry[], Refusal>> {
   const { artifactDirectory } = artifact
-  const scan = (prefix: string) => store.scan(partitionKeyOfArtifact(artifact), prefix, (it) => it)
+  const scan = (prefix: string) =>
+    store.scan(partitionKeyOfArtifact(artifact), prefix, (entry) => entry)
   const complete = await scan(completeKey(artifactDirectory, ''))
   if (!complete.ok) return complete
   const reserved = await scan(reservationKey({ artifactDirectory, version: undefined }))
@@ -102,7 +105,7 @@ async function scanMarks(
  * the files of a version are adjacent.
  */
 class SummaryBuilder {
-  entries = 0
+  entryCount = 0
   readonly #artifactDirectory: string
   readonly #marks: ReadonlyMap<string | undefined, readonly Entry[]>
   readonly #versions = new Map<string, VersionSummary>()
@@ -115,11 +118,11 @@ class SummaryBuilder {
 
   add(entry: Entry): void {
     const directory = this.#artifactDirectory
-    this.entries++
+    this.entryCount++
     const version = isFileKey(entry.sortKey) ? versionOfKey(directory, entry.sortKey) : undefined
     if (version === undefined) return
     if (this.#current?.version !== version) {
-      this.finish()
+      this.#summarizeCurrent()
       const view = new RecentView(directory, version)
       for (const mark of this.#marks.get(version) ?? []) view.apply(factEntryOf(directory, mark))
       this.#current = { version, view }
@@ -128,11 +131,14 @@ class SummaryBuilder {
   }
 
   finish(): VersionList {
-    if (this.#current !== undefined) {
-      const { version, view } = this.#current
-      const { value } = view
-      if (value.files.length > 0) this.#versions.set(version, summarizeVersion(version, value))
-    }
+    this.#summarizeCurrent()
     return this.#versions
+  }
+
+  #summarizeCurrent(): void {
+    if (this.#current === undefined) return
+    const { version, view } = this.#current
+    const facts = view.value
+    if (facts.files.length > 0) this.#versions.set(version, summarizeVersion(version, facts))
   }
 }

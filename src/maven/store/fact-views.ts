@@ -75,7 +75,7 @@ export class FilesView implements View<RecentFacts> {
     else this.files.set(sortKey, file)
     if (mark === undefined) this.marks.delete(sortKey)
     else this.marks.set(sortKey, mark)
-    this.changed()
+    this.invalidateValue()
     return true
   }
 
@@ -83,7 +83,7 @@ export class FilesView implements View<RecentFacts> {
     return ok(this.value)
   }
 
-  protected changed(): void {
+  protected invalidateValue(): void {
     this.#facts = undefined
   }
 }
@@ -126,8 +126,9 @@ export class RecentView extends FilesView {
     this.omittedUpTo = reduced.omittedUpTo
     for (const [sortKey, file] of this.files) if (!kept.has(file)) this.files.delete(sortKey)
     for (const [sortKey, mark] of this.marks) if (!kept.has(mark)) this.marks.delete(sortKey)
+    // Drop again only when the files have doubled, which keeps the total cost of a scan low.
     this.#dropAtFiles = Math.max(DROP_AT_FILES_MIN, 2 * this.files.size)
-    this.changed()
+    this.invalidateValue()
   }
 }
 
@@ -137,10 +138,10 @@ type ReadVersion = (version: string) => Promise<Result<RecentFacts, Refusal>>
 export class VersionsView implements View<VersionList> {
   readonly #artifactDirectory: string
   readonly #readVersion: ReadVersion
-  readonly #changed = new Set<string>()
+  readonly #changedVersions = new Set<string>()
   #versions: VersionList
   #isReading = false
-  #entries: number
+  #entryCount: number
 
   constructor(
     artifactDirectory: string,
@@ -149,17 +150,17 @@ export class VersionsView implements View<VersionList> {
   ) {
     this.#artifactDirectory = artifactDirectory
     this.#versions = scanned.versions
-    this.#entries = scanned.entries
+    this.#entryCount = scanned.entries
     this.#readVersion = readVersion
   }
 
   get weight(): Weight {
     const size = EMPTY_SIZE + SUMMARY_SIZE * this.#versions.size
-    return { size, cost: SCAN_COST + this.#entries }
+    return { size, cost: SCAN_COST + this.#entryCount }
   }
 
   get value(): VersionList | undefined {
-    return this.#changed.size === 0 && !this.#isReading ? this.#versions : undefined
+    return this.#changedVersions.size === 0 && !this.#isReading ? this.#versions : undefined
   }
 
   dependsOn(sortKey: string): boolean {
@@ -168,16 +169,18 @@ export class VersionsView implements View<VersionList> {
 
   apply({ sortKey, file }: FactEntry): boolean {
     const version = versionOfKey(this.#artifactDirectory, sortKey)
-    if (version !== undefined) this.#changed.add(version)
-    this.#entries = Math.max(0, this.#entries + (file === undefined ? -1 : 1))
-    return this.#changed.size <= CHANGED_VERSIONS_MAX
+    if (version !== undefined) this.#changedVersions.add(version)
+    // The count is an estimate, which is used only for the cache weight.
+    const countChange = file === undefined ? -1 : 1
+    this.#entryCount = Math.max(0, this.#entryCount + countChange)
+    return this.#changedVersions.size <= CHANGED_VERSIONS_MAX
   }
 
   async complete(): Promise<Result<VersionList, Refusal>> {
-    const changed = [...this.#changed]
+    const changed = [...this.#changedVersions]
     if (changed.length === 0) return ok(this.#versions)
     const before = this.#versions
-    this.#changed.clear()
+    this.#changedVersions.clear()
     this.#isReading = true
     try {
       const versions = new Map(before)
@@ -190,7 +193,8 @@ export class VersionsView implements View<VersionList> {
       this.#versions = versions
       return ok(versions)
     } finally {
-      if (this.#versions === before) for (const version of changed) this.#changed.add(version)
+      const hasFailed = this.#versions === before
+      if (hasFailed) for (const version of changed) this.#changedVersions.add(version)
       this.#isReading = false
     }
   }

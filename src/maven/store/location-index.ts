@@ -31,11 +31,9 @@ export type LocationIndexParts = {
 /** First version of `artifact-repo` that writes the index. */
 const WITH_LOCATIONS = '0.5.0'
 
-/**
- * Sort keys. The first is stored under an artifact directory, and the second under the name of a
- * backfilled repository.
- */
+/** Sort key of an artifact's repository list. Its partition key is the artifact directory. */
 const REPOSITORIES_KEY = 'repositories'
+/** Sort key of a repository's backfilled generation. Its partition key is the repository name. */
 const GENERATION_KEY = 'generation'
 
 /** Maximum number of artifacts in each cache, at a few hundred bytes each. */
@@ -79,7 +77,9 @@ export class LocationIndex {
       this.#decoded.set(entry, stored)
     }
     const announced = this.#announced.get(artifactDirectory)
-    return announced !== undefined && announced.length > stored.length ? announced : stored
+    // Lists only grow, so the longer list is the newer.
+    const isReplicaBehind = announced !== undefined && announced.length > stored.length
+    return isReplicaBehind ? announced : stored
   }
 
   /** Returns the repositories of an artifact, as confirmed by a majority. */
@@ -116,8 +116,8 @@ export class LocationIndex {
 
   /** Records another node's announcement. Lists only grow, so the longer list is the newer. */
   learn({ artifactDirectory, repositories }: ArtifactLocations): void {
-    const known = this.#announced.get(artifactDirectory) ?? []
-    if (repositories.length > known.length) this.#announced.set(artifactDirectory, repositories)
+    const previous = this.#announced.get(artifactDirectory) ?? []
+    if (repositories.length > previous.length) this.#announced.set(artifactDirectory, repositories)
   }
 
   /** Reports whether local data shows that all releases of the repository are in the index. */
@@ -156,8 +156,8 @@ export class LocationIndex {
    * because its writer may have crashed before announcing it.
    */
   async addUncached(repository: string, artifactDirectory: string): Promise<Result<void, Refusal>> {
-    const stored = await this.#entryOf(artifactDirectory).update((known = []) =>
-      known.includes(repository) ? undefined : [...known, repository],
+    const stored = await this.#entryOf(artifactDirectory).update((listed = []) =>
+      listed.includes(repository) ? undefined : [...listed, repository],
     )
     if (!stored.ok) return stored
     const repositories = stored.value ?? []

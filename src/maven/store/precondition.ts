@@ -44,11 +44,13 @@ export function checkPrecondition(
     return err(refusal('invalid', 'If-Match and If-None-Match must be * or quoted ETags.'))
   }
   const etag = record === undefined || isQuarantined(record) ? undefined : record.sums.sha256
-  if (ifMatch !== undefined && (etag === undefined || !matchesEtag(ifMatch, etag, 'strongly'))) {
+  const matchesFile = (header: string, comparison: 'strongly' | 'weakly') =>
+    etag !== undefined && matchesEtag(header, etag, comparison)
+  if (ifMatch !== undefined && !matchesFile(ifMatch, 'strongly')) {
     const detail = 'No file matches If-Match. Nothing was changed.'
     return err(refusal('precondition', detail))
   }
-  if (ifNoneMatch !== undefined && etag !== undefined && matchesEtag(ifNoneMatch, etag, 'weakly')) {
+  if (ifNoneMatch !== undefined && matchesFile(ifNoneMatch, 'weakly')) {
     const detail = 'The file already exists and matches If-None-Match. Nothing was changed.'
     return err(refusal('precondition', detail))
   }

@@ -18,5 +18,7 @@ export function timesOf({
  * if the header is missing, invalid or later than that.
  */
 export function publishedMs({ timeMs, lastModified }: FileTimes): number {
-  return lastModified === undefined ? timeMs : Math.min(timeMs, Date.parse(lastModified) || timeMs)
+  if (lastModified === undefined) return timeMs
+  const modifiedMs = Date.parse(lastModified) || timeMs
+  return Math.min(timeMs, modifiedMs)
 }

@@ -69,7 +69,7 @@ export async function* flatMapAhead<T, U>(
 /** A directory with the names of its subdirectories, which saves listing it again. */
 export type ListedDirectory = ArtifactKey & { readonly subdirectories: readonly string[] }
 
-/** Yields all directories of a repository, in the order of `directoriesIn`. */
+/** Yields all directories of a repository, in the order of `walkDirectories`. */
 export function allDirectoriesIn(tree: Tree, repository: string): Stream<ListedDirectory> {
   const list = async (artifactDirectory: string) => {
     const names = await tree.directories(repository, artifactDirectory)

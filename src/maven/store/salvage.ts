@@ -38,15 +38,14 @@ export async function checkSalvagedFiles(salvaged: SalvagedData): Promise<Checke
   for await (const { partitionKey, sortKey, value } of salvaged.entries(SPACE)) {
     const nameOf = (key: string) => ({ space: SPACE, partitionKey, sortKey: key })
     if (sortKey.startsWith(BODY_PREFIX)) {
-      const name = nameOf(sortKey.slice(BODY_PREFIX.length))
-      if (salvaged.get(name) === undefined) lost.push(name)
+      const recordName = nameOf(sortKey.slice(BODY_PREFIX.length))
+      if (salvaged.get(recordName) === undefined) lost.push(recordName)
     }
     const isTrashed = sortKey.startsWith('trash:') && !isMarkKey(sortKey)
     if (!isFileKey(sortKey) && !isTrashed) continue
     const { inline, sums, timeMs } = decodeRecord(value)
-    const body = inline ? salvaged.get(nameOf(bodyKey(sortKey))) : undefined
     const isIntact = inline
-      ? body !== undefined && hex(sha256(body)) === sums.sha256
+      ? hasDigest(salvaged.get(nameOf(bodyKey(sortKey))), sums.sha256)
       : salvaged.hasBlob(sums.sha256)
     if (isIntact) {
       if (!isTrashed) intact++
@@ -57,6 +56,10 @@ export async function checkSalvagedFiles(salvaged: SalvagedData): Promise<Checke
     if (inline) await salvaged.remove(nameOf(sortKey))
   }
   return { intact, newestMs, lost }
+}
+
+function hasDigest(body: Uint8Array | undefined, digest: Digest): boolean {
+  return body !== undefined && hex(sha256(body)) === digest
 }
 
 /** Returns `<repository>/<path>` for a file's record or body, and undefined for other entries. */

@@ -90,8 +90,8 @@ export class ArtifactStore {
   }
 
   /**
-   * Returns this machine's clock. Use it for deadlines that must not pass early, but delete
-   * nothing.
+   * Returns this machine's uncorrected time, for deadlines that must not pass early. Deletions must
+   * use `reachedMs` instead.
    */
   wallMs(): number {
     return this.#parts.clock.nowMs()

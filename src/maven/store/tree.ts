@@ -10,9 +10,7 @@ import { parentOf } from '../model/selector.ts'
 import { partitionKeyOf } from './partition-key.ts'
 import type { ArtifactStore, Entry } from './store.ts'
 
-/**
- * Size of each cache: plugin lists, and directory entries known to exist, which are never removed.
- */
+/** Size of the cache of plugin lists, and of the cache of existing directory entries. */
 const CACHE_ENTRIES_MAX = 20_000
 
 /**
@@ -38,11 +36,12 @@ const EMPTY_VALUE = new Uint8Array()
  */
 export class Tree {
   readonly #store: ArtifactStore
-  readonly #known = boundedMap<string, true>(CACHE_ENTRIES_MAX)
+  /** Directory entries that exist. They are never removed, so this cache cannot become stale. */
+  readonly #existing = boundedMap<string, true>(CACHE_ENTRIES_MAX)
   /** Writes in flight. The files of a new directory arrive together, and share one write. */
   readonly #adding = new Map<string, Promise<Result<void, Refusal>>>()
   /** Cached plugin lists. Most are empty, but every metadata request needs one. */
-  readonly #plugins = boundedMap<string, KnownPlugins>(CACHE_ENTRIES_MAX)
+  readonly #plugins = boundedMap<string, CachedPlugins>(CACHE_ENTRIES_MAX)
 
   constructor(store: ArtifactStore) {
     this.#store = store
@@ -56,7 +55,7 @@ export class Tree {
       const parent = partitionKeyOf(repository, parentPath)
       const sortKey = `${name}/`
       const entry = cacheKeyOf(parent, sortKey)
-      if (name !== '' && !this.#known.has(entry)) {
+      if (name !== '' && !this.#existing.has(entry)) {
         missing.push(this.#adding.get(entry) ?? this.#startAdding(parent, sortKey))
       }
       parentPath = parentPath === '' ? name : `${parentPath}/${name}`
@@ -69,9 +68,8 @@ export class Tree {
    * Reports whether a directory has ever held a file. This is much cheaper than reading its files.
    */
   async has(repository: string, directory: string): Promise<Result<boolean, Refusal>> {
-    const slash = directory.lastIndexOf('/')
-    const parent = partitionKeyOf(repository, directory.slice(0, Math.max(0, slash)))
-    const found = await this.#store.tree.get(parent, `${directory.slice(slash + 1)}/`)
+    const parent = partitionKeyOf(repository, parentOf(directory))
+    const found = await this.#store.tree.get(parent, `${lastSegmentOf(directory)}/`)
     return found.ok ? ok(found.value !== undefined) : err(storeRefusal(found.error))
   }
 
@@ -116,8 +114,9 @@ export class Tree {
     const partitionKey = partitionKeyOf(repository, directory)
     const version = await this.#store.tree.version(partitionKey)
     if (!version.ok) return err(storeRefusal(version.error))
-    const known = this.#plugins.get(partitionKey)
-    if (known !== undefined && isSameVersion(known.version, version.value)) return ok(known.plugins)
+    const cached = this.#plugins.get(partitionKey)
+    if (cached !== undefined && isSameVersion(cached.version, version.value))
+      return ok(cached.plugins)
     const entries: Entry[] = []
     const listed = await this.#visitUntil(partitionKey, PLUGIN_PREFIX, (entry) => {
       entries.push(entry)
@@ -144,7 +143,7 @@ export class Tree {
     const plugins = await this.plugins(repository, directory)
     if (!plugins.ok) return plugins
     const value = JSON.stringify(plugin)
-    if (plugins.value.some((known) => JSON.stringify(known) === value)) return ok(undefined)
+    if (plugins.value.some((listed) => JSON.stringify(listed) === value)) return ok(undefined)
     const sortKey = PLUGIN_PREFIX + plugin.artifactId
     return this.#put(partitionKeyOf(repository, directory), sortKey, utf8(value))
   }
@@ -188,7 +187,7 @@ export class Tree {
       const added = await this.#put(partitionKey, sortKey, EMPTY_VALUE)
       if (!added.ok) return added
     }
-    this.#known.set(cacheKeyOf(partitionKey, sortKey), true)
+    this.#existing.set(cacheKeyOf(partitionKey, sortKey), true)
     return ok(undefined)
   }
 
@@ -217,13 +216,17 @@ export class Tree {
   }
 }
 
-type KnownPlugins = { readonly version: Version; readonly plugins: readonly PluginPrefix[] }
+type CachedPlugins = { readonly version: Version; readonly plugins: readonly PluginPrefix[] }
 
 function cacheKeyOf(partitionKey: string, sortKey: string): string {
   return `${partitionKey}/${sortKey}`
 }
 
+function lastSegmentOf(directory: string): string {
+  return directory.slice(directory.lastIndexOf('/') + 1)
+}
+
 function pluginKeyOf(repository: string, artifactDirectory: string) {
-  const sortKey = PLUGIN_PREFIX + artifactDirectory.slice(artifactDirectory.lastIndexOf('/') + 1)
+  const sortKey = PLUGIN_PREFIX + lastSegmentOf(artifactDirectory)
   return { partitionKey: partitionKeyOf(repository, parentOf(artifactDirectory)), sortKey }
 }

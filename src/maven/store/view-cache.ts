@@ -35,7 +35,7 @@ type Cached<Value> = ArtifactKey & {
 }
 
 /**
- * Caches views of artifacts for as long as every write to them can be accounted for:
+ * Caches views of artifacts. A view stays cached while all writes to its artifact are known:
  *
  * - If the partition key's version is unchanged, there was no write.
  * - If a write by this node reports the cached version as its predecessor, it was the only write.
@@ -51,7 +51,7 @@ export class ViewCache<Value> {
     this.#store = store
     this.#cache = new SampledCache({
       sizeMax: factsMax,
-      onRemoved: (it) => this.#removeFromArtifactIndex(it),
+      onRemoved: (cached) => this.#removeFromArtifactIndex(cached),
     })
   }
 
@@ -93,9 +93,11 @@ export class ViewCache<Value> {
     read: () => Promise<Result<ReadView<Value>, Refusal>>,
   ): Promise<Result<Value, Refusal>> {
     const cached = this.#cache.get(key)
-    const isCurrent = cached === undefined ? ok(false) : await this.#catchUp(cached)
-    if (!isCurrent.ok) return isCurrent
-    if (cached !== undefined && isCurrent.value) return cached.view.complete()
+    if (cached !== undefined) {
+      const isCurrent = await this.#catchUp(cached)
+      if (!isCurrent.ok) return isCurrent
+      if (isCurrent.value) return cached.view.complete()
+    }
     const fresh = await read()
     if (!fresh.ok) return fresh
     this.#add({ ...artifact, key, ...fresh.value })
@@ -112,25 +114,30 @@ export class ViewCache<Value> {
     if (isSameVersion(to.value, cached.version)) return ok(true)
     const keys = artifacts.writtenBetween?.(partitionKey, from, to.value)
     if (keys === undefined) return ok(false)
-    const wanted = keys.filter((sortKey) => cached.view.dependsOn(sortKey))
-    const found = await Promise.all(wanted.map((sortKey) => artifacts.get(partitionKey, sortKey)))
+    const relevantKeys = keys.filter((sortKey) => cached.view.dependsOn(sortKey))
+    const found = await Promise.all(
+      relevantKeys.map((sortKey) => artifacts.get(partitionKey, sortKey)),
+    )
     const changes: FactEntry[] = []
     for (const [at, entry] of found.entries()) {
       if (!entry.ok) return err(storeRefusal(entry.error))
-      const sortKey = wanted[at] ?? ''
+      const sortKey = relevantKeys[at] ?? ''
       changes.push(factEntryOf(cached.artifactDirectory, { sortKey, value: entry.value?.value }))
     }
-    // This may undo newer writes that `follow` applied in the meantime, so the version is reset
-    // too.
+    // The changes may undo newer writes that `follow` applied in the meantime. The view's version
+    // is therefore set back as well, so that the next request catches up again.
     return ok(this.#advance(cached, changes, to.value))
   }
 
   #advance(cached: Cached<Value>, changes: readonly FactEntry[], version: Version): boolean {
     const isCached = this.#byArtifact.get(partitionKeyOfArtifact(cached))?.has(cached) ?? false
     if (!isCached) return false
-    if (!changes.every((change) => cached.view.apply(change))) {
-      this.#cache.delete(cached.key)
-      return false
+    for (const change of changes) {
+      const isApplied = cached.view.apply(change)
+      if (!isApplied) {
+        this.#cache.delete(cached.key)
+        return false
+      }
     }
     cached.version = version
     if (changes.length > 0) this.#cache.set(cached.key, cached, cached.view.weight)
@@ -141,7 +148,8 @@ export class ViewCache<Value> {
     this.#cache.set(cached.key, cached, cached.view.weight)
     const partitionKey = partitionKeyOfArtifact(cached)
     const views = this.#byArtifact.get(partitionKey) ?? new Set()
-    this.#byArtifact.set(partitionKey, views.add(cached))
+    views.add(cached)
+    this.#byArtifact.set(partitionKey, views)
   }
 
   #removeFromArtifactIndex(cached: Cached<Value>): void {

@@ -101,8 +101,11 @@ export async function forEachOf<T>(
   const running = new Set<Promise<void>>()
   let failure: Refusal | undefined
   for await (const value of stream) {
-    if (!value.ok) failure ??= value.error
-    if (!value.ok || failure !== undefined) break
+    if (failure !== undefined) break
+    if (!value.ok) {
+      failure = value.error
+      break
+    }
     const task = work(value.value).then((done) => {
       running.delete(task)
       if (!done.ok) failure ??= done.error

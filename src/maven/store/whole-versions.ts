@@ -43,21 +43,21 @@ export async function* wholeVersionsIn(
   key: ArtifactKey | ListedDirectory,
   only?: string,
 ): Stream<WholeVersion> {
-  const listed = await subdirectoriesOf(parts.tree, key, only)
+  const listed = await listSubdirectories(parts.tree, key, only)
   if (!listed.ok) return yield listed
   const unvisited = new Set(listed.value)
   for await (const found of versionsIn(parts.store, key.repository, key.artifactDirectory, only)) {
     if (!found.ok) return yield found
     const { version, files } = found.value
     if (version === undefined) continue
-    const others = unvisited.delete(version) ? await otherFilesOf(parts, key, version) : ok([])
+    const others = unvisited.delete(version) ? await scanOtherFiles(parts, key, version) : ok([])
     if (!others.ok) return yield others
     yield ok({ version, files: [...files, ...others.value] })
   }
   for (const version of unvisited) {
     const isVersion = await isSbtOrIvyVersion(parts.tree, key, version)
     if (!isVersion.ok) return yield isVersion
-    const others = isVersion.value ? await otherFilesOf(parts, key, version) : ok([])
+    const others = isVersion.value ? await scanOtherFiles(parts, key, version) : ok([])
     if (!others.ok) return yield others
     if (others.value.length > 0) yield ok({ version, files: others.value })
   }
@@ -81,9 +81,9 @@ export async function readOtherFiles(
   key: ArtifactKey,
   version: string,
 ): Promise<Result<readonly Entry[], Refusal>> {
-  const listed = await subdirectoriesOf(parts.tree, key, version)
+  const listed = await listSubdirectories(parts.tree, key, version)
   if (!listed.ok) return listed
-  return listed.value.length > 0 ? otherFilesOf(parts, key, version) : ok([])
+  return listed.value.length > 0 ? scanOtherFiles(parts, key, version) : ok([])
 }
 
 /** Splits a version by partition key, because one write cannot span two partition keys. */
@@ -104,15 +104,16 @@ export function joinParts(parts: readonly VersionPart[]): readonly VersionPart[]
   const directoryOf = ({ artifactDirectory, version }: Omit<VersionPart, 'files'>) =>
     `${artifactDirectory}/${version ?? ''}`
   const directories = new Set(parts.map(directoryOf))
-  const isVersion = (it: VersionRef) =>
-    directories.has(directoryOf(it)) ||
-    sbtSuffixOf(it.artifactDirectory) !== undefined ||
-    ivyFoldersOf(it).some((folder) => directories.has(`${folder}/`))
+  const isVersion = (candidate: VersionRef) =>
+    directories.has(directoryOf(candidate)) ||
+    sbtSuffixOf(candidate.artifactDirectory) !== undefined ||
+    ivyFoldersOf(candidate).some((folder) => directories.has(`${folder}/`))
   const joined = new Map<string, VersionPart>()
   for (const part of parts) {
     const candidates = part.version === undefined ? versionsAt(part.artifactDirectory) : []
     const owner = candidates.find(isVersion) ?? part
     const earlier = joined.get(directoryOf(owner))?.files ?? []
+    // The version's own part has the files with Maven names, which come first.
     const files = owner === part ? [...part.files, ...earlier] : [...earlier, ...part.files]
     joined.set(directoryOf(owner), { ...owner, files })
   }
@@ -129,7 +130,7 @@ function ivyFoldersOf({ artifactDirectory, version }: VersionRef): readonly stri
  * Lists the artifact's subdirectories in the tree. A version directory is in the tree only if it
  * has ever held a file without a Maven name.
  */
-async function subdirectoriesOf(
+async function listSubdirectories(
   tree: Tree,
   key: ArtifactKey | ListedDirectory,
   only: string | undefined,
@@ -137,9 +138,9 @@ async function subdirectoriesOf(
   const { repository, artifactDirectory } = key
   if (only === undefined && 'subdirectories' in key) return ok(key.subdirectories)
   if (only === undefined) return tree.directories(repository, artifactDirectory)
-  const has = await tree.has(repository, `${artifactDirectory}/${only}`)
-  if (!has.ok) return has
-  return ok(has.value ? [only] : [])
+  const exists = await tree.has(repository, `${artifactDirectory}/${only}`)
+  if (!exists.ok) return exists
+  return ok(exists.value ? [only] : [])
 }
 
 async function isSbtOrIvyVersion(
@@ -149,13 +150,13 @@ async function isSbtOrIvyVersion(
 ): Promise<Result<boolean, Refusal>> {
   if (sbtSuffixOf(artifactDirectory) !== undefined) return ok(true)
   for (const folder of ivyFoldersOf({ artifactDirectory, version: name })) {
-    const has = await tree.has(repository, folder)
-    if (!has.ok || has.value) return has
+    const exists = await tree.has(repository, folder)
+    if (!exists.ok || exists.value) return exists
   }
   return ok(false)
 }
 
-async function otherFilesOf(
+async function scanOtherFiles(
   { store, tree }: VersionParts,
   { repository, artifactDirectory }: ArtifactKey,
   version: string,

@@ -100,16 +100,17 @@ export class Admission {
     sums?: Partial<Sums>,
   ): Result<void, Refusal> {
     const { needsDeployPermission, obeysBlocks } = ADMISSION_RULES[actor.entryPoint]
-    const denied = needsDeployPermission
-      ? checkDeploy(actor.principal, repository, layout)
-      : undefined
-    if (denied !== undefined) return err(denied)
+    if (needsDeployPermission) {
+      const denied = checkDeploy(actor.principal, repository, layout)
+      if (denied !== undefined) return err(denied)
+    }
     if (layout.kind === 'artifact' && !fitsXml(layout.path)) {
       return invalid('Coordinates cannot contain U+FFFE or U+FFFF, which XML does not allow.')
     }
-    const allowed =
-      repository.type === 'hosted' ? checkVersionPolicy(repository, layout) : undefined
-    if (allowed?.ok === false) return allowed
+    if (repository.type === 'hosted') {
+      const allowed = checkVersionPolicy(repository, layout)
+      if (!allowed.ok) return allowed
+    }
     const blocked = obeysBlocks ? this.#parts.policy.checkBlocks(layout, sums) : undefined
     return blocked === undefined ? ok(undefined) : err(blocked)
   }
@@ -137,12 +138,14 @@ export class Admission {
     if (!reserved.ok) return reserved
     for (const [at, write] of writes.entries()) {
       const operations = await this.#prepare(request, write)
-      const written = operations.ok
-        ? await this.#writeUnlessReserved(request, write, operations.value)
-        : operations
+      if (!operations.ok) {
+        await accounting.settle(repository, NOTHING, growthOf(writes.slice(at)))
+        return operations
+      }
+      const written = await this.#writeUnlessReserved(request, write, operations.value)
       if (written.ok && written.value === 'written') continue
-      const untried = writes.slice(operations.ok ? at + 1 : at)
-      await accounting.settle(repository, NOTHING, growthOf(untried))
+      // The failed write settles its own quota, so only the quota of the later writes is released.
+      await accounting.settle(repository, NOTHING, growthOf(writes.slice(at + 1)))
       return written
     }
     return ok('written')
@@ -159,9 +162,8 @@ export class Admission {
     const prepaid = { ...request, repository }
     for (const write of request.writes) {
       const operations = await this.#prepare(prepaid, write)
-      const written = operations.ok
-        ? await this.#write(prepaid, write, operations.value)
-        : operations
+      if (!operations.ok) return operations
+      const written = await this.#write(prepaid, write, operations.value)
       if (!written.ok || written.value === 'conflict') return written
     }
     return ok('written')
@@ -189,8 +191,8 @@ export class Admission {
   }
 
   /**
-   * Stores the directories, claims and locations, and then builds the write's operations. They must
-   * be durable first, so that they cover every record.
+   * Stores the directories, claims and locations, and then builds the write's operations. These
+   * three are stored before the records, so that a crash cannot leave a record without them.
    */
   async #prepare(
     { actor, repository }: AdmissionRequest,
@@ -206,7 +208,8 @@ export class Admission {
     ])
     if (!added.ok) return added
     if (!located.ok) return located
-    return claimed.ok ? write.operations() : claimed
+    if (!claimed.ok) return claimed
+    return write.operations()
   }
 
   /**

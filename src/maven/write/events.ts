@@ -1,4 +1,4 @@
-/** Builds the events that report a change to the audit log and the webhooks. Pure. */
+/** Builds the events that report a change to the audit log and the webhooks. */
 
 import type { ArtifactChange, AuditEvent } from '../../slice/index.ts'
 import { parseLayout } from '../model/layout.ts'

@@ -52,7 +52,7 @@ export type Module = {
 
 const PUBLICATION_PREFIX = 'publication:'
 
-/** The list of modules is split into values of this size. */
+/** Size of the parts in which the list of modules is stored. */
 const PART_BYTES = 256 * 1_024
 
 /**
@@ -82,11 +82,11 @@ export class Journal {
     if (count > PARTS_MAX) {
       return err(refusal('too-large', `The release has too many modules (${modules.length}).`))
     }
-    const parts = partKeysOf(publication.id)
-      .slice(0, count)
-      .map((sortKey, at): MapOperation => {
-        return { kind: 'put', sortKey, value: list.slice(at * PART_BYTES, (at + 1) * PART_BYTES) }
-      })
+    const parts = Array.from({ length: count }, (_, at): MapOperation => {
+      const start = at * PART_BYTES
+      const value = list.slice(start, start + PART_BYTES)
+      return { kind: 'put', sortKey: partKeyOf(publication.id, at), value }
+    })
     const value = utf8(JSON.stringify(publication))
     const head = { kind: 'put', sortKey: PUBLICATION_PREFIX + publication.id, value } as const
     const written = await this.#write([head, ...parts, ...alongside])
@@ -106,8 +106,9 @@ export class Journal {
     const sortKey = PUBLICATION_PREFIX + id
     const entry = new JsonEntry<Publication>(this.#store, this.#store.tree, PUBLICATIONS, sortKey)
     return entry.update((before) => {
-      const changed = before && change(before)
-      return before && changed && { ...before, ...changed }
+      if (before === undefined) return undefined
+      const changed = change(before)
+      return changed && { ...before, ...changed }
     })
   }
 
@@ -152,6 +153,7 @@ function partPrefixOf(id: string): string {
   return `modules:${id}:`
 }
 
-function partKeysOf(id: string): readonly string[] {
-  return Array.from({ length: PARTS_MAX }, (_, at) => partPrefixOf(id) + at.toString(16))
+/** Returns the sort key of a part. The index is a single hex digit, so that parts sort in order. */
+function partKeyOf(id: string, index: number): string {
+  return partPrefixOf(id) + index.toString(16)
 }

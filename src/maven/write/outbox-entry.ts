@@ -47,9 +47,12 @@ export async function deleteEntries<Key extends OutboxKey>(
       const batch = all.slice(at, at + OPERATIONS_MAX)
       const deletes = batch.map(({ sortKey }) => ({ kind: 'delete', sortKey }) as const)
       // Stop after the first failure, because the other writes would wait as long and fail too.
-      const shouldTry = undeleted.length === 0 && !signal.aborted
-      const isDeleted = shouldTry && (await store.write(store.artifacts, partitionKey, deletes)).ok
-      if (!isDeleted) undeleted.push(...batch)
+      if (undeleted.length > 0 || signal.aborted) {
+        undeleted.push(...batch)
+        continue
+      }
+      const written = await store.write(store.artifacts, partitionKey, deletes)
+      if (!written.ok) undeleted.push(...batch)
     }
   })
   return undeleted

@@ -1,4 +1,5 @@
 import type { Jobs } from '../../base/jobs.ts'
+import type { MapOperation } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { scanAll } from '../../base/scan.ts'
 import type { AuditRecorder, InlineContext } from '../../slice/index.ts'
@@ -42,7 +43,9 @@ const NO_SOURCES: Sources = { stopped: [], running: [], hasSilentNodes: false }
  */
 const SOURCES = 'outbox:'
 
-/** Delay of the first recovery, by which nodes that start together can reach each other. */
+/**
+ * Delay before the first recovery, which gives nodes that start together time to reach each other.
+ */
 const FIRST_RUN_MS = 3_000
 const INTERVAL_MS = 60_000
 
@@ -81,7 +84,7 @@ export class OutboxRecovery {
         if (isRegistered) return this.recover(signal)
         isRegistered = true
         job.wake(FIRST_RUN_MS)
-        return this.#setListed(this.#parts.outbox.source, true)
+        return this.#addToSources(this.#parts.outbox.source)
       },
       failure: 'audit log entries from a crashed node are delayed',
     })
@@ -94,7 +97,7 @@ export class OutboxRecovery {
     const deadline = new AbortController()
     const drainAndUnlist = async () => {
       await outbox.drain(deadline.signal)
-      if (outbox.isEmpty && !deadline.signal.aborted) await this.#setListed(outbox.source, false)
+      if (outbox.isEmpty && !deadline.signal.aborted) await this.#removeFromSources(outbox.source)
     }
     await Promise.race([Promise.allSettled([drainAndUnlist()]), sleep(CLOSE_MS_MAX)])
     deadline.abort()
@@ -106,38 +109,47 @@ export class OutboxRecovery {
     if (!sources.ok) return sources
     const { stopped, running, hasSilentNodes } = sources.value
     const isHandled = (source: string) => hasSilentNodes && this.#presumedStopped.has(source)
-    const hasStoppedSource = !stopped.every(isHandled)
+    const hasStoppedSource = stopped.some((source) => !isHandled(source))
     const { needsRecovery } = outbox
     outbox.needsRecovery = false
     // Include unlisted sources, because a backup reads the source list later than the events.
-    const isDue = (source: string) =>
-      source === outbox.source ? needsRecovery : hasStoppedSource && !running.includes(source)
-    const published =
-      hasStoppedSource || needsRecovery ? await this.#publishAll(isDue, signal) : ok(undefined)
-    outbox.needsRecovery ||= needsRecovery && !published.ok
-    if (!published.ok) return published
+    const isDue = (source: string) => {
+      if (source === outbox.source) return needsRecovery
+      return hasStoppedSource && !running.includes(source)
+    }
+    if (hasStoppedSource || needsRecovery) {
+      const published = await this.#publishAll(isDue, signal)
+      if (!published.ok) {
+        if (needsRecovery) outbox.needsRecovery = true
+        return published
+      }
+    }
     this.#presumedStopped = new Set(hasSilentNodes ? stopped : [])
-    if (!hasSilentNodes) await Promise.all(stopped.map((it) => this.#setListed(it, false)))
-    return published
+    if (!hasSilentNodes) await Promise.all(stopped.map((source) => this.#removeFromSources(source)))
+    return ok(undefined)
   }
 
   async #findSources(): Promise<Result<Sources, Refusal>> {
     const { store, outbox, context } = this.#parts
     const listed = await scanAll(store.tree, SOURCES)
     if (!listed.ok) return err(storeRefusal(listed.error))
-    const others = listed.value.map(({ sortKey }) => sortKey).filter((it) => it !== outbox.source)
-    // List this source again: an older node may have mistaken this node for dead.
-    if (others.length === listed.value.length) await this.#setListed(outbox.source, true)
+    const sources = listed.value.map(({ sortKey }) => sortKey)
+    const others = sources.filter((source) => source !== outbox.source)
+    // List this source again if it is missing: an older node may have mistaken this node for dead.
+    if (!sources.includes(outbox.source)) await this.#addToSources(outbox.source)
     // A node of release 0.2.0 cannot query other nodes.
     if (others.length === 0 || context.hosting === undefined) {
       return ok({ ...NO_SOURCES, stopped: others })
     }
     const restore = await context.hosting.restoreState()
     if (!restore.ok) return err(storeRefusal(restore.error))
-    if (restore.value?.endsWith('running')) return ok(NO_SOURCES)
+    // The stored state is `<backup id> running` or `<backup id> finished`.
+    const isRestoring = restore.value?.endsWith('running')
+    if (isRestoring) return ok(NO_SOURCES)
     const { reports, hasSilentNodes } = await context.cluster.indexerReports()
     const running = reports.map(({ serverId }) => sourceOfServer(serverId))
-    return ok({ stopped: others.filter((it) => !running.includes(it)), running, hasSilentNodes })
+    const stopped = others.filter((source) => !running.includes(source))
+    return ok({ stopped, running, hasSilentNodes })
   }
 
   async #publishAll(isDue: SourceFilter, signal: AbortSignal): Promise<Result<void, Refusal>> {
@@ -164,18 +176,26 @@ export class OutboxRecovery {
       for (const { event, stamp } of entries.flatMap(({ value }) => decodeEvents(value))) {
         audit.enqueue(event, stamp)
       }
-      if (!(await outbox.confirm()) || outbox.needsRecovery) return NOT_STORED
+      const isStored = await outbox.confirm()
+      if (!isStored || outbox.needsRecovery) return NOT_STORED
       const keys = entries.map(({ sortKey }) => ({ partitionKey, sortKey }))
-      if ((await deleteEntries(store, keys, signal)).length > 0) return NOT_STORED
+      const undeleted = await deleteEntries(store, keys, signal)
+      if (undeleted.length > 0) return NOT_STORED
     }
     return signal.aborted ? NOT_STORED : ok(undefined)
   }
 
-  async #setListed(sortKey: string, isListed: boolean): Promise<Result<unknown, Refusal>> {
+  #addToSources(source: string): Promise<Result<unknown, Refusal>> {
+    return this.#writeSources({ kind: 'put', sortKey: source, value: new Uint8Array() })
+  }
+
+  #removeFromSources(source: string): Promise<Result<unknown, Refusal>> {
+    return this.#writeSources({ kind: 'delete', sortKey: source })
+  }
+
+  async #writeSources(operation: MapOperation): Promise<Result<unknown, Refusal>> {
     const { store } = this.#parts
-    const written = await store.write(store.tree, SOURCES, [
-      isListed ? { kind: 'put', sortKey, value: new Uint8Array() } : { kind: 'delete', sortKey },
-    ])
+    const written = await store.write(store.tree, SOURCES, [operation])
     return written.ok ? written : err(storeRefusal(written.error))
   }
 }

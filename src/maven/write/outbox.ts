@@ -94,7 +94,7 @@ export class Outbox {
     const isOutcomeKnown = written.ok || written.error.kind !== 'outcome-unknown'
     if (isOutcomeKnown) {
       await settle(written.ok)
-    } else if (hasEvents && this.#canTrackMore()) {
+    } else if (hasEvents && this.#checkTrackingLimit()) {
       this.#undecided.add({ partitionKey, sortKey, settle })
       this.#job.wake(RETRY_MS)
     }
@@ -117,7 +117,9 @@ export class Outbox {
   /** Resolves writes with unknown outcomes, and deletes published entries and expired fences. */
   async drain(signal: AbortSignal): Promise<JobResult> {
     for (const undecided of this.#undecided) {
-      if (signal.aborted || !(await this.#resolveOutcome(undecided))) break
+      if (signal.aborted) break
+      const isResolved = await this.#resolveOutcome(undecided)
+      if (!isResolved) break
     }
     const isDeleted = await this.#deletePublished(signal)
     if (this.#fences.length > 0) this.#job.wake(FENCE_MS)
@@ -128,7 +130,7 @@ export class Outbox {
 
   #publish(key: OutboxKey, events: readonly StampedEvent[]): void {
     for (const { event, stamp } of events) this.#parts.audit.enqueue(event, stamp)
-    if (this.#canTrackMore()) this.#published.push(key)
+    if (this.#checkTrackingLimit()) this.#published.push(key)
     this.#job.wake(DELETE_AFTER_MS)
   }
 
@@ -144,9 +146,10 @@ export class Outbox {
     if (!found.ok || found.value === undefined) return false
     const events = decodeEvents(found.value.value)
     this.#undecided.delete(undecided)
-    if (events.length > 0) this.#publish({ partitionKey, sortKey }, events)
+    const isWritten = events.length > 0
+    if (isWritten) this.#publish({ partitionKey, sortKey }, events)
     else this.#fences.push({ partitionKey, sortKey, untilMs: store.nowMs() + FENCE_MS })
-    await settle(events.length > 0)
+    await settle(isWritten)
     return true
   }
 
@@ -159,17 +162,21 @@ export class Outbox {
       // A concurrent `confirm` replaces the list if it finds that events were dropped.
       if (!isStored || published !== this.#published) return false
     }
-    const expiredCount = this.#fences.findLastIndex(({ untilMs }) => untilMs <= store.nowMs()) + 1
-    const due = [...published.splice(0, count), ...this.#fences.splice(0, expiredCount)]
-    const undeleted = await deleteEntries(store, due, signal)
+    const lastExpired = this.#fences.findLastIndex(({ untilMs }) => untilMs <= store.nowMs())
+    const confirmed = published.splice(0, count)
+    const expired = this.#fences.splice(0, lastExpired + 1)
+    const undeleted = await deleteEntries(store, [...confirmed, ...expired], signal)
     for (const key of undeleted) this.#published.push(key)
     return undeleted.length === 0
   }
 
-  /** Reports whether another entry can be tracked. If not, sets `needsRecovery`. */
-  #canTrackMore(): boolean {
+  /**
+   * Reports whether another entry can be tracked. If not, sets `needsRecovery`, so that
+   * `OutboxRecovery` finds the entry.
+   */
+  #checkTrackingLimit(): boolean {
     const hasRoom = this.#undecided.size + this.#published.length < TRACKED_MAX
-    this.needsRecovery ||= !hasRoom
+    if (!hasRoom) this.needsRecovery = true
     return hasRoom
   }
 
@@ -179,6 +186,9 @@ export class Outbox {
   }
 }
 
+/** Hex digits of a source id, which is part of the key of every outbox entry. */
+const SOURCE_ID_LENGTH = 12
+
 export function sourceOfServer(serverId: string): string {
-  return sha256Hex(serverId).slice(0, 12)
+  return sha256Hex(serverId).slice(0, SOURCE_ID_LENGTH)
 }

@@ -63,8 +63,8 @@ export function hasLocalRemovalNote(
 }
 
 /**
- * Returns a lookup from a path of the artifact to the date up to which its imported files were
- * removed.
+ * Reads an artifact's removal notes. The returned function gives the date up to which the imported
+ * files at a path were removed, or undefined if none were.
  */
 export async function readRemovedImports(
   store: ArtifactStore,
@@ -78,7 +78,10 @@ export async function readRemovedImports(
     const { imported } = JSON.parse(text(value)) as RemovalNote
     if (imported) dates.set(imported.path, Math.max(imported.upToMs, dateOf(imported.path)))
   }
-  return ok((path) => Math.max(dateOf(path), dateOf(parentOf(path))) || undefined)
+  return ok((path) => {
+    const upToMs = Math.max(dateOf(path), dateOf(parentOf(path)))
+    return upToMs === 0 ? undefined : upToMs
+  })
 }
 
 function keyOf(path: string): string {

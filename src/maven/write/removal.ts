@@ -121,7 +121,7 @@ export class Removal {
 
   /** Removes entries of one version. If the disks are full, they bypass the trash to free space. */
   async remove(request: RemovalRequest): Promise<Result<Removed, Refusal>> {
-    await this.#keepClaims(request)
+    await this.#storeClaims(request)
     const listed = await this.#listInTrash(request)
     if (!listed.ok) return listed
     const prefix = listed.value && trashPrefix(listed.value.item)
@@ -130,7 +130,8 @@ export class Removal {
     let trashed = NOTHING
     let failure: Refusal | undefined
     for (const [at, entries] of batches.entries()) {
-      const rest = removed.files === 0 ? amountIn(batches.slice(at + 1).flat()) : undefined
+      const isAuditPending = removed.files === 0
+      const rest = isAuditPending ? amountIn(batches.slice(at + 1).flat()) : undefined
       const done = await this.#removeBatch(request, { entries, prefix, rest })
       if (!done.ok) {
         failure = done.error
@@ -140,7 +141,8 @@ export class Removal {
       if (done.value.purgedFiles === 0) trashed = addAmounts(trashed, done.value)
     }
     if (listed.value !== undefined) await this.#updateTrashItem(listed.value, trashed, failure)
-    if (request.cause.deletion !== undefined && removed.purgedFiles > 0) {
+    const hasBypassedTrash = request.cause.deletion !== undefined && removed.purgedFiles > 0
+    if (hasBypassedTrash) {
       const subject = `${request.repository.name}/${request.path}`
       this.#parts.audit.enqueue({
         by: SERVER,
@@ -160,7 +162,7 @@ export class Removal {
    * Stores the claims of files deployed by release 0.4.0, which may not be stored yet. Errors are
    * ignored, because a full disk must not stop the removal.
    */
-  async #keepClaims({ repository, entries }: RemovalRequest): Promise<void> {
+  async #storeClaims({ repository, entries }: RemovalRequest): Promise<void> {
     const file = entries.find(({ sortKey }) => isFileKey(sortKey))
     if (file === undefined || repository.type !== 'hosted') return
     await this.#parts.claims.derive(parseLayout(file.sortKey), causeOf(repository.name, file))
@@ -174,7 +176,7 @@ export class Removal {
     const plugin = await tree.plugin(request.repository.name, request.artifactDirectory)
     if (!plugin.ok) return plugin
     const item = {
-      ...changedBy(request, amountIn(request.entries)),
+      ...changedFilesOf(request, amountIn(request.entries)),
       deletion,
       plugin: plugin.value,
     }
@@ -219,8 +221,8 @@ export class Removal {
     if (entries.length === 0) return ok(NOTHING_REMOVED)
     const partitionKey = partitionKeyOf(repository.name, artifactDirectory)
     const moves = entries.map((entry) => ({ entry, to: prefix && prefix + entry.sortKey }))
-    const moving = await moveOperations(store, partitionKey, moves)
-    if (!moving.ok) return moving
+    const moveWrites = await moveOperations(store, partitionKey, moves)
+    if (!moveWrites.ok) return moveWrites
     const { files, bytes } = amountIn(entries)
     const events = eventsOf(request, batch)
     const notes = isDiskFull || events.length === 0 ? [] : notesOf(request, store.nowMs())
@@ -230,7 +232,12 @@ export class Removal {
       : []
     const written = await outbox.write({
       partitionKey,
-      operations: [...moving.value, ...(request.extraOperations ?? []), ...notes, ...notReserved],
+      operations: [
+        ...moveWrites.value,
+        ...(request.extraOperations ?? []),
+        ...notes,
+        ...notReserved,
+      ],
       events: isDiskFull ? [] : events,
       settle: async (isWritten) => {
         if (!isWritten) return
@@ -243,7 +250,8 @@ export class Removal {
     })
     if (written.ok) return ok({ files, bytes, purgedFiles: prefix === undefined ? files : 0 })
     if (written.error.kind !== 'conflict') return err(storeRefusal(written.error))
-    const holder = module ? await this.#parts.reservations.holderOf(module) : ok(undefined)
+    if (module === undefined) return ok('conflict')
+    const holder = await this.#parts.reservations.holderOf(module)
     if (!holder.ok) return holder
     return holder.value ? err(notDeletableNow(request.path, holder.value)) : ok('conflict')
   }
@@ -256,7 +264,8 @@ export class Removal {
   }
 
   /**
-   * Reads the batch's entries again, and fails if the reason for their removal has ceased to apply.
+   * Reads the batch's entries again after a conflict. Fails if the precondition no longer holds, or
+   * if an automatic removal would delete a file that has changed.
    */
   async #readAgain(
     { cause, repository, artifactDirectory, path, precondition }: RemovalRequest,
@@ -267,13 +276,16 @@ export class Removal {
     const current = await readEntries(this.#parts.store, partitionKey, keys)
     if (!current.ok) return current
     const { isDeliberate } = REMOVAL_RULES[cause.actor.entryPoint]
-    if (!isDeliberate && hasNewFile(current.value, batch.entries)) {
+    if (!isDeliberate && hasChangedFile(current.value, batch.entries)) {
       const detail = `${path} was deployed again during the cleanup. Run the cleanup again.`
       return err(refusal('unavailable', detail))
     }
     const record = current.value.map(recordIn).find((each) => each !== undefined)
-    const allowed = precondition && checkPrecondition(precondition, record)
-    return allowed?.ok === false ? allowed : ok({ ...batch, entries: current.value })
+    if (precondition !== undefined) {
+      const allowed = checkPrecondition(precondition, record)
+      if (!allowed.ok) return allowed
+    }
+    return ok({ ...batch, entries: current.value })
   }
 }
 
@@ -288,7 +300,7 @@ function reservableModuleOf(request: RemovalRequest): ModuleKey | undefined {
 }
 
 /** Reports whether a file was stored again, or a cached copy was used, since `before` was read. */
-function hasNewFile(current: readonly Entry[], before: readonly Entry[]): boolean {
+function hasChangedFile(current: readonly Entry[], before: readonly Entry[]): boolean {
   const lastMs = (entry: Entry) => {
     const record = recordIn(entry)
     return record?.usedMs ?? record?.timeMs
@@ -297,7 +309,7 @@ function hasNewFile(current: readonly Entry[], before: readonly Entry[]): boolea
   return current.some((entry) => lastMs(entry) !== times.get(entry.sortKey))
 }
 
-function changedBy(
+function changedFilesOf(
   { repository, artifactDirectory, version, path }: RemovalRequest,
   { files, bytes }: Amount,
 ): ChangedFiles {
@@ -318,7 +330,7 @@ function eventsOf(request: RemovalRequest, { entries, rest }: Batch): readonly A
     )
   }
   if (rest === undefined) return []
-  const changed = changedBy(request, addAmounts(amountIn(entries), rest))
+  const changed = changedFilesOf(request, addAmounts(amountIn(entries), rest))
   const note = deletion === undefined ? 'purged' : `deletion ${deletion.id}`
   return [versionEvent(actor, action, { ...changed, change }, note)]
 }
@@ -331,17 +343,19 @@ function notesOf(
   { cause, repository, version = '', path, entries }: RemovalRequest,
   timeMs: number,
 ): readonly MapOperation[] {
-  const imported = importedAmong(entries)
-  if (imported === undefined && (repository.type !== 'hosted' || isSnapshot(version))) return []
+  const imported = summarizeImported(entries)
+  const isRoutine = repository.type !== 'hosted' || isSnapshot(version)
+  if (isRoutine && imported === undefined) return []
   const { isDeliberate } = REMOVAL_RULES[cause.actor.entryPoint]
   return [putRemovalNote(path, { isDeliberate, timeMs, imported })]
 }
 
-function importedAmong(entries: readonly Entry[]): RemovalNote['imported'] {
+function summarizeImported(entries: readonly Entry[]): RemovalNote['imported'] {
   const files = entries.flatMap((entry) => {
     const record = recordIn(entry)
     return record?.imported ? [{ path: entry.sortKey, upToMs: record.timeMs }] : []
   })
   const [newest] = files.sort((a, b) => b.upToMs - a.upToMs)
-  return newest && files.length > 1 ? { ...newest, path: parentOf(newest.path) } : newest
+  if (newest === undefined || files.length === 1) return newest
+  return { ...newest, path: parentOf(newest.path) }
 }

@@ -15,7 +15,7 @@ type Headers = Readonly<Record<string, string | readonly string[] | undefined>>
  */
 export function announcedSums(headers: Headers): Result<AnnouncedSums, Refusal> {
   const sums: Partial<Record<ChecksumAlgorithm, string>> = {}
-  for (const { header, algorithm, sum } of headerSumsIn(headers)) {
+  for (const { header, algorithm, sum } of parseHeaderSums(headers)) {
     if (sum?.length !== HEX_DIGITS[algorithm]) {
       return invalid(`${header} does not contain a valid ${algorithm.toUpperCase()}.`)
     }
@@ -54,11 +54,13 @@ export class CheckedBody implements AsyncIterableIterator<Uint8Array, undefined>
 
   async next(): Promise<IteratorResult<Uint8Array, undefined>> {
     const step = await this.#body.next()
+    if (step.done === true) this.#throwOnMismatch()
+    else for (const { hash } of this.#checks) hash.update(step.value)
+    return step
+  }
+
+  #throwOnMismatch(): void {
     for (const { algorithm, announced, hash } of this.#checks) {
-      if (step.done !== true) {
-        hash.update(step.value)
-        continue
-      }
       const actual = hash.digest('hex')
       if (actual === announced) continue
       const name = algorithm.toUpperCase()
@@ -66,7 +68,6 @@ export class CheckedBody implements AsyncIterableIterator<Uint8Array, undefined>
       this.refusal = refusal('invalid', detail)
       throw new Error(detail)
     }
-    return step
   }
 
   async return(): Promise<IteratorResult<Uint8Array, undefined>> {
@@ -97,7 +98,7 @@ const DIGEST = /^\s*([\w*.-]+)\s*=\s*:?([^:;]*)/
 
 const QUOTED = /"(?:[^"\\]|\\.)*"/g
 
-function* headerSumsIn(headers: Headers): Generator<HeaderSum> {
+function* parseHeaderSums(headers: Headers): Generator<HeaderSum> {
   for (const algorithm of CHECKSUM_ALGORITHMS) {
     const value = headers[`x-checksum-${algorithm}`]
     if (value === undefined) continue

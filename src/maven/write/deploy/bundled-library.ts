@@ -71,7 +71,7 @@ export class BundledLibrary {
     const { version } = library
     const repository = repositories.findHosted(REPOSITORY)
     if (!repository.ok) return repository
-    let isChanged = false
+    let hasDeployed = false
     for (const name of Object.values(libraryFileNames(version))) {
       const path = `${directory}/${version}/${name}`
       const existing = await store.file({
@@ -84,10 +84,11 @@ export class BundledLibrary {
       if (bytes === undefined) return err(refusal('not-found', BUILT_WITHOUT_JDK))
       const stored = await this.#deploy(repository.value, path, bytes)
       if (!stored.ok) return stored
-      if (!isChanged) await this.#audit()
-      isChanged = true
+      // One audit entry covers all files.
+      if (!hasDeployed) await this.#audit()
+      hasDeployed = true
     }
-    if (!isChanged) return ok(undefined)
+    if (!hasDeployed) return ok(undefined)
     // Uploading metadata marks the version as complete, as it does in a Maven deploy.
     const lists = { versions: [version], snapshotVersions: [], plugins: [] }
     const metadata = renderMetadata({ groupId, artifactId, ...lists })
@@ -115,7 +116,8 @@ export class BundledLibrary {
       actor: serverActor('server', publisher),
     }
     const upload = await this.#parts.deployer.begin(request)
-    const stored = upload.ok ? await upload.value.receive(streamOf([bytes])) : upload
+    if (!upload.ok) return upload
+    const stored = await upload.value.receive(streamOf([bytes]))
     return stored.ok ? ok(undefined) : stored
   }
 }

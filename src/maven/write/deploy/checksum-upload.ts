@@ -41,21 +41,21 @@ export class ChecksumUpload implements Upload {
     return retryOnConflict(FILE_CONTENDED, async () => {
       const done = await this.#apply(target, claimed.value)
       if (!done.ok) return done
-      return done.value === 'changed' ? 'conflict' : ok(done.value)
+      return done.value === 'conflict' ? 'conflict' : ok(done.value)
     })
   }
 
   async #apply(
     target: ArtifactPath | OtherPath,
     claimed: string,
-  ): Promise<Result<Stored | 'changed', Refusal>> {
-    const places = await this.#candidateKeysOf(target)
+  ): Promise<Result<Stored | 'conflict', Refusal>> {
+    const places = await this.#findCandidateKeys(target)
     if (!places.ok) return places
     const [place, ...earlier] = places.value
     const found = await this.#parts.store.file(place)
     if (!found.ok) return found
     if (found.value === undefined) return this.#storeEarlySum(place, claimed)
-    const actual = await this.#actualChecksum(place, found.value)
+    const actual = await this.#readActualChecksum(place, found.value)
     if (!actual.ok) return actual
     if (actual.value === claimed) return this.#recordMatch(place, found.value, claimed)
     const earlierBuild = await this.#findEarlierBuild(earlier, claimed)
@@ -72,10 +72,10 @@ export class ChecksumUpload implements Upload {
   async #storeEarlySum(
     place: RecordKey,
     claimed: string,
-  ): Promise<Result<Stored | 'changed', Refusal>> {
-    const held = await this.#parts.store.earlySums(place)
-    if (!held.ok) return held
-    const { earlySums, condition } = held.value
+  ): Promise<Result<Stored | 'conflict', Refusal>> {
+    const storedSums = await this.#parts.store.earlySums(place)
+    if (!storedSums.ok) return storedSums
+    const { earlySums, condition } = storedSums.value
     const value = encodeEarlySums({ ...earlySums, [this.#request.layout.algorithm]: claimed })
     return this.#write(place, 'created', [
       { kind: 'check', sortKey: place.path, condition: 'absent' },
@@ -88,11 +88,11 @@ export class ChecksumUpload implements Upload {
     place: RecordKey,
     { record, version }: StoredFile,
     sum: string,
-  ): Promise<Result<Stored | 'changed', Refusal>> {
+  ): Promise<Result<Stored | 'conflict', Refusal>> {
     const { algorithm } = this.#request.layout
     // Skip the write if the file is already verified and this checksum is stored.
-    const isKnown = record.verified.length > 0 && record.sums[algorithm] !== undefined
-    if (isKnown && !record.mismatched.includes(algorithm)) {
+    const isRecorded = record.verified.length > 0 && record.sums[algorithm] !== undefined
+    if (isRecorded && !record.mismatched.includes(algorithm)) {
       const outcome = record.verified.includes(algorithm) ? 'unchanged' : 'created'
       return ok({ outcome, path: place.path })
     }
@@ -109,14 +109,14 @@ export class ChecksumUpload implements Upload {
     place: RecordKey,
     { record, version }: StoredFile,
     mismatch: string,
-  ): Promise<Result<Stored | 'changed', Refusal>> {
+  ): Promise<Result<Stored | 'conflict', Refusal>> {
     const { algorithm } = this.#request.layout
-    const settled = await this.#isSettled(target, record)
-    if (!settled.ok) return settled
-    if (settled.value) return err(refusal('mismatch', `${mismatch} Nothing was changed.`))
+    const isSafe = await this.#isSafeFromQuarantine(target, record)
+    if (!isSafe.ok) return isSafe
+    if (isSafe.value) return err(refusal('mismatch', `${mismatch} Nothing was changed.`))
     const quarantined = { ...record, mismatched: [...new Set([...record.mismatched, algorithm])] }
     const written = await this.#write(place, 'created', [putRecord(place, quarantined, version)])
-    if (!written.ok || written.value === 'changed') return written
+    if (!written.ok || written.value === 'conflict') return written
     return err(
       refusal(
         'mismatch',
@@ -129,11 +129,13 @@ export class ChecksumUpload implements Upload {
    * Reports whether the file is safe from quarantine, for example because a checksum has matched or
    * the release is complete. A wrong checksum then fails only its own request.
    */
-  async #isSettled(
+  async #isSafeFromQuarantine(
     target: ArtifactPath | OtherPath,
     record: FileRecord,
   ): Promise<Result<boolean, Refusal>> {
-    if (record.verified.length > 0 || record.publisher !== this.#request.actor.name) return ok(true)
+    const isVerified = record.verified.length > 0
+    const isOwnFile = record.publisher === this.#request.actor.name
+    if (isVerified || !isOwnFile) return ok(true)
     const nowMs = this.#parts.store.nowMs()
     if (record.publication !== undefined) return ok(true)
     if (target.kind !== 'artifact') {
@@ -153,11 +155,14 @@ export class ChecksumUpload implements Upload {
     return ok(isNamed([record], mark) || isInUse(files) || !isRecent(record, files, nowMs))
   }
 
-  async #actualChecksum(place: RecordKey, stored: StoredFile): Promise<Result<string, Refusal>> {
+  async #readActualChecksum(
+    place: RecordKey,
+    stored: StoredFile,
+  ): Promise<Result<string, Refusal>> {
     const { algorithm } = this.#request.layout
     const { record } = stored
-    const known = record.sums[algorithm]
-    if (known !== undefined) return ok(known)
+    const storedSum = record.sums[algorithm]
+    if (storedSum !== undefined) return ok(storedSum)
     const { store } = this.#parts
     const source = await store.sourceOf(place, stored)
     if (!source.ok) return source
@@ -178,10 +183,11 @@ export class ChecksumUpload implements Upload {
     for (const place of earlier) {
       const found = await this.#parts.store.file(place)
       if (!found.ok) return found
-      const record = found.value?.record
-      if (found.value === undefined || record?.publisher !== actor.name) continue
+      if (found.value === undefined) continue
+      const { record } = found.value
+      if (record.publisher !== actor.name) continue
       if (record.verified.includes(layout.algorithm)) continue
-      const actual = await this.#actualChecksum(place, found.value)
+      const actual = await this.#readActualChecksum(place, found.value)
       if (!actual.ok) return actual
       if (actual.value === claimed) return ok([place, found.value])
     }
@@ -192,7 +198,7 @@ export class ChecksumUpload implements Upload {
    * Returns the record keys that the file may have. A literal SNAPSHOT upload is stored under a
    * build, usually the newest, which is listed first.
    */
-  async #candidateKeysOf(
+  async #findCandidateKeys(
     target: ArtifactPath | OtherPath,
   ): Promise<Result<readonly [RecordKey, ...RecordKey[]], Refusal>> {
     const { name } = this.#request.repository
@@ -216,11 +222,11 @@ export class ChecksumUpload implements Upload {
     place: RecordKey,
     outcome: Stored['outcome'],
     operations: readonly MapOperation[],
-  ): Promise<Result<Stored | 'changed', Refusal>> {
+  ): Promise<Result<Stored | 'conflict', Refusal>> {
     const { store } = this.#parts
     const written = await store.write(store.artifacts, place.partitionKey, operations)
     if (written.ok) return ok({ outcome, path: place.path })
-    return written.error.kind === 'conflict' ? ok('changed') : err(storeRefusal(written.error))
+    return written.error.kind === 'conflict' ? ok('conflict') : err(storeRefusal(written.error))
   }
 }
 

@@ -22,14 +22,15 @@ export async function commitFiles(
   const [first] = files
   if (first === undefined) return ok([])
   const { actor, repository, layout, writer } = first.request
-  const done = new Map<PendingFile, Stored>()
+  const results = new Map<PendingFile, Stored>()
   const admitted = await retryOnConflict(FILE_CONTENDED, async (conflicts) => {
-    const remaining = files.filter((file) => !done.has(file))
-    const planned = await planAll(remaining, conflicts === 0, done)
+    const remaining = files.filter((file) => !results.has(file))
+    const isFirstAttempt = conflicts === 0
+    const planned = await planAll(remaining, isFirstAttempt, results)
     if (!planned.ok) return planned
     if (planned.value === 'build-taken') return 'conflict'
     const writes = batchesOf(planned.value).map((batch) =>
-      writeOf(layout.artifactDirectory, batch, done),
+      writeOf(layout.artifactDirectory, batch, results),
     )
     const written = await parts.admission.admit({ actor, repository, writes, writer })
     return written.ok && written.value === 'conflict' ? 'conflict' : written
@@ -40,23 +41,24 @@ export async function commitFiles(
     const { artifactDirectory, baseVersion, coordinates } = layout
     await parts.remover.prune(repository, artifactDirectory, { ...coordinates, baseVersion })
   }
-  return ok(files.flatMap((file) => done.get(file) ?? []))
+  return ok(files.flatMap((file) => results.get(file) ?? []))
 }
 
-/** Plans the write of each file. Files that need no write are added to `done`. */
+/** Plans the write of each file. Files that need no write are added to `results`. */
 async function planAll(
   files: readonly PendingFile[],
   isFirstAttempt: boolean,
-  done: Map<PendingFile, Stored>,
+  results: Map<PendingFile, Stored>,
 ): Promise<Result<readonly Planned[] | 'build-taken', Refusal>> {
   const planned: Planned[] = []
   for (const pending of files) {
+    // Files with a literal SNAPSHOT name join the build of the first file.
     const firstLayout = planned[0]?.file.layout
     const build = firstLayout?.kind === 'artifact' ? firstLayout.fileVersion : undefined
     const plan = await pending.plan(isFirstAttempt, build)
     if (!plan.ok) return plan
     if (plan.value.kind === 'build-taken') return ok('build-taken')
-    if (plan.value.kind === 'unchanged') done.set(pending, plan.value.stored)
+    if (plan.value.kind === 'unchanged') results.set(pending, plan.value.stored)
     else planned.push({ ...plan.value, pending })
   }
   return ok(planned)
@@ -66,7 +68,9 @@ function batchesOf(planned: readonly Planned[]): readonly (readonly Planned[])[]
   const batches: Planned[][] = []
   for (const file of planned) {
     const last = batches.at(-1)
-    if (last && operationsOf([...last, file]).length <= ADMITTED_OPERATIONS_MAX) last.push(file)
+    const fitsLast =
+      last !== undefined && operationsOf([...last, file]).length <= ADMITTED_OPERATIONS_MAX
+    if (fitsLast) last.push(file)
     else batches.push([file])
   }
   return batches
@@ -78,13 +82,14 @@ function batchesOf(planned: readonly Planned[]): readonly (readonly Planned[])[]
  */
 function operationsOf(batch: readonly Planned[]): readonly MapOperation[] {
   const all = batch.flatMap(({ operations }) => operations)
-  return all.filter((it, at) => all.findIndex(({ sortKey }) => sortKey === it.sortKey) === at)
+  const firstIndexOf = (key: string) => all.findIndex(({ sortKey }) => sortKey === key)
+  return all.filter(({ sortKey }, at) => firstIndexOf(sortKey) === at)
 }
 
 function writeOf(
   artifactDirectory: string,
   batch: readonly Planned[],
-  done: Map<PendingFile, Stored>,
+  results: Map<PendingFile, Stored>,
 ): AdmittedWrite {
   return {
     artifactDirectory,
@@ -93,7 +98,7 @@ function writeOf(
     onRecorded() {
       for (const { pending, stored } of batch) {
         pending.keepsBlob = true
-        done.set(pending, stored)
+        results.set(pending, stored)
       }
     },
   }

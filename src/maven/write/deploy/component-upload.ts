@@ -80,8 +80,9 @@ export class ComponentUpload {
       return invalid(`Unknown field '${name}'. ${FIELDS_HELP}`)
     // Web forms send an empty string for a field that was left blank.
     if (value === '') return ok(undefined)
-    const other = this.#fields.get(name) ?? value
-    if (other !== value) return invalid(`${name} is given twice, as ${other} and ${value}.`)
+    const earlier = this.#fields.get(name)
+    if (earlier !== undefined && earlier !== value)
+      return invalid(`${name} is given twice, as ${earlier} and ${value}.`)
     this.#fields.set(name, value)
     return this.#checkSameFormat(name)
   }
@@ -123,7 +124,8 @@ export class ComponentUpload {
       if (!stored.ok) return stored
     }
     const isStaged = checked.some(({ repository }) => isStage(repository))
-    const rejected = isStaged && (await this.#staging?.confirm())
+    if (!isStaged) return ok(undefined)
+    const rejected = await this.#staging?.confirm()
     return rejected ? err(rejected) : ok(undefined)
   }
 
@@ -135,7 +137,8 @@ export class ComponentUpload {
     const [firstPath = ''] = assets.keys()
     const routed = await this.#staging?.route(parseLayout(firstPath))
     if (routed?.ok === false) return routed
-    const destination = { ...this.#request, ...(routed && { repository: routed.value }) }
+    const repository = routed?.value ?? this.#request.repository
+    const destination = { ...this.#request, repository }
     const files = new Map<string, ReceivedFile>()
     for (const [path, { name, content, kind }] of assets) {
       const layout = parseLayout(path)
@@ -147,7 +150,7 @@ export class ComponentUpload {
       if (!accepted.ok) return err(withFileName(name, accepted.error))
       if (layout.kind !== 'checksum') files.set(path, { request, content, name })
     }
-    return ok({ repository: destination.repository, files: [...files.values()] })
+    return ok({ repository, files: [...files.values()] })
   }
 
   /**
@@ -169,15 +172,18 @@ export class ComponentUpload {
     }
     const bytes = await readBody(body, CHECKSUM_FILE_BYTES_MAX)
     if (!bytes.ok) return bytes
-    const given = parseChecksumFile(checksumText(bytes.value), algorithm)
-    if (!given.ok) return invalid(given.error.detail)
+    const claimed = parseChecksumFile(checksumText(bytes.value), algorithm)
+    if (!claimed.ok) return invalid(claimed.error.detail)
     const actual = await checksumOf(store.blobs, file.content.source, file.content.sums, algorithm)
     if (!actual.ok) return actual
-    if (actual.value !== given.value) {
-      const detail = `The ${algorithm} of ${target.path} is ${actual.value}, not ${given.value}.`
+    if (actual.value !== claimed.value) {
+      const detail = `The ${algorithm} of ${target.path} is ${actual.value}, not ${claimed.value}.`
       return err(refusal('mismatch', `${detail} Nothing was stored.`))
     }
-    files.set(target.path, { ...file, checksums: { ...file.checksums, [algorithm]: given.value } })
+    files.set(target.path, {
+      ...file,
+      checksums: { ...file.checksums, [algorithm]: claimed.value },
+    })
     return actual
   }
 
@@ -275,12 +281,12 @@ export class ComponentUpload {
     const facts = pom === undefined ? undefined : await this.#parsePom(pom)
     const project = { groupId: '', artifactId: '', version: '' }
     for (const key of PROJECT_KEYS) {
-      const given = this.#fields.get(`maven2.${key}`)
-      const read = facts?.[key]
-      if (given !== undefined && read !== undefined && given !== read) {
-        return invalid(`maven2.${key} is ${given}, but the POM says ${read}.`)
+      const formValue = this.#fields.get(`maven2.${key}`)
+      const pomValue = facts?.[key]
+      if (formValue !== undefined && pomValue !== undefined && formValue !== pomValue) {
+        return invalid(`maven2.${key} is ${formValue}, but the POM says ${pomValue}.`)
       }
-      const value = given ?? read
+      const value = formValue ?? pomValue
       if (value === undefined) {
         return invalid(`maven2.${key} is missing. Set it, or upload a POM that contains it.`)
       }
@@ -354,10 +360,13 @@ function compareStoreOrder(a: Asset, b: Asset): number {
   return storeOrderOf(a.kind) - storeOrderOf(b.kind)
 }
 
+const STORE_ORDER = { file: 0, checksum: 1, pom: 2, pomChecksum: 3 }
+
 function storeOrderOf({ extension, classifier }: FileKind): number {
-  const sum = checksumExtension(extension)
-  const isOfPom = classifier === undefined && (sum?.target ?? extension) === 'pom'
-  return (isOfPom ? 2 : 0) + (sum === undefined ? 0 : 1)
+  const isPomExtension = (candidate: string) => classifier === undefined && candidate === 'pom'
+  const checksum = checksumExtension(extension)
+  if (checksum === undefined) return isPomExtension(extension) ? STORE_ORDER.pom : STORE_ORDER.file
+  return isPomExtension(checksum.target) ? STORE_ORDER.pomChecksum : STORE_ORDER.checksum
 }
 
 /**

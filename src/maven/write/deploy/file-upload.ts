@@ -24,7 +24,7 @@ export class FileUpload implements Upload {
   /**
    * Reason why `#before` cannot be replaced. If it is set, the upload must have identical bytes.
    */
-  readonly #refusal: Refusal | undefined
+  readonly #replaceRefusal: Refusal | undefined
 
   private constructor(
     parts: DeployerParts,
@@ -35,7 +35,7 @@ export class FileUpload implements Upload {
     this.#parts = parts
     this.#request = request
     this.#before = before
-    this.#refusal = refusal
+    this.#replaceRefusal = refusal
   }
 
   /**
@@ -59,12 +59,11 @@ export class FileUpload implements Upload {
     const allowed = await checkReplacement(parts, request, existing)
     if (allowed.ok) return ok(new FileUpload(parts, request, found.value))
     const { sizeBytes, sha256 } = request
-    const mustReject =
-      allowed.error.kind !== 'exists' ||
-      isQuarantined(existing) ||
-      (sizeBytes !== undefined && sizeBytes !== existing.sizeBytes) ||
-      (sha256 !== undefined && sha256 !== existing.sums.sha256)
-    return mustReject ? allowed : ok(new FileUpload(parts, request, found.value, allowed.error))
+    if (allowed.error.kind !== 'exists' || isQuarantined(existing)) return allowed
+    const hasOtherSize = sizeBytes !== undefined && sizeBytes !== existing.sizeBytes
+    const hasOtherDigest = sha256 !== undefined && sha256 !== existing.sums.sha256
+    if (hasOtherSize || hasOtherDigest) return allowed
+    return ok(new FileUpload(parts, request, found.value, allowed.error))
   }
 
   async receive(body: AsyncIterable<Uint8Array>): Promise<Result<Stored, Refusal>> {
@@ -72,14 +71,16 @@ export class FileUpload implements Upload {
     const { sizeBytes, repository, layout } = this.#request
     const before = this.#before
     const wasLost = before !== undefined && (await isBlobLost(store, before))
-    const requiredBytes = this.#refusal === undefined ? undefined : before?.record.sizeBytes
+    const requiredBytes = this.#replaceRefusal === undefined ? undefined : before?.record.sizeBytes
     const content = await receiveBody(body, store.blobs, {
       maxBytes: requiredBytes ?? uploadBytesMax,
       ...(sizeBytes === undefined ? {} : { sizeBytes }),
     })
     if (!content.ok) {
+      // A body that is larger than an irreplaceable file cannot be identical to it.
       const isTooLarge = content.error.kind === 'too-large'
-      return err(isTooLarge && this.#refusal !== undefined ? this.#refusal : content.error)
+      if (isTooLarge && this.#replaceRefusal !== undefined) return err(this.#replaceRefusal)
+      return content
     }
     const file = this.pending(content.value)
     const digest = content.value.sums.sha256
@@ -94,14 +95,17 @@ export class FileUpload implements Upload {
       )
       if (!restored.ok) return restored
     }
-    if (this.#refusal === undefined) {
-      const stored = await commitFiles(this.#parts, [file])
-      if (!stored.ok) return stored
-      const recorded = before && isStage(repository) ? await this.#recordRedeploy(before) : stored
-      return recorded.ok ? ok(stored.value[0] as Stored) : recorded
+    if (this.#replaceRefusal !== undefined) {
+      await file.releaseUnlessRecorded()
+      return this.#acceptIfIdentical(digest, this.#replaceRefusal)
     }
-    await file.releaseUnlessRecorded()
-    return this.#acceptIfIdentical(digest, this.#refusal)
+    const stored = await commitFiles(this.#parts, [file])
+    if (!stored.ok) return stored
+    if (before !== undefined && isStage(repository)) {
+      const recorded = await this.#recordRedeploy(before)
+      if (!recorded.ok) return recorded
+    }
+    return ok(stored.value[0] as Stored)
   }
 
   /**

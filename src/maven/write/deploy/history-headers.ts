@@ -26,7 +26,7 @@ export function announcedHistory(
   const deployed = headers[HISTORY_HEADERS.deployedMs]
   const by = headers[HISTORY_HEADERS.deployedBy]
   const downloaded = headers[HISTORY_HEADERS.downloadedMs]
-  if ((deployed ?? by ?? downloaded) === undefined) return NO_HISTORY
+  if (deployed === undefined && by === undefined && downloaded === undefined) return NO_HISTORY
   if (!principal.may('administer')) return err(forbidden({ action: 'administer' }))
   const deployedMs = parseTime(String(deployed))
   const downloadedMs = downloaded === undefined ? undefined : parseLastDownload(String(downloaded))
@@ -39,6 +39,7 @@ export function announcedHistory(
 
 const NO_HISTORY = ok(undefined)
 
+/** Parses a time. Returns NaN if it is malformed, or not after the Unix epoch. */
 function parseTime(text: string): number {
   const timeMs = TIME.test(text) ? Date.parse(text) : Number.NaN
   return timeMs > 0 ? timeMs : Number.NaN

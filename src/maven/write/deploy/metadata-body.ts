@@ -8,41 +8,44 @@ import { interrupted, tooLarge } from './request-body.ts'
 const VERSION = /<version>\s*([^<>&\s]+)\s*<\/version>\s*/g
 
 /**
- * Reads an uploaded `maven-metadata.xml`, and drops the versions that are already known. Clients
- * send all versions with each deploy, and their number is unbounded. Returns undefined if the rest
- * is still too large.
+ * Reads an uploaded `maven-metadata.xml`, and drops the versions for which `isNew` is false.
+ * Clients send all versions with each deploy, and their number is unbounded. Returns undefined if
+ * the rest is still too large.
  */
 export async function readMetadataBody(
   body: AsyncIterable<Uint8Array>,
   isNew: (version: string) => boolean,
   maxBytes: number,
 ): Promise<Result<Uint8Array | undefined, Refusal>> {
-  let parts: Uint8Array[] | undefined = []
+  let parts: Uint8Array[] = []
+  let isDiscarding = false
   let bufferedBytes = 0
-  let size = 0
+  let receivedBytes = 0
   try {
     for await (const part of body) {
-      size += part.length
-      if (size > maxBytes) return err(tooLarge(maxBytes))
-      if (parts === undefined) continue
+      receivedBytes += part.length
+      if (receivedBytes > maxBytes) return err(tooLarge(maxBytes))
+      if (isDiscarding) continue
       parts.push(new Uint8Array(part))
       bufferedBytes += part.length
       if (bufferedBytes <= METADATA_BYTES_MAX) continue
-      const rest = withoutVersions(concat(parts), isNew)
+      const rest = keepNewVersions(concat(parts), isNew)
       bufferedBytes = rest.length
-      // Continue only if half of the buffer is free again, which keeps the total time linear.
-      parts = bufferedBytes > METADATA_BYTES_MAX / 2 ? undefined : [rest]
+      // Stop buffering unless half of the buffer is free again, which keeps the total time linear.
+      isDiscarding = bufferedBytes > METADATA_BYTES_MAX / 2
+      parts = isDiscarding ? [] : [rest]
     }
   } catch (cause) {
     return err(interrupted(cause))
   }
-  return ok(parts && withoutVersions(concat(parts), isNew))
+  return ok(isDiscarding ? undefined : keepNewVersions(concat(parts), isNew))
 }
 
 /**
- * Removes the known versions. The document may be truncated, so bytes after the last tag are kept.
+ * Removes the versions that are not new. The document may be incomplete, so bytes after the last
+ * tag are kept.
  */
-function withoutVersions(bytes: Uint8Array, isNew: (version: string) => boolean): Uint8Array {
+function keepNewVersions(bytes: Uint8Array, isNew: (version: string) => boolean): Uint8Array {
   const end = bytes.lastIndexOf(END_OF_TAG) + 1
   try {
     const filtered = text(bytes.subarray(0, end)).replace(VERSION, (element, version) =>
@@ -50,7 +53,7 @@ function withoutVersions(bytes: Uint8Array, isNew: (version: string) => boolean)
     )
     return concat([utf8(filtered), bytes.subarray(end)])
   } catch {
-    // The bytes are not UTF-8. The XML parser deals with them.
+    // The bytes are not UTF-8, so they are passed to the XML parser unchanged.
     return bytes
   }
 }

@@ -44,7 +44,7 @@ export class MetadataUpload implements Upload {
   async receive(body: AsyncIterable<Uint8Array>): Promise<Result<Stored, Refusal>> {
     const { repository, layout, path } = this.#request
     const { level, artifactDirectory } = layout
-    const unmarked = level.kind === 'version' ? ok(undefined) : await this.#unmarkedVersions()
+    const unmarked = level.kind === 'version' ? ok(undefined) : await this.#readUnmarkedVersions()
     if (!unmarked.ok) return unmarked
     const isNew = (version: string) => unmarked.value?.has(version) ?? true
     const bytes = await readMetadataBody(body, isNew, this.#parts.uploadBytesMax)
@@ -71,10 +71,10 @@ export class MetadataUpload implements Upload {
     const { principal } = this.#request.actor
     const limitedTo = principal && metadataLimitOf(principal, repository, layout.path)
     const plugins = limitedTo === 'artifact' ? [] : hint.plugins
-    for (const named of plugins) {
+    for (const withName of plugins) {
       // The plugin's name is only for display, so it is dropped if the entry would be too large.
-      const { name: _name, ...nameless } = named
-      const plugin = [named, nameless].find(fitsPluginEntry)
+      const { name: _name, ...withoutName } = withName
+      const plugin = [withName, withoutName].find(fitsPluginEntry)
       if (plugin === undefined) continue
       const added = await this.#parts.tree.addPlugin(repository.name, layout.directory, plugin)
       if (!added.ok) return added
@@ -91,17 +91,19 @@ export class MetadataUpload implements Upload {
     const { repository, layout } = this.#request
     const key = { repository: repository.name, artifactDirectory: layout.artifactDirectory }
     const version = hint.snapshot && timestampedVersion(baseVersion, hint.snapshot)
-    const own = await facts.including(key, baseVersion, version)
-    const known = own.ok ? await facts.withStatedKinds(key, own.value) : own
-    if (!known.ok) return known
-    const { files, marks } = known.value
+    const versionFacts = await facts.including(key, baseVersion, version)
+    if (!versionFacts.ok) return versionFacts
+    const withKinds = await facts.withStatedKinds(key, versionFacts.value)
+    if (!withKinds.ok) return withKinds
+    const { files, marks } = withKinds.value
     const checksumCheck = rejectQuarantined(filesOfBuild(files, baseVersion, hint))
     if (!checksumCheck.ok) return checksumCheck
     const kindsStored = await this.#storeFileKinds(files, hint)
-    if (!kindsStored.ok || version === undefined) return kindsStored
+    if (!kindsStored.ok) return kindsStored
+    if (version === undefined) return ok(undefined)
     const buildFiles = files.filter(({ fileVersion }) => fileVersion === version)
     const mark = marks.find((candidate) => candidate.version === version)
-    if (buildFiles.length === 0 || isFinished(buildFiles, mark)) return checksumCheck
+    if (buildFiles.length === 0 || isFinished(buildFiles, mark)) return ok(undefined)
     return this.#writeMarks([version], buildFiles)
   }
 
@@ -135,25 +137,28 @@ export class MetadataUpload implements Upload {
   /** Marks the listed versions as complete, if they have files and no mark yet. */
   async #markVersions(hint: MetadataHint): Promise<Result<void, Refusal>> {
     const { repository, layout } = this.#request
-    const unmarked = await this.#unmarkedVersions()
+    const unmarked = await this.#readUnmarkedVersions()
     if (!unmarked.ok) return unmarked
-    const fresh = [...new Set(hint.versions)].filter((version) => unmarked.value.has(version))
+    const versionsToMark = [...new Set(hint.versions)].filter((version) =>
+      unmarked.value.has(version),
+    )
     const files: FileFact[] = []
-    for (const version of fresh) {
-      const known = await this.#parts.facts.recent(
+    for (const version of versionsToMark) {
+      const recentFacts = await this.#parts.facts.recent(
         repository.name,
         layout.artifactDirectory,
         version,
       )
-      if (!known.ok) return known
-      files.push(...filesOfBuild(known.value.files, version, hint))
+      if (!recentFacts.ok) return recentFacts
+      files.push(...filesOfBuild(recentFacts.value.files, version, hint))
     }
     const checksumCheck = rejectQuarantined(files)
-    return checksumCheck.ok ? this.#writeMarks(fresh, files) : checksumCheck
+    if (!checksumCheck.ok) return checksumCheck
+    return this.#writeMarks(versionsToMark, files)
   }
 
   /** Returns the versions that have files and are not marked yet. */
-  async #unmarkedVersions(): Promise<Result<ReadonlySet<string>, Refusal>> {
+  async #readUnmarkedVersions(): Promise<Result<ReadonlySet<string>, Refusal>> {
     const { repository, layout } = this.#request
     const versions = await this.#parts.facts.versions(repository.name, layout.artifactDirectory)
     if (!versions.ok) return versions
@@ -162,8 +167,8 @@ export class MetadataUpload implements Upload {
   }
 
   /**
-   * Writes the marks. Their time is never earlier than that of the files, which another node's
-   * clock may have dated.
+   * Writes the marks. A mark is never older than its files, even if a node with a faster clock
+   * stored them.
    */
   async #writeMarks(
     versions: readonly string[],
@@ -192,14 +197,7 @@ export class MetadataUpload implements Upload {
   #checkCoordinates(hint: MetadataHint): Result<void, Refusal> {
     const { level } = this.#request.layout
     const { groupId, artifactId, version } = hint
-    const expected =
-      level.kind === 'version'
-        ? [level]
-        : [
-            { groupId: level.groupId, artifactId: undefined },
-            ...(level.artifact ? [level.artifact] : []),
-          ]
-    const fits = expected.some(
+    const fits = possibleIdsOf(level).some(
       (ids) =>
         (groupId === undefined || groupId === ids.groupId) &&
         (artifactId === undefined || artifactId === ids.artifactId),
@@ -207,14 +205,26 @@ export class MetadataUpload implements Upload {
     const versionFits =
       level.kind !== 'version' || version === undefined || version === level.baseVersion
     if (fits && versionFits) return ok(undefined)
-    const named = [groupId, artifactId, version].filter((part) => part !== undefined).join(':')
+    const parts = [groupId, artifactId, version].filter((part) => part !== undefined)
     return err(
       refusal(
         'invalid',
-        `This metadata describes ${named} and does not belong at ${this.#request.path}.`,
+        `This metadata describes ${parts.join(':')} and does not belong at ${this.#request.path}.`,
       ),
     )
   }
+}
+
+/**
+ * Returns the ids that metadata at this level may declare. A directory above the versions may be a
+ * group or an artifact.
+ */
+function possibleIdsOf(
+  level: MetadataPath['level'],
+): readonly { readonly groupId: string | undefined; readonly artifactId: string | undefined }[] {
+  if (level.kind === 'version') return [level]
+  const group = { groupId: level.groupId, artifactId: undefined }
+  return level.artifact ? [group, level.artifact] : [group]
 }
 
 function fitsPluginEntry(plugin: PluginPrefix): boolean {
@@ -233,19 +243,21 @@ function filesOfBuild(
 ): readonly FileFact[] {
   const versionFiles = files.filter((file) => file.baseVersion === baseVersion)
   if (!isSnapshot(baseVersion)) return versionFiles
-  const named = new Set(snapshotVersions.map(({ value }) => value))
-  if (snapshot !== undefined) named.add(timestampedVersion(baseVersion, snapshot))
+  const listedBuilds = new Set(snapshotVersions.map(({ value }) => value))
+  if (snapshot !== undefined) listedBuilds.add(timestampedVersion(baseVersion, snapshot))
   const newest = sortVersions(versionFiles.map((file) => file.fileVersion)).at(-1)
-  return versionFiles.filter(({ fileVersion }) => fileVersion === newest || named.has(fileVersion))
+  return versionFiles.filter(
+    ({ fileVersion }) => fileVersion === newest || listedBuilds.has(fileVersion),
+  )
 }
 
 function rejectQuarantined(files: readonly FileFact[]): Result<void, Refusal> {
-  const bad = files.find((file) => file.quarantined)
-  if (bad === undefined) return ok(undefined)
+  const quarantinedFile = files.find((file) => file.quarantined)
+  if (quarantinedFile === undefined) return ok(undefined)
   return err(
     refusal(
       'mismatch',
-      `${bad.path} does not match its uploaded checksum. Deploy the version again.`,
+      `${quarantinedFile.path} does not match its uploaded checksum. Deploy the version again.`,
     ),
   )
 }

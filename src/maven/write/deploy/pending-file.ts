@@ -52,7 +52,7 @@ type ObservedState = {
   readonly existing: StoredFile | undefined
   /** Write conditions that the file's version is still incomplete. */
   readonly checks: readonly MapOperation[]
-  readonly held: HeldSums
+  readonly storedSums: HeldSums
   readonly timeMs: number
 }
 
@@ -88,27 +88,28 @@ export class PendingFile {
   ): Promise<Result<FilePlan, Refusal>> {
     const { store } = this.#parts
     const { request, before, content } = this.#received
-    const target = await this.#target(build)
+    const target = await this.#chooseTarget(build)
     if (!target.ok) return target
     const { path, timeMs } = target.value
     const assumeAbsent = isFirstAttempt && before === undefined
     const found = assumeAbsent ? ok(undefined) : await fileAt(store, request, path)
     if (!found.ok) return found
     const existing = found.value
-    if (path !== request.path && existing !== undefined) return ok({ kind: 'build-taken' })
+    const isPathAssigned = path !== request.path
+    if (isPathAssigned && existing !== undefined) return ok({ kind: 'build-taken' })
     const checks = await this.#replacementConditions(existing, content.sums.sha256)
     if (!checks.ok) return checks
     if (checks.value === 'unchanged') {
       return ok({ kind: 'unchanged', stored: { outcome: 'unchanged', path } })
     }
-    const held = isFirstAttempt
+    const storedSums = isFirstAttempt
       ? ok(NO_EARLY_SUMS)
       : await store.earlySums(placeOf(request, request.path))
-    if (!held.ok) return held
+    if (!storedSums.ok) return storedSums
     return this.#planWrite(placeOf(request, path), {
       existing,
       checks: checks.value,
-      held: held.value,
+      storedSums: storedSums.value,
       timeMs,
     })
   }
@@ -128,9 +129,7 @@ export class PendingFile {
       // A file that appeared after this upload began is from a concurrent upload, which wins.
       const { before } = this.#received
       const existedBefore = before !== undefined && isSameVersion(version, before.version)
-      if (!existedBefore) {
-        return err(existsRefusal(this.request, 'the file was stored by a concurrent upload'))
-      }
+      if (!existedBefore) return err(existsRefusal(this.request, 'concurrent-upload'))
     }
     const allowed = await checkReplacement(this.#parts, this.request, record)
     const isSame = record.sums.sha256 === digest && !isQuarantined(record)
@@ -140,15 +139,17 @@ export class PendingFile {
 
   async #planWrite(
     place: RecordKey,
-    { existing, checks, held, timeMs }: ObservedState,
+    { existing, checks, storedSums, timeMs }: ObservedState,
   ): Promise<Result<FilePlan, Refusal>> {
     const { store } = this.#parts
     const { content, checksums } = this.#received
     const { path, actor, kind, layout, history } = this.request
-    const packaging = await this.#packagingOf(content)
+    const packaging = await this.#readPackaging(content)
     const needsKind = kind !== undefined && isAmbiguous(kind) && isSnapshotFile(layout)
-    const checked = await this.#verifyChecksums(content, { ...held.earlySums, ...checksums })
+    const checked = await this.#verifyChecksums(content, { ...storedSums.earlySums, ...checksums })
     if (!checked.ok) return checked
+    const isPathAssigned = place.path !== path
+    const newHistory = existing === undefined ? history : undefined
     const record: FileRecord = {
       sizeBytes: content.sizeBytes,
       timeMs: existing === undefined ? timeMs : Math.max(store.nowMs(), existing.record.timeMs),
@@ -157,22 +158,22 @@ export class PendingFile {
       ...checked.value,
       publisher: actor.name,
       ...(packaging === undefined ? {} : { packaging }),
-      ...(place.path === path ? {} : { assigned: true }),
+      ...(isPathAssigned ? { assigned: true } : {}),
       ...(needsKind ? { kind } : {}),
       ...(content.reference === undefined ? {} : { reference: content.reference }),
-      ...(history && existing === undefined && importedFields(history, store.nowMs())),
+      ...(newHistory === undefined ? {} : importedFields(newHistory, store.nowMs())),
     }
     return ok({
       kind: 'write',
       stored: { outcome: existing === undefined ? 'created' : 'replaced', path: place.path },
       file: {
-        layout: place.path === path ? layout : parseLayout(place.path),
+        layout: isPathAssigned ? parseLayout(place.path) : layout,
         record,
         replaces: existing?.record,
       },
       operations: [
         ...recordOperations(place, record, content.source, existing),
-        earlySumsOperation(path, held),
+        earlySumsOperation(path, storedSums),
         ...checks,
       ],
     })
@@ -202,7 +203,7 @@ export class PendingFile {
    * build that is later than all others even if clocks differ. An imported date is never in the
    * future.
    */
-  async #target(build: string | undefined): Promise<Result<Target, Refusal>> {
+  async #chooseTarget(build: string | undefined): Promise<Result<Target, Refusal>> {
     const { layout, repository, path, history } = this.request
     const { facts, store } = this.#parts
     const timeMs = Math.min(store.nowMs(), history?.deployedMs ?? Number.POSITIVE_INFINITY)
@@ -210,9 +211,9 @@ export class PendingFile {
       return ok({ path, timeMs })
     }
     const { artifactDirectory, baseVersion, coordinates } = layout
-    const known = await facts.recent(repository.name, artifactDirectory, baseVersion)
-    if (!known.ok) return known
-    const { files } = known.value
+    const recentFacts = await facts.recent(repository.name, artifactDirectory, baseVersion)
+    if (!recentFacts.ok) return recentFacts
+    const { files } = recentFacts.value
     const version = build ?? timestampedVersion(baseVersion, nextSnapshotBuild(files, timeMs))
     return ok({
       path: artifactPath({ ...coordinates, version }),
@@ -223,7 +224,7 @@ export class PendingFile {
   /**
    * Returns the packaging that a POM declares, or undefined for other files and unreadable POMs.
    */
-  async #packagingOf(content: Content): Promise<string | undefined> {
+  async #readPackaging(content: Content): Promise<string | undefined> {
     const { layout } = this.request
     const isPom =
       layout.kind === 'artifact' &&

@@ -1,4 +1,4 @@
-/** The fields of Nexus's upload form for raw repositories. Pure. */
+/** The fields of Nexus's upload form for raw repositories. */
 import { ok, type Result } from '../../../base/result.ts'
 import { checkPath } from '../../model/path.ts'
 import { invalid, type Refusal } from '../../model/refusal.ts'

@@ -23,7 +23,8 @@ export async function isBodyLost(
   key: RecordKey,
   file: StoredFile,
 ): Promise<boolean> {
-  return file.record.inline ? !(await hasBody(store, key, file)) : isBlobLost(store, file)
+  if (!file.record.inline) return isBlobLost(store, file)
+  return !(await hasBody(store, key, file))
 }
 
 /**

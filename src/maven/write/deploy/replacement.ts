@@ -55,35 +55,34 @@ export async function checkReplacement(
   // Any staged file may be replaced, because a failed build may be rerun, even on another machine.
   if (repository.destination !== undefined) return ok([])
   const isOwn = existing.publisher === actor.name
-  if (isQuarantined(existing)) return isOwn ? ok([]) : reject(request, NOT_THE_PUBLISHER)
+  if (isQuarantined(existing)) return isOwn ? ok([]) : reject(request, 'other-publisher')
   if (layout.kind === 'other') {
     const mark = await releaseMarkOf(store, repository.name, layout)
     if (!mark.ok) return mark
     const isPublished = existing.publication !== undefined && versionOfFile(layout) !== undefined
-    if (isPublished || mark.value !== undefined) return reject(request, RELEASE_IS_IMMUTABLE)
+    if (isPublished || mark.value !== undefined) return reject(request, 'immutable-release')
+    if (!isImmutable(layout)) return ok([])
+    if (existing.isDownloaded || !isRecent(existing, [], store.nowMs())) {
+      return reject(request, 'immutable-release')
+    }
+    return isOwn ? ok([]) : reject(request, 'other-publisher')
   }
   if (!isImmutable(layout)) return ok([])
-  if (layout.kind === 'other') {
-    if (existing.isDownloaded || !isRecent(existing, [], store.nowMs())) {
-      return reject(request, RELEASE_IS_IMMUTABLE)
-    }
-    return isOwn ? ok([]) : reject(request, NOT_THE_PUBLISHER)
-  }
-  if (layout.snapshot !== undefined) return reject(request, BUILD_IS_IMMUTABLE)
+  if (layout.snapshot !== undefined) return reject(request, 'immutable-build')
   const { artifactDirectory, baseVersion, path } = layout
   const marked = await store.mark(
     { partitionKey: partitionKeyOf(repository.name, artifactDirectory), path },
     baseVersion,
   )
   if (!marked.ok) return marked
-  const known = await facts.ofVersion(repository.name, artifactDirectory, baseVersion)
-  if (!known.ok) return known
-  const { files } = known.value
+  const versionFacts = await facts.ofVersion(repository.name, artifactDirectory, baseVersion)
+  if (!versionFacts.ok) return versionFacts
+  const { files } = versionFacts.value
   const { mark, condition } = marked.value
   const isInProgress =
     isRecent(existing, files, store.nowMs()) && !isNamed(files, mark) && !isInUse(files)
-  if (!isInProgress) return reject(request, RELEASE_IS_IMMUTABLE)
-  if (!isOwn) return reject(request, NOT_THE_PUBLISHER)
+  if (!isInProgress) return reject(request, 'immutable-release')
+  if (!isOwn) return reject(request, 'other-publisher')
   return ok([{ kind: 'check', sortKey: completeKey(artifactDirectory, baseVersion), condition }])
 }
 
@@ -121,13 +120,19 @@ export function isRecent(
   return nowMs - lastMs < PAUSE_MS_MAX && nowMs - file.timeMs < DEPLOY_MS_MAX
 }
 
-const BUILD_IS_IMMUTABLE = 'SNAPSHOT builds never change'
-const RELEASE_IS_IMMUTABLE = 'releases are immutable'
-const NOT_THE_PUBLISHER = 'only its publisher may replace it'
+/** The reasons why a file cannot be replaced, with their clauses for the error message. */
+const REASON_CLAUSES = {
+  'immutable-build': 'SNAPSHOT builds never change',
+  'immutable-release': 'releases are immutable',
+  'other-publisher': 'only its publisher may replace it',
+  'concurrent-upload': 'the file was stored by a concurrent upload',
+}
+
+type Reason = keyof typeof REASON_CLAUSES
 
 function reject(
   request: UploadOf<ArtifactPath | OtherPath>,
-  reason: string,
+  reason: Reason,
 ): { readonly ok: false; readonly error: Refusal } {
   return err(existsRefusal(request, reason))
 }
@@ -135,20 +140,18 @@ function reject(
 /** Returns an `exists` error with advice. `reason` says why the file cannot be replaced. */
 export function existsRefusal(
   { repository: { name }, layout }: UploadOf<ArtifactPath | OtherPath>,
-  reason: string,
+  reason: Reason,
 ): Refusal {
+  const problem = `'${name}' already has ${layout.path} with different content, and ${REASON_CLAUSES[reason]}.`
+  if (reason === 'immutable-build') {
+    const advice = 'Deploy the SNAPSHOT version again to get a new build number.'
+    return { ...refusal('exists', `${problem} ${advice}`), summary: 'deploy it again' }
+  }
   const quotedTarget =
     layout.kind === 'artifact'
       ? `${shellWord(versionName(layout.artifactDirectory, layout.baseVersion))} --modules`
       : shellWord(parentOf(layout.path))
-  const advice =
-    reason === BUILD_IS_IMMUTABLE
-      ? 'Deploy the SNAPSHOT version again to get a new build number.'
-      : `Deploy a new version. If nobody uses this version, an administrator can delete it: aether delete ${quotedTarget} --repository ${shellWord(name)}`
-  const detail = `'${name}' already has ${layout.path} with different content, and ${reason}. ${advice}`
-  const summary =
-    reason === BUILD_IS_IMMUTABLE
-      ? 'deploy it again'
-      : 'deploy a new version, or ask an administrator to delete this one'
-  return { ...refusal('exists', detail), summary }
+  const advice = `Deploy a new version. If nobody uses this version, an administrator can delete it: aether delete ${quotedTarget} --repository ${shellWord(name)}`
+  const summary = 'deploy a new version, or ask an administrator to delete this one'
+  return { ...refusal('exists', `${problem} ${advice}`), summary }
 }

@@ -62,7 +62,7 @@ export async function readBody(
   } catch (cause) {
     return err(interrupted(cause))
   }
-  return ok(joined(parts))
+  return ok(joinPieces(parts))
 }
 
 export function tooLarge(maxBytes: number): Refusal {
@@ -82,7 +82,7 @@ async function receiveFrom(
   try {
     while (headBytes <= INLINE_BODY_BYTES_MAX) {
       const next = await iterator.next()
-      if (next.done) return inlineContent(joined(head), limits)
+      if (next.done) return inlineContent(joinPieces(head), limits)
       head.push(new Uint8Array(next.value))
       headBytes += next.value.length
       if (headBytes > limits.maxBytes) return err(tooLarge(limits.maxBytes))
@@ -94,7 +94,7 @@ async function receiveFrom(
 }
 
 /** Concatenates the pieces. Most small bodies arrive in one piece, which is not copied. */
-function joined(pieces: readonly Uint8Array[]): Uint8Array {
+function joinPieces(pieces: readonly Uint8Array[]): Uint8Array {
   const [only] = pieces
   return pieces.length === 1 && only !== undefined ? only : concat(pieces)
 }
@@ -112,9 +112,9 @@ async function storeBlob(
   blobs: Pick<BlobStore, 'put'>,
   limits: BodyLimits,
 ): Promise<Result<Content, Refusal>> {
-  const { maxBytes, sizeBytes, begun } = limits
+  const { maxBytes, sizeBytes } = limits
   const expected = { maxBytes, ...(sizeBytes === undefined ? {} : { sizeBytes }) }
-  const put = await blobs.put(body, expected, begun)
+  const put = await blobs.put(body, expected, limits.begun)
   if (put.ok) {
     const { digest, sha1, sizeBytes, reference } = put.value
     const source = { kind: 'blob', digest } as const

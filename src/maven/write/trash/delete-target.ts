@@ -51,7 +51,7 @@ export async function findTarget(
 ): Promise<Result<DeleteTarget, Refusal>> {
   const selector = parseSelector(target)
   if (!selector.ok) return selector
-  const found = await findRepositoryOf(parts, principal, selector.value, repository)
+  const found = await findRepository(parts, principal, selector.value, repository)
   return found.ok ? ok({ repository: found.value, selectors: [selector.value] }) : found
 }
 
@@ -59,7 +59,7 @@ export async function findTarget(
  * Returns the named repository or, without a name, the only hosted repository that contains the
  * selection. Fails unless the principal may delete the selection there.
  */
-async function findRepositoryOf(
+async function findRepository(
   parts: DeleteParts,
   principal: Principal,
   selector: Selector,

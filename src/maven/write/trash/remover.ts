@@ -86,8 +86,10 @@ export class Remover {
     const [file] = found.value
     if (file !== undefined) {
       const { precondition } = options
-      const allowed = precondition && checkPrecondition(precondition, decodeRecord(file.value))
-      if (allowed?.ok === false) return allowed
+      if (precondition !== undefined) {
+        const allowed = checkPrecondition(precondition, decodeRecord(file.value))
+        if (!allowed.ok) return allowed
+      }
       const version = layout.kind === 'artifact' ? layout.baseVersion : undefined
       return this.removeFiles(
         repository,
@@ -184,12 +186,12 @@ export class Remover {
     if (!notPublishing.ok) return notPublishing
     const { store, tree } = this.#parts
     // The path may be a version directory, whose files are stored under the parent artifact's key.
-    const artifact = parentOf(path)
-    const name = path.slice(path.lastIndexOf('/') + 1)
-    const version = versionsIn(store, repository.name, artifact, name)
-    const first = await this.removeVersions(repository, artifact, version, options)
-    if (!first.ok) return first
-    let total = first.value
+    const parent = parentOf(path)
+    const version = path.slice(path.lastIndexOf('/') + 1)
+    const versionFiles = versionsIn(store, repository.name, parent, version)
+    const removedVersion = await this.removeVersions(repository, parent, versionFiles, options)
+    if (!removedVersion.ok) return removedVersion
+    let total = removedVersion.value
     for await (const artifactDirectory of directoriesIn(tree, repository.name, path)) {
       if (!artifactDirectory.ok) return artifactDirectory
       const versions = versionsIn(store, repository.name, artifactDirectory.value)
@@ -218,8 +220,7 @@ export class Remover {
       // Remove the files that define the version last, so that a retried delete still finds the
       // rest.
       for (const part of partsOfVersion(artifactDirectory, whole).toReversed()) {
-        const { version, files } = part
-        const marked = version === undefined ? [] : [version, ...fileVersionsOf(files)]
+        const marked = markableVersionsOf(part)
         const selection = { ...part, path: directoryOfModule(part), marked }
         const removed = await this.#removeSelection(repository, selection, options)
         if (!removed.ok) return removed
@@ -250,19 +251,19 @@ export class Remover {
         : await this.#parts.facts.ofVersion(repository.name, artifactDirectory, version)
     if (!facts.ok) return facts
     const removedPaths = new Set(files.map(({ sortKey }) => sortKey))
-    const affectedVersions = version === undefined ? [] : [version, ...fileVersionsOf(files)]
+    const affectedVersions = markableVersionsOf({ version, files })
     const builds = Map.groupBy(facts.value.files, ({ fileVersion }) => fileVersion)
     const filesOf = (name: string) => (name === version ? facts.value.files : builds.get(name))
     const marked = affectedVersions.filter((each) =>
       becomesIncomplete(each, removedPaths, filesOf(each) ?? []),
     )
-    const [first = artifactDirectory] = removedPaths
+    const [firstPath = artifactDirectory] = removedPaths
     const remainingFiles = facts.value.files.filter(
-      (it) => it.baseVersion === version && !removedPaths.has(it.path),
+      (file) => file.baseVersion === version && !removedPaths.has(file.path),
     )
     const isWholeVersion =
       removedPaths.size > 1 && version !== undefined && remainingFiles.length === 0
-    const path = isWholeVersion ? parentOf(first) : first
+    const path = isWholeVersion ? parentOf(firstPath) : firstPath
     const removed = await this.#removeSelection(
       repository,
       { artifactDirectory, version, path, files, marked },
@@ -330,6 +331,11 @@ type Selection = VersionFiles & {
   readonly marked: readonly string[]
 }
 
+/** Returns the version and the SNAPSHOT builds of the files. Each may have a completeness mark. */
+function markableVersionsOf({ version, files }: VersionFiles): readonly string[] {
+  return version === undefined ? [] : [version, ...fileVersionsOf(files)]
+}
+
 function orNotFound(
   removed: Result<Removed, Refusal>,
   { name }: Member,
@@ -344,7 +350,9 @@ function orNotFound(
  */
 function fileVersionsOf(files: readonly Entry[]): ReadonlySet<string> {
   const layouts = files.map(({ sortKey }) => parseLayout(sortKey))
-  return new Set(layouts.flatMap((it) => (it.kind === 'artifact' ? it.fileVersion : [])))
+  return new Set(
+    layouts.flatMap((layout) => (layout.kind === 'artifact' ? layout.fileVersion : [])),
+  )
 }
 
 /** Reports whether a version or SNAPSHOT build loses all of its files, or its last main file. */

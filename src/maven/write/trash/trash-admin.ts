@@ -70,10 +70,10 @@ async function remove(
     : findTarget(parts, principal, input))
   if (!found.ok) return found
   const { repository, selectors, artifacts, remainingParent } = found.value
-  const warned = await warn(principal, found.value)
-  const messages = warned.ok
-    ? warned.value
-    : [`The open stages were not checked. ${warned.error.detail}`]
+  const stageCheck = await warn(principal, found.value)
+  const messages = stageCheck.ok
+    ? stageCheck.value
+    : [`The open stages were not checked. ${stageCheck.error.detail}`]
   const warnings = messages.length > 0 ? [...messages] : undefined
   const target = { repository: repository.name, artifacts, remainingParent, warnings }
   if (input.dryRun) {
@@ -85,8 +85,7 @@ async function remove(
     parts.store,
     clientActor(input.purge ? 'purge' : 'delete', principal, from),
   )
-  let done = 0
-  const onRemoved = () => progress({ message: 'deleting versions', done: ++done })
+  const onRemoved = progressCounter(progress, 'deleting versions')
   let total = NOTHING_REMOVED
   for (const selector of selectors) {
     const removed = await (selector.kind === 'artifact'
@@ -95,12 +94,17 @@ async function remove(
     if (!removed.ok) return removed
     total = addRemoved(total, removed.value)
   }
-  const id = total.purgedFiles < total.files ? cause.deletion?.id : undefined
-  return ok({
-    ...target,
-    ...total,
-    deletion: id,
-  })
+  const hasTrashedFiles = total.purgedFiles < total.files
+  return ok({ ...target, ...total, deletion: hasTrashedFiles ? cause.deletion?.id : undefined })
+}
+
+/** Returns a function that reports one more finished step on each call. */
+function progressCounter(progress: AdminCall['progress'], message: string): () => void {
+  let done = 0
+  return () => {
+    done += 1
+    progress({ message, done })
+  }
 }
 
 async function list(
@@ -108,7 +112,7 @@ async function list(
   input: z.output<typeof listTrash.input>,
   call: AdminCall,
 ) {
-  const matches = filterOf(parts, input, call.principal, 'read')
+  const matches = buildItemFilter(parts, input, call.principal, 'read')
   if (!matches.ok) return matches
   const listed = await parts.trash.list(matches.value, input.limit)
   if (!listed.ok) return listed
@@ -126,23 +130,24 @@ async function restore(
   input: Filter,
   { principal, progress, from }: AdminCall,
 ) {
-  if ((input.target ?? input.deletion) === undefined) {
+  if (!hasSelection(input)) {
     return err(refusal('invalid', 'Specify what to restore, or a deletion ID. See aether trash.'))
   }
-  const matches = filterOf(parts, input, principal, 'delete')
+  const matches = buildItemFilter(parts, input, principal, 'delete')
   if (!matches.ok) return matches
-  let done = 0
   const restored = await parts.trash.restore(
     matches.value,
     clientActor('restore', principal, from),
-    () => progress({ message: 'restoring', done: ++done }),
+    progressCounter(progress, 'restoring'),
   )
   await parts.outbox.confirm()
   if (!restored.ok) return restored
   if (restored.value === undefined) return err(notInTrash(input))
   const { deletionId, skipped, ...rest } = restored.value
-  const [first] = skipped
-  if (rest.items === 0) return err(first ? refusal('exists', first.reason) : notInTrash(input))
+  if (rest.items === 0) {
+    const [firstSkipped] = skipped
+    return err(firstSkipped ? refusal('exists', firstSkipped.reason) : notInTrash(input))
+  }
   const listed = skipped.map(({ item, reason }) => {
     return { name: itemName(item), repository: item.repository, reason }
   })
@@ -154,11 +159,12 @@ async function purge(
   input: z.output<typeof purgeTrash.input>,
   { principal, progress, audit }: AdminCall,
 ) {
-  const hasSelection = (input.target ?? input.deletion) !== undefined
-  if (hasSelection === (input.all === true)) {
+  // Exactly one of a selection and `--all` is required.
+  const purgesAll = input.all === true
+  if (hasSelection(input) === purgesAll) {
     return err(refusal('invalid', 'Specify what to purge, or pass --all to empty the trash.'))
   }
-  const matches = filterOf(parts, input, principal, 'delete')
+  const matches = buildItemFilter(parts, input, principal, 'delete')
   if (!matches.ok) return matches
   const done = { files: 0, bytes: 0 }
   const purged = await parts.trash.purge(matches.value, ({ files, bytes }) => {
@@ -167,15 +173,19 @@ async function purge(
     progress({ message: 'purging files', done: done.files })
   })
   if (done.files > 0) await audit(`trash: ${subjectOf(input)}`, { detail: describeAmount(done) })
-  if (purged.ok && done.files === 0 && hasSelection) return err(notInTrash(input))
+  if (purged.ok && done.files === 0 && !purgesAll) return err(notInTrash(input))
   return purged
+}
+
+function hasSelection({ target, deletion }: Filter): boolean {
+  return target !== undefined || deletion !== undefined
 }
 
 /**
  * Builds a filter for the items that match the input and on which the principal may perform
  * `action`.
  */
-function filterOf(
+function buildItemFilter(
   { repositories }: TrashAdminParts,
   { target, repository, deletion }: Filter,
   principal: Principal,
@@ -184,7 +194,8 @@ function filterOf(
   const selector = target === undefined ? ok(undefined) : parseSelector(target)
   if (!selector.ok) return selector
   const mayUseAdminOnly = action === 'read' || principal.may('administer')
-  const adminOnly = new Set(repositories.hosted().flatMap((it) => (it.adminOnly ? it.name : [])))
+  const adminOnlyRepositories = repositories.hosted().filter((hosted) => hosted.adminOnly)
+  const adminOnly = new Set(adminOnlyRepositories.map(({ name }) => name))
   if (repository !== undefined && adminOnly.has(repository) && !mayUseAdminOnly) {
     return err(forbidden())
   }

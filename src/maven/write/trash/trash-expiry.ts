@@ -37,8 +37,8 @@ const EXPIRY_INTERVAL_MS = 60 * 60_000
 const SWEEP_MS_MAX = 2 * 60_000
 
 /**
- * Delay after a failed purge by age, or after the trash was found too small to help. That check
- * reads the whole trash.
+ * Delay after a failed purge by age, or after the trash was found too small to resolve a shortage.
+ * Finding that out reads the whole trash.
  */
 const RETRY_MS = 60_000
 
@@ -49,8 +49,13 @@ const RETRY_MS = 60_000
 const USEFUL_BYTES = 64 * 1_024 * 1_024
 const USEFUL_SHARE = 0.01
 
-const BY_AGE = `after ${TRASH_DAYS} days`
-const FOR_SPACE = 'because disk space is low'
+/** Delay before the first purge by age. It is short, since a node may never stay up for an hour. */
+const FIRST_EXPIRY_MS = 60_000
+
+/** The reasons for a purge, with their clauses for the audit log. */
+const REASON_CLAUSES = { age: `after ${TRASH_DAYS} days`, space: 'because disk space is low' }
+
+type PurgeReason = keyof typeof REASON_CLAUSES
 
 /** Maximum number of item names in an audit log entry. */
 const AUDITED_NAMES_MAX = 10
@@ -73,12 +78,11 @@ export class TrashExpiry {
   /** Time at which the trash was last found too small for the current shortage. */
   #foundTooSmallMs: number | undefined
   /** The error of the last attempt, by purge reason. */
-  readonly #failures = new Map<string, JobResult>()
+  readonly #failures = new Map<PurgeReason, JobResult>()
 
   constructor(parts: TrashExpiryParts) {
     this.#parts = parts
-    // Run the first purge a minute after startup, since a node may never stay up for an hour.
-    this.#lastExpiryMs = parts.clock.nowMs() - EXPIRY_INTERVAL_MS + 60_000
+    this.#lastExpiryMs = parts.clock.nowMs() - EXPIRY_INTERVAL_MS + FIRST_EXPIRY_MS
   }
 
   /**
@@ -87,19 +91,24 @@ export class TrashExpiry {
    */
   async poll(isStopping: () => boolean): Promise<JobResult> {
     const { trash, clock, hosting } = this.#parts
-    const intervalMs = this.#failures.has(BY_AGE) ? RETRY_MS : EXPIRY_INTERVAL_MS
-    if (Math.abs(clock.nowMs() - this.#lastExpiryMs) >= intervalMs) {
+    const intervalMs = this.#failures.has('age') ? RETRY_MS : EXPIRY_INTERVAL_MS
+    if (this.#elapsedMs(this.#lastExpiryMs) >= intervalMs) {
       this.#lastExpiryMs = clock.nowMs()
       const isDue = ({ deletion }: TrashItem) =>
         !isStopping() && clock.reachedMs() - deletion.timeMs >= RETENTION_MS
-      await this.#purgeAndAudit(BY_AGE, (onPurged) => trash.purgeOldest(isDue, onPurged))
+      await this.#purgeAndAudit('age', (onPurged) => trash.purgeOldest(isDue, onPurged))
     }
-    this.#failures.delete(FOR_SPACE)
+    this.#failures.delete('space')
     // Older nodes do not provide `reclaim`, and report only their own disk.
     if (hosting?.reclaim !== undefined) {
       await this.#makeRoom(await hosting.freeSpace(), hosting.reclaim, isStopping)
     }
-    return this.#failures.get(FOR_SPACE) ?? this.#failures.get(BY_AGE)
+    return this.#failures.get('space') ?? this.#failures.get('age')
+  }
+
+  /** Returns the absolute time since `sinceMs`, so that setting the clock back delays nothing. */
+  #elapsedMs(sinceMs: number): number {
+    return Math.abs(this.#parts.clock.nowMs() - sinceMs)
   }
 
   async #makeRoom(measured: DiskSpace, reclaim: Reclaim, isStopping: () => boolean): Promise<void> {
@@ -111,7 +120,7 @@ export class TrashExpiry {
       this.#foundTooSmallMs = undefined
       return
     }
-    const isBackingOff = Math.abs(clock.nowMs() - (this.#foundTooSmallMs ?? 0)) < RETRY_MS
+    const isBackingOff = this.#elapsedMs(this.#foundTooSmallMs ?? 0) < RETRY_MS
     if (isBackingOff || !(await reclaim.isAllowed())) return
     const evictedBytes = (await caches?.freeDisk(missingBytes, reclaim.freesDisk, isStopping)) ?? 0
     if (evictedBytes > 0) {
@@ -120,8 +129,11 @@ export class TrashExpiry {
       return
     }
     const found = await trash.oldestToFree(missingBytes, reclaim.freesDisk, isStopping)
-    if (!found.ok) this.#failures.set(FOR_SPACE, found)
-    if (!found.ok || isStopping()) return
+    if (!found.ok) {
+      this.#failures.set('space', found)
+      return
+    }
+    if (isStopping()) return
     const { items, bytes } = found.value
     if (!isUseful(bytes, space)) {
       if (this.#foundTooSmallMs === undefined) {
@@ -130,7 +142,7 @@ export class TrashExpiry {
       this.#foundTooSmallMs = clock.nowMs()
       return
     }
-    const purgedBytes = await this.#purgeAndAudit(FOR_SPACE, (onPurged) =>
+    const purgedBytes = await this.#purgeAndAudit('space', (onPurged) =>
       trash.purgeItems(items, isStopping, onPurged),
     )
     if (purgedBytes === 0) return
@@ -159,7 +171,7 @@ export class TrashExpiry {
    * Runs `purge` and audits the purged items, even if it fails halfway. Returns the purged bytes.
    */
   async #purgeAndAudit(
-    reason: string,
+    reason: PurgeReason,
     purge: (onPurged: (item: TrashItem) => void) => Promise<JobResult>,
   ): Promise<number> {
     let amount = NOTHING
@@ -174,7 +186,7 @@ export class TrashExpiry {
     else this.#failures.delete(reason)
     if (count === 0) return 0
     const more = count > AUDITED_NAMES_MAX ? ` and ${count - AUDITED_NAMES_MAX} more` : ''
-    const detail = `${describeAmount(amount)}, ${reason}: ${names.join(', ')}${more}`
+    const detail = `${describeAmount(amount)}, ${REASON_CLAUSES[reason]}: ${names.join(', ')}${more}`
     await this.#parts.audit('trash', { detail })
     return amount.bytes
   }

@@ -55,10 +55,17 @@ export type IndexedItem = { readonly item: TrashItem; readonly indexVersion: Ver
  */
 const PARTITION_KEY = 'trash:'
 
+/** Base-36 digits of the time in a deletion id. The width is fixed, so that ids sort by time. */
+const ID_TIME_DIGITS = 9
+
+/** Hex digits that distinguish the ids of deletions in the same millisecond. */
+const ID_SUFFIX_DIGITS = 5
+
 export function newDeletion(store: ArtifactStore, by: string, cause: Deletion['cause']): Deletion {
   const timeMs = store.nowMs()
-  const unique = sha256Hex(store.newRequestId()).slice(0, 5)
-  return { id: timeMs.toString(36).padStart(9, '0') + unique, timeMs, by, cause }
+  const time = timeMs.toString(36).padStart(ID_TIME_DIGITS, '0')
+  const suffix = sha256Hex(store.newRequestId()).slice(0, ID_SUFFIX_DIGITS)
+  return { id: time + suffix, timeMs, by, cause }
 }
 
 /** Returns `g:a:v` if the item is a whole version, and its path otherwise. */

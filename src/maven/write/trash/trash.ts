@@ -56,8 +56,8 @@ export type Restored = TrashTotal & {
 }
 
 /**
- * Minimum gain for purging an item when disk space is low. A smaller item would lose a release for
- * almost no space.
+ * Minimum gain for purging an item when disk space is low. Purging a smaller item would destroy a
+ * release and free almost no space.
  */
 const FREED_BYTES_MIN = 64 * 1_024
 
@@ -90,10 +90,11 @@ export class Trash {
   ): Promise<Result<{ latest: readonly TrashItem[]; total: TrashTotal }, Refusal>> {
     let latest: TrashItem[] = []
     let total = NO_ITEMS
-    for await (const found of this.#items(matches)) {
+    for await (const found of this.#matchingItems(matches)) {
       if (!found.ok) return found
       total = addItem(total, found.value.item)
       latest.push(found.value.item)
+      // Trim only at twice the limit, so that the list is not copied for every item.
       if (latest.length >= 2 * limit) latest = latest.slice(-limit)
     }
     return ok({ latest: latest.slice(-limit).reverse(), total })
@@ -110,7 +111,7 @@ export class Trash {
   ): Promise<Result<Restored | undefined, Refusal>> {
     let deletionId: string | undefined
     let hasEarlier = false
-    for await (const found of this.#items(matches)) {
+    for await (const found of this.#matchingItems(matches)) {
       if (!found.ok) return found
       const { id } = found.value.item.deletion
       if (deletionId !== undefined && deletionId !== id) hasEarlier = true
@@ -120,14 +121,17 @@ export class Trash {
     let total = NO_ITEMS
     let skippedItems = 0
     const skipped: { item: TrashItem; reason: string }[] = []
-    const done = await forEachOf(this.#items(matches, deletionId), async (indexed) => {
+    const done = await forEachOf(this.#matchingItems(matches, deletionId), async (indexed) => {
       const { item } = indexed
       const restored = await this.#restoreItem(indexed, actor)
-      if (restored.ok && restored.value.files > 0) {
-        total = addItem(total, restored.value)
-        onRestored()
+      if (restored.ok) {
+        if (restored.value.files > 0) {
+          total = addItem(total, restored.value)
+          onRestored()
+        }
+        return restored
       }
-      if (restored.ok || !PER_ITEM_ERRORS.has(restored.error.kind)) return restored
+      if (!PER_ITEM_ERRORS.has(restored.error.kind)) return restored
       skippedItems++
       if (skippedItems <= SKIPPED_MAX) skipped.push({ item, reason: restored.error.detail })
       return ok(undefined)
@@ -140,7 +144,7 @@ export class Trash {
     matches: ItemFilter,
     onPurged?: (item: TrashItem) => void,
   ): Promise<Result<TrashTotal, Refusal>> {
-    return this.#purgeAll(this.#items(matches), onPurged)
+    return this.#purgeAll(this.#matchingItems(matches), onPurged)
   }
 
   /** Permanently deletes items, oldest first, and stops at the first item that is not due. */
@@ -169,10 +173,10 @@ export class Trash {
   ): Promise<Result<{ items: readonly IndexedItem[]; bytes: number }, Refusal>> {
     const items: IndexedItem[] = []
     let bytes = 0
-    for await (const found of this.#items((item) => item.bytes >= FREED_BYTES_MIN)) {
+    for await (const found of this.#matchingItems((item) => item.bytes >= FREED_BYTES_MIN)) {
       if (!found.ok) return found
       if (bytes >= wantedBytes || isCancelled()) break
-      const entries = await this.#entriesOf(found.value.item)
+      const entries = await this.#readEntries(found.value.item)
       if (!entries.ok) return entries
       let freedBytes = 0
       const records = entries.value.flatMap((entry) => recordIn(entry) ?? [])
@@ -198,7 +202,7 @@ export class Trash {
     return this.#purgeAll(untilCancelled(), onPurged)
   }
 
-  async *#items(matches: ItemFilter, deletionId?: string): Stream<IndexedItem> {
+  async *#matchingItems(matches: ItemFilter, deletionId?: string): Stream<IndexedItem> {
     for await (const found of itemsIn(this.#parts.store, deletionId)) {
       if (!found.ok || matches(found.value.item)) yield found
     }
@@ -210,11 +214,11 @@ export class Trash {
   ): Promise<Result<TrashTotal, Refusal>> {
     let total = NO_ITEMS
     const done = await forEachOf(items, async (indexed) => {
-      const entries = await this.#entriesOf(indexed.item)
+      const entries = await this.#readEntries(indexed.item)
       if (!entries.ok) return entries
       const moves = entries.value.map((entry) => ({ entry, to: undefined }))
-      const moved = await this.#purgeEntries(indexed.item, moves)
-      if (!moved.ok) return moved
+      const purged = await this.#purgeEntries(indexed.item, moves)
+      if (!purged.ok) return purged
       if (moves.length > 0) {
         total = addItem(total, amountIn(entries.value))
         onPurged?.(indexed.item)
@@ -232,7 +236,7 @@ export class Trash {
     const { item } = indexed
     const repository = this.#repositoryOf(item)
     if (!repository.ok) return repository
-    const entries = await this.#entriesOf(item)
+    const entries = await this.#readEntries(item)
     if (!entries.ok) return entries
     const moves = await this.#planRestore(item, entries.value)
     if (!moves.ok) return moves
@@ -278,14 +282,15 @@ export class Trash {
       const sortKey = entry.sortKey.slice(trashPrefix(item).length)
       const found = await store.artifacts.get(partitionKeyOfItem(item), sortKey)
       if (!found.ok) return err(storeRefusal(found.error))
-      const present = found.value && recordIn({ ...found.value, sortKey })
-      if (present !== undefined && present.sums.sha256 !== recordIn(entry)?.sums.sha256) {
+      const current = found.value && recordIn({ ...found.value, sortKey })
+      if (current !== undefined && current.sums.sha256 !== recordIn(entry)?.sums.sha256) {
         // Without the deletion id, the command would restore the conflicting file that the user has
         // just deleted.
         const restore = `aether trash restore ${shellWord(itemName(item))} --deletion ${shellWord(item.deletion.id)}`
         const detail = `'${item.repository}' now has ${sortKey} with different content. Delete that file first, then run: ${restore}`
         return err(refusal('exists', detail))
       }
+      // If the key exists again, the copy in the trash is redundant, and is deleted.
       moves.push({ entry, to: found.value === undefined ? sortKey : undefined })
     }
     return ok(moves)
@@ -300,7 +305,7 @@ export class Trash {
         return record && to !== undefined ? { layout: parseLayout(to), record } : []
       }),
       operations: () => moveOperations(store, partitionKeyOfItem(item), moves),
-      onRecorded: (outcome) => outcome === 'written' && releaseRemoved(store, moves),
+      onRecorded: (outcome) => (outcome === 'written' ? releaseRemoved(store, moves) : undefined),
     }
   }
 
@@ -317,7 +322,7 @@ export class Trash {
     return ok(undefined)
   }
 
-  async #entriesOf(item: TrashItem): Promise<Result<readonly Entry[], Refusal>> {
+  async #readEntries(item: TrashItem): Promise<Result<readonly Entry[], Refusal>> {
     const { store } = this.#parts
     const scanned = await store.scan(partitionKeyOfItem(item), trashPrefix(item), (entry) => entry)
     return scanned.ok ? ok(scanned.value.entries) : scanned
