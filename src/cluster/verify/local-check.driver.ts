@@ -16,7 +16,10 @@ export type LocalCheckOptions = {
   readonly report: Report
 }
 
-/** One partition is hashed while another is read. More would take disk bandwidth from clients. */
+/**
+ * Partitions checked concurrently on disk: one is hashed while another is read. More would take
+ * disk bandwidth from clients.
+ */
 const PARTITION_CONCURRENCY = 2
 
 /** Partitions checked concurrently in the object store. Each downloads one chunk at a time. */
@@ -30,6 +33,9 @@ const STALLED_MS = 30_000
 
 /** Maximum reported problems. They usually share one cause, so a few are enough. */
 const PROBLEMS_MAX = 5
+
+/** Maximum length of a reported problem, which keeps the progress report small. */
+const PROBLEM_LENGTH_MAX = 1_000
 
 type Progress = { -readonly [K in keyof NodeCheck]: NodeCheck[K] }
 
@@ -80,8 +86,9 @@ export class LocalCheck {
   async #run(signal: AbortSignal): Promise<void> {
     const { maintenance, placement } = this.#options
     const progress = this.#progress
-    // All nodes record their led partitions at the start, so a later failover skips no partition.
-    const led = new Set(PARTITIONS.filter((partition) => placement.leads(partition)))
+    // Every node notes the partitions that it leads at the start, so that a later failover leaves
+    // no partition unchecked.
+    const ledPartitions = new Set(PARTITIONS.filter((partition) => placement.leads(partition)))
     const fetchedBefore = maintenance.fetcher.fetched
     await this.#checkRecords(signal)
     progress.state = 'chunks'
@@ -91,7 +98,7 @@ export class LocalCheck {
         'chunks cannot be checked yet, because older chunks are still being indexed',
       )
     }
-    await this.#checkObjects(led, signal)
+    await this.#checkObjects(ledPartitions, signal)
     await this.#checkChunks(signal)
     progress.state = 'repair'
     const isRepaired = await this.#waitUntil(() => !maintenance.repair.totals.isCatchingUp, signal)
@@ -120,13 +127,15 @@ export class LocalCheck {
   /**
    * Checks the offloaded chunks. Stops at the first error, since each failure could take minutes.
    */
-  async #checkObjects(led: ReadonlySet<PartitionId>, signal: AbortSignal): Promise<void> {
+  async #checkObjects(ledPartitions: ReadonlySet<PartitionId>, signal: AbortSignal): Promise<void> {
     const { maintenance } = this.#options
     const afterChunk = (sizeBytes: number) => this.#countChunk(sizeBytes)
     // A node without an object store checks all its partitions, since it cannot serve any of their
     // offloaded chunks.
     const used = [...(await maintenance.usedPartitions())]
-    const partitions = used.filter((partition) => led.has(partition) || !maintenance.offload)
+    const partitions = used.filter(
+      (partition) => ledPartitions.has(partition) || !maintenance.offload,
+    )
     try {
       await maintenance.offload?.checkStore()
       await concurrently(partitions, DOWNLOAD_CONCURRENCY, (partition) =>
@@ -175,7 +184,7 @@ export class LocalCheck {
   }
 
   #addProblem(cause: unknown): void {
-    const reason = errorMessage(cause).slice(0, 1_000)
+    const reason = errorMessage(cause).slice(0, PROBLEM_LENGTH_MAX)
     const problems = new Set([...this.#progress.problems, reason])
     this.#progress.problems = [...problems].slice(0, PROBLEMS_MAX)
   }
