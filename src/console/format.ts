@@ -18,11 +18,15 @@ const UNITS = [
   { name: 's', ms: 1_000 },
 ]
 
+/** Duration from which milliseconds are shown without decimals. */
+const WHOLE_MS_MIN = 10
+
 /** Formats a duration in the largest unit that fits at least twice: `90 s`, `5 min`, `3 days`. */
 export function showDuration(ms: number): string {
   const unit = UNITS.find((each) => ms >= 2 * each.ms)
   if (unit !== undefined) return `${Math.round(ms / unit.ms)} ${unit.name}`
-  return `${showNumber(ms < 10 ? Math.max(0, ms) : Math.round(ms))} ms`
+  if (ms >= WHOLE_MS_MIN) return `${showNumber(Math.round(ms))} ms`
+  return `${showNumber(Math.max(0, ms))} ms`
 }
 
 /** Threshold for showing "just now". It hides clock skew between the browser and the node. */
@@ -37,6 +41,8 @@ export function showRelativeTime(timeMs: number, nowMs: number): string {
 
 /** Formats a time in the browser's time zone, such as `2026-03-01 14:05:09`. */
 export function showDateTime(timeMs: number): string {
-  const local = new Date(timeMs - new Date(timeMs).getTimezoneOffset() * 60_000)
-  return local.toISOString().slice(0, 19).replace('T', ' ')
+  // `toISOString` prints UTC, so shift the time by the zone's offset first.
+  const offsetMs = new Date(timeMs).getTimezoneOffset() * 60_000
+  const iso = new Date(timeMs - offsetMs).toISOString()
+  return iso.slice(0, 'YYYY-MM-DDThh:mm:ss'.length).replace('T', ' ')
 }
