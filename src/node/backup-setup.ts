@@ -97,8 +97,8 @@ function chownIfEmpty(directory: string, owner: Owner): void {
  * read.
  */
 function requireNode({ flags, env, cwd, unitUser }: LocalNode, config: string, data: string): void {
-  const isNamed = flags.config || env['AETHER_CONFIG'] || unitUser !== undefined
-  if (isNamed || existsSync(config) || containsData(data)) return
+  const isNodeSpecified = flags.config || env['AETHER_CONFIG'] || unitUser !== undefined
+  if (isNodeSpecified || existsSync(config) || containsData(data)) return
   throw new AetherError(
     'settings-refused',
     `${cwd} contains neither the settings nor the data of a node`,
@@ -112,6 +112,15 @@ function readSchedule(config: string, cwd: string): BackupSchedule | undefined {
   throw new AetherError('settings-refused', read.error.detail, '')
 }
 
+/** Parses the settings file. Returns undefined if it does not exist. */
+function readSettingsFile(config: string): TomlFile | undefined {
+  if (!existsSync(config)) return undefined
+  const parsed = TomlFile.read(readFileSync(config))
+  if (parsed.ok) return parsed.value
+  throw new AetherError('settings-refused', parsed.error.detail, '')
+}
+
+/** Throws if the backups are in the data directory, or the key is in either directory. */
 async function requireSeparate(directory: string, keyFile: string, data: string): Promise<void> {
   const isOnDisk = !isS3Url(directory)
   if (isOnDisk && (await isInside(join(directory, PARTIAL), data))) {
@@ -150,18 +159,18 @@ async function readOrCreateKey(
   backups: BackupDirectory,
   keyFile: string,
 ): Promise<BackupSetup['key']> {
-  const found = await BackupKey.read(keyFile)
+  const existingKey = await BackupKey.read(keyFile)
   const newestId = (await backups.ids()).at(-1)
   const newest = newestId === undefined ? undefined : await backups.readBackup(newestId)
-  if (newest?.ok && newest.value.keyId !== found?.id) {
-    const keyState = found === undefined ? 'does not exist' : `has the key ${found.id}`
+  if (newest?.ok && newest.value.keyId !== existingKey?.id) {
+    const keyState = existingKey === undefined ? 'does not exist' : `has the key ${existingKey.id}`
     throw backupFailure(
       `the backups in ${backups.path} require the key ${newest.value.keyId}, but ${keyFile} ${keyState}`,
       'Specify the matching key file with --key <file>, or use a new directory.',
     )
   }
-  const { id } = found ?? (await BackupKey.create(keyFile))
-  return { id, isNew: found === undefined }
+  const { id } = existingKey ?? (await BackupKey.create(keyFile))
+  return { id, isNew: existingKey === undefined }
 }
 
 /** Sets `paths` in `[backup]`, preserving the section's other keys and the rest of the file. */
@@ -170,20 +179,18 @@ function writeSection(
   paths: Readonly<Record<string, string>>,
   owner: Owner | undefined,
 ): void {
-  const read = existsSync(config) ? TomlFile.read(readFileSync(config)) : undefined
-  if (read?.ok === false) throw new AetherError('settings-refused', read.error.detail, '')
+  const file = readSettingsFile(config)
   const isBackup = (key: string) => isSameName(key, 'backup')
-  const sections = Object.entries(read?.value.table ?? {})
+  const sections = Object.entries(file?.table ?? {})
   const [, oldSection] = sections.find(([key]) => isBackup(key)) ?? []
-  const kept = Object.entries(oldSection ?? {}).filter(
-    ([key]) => !Object.keys(paths).some((name) => isSameName(key, name)),
-  )
+  const isReplaced = (key: string) => Object.keys(paths).some((name) => isSameName(key, name))
+  const kept = Object.entries(oldSection ?? {}).filter(([key]) => !isReplaced(key))
   const section = formatToml({ backup: { ...paths, ...Object.fromEntries(kept) } })
-  const otherText = read?.value.textWithout(isBackup).trim() ?? ''
+  const otherText = file?.textWithout(isBackup).trim() ?? ''
   const text = `${otherText}\n\n${section}\n`.trimStart()
   try {
     const isRoot = process.getuid?.() === 0
-    if (read !== undefined) replaceContent(config, text)
+    if (file !== undefined) replaceContent(config, text)
     else writeDurablySync(config, text, { mode: 0o600, owner: isRoot ? owner : undefined })
   } catch (cause) {
     if (!isAccessDenied(cause)) throw cause

@@ -29,25 +29,28 @@ export async function diagnosticsOf(
     config.adminTokenFile?.path,
     ...(cluster?.keyFiles ?? []),
   ]
-  const isExposed = (file: string) => deviceOf(file) !== undefined && isReadableByOthers(file)
+  const exists = (file: string) => readDeviceId(file) !== undefined
+  const isExposed = (file: string) => exists(file) && isReadableByOthers(file)
   return {
     version: VERSION,
     runtime: `Node ${process.version} on ${process.platform} ${process.arch}`,
     isLocalOnly: isLocalOnly(config),
 
     certificateEndsMs,
-    clusterCertificateEndsMs: expiryMsOf(cluster?.tls?.certificate),
+    clusterCertificateEndsMs: parseExpiryMs(cluster?.tls?.certificate),
     openFilesMax: openFilesMax(),
     openKeyFiles: keyFiles.flatMap((file) => (file && isExposed(file) ? file : [])),
-    foundsAlone:
-      cluster !== undefined &&
-      !cluster.needsEnrollment &&
-      cluster.peers.size === 1 &&
-      !cluster.join,
+    foundsAlone: wouldStartOwnCluster(config),
     backup: await backupDiagnostics(config),
     settings: redactedSettings(config),
     log: redact(log) as string[],
   }
+}
+
+/** Reports whether the node would create a new cluster if its data directory were empty. */
+function wouldStartOwnCluster({ cluster }: Config): boolean {
+  if (cluster === undefined || cluster.needsEnrollment || cluster.join) return false
+  return cluster.peers.size === 1
 }
 
 /**
@@ -57,7 +60,10 @@ export async function diagnosticsOf(
 function redactedSettings({ given }: Config): NodeDiagnostics['settings'] {
   const entries = Object.entries(given.all())
   return Object.fromEntries(
-    entries.map(([name, value]) => [name, redact(value, /^services$/i.test(name), name)]),
+    entries.map(([name, value]) => {
+      const hidesAllStrings = name.toLowerCase() === 'services'
+      return [name, redact(value, hidesAllStrings, name)]
+    }),
   )
 }
 
@@ -67,14 +73,14 @@ async function backupDiagnostics({ backup, data }: Config): Promise<NodeDiagnost
   const key = await BackupKey.read(keyFile).catch(() => undefined)
   return {
     directory,
-    isOnDataDisk: deviceOf(directory) === deviceOf(data),
+    isOnDataDisk: readDeviceId(directory) === readDeviceId(data),
     keyFile,
     keyId: key?.id,
     isKeyInData: await isInside(keyFile, data).catch(() => false),
   }
 }
 
-function expiryMsOf(certificate: Uint8Array | string | undefined): number | undefined {
+function parseExpiryMs(certificate: Uint8Array | string | undefined): number | undefined {
   return certificate === undefined
     ? undefined
     : new X509Certificate(certificate).validToDate.getTime()
@@ -83,7 +89,7 @@ function expiryMsOf(certificate: Uint8Array | string | undefined): number | unde
 /**
  * Returns the device id of a path, or undefined if the path does not exist, as with a bucket URL.
  */
-function deviceOf(path: string): number | undefined {
+function readDeviceId(path: string): number | undefined {
   try {
     return statSync(path).dev
   } catch {

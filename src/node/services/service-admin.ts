@@ -39,16 +39,17 @@ export class ServiceAdmin {
     const available = bundled.flatMap(({ name, descriptor }) =>
       descriptor?.admin.length ? name : [],
     )
-    return [...new Set([...available, ...installed])].map((name) => this.#serviceOf(name))
+    return [...new Set([...available, ...installed])].map((name) => this.#describeService(name))
   }
 
-  #serviceOf(name: string): AdminService {
+  #describeService(name: string): AdminService {
     const { platform, bundled } = this.#options
     const version = platform.services.versionHere(name)
     const digest = version?.jar.digest
     const cached = this.#cache.get(name)
     if (cached !== undefined && cached.digest === digest) return cached
-    const descriptor = version?.descriptor ?? bundled.find((it) => it.name === name)?.descriptor
+    const descriptor =
+      version?.descriptor ?? bundled.find((service) => service.name === name)?.descriptor
     const methods = describedMethods(descriptor?.admin ?? [], (method, input, call) =>
       this.#call(name, method, input, call),
     )
