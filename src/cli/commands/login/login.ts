@@ -89,19 +89,29 @@ export async function logout({ server: { url }, environment }: Session): Command
   const token = savedLogin(url, environment.env)
   if (token === undefined) return ok({ data: {}, text: `You are not signed in to ${url}.` })
   const server = connect(url, token, environment)
-  const me = await callApi(server, whoAmI)
-  const params = { name: me.ok ? `${me.value.loginToken}` : '' }
-  const revoked = me.ok ? await callApi(server, revokeOwnToken, { params }) : me
+  const revoked = await revokeLoginToken(server)
   if (!revoked.ok) {
     if (revoked.error.statusCode !== 401) return revoked
     // A 401 may mean that the token is only suspended, so revoke it through the sign-out route.
     // Client errors are ignored, because a server without that route never suspends tokens.
     const anonymous = connect(url, undefined, environment)
     const signedOut = await callApi(anonymous, signOut, { body: { token } })
-    if (!signedOut.ok && (signedOut.error.statusCode ?? 500) >= 500) return signedOut
+    if (!signedOut.ok && isServerOrNetworkError(signedOut.error)) return signedOut
   }
   saveLogin(url, undefined, environment.env)
   return ok({ data: {}, text: `Signed out of ${url}.` })
+}
+
+/** Revokes the token with which `server` authenticates. */
+async function revokeLoginToken(server: Server): Promise<Result<unknown, Failure>> {
+  const identity = await callApi(server, whoAmI)
+  if (!identity.ok) return identity
+  const params = { name: `${identity.value.loginToken}` }
+  return callApi(server, revokeOwnToken, { params })
+}
+
+function isServerOrNetworkError({ statusCode }: Failure): boolean {
+  return statusCode === undefined || statusCode >= 500
 }
 
 function connect(url: string, token: string | undefined, { stderr }: CliEnvironment): Server {
