@@ -13,11 +13,11 @@ import {
   parseCoordinates,
 } from '../../model/coordinates.ts'
 import { type ChecksumPath, type LayoutPath, parseLayout } from '../../model/layout.ts'
-import { POM_BYTES_MAX, type PomFacts, parsePom, synthesizePom } from '../../model/pom.ts'
+import { synthesizePom } from '../../model/pom.ts'
 import { invalid, type Refusal, refusal } from '../../model/refusal.ts'
 import { parentOf } from '../../model/selector.ts'
 import { type HostedRepository, isStage } from '../../repositories/repository.ts'
-import { bytesOf, checksumOf, pieces, sumsOf } from '../../store/content.ts'
+import { checksumOf, pieces, sumsOf } from '../../store/content.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { Admission } from '../admission.ts'
 import { clientActor } from '../entry-points.ts'
@@ -26,6 +26,7 @@ import { type Deployer, type ReceivedFile, withFileName } from './deployer.ts'
 import { RAW_FIELD, RAW_FILE, rawPathOf } from './raw-form.ts'
 import { type Content, readBody } from './request-body.ts'
 import type { UploadRequest } from './upload.ts'
+import { readUploadedPom } from './uploaded-pom.ts'
 
 export type ComponentParts = {
   readonly deployer: Deployer
@@ -278,11 +279,12 @@ export class ComponentUpload {
 
   /** Returns the coordinates from the form fields. Missing fields are taken from the POM. */
   async #projectCoordinates(pom: Content | undefined): Promise<Result<Project, Refusal>> {
-    const facts = pom === undefined ? undefined : await this.#parsePom(pom)
+    const facts = pom && (await readUploadedPom(this.#parts.store.blobs, pom))
+    if (facts?.ok === false) return facts
     const project = { groupId: '', artifactId: '', version: '' }
     for (const key of PROJECT_KEYS) {
       const formValue = this.#fields.get(`maven2.${key}`)
-      const pomValue = facts?.[key]
+      const pomValue = facts?.value?.[key]
       if (formValue !== undefined && pomValue !== undefined && formValue !== pomValue) {
         return invalid(`maven2.${key} is ${formValue}, but the POM says ${pomValue}.`)
       }
@@ -293,17 +295,6 @@ export class ComponentUpload {
       project[key] = value
     }
     return ok(project)
-  }
-
-  /**
-   * Parses a POM, or returns undefined if that fails. As with any upload, such a POM is still
-   * stored.
-   */
-  async #parsePom({ sizeBytes, source }: Content): Promise<PomFacts | undefined> {
-    if (sizeBytes > POM_BYTES_MAX) return undefined
-    const bytes = await bytesOf(this.#parts.store.blobs, source)
-    const pom = bytes.ok ? parsePom(bytes.value) : bytes
-    return pom.ok ? pom.value : undefined
   }
 
   #generatedPom(project: Project): Asset | undefined {

@@ -9,9 +9,8 @@ import { isImmutable } from '../../model/media-type.ts'
 import { isAmbiguous } from '../../model/metadata/file-kind.ts'
 import { newestTimeMs } from '../../model/metadata/metadata.ts'
 import { nextSnapshotBuild, timestampedVersion } from '../../model/metadata/snapshot-builds.ts'
-import { POM_BYTES_MAX, parsePom } from '../../model/pom.ts'
 import type { Refusal } from '../../model/refusal.ts'
-import { bytesOf, checksumOf } from '../../store/content.ts'
+import { checksumOf } from '../../store/content.ts'
 import { partitionKeyOf, type RecordKey } from '../../store/partition-key.ts'
 import { checkPrecondition } from '../../store/precondition.ts'
 import { type EarlySums, earlySumsKey, type FileRecord, isQuarantined } from '../../store/record.ts'
@@ -22,6 +21,7 @@ import { importedFields } from './imported-fields.ts'
 import { checkReplacement, existsRefusal } from './replacement.ts'
 import type { Content } from './request-body.ts'
 import type { DeployerParts, Stored, UploadOf } from './upload.ts'
+import { readUploadedPom } from './uploaded-pom.ts'
 
 type Received = {
   readonly request: UploadOf<ArtifactPath | OtherPath>
@@ -145,6 +145,7 @@ export class PendingFile {
     const { content, checksums } = this.#received
     const { path, actor, kind, layout, history } = this.request
     const packaging = await this.#readPackaging(content)
+    if (!packaging.ok) return packaging
     const needsKind = kind !== undefined && isAmbiguous(kind) && isSnapshotFile(layout)
     const checked = await this.#verifyChecksums(content, { ...storedSums.earlySums, ...checksums })
     if (!checked.ok) return checked
@@ -157,7 +158,7 @@ export class PendingFile {
       sums: content.sums,
       ...checked.value,
       publisher: actor.name,
-      ...(packaging === undefined ? {} : { packaging }),
+      ...(packaging.value === undefined ? {} : { packaging: packaging.value }),
       ...(isPathAssigned ? { assigned: true } : {}),
       ...(needsKind ? { kind } : {}),
       ...(content.reference === undefined ? {} : { reference: content.reference }),
@@ -222,18 +223,17 @@ export class PendingFile {
   }
 
   /**
-   * Returns the packaging that a POM declares, or undefined for other files and unreadable POMs.
+   * Returns the packaging that a POM declares, or undefined for other files and malformed POMs.
    */
-  async #readPackaging(content: Content): Promise<string | undefined> {
+  async #readPackaging(content: Content): Promise<Result<string | undefined, Refusal>> {
     const { layout } = this.request
     const isPom =
       layout.kind === 'artifact' &&
       layout.coordinates.extension === 'pom' &&
       layout.coordinates.classifier === undefined
-    if (!isPom || content.sizeBytes > POM_BYTES_MAX) return undefined
-    const bytes = await bytesOf(this.#parts.store.blobs, content.source)
-    const pom = bytes.ok ? parsePom(bytes.value) : bytes
-    return pom.ok ? pom.value.packaging : undefined
+    if (!isPom) return ok(undefined)
+    const pom = await readUploadedPom(this.#parts.store.blobs, content)
+    return pom.ok ? ok(pom.value?.packaging) : pom
   }
 }
 

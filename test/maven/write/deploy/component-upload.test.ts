@@ -250,3 +250,15 @@ describe('a form', () => {
     expect(await stored()).toEqual([])
   })
 })
+
+it('reports a large POM that cannot be read back as unavailable, not as missing coordinates', async () => {
+  opened.store.blobs.get = async () => ({
+    ok: false,
+    error: { kind: 'unavailable', reason: 'no replica' },
+  })
+  const form: readonly Part[] = [
+    ['maven2.asset1', `@${POM}${' '.repeat(100_000)}`],
+    ['maven2.asset1.extension', 'pom'],
+  ]
+  expect(await send(form)).toMatch(/^unavailable:/)
+})

@@ -41,3 +41,17 @@ test('holds a file to the checksum that came before it', async () => {
   const damaged = repository.store.peekFile({ ...place, path: other })
   expect(damaged?.record).toMatchObject({ verified: [], mismatched: ['sha1'] })
 })
+
+test('fails the upload of a large POM that cannot be read back, instead of losing its packaging', async () => {
+  repository = await openRepository('release')
+  const path = 'com/acme/app/1.0/app-1.0.pom'
+  const pom = `<project><packaging>war</packaging>${' '.repeat(100_000)}</project>`
+  const { blobs } = repository.store
+  const { get } = blobs
+  blobs.get = async () => ({ ok: false, error: { kind: 'unavailable', reason: 'no replica' } })
+  expect(await repository.put(path, pom)).toBe('unavailable')
+  blobs.get = get
+  expect(await repository.put(path, pom)).toBe('created')
+  const stored = repository.store.peekFile({ partitionKey: 'r/com/acme/app', path })
+  expect(stored?.record.packaging).toBe('war')
+})
