@@ -4,6 +4,7 @@ import {
   HISTORY_HEADERS,
 } from '../../../api-types/import.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { parseTimestamp } from '../../../base/timestamp.ts'
 import type { Principal } from '../../../slice/index.ts'
 import { forbidden, type Refusal, refusal } from '../../model/refusal.ts'
 
@@ -41,7 +42,7 @@ const NO_HISTORY = ok(undefined)
 
 /** Parses a time. Returns NaN if it is malformed, or not after the Unix epoch. */
 function parseTime(text: string): number {
-  const timeMs = TIME.test(text) ? Date.parse(text) : Number.NaN
+  const timeMs = TIME.test(text) ? parseTimestamp(text) : Number.NaN
   return timeMs > 0 ? timeMs : Number.NaN
 }
 
