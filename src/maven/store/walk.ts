@@ -110,6 +110,8 @@ export async function forEachOf<T>(
       running.delete(task)
       if (!done.ok) failure ??= done.error
     })
+    // Avoid an unhandled rejection. The error is thrown when `running` is awaited.
+    task.catch(() => {})
     running.add(task)
     if (running.size >= CONCURRENT_TASKS_MAX) await Promise.race(running)
   }
