@@ -102,7 +102,8 @@ async function findOnlyRepositoryWith(
   const names: string[] = []
   for (const member of parts.repositories.hosted()) {
     const isVisible = await maySee(parts, principal, member, selector)
-    if (!isVisible) continue
+    if (!isVisible.ok) return isVisible
+    if (!isVisible.value) continue
     const isPresent = await containsSelection(parts, member, selector)
     if (!isPresent.ok) return isPresent
     if (isPresent.value) names.push(member.name)
@@ -126,13 +127,15 @@ async function maySee(
   principal: Principal,
   member: Member,
   selector: Selector,
-): Promise<boolean> {
+): Promise<Result<boolean, Refusal>> {
   const repository = member.name
   if (selector.kind === 'artifact') {
     const { groupId, artifactId } = selector
-    return principal.may('read', { repository, groupId, artifactId })
+    return ok(principal.may('read', { repository, groupId, artifactId }))
   }
-  return (await checkDelete(store, principal, member, selector.path)).ok
+  const allowed = await checkDelete(store, principal, member, selector.path)
+  if (allowed.ok) return ok(true)
+  return allowed.error.kind === 'forbidden' ? ok(false) : allowed
 }
 
 async function containsSelection(

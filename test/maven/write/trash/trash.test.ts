@@ -152,3 +152,15 @@ test("nobody sees, restores, purges or deletes another team's artifacts", async 
   expect(await admin('purge', { all: true }, team)).toMatchObject({ items: 1 })
   expect(namesIn(await admin('trash', {}))).toEqual([APP])
 })
+
+test('a delete without a repository fails if its permission check cannot read the store', async () => {
+  const { admin, put, store } = await openLifecycle()
+  await put('com/acme/site/index.html', 'page')
+  const permissions = [{ action: 'delete', groupId: 'com.acme.site' }]
+  const remove = () => admin('delete', { target: 'com/acme/site' }, permissions)
+  const { scan } = store.artifacts
+  store.artifacts.scan = async () => ({ ok: false, error: { kind: 'unavailable', reason: 'dead' } })
+  expect(await remove()).toMatchObject({ kind: 'unavailable' })
+  store.artifacts.scan = scan
+  expect(await remove()).toMatchObject({ repository: 'r', files: 1 })
+})
