@@ -54,9 +54,8 @@ export async function packProgram(directory: string): Promise<string> {
     const args = ['pack', stage, '--pack-destination', directory, '--json', '--ignore-scripts']
     const packing = promisify(execFile)('npm', args, { maxBuffer: OUTPUT_BYTES_MAX })
     const { stdout } = await packing.catch((cause) => {
-      throw cause.code === 'ENOENT'
-        ? new Error('npm was not found; it is normally installed with Node')
-        : cause
+      if (cause.code !== 'ENOENT') throw cause
+      throw new Error('npm was not found; it is normally installed with Node')
     })
     return parsePackOutput(stdout).filename
   } finally {
@@ -78,9 +77,10 @@ export function parsePackOutput(json: string): Packed {
  * `package.json` depends only on the unbundled packages.
  */
 export async function stageProgram(): Promise<string> {
-  const installed = dirname(dirname(realpathSync(successor().launcher)))
+  const packageRoot = dirname(dirname(realpathSync(successor().launcher)))
   const stage = mkdtempSync(join(tmpdir(), 'aether-pack-'))
-  for (const root of new Set([installed, BUILD_ROOT])) {
+  // If the roots differ, the files in `BUILD_ROOT` overwrite those of the installed package.
+  for (const root of new Set([packageRoot, BUILD_ROOT])) {
     for (const path of FILES.filter((it) => existsSync(join(root, it)))) {
       cpSync(join(root, path), join(stage, path), { recursive: true, dereference: true })
     }
@@ -88,8 +88,8 @@ export async function stageProgram(): Promise<string> {
   // When running from source, the compiled output may be stale.
   if (import.meta.url.endsWith('.ts')) await build(stage)
   const { scripts: _, devDependencies: __, ...manifest } = readManifest()
-  const needed = UNBUNDLED.map((name) => [name, manifest.dependencies[name]])
-  const packed = { ...manifest, files: FILES, dependencies: Object.fromEntries(needed) }
+  const dependencies = UNBUNDLED.map((name) => [name, manifest.dependencies[name]])
+  const packed = { ...manifest, files: FILES, dependencies: Object.fromEntries(dependencies) }
   writeFileSync(join(stage, 'package.json'), `${JSON.stringify(packed, null, 2)}\n`)
   return stage
 }
@@ -102,9 +102,10 @@ async function build(stage: string): Promise<void> {
 /** Output limit for `npm pack`, which lists several hundred files. */
 const OUTPUT_BYTES_MAX = 16 * 1_024 * 1_024
 
-type Manifest = { readonly dependencies: Readonly<Record<string, string>> } & Readonly<
-  Record<string, unknown>
->
+type Manifest = {
+  readonly dependencies: Readonly<Record<string, string>>
+  readonly [field: string]: unknown
+}
 
 function readManifest(): Manifest {
   return JSON.parse(readFileSync(join(BUILD_ROOT, 'package.json'), 'utf8'))

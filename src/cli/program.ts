@@ -69,23 +69,25 @@ export async function runCli(
   try {
     await program.parseAsync(argv, { from: 'user' })
   } catch (error) {
-    if (error instanceof NeedsLinux)
-      return print(err(error.failure), args.includes('--json'), environment)
+    const isJson = args.includes('--json')
+    if (error instanceof NeedsLinux) return print(err(error.failure), isJson, environment)
     if (!(error instanceof CommanderError)) return reportBug(error, environment)
     if (error.exitCode === 0) return 0
     // No command was given, and Commander has already printed the help.
     if (error.code === 'commander.help') return 2
-    const message = error.message.replace(/^error: /, '').replaceAll('\n', ' ')
-    const command = findCommand(program, args)
-    const name = command === program ? program.name() : `${program.name()} ${commandPath(command)}`
-    const next = `See ${name} --help.`
-    const failure =
-      error.code === 'commander.unknownCommand'
-        ? unknownCommandFailure(command, next)
-        : badUsage(message, next)
-    return print(err(failure), args.includes('--json'), environment)
+    return print(err(usageFailure(error, program, args)), isJson, environment)
   }
   return exitCode
+}
+
+/** Converts a parsing error to a failure that points to the command's help. */
+function usageFailure(error: CommanderError, program: Command, args: readonly string[]): Failure {
+  const command = findCommand(program, args)
+  const name = command === program ? program.name() : `${program.name()} ${commandPath(command)}`
+  const next = `See ${name} --help.`
+  if (error.code === 'commander.unknownCommand') return unknownCommandFailure(command, next)
+  const message = error.message.replace(/^error: /, '').replaceAll('\n', ' ')
+  return badUsage(message, next)
 }
 
 type GlobalFlags = { server?: string; token?: string; repository?: string[]; json?: boolean }
@@ -294,6 +296,10 @@ function defineArtifactCommands(program: Command, run: (work: Work) => Promise<v
     )
 }
 
+const VISIBLE_ASCII = /^[\x21-\x7e]+$/
+const REPOSITORY_NAME = /^[a-z0-9][a-z0-9_-]*$/
+
+/** Creates a command's session from the global options, the environment and the saved tokens. */
 async function openSession(
   flags: GlobalFlags,
   environment: CliEnvironment,
@@ -304,11 +310,11 @@ async function openSession(
   // A secret written with an editor or `echo` ends with a line break.
   const explicitToken = flags.token ?? (env['AETHER_TOKEN']?.trim() || undefined)
   const token = explicitToken ?? savedToken(url.value, env)
-  if (token !== undefined && !/^[\x21-\x7e]+$/.test(token)) {
+  if (token !== undefined && !VISIBLE_ASCII.test(token)) {
     return err(badUsage('the token contains invalid characters'))
   }
   const repositories = flags.repository ?? []
-  const invalid = repositories.find((name) => !/^[a-z0-9][a-z0-9_-]*$/.test(name))
+  const invalid = repositories.find((name) => !REPOSITORY_NAME.test(name))
   if (invalid !== undefined) {
     return err(badUsage(`"${invalid}" is not a valid repository name`))
   }
@@ -320,9 +326,11 @@ async function openSession(
     // address.
     const probe = await server.request('GET', '/api/v1/status')
     const isStale = !probe.ok && probe.error.statusCode === 401
-    if (isStale && token === savedLogin(url.value, env))
-      notice(`your sign-in is not accepted. ${probe.error.message}`)
-    if (isStale) server = new Server(url.value, undefined, notice)
+    if (isStale) {
+      const isLoginToken = token === savedLogin(url.value, env)
+      if (isLoginToken) notice(`your sign-in is not accepted. ${probe.error.message}`)
+      server = new Server(url.value, undefined, notice)
+    }
   }
   const repository = repositories.at(-1)
   return ok({ server, repository, repositories, environment, json: flags.json === true })

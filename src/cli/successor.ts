@@ -21,8 +21,8 @@ export function successor(
   node = process.execPath,
   root = ROOT,
 ): Program {
-  const launcher =
-    invokedPath !== undefined && isLauncher(invokedPath) ? invokedPath : join(root, LAUNCHER)
+  const isInvokedByLauncher = invokedPath !== undefined && isLauncher(invokedPath)
+  const launcher = isInvokedByLauncher ? invokedPath : join(root, LAUNCHER)
   const nextRoot = existsSync(launcher) ? dirname(dirname(realpathSync(launcher))) : root
   const nextNode = join(nextRoot, relative(root, node))
   return { node: existsSync(nextNode) ? nextNode : node, launcher }

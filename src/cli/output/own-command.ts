@@ -13,12 +13,12 @@ export function ownCommand(launcher = successor().launcher, path = process.env['
   // Prefer the wrapper that starts the bundled Node, because the machine may have no other Node.
   const wrapper = join(dirname(script), 'aether')
   const program = existsSync(wrapper) ? realpathSync(wrapper) : script
-  const found = (path ?? '')
+  const commandOnPath = (path ?? '')
     .split(delimiter)
     // `node_modules/.bin` is on the PATH only for npm and its scripts.
     .filter((directory) => !/node_modules.\.bin$/.test(directory))
     .map((directory) => join(directory, 'aether'))
     .find(existsSync)
-  if (found !== undefined && realpathSync(found) === program) return 'aether'
+  if (commandOnPath !== undefined && realpathSync(commandOnPath) === program) return 'aether'
   return shellWord(program)
 }

@@ -3,6 +3,8 @@ import type { Session } from '../session/session.ts'
 /** Minimum time between updates. Ten updates a second are enough for a terminal. */
 const INTERVAL_MS = 100
 
+const CLEAR_LINE = '\r\x1b[K'
+
 /** A progress line on stderr. Shown only on a terminal, and never with `--json`. */
 export class Progress {
   readonly #session: Session
@@ -23,12 +25,12 @@ export class Progress {
     if (nowMs - this.#shownMs < INTERVAL_MS) return
     this.#shownMs = nowMs
     const total = this.#sizeBytes ? ` of ${megabytes(this.#sizeBytes)}` : ''
-    stderr.write(`\r\x1b[K${name}  ${megabytes(doneBytes)}${total} MB`)
+    stderr.write(`${CLEAR_LINE}${name}  ${megabytes(doneBytes)}${total} MB`)
   }
 
   /** Clears the progress line. */
   end(): void {
-    if (this.#shownMs > 0) this.#session.environment.stderr.write('\r\x1b[K')
+    if (this.#shownMs > 0) this.#session.environment.stderr.write(CLEAR_LINE)
   }
 }
 

@@ -4,8 +4,8 @@ import { nearest } from '../../base/nearest.ts'
 const LISTED_MAX = 12
 
 /** Returns a hint for a name that is not in `names`: the closest match, or the available names. */
-export function alternatives(given: string, names: readonly string[]): string {
-  const closest = nearest(given, names)
+export function alternatives(name: string, names: readonly string[]): string {
+  const closest = nearest(name, names)
   if (closest !== undefined) return `Did you mean ${closest}?`
   if (names.length === 0) return 'None exist.'
   const listed = names.toSorted().slice(0, LISTED_MAX).join(', ')

@@ -12,40 +12,41 @@ const TOKENS_FILE = 'tokens.json'
  * local node. Returns undefined if there is neither.
  */
 export function savedToken(server: string, env: Environment): string | undefined {
-  return savedLogin(server, env) ?? localToken(server) ?? find(addressOf(server), env)
+  return savedLogin(server, env) ?? localToken(server) ?? findToken(normalizeAddress(server), env)
 }
 
 /** Returns root's admin token for the systemd unit's node, if that node is `server`. */
 function localToken(server: string): string | undefined {
   const access = readLocalAccess()
-  return access && addressOf(access.url) === addressOf(server) ? access.token : undefined
+  if (access === undefined) return undefined
+  return normalizeAddress(access.url) === normalizeAddress(server) ? access.token : undefined
 }
 
 export function savedLogin(server: string, env: Environment): string | undefined {
-  return find(`login ${addressOf(server)}`, env)
+  return findToken(`login ${normalizeAddress(server)}`, env)
 }
 
 /**
  * Saves a node's admin token in a file that only this user can read. Throws on file system errors.
  */
 export function saveToken(server: string, token: string, env: Environment): void {
-  save(addressOf(server), token, env)
+  storeToken(normalizeAddress(server), token, env)
 }
 
 /** Saves a sign-in token, separately from the admin token. Passing undefined removes it. */
 export function saveLogin(server: string, token: string | undefined, env: Environment): void {
-  save(`login ${addressOf(server)}`, token, env)
+  storeToken(`login ${normalizeAddress(server)}`, token, env)
 }
 
-function find(key: string, env: Environment): string | undefined {
+function findToken(key: string, env: Environment): string | undefined {
   const file = userConfigPath(TOKENS_FILE, env)
-  return file === undefined ? undefined : read(file)[key]
+  return file === undefined ? undefined : readTokens(file)[key]
 }
 
-function save(key: string, token: string | undefined, env: Environment): void {
+function storeToken(key: string, token: string | undefined, env: Environment): void {
   const file = userConfigPath(TOKENS_FILE, env)
   if (file === undefined) return
-  const tokens = { ...read(file), [key]: token }
+  const tokens = { ...readTokens(file), [key]: token }
   mkdirSync(dirname(file), { recursive: true, mode: 0o700 })
   writeDurablySync(file, `${JSON.stringify(tokens, null, 2)}\n`, { mode: 0o600 })
 }
@@ -61,7 +62,8 @@ export function userConfigPath(name: string, env: Environment): string | undefin
   return folder ? join(folder, 'aether', name) : undefined
 }
 
-function read(file: string): Readonly<Record<string, string>> {
+/** Reads the saved tokens. Returns none if the file is missing, unreadable or not valid JSON. */
+function readTokens(file: string): Readonly<Record<string, string>> {
   try {
     return JSON.parse(readFileSync(file, 'utf8'))
   } catch {
@@ -70,7 +72,7 @@ function read(file: string): Readonly<Record<string, string>> {
 }
 
 /** Normalises a server URL for use as a key. All loopback host names map to `localhost`. */
-function addressOf(server: string): string {
+function normalizeAddress(server: string): string {
   const { protocol, hostname, port } = new URL(server)
   const host = /^(localhost|127\.0\.0\.1|\[::1\])$/.test(hostname) ? 'localhost' : hostname
   const defaultPort = protocol === 'https:' ? 443 : 80
