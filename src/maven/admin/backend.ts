@@ -89,8 +89,8 @@ export function createBackend(parts: BackendParts, { registry, catalog, mirror }
     mirrorAgain: ({ site }: SiteRequest) => mirror.sites.sendAgain(site),
     mirrorSent: ({ manifest }: PartRequest) => mirror.export.confirm(manifest),
     mirrorExamine: ({ manifest }: PartRequest) => mirror.import.examine(manifest),
-    mirrorTake: ({ manifest, frame, ...sent }: ImportRequest) =>
-      mirror.import.importFrom(manifest, sent, frame),
+    mirrorTake: ({ manifest, frame, ...contents }: ImportRequest) =>
+      mirror.import.importFrom(manifest, contents, frame),
     mirrorMissing: () => mirror.missing(),
     mirrorChecksum: ({ repository, path }: { repository: string; path: string }) =>
       mirror.checksum(repository, path),

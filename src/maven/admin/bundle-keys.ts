@@ -87,15 +87,16 @@ export class BundleKeys {
   }
 
   async #readKeyFile(path: string): Promise<Result<SigningKey, AdminRefusal>> {
-    const pem = await this.#parts.readFile(path).catch((cause: Error) => cause)
-    if (typeof pem !== 'string') return err(unusableKeyError(path, pem.message, path))
-    const key = readSigningKey(pem)
+    const pem = await this.#parts.readFile(path).then(ok, (cause: Error) => err(cause))
+    if (!pem.ok) return err(unusableKeyError(path, pem.error.message, path))
+    const key = readSigningKey(pem.value)
     return key.ok ? key : err(unusableKeyError(path, key.error.detail, path))
   }
 
   async #write(operation: ControlOperation): Promise<Result<void, AdminRefusal>> {
     const { control, newRequestId } = this.#parts.context
     const written = await control.write([operation], { requestId: newRequestId() })
+    // A write without preconditions never conflicts. The check only narrows the error type.
     if (written.ok || written.error.kind === 'conflict') return ok(undefined)
     return err(controlStateError(written.error))
   }

@@ -76,13 +76,15 @@ export function fileBatchMethod(parts: () => FileBatchParts): AdminMethod {
   })
 }
 
+const INVALID_HEAD = 'The request body must begin with a line of JSON that lists its files.'
+
 async function receive({ body }: AdminCall): Promise<Result<ReceivedFile[], Refusal>> {
-  const frame = body && new Frame(body())
-  const line = await frame?.head(HEAD_BYTES_MAX).catch(() => undefined)
-  const head = line?.ok ? BatchHead.safeParse(line.value).data : undefined
-  if (frame === undefined || head === undefined) {
-    return invalid('The request body must begin with a line of JSON that lists its files.')
-  }
+  if (body === undefined) return invalid(INVALID_HEAD)
+  const frame = new Frame(body())
+  const line = await frame.head(HEAD_BYTES_MAX).catch(() => undefined)
+  if (!line?.ok) return invalid(INVALID_HEAD)
+  const head = BatchHead.safeParse(line.value).data
+  if (head === undefined) return invalid(INVALID_HEAD)
   const received: ReceivedFile[] = []
   for (const file of head.files) {
     const bytes = await readBody(frame.file(file.sizeBytes), file.sizeBytes)

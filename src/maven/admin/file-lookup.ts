@@ -39,9 +39,10 @@ export function fileLookupMethod(parts: () => FileLookupParts): AdminMethod {
   return defineAdminMethod(lookUpFiles, ({ files }) => lookUp(parts(), files))
 }
 
+/** Returns each file's checksum and details, and saves the source server's last download times. */
 async function lookUp(parts: FileLookupParts, files: readonly RequestedFile[]) {
   const records: (FileRecord | undefined)[] = []
-  for (const found of await Promise.all(files.map((file) => recordOf(parts, file)))) {
+  for (const found of await Promise.all(files.map((file) => readRecord(parts, file)))) {
     if (!found.ok) return found
     records.push(found.value)
   }
@@ -58,26 +59,29 @@ async function lookUp(parts: FileLookupParts, files: readonly RequestedFile[]) {
     )
   }
   const sha1s = records.map((record) => record?.sums.sha1 ?? null)
-  const details = await detailsOf(parts, files, records)
+  const details = await readAllDetails(parts, files, records)
   if (!details.ok) return details
   return ok({ sha1s, details: details.value, keepsHistory: await parts.keepsHistory() })
 }
 
-async function detailsOf(
+async function readAllDetails(
   { repositories, store, tree }: FileLookupParts,
   files: readonly RequestedFile[],
   records: readonly (FileRecord | undefined)[],
 ): Promise<Result<PathDetails[], Refusal>> {
+  // The removals of an artifact are read once, and shared by all its files.
   const removals = new Map<PartitionKey, ReturnType<typeof readRemovedImports>>()
-  const detailOf = async ({ repository, path }: RequestedFile, index: number) => {
+  const readDetails = async ({ repository, path }: RequestedFile, index: number) => {
     const found = repositories.find(repository)
-    if (found.ok && path.endsWith('/') && checkPath(path.slice(0, -1)).ok) {
-      const exists = await tree.has(repository, path.slice(0, -1))
+    if (!found.ok) return ok({})
+    const directory = path.endsWith('/') ? path.slice(0, -1) : undefined
+    if (directory !== undefined && checkPath(directory).ok) {
+      const exists = await tree.has(repository, directory)
       return exists.ok ? ok({ isDirectory: exists.value }) : exists
     }
     const record = records[index]
-    if (record?.imported || record?.origin) return ok({})
-    if (!found.ok || !checkPath(path).ok) return ok({})
+    const isImportedOrCached = record?.imported !== undefined || record?.origin !== undefined
+    if (isImportedOrCached || !checkPath(path).ok) return ok({})
     const { partitionKey } = recordKeyOf(repository, parseLayout(path))
     if (found.value.type === 'proxy') {
       const evicted = await store.artifacts.get(partitionKey, evictedKey(path))
@@ -88,17 +92,18 @@ async function detailsOf(
     removals.set(partitionKey, reading)
     const removed = await reading
     if (!removed.ok) return removed
-    return ok({ ...(record && { isDeployedHere: true }), removedUpToMs: removed.value(path) })
+    const removedUpToMs = removed.value(path)
+    return ok(record === undefined ? { removedUpToMs } : { isDeployedHere: true, removedUpToMs })
   }
   const details: PathDetails[] = []
-  for (const each of await Promise.all(files.map(detailOf))) {
+  for (const each of await Promise.all(files.map(readDetails))) {
     if (!each.ok) return each
     details.push(each.value)
   }
   return ok(details)
 }
 
-async function recordOf(
+async function readRecord(
   { repositories, store, reader }: FileLookupParts,
   { repository, path }: RequestedFile,
 ): Promise<Result<FileRecord | undefined, Refusal>> {
@@ -111,7 +116,7 @@ async function recordOf(
     if (newest.ok) return ok(newest.value.stored.record)
     return newest.error.kind === 'unavailable' ? newest : ok(undefined)
   }
-  const place = recordKeyOf(repository, parseLayout(path))
+  const place = recordKeyOf(repository, layout)
   const stored = await store.file(place)
   if (!stored.ok) return stored
   const file = stored.value

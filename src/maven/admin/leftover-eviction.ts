@@ -24,10 +24,7 @@ export type EvictionParts = {
 
 export type EvictionRequest = {
   readonly name: string
-  /**
-   * URL of the upstream whose files are evicted. If absent, all cached files of a removed proxy
-   * are.
-   */
+  /** URL of the upstream whose files are evicted. Omit it to evict all files of a removed proxy. */
   readonly from?: string | undefined
   readonly isCancelled: () => boolean
   readonly onEvicted: (amount: Amount) => void
@@ -46,7 +43,7 @@ export async function evictLeftovers(
   return forEachOf(directoriesIn(tree, name, ''), async (directory) => {
     if (isCancelled()) return err(refusal('unavailable', 'The eviction was interrupted.'))
     // Check for each directory, because a repository with this name may be added during the run.
-    const proxy = proxyOf(repositories, request)
+    const proxy = resolveProxy(repositories, request)
     if (!proxy.ok) return proxy
     for await (const version of versionsIn(store, name, directory)) {
       if (!version.ok) return version
@@ -65,7 +62,8 @@ export async function evictLeftovers(
   })
 }
 
-function proxyOf(
+/** Returns the proxy to evict from. A removed proxy is represented with default settings. */
+function resolveProxy(
   repositories: Repositories,
   { name, from }: EvictionRequest,
 ): Result<ProxyRepository, Refusal> {
@@ -86,9 +84,10 @@ function proxyOf(
   return err(refusal('invalid', detail))
 }
 
+/** Reports whether a file was cached from `url`, or from any upstream if `url` is undefined. */
 function isCopyFrom({ value }: Entry, url: string | undefined): boolean {
   const { origin } = decodeRecord(value)
   const withoutTrailingSlash = (text: string) => text.replace(/\/$/, '')
   if (origin === undefined) return false
-  return withoutTrailingSlash(origin.url) === withoutTrailingSlash(url ?? origin.url)
+  return url === undefined || withoutTrailingSlash(origin.url) === withoutTrailingSlash(url)
 }

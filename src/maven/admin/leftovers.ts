@@ -23,7 +23,7 @@ export type LeftoverParts = {
   readonly context: Pick<RepositoryHost, 'rightsOn'>
 }
 
-/** `revokeCommand` is set if the warning is about a permission. */
+/** A warning about a leftover. `revokeCommand` is set if the leftover is a permission. */
 export type LeftoverWarning = { readonly text: string; readonly revokeCommand?: string }
 
 type Warnings = Result<readonly LeftoverWarning[], Refusal>
@@ -49,7 +49,7 @@ export async function checkLeftovers(
   const isSettingsChange = before && after && !hasNewUrl
   if (type === 'group' || isSettingsChange) return ok([])
   if (type === 'cache') return permissionWarnings(parts, change)
-  const file = await anyFileIn(parts, name)
+  const file = await findSampleFile(parts, name)
   if (!file.ok) return file
   const conflict = file.value && conflictOf(change, file.value)
   if (conflict !== undefined) return err(conflict)
@@ -58,15 +58,15 @@ export async function checkLeftovers(
   const permissions = await permissionWarnings(parts, change)
   if (!permissions.ok) return permissions
   const files = file.value === undefined ? [] : fileWarnings(change, file.value)
-  const stored = [...files, ...trash.value].map((text) => ({ text }))
-  return ok([...stored, ...permissions.value])
+  const contentWarnings = [...files, ...trash.value].map((text) => ({ text }))
+  return ok([...contentWarnings, ...permissions.value])
 }
 
 /**
  * Finds any one file in the repository, including files outside the Maven layout, such as sites and
  * sbt plugins.
  */
-async function anyFileIn(
+async function findSampleFile(
   { store, tree }: LeftoverParts,
   name: string,
 ): Promise<Result<SampleFile | undefined, Refusal>> {
@@ -83,6 +83,10 @@ async function anyFileIn(
   return ok(undefined)
 }
 
+/**
+ * Returns an error if the file rules out removing a hosted repository, or reusing the name for
+ * another type of repository.
+ */
 function conflictOf(
   { name, before, after }: RepositoryChange,
   file: SampleFile,
@@ -170,6 +174,6 @@ async function permissionWarnings(
       revokeCommand,
     }))
   const hiddenCount = permissions.value.length - shown.length
-  const others = `Not shown: ${showCount(hiddenCount, 'more permission')}. See aether access list, aether token list and aether trust list.`
-  return ok(hiddenCount > 0 ? [...shown, { text: others }] : shown)
+  const hiddenNotice = `Not shown: ${showCount(hiddenCount, 'more permission')}. See aether access list, aether token list and aether trust list.`
+  return ok(hiddenCount > 0 ? [...shown, { text: hiddenNotice }] : shown)
 }

@@ -55,7 +55,7 @@ export function partMethods(parts: () => AdminParts): AdminMethod[] {
     }),
 
     defineAdminMethod(api.confirmPart, async (_, call) => {
-      const part = await receive(call, async () => ok([]))
+      const part = await receive(call, skipVerification)
       if (!part.ok) return part
       const { manifest } = part.value
       const confirmed = await parts().backend.mirrorSent({ manifest })
@@ -99,16 +99,17 @@ async function* withHead(head: Uint8Array, bytes: AsyncIterable<Uint8Array>) {
 
 type Signers = Result<readonly string[], AdminRefusal>
 
+const INVALID_HEAD =
+  'The request body must begin with a line of JSON that contains the part’s manifest.'
+
 /** Reads the first line of the body. The manifest is parsed only after `check` has passed. */
 async function receive(call: AdminCall, check: (head: Head) => Promise<Signers>) {
-  const frame = call.body && new Frame(call.body())
-  const line = await frame?.head().catch(() => undefined)
-  const head = line?.ok ? Head.safeParse(line.value).data : undefined
-  if (frame === undefined || head === undefined) {
-    return invalid(
-      'The request body must begin with a line of JSON that contains the part’s manifest.',
-    )
-  }
+  if (call.body === undefined) return invalid(INVALID_HEAD)
+  const frame = new Frame(call.body())
+  const line = await frame.head().catch(() => undefined)
+  if (!line?.ok) return invalid(INVALID_HEAD)
+  const head = Head.safeParse(line.value).data
+  if (head === undefined) return invalid(INVALID_HEAD)
   const signers = await check(head)
   if (!signers.ok) return signers
   const manifest = parseManifest(utf8(head.manifest))
@@ -130,6 +131,10 @@ async function verify(head: Head, keys: BundleKeys): Promise<Signers> {
   if (!trusted.ok) return trusted
   const isTrusted = signers.some((key) => trusted.value.includes(key))
   return isTrusted ? ok(signers) : err(untrustedError(signers, trusted.value))
+}
+
+async function skipVerification(): Promise<Signers> {
+  return ok([])
 }
 
 function untrustedError(signers: readonly string[], trusted: readonly string[]): AdminRefusal {

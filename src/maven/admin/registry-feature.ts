@@ -65,7 +65,7 @@ function settingsHooks(
   { repositories, store, tree, guard, quotas, advisories }: Parts,
   caches: Caches,
 ): SettingsHooks {
-  const hosted = (name: string) => repositories.hosted().find((each) => each.name === name)
+  const findHosted = (name: string) => repositories.hosted().find((each) => each.name === name)
   return {
     apply: async (name, settings, write) => {
       const isNewCache = settings?.type === 'cache' && !repositories.caches.has(name)
@@ -73,14 +73,15 @@ function settingsHooks(
         const unused = await caches.checkUnused(name)
         if (!unused.ok) return unused
       }
-      const previousQuota = hosted(name)?.quota
+      const previousQuota = findHosted(name)?.quota
       const written = await guard.change(minVersionOf(settings), write)
-      const after = hosted(name)
-      if (written.ok && after?.quota && after.quota !== previousQuota) await quotas.recount(after)
+      const after = findHosted(name)
+      const hasNewQuota = after?.quota && after.quota !== previousQuota
+      if (written.ok && hasNewQuota) await quotas.recount(after)
       return written
     },
     check: async (name) => {
-      const repository = hosted(name)
+      const repository = findHosted(name)
       return repository === undefined ? [] : checkLimits(store, tree, repository)
     },
     warnings: (settings) => warningsOn(settings, advisories.records.set !== undefined),
@@ -92,9 +93,10 @@ function settingsHooks(
     },
     figures: async (name) => {
       if (repositories.caches.has(name)) return caches.figures(name)
-      const repository = hosted(name)
-      const used = repository?.quota ? await quotas.usedBytes(repository) : undefined
-      return used?.ok ? { usedBytes: used.value } : {}
+      const repository = findHosted(name)
+      if (!repository?.quota) return {}
+      const used = await quotas.usedBytes(repository)
+      return used.ok ? { usedBytes: used.value } : {}
     },
   }
 }

@@ -127,8 +127,10 @@ export function artifactMethods(parts: () => AdminParts): AdminMethod[] {
  * settings, and for example query an upstream without its token.
  */
 function requiredFeature(settings: object): string {
-  const given = Object.entries(settings).filter(([, value]) => value !== null)
-  const isGiven = (name: string) => given.some(([key]) => isSameName(name, key))
-  const features = ALL_SETTINGS.filter(({ name }) => isGiven(name)).map(({ feature }) => feature)
+  const specified = Object.entries(settings).filter(([, value]) => value !== null)
+  const isSpecified = (name: string) => specified.some(([key]) => isSameName(name, key))
+  const features = ALL_SETTINGS.filter(({ name }) => isSpecified(name)).map(
+    ({ feature }) => feature,
+  )
   return SETTING_FEATURES.findLast((each) => features.includes(each)) ?? 'repository-settings'
 }

@@ -1,7 +1,7 @@
 import { ownValue } from '../../base/own-value.ts'
 import { ok, type Result } from '../../base/result.ts'
 import type { Refusal } from '../model/refusal.ts'
-import type { Repositories } from '../repositories/repository.ts'
+import type { Repositories, RepositoryChange } from '../repositories/repository.ts'
 import { checkAdded, withDefaultSettings } from '../repositories/settings.ts'
 import { warningsOn } from '../repositories/warnings.ts'
 import { checkLeftovers, type LeftoverParts, type LeftoverWarning } from './leftovers.ts'
@@ -21,11 +21,18 @@ export async function previewRepository(
   parts: PreviewParts,
   { name, settings }: PreviewRequest,
 ): Promise<Result<readonly LeftoverWarning[], Refusal>> {
-  const all = parts.repositories.settings
-  const validated = settings && checkAdded(name, settings, all)
-  if (validated && !validated.ok) return validated
-  const after = validated && withDefaultSettings(validated.value)
-  const leftovers = await checkLeftovers(parts, { name, before: ownValue(all, name), after })
+  const allSettings = parts.repositories.settings
+  let after: RepositoryChange['after']
+  if (settings !== undefined) {
+    const validated = checkAdded(name, settings, allSettings)
+    if (!validated.ok) return validated
+    after = withDefaultSettings(validated.value)
+  }
+  const leftovers = await checkLeftovers(parts, {
+    name,
+    before: ownValue(allSettings, name),
+    after,
+  })
   if (!leftovers.ok) return leftovers
   const settingsWarnings = after ? warningsOn(after) : []
   return ok([...leftovers.value, ...settingsWarnings.map((text) => ({ text }))])

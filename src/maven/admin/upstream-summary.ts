@@ -17,6 +17,7 @@ const Report = z.array(UpstreamStatus)
 /** Upstream states, ordered from best to worst. */
 const STATES: readonly UpstreamStatus['state'][] = ['ok', 'resting', 'blocked', 'offline']
 
+/** Maximum number of errors in an upstream's summary. The newest errors are kept. */
 const ERRORS_MAX = 10
 
 /**
@@ -27,11 +28,11 @@ const RECENT_MS = 10 * 60_000
 
 /** Merges the nodes' reports into one summary per upstream, sorted by name. */
 export function summariseUpstreams(
-  { told, silent }: UpstreamReports,
+  { told: reports, silent: silentNodes }: UpstreamReports,
   nowMs: number,
   isAdministrator = false,
 ): UpstreamSummaries {
-  const parsed = told.map(({ node, remotes }) => ({
+  const parsed = reports.map(({ node, remotes }) => ({
     node,
     remotes: Report.safeParse(remotes).data,
   }))
@@ -44,7 +45,7 @@ export function summariseUpstreams(
     remotes: [...byName.keys()]
       .sort()
       .map((name) => merge(byName.get(name) ?? [], nowMs, isAdministrator)),
-    silent: [...silent, ...unparsedNodes].sort(),
+    silent: [...silentNodes, ...unparsedNodes].sort(),
   }
 }
 
@@ -53,8 +54,8 @@ export function summariseUpstreams(
  * version list.
  */
 export function errorsFor(
-  { told }: UpstreamReports,
-  { artifact, asked }: Pick<ArtifactSource, 'artifact' | 'asked'>,
+  { told: reports }: UpstreamReports,
+  { artifact, asked: queriedProxies }: Pick<ArtifactSource, 'artifact' | 'asked'>,
   isAdministrator: boolean,
 ): ArtifactSource['errors'] {
   const [groupId = '', artifactId, version = ''] = artifact.split(':')
@@ -62,8 +63,8 @@ export function errorsFor(
   const isRelevant = ({ failingPath }: UpstreamError) =>
     failingPath === `${directory}/${METADATA_FILE}` ||
     failingPath?.startsWith(`${directory}/${encodePath(baseVersionOf(version))}/`)
-  const upstreams = told.flatMap(({ remotes }) => Report.safeParse(remotes).data ?? [])
-  return asked.flatMap((repository) => {
+  const upstreams = reports.flatMap(({ remotes }) => Report.safeParse(remotes).data ?? [])
+  return queriedProxies.flatMap((repository) => {
     const errors = upstreams.flatMap(({ name, errors }) => (name === repository ? errors : []))
     const [newest] = errors.filter(isRelevant).sort((a, b) => b.timeMs - a.timeMs)
     return newest === undefined ? [] : { repository, ...visibleError(newest, isAdministrator) }
@@ -79,6 +80,7 @@ function visibleError({ timeMs, reason, explanation }: UpstreamError, isAdminist
 
 type NodeStatus = UpstreamStatus & { readonly node: string }
 
+/** Merges the nodes' statuses of one upstream. The summary has the worst of their states. */
 function merge(
   statuses: readonly NodeStatus[],
   nowMs: number,
@@ -86,8 +88,8 @@ function merge(
 ): UpstreamSummary {
   const [first] = statuses as readonly [NodeStatus]
   const state = STATES.findLast((each) => statuses.some((status) => status.state === each)) ?? 'ok'
-  const inState = statuses.filter((status) => status.state === state)
-  const waitMs = Math.max(...inState.map((status) => status.waitMs ?? 0))
+  const inWorstState = statuses.filter((status) => status.state === state)
+  const waitMs = Math.max(...inWorstState.map((status) => status.waitMs ?? 0))
   const hits = sum(statuses.map((status) => status.hits))
   const misses = sum(statuses.map((status) => status.misses))
   const errors = statuses
@@ -108,7 +110,7 @@ function merge(
     name: first.name,
     url: first.url,
     state,
-    ...(inState.length < statuses.length && { on: inState.map(({ node }) => node) }),
+    ...(inWorstState.length < statuses.length && { on: inWorstState.map(({ node }) => node) }),
     ...(waitMs > 0 && { waitMs }),
     hits,
     misses,

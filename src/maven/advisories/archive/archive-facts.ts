@@ -38,10 +38,14 @@ const SBOM = /(?:^|\/)META-INF\/sbom\/[^/]+\.(?:json|xml)$/
 /** Matches an SBOM in JSON or SPDX tag-value format, or in XML with its closing root tag. */
 const COMPLETE_SBOM = /^\s*\{|^SPDXVersion:|<\/(?:\w+:)?(?:bom|RDF|Document|project)>/m
 
+type EmbeddedPom = Gav & { readonly text: string }
+
 export class ArchiveFacts {
   readonly path: readonly string[]
   sha1: string | undefined
+  /** `g:a:v` of the libraries that `pom.properties` entries declare. */
   readonly #declared = new Set<string>()
+  /** `g:a:v` of the libraries that embedded SBOMs list. */
   readonly #listed = new Set<string>()
   /** Packages of the archive's classes, in entry order. */
   readonly #packages = new Set<string>()
@@ -84,8 +88,7 @@ export class ArchiveFacts {
     if (entry === MANIFEST) this.#addManifest(bytes)
     if (!this.needsAllBytes(entry)) return
     if (bytes.length > METADATA_BYTES_MAX) throw new Unreadable('is too large')
-    if (PROPERTIES.test(entry))
-      this.#declared.add(copySubstring(formatGav(parsePomProperties(bytes))))
+    if (PROPERTIES.test(entry)) this.#addPomProperties(bytes)
     else if (SBOM.test(entry)) this.#addSbom(bytes)
     else this.#addPom(entry, bytes)
   }
@@ -106,30 +109,36 @@ export class ArchiveFacts {
    * are shaded into it.
    */
   ownPom(fileName: string): Inventory['pom'] {
-    const all = [...this.#declared].map(parseGav).flatMap((gav) => {
+    const poms = [...this.#declared].map(parseGav).flatMap((gav) => {
       const text = this.#poms.get(`${gav.groupId}/${gav.artifactId}`)
       return text === undefined ? [] : { ...gav, text }
     })
-    const dependencyIds = new Set(
-      all.flatMap((it) => artifactIdsIn(it.text).filter((id) => id !== it.artifactId)),
-    )
-    const roots = all.filter(({ artifactId }) => !dependencyIds.has(artifactId))
-    const rootInOrganisationOf = (name = '') => {
-      const sameOrganisation = roots.filter(
-        ({ groupId }) => organisationOf(groupId) === organisationOf(name),
-      )
-      return findByFileName(sameOrganisation, fileName) ?? sameOrganisation[0]
-    }
-    // Build tools write the project's own classes first.
-    const [firstPackage] = this.#packages
-    const own =
-      all.find((it) => isFileOf(it, fileName)) ??
-      rootInOrganisationOf(this.#startClass ?? this.#mainClass) ??
-      rootInOrganisationOf(firstPackage) ??
-      findByFileName(all, fileName) ??
-      (this.#declared.size === 1 ? all[0] : undefined)
+    const own = this.#chooseOwnPom(poms, fileName)
     // Drop the XML declaration: the text is stored as UTF-8, whatever encoding it declares.
     return own && { artifact: formatGav(own), text: own.text.replace(/^<\?xml[^>]*>/, '') }
+  }
+
+  /** Tries the evidence for the archive's own POM, from the strongest to the weakest. */
+  #chooseOwnPom(poms: readonly EmbeddedPom[], fileName: string): EmbeddedPom | undefined {
+    const exactMatch = poms.find((pom) => isFileOf(pom, fileName))
+    if (exactMatch !== undefined) return exactMatch
+
+    const roots = unreferencedPoms(poms)
+    const entryClass = this.#startClass ?? this.#mainClass
+    // Build tools write the project's own classes first.
+    const [firstPackage] = this.#packages
+    for (const javaName of [entryClass, firstPackage]) {
+      const organisation = organisationOf(javaName ?? '')
+      const candidates = roots.filter(({ groupId }) => organisationOf(groupId) === organisation)
+      if (candidates.length > 0) return findByFileName(candidates, fileName) ?? candidates[0]
+    }
+
+    return this.#declared.size === 1 ? poms[0] : findByFileName(poms, fileName)
+  }
+
+  #addPomProperties(bytes: Uint8Array): void {
+    const gav = parsePomProperties(bytes)
+    this.#declared.add(copySubstring(formatGav(gav)))
   }
 
   #addManifest(head: Uint8Array): void {
@@ -163,7 +172,11 @@ export class ArchiveFacts {
 export function sbomComponentsOf(sbom: Uint8Array): { listed: Gav[]; fault?: string } {
   let unusableCount = 0
   const content = decodeUserText(sbom)
-  const parsed = parseSbom(content, () => unusableCount++, true)
+  const countUnusable = () => {
+    unusableCount += 1
+  }
+  const isRuntimeOnly = true
+  const parsed = parseSbom(content, countUnusable, isRuntimeOnly)
   const looksComplete = COMPLETE_SBOM.test(content)
   const withoutPurl = unlistedComponentsOf(content)
   // A groupId without a dot may be a vendor name, which matches no advisory.
@@ -186,7 +199,15 @@ export function copySubstring(part: string): string {
   return text(utf8(part.toWellFormed()))
 }
 
-function artifactIdsIn(pom: string): string[] {
+/** Returns the POMs whose artifactId no other POM mentions, for example as a dependency. */
+function unreferencedPoms(poms: readonly EmbeddedPom[]): EmbeddedPom[] {
+  const referencedIds = new Set(
+    poms.flatMap((pom) => findArtifactIds(pom.text).filter((id) => id !== pom.artifactId)),
+  )
+  return poms.filter(({ artifactId }) => !referencedIds.has(artifactId))
+}
+
+function findArtifactIds(pom: string): string[] {
   return pom.match(/(?<=<artifactId>)[\w.-]+/g) ?? []
 }
 

@@ -47,15 +47,19 @@ const USTAR = bytesOfHex('7573746172')
  */
 const FIRST_CLASS_VERSION = 45
 
+/** Size of the fields before a class file's constant pool, and the offset of its major version. */
+const CLASS_HEADER_BYTES = 10
+const CLASS_VERSION_OFFSET = 6
+
+/** Offsets in a tar header: the numeric fields from `mode` to `mtime`, and the `ustar` signature. */
+const TAR = { numbersStart: 100, numbersEnd: 148, magicStart: 257, magicEnd: 265 }
+
+/** Matches a tar header's octal fields: mode, uid and gid of 8 bytes, and size and mtime of 12. */
+const TAR_NUMBERS = /^(?:[ 0-7]{5}[0-7][ 0-7][ \0]){3}(?:[ 0-7]{10}[0-7][ \0]){2}$/
+
 /** Detects the format. A `script` or `other` file may still contain a zip file after its head. */
 export function formatOf(head: Uint8Array): Format {
-  if (
-    hasMagic(head, CLASS) &&
-    head.length >= 10 &&
-    viewOf(head).getUint16(6) >= FIRST_CLASS_VERSION
-  ) {
-    return { kind: 'class' }
-  }
+  if (isClass(head)) return { kind: 'class' }
   if (hasMagic(head, ZIP) || hasMagic(head, EMPTY_ZIP)) return { kind: 'zip' }
   if (hasMagic(head, GZIP)) return { kind: 'gzip' }
   if (isTar(head)) return { kind: 'tar' }
@@ -68,17 +72,20 @@ function hasMagic(bytes: Uint8Array, magic: Uint8Array, offset = 0): boolean {
   return magic.every((byte, at) => bytes[offset + at] === byte)
 }
 
+function isClass(head: Uint8Array): boolean {
+  if (!hasMagic(head, CLASS) || head.length < CLASS_HEADER_BYTES) return false
+  return viewOf(head).getUint16(CLASS_VERSION_OFFSET) >= FIRST_CLASS_VERSION
+}
+
 /**
  * Detects a tar header. The oldest format has no magic number, so it is recognised by its octal
  * fields. A header contains zero bytes, which text does not.
  */
 function isTar(head: Uint8Array): boolean {
-  if (!head.subarray(0, 265).includes(0)) return false
-  const numbers = String.fromCharCode(...head.subarray(100, 148))
-  return (
-    hasMagic(head, USTAR, 257) ||
-    /^(?:[ 0-7]{5}[0-7][ 0-7][ \0]){3}(?:[ 0-7]{10}[0-7][ \0]){2}$/.test(numbers)
-  )
+  if (!head.subarray(0, TAR.magicEnd).includes(0)) return false
+  if (hasMagic(head, USTAR, TAR.magicStart)) return true
+  const numbers = String.fromCharCode(...head.subarray(TAR.numbersStart, TAR.numbersEnd))
+  return TAR_NUMBERS.test(numbers)
 }
 
 /**

@@ -118,14 +118,14 @@ class Scan {
     if (omittedGaps > 0) gaps.push(`${name} has ${showCount(omittedGaps, 'more unreadable file')}`)
     const [outermost] = this.#archives
     const archives = this.#archives.map((facts) => facts.result())
-    const packages = [...new Set(archives[0]?.packages?.map(organisationOf))]
+    const organisations = new Set(archives[0]?.packages?.map(organisationOf))
     const pom = outermost?.ownPom(name)
     return {
       name,
       format: CONTENTS_FORMAT,
       sha1: outermost?.sha1,
       archives,
-      packages,
+      packages: [...organisations],
       pom,
       gaps,
       isAborted,
@@ -179,9 +179,11 @@ class Scan {
     head: Uint8Array,
   ) {
     const hasZip = await seekZipRecord(reader)
-    const { position } = reader
-    const isText =
-      position <= head.length && !head.subarray(JMOD_PREFIX_BYTES, position).includes(0)
+    // The skipped bytes count as text if all of them are in `head`, and none is a zero byte. The
+    // header of a JDK module file is ignored.
+    const skippedBytes = reader.position
+    const isWithinHead = skippedBytes <= head.length
+    const isText = isWithinHead && !head.subarray(JMOD_PREFIX_BYTES, skippedBytes).includes(0)
     if (hasZip && isText) return this.#readZip(reader, path)
     if (hasZip) {
       this.#addGap(
@@ -227,7 +229,8 @@ class Scan {
       } else {
         await this.#readEntry({ name, content }, parent)
       }
-      await this.#chargeBytes(Math.max(0, startBytes + ENTRY_BYTES_MIN - this.#unpackedBytes))
+      const entryBytes = this.#unpackedBytes - startBytes
+      await this.#chargeBytes(Math.max(0, ENTRY_BYTES_MIN - entryBytes))
     }
     return parent
   }
@@ -278,6 +281,7 @@ class Scan {
     }
   }
 
+  /** Counts unpacked bytes, enforces the scan's limits, and pauses if it is time to. */
   async #chargeBytes(bytes: number): Promise<void> {
     this.#unpackedBytes += bytes
     if (this.#unpackedBytes > this.#bytesMax) throw new LimitReached('is too large when unpacked')

@@ -23,29 +23,31 @@ const PIECE_BYTES = 256 * 1_024
  */
 async function* inflate(packed: Pieces, format: 'deflate' | 'gzip'): Pieces {
   const zlib = (format === 'gzip' ? createGunzip : createInflateRaw)({ chunkSize: PIECE_BYTES })
-  let change = Promise.withResolvers<void>()
-  const wake = () => change.resolve()
+  let stateChange = Promise.withResolvers<void>()
+  const wake = () => stateChange.resolve()
   zlib.on('readable', wake).on('error', wake).on('end', wake)
   async function* outputUntil(isDone: () => boolean): Pieces {
     while (!zlib.errored) {
-      change = Promise.withResolvers()
+      stateChange = Promise.withResolvers()
       const piece = zlib.read()
       if (piece !== null) yield piece
       else if (isDone()) return
-      else await change.promise
+      else await stateChange.promise
     }
     throw new Unreadable(TRUNCATED_OR_DAMAGED)
   }
   try {
     let inputBytes = 0
     for await (const piece of packed) {
-      if (zlib.bytesWritten === inputBytes) {
+      // zlib stops consuming input at the end of the compressed data.
+      const hasConsumedAllInput = zlib.bytesWritten === inputBytes
+      if (hasConsumedAllInput) {
         zlib.write(piece, wake)
         yield* outputUntil(() => zlib.writableLength === 0)
       }
       // Only padding may follow the compressed data.
-      const unused = piece.subarray(Math.max(0, zlib.bytesWritten - inputBytes))
-      if (unused.some(Boolean)) throw new Unreadable(DAMAGED)
+      const consumedBytes = Math.max(0, zlib.bytesWritten - inputBytes)
+      if (!isAllZeros(piece.subarray(consumedBytes))) throw new Unreadable(DAMAGED)
       inputBytes += piece.length
     }
     zlib.end()
@@ -72,7 +74,7 @@ async function* tarEntries(reader: ByteReader): AsyncGenerator<ArchiveEntry> {
   let isAtEndMarker = false
   while ((await reader.peek(BLOCK_BYTES)).length > 0) {
     const block = reader.take(BLOCK_BYTES)
-    isAtEndMarker = !block.some(Boolean)
+    isAtEndMarker = isAllZeros(block)
     if (isAtEndMarker) continue
     const { type, path = '', size = 0 } = parseHeader(block, extended)
     const nextHeaderPosition = reader.position + Math.ceil(size / BLOCK_BYTES) * BLOCK_BYTES
@@ -90,6 +92,10 @@ async function* tarEntries(reader: ByteReader): AsyncGenerator<ArchiveEntry> {
     await discard(reader.until(nextHeaderPosition))
   }
   if (!isAtEndMarker) throw new Unreadable(TRUNCATED_OR_DAMAGED)
+}
+
+function isAllZeros(bytes: Uint8Array): boolean {
+  return bytes.every((byte) => byte === 0)
 }
 
 function parseHeader(block: Uint8Array, extended: Pax | undefined): Header {

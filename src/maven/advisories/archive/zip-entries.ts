@@ -48,6 +48,21 @@ const RECORD_BYTES_MAX = ENTRY.bytes + 3 * 0xffff
 /** The bytes `PK`, with which every zip signature begins. */
 const [P, K] = [0x50, 0x4b]
 
+/** Offsets of an entry record's fields, from its field "version needed to extract". */
+const METHOD_OFFSET = 4
+const NAME_LENGTH_OFFSET = 22
+
+/** Plausible field values. The zip format has the versions 1.0 to 6.3, and methods up to 99. */
+const VERSION_MIN = 10
+const VERSION_MAX = 63
+const METHOD_MAX = 99
+const NAME_BYTES_MAX = 4_096
+
+/** Offsets of fields in the end record and the zip64 end record. */
+const COMMENT_LENGTH_OFFSET = 20
+const DIRECTORY_LENGTH_OFFSET = 12
+const DIRECTORY_LENGTH_OFFSET_64 = 40
+
 /**
  * Advances to the next zip record, skipping a launch script or padding. Returns false at the end of
  * the stream.
@@ -56,11 +71,16 @@ export async function seekZipRecord(reader: ByteReader): Promise<boolean> {
   for (;;) {
     const bytes = await reader.peek(2 * ENTRY.bytes)
     const at = indexOfZipRecord(bytes)
-    const isLast = bytes.length < 2 * ENTRY.bytes
-    if (at >= 0 || isLast) {
-      reader.take(at >= 0 ? at : bytes.length)
-      return at >= 0
+    if (at >= 0) {
+      reader.take(at)
+      return true
     }
+    const isAtStreamEnd = bytes.length < 2 * ENTRY.bytes
+    if (isAtStreamEnd) {
+      reader.take(bytes.length)
+      return false
+    }
+    // Keep the last bytes buffered, because a record may begin in them.
     reader.take(bytes.length - ENTRY.bytes)
   }
 }
@@ -84,11 +104,11 @@ function isRecord(view: DataView): boolean {
   // From the version field on, both record types have the same layout.
   const versionOffset = signature === ENTRY.signature ? 6 : 4
   const version = view.getUint8(versionOffset)
-  const method = view.getUint16(versionOffset + 4, true)
-  const nameBytes = view.getUint16(versionOffset + 22, true)
-  const isKnownVersion = version >= 10 && version <= 63
-  const hasPlausibleName = nameBytes > 0 && nameBytes <= 4_096
-  return isKnownVersion && method <= 99 && hasPlausibleName
+  const method = view.getUint16(versionOffset + METHOD_OFFSET, true)
+  const nameBytes = view.getUint16(versionOffset + NAME_LENGTH_OFFSET, true)
+  const isKnownVersion = version >= VERSION_MIN && version <= VERSION_MAX
+  const hasPlausibleName = nameBytes > 0 && nameBytes <= NAME_BYTES_MAX
+  return isKnownVersion && method <= METHOD_MAX && hasPlausibleName
 }
 
 /**
@@ -99,8 +119,11 @@ export async function* zipEntries(
   inflate: Inflate,
 ): AsyncGenerator<ArchiveEntry> {
   let fingerprint = 0
-  // Where a record is expected, its signature is enough evidence.
-  while (isRecordStart(signatureOf(await reader.peek(4))) || (await seekZipRecord(reader))) {
+  for (;;) {
+    // Where a record is expected, its signature is enough evidence.
+    const isAtRecord = isRecordStart(signatureOf(await reader.peek(4)))
+    const hasRecord = isAtRecord || (await seekZipRecord(reader))
+    if (!hasRecord) break
     const length = localHeaderLength(await reader.peek(LOCAL_HEADER.bytes))
     if (length === undefined) break
     const ahead = await reader.peek(length + SMALL_STORED_BYTES)
@@ -114,7 +137,7 @@ export async function* zipEntries(
     await data.skipDescriptor()
     fingerprint = addToFingerprint(fingerprint, header.name, data.entry)
   }
-  if ((await fingerprintOfDirectory(reader)) !== fingerprint) throw new Unreadable(DAMAGED)
+  if ((await readDirectoryFingerprint(reader)) !== fingerprint) throw new Unreadable(DAMAGED)
   await skipEndRecords(reader)
   if ((await reader.peek(1)).length > 0) yield { name: '(appended)', content: reader.until() }
 }
@@ -127,7 +150,7 @@ async function skipEndRecords(reader: ByteReader): Promise<void> {
   const bytes = await reader.peek(TAIL_BYTES)
   const at = signatureOf(bytes) === END_64.signature ? END_64.bytes + END_64.locatorBytes : 0
   if (bytes.length < at + END.bytes) throw new Unreadable(TRUNCATED_OR_DAMAGED)
-  const commentBytes = viewOf(bytes).getUint16(at + 20, true)
+  const commentBytes = viewOf(bytes).getUint16(at + COMMENT_LENGTH_OFFSET, true)
   reader.take(at + END.bytes + commentBytes)
 }
 
@@ -144,16 +167,21 @@ function isHeader(signature: number): boolean {
  * not depend on the entry order.
  */
 function addToFingerprint(fingerprint: number, name: string, entry: ZipEntry): number {
-  let hash = entry.crc32 ^ Math.imul(entry.storedBytes, 0x9e3779b1) ^ entry.method.length
-  for (let at = 0; at < name.length; at++) hash = Math.imul(hash ^ name.charCodeAt(at), 0x01000193)
+  // The method names differ in length, so the length identifies the method.
+  let hash = entry.crc32 ^ Math.imul(entry.storedBytes, GOLDEN_RATIO_PRIME) ^ entry.method.length
+  for (let at = 0; at < name.length; at++) hash = Math.imul(hash ^ name.charCodeAt(at), FNV_PRIME)
   return (fingerprint + hash) | 0
 }
+
+/** The usual multipliers of 32-bit multiplicative hashing and of the FNV-1a hash. */
+const GOLDEN_RATIO_PRIME = 0x9e3779b1
+const FNV_PRIME = 0x01000193
 
 /**
  * Reads the central directory and returns its fingerprint. The end record must state the
  * directory's correct length.
  */
-async function fingerprintOfDirectory(reader: ByteReader): Promise<number> {
+async function readDirectoryFingerprint(reader: ByteReader): Promise<number> {
   const start = reader.position
   let fingerprint = 0
   for (;;) {
@@ -163,7 +191,9 @@ async function fingerprintOfDirectory(reader: ByteReader): Promise<number> {
     reader.take(record.length)
   }
   const bytes = await reader.peek(END_64.bytes)
-  const [end, lengthOffset] = signatureOf(bytes) === END_64.signature ? [END_64, 40] : [END, 12]
+  const isZip64 = signatureOf(bytes) === END_64.signature
+  const end = isZip64 ? END_64 : END
+  const lengthOffset = isZip64 ? DIRECTORY_LENGTH_OFFSET_64 : DIRECTORY_LENGTH_OFFSET
   const isEnd = signatureOf(bytes) === end.signature && bytes.length >= end.bytes
   if (!isEnd) throw new Unreadable(TRUNCATED_OR_DAMAGED)
   const declaredBytes = viewOf(bytes).getUint32(lengthOffset, true)
@@ -247,10 +277,12 @@ class EntryData {
       // A descriptor without a signature lies directly before the next header.
       const end = hasSignature ? at : at - DESCRIPTOR.unsignedBytes
       if (end < 0) continue
-      const fieldsOffset = hasSignature ? at + 4 : end
+      const crcOffset = hasSignature ? at + 4 : end
       const storedBytes = this.#reader.position - this.#start + end
-      if (view.getUint32(fieldsOffset + 4, true) !== storedBytes % 2 ** 32) continue
-      this.entry = { ...this.entry, storedBytes, crc32: view.getUint32(fieldsOffset, true) }
+      // The size follows the CRC. Of a zip64 size, only the low 32 bits are compared.
+      const declaredBytes = view.getUint32(crcOffset + 4, true)
+      if (declaredBytes !== storedBytes % 2 ** 32) continue
+      this.entry = { ...this.entry, storedBytes, crc32: view.getUint32(crcOffset, true) }
       this.#descriptorBytes = hasSignature ? DESCRIPTOR.bytes : DESCRIPTOR.unsignedBytes
       return true
     }

@@ -65,10 +65,10 @@ export function findAffected(
   wanted: readonly WantedLibrary[],
   paging: Paging,
 ): Promise<Result<Affected, Refusal>> {
-  return orRefusal(affectedBy(parts, scope, wanted, paging))
+  return orRefusal(collectAffected(parts, scope, wanted, paging))
 }
 
-async function affectedBy(
+async function collectAffected(
   parts: AffectedParts,
   scope: Scope,
   wanted: readonly WantedLibrary[],
@@ -116,12 +116,10 @@ function matchesIn(
   )
   // A match by file name has no groupId, so it matches any group.
   const isWanted = ({ groupId, artifactId, version }: Match) =>
-    wanted.some(
-      (it) =>
-        it.artifactId === artifactId &&
-        it.groupId === (groupId ?? it.groupId) &&
-        it.includes(version),
-    )
+    wanted.some((library) => {
+      const isSameGroup = groupId === undefined || groupId === library.groupId
+      return isSameGroup && artifactId === library.artifactId && library.includes(version)
+    })
   return [...components, ...fileNameMatches].filter(isWanted)
 }
 
@@ -146,10 +144,12 @@ async function findHosted(contents: ContentsService, scope: Scope, query: Hosted
   const names = [...byArtifact.keys()].filter((name) => latest.has(name)).sort()
   const { items, total, next } = orThrow(pageOf(names, paging))
   const groups = orThrow(await contents.holders(items.flatMap((it) => byArtifact.get(it) ?? [])))
-  const holdersOf = Map.groupBy(groups.flatMap(holdersIn), ({ holding }) =>
+  const holdersByArtifact = Map.groupBy(groups.flatMap(holdersIn), ({ holding }) =>
     nameOf(holding.artifact),
   )
-  const hosted = items.flatMap((name) => rowsOf(holdersOf.get(name) ?? [], latest.get(name)))
+  const hosted = items.flatMap((name) =>
+    rowsOf(holdersByArtifact.get(name) ?? [], latest.get(name)),
+  )
   return { hosted, totalArtifacts: total, next }
 }
 

@@ -15,14 +15,14 @@ import {
 import { baseVersionOf } from '../../model/version.ts'
 import { withSbtAlias } from '../../model/version-membership.ts'
 import { fileOfKind } from '../../read/stored-versions.ts'
-import { type Analysis, type Gap, joinPlaces } from './analysis.ts'
+import { type Analysis, type Gap, joinPlaces, NOT_HERE } from './analysis.ts'
 import { AnalysisDraft } from './analysis-draft.ts'
 import { inputsOf, isRange } from './analysis-inputs.ts'
 import { gradleDifferences } from './gradle-differences.ts'
 import { type IdentifierParts, LibraryIdentifier } from './identifier.ts'
 import type { StoredArchive } from './inventories.ts'
 import { isIndexable, parseGav } from './names.ts'
-import { ownPackages } from './packages.ts'
+import { isOwnPackage } from './packages.ts'
 import { type RuntimeDependency, runtimeDependenciesOf } from './runtime-dependencies.ts'
 
 export type AnalysisSubject = {
@@ -61,6 +61,15 @@ export function hasOwnLibraries({ archives }: Inventory): boolean {
   return archives.some(({ path }) => /^(?:BOOT|WEB)-INF\/lib\//.test(path[0] ?? ''))
 }
 
+/** Reports whether the project's jar seems to contain copied classes of other libraries. */
+function looksShaded({ archives }: Inventory, project: Gav): boolean {
+  const { declared = [], packages = [], startClass } = archives[0] ?? {}
+  if (declared.length > 1) return true
+  // Every Spring Boot jar has the foreign packages of its launcher, so they are no evidence.
+  if (startClass) return false
+  return packages.some((name) => !isOwnPackage(project, name))
+}
+
 class Analyser {
   readonly #parts: IdentifierParts
   readonly #subject: AnalysisSubject
@@ -79,8 +88,8 @@ class Analyser {
     const { own, inventories, classPath, sboms = [], gaps = [] } = this.#subject
     const draft = this.#draft
     if (own !== undefined) draft.add(own, { evidence: 'itself', chain: [] })
-    const [, sbtName] = own ? withSbtAlias(own) : []
-    if (sbtName !== undefined) draft.add(sbtName, { evidence: 'file-name', chain: [] })
+    const [, sbtAlias] = own ? withSbtAlias(own) : []
+    if (sbtAlias !== undefined) draft.add(sbtAlias, { evidence: 'file-name', chain: [] })
     for (const gap of gaps) draft.addGap(gap)
     for (const { name, listed } of sboms) {
       for (const gav of listed) draft.add(gav, { evidence: 'sbom', chain: [name] })
@@ -120,10 +129,7 @@ class Analyser {
       if (inventory.pom === undefined) continue
       const project = parseGav(inventory.pom.artifact)
       const isOwn = project.artifactId === own?.artifactId && isIndexable(project)
-      const { declared = [], packages = [], startClass } = inventory.archives[0] ?? {}
-      const hasForeignPackages =
-        !startClass && ownPackages(project, packages, false).length < packages.length
-      const needsEmbeddedPom = isEmptyPom(pom) || declared.length > 1 || hasForeignPackages
+      const needsEmbeddedPom = isEmptyPom(pom) || looksShaded(inventory, project)
       if (isOwn && needsEmbeddedPom) return this.#resolvePom(project, utf8(inventory.pom.text))
     }
   }
@@ -159,9 +165,10 @@ class Analyser {
     const shaded = new Set(
       components.filter((it) => it.evidence === 'pom.properties').map(formatGav),
     )
+    // Only a component that was found as a whole jar has a checksum.
     const nested = new Set(components.filter((it) => it.sha1).map(formatGav))
     const seen = new Set<string>()
-    const unread: RuntimeDependency[] = []
+    const withoutJar: RuntimeDependency[] = []
     for (const dependency of this.#dependencies) {
       const { file, chain, places } = dependency
       const name = formatGav(file)
@@ -171,13 +178,14 @@ class Analyser {
       // The jars on a known class path have been scanned already.
       if (classPath !== undefined) continue
       if (file.extension === 'pom' || seen.has(key)) continue
-      if (nested.has(name) && file.classifier === undefined) continue
+      const isScannedAsNestedJar = nested.has(name) && file.classifier === undefined
+      if (isScannedAsNestedJar) continue
       seen.add(key)
       this.#consulted.push(file)
       const jar = fileOfKind(await libraries.files(file), file.extension, file.classifier)
       if (jar === undefined) {
         // A shaded or nested library has been scanned as part of the jar that contains it.
-        if (!shaded.has(name) && !nested.has(name)) unread.push(dependency)
+        if (!shaded.has(name) && !nested.has(name)) withoutJar.push(dependency)
         continue
       }
       await identifier.addFile(await inventories.of(inventories.archiveOf(jar)), {
@@ -187,7 +195,7 @@ class Analyser {
         places: joinPlaces(places, libraries.placeOf(jar)),
       })
     }
-    this.#recordMissingJars(unread)
+    this.#recordMissingJars(withoutJar)
   }
 
   /**
@@ -203,8 +211,8 @@ class Analyser {
     const names = abbreviateList(dependencies.map(({ file }) => formatGav(file)))
     const text =
       dependencies.length === 1
-        ? `the jar of ${names} is not here, so its bundled libraries are unknown`
-        : `the jars of ${names} are not here, so their bundled libraries are unknown`
+        ? `the jar of ${names} is ${NOT_HERE}, so its bundled libraries are unknown`
+        : `the jars of ${names} are ${NOT_HERE}, so their bundled libraries are unknown`
     this.#draft.addGap({ text, places: joinPlaces(...dependencies.map(({ places }) => places)) })
   }
 

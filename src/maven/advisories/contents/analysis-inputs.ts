@@ -20,7 +20,7 @@ export async function inputsOf(
   const unique = new Map(consulted.filter(isResolvable).map((it) => [formatCoordinates(it), it]))
   const sorted = [...unique].sort(([a], [b]) => (a < b ? -1 : 1))
   const inputs: AnalysisInput[] = []
-  for (const [, coordinates] of sorted) inputs.push(await inputOf(libraries, coordinates))
+  for (const [, coordinates] of sorted) inputs.push(await readInput(libraries, coordinates))
   return inputs
 }
 
@@ -33,7 +33,7 @@ export async function areCurrent(
   inputs: readonly AnalysisInput[] = [],
 ): Promise<boolean> {
   for (const recorded of inputs) {
-    const { digest, repository } = await inputOf(libraries, recorded)
+    const { digest, repository } = await readInput(libraries, recorded)
     if (digest === recorded.digest && repository === recorded.repository) continue
     if (!(await libraries.isEvicted(recorded))) return false
   }
@@ -44,11 +44,12 @@ export function isRange({ version }: Coordinates): boolean {
   return parseVersionRange(version) !== undefined
 }
 
+/** Reports whether the coordinates can be looked up. For a range, only the IDs are validated. */
 function isResolvable(wanted: Coordinates): boolean {
   return isIndexable(isRange(wanted) ? { ...wanted, version: '1' } : wanted)
 }
 
-async function inputOf(libraries: StoredLibraries, wanted: Coordinates): Promise<AnalysisInput> {
+async function readInput(libraries: StoredLibraries, wanted: Coordinates): Promise<AnalysisInput> {
   const { groupId, artifactId, version, extension, classifier } = wanted
   const input = { groupId, artifactId, version, extension, ...(classifier && { classifier }) }
   const isInRange = parseVersionRange(version)

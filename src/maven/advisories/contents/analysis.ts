@@ -22,6 +22,9 @@ export type WithPlaces<T> = T & { readonly places?: string | undefined }
 /** Something that the analysis could not read or identify. The default `weight` is `unread`. */
 export type Gap = WithPlaces<{ readonly text: string; readonly weight?: GapWeight | undefined }>
 
+/** The phrase for a missing file in a gap's text. Advisory checks extend it for limited callers. */
+export const NOT_HERE = 'not here'
+
 export type Analysis = {
   /** The libraries found. A library appears once for each kind of evidence. */
   readonly components: readonly WithPlaces<Component>[]
@@ -82,10 +85,11 @@ export function visibleTo(principal: Principal, analysis: Analysis): Contents {
     (occurrences) => mergeOccurrences(occurrences.filter(isVisible)) ?? [],
   )
   // List whole jars, which have a checksum, before loose classes: they are the bigger risk.
+  const rank = ({ sha1 }: Unidentified) => (sha1 ? 0 : 1)
   const unidentified = analysis.unidentified
     .filter(isVisible)
     .map(withoutPlaces)
-    .sort((a, b) => Number(!a.sha1) - Number(!b.sha1))
+    .sort((a, b) => rank(a) - rank(b))
   const gaps = analysis.gaps.filter(isVisible)
   const total = libraries.length + analysis.unidentified.length + analysis.gaps.length
   const hiddenCount = total - components.length - unidentified.length - gaps.length
@@ -95,6 +99,7 @@ export function visibleTo(principal: Principal, analysis: Analysis): Contents {
       text: `${entries} hidden because you do not have permission to read the POMs involved`,
     })
   }
+  // List the version itself first, and then the libraries by name.
   const sortKey = (it: Component) => `${it.evidence === 'itself' ? 0 : 1}${formatGav(it)}`
   components.sort((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1))
   // Include hidden gaps, so that an aborted scan is reported even if its location is hidden.
@@ -117,7 +122,8 @@ export function mergeOccurrences(
     (it) => it !== best && it.evidence === 'dependency' && it.chain.length > 0,
   )
   const isBundled = best.evidence !== 'dependency' && best.evidence !== 'itself'
-  return { ...withoutPlaces(best), ...(isBundled && transitive && { neededBy: transitive.chain }) }
+  const component = withoutPlaces(best)
+  return isBundled && transitive ? { ...component, neededBy: transitive.chain } : component
 }
 
 function withoutPlaces<T extends object>({ places: _, ...item }: WithPlaces<T>): T {

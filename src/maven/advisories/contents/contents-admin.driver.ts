@@ -39,15 +39,16 @@ export function contentsMethods(
   const addLicences = (principal: Principal, contents: api.Contents) =>
     catalog().withScope(principal, undefined, (all) => withLicences(parts().store, all, contents))
 
-  const contentsOf = (principal: Principal, input: z.output<typeof api.getContents.input>) =>
+  const readContents = (principal: Principal, input: z.output<typeof api.getContents.input>) =>
     catalog().withScope(principal, input.repository, async (scope) => {
       const contents = await service().ofVersion(scope, input)
       return contents.ok ? addLicences(principal, contents.value) : contents
     })
 
-  const targetOf = async (principal: Principal, text: string) => {
-    const isKnownAdvisory = Boolean(parts().advisories.matcher?.set.find(text).length)
-    if (!isKnownAdvisory && !ADVISORY_ID.test(text)) {
+  const resolveTarget = async (principal: Principal, text: string) => {
+    const loadedAdvisories = parts().advisories.matcher?.set.find(text) ?? []
+    const isAdvisory = loadedAdvisories.length > 0 || ADVISORY_ID.test(text)
+    if (!isAdvisory) {
       const wanted = await catalog().withScope(principal, undefined, (all) =>
         parseWanted(catalog().search, all, text),
       )
@@ -64,7 +65,7 @@ export function contentsMethods(
   return [
     defineAdminMethod(api.getAffected, async (input, { principal }) => {
       const { downloads, flushDownloads, store } = parts()
-      const target = await targetOf(principal, input.target)
+      const target = await resolveTarget(principal, input.target)
       if (!target.ok) return target
       const { wanted, ...advisoryInfo } = target.value
       await flushDownloads()
@@ -74,7 +75,7 @@ export function contentsMethods(
       )
       return found.ok ? ok({ ...advisoryInfo, ...found.value }) : found
     }),
-    defineAdminMethod(api.getContents, (input, { principal }) => contentsOf(principal, input)),
+    defineAdminMethod(api.getContents, (input, { principal }) => readContents(principal, input)),
     defineAdminMethod(api.getRunningContents, ({ blueprint }, { principal }) =>
       catalog().withScope(principal, undefined, async (scope) => {
         const running = await service().running(scope, blueprint)
@@ -89,7 +90,7 @@ export function contentsMethods(
       }),
     ),
     defineAdminMethod(api.getSbom, async (input, { principal }) => {
-      const contents = await contentsOf(principal, input)
+      const contents = await readContents(principal, input)
       if (!contents.ok) return contents
       const matcher = await parts().advisories.current()
       if (!matcher.ok) return matcher

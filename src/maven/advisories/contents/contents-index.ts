@@ -79,6 +79,12 @@ type IndexState = {
   readonly isRevalidating: boolean
 }
 
+type LibraryCache = {
+  readonly shared: Map<string, StoredLibraries>
+  readonly sinceMs: number
+  uses: number
+}
+
 export class ContentsIndex {
   readonly store: ContentsStore
   readonly #parts: ContentsIndexParts
@@ -87,7 +93,7 @@ export class ContentsIndex {
   readonly #checkJob: Job
   readonly #dependents: DependentVersions
   /** Cached library lookups, keyed by the repository of the analysed versions. */
-  #libraries: { shared: Map<string, StoredLibraries>; uses: number; sinceMs: number } | undefined
+  #libraries: LibraryCache | undefined
   /** The resolution rules under which this node last revalidated the analyses. */
   #rules: ResolutionRules | undefined
   #isSweepDue = false
@@ -151,8 +157,8 @@ export class ContentsIndex {
   }
 
   /**
-   * Handles a change that the search index has processed, so the versions' checksums can be looked
-   * up.
+   * Handles a change after the search index has processed it, so that the checksums of the versions
+   * can be looked up.
    */
   async onIndexed(request: UpdateRequest): Promise<void> {
     const { repository, artifactDirectory, versions } = request
@@ -211,8 +217,6 @@ export class ContentsIndex {
       await Promise.race([this.#indexer.catchUp(), this.#parts.sleep(CATCH_UP_WAIT_MS)])
       all = await readVisible()
     }
-    const sum = (count: (artifact: ArtifactState) => number) =>
-      all.reduce((n, it) => n + count(it), 0)
     const current = all.flatMap(({ line, summary, ...key }) => {
       if (summary?.uncatalogued) return { ...key, latest: summary.latest ?? '' }
       return line ?? []
@@ -222,19 +226,8 @@ export class ContentsIndex {
       const hasGaps = summary?.byWorstGap && summary.incomplete > 0
       return hasVersions && hasGaps ? { ...key, summary } : []
     })
-    const count = (weight: GapWeight) =>
-      partlyKnown.reduce((n, { summary }) => n + (summary.byWorstGap?.[weight] ?? 0), 0)
-    const aborted = count('aborted')
-    const unread = count('unread')
-    const unidentified = count('unidentified')
-    const coverage = {
-      versions: sum(({ line, summary }) => (line?.versions ?? 0) + (summary?.uncatalogued ?? 0)),
-      notIndexed: sum(countNotIndexed),
-      incomplete: aborted + unread + unidentified,
-      byWorstGap: { aborted, unread, unidentified },
-      incompleteArtifacts: namesOfLatest(partlyKnown),
-    }
-    this.#isRevalidating &&= this.#indexer.isBehind
+    const coverage = coverageOf(all, partlyKnown)
+    if (!this.#indexer.isBehind) this.#isRevalidating = false
     return { coverage, current, partlyKnown, isRevalidating: this.#isRevalidating }
   }
 
@@ -262,15 +255,18 @@ export class ContentsIndex {
 
   #revalidate(requests: readonly UpdateRequest[]): void {
     for (const request of requests) this.#indexer.add(request)
-    this.#isRevalidating ||= requests.length > 0
+    if (requests.length > 0) this.#isRevalidating = true
   }
 
   /** Lists all hosted artifacts, including those that have only files outside the Maven layout. */
   async #allArtifacts(): Promise<ArtifactKey[]> {
-    const loose = await this.#parts.catalog.select(
+    const withoutVersions = await this.#parts.catalog.select(
       (it) => it.versions === 0 && this.#isHosted(it.repository),
     )
-    const all = [...orThrow(loose).flatMap(ownersOf), ...(await this.#readArtifactStates())]
+    const all = [
+      ...orThrow(withoutVersions).flatMap(ownersOf),
+      ...(await this.#readArtifactStates()),
+    ]
     const keys = all.map(({ repository, artifactDirectory }) => ({ repository, artifactDirectory }))
     return [...new Map(keys.map((key) => [summaryKey(key), key])).values()]
   }
@@ -317,9 +313,7 @@ export class ContentsIndex {
 
   #sharedLibraries(repository: string): StoredLibraries {
     const nowMs = this.#parts.store.nowMs()
-    const { uses = LIBRARY_USES_MAX, sinceMs = 0 } = this.#libraries ?? {}
-    const isExpired = uses >= LIBRARY_USES_MAX || nowMs - sinceMs > LIBRARY_AGE_MS_MAX
-    if (!this.#libraries || isExpired) {
+    if (this.#libraries === undefined || isExpired(this.#libraries, nowMs)) {
       this.#libraries = { shared: new Map(), uses: 0, sinceMs: nowMs }
     }
     this.#libraries.uses++
@@ -349,12 +343,38 @@ function ownersOf({ repository, artifactDirectory: directory }: ArtifactKey): Up
   }))
 }
 
+function coverageOf(
+  all: readonly ArtifactState[],
+  partlyKnown: readonly SummarisedArtifact[],
+): Coverage {
+  const countWithWorstGap = (weight: GapWeight) =>
+    partlyKnown.reduce((sum, { summary }) => sum + (summary.byWorstGap?.[weight] ?? 0), 0)
+  const aborted = countWithWorstGap('aborted')
+  const unread = countWithWorstGap('unread')
+  const unidentified = countWithWorstGap('unidentified')
+  return {
+    versions: all.reduce((sum, artifact) => sum + countVersions(artifact), 0),
+    notIndexed: all.reduce((sum, artifact) => sum + countNotIndexed(artifact), 0),
+    incomplete: aborted + unread + unidentified,
+    byWorstGap: { aborted, unread, unidentified },
+    incompleteArtifacts: namesOfLatest(partlyKnown),
+  }
+}
+
+function countVersions({ line, summary }: ArtifactState): number {
+  return (line?.versions ?? 0) + (summary?.uncatalogued ?? 0)
+}
+
 function namesOfLatest(artifacts: readonly SummarisedArtifact[]): string[] {
   const ids = artifacts
     .toSorted((a, b) => b.summary.updatedMs - a.summary.updatedMs)
     .map((it) => idsOf(it.artifactDirectory))
   const names = new Set(ids.map((it) => `${it.groupId}:${it.artifactId}`))
   return [...names].slice(0, INCOMPLETE_NAMES_MAX)
+}
+
+function isExpired({ uses, sinceMs }: LibraryCache, nowMs: number): boolean {
+  return uses >= LIBRARY_USES_MAX || nowMs - sinceMs > LIBRARY_AGE_MS_MAX
 }
 
 function isOutdated({ line, summary }: ArtifactState): boolean {

@@ -25,7 +25,7 @@ import { notFoundRefusal } from '../../search/details/artifact-details.ts'
 import { orRefusal, ReadFailure } from '../../store/read-failure.ts'
 import { readWholeVersion } from '../../store/whole-versions.ts'
 import { analyse } from './analyser.ts'
-import { type Analysis, mayRead, visibleTo } from './analysis.ts'
+import { type Analysis, mayRead, NOT_HERE, visibleTo } from './analysis.ts'
 import { areCurrent } from './analysis-inputs.ts'
 import { ContentsIndex, type ContentsIndexParts } from './contents-index.ts'
 import { HOLDS } from './contents-store.ts'
@@ -101,7 +101,9 @@ export class ContentsService {
     if (!found.ok) return found
     const { origin, content } = found.value
     const analysis = await orRefusal(
-      request.ownOnly ? this.#ownAnalysisOf(found.value) : this.#analysisOf(found.value),
+      request.ownOnly
+        ? this.#analyseWithoutDependencies(found.value)
+        : this.#findOrAnalyse(found.value),
     )
     if (!analysis.ok) return analysis
     const file = mainFileOf(content.files)
@@ -109,8 +111,8 @@ export class ContentsService {
   }
 
   /**
-   * Like `ofVersion`, but for an advisory check. The caller may also read the public upstreams, and
-   * files that are hidden from the caller count as missing.
+   * Returns the contents of a version for an advisory check. Unlike in `ofVersion`, the caller may
+   * also read the public upstreams, and files that are hidden from the caller count as missing.
    */
   async ofCheckedVersion(scope: Scope, request: VersionRequest): AsyncResult<Contents> {
     const found = await this.#find(scope, request)
@@ -118,8 +120,8 @@ export class ContentsService {
     const caller = withPublicUpstreams(this.#parts.repositories, scope.principal)
     const analysis = await orRefusal(
       request.ownOnly
-        ? this.#ownAnalysisOf(found.value, caller)
-        : this.#analysisOf(found.value, caller),
+        ? this.#analyseWithoutDependencies(found.value, caller)
+        : this.#findOrAnalyse(found.value, caller),
     )
     return analysis.ok ? ok(contentsForCheck(caller, analysis.value)) : analysis
   }
@@ -139,7 +141,7 @@ export class ContentsService {
         const { analysis } = await analyse({ libraries, inventories }, subject)
         return contentsForCheck(caller, analysis)
       }
-      return orRefusal(this.#withLibraries(work, libraries))
+      return orRefusal(this.#runAnalysis(work, libraries))
     }
   }
 
@@ -153,14 +155,14 @@ export class ContentsService {
       const { analysis } = await analyse(parts, await localSubjectOf(parts, caller, file))
       return contentsForCheck(caller, analysis)
     }
-    return orRefusal(refresh().then(() => this.#withLibraries(work, libraries)))
+    return orRefusal(refresh().then(() => this.#runAnalysis(work, libraries)))
   }
 
   /** Returns the contents of a jar that the platform stores, including its pinned class path. */
   ofJars({ principal }: Scope, jars: Jars): AsyncResult<Contents> {
     const work = async (libraries: StoredLibraries) =>
       visibleTo(principal, await this.#running.of(jars, libraries))
-    return orRefusal(this.#withLibraries(work))
+    return orRefusal(this.#runAnalysis(work))
   }
 
   /** Returns the contents of the running slices of all applications, or of one blueprint. */
@@ -179,7 +181,7 @@ export class ContentsService {
       }
       return { slices, isHidden: visible.length < all.length }
     }
-    return orRefusal(this.#withLibraries(work))
+    return orRefusal(this.#runAnalysis(work))
   }
 
   /**
@@ -189,7 +191,7 @@ export class ContentsService {
   packagesOf({ principal }: Scope, wanted: readonly Ids[]): AsyncResult<string[]> {
     const libraries = new StoredLibraries(this.#parts)
     const { inventories } = this.#parts
-    const packagesOfLibrary = async ({ groupId, artifactId }: Ids) => {
+    const findPackages = async ({ groupId, artifactId }: Ids) => {
       const versions = sortVersions(
         (await libraries.filesInAllRepositories({ groupId, artifactId })).keys(),
       )
@@ -202,7 +204,7 @@ export class ContentsService {
       }
       return expectedPackages({ groupId, artifactId })
     }
-    return orRefusal(Promise.all(wanted.map(packagesOfLibrary)).then((all) => all.flat()))
+    return orRefusal(Promise.all(wanted.map(findPackages)).then((all) => all.flat()))
   }
 
   /** Lists up to `limit` hosted versions that have gaps, worst first. */
@@ -243,7 +245,10 @@ export class ContentsService {
     return caughtUp.ok ? ok(caughtUp.value.coverage) : caughtUp
   }
 
-  /** Like `coverage`, but also returns the hosted artifacts that have versions. */
+  /**
+   * Indexes the latest deploys, and returns the coverage and the hosted artifacts that have
+   * versions.
+   */
   async catchUp(scope: Scope) {
     const isIndexing = await this.#parts.refresh()
     const caughtUp = await orRefusal(this.index.catchUp(scope))
@@ -273,7 +278,10 @@ export class ContentsService {
    * Returns the indexed analysis if the version's files and inputs are unchanged, and otherwise
    * analyses the version.
    */
-  async #analysisOf({ origin, own, content }: FoundVersion, caller?: Principal): Promise<Analysis> {
+  async #findOrAnalyse(
+    { origin, own, content }: FoundVersion,
+    caller?: Principal,
+  ): Promise<Analysis> {
     const { inventories, refresh } = this.#parts
     const { store: index } = this.index
     const key = { repository: origin.name, artifactDirectory: artifactDirectoryOf(own) }
@@ -289,13 +297,13 @@ export class ContentsService {
       const { subject } = await subjectOf(this.#parts, own, content)
       return (await analyse({ libraries, inventories }, subject)).analysis
     }
-    return this.#withLibraries(work, libraries)
+    return this.#runAnalysis(work, libraries)
   }
 
   /**
    * Analyses a version without its dependencies. Its POM only helps to identify bundled libraries.
    */
-  async #ownAnalysisOf({ origin, own, content }: FoundVersion, caller?: Principal) {
+  async #analyseWithoutDependencies({ origin, own, content }: FoundVersion, caller?: Principal) {
     const { inventories, refresh } = this.#parts
     const libraries = new StoredLibraries(this.#parts, { origin, caller })
     await refresh()
@@ -306,10 +314,11 @@ export class ContentsService {
       const withoutDependencies = { ...subject, classPath: [], sboms: [], gaps }
       return (await analyse({ libraries, inventories }, withoutDependencies)).analysis
     }
-    return this.#withLibraries(work, libraries)
+    return this.#runAnalysis(work, libraries)
   }
 
-  async #withLibraries<T extends object>(
+  /** Runs an analysis within the concurrency limit. Rejects if too many analyses are waiting. */
+  async #runAnalysis<T extends object>(
     work: (libraries: StoredLibraries) => Promise<T>,
     libraries = new StoredLibraries(this.#parts),
   ) {
@@ -338,7 +347,7 @@ function contentsForCheck(caller: Principal, analysis: Analysis): Contents {
   const contents = visibleTo(caller, analysis)
   if (caller.may('read')) return contents
   const gaps = contents.gaps.map((gap) =>
-    gap.replace('not here', 'not here, or you do not have permission to read it'),
+    gap.replace(NOT_HERE, `${NOT_HERE}, or you do not have permission to read it`),
   )
   return { ...contents, gaps }
 }

@@ -45,7 +45,9 @@ export type ContentsSummary = {
   readonly versions: number
   readonly files: number
   readonly updatedMs: number
+  /** Number of versions that have gaps. */
   readonly incomplete: number
+  /** Number of versions that are marked `isOpen`. */
   readonly open: number
   readonly format?: number
   /** Number of versions that are indexed in an older format. */
@@ -102,8 +104,8 @@ export function contentsKey(kind: 'version' | 'list' | 'files', key: ArtifactKey
 export function listsOf(analysis: Analysis, version: string): Map<string, Analysis> {
   const isOwn = (it: { readonly version?: string | undefined; chain: readonly string[] }) =>
     it.version === version || it.chain.some((step) => step.includes(`-${version}.`))
-  const components = analysis.components.map((it) => mapChain(it, `:${version}`, ':'))
-  const unidentified = analysis.unidentified.map((it) => mapChain(it, `:${version}`, ':'))
+  const components = analysis.components.map((it) => withoutVersion(it, version))
+  const unidentified = analysis.unidentified.map((it) => withoutVersion(it, version))
   const { inputs = [], ...result } = analysis
   const { ownInputs, otherInputs } = Object.groupBy(inputs, (it) =>
     it.version === version ? 'ownInputs' : 'otherInputs',
@@ -121,7 +123,14 @@ export function listsOf(analysis: Analysis, version: string): Map<string, Analys
   }
   const inputLists = otherInputs ? [{ ...EMPTY, inputs: otherInputs }] : []
   const lists = [shared, own, ...inputLists].flatMap(splitToFit)
-  return new Map(lists.map((list) => [hash('sha1', encodeJson(list), 'hex').slice(0, 16), list]))
+  return new Map(lists.map((list) => [listDigest(list), list]))
+}
+
+/** Length of a list's digest, in hex digits. */
+const LIST_DIGEST_LENGTH = 16
+
+function listDigest(list: Analysis): string {
+  return hash('sha1', encodeJson(list), 'hex').slice(0, LIST_DIGEST_LENGTH)
 }
 
 const EMPTY: Analysis = { components: [], unidentified: [], gaps: [], awaited: [] }
@@ -134,7 +143,8 @@ function splitToFit(list: Analysis): Analysis[] {
   const half = <T>(all: readonly T[], side: number) => all.filter((_, at) => at % 2 === side)
   const { components, unidentified, gaps, awaited, inputs = [] } = list
   const libraries = [...Map.groupBy(components, formatGav).values()]
-  if ([libraries, unidentified, gaps, awaited, inputs].every(({ length }) => length <= 1)) {
+  const canSplit = [libraries, unidentified, gaps, awaited, inputs].some(({ length }) => length > 1)
+  if (!canSplit) {
     return [
       {
         ...EMPTY,
@@ -169,12 +179,22 @@ export function joinLists(lists: readonly Analysis[], version: string): Analysis
  * artifact is stored as `g:a:`.
  */
 export function withVersion<T extends { chain: readonly string[] }>(item: T, version: string): T {
-  return mapChain(item, ':', `:${version}`)
+  return replaceStepSuffix(item, ':', `:${version}`)
 }
 
-function mapChain<T extends { chain: readonly string[] }>(item: T, from: string, to: string): T {
-  const mapped = (step: string) => (step.endsWith(from) ? step.slice(0, -from.length) + to : step)
-  return { ...item, chain: item.chain.map(mapped) }
+/** Removes the version from the steps of a chain, so that versions can share a list. */
+function withoutVersion<T extends { chain: readonly string[] }>(item: T, version: string): T {
+  return replaceStepSuffix(item, `:${version}`, ':')
+}
+
+function replaceStepSuffix<T extends { chain: readonly string[] }>(
+  item: T,
+  from: string,
+  to: string,
+): T {
+  const replaceSuffix = (step: string) =>
+    step.endsWith(from) ? step.slice(0, -from.length) + to : step
+  return { ...item, chain: item.chain.map(replaceSuffix) }
 }
 
 /** One occurrence of a library in a list. The value of a `holds` posting is an array of these. */
@@ -207,8 +227,8 @@ export function postingsOfList(key: ArtifactKey, digest: string, list: Analysis)
     list.inputs?.filter(({ isHosted }) => isHosted).map((it) => READS + formatGav(it)),
   )
   const triggers = [...list.awaited.map((name) => AWAITS + name), ...reads]
-  const empty = triggers.map((term) => ({ term, value: new Uint8Array() }))
-  return [...holds, ...empty].map(({ term, value }) => {
+  const triggerPostings = triggers.map((term) => ({ term, value: new Uint8Array() }))
+  return [...holds, ...triggerPostings].map(({ term, value }) => {
     return { kind: 'put', sortKey: postingKey(term, key, digest), value }
   })
 }

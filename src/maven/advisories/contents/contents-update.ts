@@ -84,11 +84,11 @@ class ContentsUpdate {
   /**
    * Digest of the first list of each `isOpen` version whose repeated analysis had the same result.
    */
-  readonly #unchanged = new Set<string | undefined>()
+  readonly #confirmedLists = new Set<string | undefined>()
   /**
    * Cached results of input validation, by list digest. True means that the inputs are unchanged.
    */
-  readonly #validated = new Map<string, boolean>()
+  readonly #inputValidity = new Map<string, boolean>()
   readonly #missing = new Map<string, Gav>()
   #hasChanged: boolean
   #workingSinceMs: number
@@ -165,19 +165,16 @@ class ContentsUpdate {
     await this.#pauseIfDue()
     const totals = allTotals ?? totalsOf(content)
     const indexed = this.#entries.get(version)
-    const isUnchanged =
-      !this.#request.isRebuilt &&
-      indexed !== undefined &&
-      indexed.files === totals.files &&
-      indexed.updatedMs === totals.updatedMs &&
-      isEntryFor(indexed, content) &&
-      (await this.#hasCurrentInputs(indexed))
+    const mayReuse = !this.#request.isRebuilt && indexed !== undefined
+    const hasSameFiles = mayReuse && hasSameTotals(indexed, totals) && isEntryFor(indexed, content)
+    const isUnchanged = hasSameFiles && (await this.#hasCurrentInputs(indexed))
     if (isUnchanged && !indexed.isOpen) return true
-    if (isUnchanged && this.#unchanged.has(indexed.lists[0])) return true
+    // Skip the analysis if another version with the same shared list has just had no new result.
+    if (isUnchanged && this.#confirmedLists.has(indexed.lists[0])) return true
     const { analysis, packedInventories } = await this.#analyse(version, content, indexed)
     const lists = listsOf(analysis, version)
     if (isUnchanged && indexed.lists.join() === [...lists.keys()].join()) {
-      this.#unchanged.add(indexed.lists[0])
+      this.#confirmedLists.add(indexed.lists[0])
     } else {
       const entry = entryOf(content, totals, analysis, lists, packedInventories)
       await this.#put(version, entry, lists, packedInventories)
@@ -187,13 +184,13 @@ class ContentsUpdate {
 
   async #hasCurrentInputs({ lists }: VersionEntry): Promise<boolean> {
     const { index, libraries } = this.#parts
-    for (const digest of lists.filter((it) => !this.#validated.has(it))) {
+    for (const digest of lists.filter((it) => !this.#inputValidity.has(it))) {
       const list = await index.list(this.#key, digest)
       const isCurrent =
         list !== undefined && (await areCurrent(libraries(this.#key.repository), list.inputs))
-      this.#validated.set(digest, isCurrent)
+      this.#inputValidity.set(digest, isCurrent)
     }
-    return lists.every((digest) => this.#validated.get(digest))
+    return lists.every((digest) => this.#inputValidity.get(digest))
   }
 
   async #pauseIfDue(): Promise<void> {
@@ -289,12 +286,14 @@ class ContentsUpdate {
 /** Reports whether the entry is in the current format and was built from these files. */
 export function isEntryFor(entry: VersionEntry, content: VersionContent): boolean {
   const { format, hasInputs, fingerprint } = entry
-  return (
-    format === CONTENTS_FORMAT &&
-    hasInputs === true &&
-    (fingerprint === fingerprintOf(recordsOf(content)) ||
-      fingerprint === fingerprintOf(recordsOf(withoutOldBuilds(content))))
-  )
+  if (format !== CONTENTS_FORMAT || !hasInputs) return false
+  if (fingerprint === fingerprintOf(recordsOf(content))) return true
+  // The fingerprint of a long SNAPSHOT omits its old builds.
+  return fingerprint === fingerprintOf(recordsOf(withoutOldBuilds(content)))
+}
+
+function hasSameTotals(a: Totals, b: Totals): boolean {
+  return a.files === b.files && a.updatedMs === b.updatedMs
 }
 
 function recordsOf({ files, others }: VersionContent): readonly FileRecord[] {

@@ -90,9 +90,9 @@ function fileOf({ chain, sha1 }: Unidentified, index: number): object {
  * Maven's resolved tree.
  */
 function dependenciesOf(own: Gav, libraries: readonly LicensedComponent[]): object[] {
-  const known = new Set(libraries.map(formatGav))
+  const libraryNames = new Set(libraries.map(formatGav))
   const byParent = Map.groupBy(libraries, (library) => {
-    const isAncestor = (step: string) => known.has(step) && step !== formatGav(library)
+    const isAncestor = (step: string) => libraryNames.has(step) && step !== formatGav(library)
     return (library.neededBy ?? library.chain).findLast(isAncestor) ?? formatGav(own)
   })
   return Array.from(byParent, ([parent, all]) => ({

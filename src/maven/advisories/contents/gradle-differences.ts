@@ -25,7 +25,8 @@ export async function readModuleRequests(
   const file = fileOfKind(files, 'module')
   if (file === undefined) return 'absent'
   const bytes = orThrow(await readDescriptor(store, file))
-  return (bytes && runtimeRequestsOf(bytes)) ?? 'damaged'
+  if (bytes === undefined) return 'damaged'
+  return runtimeRequestsOf(bytes) ?? 'damaged'
 }
 
 /**
@@ -58,7 +59,7 @@ export async function gradleDifferences(
       const text = `the module metadata of ${formatGav(file)} is damaged or too large`
       gaps.push({ text, places })
     }
-    if (typeof module === 'string') continue
+    if (module === 'absent' || module === 'damaged') continue
     const declaredInPom = new Set(declared.map(artifactDirectoryOf))
     for (const request of module) {
       // A dependency that the POM also declares is absent only if it was excluded, so compare only

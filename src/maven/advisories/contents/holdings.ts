@@ -62,7 +62,7 @@ export async function holdingsOf(
   { groupId, artifactId }: Ids,
   includes: (version: string) => boolean = () => true,
 ): Promise<Holding[]> {
-  const isIncluded = new Map<string, boolean>()
+  const inclusionByVersion = new Map<string, boolean>()
   // Most postings of a library have one of a few values, so decode each value once and share it.
   const occurrencesByJson = new Map<string, readonly Occurrence[]>()
   const decodeOccurrences = (value: Uint8Array) => {
@@ -76,8 +76,8 @@ export async function holdingsOf(
   return index.scanAllBuckets(`${HOLDS}${groupId}:${artifactId}:`, ({ rest, value }) => {
     const [version = '', artifactDirectory = '', repository = '', list = ''] = rest.split(':')
     const artifact = { artifactDirectory, repository }
-    if (!isIncluded.has(version)) isIncluded.set(version, includes(version))
-    if (!isIncluded.get(version) || !scope.sees(artifact)) return undefined
+    if (!inclusionByVersion.has(version)) inclusionByVersion.set(version, includes(version))
+    if (!inclusionByVersion.get(version) || !scope.sees(artifact)) return undefined
     const occurrences = decodeOccurrences(value)
     return occurrences.length === 0
       ? undefined

@@ -69,14 +69,17 @@ const LIBRARY_FILE = /(?<!-(?:sources|javadoc))\.jar$/i
  */
 const PACKAGES_NAMED_MAX = 500
 
+/** Matches a version suffix that is empty or begins with a qualifier, such as `.jre11`. */
+const OPTIONAL_QUALIFIER = /^(?:$|[.-][a-z])/i
+
 export class LibraryIdentifier {
   readonly #parts: IdentifierParts
   readonly #draft: AnalysisDraft
   readonly #expected: WithPlaces<Gav>[]
 
   /**
-   * `expected` lists the dependencies and SBOM components. They supply the groupId of a jar that is
-   * known only by its file name.
+   * Creates an identifier. `expected` lists the dependencies and SBOM components, which supply the
+   * groupId of a jar that is known only by its file name.
    */
   constructor(parts: IdentifierParts, draft: AnalysisDraft, expected: readonly WithPlaces<Gav>[]) {
     this.#parts = parts
@@ -88,6 +91,7 @@ export class LibraryIdentifier {
   async addFile(inventory: Inventory, position: ArchivePosition): Promise<void> {
     const { chain: parentChain, places } = position
     for (const [index, gap] of inventory.gaps.entries()) {
+      // The first gap of an aborted scan gives the reason for the abort.
       const weight = inventory.isAborted && index === 0 ? 'aborted' : undefined
       this.#draft.addGap({ text: [...parentChain.slice(-1), gap].join(' → '), places, weight })
     }
@@ -141,14 +145,12 @@ export class LibraryIdentifier {
       this.#draft.add(gav, { evidence: 'sbom', chain, places })
       this.#expected.push({ ...gav, places })
     }
-    const unknownPackages = await this.#unattributedPackages(foreignPackages(archive, identities), [
-      ...shaded,
-      ...listed,
-      ...builtWith,
-    ])
+    const foreign = foreignPackages(archive, identities)
+    const bundled = [...shaded, ...listed, ...builtWith]
+    const unknownPackages = await this.#unattributedPackages(foreign, bundled)
     const isAnonymous = own === undefined && identities.length === 0
-    if (isAnonymous && this.#addUnidentifiedArchive(archive, unknownPackages, position)) return
-    this.#addUnidentifiedClasses(unknownPackages, position)
+    if (isAnonymous) this.#addUnidentifiedArchive(archive, unknownPackages, position)
+    else this.#addUnidentifiedClasses(unknownPackages, position)
   }
 
   /**
@@ -191,16 +193,16 @@ export class LibraryIdentifier {
     return remaining
   }
 
-  /** Records an archive as unidentified if it may be a library. Returns whether it was recorded. */
+  /** Records an archive as unidentified if it may be a library. */
   #addUnidentifiedArchive(
     archive: Archive,
     unknownPackages: readonly string[],
     { chain, places }: ArchivePosition,
-  ): boolean {
+  ): void {
     const name = chain.at(-1) ?? ''
     const suggested = parseFileName(name)
     const isNamedJar = suggested !== undefined && LIBRARY_FILE.test(name) && archive.path.length > 0
-    if (unknownPackages.length === 0 && !isNamedJar) return false
+    if (unknownPackages.length === 0 && !isNamedJar) return
     this.#draft.addUnidentified({
       chain,
       sha1: archive.sha1,
@@ -208,7 +210,6 @@ export class LibraryIdentifier {
       packages: shortenPackages(unknownPackages),
       places,
     })
-    return true
   }
 
   #addUnidentifiedClasses(
@@ -249,8 +250,8 @@ function isOverruled(
 ): boolean {
   if (own !== undefined && isSameArtifact(declared, own)) {
     const version = baseVersionOf(declared.version).replace(/-SNAPSHOT$/, '')
-    const isQualified =
-      own.version.startsWith(version) && /^(?:$|[.-][a-z])/i.test(own.version.slice(version.length))
+    const suffix = own.version.slice(version.length)
+    const isQualified = own.version.startsWith(version) && OPTIONAL_QUALIFIER.test(suffix)
     if (isFromUpstream || isQualified) return true
   }
   const upstream = copies.filter((it) => it.isFromUpstream && isSameArtifact(it, declared))

@@ -6,7 +6,7 @@ import type { Inventory } from '../../../api-types/contents.ts'
 import type { Principal } from '../../../slice/index.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
 import { artifactDirectoryOf } from '../../policy/access/scope.ts'
-import { readVersion } from '../../read/stored-versions.ts'
+import { readVersion, type VersionFile } from '../../read/stored-versions.ts'
 import { orThrow } from '../../store/read-failure.ts'
 import { CONTENTS_FORMAT } from '../archive/inventory.ts'
 import type { AnalysisSubject } from './analyser.ts'
@@ -34,17 +34,20 @@ export async function localSubjectOf(
   // Skip other hosted versions with the same bytes: they have their own dependencies and
   // dismissals.
   const others = as ? [] : copies.filter((it) => it.isFromUpstream || !isSameArtifact(it, stated))
-  const copy =
-    copies.find((it) => stated && formatGav(it) === formatGav(stated)) ??
-    findByFileName(others, name) ??
-    others[0]
-  const key = copy && { repository: copy.repository, artifactDirectory: artifactDirectoryOf(copy) }
-  const files = key ? orThrow(await readVersion(libraries.store, key, copy.version)) : []
+  const statedCopy = stated && copies.find((it) => formatGav(it) === formatGav(stated))
+  const copy = statedCopy ?? findByFileName(others, name) ?? others[0]
+  let files: readonly VersionFile[] = []
+  if (copy !== undefined) {
+    const key = { repository: copy.repository, artifactDirectory: artifactDirectoryOf(copy) }
+    files = orThrow(await readVersion(libraries.store, key, copy.version))
+  }
   const { gaps, ...descriptors } = await readVersionDescriptors(
     { store: libraries.store, inventories },
     files,
   )
-  const own = copy ? parseGav(formatGav(copy)) : stated
+  const own = copy
+    ? { groupId: copy.groupId, artifactId: copy.artifactId, version: copy.version }
+    : stated
   const hasOwnPom = pom !== undefined && parseGav(pom.artifact).artifactId === own?.artifactId
   if (descriptors.pom === undefined && !hasOwnPom && archives.length === 1) {
     gaps.push({ text: `${name} contains no POM that declares its dependencies` })

@@ -28,15 +28,21 @@ export function isSameArtifact(
  */
 export function parseFileName(path: string): Omit<Gav, 'groupId'> | undefined {
   const stem = stemOf(path)
-  // A number may be part of the artifactId, as in `log4j-1.2-api-2.17.1`.
-  const [, artifactId, version] =
-    /^(.+?-\d[\d.]*-[a-z][\w-]*?)-(\d+\.\d.*)$/.exec(stem) ??
-    /^(.+?)-(\d+\..*)$/.exec(stem) ??
-    /^(.+?)-(\d.*)$/.exec(stem) ??
-    []
+  const match =
+    NAME_WITH_NUMBER.exec(stem) ?? NAME_AND_DOTTED_VERSION.exec(stem) ?? NAME_AND_VERSION.exec(stem)
+  const [, artifactId, version] = match ?? []
   if (artifactId === undefined || version === undefined) return undefined
+  // The groupId is unknown, so validate the rest with a placeholder.
   return isIndexable({ groupId: 'g', artifactId, version }) ? { artifactId, version } : undefined
 }
+
+/**
+ * Patterns that capture an artifactId and a version, from the most specific to the least. The first
+ * allows a number in the artifactId, as in `log4j-1.2-api-2.17.1`.
+ */
+const NAME_WITH_NUMBER = /^(.+?-\d[\d.]*-[a-z][\w-]*?)-(\d+\.\d.*)$/
+const NAME_AND_DOTTED_VERSION = /^(.+?)-(\d+\..*)$/
+const NAME_AND_VERSION = /^(.+?)-(\d.*)$/
 
 /** Returns the declared library that the file is named after, if any. */
 export function findByFileName<T extends Gav>(declared: readonly T[], path: string): T | undefined {

@@ -44,10 +44,13 @@ export function ownPackages(
   isFromUpstream: boolean,
 ): readonly string[] {
   if (isFromUpstream && new Set(packages.map(organisationOf)).size === 1) return packages
-  const roots = expectedPackages(library)
-  return packages.filter(
-    (name) => roots.some((root) => isWithin(name, root)) || belongsToOrganisation(library, name),
-  )
+  return packages.filter((name) => isOwnPackage(library, name))
+}
+
+/** Reports whether a package is within the library's expected packages or its organisation. */
+export function isOwnPackage(library: Ids, name: string): boolean {
+  const isExpected = expectedPackages(library).some((root) => isWithin(name, root))
+  return isExpected || belongsToOrganisation(library, name)
 }
 
 /**
@@ -57,7 +60,7 @@ export function ownPackages(
 export function isNamedAfter(library: Ids, name: string): boolean {
   const lastWord = library.artifactId.split('-').at(-1) ?? ''
   if (expectedPackages(library).includes(name)) return true
-  return name.split('.').includes(lastWord) && ownPackages(library, [name], false).length > 0
+  return name.split('.').includes(lastWord) && isOwnPackage(library, name)
 }
 
 /**
@@ -69,8 +72,10 @@ function belongsToOrganisation({ groupId, artifactId }: Ids, name: string): bool
   const packageOrganisation = organisationOf(name)
   if (groupOrganisation === packageOrganisation) return true
   const word = lastWordOf(packageOrganisation)
-  if (!isReverseDomain(name))
-    return [...groupId.split('.'), artifactId].map(lastWordOf).includes(word)
+  if (!isReverseDomain(name)) {
+    const libraryWords = [...groupId.split('.'), artifactId].map(lastWordOf)
+    return libraryWords.includes(word)
+  }
   const [sharedRoot = ''] = SHARED_ROOT.exec(name) ?? []
   const hasCompatibleRoot = !isReverseDomain(groupId) || groupId.startsWith(sharedRoot)
   return hasCompatibleRoot && lastWordOf(groupOrganisation).startsWith(word)

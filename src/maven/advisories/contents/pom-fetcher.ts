@@ -82,15 +82,19 @@ export class PomFetcher {
     const proxies = mayAskUpstream ? await this.#proxiesWith(groupId) : []
     const members = [...repositories.hosted().filter(({ name }) => name !== UNINDEXED), ...proxies]
     const found = await reader.file({ type: 'group', name: 'public', members }, layout)
-    if (found.ok) await onFound({ groupId, artifactId, version })
-    const wasFetched = found.ok && found.value.isFetched
-    if (wasFetched) {
+    if (found.ok) {
+      await onFound({ groupId, artifactId, version })
+      if (!found.value.isFetched) return
       const bytes = await readDescriptor(store, found.value)
-      const pom = bytes.ok && bytes.value ? parseDeclaredPom(bytes.value) : undefined
-      if (pom?.ok && pom.value.parent !== undefined) this.enqueue([pom.value.parent])
+      if (bytes.ok && bytes.value !== undefined) this.#enqueueParent(bytes.value)
     }
-    const hasQueriedUpstream = proxies.length > 0 && (!found.ok || wasFetched)
+    const hasQueriedUpstream = proxies.length > 0
     if (hasQueriedUpstream) await sleep(PAUSE_MS)
+  }
+
+  #enqueueParent(pomBytes: Uint8Array): void {
+    const pom = parseDeclaredPom(pomBytes)
+    if (pom.ok && pom.value.parent !== undefined) this.enqueue([pom.value.parent])
   }
 
   /**

@@ -30,7 +30,8 @@ export async function recentDownloads(
     const target = { repository, groupId, artifactId }
     if (!principal.may('read', target) || !includes(version)) continue
     const days = Object.entries(counts.days).filter(([day]) => day >= dayOf(sinceMs))
-    const downloads = days.reduce((sum, [, [files]]) => sum + files, 0)
+    let downloads = 0
+    for (const [_day, [jarDownloads, _pomDownloads]] of days) downloads += jarDownloads
     if (downloads === 0) continue
     const users = counts.users
       .filter(({ lastMs }) => lastMs >= sinceMs)

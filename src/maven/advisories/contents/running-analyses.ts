@@ -82,6 +82,7 @@ export class RunningAnalyses {
       const gav = gavOf(each)
       return { gav, archive: archiveOf(each, `${gav.artifactId}.jar`) }
     })
+    // A war or Spring Boot jar runs only with its nested libraries, so its class path is empty.
     const defaultClassPath = hasOwnLibraries(inventory) ? [] : undefined
     const subject = {
       own,

@@ -10,7 +10,7 @@ import type { ModuleRequest } from '../../dependencies/gradle-module.ts'
 import { scopesOf } from '../../dependencies/scopes.ts'
 import { type Coordinates, formatGav, type Gav } from '../../model/coordinates.ts'
 import { baseVersionOf, isSnapshot } from '../../model/version.ts'
-import { joinPlaces, type WithPlaces } from './analysis.ts'
+import { joinPlaces, NOT_HERE, type WithPlaces } from './analysis.ts'
 import { isIndexable, isSameArtifact, parseGav } from './names.ts'
 import type { StoredLibraries } from './stored-libraries.ts'
 
@@ -18,8 +18,9 @@ export type RuntimeDependency = WithPlaces<{
   readonly file: Coordinates
   /** `g:a:v` of each ancestor, starting with the direct dependency. */
   readonly chain: readonly string[]
-  /** Runtime dependencies declared in this dependency's POM. Seeing them requires `placesBelow`. */
+  /** Runtime dependencies declared in this dependency's POM. */
   readonly declared: readonly Gav[]
+  /** The places that a caller must be allowed to read in order to see `declared`. */
   readonly placesBelow: string | undefined
 }>
 
@@ -67,9 +68,11 @@ export async function runtimeDependenciesOf(
     return { dependencies: [], gaps: allGaps, missingPoms, changing: [], consulted }
   }
 
-  const placesByNode = new Map<TreeNode | undefined, string | undefined>([[undefined, ownPlaces]])
+  const placesByNode = new Map<TreeNode, string | undefined>()
+  /** Returns the places of all POMs from the project down to `node`, including its own POM. */
   const placesBelow = (node: TreeNode | undefined): string | undefined => {
-    if (node !== undefined && !placesByNode.has(node)) {
+    if (node === undefined) return ownPlaces
+    if (!placesByNode.has(node)) {
       const sources = libraries.poms.sources.get(formatGav(node.dependency)) ?? []
       placesByNode.set(node, joinPlaces(placesBelow(node.parent), libraries.placesOf(sources)))
     }
@@ -119,7 +122,7 @@ function ignoredPomFault(node: TreeNode): PomFault | undefined {
   const { dependency, descriptor } = node
   if (descriptor.warning === undefined || !needsPom(node)) return undefined
   if (!descriptor.isMissing) return { detail: descriptor.warning }
-  return { detail: `the POM of ${formatGav(dependency)} is not here`, missing: dependency }
+  return { detail: `the POM of ${formatGav(dependency)} is ${NOT_HERE}`, missing: dependency }
 }
 
 function coordinatesFault(gav: Gav): PomFault | undefined {

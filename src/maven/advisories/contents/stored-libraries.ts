@@ -98,7 +98,7 @@ export class StoredLibraries implements PomSource {
    * is omitted, and is not replaced by another repository's file.
    */
   async files(gav: Gav): Promise<readonly VersionFile[]> {
-    return (await this.#resolved(gav)).filter((file) => this.#mayRead(this.placeOf(file)))
+    return (await this.#resolveFiles(gav)).filter((file) => this.#mayRead(this.placeOf(file)))
   }
 
   /** Reports whether the input was a cached upstream file that has since been evicted. */
@@ -106,7 +106,7 @@ export class StoredLibraries implements PomSource {
     const { repository, extension, classifier } = input
     if (repository === undefined || !this.isFromUpstream({ repository })) return false
     if (!this.#mayRead(repository)) return false
-    return !fileOfKind(await this.#resolved(input), extension, classifier)
+    return !fileOfKind(await this.#resolveFiles(input), extension, classifier)
   }
 
   /** Reads an artifact's files by version from all repositories, ignoring the resolution rules. */
@@ -128,7 +128,8 @@ export class StoredLibraries implements PomSource {
 
   versions(groupId: string, artifactId: string): Promise<readonly string[]> {
     const artifactDirectory = artifactDirectoryOf({ groupId, artifactId })
-    const cached = this.#versions.get(artifactDirectory) ?? this.#list(artifactDirectory, groupId)
+    const cached =
+      this.#versions.get(artifactDirectory) ?? this.#listVersions(artifactDirectory, groupId)
     this.#versions.set(artifactDirectory, cached)
     return cached
   }
@@ -171,14 +172,14 @@ export class StoredLibraries implements PomSource {
     return this.#caller === undefined || mayRead(this.#caller, { places })
   }
 
-  #resolved(gav: Gav): Promise<readonly VersionFile[]> {
+  #resolveFiles(gav: Gav): Promise<readonly VersionFile[]> {
     const name = formatGav(gav)
-    const cached = this.#files.get(name) ?? this.#read(gav)
+    const cached = this.#files.get(name) ?? this.#readFiles(gav)
     this.#files.set(name, cached)
     return cached
   }
 
-  async #read(gav: Gav): Promise<readonly VersionFile[]> {
+  async #readFiles(gav: Gav): Promise<readonly VersionFile[]> {
     const artifactDirectory = artifactDirectoryOf(gav)
     const version = baseVersionOf(gav.version)
     const files = await this.#resolver.files(artifactDirectory, version, async ({ name, type }) => {
@@ -199,7 +200,7 @@ export class StoredLibraries implements PomSource {
    * Lists an artifact's versions, or none unless the caller may read all repositories involved. A
    * partial list could resolve a range to a different version than builds get.
    */
-  async #list(artifactDirectory: string, groupId: string): Promise<readonly string[]> {
+  async #listVersions(artifactDirectory: string, groupId: string): Promise<readonly string[]> {
     const { versions, members } = orThrow(await this.#resolver.versions(artifactDirectory))
     return members.every(({ name }) => this.#mayRead(this.#placeIn(name, groupId))) ? versions : []
   }

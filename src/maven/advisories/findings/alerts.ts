@@ -115,6 +115,7 @@ export class Alerts {
     }))
   }
 
+  /** Claims the advisory set, sends the alerts for its new findings, and clears its baseline. */
   async #announce(
     { index, updatedMs }: SetRecord,
     matcher: Matcher,
@@ -127,8 +128,11 @@ export class Alerts {
     const claimed = await update.change((set) => {
       if (!isSameSet(set) || set.baseline === undefined) return err(CLAIMED_ELSEWHERE)
       const { announcingMs } = set
-      if (announcingMs !== undefined && announcingMs === this.#claimMs) return ok(set)
-      const isClaimed = Math.abs(store.nowMs() - (announcingMs ?? 0)) < CLAIM_TIMEOUT_MS
+      const isOwnClaim = announcingMs !== undefined && announcingMs === this.#claimMs
+      if (isOwnClaim) return ok(set)
+      // The claim's time may be in the future, because it comes from another node's clock.
+      const claimAgeMs = Math.abs(store.nowMs() - (announcingMs ?? 0))
+      const isClaimed = claimAgeMs < CLAIM_TIMEOUT_MS
       return isClaimed ? err(CLAIMED_ELSEWHERE) : ok({ ...set, announcingMs: store.nowMs() })
     })
     if (!claimed.ok) return claimed.error === CLAIMED_ELSEWHERE ? ok(undefined) : claimed
@@ -137,7 +141,7 @@ export class Alerts {
 
     const baselineSet = baseline && (await loadIndex(store.blobs, baseline.digest, sleep))
     // If the baseline is corrupt, the new advisories cannot be determined, and no alerts are sent.
-    if (baselineSet && !baselineSet.ok && baselineSet.error.kind !== 'corrupt') return baselineSet
+    if (baselineSet?.ok === false && baselineSet.error.kind !== 'corrupt') return baselineSet
     if (baselineSet?.ok) {
       const query = {
         scope,

@@ -57,11 +57,10 @@ export function isOpen({ dismissal }: Finding): boolean {
 export function warningOn(artifact: string, checked: AdvisoryCheck): string | undefined {
   const { worstGap, doubts } = checked
   const isUnread = worstGap === 'aborted' || worstGap === 'unread'
-  const sentences = [
-    describeFindings(artifact, allFindings(checked).filter(isOpen)),
-    isUnread && `${artifact} was not fully checked: ${doubts[0]}.`,
-  ]
-  return sentences.filter(Boolean).join(' ') || undefined
+  const findingsWarning = describeFindings(artifact, allFindings(checked).filter(isOpen))
+  if (!isUnread) return findingsWarning
+  const unreadWarning = `${artifact} was not fully checked: ${doubts[0]}.`
+  return findingsWarning === undefined ? unreadWarning : `${findingsWarning} ${unreadWarning}`
 }
 
 export function describeFindings(artifact: string, open: readonly Finding[]): string | undefined {

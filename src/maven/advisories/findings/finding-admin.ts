@@ -31,7 +31,9 @@ export type FindingsOptions = Pick<LibraryParts, 'advisories' | 'contents' | 're
 
 type AsyncResult<T> = Promise<Result<T, Refusal>>
 
-/** Size limit of an uploaded inventory. That of a war with a thousand jars is about 1 MB. */
+/**
+ * Size limit of an uploaded inventory. The inventory of a war with a thousand jars is about 1 MB.
+ */
 const INVENTORY_BYTES_MAX = 16 * 1_024 * 1_024
 
 /**
@@ -116,10 +118,10 @@ export function findingMethods(options: () => LibraryParts): AdminMethod[] {
       const inventory = await readInventory(call)
       if (!inventory.ok) return inventory
       const name = inventory.value.as
-      const as = name === undefined ? undefined : parseGav(name)
-      if (as !== undefined && !(isIndexable(as) && formatGav(as) === name)) {
+      if (name !== undefined && !isGavName(name)) {
         return err(refusal('invalid', `"${name}" is not group:artifact:version.`))
       }
+      const as = name === undefined ? undefined : parseGav(name)
       return withMatcher<api.AdvisoryCheck>(call, NOT_CHECKED, async (matcher, scope) =>
         checkResult(
           matcher,
@@ -152,6 +154,12 @@ const CONFLICTING_FILTERS = refusal(
   'invalid',
   'Request findings for either running applications or a repository, not both.',
 )
+
+/** Reports whether `name` is a valid `g:a:v`, without further parts. */
+function isGavName(name: string): boolean {
+  const gav = parseGav(name)
+  return isIndexable(gav) && formatGav(gav) === name
+}
 
 function checkResult(matcher: Matcher, contents: Result<Contents, Refusal>) {
   return contents.ok ? ok(checkContents(matcher, contents.value)) : contents

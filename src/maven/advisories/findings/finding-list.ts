@@ -16,7 +16,7 @@ import { compareAdvisories } from '../osv/advisory-set.ts'
 import type { Matcher } from '../osv/matcher.ts'
 import { checkContents, isOpen } from './checked.ts'
 import { hostedHolders } from './hosted-holders.ts'
-import { ARTIFACTS_SHOWN, LibraryTally } from './library-tally.ts'
+import { ARTIFACTS_SHOWN, LibraryTally, runningFirst } from './library-tally.ts'
 
 export type FindingQuery = {
   readonly scope: Scope
@@ -54,7 +54,7 @@ export async function findAll(
     if (checked.doubts.length > 0) runningIncomplete.add(name)
   }
 
-  const hosted = parts.includes('hosted') ? await indexStateOf(contents, scope) : undefined
+  const hosted = parts.includes('hosted') ? await readIndexState(contents, scope) : undefined
   if (hosted !== undefined) {
     const isWanted = (library: Gav) => matcher.findings([library]).length > 0
     const query = { scope, set: matcher.set, isWanted, signal }
@@ -82,7 +82,7 @@ export async function findAll(
  * Returns the index coverage without the artifact lists, which would otherwise stay in memory
  * during the scan.
  */
-async function indexStateOf(contents: ContentsService, scope: Scope) {
+async function readIndexState(contents: ContentsService, scope: Scope) {
   const { coverage, isIndexing } = orThrow(await contents.catchUp(scope))
   return { coverage, isIndexing }
 }
@@ -94,14 +94,14 @@ function addHolders(
   matcher: Matcher,
   groups: readonly HolderGroup[],
 ): void {
-  const productCache = new Map<HolderGroup['versions'], readonly Product[]>()
+  const versionSetCache = new Map<HolderGroup['versions'], readonly VersionSet[]>()
   for (const [artifact, artifactGroups] of Map.groupBy(groups, nameOf)) {
     const counted = new Set<string>()
     const addToLibraries = byLibrary.ofArtifact(artifact)
     for (const group of artifactGroups) {
-      const products = productCache.get(group.versions) ?? productsOf(matcher, group)
-      productCache.set(group.versions, products)
-      for (const { gav, versions } of products) {
+      const versionSets = versionSetCache.get(group.versions) ?? splitByFindings(matcher, group)
+      versionSetCache.set(group.versions, versionSets)
+      for (const { gav, versions } of versionSets) {
         const findings = matcher.findings([group.holding], gav)
         addToLibraries(findings.filter(isOpen), versions)
         for (const finding of findings) {
@@ -116,16 +116,16 @@ function addHolders(
 }
 
 /** A representative version (`gav`), and the number of versions that have the same findings. */
-type Product = { readonly gav: Gav; readonly versions: number }
+type VersionSet = { readonly gav: Gav; readonly versions: number }
 
 /**
  * Splits a group's versions into sets with equal findings. Only a version with dismissals can
  * differ.
  */
-function productsOf(
+function splitByFindings(
   { dismissals }: Matcher,
   { groupId, artifactId, versions }: HolderGroup,
-): Product[] {
+): VersionSet[] {
   const gavs = versions.map(({ version }) => ({ groupId, artifactId, version }))
   const sets = Map.groupBy(gavs, (gav) => (dismissals.concerns(gav) ? gav.version : undefined))
   return [...sets.values()].flatMap((set) => (set[0] ? { gav: set[0], versions: set.length } : []))
@@ -175,7 +175,7 @@ class FindingTally {
     return listed.sort(
       (a, b) =>
         compareSeverities(a.advisory.severity, b.advisory.severity) ||
-        Math.sign(b.running.length) - Math.sign(a.running.length) ||
+        runningFirst(a, b) ||
         a.component.localeCompare(b.component, 'en') ||
         compareAdvisories(a.advisory, b.advisory),
     )

@@ -28,7 +28,7 @@ export class LibraryTally {
   readonly #rows = new Map<string, Row>()
 
   addRunning(findings: readonly Finding[], slice: string): void {
-    for (const row of this.#rowsOf(findings)) row.running.add(slice)
+    for (const row of this.#addToRows(findings)) row.running.add(slice)
   }
 
   /**
@@ -38,7 +38,7 @@ export class LibraryTally {
   ofArtifact(artifact: string): (findings: readonly Finding[], versions: number) => void {
     const counted = new Set<Row>()
     return (findings, versions) => {
-      for (const row of this.#rowsOf(findings)) {
+      for (const row of this.#addToRows(findings)) {
         row.totalVersions += versions
         if (counted.has(row)) continue
         counted.add(row)
@@ -55,12 +55,13 @@ export class LibraryTally {
     return Array.from(this.#rows.values(), (row) => toListedLibrary(matcher, row)).sort(
       (a, b) =>
         compareSeverities(a.severity, b.severity) ||
-        Math.sign(b.running.length) - Math.sign(a.running.length) ||
+        runningFirst(a, b) ||
         a.library.localeCompare(b.library, 'en'),
     )
   }
 
-  #rowsOf(findings: readonly Finding[]): Set<Row> {
+  /** Adds the findings to the rows of their libraries, and returns these rows. */
+  #addToRows(findings: readonly Finding[]): Set<Row> {
     const rows = new Set<Row>()
     for (const finding of findings) {
       const key = libraryKeyOf(finding)
@@ -72,6 +73,14 @@ export class LibraryTally {
     }
     return rows
   }
+}
+
+type WithRunning = Pick<ListedLibrary, 'running'>
+
+/** Compares rows so that those with a running slice sort first. */
+export function runningFirst(a: WithRunning, b: WithRunning): number {
+  const rank = ({ running }: WithRunning) => (running.length > 0 ? 0 : 1)
+  return rank(a) - rank(b)
 }
 
 function emptyRow(first: Finding): Row {

@@ -1,6 +1,6 @@
 /**
- * Finds the findings in running applications and recent releases that the current advisory set has
- * and the baseline set did not.
+ * Detects new findings in running applications and recent releases, by comparing the current
+ * advisory set with the baseline set.
  */
 import type { AdvisorySummary, Finding } from '../../../api-types/advisories.ts'
 import { allFindings } from '../../../api-types/advisories-text.ts'
@@ -37,13 +37,14 @@ export async function findNewAlerts(
   matcher: Matcher,
   { scope, baseline, releasedSinceMs, signal }: NewAlertsQuery,
 ): Promise<Alert[]> {
-  // A finding is new if a known advisory was extended to this version. It is not new if it is only
-  // a second advisory for a known vulnerability.
+  // A finding is new if the baseline had no advisory for this vulnerability and version. An
+  // advisory that was extended to this version is therefore new, but a second advisory for the same
+  // vulnerability is not.
   const isNew = (finding: Finding) => {
     const { groupId, artifactId, version } = parseGav(finding.component)
-    const known = baseline.match(`${groupId}:${artifactId}`, baseVersionOf(version))
-    const knownNames = new Set(known.flatMap(({ advisory }) => namesOf(advisory)))
-    return isOpen(finding) && !namesOf(finding.advisory).some((name) => knownNames.has(name))
+    const baselineMatches = baseline.match(`${groupId}:${artifactId}`, baseVersionOf(version))
+    const baselineNames = new Set(baselineMatches.flatMap(({ advisory }) => namesOf(advisory)))
+    return isOpen(finding) && !namesOf(finding.advisory).some((name) => baselineNames.has(name))
   }
   const newFindingsIn = (library: Gav, product?: Gav) =>
     matcher.findings([library], product).filter(isNew)

@@ -91,7 +91,7 @@ export async function describeLibrary(
     const usedBy = [...(byVersion.get(version) ?? [])].sort()
     return {
       version,
-      cached: files && (files.some(isContentFile) ? 'files' : 'pom'),
+      cached: files && cachedKindOf(files),
       usedBy: usedBy.slice(0, USERS_SHOWN),
       totalUsedBy: usedBy.length,
       findings: findingsOf(matcher.value, { ...library, version }),
@@ -168,7 +168,8 @@ async function usersByVersion(
   for (const it of holdings.value) add(it.version, idsOf(it.artifact.artifactDirectory))
   for (const { requires, ...user } of direct.value.dependents) {
     // Skip version ranges and unresolved properties.
-    if (requires !== undefined && /^\w[\w.+-]*$/.test(requires)) add(requires, user)
+    const isExactVersion = requires !== undefined && /^\w[\w.+-]*$/.test(requires)
+    if (isExactVersion) add(requires, user)
   }
   return ok({ byVersion, isIndexing: caughtUp.value.isIndexing })
 }
@@ -179,7 +180,12 @@ function nameOf({ groupId, artifactId }: Ids): string {
 
 function findingsOf(matcher: Matcher, version: Gav): LibraryVersion['findings'] {
   const open = matcher.findings([version]).filter(isOpen)
-  return open[0] && { count: open.length, severity: open[0].advisory.severity }
+  const [worst] = open
+  return worst && { count: open.length, severity: worst.advisory.severity }
+}
+
+function cachedKindOf(files: readonly VersionFile[]): 'files' | 'pom' {
+  return files.some(isContentFile) ? 'files' : 'pom'
 }
 
 function isContentFile({ layout }: VersionFile): boolean {

@@ -49,7 +49,8 @@ export function advisoryMethods(
       const records: AdvisoryDetails[] = []
       for (const advisory of found.value.slice(0, RECORDS_SHOWN)) {
         if (archive === undefined) break
-        const details = await detailsOf(advisory, new OsvExport(store.blobs, archive, false))
+        const readsAhead = false
+        const details = await detailsOf(advisory, new OsvExport(store.blobs, archive, readsAhead))
         if (!details.ok) return details
         records.push(details.value)
       }

@@ -19,8 +19,9 @@ export async function detailsOf(
   archive: OsvExport,
 ): Promise<Result<AdvisoryDetails, Refusal>> {
   const json = await archive.json(advisory.entry)
-  if (!json.ok && json.error.kind !== 'invalid') return json
-  const record = json.ok ? parseOsvRecord(json.value) : undefined
+  // If the export was replaced, the entry points to invalid data or to another record.
+  if (!json.ok) return json.error.kind === 'invalid' ? err(REPLACED) : json
+  const record = parseOsvRecord(json.value)
   if (record?.id !== advisory.id) return err(REPLACED)
   return ok({
     ...summaryOf(advisory),
