@@ -1,9 +1,7 @@
 import { Command, CommanderError } from 'commander'
 import { DEFAULT_SERVER } from '../base/default-server.ts'
 import { err, ok, type Result } from '../base/result.ts'
-import { shellWord } from '../base/shell-word.ts'
 import { badUsage, exitCodeOf, type Failure } from '../client/failure.ts'
-import { readLocalAccess } from '../node/access/local-access.ts'
 import { defineAccess } from './commands/access/command.ts'
 import { defineAdmin } from './commands/admin/command.ts'
 import { defineAdvisories } from './commands/advisories/command.ts'
@@ -44,7 +42,7 @@ import { commandPath, warnOfUnusedOptions } from './input/unused-options.ts'
 import { collectFiles } from './input/wildcards.ts'
 import { NeedsLinux, rejectNodeCommandsOnWindows } from './input/windows.ts'
 import { warn } from './output/warn.ts'
-import { savedLogin, savedToken } from './session/kept-tokens.ts'
+import { type GlobalFlags, openSession } from './session/open-session.ts'
 import type {
   CliEnvironment,
   CommandOutcome,
@@ -89,8 +87,6 @@ function usageFailure(error: CommanderError, program: Command, args: readonly st
   const message = error.message.replace(/^error: /, '').replaceAll('\n', ' ')
   return badUsage(message, next)
 }
-
-type GlobalFlags = { server?: string; token?: string; repository?: string[]; json?: boolean }
 
 type Work = (session: Session) => CommandOutcome
 
@@ -294,88 +290,6 @@ function defineArtifactCommands(program: Command, run: (work: Work) => Promise<v
         (await import('./commands/resolve/resolve.ts')).resolve(text, output, session),
       ),
     )
-}
-
-const VISIBLE_ASCII = /^[\x21-\x7e]+$/
-const REPOSITORY_NAME = /^[a-z0-9][a-z0-9_-]*$/
-
-/** Creates a command's session from the global options, the environment and the saved tokens. */
-async function openSession(
-  flags: GlobalFlags,
-  environment: CliEnvironment,
-): Promise<Result<Session, Failure>> {
-  const { env, stderr } = environment
-  const url = parseServer(flags.server ?? (env['AETHER_SERVER'] || defaultServer()))
-  if (!url.ok) return url
-  // A secret written with an editor or `echo` ends with a line break.
-  const explicitToken = flags.token ?? (env['AETHER_TOKEN']?.trim() || undefined)
-  const token = explicitToken ?? savedToken(url.value, env)
-  if (token !== undefined && !VISIBLE_ASCII.test(token)) {
-    return err(badUsage('the token contains invalid characters'))
-  }
-  const repositories = flags.repository ?? []
-  const invalid = repositories.find((name) => !REPOSITORY_NAME.test(name))
-  if (invalid !== undefined) {
-    return err(badUsage(`"${invalid}" is not a valid repository name`))
-  }
-  const { Server } = await import('../client/server.ts')
-  const notice = (text: string) => void stderr.write(`aether: ${text}\n`)
-  let server = new Server(url.value, token, notice)
-  if (explicitToken === undefined && token !== undefined) {
-    // The saved token may be stale: a node with another data directory may have taken over the
-    // address.
-    const probe = await server.request('GET', '/api/v1/status')
-    const isStale = !probe.ok && probe.error.statusCode === 401
-    if (isStale) {
-      const isLoginToken = token === savedLogin(url.value, env)
-      if (isLoginToken) notice(`your sign-in is not accepted. ${probe.error.message}`)
-      server = new Server(url.value, undefined, notice)
-    }
-  }
-  const repository = repositories.at(-1)
-  return ok({ server, repository, repositories, environment, json: flags.json === true })
-}
-
-/**
- * Returns the default server URL. For root, this is the URL of the systemd unit's node, if there is
- * one.
- */
-function defaultServer(): string {
-  return readLocalAccess()?.url ?? DEFAULT_SERVER
-}
-
-function parseServer(text: string): Result<string, Failure> {
-  const url = URL.parse(text)
-  if (url === null || !/^https?:$/.test(url.protocol)) {
-    return err(
-      badUsage('--server or AETHER_SERVER is not an http URL', `Example: ${DEFAULT_SERVER}`),
-    )
-  }
-  if (url.username !== '' || url.password !== '' || url.search !== '' || url.hash !== '') {
-    return err(
-      badUsage(
-        'the server URL must not contain credentials, a query or a fragment',
-        'Put the token into AETHER_TOKEN.',
-      ),
-    )
-  }
-  return rejectRepositoryUrl(url) ?? ok(url.href.replace(/\/+$/, ''))
-}
-
-/**
- * Rejects a repository URL, as copied from a build file. Using it as the server URL would repeat
- * `/repository/` in every path.
- */
-function rejectRepositoryUrl({ href, origin, pathname }: URL): Result<never, Failure> | undefined {
-  const parts = /^(.*?)\/+repository(?:\/+([^/]*).*)?$/.exec(pathname)
-  if (parts === null) return undefined
-  const [, prefix, name] = parts
-  return err(
-    badUsage(
-      `${href} is not a server URL: remove /repository/ and everything after it`,
-      `Use --server ${shellWord(origin + prefix)}, and specify the repository with --repository ${name ? shellWord(name) : '<name>'}.`,
-    ),
-  )
 }
 
 function print(
