@@ -18,6 +18,7 @@ export {
   jsonSchemaOf,
   type WriteAudit,
 } from './admin-method.ts'
+export { parseSliceArtifact } from './artifact.ts'
 export type {
   AdvisoryAlert,
   ArtifactChange,

@@ -1,4 +1,5 @@
-export { parseSliceArtifact, sliceNameOf } from './artifact.ts'
+export { parseSliceArtifact } from '../../slice/index.ts'
+export { sliceNameOf } from './artifact.ts'
 export type { Autoscaling } from './autoscaling.ts'
 export { chooseSlice } from './before-rollout.ts'
 export * from './blueprint.ts'

@@ -1,5 +1,6 @@
 import * as z from 'zod'
-import { NAME, NAME_RULE, parseSliceArtifact, sliceNameOf } from './artifact.ts'
+import { parseSliceArtifact } from '../../slice/index.ts'
+import { NAME, NAME_RULE, sliceNameOf } from './artifact.ts'
 import { INSTANCES_MAX, readAutoscaling } from './autoscaling.ts'
 import type { Fault } from './fault.ts'
 import { Bytes, Duration } from './quantities.ts'
