@@ -2,6 +2,7 @@
 export type SliceArtifact = {
   readonly groupId: string
   readonly artifactId: string
+  readonly version: string
   /** The files that the coordinates may refer to, in Maven notation and in lookup order. */
   readonly candidates: readonly string[]
 }
@@ -21,7 +22,8 @@ export function parseSliceArtifact(text: string): SliceArtifact | undefined {
   const isExtension = /^[jw]ar$/i.test(versionOrExtension)
   const isMavenNotation = parts.length === 5 || (parts.length === 4 && isExtension)
   if (isMavenNotation) {
-    return explicitExtension === undefined ? { groupId, artifactId, candidates: [text] } : undefined
+    if (explicitExtension !== undefined) return undefined
+    return { groupId, artifactId, version: parts.at(-1) ?? '', candidates: [text] }
   }
   const version = versionOrExtension
   const extensions = explicitExtension === undefined ? ['jar', 'war'] : [explicitExtension]
@@ -30,5 +32,5 @@ export function parseSliceArtifact(text: string): SliceArtifact | undefined {
     if (classifier !== undefined) return `${prefix}:${extension}:${classifier}:${version}`
     return extension === 'jar' ? `${prefix}:${version}` : `${prefix}:${extension}:${version}`
   })
-  return { groupId, artifactId, candidates }
+  return { groupId, artifactId, version, candidates }
 }

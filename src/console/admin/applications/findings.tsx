@@ -5,6 +5,7 @@ import { useLoad } from '../../api/use-load.ts'
 import { Loaded } from '../../components/feedback.tsx'
 import { FindingsCard, findingCount } from '../../developer/advisories/findings-card.tsx'
 import { AdvisorySetAge, NoAdvisories } from '../../developer/advisories/set-status.tsx'
+import { parseSliceCoordinates } from './slice-coordinates.ts'
 
 /**
  * Returns the content of the findings tab, and the number of open findings (undefined while
@@ -45,11 +46,8 @@ export function useFindings({ name: blueprint, revision, state, canary }: Bluepr
   return { count: loading.value?.advisories && findingCount(loading.value.slices), content }
 }
 
-/**
- * Returns the `group:artifact:version` that a slice's dismissals apply to. Like the node's
- * analysis, it takes the last part of the coordinates as the version.
- */
+/** Returns the `group:artifact:version` that a slice's dismissals apply to. */
 function dismissalTarget(artifact: string): string {
-  const [groupId, artifactId, ...rest] = artifact.split(':')
-  return `${groupId}:${artifactId}:${rest.at(-1)}`
+  const { groupId, artifactId, version } = parseSliceCoordinates(artifact)
+  return `${groupId}:${artifactId}:${version}`
 }

@@ -33,9 +33,10 @@ import { isEntryFor } from './contents-update.ts'
 import { type HolderGroup, type Holding, holderGroupsOf, holdingsOf } from './holdings.ts'
 import { storedPackages } from './identifier.ts'
 import { type LocalFile, localSubjectOf } from './local-subject.ts'
+import { parseSliceGav } from './names.ts'
 import { expectedPackages } from './packages.ts'
 import { partlyKnownVersions } from './partly-known.ts'
-import { gavOf, type Jars, RunningAnalyses } from './running-analyses.ts'
+import { type Jars, RunningAnalyses } from './running-analyses.ts'
 import { StoredLibraries } from './stored-libraries.ts'
 import { subjectOf } from './version-subject.ts'
 
@@ -332,7 +333,7 @@ export class ContentsService {
    * requires permission to deploy it.
    */
   #maySee(principal: Principal, { blueprint, jar }: RunningBuild): boolean {
-    const { groupId, artifactId } = gavOf(jar)
+    const { groupId, artifactId } = parseSliceGav(jar.artifact)
     const mayDeploy = ({ name: repository }: { name: string }) =>
       principal.may('deploy', { repository, groupId, artifactId })
     return principal.releases === blueprint || this.#parts.repositories.hosted().some(mayDeploy)

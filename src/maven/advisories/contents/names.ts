@@ -1,4 +1,5 @@
 /** Derives information about libraries from file names, groupIds and package names. */
+import { parseSliceArtifact } from '../../../slice/index.ts'
 import { isValidGav } from '../../dependencies/pom-source.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
 
@@ -12,6 +13,20 @@ export function isIndexable(gav: Gav): boolean {
 /** Parses `g:a:v`. Missing fields become empty strings. */
 export function parseGav(name: string): Gav {
   const [groupId = '', artifactId = '', version = ''] = name.split(':')
+  return { groupId, artifactId, version }
+}
+
+/** Parses Maven's `group:artifact[:extension[:classifier]]:version`. */
+export function parseMavenNotation(coordinates: string): Gav {
+  const parts = coordinates.split(':')
+  const [groupId = '', artifactId = ''] = parts
+  return { groupId, artifactId, version: parts.at(-1) ?? '' }
+}
+
+/** Parses a slice's artifact as it is written in its blueprint, in Maven's or Gradle's notation. */
+export function parseSliceGav(artifact: string): Gav {
+  const { groupId, artifactId, version } =
+    parseSliceArtifact(artifact) ?? parseMavenNotation(artifact)
   return { groupId, artifactId, version }
 }
 

@@ -15,6 +15,7 @@ import type { Analysis } from './analysis.ts'
 import { areCurrent } from './analysis-inputs.ts'
 import type { ContentsStore } from './contents-store.ts'
 import type { Inventories, StoredArchive } from './inventories.ts'
+import { parseMavenNotation, parseSliceGav } from './names.ts'
 import type { StoredLibraries } from './stored-libraries.ts'
 import { readVersionDescriptors } from './version-subject.ts'
 
@@ -66,7 +67,7 @@ export class RunningAnalyses {
 
   async #analyse({ jar, classPath }: Jars, libraries: StoredLibraries): Promise<Analysis> {
     const { index, inventories } = this.#parts
-    const own = gavOf(jar)
+    const own = withBaseVersion(parseSliceGav(jar.artifact))
     const files = (await libraries.filesInAllRepositories(own, own.version)).get(own.version) ?? []
     // The version may have been deleted or replaced by a newer build, so match by digest.
     const stored = newestBuild(files).find((it) => it.stored.record.sums.sha256 === jar.digest)
@@ -79,7 +80,7 @@ export class RunningAnalyses {
     const siblings = files.filter(({ repository }) => repository === stored?.repository)
     const { pom, gradle, sboms, gaps } = await readVersionDescriptors(this.#parts, siblings)
     const pinned = classPath?.map((each) => {
-      const gav = gavOf(each)
+      const gav = withBaseVersion(parseMavenNotation(each.artifact))
       return { gav, archive: archiveOf(each, `${gav.artifactId}.jar`) }
     })
     // A war or Spring Boot jar runs only with its nested libraries, so its class path is empty.
@@ -97,14 +98,8 @@ export class RunningAnalyses {
   }
 }
 
-/**
- * Parses a pinned jar's coordinates, which may have an extension and a classifier before the
- * version.
- */
-export function gavOf({ artifact }: PinnedJar): Gav {
-  const parts = artifact.split(':')
-  const [groupId = '', artifactId = ''] = parts
-  return { groupId, artifactId, version: baseVersionOf(parts.at(-1) ?? '') }
+function withBaseVersion(gav: Gav): Gav {
+  return { ...gav, version: baseVersionOf(gav.version) }
 }
 
 function archiveOf({ digest, sizeBytes }: PinnedJar, name: string): StoredArchive {

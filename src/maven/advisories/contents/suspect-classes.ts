@@ -9,7 +9,7 @@ import { orThrow } from '../../store/read-failure.ts'
 import type { ContentsService, RunningContents } from './contents-service.ts'
 import { CLASSES, withVersion } from './contents-store.ts'
 import type { Holding } from './holdings.ts'
-import { organisationOf, shortPackage } from './names.ts'
+import { organisationOf, parseSliceGav, shortPackage } from './names.ts'
 import { isWithin } from './packages.ts'
 
 /** Maximum number of versions listed in one result row. */
@@ -31,7 +31,7 @@ export async function suspectClasses(
   const running = slices.flatMap(({ blueprint, slice, artifact, contents: { unidentified } }) =>
     unidentified.flatMap(({ packages = [], chain }) => {
       const name = packages.find(isSuspect)
-      const versions = artifact.split(':').slice(-1)
+      const versions = [parseSliceGav(artifact).version]
       return name ? { holder: `${blueprint}.${slice}`, versions, package: name, chain } : []
     }),
   )

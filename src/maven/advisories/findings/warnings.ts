@@ -9,9 +9,11 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
 import type { AdvisoryQuery, Principal } from '../../../slice/index.ts'
+import { formatGav } from '../../model/coordinates.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { type Scope, scopeOf } from '../../policy/access/scope.ts'
 import type { ArtifactStore } from '../../store/store.ts'
+import { parseSliceGav } from '../contents/names.ts'
 import type { Matcher } from '../osv/matcher.ts'
 import { checkContents, warningOn } from './checked.ts'
 import type { FindingsOptions } from './finding-admin.ts'
@@ -30,9 +32,14 @@ const WARNINGS_MAX = 10
 const TIMED_OUT = refusal('unavailable', 'It timed out.')
 
 type Subject = {
+  /** The coordinates as the user wrote them. */
   readonly artifact: string
+  /** The `g:a:v` to pass to `aether advisories check`. */
+  readonly checkTarget: string
   readonly contents: (scope: Scope) => Promise<Result<Contents, Refusal>>
 }
+
+type Warning = Pick<Subject, 'checkTarget'> & { readonly text: string }
 
 type Requester = { readonly principal: Principal; readonly repository?: string }
 
@@ -47,6 +54,7 @@ export class FindingWarnings {
   ofJars({ builds, caller }: AdvisoryQuery): Promise<readonly string[]> {
     const subjects = builds.map((jars) => ({
       artifact: jars.jar.artifact,
+      checkTarget: formatGav(parseSliceGav(jars.jar.artifact)),
       contents: (scope: Scope) => this.#options.contents.ofJars(scope, jars),
     }))
     return this.#warn(subjects, { principal: caller })
@@ -58,7 +66,7 @@ export class FindingWarnings {
       const [groupId, artifactId, version = ''] = name.split(':')
       const request = { artifact: `${groupId}:${artifactId}`, version }
       const contents = (scope: Scope) => this.#options.contents.ofCheckedVersion(scope, request)
-      return { artifact: name, contents }
+      return { artifact: name, checkTarget: name, contents }
     })
     return this.#warn(subjects, requester)
   }
@@ -85,28 +93,30 @@ export class FindingWarnings {
     if (!scope.ok) return scope
     const matcher = await this.#options.advisories.current()
     if (!matcher.ok) return matcher
-    const warnings = new Map<string, string>()
-    for (const { artifact, contents: read } of subjects) {
+    const warnings = new Map<string, Warning>()
+    for (const { artifact, checkTarget, contents: read } of subjects) {
       if (deadline.aborted) return err(TIMED_OUT)
       const contents = await read(scope.value)
       if (!contents.ok) return contents
-      const warning = warningOn(artifact, checkContents(matcher.value, contents.value))
-      if (warning !== undefined) warnings.set(artifact, warning)
+      const text = warningOn(artifact, checkContents(matcher.value, contents.value))
+      if (text !== undefined) warnings.set(artifact, { text, checkTarget })
     }
-    return ok(this.#formatWarnings(warnings, matcher.value))
+    return ok(this.#formatWarnings([...warnings.values()], matcher.value))
   }
 
-  #formatWarnings(warnings: ReadonlyMap<string, string>, { status }: Matcher): string[] {
-    const [first] = warnings.keys()
+  #formatWarnings(warnings: readonly Warning[], { status }: Matcher): string[] {
+    const [first] = warnings
     const stale = status && stalenessWarning(status, this.#options.store.nowMs())
-    const omittedCount = warnings.size - WARNINGS_MAX
-    const lines = [...warnings.values()].slice(0, WARNINGS_MAX)
+    const omittedCount = warnings.length - WARNINGS_MAX
+    const lines = warnings.slice(0, WARNINGS_MAX).map(({ text }) => text)
     if (omittedCount > 0) {
       lines.push(
         `${showCount(omittedCount, 'more artifact has', 'more artifacts have')} findings or could not be fully checked.`,
       )
     }
-    if (first !== undefined) lines.push(`See them all: aether advisories check ${shellWord(first)}`)
+    if (first !== undefined) {
+      lines.push(`See them all: aether advisories check ${shellWord(first.checkTarget)}`)
+    }
     if (stale !== undefined) lines.push(`The advisories may be outdated. ${stale}`)
     return lines
   }

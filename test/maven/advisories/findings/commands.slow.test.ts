@@ -106,6 +106,14 @@ test('apply and promote warn, and go on', async () => {
   }
 })
 
+test("a slice in Gradle's notation is analysed as its version", async () => {
+  await dismiss('CVE-2021-44228', SHOP)
+  const file = node.write('other.toml', blueprintOf('other', `${SHOP}@jar`, 0))
+  const { stderr } = await node.run('blueprint', 'apply', file, '--dry-run')
+  expect(stderr).toContain(`${SHOP}@jar has 1 finding (1 moderate)`)
+  expect(stderr).toContain(`aether advisories check ${SHOP}\n`)
+})
+
 test('a new advisory gives one message to the webhooks that ask for it, and a metric', async () => {
   const [all, limited, usual] = [
     await startReceiver(),
