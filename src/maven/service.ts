@@ -57,7 +57,7 @@ export class ArtifactService {
     content: AsyncIterable<Uint8Array>,
     actor: Actor<'deploy' | 'server'>,
   ): Promise<Result<Stored, Refusal>> {
-    const path = pathOf(coordinates)
+    const path = parseArtifactPath(coordinates)
     if (!path.ok) return path
     const hosted = this.#parts.repositories.findHosted(repository)
     if (!hosted.ok) return hosted
@@ -80,13 +80,14 @@ export class ArtifactService {
     coordinates: string,
     caller = PLATFORM,
   ): Promise<Result<ResolvedArtifact, Refusal>> {
-    const path = pathOf(coordinates)
+    const path = parseArtifactPath(coordinates)
     if (!path.ok) return path
     const { repositories, reader } = this.#parts
     const use = { principal: caller, isDownload: true }
-    const file = await (repository === undefined
-      ? reader.file(repositories.allHosted(), path.value, use)
-      : this.#findFile(repository, path.value, use))
+    const file =
+      repository === undefined
+        ? await reader.file(repositories.allHosted(), path.value, use)
+        : await this.#findFile(repository, path.value, use)
     if (!file.ok && file.error.kind === 'not-found' && repository === undefined) {
       const detail = `no repository has ${coordinates}; store it with: aether deploy <jar>`
       return err(refusal('not-found', detail))
@@ -101,7 +102,7 @@ export class ArtifactService {
 
   /** Lists the classifiers of a version's jars in all hosted repositories, in ascending order. */
   async classifiers(coordinates: string): Promise<Result<readonly string[], Refusal>> {
-    const path = pathOf(coordinates)
+    const path = parseArtifactPath(coordinates)
     if (!path.ok) return path
     const { repositories, store } = this.#parts
     const { artifactDirectory, baseVersion } = path.value
@@ -157,14 +158,15 @@ export class ArtifactService {
     coordinates: string,
     caller = PLATFORM,
   ): Promise<Result<boolean, Refusal>> {
-    const path = pathOf(coordinates)
+    const path = parseArtifactPath(coordinates)
     if (!path.ok) return path
     const file = await this.#findFile(repository, path.value, {
       principal: caller,
       isDownload: false,
     })
     if (file.ok) return ok(true)
-    return file.error.kind === 'not-found' || file.error.isAwaited ? ok(false) : file
+    const isAbsent = file.error.kind === 'not-found' || file.error.isAwaited
+    return isAbsent ? ok(false) : file
   }
 
   async #findFile(name: string, path: ArtifactPath, use: Use): Promise<Result<FoundFile, Refusal>> {
@@ -190,7 +192,7 @@ const PLATFORM = createPrincipal({
  * Parses coordinates into a path. The result keeps the given coordinates, because the path alone
  * could be split into classifier and extension differently.
  */
-function pathOf(text: string): Result<ArtifactPath, Refusal> {
+function parseArtifactPath(text: string): Result<ArtifactPath, Refusal> {
   const parsed = parseCoordinates(text)
   if (!parsed.ok) return err(refusal('invalid', parsed.error.detail))
   const coordinates: Coordinates = parsed.value

@@ -57,7 +57,7 @@ export class VersionLists {
     if (!verdicts.ok) return verdicts
     const { release, snapshot } = verdicts.value
     if (release.asked.length + snapshot.asked.length === 0) {
-      return this.#pluginPrefixes(proxies, layout)
+      return this.#listPluginPrefixes(proxies, layout)
     }
     const listings = await this.#collect(verdicts.value, layout)
     if (!listings.ok) return listings
@@ -76,7 +76,8 @@ export class VersionLists {
     if (!verdicts.ok) return verdicts
     const { release, snapshot } = verdicts.value
     const listings: Listing[] = []
-    for (const proxy of proxies.filter((it) => isQueried(release, it) || isQueried(snapshot, it))) {
+    const queried = proxies.filter((each) => isQueried(release, each) || isQueried(snapshot, each))
+    for (const proxy of queried) {
       const cached = await this.#metadata.listCached(proxy, layout)
       if (!cached.ok) return cached
       if (cached.value) listings.push({ ...cached.value, proxy: { ...proxy, offline: true } })
@@ -88,7 +89,10 @@ export class VersionLists {
    * Returns the plugin prefixes of a group's metadata. A claim on `com.acme` covers the artifact
    * `com.acme:plugins`, but not the plugin group `com.acme.plugins` at the same path.
    */
-  async #pluginPrefixes(proxies: readonly ProxyRepository[], layout: MetadataPath): Promise<Lists> {
+  async #listPluginPrefixes(
+    proxies: readonly ProxyRepository[],
+    layout: MetadataPath,
+  ): Promise<Lists> {
     const verdict = await this.#parts.ownership.judgeAsGroup(proxies, layout)
     if (!verdict.ok) return verdict
     if (verdict.value === undefined) return ok([])
@@ -123,10 +127,11 @@ export class VersionLists {
     const { sleep } = this.#parts
     const reads = new Map<ProxyRepository, ReturnType<UpstreamMetadata['read']>>()
     const deadline = () => sleep(REFRESH_MS_MAX)
-    const sourcesFor = (oneKind: Verdicts) => ({
+    const sourcesFor = (kindVerdicts: Verdicts) => ({
       hasCopy: async (proxy: ProxyRepository) => {
         const copy = await this.#metadata.readCopy(proxy, layout)
-        return Boolean(copy.ok && copy.value && this.#offered(copy.value, [], oneKind))
+        if (!copy.ok || copy.value === undefined) return false
+        return this.#filterOffered(copy.value, [], kindVerdicts) !== undefined
       },
       isPaused: (proxy: ProxyRepository) => this.#copies.isPaused(proxy, layout),
       deadline,
@@ -134,9 +139,10 @@ export class VersionLists {
         const reading = reads.get(proxy) ?? this.#metadata.read(proxy, layout)
         reads.set(proxy, reading)
         const read = await reading
+        if (!read.ok || read.value === undefined) return read
         // A list without this kind of version must not hide the failure of another upstream.
-        const isUseless = read.ok && read.value && !this.#offered(read.value, [], oneKind)
-        return isUseless ? ok(undefined) : read
+        const offered = this.#filterOffered(read.value, [], kindVerdicts)
+        return offered === undefined ? ok(undefined) : read
       },
     })
     const releases = await collectMetadata(
@@ -147,11 +153,13 @@ export class VersionLists {
     const sources = sourcesFor({ release: NO_UPSTREAMS, snapshot })
     const collecting = collectMetadata(snapshot.asked, sources)
     if (releases.value.length === 0) return collecting
-    // If a copy exists, `collectMetadata` enforces the deadline and falls back to that copy.
-    const isCached = (await Promise.all(snapshot.asked.map(sources.hasCopy))).includes(true)
-    const timeout = isCached ? [] : [deadline().then(() => err(LATE))]
+    // If a cached list exists, `collectMetadata` enforces the deadline and falls back to that list.
+    const hasCopies = await Promise.all(snapshot.asked.map(sources.hasCopy))
+    const timeout = hasCopies.includes(true) ? [] : [deadline().then(() => err(LATE))]
     const snapshots = await Promise.race([collecting, ...timeout])
-    return snapshots.ok ? ok([...new Set([...releases.value, ...snapshots.value])]) : releases
+    if (!snapshots.ok) return releases
+    const distinct = new Set([...releases.value, ...snapshots.value])
+    return ok([...distinct])
   }
 
   async #filterServable(
@@ -164,20 +172,22 @@ export class VersionLists {
     const tooNew = new Set<string>()
     const storedEarlier = new Set<string>()
     for (const listing of all) {
-      const offered = this.#offered(listing, all, verdicts)
+      const offered = this.#filterOffered(listing, all, verdicts)
       if (offered === undefined) continue
       const { proxy } = listing
-      const known = await facts.of(proxy.name, layout.artifactDirectory)
-      if (!known.ok) return known
-      const { files } = known.value
-      const redirectedTo = listing.redirectedTo ?? (await this.#redirectOf(proxy, layout, files))
+      const artifactFacts = await facts.of(proxy.name, layout.artifactDirectory)
+      if (!artifactFacts.ok) return artifactFacts
+      const { files } = artifactFacts.value
+      const redirectedTo =
+        listing.redirectedTo ?? (await this.#readRedirectUrl(proxy, layout, files))
       const listed = await policy.listedByUpstream(proxy, layout, offered, redirectedTo)
       const withheld = await this.#withheldBySkippedMembers(proxy, verdicts.release, files)
       const oldEnough =
-        withheld.size === 0 ? listed : withoutVersions(listed, (it) => withheld.has(it))
+        withheld.size === 0 ? listed : withoutVersions(listed, (version) => withheld.has(version))
       lists.push(oldEnough)
       if (all.length === 1) break
-      // The first member with a copy decides, even if another member would serve the version.
+      // A version that this member withholds is removed from all lists, even if another member
+      // would serve it. The exception is a version that an earlier member has already stored.
       const served = new Set([...oldEnough.versions, ...storedEarlier])
       for (const version of offered.versions) {
         if (!served.has(version)) tooNew.add(version)
@@ -191,7 +201,11 @@ export class VersionLists {
    * Filters a listing to the kinds of version that are fetched through its proxy. Returns undefined
    * if nothing is left.
    */
-  #offered(listing: Listing, all: readonly Listing[], verdicts: Verdicts): Metadata | undefined {
+  #filterOffered(
+    listing: Listing,
+    all: readonly Listing[],
+    verdicts: Verdicts,
+  ): Metadata | undefined {
     const { proxy, metadata, redirectedTo } = listing
     const offers = (kind: VersionKind) => {
       if (!isQueried(verdicts[kind], proxy)) return false
@@ -207,13 +221,15 @@ export class VersionLists {
     if (!hasReleases && !hasSnapshots) return undefined
     const isOffered = (version: string) => (isSnapshot(version) ? hasSnapshots : hasReleases)
     const offered = withoutVersions(metadata, (version) => !isOffered(version))
-    const isEmptied = offered !== metadata && offered.versions.length + offered.plugins.length === 0
-    return isEmptied ? undefined : offered
+    if (offered === metadata) return metadata
+    const isEmpty = offered.versions.length === 0 && offered.plugins.length === 0
+    return isEmpty ? undefined : offered
   }
 
   /**
    * Returns the versions that this proxy supplied while an earlier member was skipped, and that the
-   * skipped member's `min_age` still withholds.
+   * skipped member's `min_age` still withholds. A file whose record cannot be read withholds
+   * nothing here, but is still checked when it is downloaded.
    */
   async #withheldBySkippedMembers(
     proxy: ProxyRepository,
@@ -223,30 +239,34 @@ export class VersionLists {
     const { store, policy } = this.#parts
     const versions = new Set<string>()
     const index = asked.findIndex(({ name }) => name === proxy.name)
-    const ages = asked.slice(0, Math.max(0, index)).map((it) => parseDuration(it.minAge ?? '') ?? 0)
-    const ageMsMax = Math.max(0, ...ages)
-    if (ageMsMax === 0) return versions
+    const earlierMembers = index < 0 ? [] : asked.slice(0, index)
+    const minAgesMs = earlierMembers.map(({ minAge }) => parseDuration(minAge ?? '') ?? 0)
+    const longestMinAgeMs = Math.max(0, ...minAgesMs)
+    if (longestMinAgeMs === 0) return versions
     for (const { path, baseVersion, timeMs } of files) {
-      if (store.wallMs() - timeMs >= ageMsMax || versions.has(baseVersion)) continue
+      if (store.wallMs() - timeMs >= longestMinAgeMs || versions.has(baseVersion)) continue
       const layout = parseLayout(path)
       const copy = await store.file(recordKeyOf(proxy.name, layout))
       if (!copy.ok || copy.value?.record.origin?.standsInFor === undefined) continue
       const file = { repository: proxy.name, layout, record: copy.value.record }
       if (policy.decide(file).kind !== 'young') continue
-      if ((await policy.check(file)) !== undefined) versions.add(baseVersion)
+      const denial = await policy.check(file)
+      if (denial !== undefined) versions.add(baseVersion)
     }
     return versions
   }
 
   /** Returns the URL to which the newest file was redirected, if a `min_age` could depend on it. */
-  async #redirectOf(
+  async #readRedirectUrl(
     proxy: ProxyRepository,
     layout: MetadataPath,
     files: readonly { readonly path: string; readonly timeMs: number }[],
   ): Promise<string | undefined> {
     const { repositories, store } = this.#parts
-    const isRelevant = repositories.proxies().some((it) => it.minAge && it.name !== proxy.name)
-    if (!isRelevant || files.length === 0) return undefined
+    const hasOtherMinAge = repositories
+      .proxies()
+      .some(({ name, minAge }) => minAge && name !== proxy.name)
+    if (!hasOtherMinAge || files.length === 0) return undefined
     const { path } = files.reduce((a, b) => (a.timeMs > b.timeMs ? a : b))
     const copy = await store.file({ ...placeOf(proxy, layout), path })
     return copy.ok ? copy.value?.record.origin?.redirectedTo : undefined

@@ -13,7 +13,7 @@ export type ListedFiles = {
   readonly abridged: readonly string[]
 }
 
-/** Page size of the scan, and thus the most records of a SNAPSHOT version that are read in vain. */
+/** Page size of the scan. It limits how many records of a SNAPSHOT version are read needlessly. */
 const PAGE_ENTRIES = 128
 
 /**
@@ -57,8 +57,9 @@ export async function listedFiles(
       abridged.push(name)
       after = `${prefix}${name}/${LAST_CHARACTER}`
     } else if (isMarkKey(after)) {
-      // Skip the marks too, since each build has one.
-      after = after.slice(0, after.lastIndexOf(':') + 1) + LAST_CHARACTER
+      // Skip the version's remaining marks, since each build has one.
+      const markPrefix = after.slice(0, after.lastIndexOf(':') + 1)
+      after = markPrefix + LAST_CHARACTER
     }
   } while (after !== undefined)
   return ok({ files, abridged })

@@ -63,7 +63,7 @@ export async function listDirectory(
   const directories = new Set<string>()
   const versions = new Map<string, number>()
   for (const member of membersOf(repository)) {
-    const stored = await publishedBelow(parts, member, directory, principal)
+    const stored = await readVisiblePaths(parts, member, directory, principal)
     if (!stored.ok) return stored
     for (const { path, timeMs } of stored.value) {
       const slash = path.indexOf('/')
@@ -85,10 +85,10 @@ export async function listDirectory(
   if (layout.kind === 'metadata') {
     // Use only hosted members: browsing must not cause requests to upstreams.
     const { name } = repository
-    const members = hostedOf(repository).filter((it) => maySeeFile(principal, it, layout.path))
+    const members = hostedOf(repository).filter((each) => maySeeFile(principal, each, layout.path))
     const hosted = { type: 'group', name, members } as const
-    const own = await withoutHiddenMetadata(parts.store, principal, hosted, layout)
-    const metadata = own.ok ? await parts.reader.metadata(own.value, layout) : own
+    const visible = await withoutHiddenMetadata(parts.store, principal, hosted, layout)
+    const metadata = visible.ok ? await parts.reader.metadata(visible.value, layout) : visible
     if (metadata.ok) files.set(METADATA_FILE, undefined)
     else if (!['not-found', 'blocked'].includes(metadata.error.kind)) return metadata
   }
@@ -109,23 +109,24 @@ export async function listDirectory(
 }
 
 /** Returns the member's visible files and versions below a directory, with their times. */
-async function publishedBelow(
+async function readVisiblePaths(
   { store, policy, facts }: ListingParts,
   member: Member,
   directory: string,
   principal: Principal,
 ): Promise<Result<readonly { path: string; timeMs: number }[], Refusal>> {
-  const visibleOf = (files: readonly FileBelow[]) =>
+  const filterVisible = (files: readonly FileBelow[]) =>
     withoutHidden(policy, member, directory, files).filter(({ path }) =>
       maySeeFile(principal, member, under(directory, path)),
     )
+  const isVisible = (file: FileBelow) => filterVisible([file]).length > 0
   const published: { path: string; timeMs: number }[] = []
   // A version's files are stored under its artifact, other files under their own directory.
   for (const artifactDirectory of new Set([directory, parentOf(directory)])) {
     const key = { repository: member.name, artifactDirectory }
-    const listed = await listedFiles(store, key, directory, (file) => visibleOf([file]).length > 0)
+    const listed = await listedFiles(store, key, directory, isVisible)
     if (!listed.ok) return listed
-    for (const { path, record } of visibleOf(listed.value.files)) {
+    for (const { path, record } of filterVisible(listed.value.files)) {
       published.push({ path, timeMs: publishedMs(timesOf(record)) })
     }
     for (const version of listed.value.abridged) {
@@ -203,11 +204,13 @@ function withoutHidden(
   const judged = files.map(({ path, record }) => {
     const layout = parseLayout(under(directory, path))
     const isRelease = layout.kind === 'artifact' && layout.snapshot === undefined
+    // Files with the same unit are hidden together. In an artifact's listing, the unit of a
+    // release's file is its version directory.
     const unit = isRelease ? path.replace(/\/.*/, '/') : path
     return { path, record, unit, isHidden: !policy.isShown({ repository, layout, record }) }
   })
-  const hidden = new Set(judged.filter(({ isHidden }) => isHidden).map(({ unit }) => unit))
-  return judged.filter(({ unit }) => !hidden.has(unit))
+  const hiddenUnits = new Set(judged.filter(({ isHidden }) => isHidden).map(({ unit }) => unit))
+  return judged.filter(({ unit }) => !hiddenUnits.has(unit))
 }
 
 /**

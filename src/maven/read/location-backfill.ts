@@ -24,7 +24,7 @@ type BackfillParts = {
  */
 const INTERVAL_MS = 60_000
 
-/** The walk pauses after this many directories, to leave most of the node's time to builds. */
+/** Number of directories between two pauses, which leave most of the node's time to builds. */
 const DIRECTORIES_PER_PAUSE = 40
 const PAUSE_MS = 50
 
@@ -73,7 +73,8 @@ export class LocationBackfill {
     let count = 0
     for await (const directory of directoriesIn(tree, repository, '')) {
       if (signal.aborted) return STOPPED
-      const added = directory.ok ? await this.#add(repository, directory.value) : directory
+      if (!directory.ok) return directory
+      const added = await this.#indexDirectory(repository, directory.value)
       if (!added.ok) return added
       count += 1
       if (count % DIRECTORIES_PER_PAUSE === 0) await sleep(PAUSE_MS)
@@ -82,7 +83,7 @@ export class LocationBackfill {
     return ok(undefined)
   }
 
-  async #add(repository: string, directory: string): Promise<Result<unknown, Refusal>> {
+  async #indexDirectory(repository: string, directory: string): Promise<Result<unknown, Refusal>> {
     const { store, locations } = this.#parts
     if (locations.known(directory)?.includes(repository)) return ok(undefined)
     for await (const files of versionsIn(store, repository, directory)) {

@@ -17,9 +17,11 @@ type SearchResult = Result<FoundFile | undefined, Refusal>
 
 /**
  * Finds the first member of a repository that has a file. An error from a member stops the search,
- * since a later member may have different bytes. If a later member has fetched a copy while an
- * earlier member was skipped, that copy keeps precedence, even after the skipped member has fetched
- * the file through another URL.
+ * since a later member may have different bytes.
+ *
+ * One exception keeps the bytes stable: if a later proxy fetched its copy while an earlier proxy
+ * was skipped, that copy keeps precedence, even after the skipped proxy has fetched the file
+ * through another URL.
  */
 export class MemberSearch {
   readonly #parts: MemberSearchParts
@@ -35,12 +37,12 @@ export class MemberSearch {
     if (!isRelease(layout)) return undefined
     if (repository.type !== 'group') return this.#findLocalIn(repository, layout)
     const { locations } = this.#parts
-    const located = locations.known(layout.artifactDirectory)
-    const first = repository.members.find(({ name }) => locations.mayHave(name, located))
+    const holders = locations.known(layout.artifactDirectory)
+    const first = repository.members.find(({ name }) => locations.mayHave(name, holders))
     const found = first && this.#findLocalIn(first, layout)
-    if (found === undefined || located?.length === 1) return found
+    if (found === undefined || holders?.length === 1) return found
     for (const member of proxiesAfter(found, repository.members)) {
-      if (!locations.mayHave(member.name, located)) continue
+      if (!locations.mayHave(member.name, holders)) continue
       const copy = this.#findLocalIn(member, layout)
       if (isSubstituteFor(found, copy)) return copy
     }
@@ -57,7 +59,7 @@ export class MemberSearch {
     const first = await this.#findFirst(members, likely.value, layout)
     if (!first.ok || first.value === undefined || !isRelease(layout)) return first
     for (const member of proxiesAfter(first.value, likely.value)) {
-      const copy = await this.#fileOf(member, layout)
+      const copy = await this.#findIn(member, layout)
       if (!copy.ok || isSubstituteFor(first.value, copy.value)) return copy
     }
     return first
@@ -69,12 +71,12 @@ export class MemberSearch {
     layout: FilePath,
   ): Promise<SearchResult> {
     for (const member of likely) {
-      const found = await this.#fileOf(member, layout)
+      const found = await this.#findIn(member, layout)
       if (endsSearch(found)) return found
     }
     const others = members.filter((member) => !likely.includes(member))
-    const confirmed = await Promise.all(others.map((member) => this.#fileOf(member, layout)))
-    return confirmed.find(endsSearch) ?? ok(undefined)
+    const results = await Promise.all(others.map((member) => this.#findIn(member, layout)))
+    return results.find(endsSearch) ?? ok(undefined)
   }
 
   /** Returns the members that may have the file according to the location index. */
@@ -84,16 +86,17 @@ export class MemberSearch {
   ): Promise<Result<readonly Member[], Refusal>> {
     if (members.length < 2 || !isRelease(layout)) return ok(members)
     const { locations } = this.#parts
-    const known = locations.known(layout.artifactDirectory)
-    const located = known === undefined ? await locations.read(layout.artifactDirectory) : ok(known)
-    if (!located.ok) return located
-    return ok(members.filter(({ name }) => locations.mayHave(name, located.value)))
+    const cached = locations.known(layout.artifactDirectory)
+    const holders =
+      cached === undefined ? await locations.read(layout.artifactDirectory) : ok(cached)
+    if (!holders.ok) return holders
+    return ok(members.filter(({ name }) => locations.mayHave(name, holders.value)))
   }
 
-  async #fileOf(member: Member, layout: FilePath): Promise<SearchResult> {
+  async #findIn(member: Member, layout: FilePath): Promise<SearchResult> {
     const local = this.#findLocalIn(member, layout)
     if (local !== undefined) return ok(local)
-    const found = await this.#readableFile(member, layout)
+    const found = await this.#readRecord(member, layout)
     if (!found.ok || found.value === undefined) return found
     const { place, stored } = found.value
     if (found.value.isFinal || layout.kind !== 'artifact') return found
@@ -105,7 +108,7 @@ export class MemberSearch {
     return ok({ ...found.value, isFinal: isFileFinal })
   }
 
-  async #readableFile(member: Member, layout: FilePath): Promise<SearchResult> {
+  async #readRecord(member: Member, layout: FilePath): Promise<SearchResult> {
     const place = recordKeyOf(member.name, layout)
     const found = await this.#parts.store.file(place)
     if (!found.ok) return found

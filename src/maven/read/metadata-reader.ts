@@ -72,9 +72,10 @@ export class MetadataReader {
       if (!others.ok) return others
       const { facts, opaque } = others.value
       const builds = await this.buildsOf(repository, artifactDirectory, level, facts)
-      return builds.ok ? this.#render(repository, layout, builds.value.metadata ?? opaque) : builds
+      if (!builds.ok) return builds
+      return this.#render(repository, layout, builds.value.metadata ?? opaque)
     }
-    const allowed = await this.#metadataOfMembers(repository, layout, level)
+    const allowed = await this.#mergeMemberMetadata(repository, layout, level)
     return allowed.ok ? this.#render(repository, layout, allowed.value) : allowed
   }
 
@@ -84,7 +85,7 @@ export class MetadataReader {
     layout: MetadataPath,
   ): Promise<Result<readonly string[], Refusal>> {
     if (layout.level.kind === 'version') return ok([])
-    const metadata = await this.#metadataOfMembers(repository, layout, layout.level)
+    const metadata = await this.#mergeMemberMetadata(repository, layout, layout.level)
     return metadata.ok ? ok(metadata.value?.versions ?? []) : metadata
   }
 
@@ -115,15 +116,15 @@ export class MetadataReader {
       }
     }
     const includesProxies = listed.length > 0 || which === 'complete' || which === 'any'
-    const copies =
-      layout.kind === 'metadata' && includesProxies
-        ? await this.#parts.proxies.metadataOfCopies(repository, layout)
-        : ok([])
-    if (!copies.ok) return copies
-    listed.push(...copies.value.filter(({ versions }) => versions.length > 0))
+    if (layout.kind === 'metadata' && includesProxies) {
+      const copies = await this.#parts.proxies.metadataOfCopies(repository, layout)
+      if (!copies.ok) return copies
+      listed.push(...copies.value.filter(({ versions }) => versions.length > 0))
+    }
     const merged = mergeMetadata(listed.length > 0 ? listed : incomplete)
     const allowed = await this.#withoutBlocked(repository, directory, merged)
-    return allowed.ok ? ok(allowed.value?.versions.filter(fitsXml) ?? []) : allowed
+    if (!allowed.ok) return allowed
+    return ok(allowed.value?.versions.filter(fitsXml) ?? [])
   }
 
   async #withoutBlocked(
@@ -140,9 +141,9 @@ export class MetadataReader {
         const versions = await facts.versions(name, artifactDirectory)
         if (!versions.ok) return versions
         if ([...versions.value.keys()].every(isSnapshot)) continue
-        const known = await facts.of(name, artifactDirectory)
-        if (!known.ok) return known
-        files.push(known.value.files)
+        const artifactFacts = await facts.of(name, artifactDirectory)
+        if (!artifactFacts.ok) return artifactFacts
+        files.push(artifactFacts.value.files)
       }
       return ok(files.flat())
     })
@@ -177,22 +178,23 @@ export class MetadataReader {
   ): Promise<Result<SnapshotBuilds, Refusal>> {
     const { facts, policy } = this.#parts
     const { baseVersion, version: build } = version
-    const holders: { readonly key: ArtifactKey; readonly known: ArtifactFacts }[] = []
+    const holders: { readonly key: ArtifactKey; readonly recent: ArtifactFacts }[] = []
     for (const { name } of hostedOf(repository)) {
       const key = { repository: name, artifactDirectory }
-      const known = await facts.including(key, baseVersion, build)
-      if (!known.ok) return known
-      if (known.value.files.length > 0) holders.push({ key, known: known.value })
+      const recent = await facts.including(key, baseVersion, build)
+      if (!recent.ok) return recent
+      if (recent.value.files.length > 0) holders.push({ key, recent: recent.value })
     }
     const hasSeveralSources = others.length + holders.length > 1
     const stored = [...others]
-    for (const { key, known } of holders) {
+    for (const { key, recent } of holders) {
       // An old build may have to replace a blocked build, or complete another source's build.
-      const needsAll = hasSeveralSources || policy.hasBlockedBuild(artifactDirectory, known)
-      const own = needsAll
+      const needsAllBuilds = hasSeveralSources || policy.hasBlockedBuild(artifactDirectory, recent)
+      const builds = needsAllBuilds
         ? await facts.ofVersion(key.repository, artifactDirectory, baseVersion)
-        : ok(known)
-      const withKinds = own.ok ? await facts.withStatedKinds(key, own.value) : own
+        : ok(recent)
+      if (!builds.ok) return builds
+      const withKinds = await facts.withStatedKinds(key, builds.value)
       if (!withKinds.ok) return withKinds
       stored.push(withKinds.value)
     }
@@ -207,7 +209,7 @@ export class MetadataReader {
     return ok(new SnapshotBuilds({ files, marks }, version))
   }
 
-  async #metadataOfMembers(
+  async #mergeMemberMetadata(
     repository: Repository,
     layout: MetadataPath,
     { artifact }: Extract<MetadataPath['level'], { kind: 'group-or-artifact' }>,
@@ -228,13 +230,15 @@ export class MetadataReader {
     }
     const own = hosted.filter((each) => each !== undefined)
     const others = await this.#parts.proxies.metadata(repository, layout)
-    // Serve our own plugin prefixes even if the failing upstream may not be skipped.
+    // If the upstreams fail, the hosted metadata is served alone when they may be skipped. Hosted
+    // plugin prefixes are served even when they may not be skipped.
     const hasPlugins = own.some(({ plugins }) => plugins.length > 0)
     if (!others.ok && !hasPlugins) {
       const maySkipUpstreams = others.error.maySkip && own.length > 0
       if (!maySkipUpstreams) return others
     }
-    const found = [...own, ...withoutPrefixesOf(own, others.ok ? others.value : [])]
+    const upstream = others.ok ? others.value : []
+    const found = [...own, ...withoutPrefixesOf(own, upstream)]
     const merged = found.length === 1 ? found[0] : mergeMetadata(found)
     return this.#withoutBlocked(repository, artifactDirectory, merged)
   }

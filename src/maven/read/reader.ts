@@ -69,7 +69,8 @@ export class Reader {
     if (!found.ok) return found
     // Send no bytes until the file is known not to be blocked.
     const mustWait = found.value.kind === 'arriving' && !policy.canDecide(found.value.sums)
-    return mustWait ? this.file(repository, layout, use) : this.#serve(layout, found.value, use)
+    if (mustWait) return this.file(repository, layout, use)
+    return this.#serve(layout, found.value, use)
   }
 
   /**
@@ -113,7 +114,7 @@ export class Reader {
     const { policy, bundled } = this.#parts
     const blocked = policy.checkBlocks(layout)
     if (blocked !== undefined) return err(blocked)
-    const supplied = bundled?.has(repository, layout.path)
+    const bundledDeploy = bundled?.has(repository, layout.path)
       ? await bundled.deployMissing()
       : undefined
     const found = await this.#search(repository, layout)
@@ -131,7 +132,8 @@ export class Reader {
       if (!fetched.ok) return fetched
       if (fetched.value !== undefined) return ok({ ...fetched.value, isFetched: true })
     }
-    return supplied?.ok === false ? supplied : notFound(repository, layout)
+    if (bundledDeploy?.ok === false) return bundledDeploy
+    return notFound(repository, layout)
   }
 
   /** Refreshes a file that can change at its upstream, and returns the current copy. */
@@ -143,9 +145,9 @@ export class Reader {
     const isRefreshed =
       layout.kind === 'other' && (await this.#parts.proxies.refresh(repository, layout, found))
     if (!isRefreshed) return ok(found)
-    const again = await this.#search(repository, layout)
-    if (!again.ok) return again
-    return ok(again.value.kind === 'stored' ? again.value : found)
+    const refreshed = await this.#search(repository, layout)
+    if (!refreshed.ok) return refreshed
+    return ok(refreshed.value.kind === 'stored' ? refreshed.value : found)
   }
 
   async #search(
@@ -159,7 +161,7 @@ export class Reader {
       if (found.value !== undefined) return ok(found.value)
     }
     if (layout.kind !== 'artifact' || snapshot === undefined) return ok({ kind: 'lacking', layout })
-    return this.#fileOfBuilds(repository, layout)
+    return this.#findInBuilds(repository, layout)
   }
 
   source(found: FoundFile): Promise<Result<Source, Refusal>> {
@@ -173,21 +175,22 @@ export class Reader {
       const generated = await this.metadata(repository, target)
       return generated.ok ? ok(digest(generated.value.bytes, algorithm)) : generated
     }
-    const passedOn = this.#parts.proxies.sumsOf(repository, target)
-    const blocked = this.#parts.policy.checkBlocks(target, passedOn)
+    const upstreamSums = this.#parts.proxies.sumsOf(repository, target)
+    const blocked = this.#parts.policy.checkBlocks(target, upstreamSums)
     if (blocked !== undefined) return err(blocked)
-    const sum = passedOn?.[algorithm]
+    const sum = upstreamSums?.[algorithm]
     if (sum !== undefined) return ok(sum)
     if (this.#parts.proxies.isInFlight(repository, target)) {
       // Maven requests the checksum right after the file, and need not wait for its record.
       const opened = await this.open(repository, target)
       if (!opened.ok) return opened
-      const verified = opened.value.kind === 'arriving' && opened.value.body.sums?.[algorithm]
-      if (verified) return ok(verified)
+      const verifiedSums = opened.value.kind === 'arriving' ? opened.value.body.sums : undefined
+      const verifiedSum = verifiedSums?.[algorithm]
+      if (verifiedSum) return ok(verifiedSum)
     }
     const found = await this.file(repository, target)
     if (!found.ok) return found
-    return this.#checksumOf(found.value, algorithm)
+    return this.#readOrComputeChecksum(found.value, algorithm)
   }
 
   /** Generates a `maven-metadata.xml`. See `MetadataReader.read`. */
@@ -216,19 +219,19 @@ export class Reader {
    * Returns a file's checksum. A checksum that is not in the record is computed from the file, and
    * cached until the record changes.
    */
-  async #checksumOf(
+  async #readOrComputeChecksum(
     found: FoundFile,
     algorithm: ChecksumAlgorithm,
   ): Promise<Result<string, Refusal>> {
     const { stored } = found
-    const remembered = this.#computedChecksums.get(stored)
-    const known = stored.record.sums[algorithm] ?? remembered?.get(algorithm)
-    if (known !== undefined) return ok(known)
+    const computed = this.#computedChecksums.get(stored)
+    const existing = stored.record.sums[algorithm] ?? computed?.get(algorithm)
+    if (existing !== undefined) return ok(existing)
     const source = await this.source(found)
     if (!source.ok) return source
     const { blobs } = this.#parts.store
     const sum = await checksumOf(blobs, source.value, stored.record.sums, algorithm)
-    if (sum.ok) this.#computedChecksums.set(stored, new Map(remembered).set(algorithm, sum.value))
+    if (sum.ok) this.#computedChecksums.set(stored, new Map(computed).set(algorithm, sum.value))
     return sum
   }
 
@@ -236,7 +239,7 @@ export class Reader {
    * Finds the file that a literal `-SNAPSHOT` name refers to, or that a build inherits from an
    * earlier build.
    */
-  async #fileOfBuilds(
+  async #findInBuilds(
     repository: Repository,
     layout: ArtifactPath,
   ): Promise<Result<FoundFile | Missing, Refusal>> {
@@ -244,16 +247,16 @@ export class Reader {
     const version = { ...coordinates, baseVersion }
     const isLiteral = snapshot?.kind === 'literal'
     const metadata = parseLayout(`${directory}/${METADATA_FILE}`)
-    const others =
+    const upstreamBuilds =
       isLiteral && metadata.kind === 'metadata'
         ? await this.#parts.proxies.builds(repository, metadata, version)
         : undefined
-    if (others?.ok === false) return others
+    if (upstreamBuilds?.ok === false) return upstreamBuilds
     const builds = await this.#metadata.buildsOf(
       repository,
       artifactDirectory,
       version,
-      others?.value.facts ?? [],
+      upstreamBuilds?.value.facts ?? [],
     )
     if (!builds.ok) return builds
     const file = isLiteral
@@ -263,8 +266,8 @@ export class Reader {
     const found = await this.#members.find(repository, { ...layout, path: file.path })
     if (!found.ok) return found
     if (found.value !== undefined) return ok(found.value)
-    const named = parseLayout(file.path)
-    return ok({ kind: 'lacking', layout: named.kind === 'artifact' ? named : layout })
+    const buildLayout = parseLayout(file.path)
+    return ok({ kind: 'lacking', layout: buildLayout.kind === 'artifact' ? buildLayout : layout })
   }
 }
 
@@ -280,8 +283,8 @@ function judgedFileOf(layout: FilePath, file: FoundFile | ArrivingFile): JudgedF
     return { repository, layout, record: { timeMs, sums, origin } }
   }
   const { path } = file.place
-  const own = path === layout.path ? layout : parseLayout(path)
-  return { repository, layout: own, record: file.stored.record }
+  const storedLayout = path === layout.path ? layout : parseLayout(path)
+  return { repository, layout: storedLayout, record: file.stored.record }
 }
 
 function digest(bytes: Uint8Array, algorithm: ChecksumAlgorithm): string {

@@ -56,8 +56,8 @@ export async function* filesStoredUnder(
 ): Stream<RepositoryFile> {
   const { repository, artifactDirectory, version } = key
   const seesArtifact = scope.sees(key)
-  const seesOthers = scope.seesLooseFiles(key)
-  if (!seesArtifact && !seesOthers) return
+  const seesLooseFiles = scope.seesLooseFiles(key)
+  if (!seesArtifact && !seesLooseFiles) return
   const prefix = [artifactDirectory, version].map((name) => (name ? `${name}/` : '')).join('')
   const partitionKey = partitionKeyOf(repository, artifactDirectory)
   const options = { limit: SCAN_ENTRIES, ...(after !== undefined && { after }) }
@@ -66,7 +66,7 @@ export async function* filesStoredUnder(
     for (const entry of page.value.filter(({ sortKey }) => isFileKey(sortKey))) {
       const layout = parseLayout(entry.sortKey)
       const stored = store.decode(entry)
-      const isVisible = layout.kind === 'artifact' ? seesArtifact : seesOthers
+      const isVisible = layout.kind === 'artifact' ? seesArtifact : seesLooseFiles
       if (!isVisible || !policy.isShown({ repository, layout, record: stored.record })) continue
       yield ok({ repository, layout, stored })
     }
@@ -82,7 +82,8 @@ export async function fileAt(
 ): Promise<Result<RepositoryFile | undefined, Refusal>> {
   const key = { repository, artifactDirectory: layout.artifactDirectory }
   const isVisible = layout.kind === 'artifact' ? scope.sees(key) : scope.seesLooseFiles(key)
-  const found = isVisible ? await store.file(recordKeyOf(repository, layout)) : ok(undefined)
+  if (!isVisible) return ok(undefined)
+  const found = await store.file(recordKeyOf(repository, layout))
   if (!found.ok) return found
   const stored = found.value
   const isShown = stored && policy.isShown({ repository, layout, record: stored.record })
@@ -100,12 +101,12 @@ async function* directoriesFrom(
   startSegments: readonly string[],
 ): Stream<string> {
   const [next, ...remaining] = startSegments
-  if (next === undefined) yield ok(directory)
-  const below = (name: string, rest: readonly string[]) =>
+  const descend = (name: string, rest: readonly string[]) =>
     directoriesFrom(tree, repository, directory === '' ? name : `${directory}/${name}`, rest)
-  if (next !== undefined) yield* below(next, remaining)
+  if (next === undefined) yield ok(directory)
+  else yield* descend(next, remaining)
   for await (const name of tree.directoriesAfter(repository, directory, next)) {
     if (!name.ok) return yield name
-    yield* below(name.value, [])
+    yield* descend(name.value, [])
   }
 }

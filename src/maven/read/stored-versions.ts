@@ -1,5 +1,6 @@
 /** Reads an artifact's versions and their files directly from the records. */
 import { ok, type Result } from '../../base/result.ts'
+import { compareText } from '../../base/text.ts'
 import { artifactPath } from '../model/coordinates.ts'
 import { type ArtifactPath, parseLayout } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
@@ -103,12 +104,10 @@ export async function readVersion(
  */
 export async function readVersions(
   store: ArtifactStore,
-  {
-    repositories,
-    artifactDirectory,
-  }: { readonly repositories: readonly string[]; readonly artifactDirectory: string },
+  artifact: { readonly repositories: readonly string[]; readonly artifactDirectory: string },
   only?: string,
 ): Promise<Result<Map<string, VersionFile[]>, Refusal>> {
+  const { repositories, artifactDirectory } = artifact
   const reads = repositories.map(async (repository): Promise<Result<VersionFile[], Refusal>> => {
     const files: VersionFile[][] = []
     for await (const found of versionsIn(store, repository, artifactDirectory, only)) {
@@ -143,13 +142,19 @@ export function latestUsable(
   return latestOf(usable.map(([version]) => version)) ?? latestOf(versions.keys())
 }
 
-/** Returns the block on the version that has these files. See `DownloadPolicy.blockOnVersion`. */
+/**
+ * Returns the block on the version that has these files, or their restriction if every file is
+ * restricted. See `DownloadPolicy.blockOnVersion`.
+ */
 export function blockOnVersion(policy: DownloadPolicy, files: readonly VersionFile[]): Blocked {
   const layout = files[0]?.layout
   const sums = files.map(({ stored }) => stored.record.sums)
-  const stops = files.map((file) => policy.restrictionOnCopy(file.layout, file.stored.record))
+  const restrictions = files.map((file) =>
+    policy.restrictionOnCopy(file.layout, file.stored.record),
+  )
   const block = layout && policy.blockOnVersion(layout.artifactDirectory, layout.baseVersion, sums)
-  return block ?? (stops.includes(undefined) ? undefined : stops[0])
+  const isEveryFileRestricted = !restrictions.includes(undefined)
+  return block ?? (isEveryFileRestricted ? restrictions[0] : undefined)
 }
 
 export function blockOnFile(policy: DownloadPolicy, { layout, stored }: VersionFile): Blocked {
@@ -159,15 +164,18 @@ export function blockOnFile(policy: DownloadPolicy, { layout, stored }: VersionF
   )
 }
 
+/** Width to which build numbers are padded, so that they can be compared as text. */
+const BUILD_NUMBER_DIGITS = 15
+
 /** Sorts SNAPSHOT files by build, newest first. The files of one build keep their order. */
 export function newestFirst(files: readonly VersionFile[]): VersionFile[] {
   const orderOf = ({ layout: { snapshot } }: VersionFile) =>
     snapshot?.kind === 'timestamped'
-      ? `${snapshot.timestamp}${String(snapshot.buildNumber).padStart(15, '0')}`
+      ? `${snapshot.timestamp}${String(snapshot.buildNumber).padStart(BUILD_NUMBER_DIGITS, '0')}`
       : ''
   return files
     .map((file) => ({ file, order: orderOf(file) }))
-    .sort((a, b) => Number(a.order < b.order) - Number(a.order > b.order))
+    .sort((a, b) => compareText(b.order, a.order))
     .map(({ file }) => file)
 }
 

@@ -7,12 +7,13 @@ import type { CleanupRules } from './repository.ts'
 /** The facts about a version on which the rules decide. */
 export type Candidate = {
   /**
-   * Whether the version is the newest release, final release or SNAPSHOT that builds can get, or is
-   * newer than that.
+   * Whether the version is at least as new as the newest release, final release or SNAPSHOT that
+   * builds can download.
    */
   readonly isNewest: boolean
   /**
-   * Whether the version is among the newest `keepVersions` versions that builds can get, or newer.
+   * Whether the version is among the newest `keepVersions` versions that builds can download, or is
+   * newer than they are.
    */
   readonly isAmongNewest: boolean
   /** Whether a blueprint runs the version, or its deploy is in progress. */
@@ -37,19 +38,23 @@ export function hasRules(rules: CleanupRules): boolean {
  */
 export function isRemovable(rules: CleanupRules, version: Candidate, nowMs: number): boolean {
   const { isNewest, isBusy, deployedMs, downloadedMs, countedSinceMs } = version
-  const isWithin = (duration: string | undefined, timeMs: number | undefined) =>
-    duration !== undefined &&
-    timeMs !== undefined &&
-    nowMs - timeMs < (parseDuration(duration) ?? Number.POSITIVE_INFINITY)
+  const isWithin = (duration: string | undefined, timeMs: number | undefined) => {
+    if (duration === undefined || timeMs === undefined) return false
+    // A duration that cannot be parsed keeps the version.
+    const durationMs = parseDuration(duration) ?? Number.POSITIVE_INFINITY
+    return nowMs - timeMs < durationMs
+  }
   if (isNewest || isBusy || isWithin(rules.keepUsed, downloadedMs)) return false
   if (rules.dropReleasedSnapshots && version.isReleased) return true
   if (rules.keepVersions !== undefined && version.isAmongNewest) return false
   if (isWithin(rules.keepAge, deployedMs)) return false
-  return hasKeepRule(rules) && !isWithin(rules.keepUsed, Math.max(deployedMs, countedSinceMs))
+  const observedSinceMs = Math.max(deployedMs, countedSinceMs)
+  if (isWithin(rules.keepUsed, observedSinceMs)) return false
+  return hasKeepRule(rules)
 }
 
 function hasKeepRule({ keepVersions, keepAge, keepUsed }: CleanupRules): boolean {
-  return (keepVersions ?? keepAge ?? keepUsed) !== undefined
+  return keepVersions !== undefined || keepAge !== undefined || keepUsed !== undefined
 }
 
 /** Number of extra versions that are buffered between sorts. Larger batches are no faster. */

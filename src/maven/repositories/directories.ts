@@ -4,7 +4,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { parentOf } from '../model/selector.ts'
 import { partitionKeyOf } from '../store/partition-key.ts'
-import { decodeRecord, type FileRecord, isQuarantined } from '../store/record.ts'
+import { decodeRecord, type FileRecord, isFileKey, isQuarantined } from '../store/record.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { type Member, membersOf, type Repository } from './repository.ts'
@@ -49,9 +49,9 @@ export async function storedBelow(
     partitionKeyOf(member.name, artifactDirectory),
     prefix,
     ({ sortKey, value }) => {
-      // Only keys without a colon are files.
-      const record = sortKey.includes(':') ? undefined : decodeRecord(value)
-      if (record === undefined || isQuarantined(record)) return []
+      if (!isFileKey(sortKey)) return []
+      const record = decodeRecord(value)
+      if (isQuarantined(record)) return []
       return [{ path: sortKey.slice(prefix.length), record }]
     },
   )

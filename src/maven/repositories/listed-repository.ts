@@ -28,7 +28,8 @@ export async function describeRepository(
   const isOffline = found.ok && found.value.type === 'proxy' && found.value.offline
   const isGloballyOffline = isOffline && settings.type === 'proxy' && !settings.offline
   const offline = isGloballyOffline ? { offline: true, isOfflineWithAll: true } : {}
-  // `public` may list repositories that an older release removed or aether.toml does not declare.
+  // `public` may list a repository that does not exist, because an older release removed it or
+  // aether.toml does not declare it.
   const exists = (member: string) => repositories.find(member).ok
   const members = settings.type === 'group' ? { members: settings.members.filter(exists) } : {}
   const figures = await hooks.figures(name)

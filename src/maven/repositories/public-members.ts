@@ -27,7 +27,8 @@ export function publicMembers(
 ): readonly string[] {
   const entry = stored.get(PUBLIC)
   const isDeclared = repositories.isDeclared(PUBLIC)
-  // Older releases ignore the stored list while aether.toml declares the group.
+  // If aether.toml declares the group, the stored list counts only if it is marked `DECIDED`,
+  // because older releases ignore the list in that case.
   const list = entry?.since === DECIDED || !isDeclared ? entry : undefined
   const listed = list?.given.type === 'group' ? list.given.members : BUILT_IN_MEMBERS
   const listRevision = listedAt ?? list?.revision ?? 0
@@ -35,9 +36,12 @@ export function publicMembers(
     .filter(([, { since }]) => since > listRevision)
     .map(([name]) => name)
     .filter((name) => repositories.isAdded(name))
-  const typeOf = (name: string) =>
-    (repositories.isAdded(name) ? stored.get(name)?.given : repositories.settings[name])?.type
-  // Since older releases ignore that list, a repository that they add again loses its place in it.
+  const typeOf = (name: string) => {
+    if (repositories.isAdded(name)) return stored.get(name)?.given.type
+    return repositories.settings[name]?.type
+  }
+  // Older releases do not update the list of a declared group. If such a release has added a listed
+  // repository again, the repository's position in the list is outdated.
   const isOutdated = (name: string) =>
     isDeclared && (unlisted.includes(name) || stored.get(name)?.since === DECIDED)
   return withJoined(
@@ -63,8 +67,8 @@ export function putPublic(
 }
 
 function storedPublic(stored: StoredRepositories) {
-  const given = stored.get(PUBLIC)?.given
-  return given?.type === 'group' ? given : undefined
+  const settings = stored.get(PUBLIC)?.given
+  return settings?.type === 'group' ? settings : undefined
 }
 
 /**
@@ -78,9 +82,10 @@ export function leavePublic(
 ): ControlOperation {
   const members = publicMembers(stored, repositories).filter((each) => each !== name)
   const isLast = [...stored.keys()].every((each) => each === name || each === PUBLIC)
-  const isDefault =
-    isLast && isSameList(members, BUILT_IN_MEMBERS) && !storedPublic(stored)?.challengeAnonymous
-  return isDefault ? { kind: 'delete', key: repositoryKey(PUBLIC) } : putPublic(members, stored)
+  const hasDefaults =
+    isSameList(members, BUILT_IN_MEMBERS) && !storedPublic(stored)?.challengeAnonymous
+  if (isLast && hasDefaults) return { kind: 'delete', key: repositoryKey(PUBLIC) }
+  return putPublic(members, stored)
 }
 
 function isSameList(a: readonly string[], b: readonly string[]): boolean {

@@ -30,6 +30,7 @@ type Charge = {
  * until the next recount.
  */
 const RECOUNT_MS = 24 * 60 * 60_000
+/** Recount interval while the quota rejects uploads, in case the total is too high. */
 const RECOUNT_WHEN_FULL_MS = 10 * 60_000
 
 /**
@@ -58,7 +59,7 @@ export class Quotas {
 
   /** Returns the size of the repository's files, including its stages and excluding the trash. */
   async usedBytes(repository: HostedRepository): Promise<Result<number, Refusal>> {
-    const stored = await this.#entryOf(repository).read()
+    const stored = await this.#usageEntry(repository).read()
     if (!stored.ok) return stored
     const used = stored.value === undefined ? await this.recount(repository) : ok(stored.value)
     if (!used.ok) return used
@@ -72,7 +73,7 @@ export class Quotas {
     const used = await this.usedBytes(repository)
     if (!used.ok) return used
     if (used.value + bytes <= repository.quota) return ok(undefined)
-    const stored = await this.#entryOf(repository).read()
+    const stored = await this.#usageEntry(repository).read()
     if (stored.ok && stored.value) {
       this.#recountIfOlder(repository, stored.value, RECOUNT_WHEN_FULL_MS)
     }
@@ -95,10 +96,11 @@ export class Quotas {
    */
   recount(repository: HostedRepository): Promise<Result<Usage, Refusal>> {
     const { name } = repository
-    const running =
-      this.#recounts.get(name) ?? this.#count(repository).finally(() => this.#recounts.delete(name))
-    this.#recounts.set(name, running)
-    return running
+    const running = this.#recounts.get(name)
+    if (running !== undefined) return running
+    const started = this.#count(repository).finally(() => this.#recounts.delete(name))
+    this.#recounts.set(name, started)
+    return started
   }
 
   #recountIfOlder(repository: HostedRepository, { countedMs }: Usage, ageMs: number): void {
@@ -110,7 +112,7 @@ export class Quotas {
     while (waiting.length > 0) {
       const charges = waiting.splice(0)
       let outcomes: Result<void, Refusal>[] = []
-      const written = await this.#entryOf(repository).update((used) => {
+      const written = await this.#usageEntry(repository).update((used) => {
         // There is no total yet. The first count will include these files.
         if (used === undefined) return undefined
         let { bytes } = used
@@ -123,7 +125,8 @@ export class Quotas {
         return bytes === used.bytes ? undefined : { ...used, bytes }
       })
       for (const [at, { resolve }] of charges.entries()) {
-        resolve(written.ok ? (outcomes[at] ?? ok(undefined)) : written)
+        const outcome = outcomes[at] ?? ok(undefined)
+        resolve(written.ok ? outcome : written)
       }
     }
     this.#waiting.delete(repository.name)
@@ -131,13 +134,13 @@ export class Quotas {
 
   async #count(repository: HostedRepository): Promise<Result<Usage, Refusal>> {
     const { store } = this.#parts
-    const before = await this.#entryOf(repository).read()
+    const before = await this.#usageEntry(repository).read()
     if (!before.ok) return before
-    const counted = await this.#bytesWithStages(repository.name)
+    const counted = await this.#countBytesWithStages(repository.name)
     if (!counted.ok) return counted
     const bytes = counted.value
     let used: Usage = { bytes, countedMs: store.nowMs() }
-    const written = await this.#entryOf(repository).update((current) => {
+    const written = await this.#usageEntry(repository).update((current) => {
       // Another node has finished a count meanwhile.
       if (current?.countedMs !== before.value?.countedMs) return undefined
       const chargedMeanwhile = (current?.bytes ?? 0) - (before.value?.bytes ?? 0)
@@ -151,16 +154,16 @@ export class Quotas {
    * Returns the size of a repository and its stages. A release that is being published counts once,
    * although the stage and the repository may each hold a part of it.
    */
-  async #bytesWithStages(name: string): Promise<Result<number, Refusal>> {
+  async #countBytesWithStages(name: string): Promise<Result<number, Refusal>> {
     const stageStore = new StageStore(this.#parts.store)
     const stages = await stageStore.all()
     if (!stages.ok) return stages
-    const own = await this.#bytesIn(name)
+    const own = await this.#countBytes(name)
     if (!own.ok) return own
     let bytes = sumOf(own.value)
     for (const { id, repository, state } of stages.value) {
       if (repository !== name || state === 'published') continue
-      const staged = await this.#bytesIn(stageName(id))
+      const staged = await this.#countBytes(stageName(id))
       if (!staged.ok) return staged
       const reread = await stageStore.read(id)
       if (!reread.ok) return reread
@@ -177,7 +180,7 @@ export class Quotas {
     return ok(bytes)
   }
 
-  async #bytesIn(name: string): Promise<Result<BytesByPublication, Refusal>> {
+  async #countBytes(name: string): Promise<Result<BytesByPublication, Refusal>> {
     const { store, tree } = this.#parts
     const bytes = new Map<string | undefined, number>()
     for await (const artifactDirectory of directoriesIn(tree, name, '')) {
@@ -195,7 +198,7 @@ export class Quotas {
   }
 
   /** Returns the entry for the total, which is stored with the entries of the repository's root. */
-  #entryOf({ name }: HostedRepository): JsonEntry<Usage> {
+  #usageEntry({ name }: HostedRepository): JsonEntry<Usage> {
     const { store } = this.#parts
     return new JsonEntry(store, store.tree, partitionKeyOf(name, ''), 'quota:')
   }
@@ -214,9 +217,12 @@ function overQuota(
   const advice =
     'Delete versions (aether delete) or stages (aether stage list), or raise the quota: ' +
     `aether repo set ${shellWord(name)} --quota <size>`
-  const limit = `aether repo set ${shellWord(name)} --snapshot-builds-max 10, then `
-  const cleanup = `${snapshotBuildsMax === undefined ? limit : ''}aether repo cleanup ${shellWord(name)}`
-  const builds = versions === 'release' ? '' : `To remove old SNAPSHOT builds, run ${cleanup}. `
-  const detail = `${state}. Storing another ${showBytes(bytes)} would exceed the quota. ${builds}${advice}`
+  const setLimit = `aether repo set ${shellWord(name)} --snapshot-builds-max 10`
+  const cleanup = `aether repo cleanup ${shellWord(name)}`
+  const commands = snapshotBuildsMax === undefined ? `${setLimit}, then ${cleanup}` : cleanup
+  const snapshotAdvice =
+    versions === 'release' ? '' : `To remove old SNAPSHOT builds, run ${commands}. `
+  const problem = `Storing another ${showBytes(bytes)} would exceed the quota.`
+  const detail = `${state}. ${problem} ${snapshotAdvice}${advice}`
   return { kind: 'quota', detail, summary: state }
 }

@@ -19,9 +19,9 @@ export function redirectTarget(
   url: string | undefined,
 ): RedirectTarget | undefined {
   if (url === undefined) return undefined
-  const location = locationOf(url)
+  const location = normalizeUrl(url)
   const matches = repositories.proxies().flatMap((proxy) => {
-    const base = locationOf(`${proxy.url}/`)
+    const base = normalizeUrl(`${proxy.url}/`)
     return location.startsWith(base) ? { proxy, path: location.slice(base.length) } : []
   })
   const shortest = Math.min(...matches.map(({ path }) => path.length))
@@ -38,10 +38,15 @@ function exclusionOf(proxy: ProxyRepository, layout: LayoutPath): string | undef
   return reasonNotToRequest(proxy, file) ?? (proxy.offline ? 'it is offline' : undefined)
 }
 
+const ESCAPED_ASCII = /%[2-7][0-9a-f]/gi
+
+/** The final dot of a fully qualified host name, which a port may follow. */
+const TRAILING_DOT = /\.(?=:|$)/
+
 /** Normalizes a URL to host and path, so that another spelling does not bypass a rule. */
-function locationOf(url: string): string {
+function normalizeUrl(url: string): string {
   if (!URL.canParse(url)) return url
   const { host, pathname } = new URL(url)
-  const path = pathname.replace(/%[2-7][0-9a-f]/gi, decodeURIComponent).replace(/\/+/g, '/')
-  return host.replace(/\.(?=:|$)/, '') + path
+  const path = pathname.replace(ESCAPED_ASCII, decodeURIComponent).replace(/\/+/g, '/')
+  return host.replace(TRAILING_DOT, '') + path
 }

@@ -89,7 +89,7 @@ export class RepositoryRegistry {
     await this.#follower.follow(KEY_PREFIX, async (change) => {
       if (change?.key === REFRESH_KEY) this.#parts.refresh(change.value ?? '')
       else if (change?.key === RESET_KEY) this.#parts.resetUpstream(change.value ?? '')
-      else await this.#follower.requestWithRetry(() => this.#read())
+      else await this.#follower.requestWithRetry(() => this.#reload())
     })
     // A failure is harmless: the members stay the same, and the next start or command stores them.
     await this.#writeWithPublic((stored) => {
@@ -104,7 +104,7 @@ export class RepositoryRegistry {
 
   /** Lists all repositories by name, including those declared in aether.toml. */
   async list(): Promise<Result<readonly Listed[], Refusal>> {
-    const added = await this.#read()
+    const added = await this.#reload()
     if (!added.ok) return added
     const names = Object.keys(this.#parts.repositories.settings).sort()
     const listed = await Promise.all(names.map((name) => this.#describe(name)))
@@ -117,18 +117,18 @@ export class RepositoryRegistry {
    */
   async add(
     name: string,
-    { joinsPublic, ...given }: RawSettings,
+    { joinsPublic, ...input }: RawSettings,
   ): Promise<Result<Listed, Refusal>> {
     const { repositories } = this.#parts
-    const read = await this.#read()
+    const read = await this.#reload()
     if (!read.ok) return read
     if (Object.hasOwn(repositories.settings, name)) return err(nameTaken(name))
-    const versions = given['type'] === 'hosted' ? { versions: 'any' } : {}
-    const withDefaults = { type: 'proxy', ...versions, ...given }
+    const versions = input['type'] === 'hosted' ? { versions: 'any' } : {}
+    const withDefaults = { type: 'proxy', ...versions, ...input }
     const checked = checkAdded(name, withDefaults, repositories.settings)
     if (!checked.ok) return checked
     const typeOf = (each: string) =>
-      (each === name ? checked.value : repositories.settings[each])?.type
+      each === name ? checked.value.type : repositories.settings[each]?.type
     const written = await this.#apply(name, withDefaultSettings(checked.value), () =>
       this.#writeWithPublic((stored) => {
         if (stored.has(name)) return err(nameTaken(name))
@@ -144,37 +144,36 @@ export class RepositoryRegistry {
 
   /** Changes a repository's settings. A null value restores the default. */
   async change(name: string, changes: RawSettings): Promise<Result<Listed, Refusal>> {
-    const read = await this.#read()
+    const read = await this.#reload()
     if (!read.ok) return read
     const denial = this.#checkModifiable(name, 'change')
     if (denial !== undefined) return err(denial)
     const entry = read.value.get(name)
-    const given = this.#mergeChanges(name, entry, changes)
-    if (!given.ok) return given
+    const merged = this.#mergeChanges(name, entry, changes)
+    if (!merged.ok) return merged
     const since = name === PUBLIC ? DECIDED : entry?.since
-    const written = await this.#apply(name, withDefaultSettings(given.value), () =>
-      this.#write(putRepository(name, given.value, since), entry?.revision ?? 'absent'),
+    const written = await this.#apply(name, withDefaultSettings(merged.value), () =>
+      this.#write(putRepository(name, merged.value, since), entry?.revision ?? 'absent'),
     )
     if (!written.ok) return written
-    return this.#describeWithWarnings(name, [
-      ...written.value,
-      ...(await this.#parts.hooks.check(name)),
-    ])
+    const contentWarnings = await this.#parts.hooks.check(name)
+    return this.#describeWithWarnings(name, [...written.value, ...contentWarnings])
   }
 
   /**
    * Returns a hosted repository as it would be after `change`. It may be declared in aether.toml.
    */
   async preview(name: string, changes: RawSettings): Promise<Result<HostedRepository, Refusal>> {
-    const read = await this.#read()
+    const read = await this.#reload()
     if (!read.ok) return read
     const found = this.#parts.repositories.find(name)
     if (!found.ok) return found
-    const isHosted = found.value.type === 'hosted'
-    const given = isHosted ? this.#mergeChanges(name, read.value.get(name), changes) : undefined
-    if (given?.ok === false) return given
-    const settings = given && withDefaultSettings(given.value)
-    if (settings?.type === 'hosted') return ok({ name, ...settings })
+    if (found.value.type === 'hosted') {
+      const merged = this.#mergeChanges(name, read.value.get(name), changes)
+      if (!merged.ok) return merged
+      const settings = withDefaultSettings(merged.value)
+      if (settings.type === 'hosted') return ok({ name, ...settings })
+    }
     const detail = `'${name}' is a ${found.value.type} repository. Cleanup applies only to hosted repositories.`
     return err(refusal('invalid', detail))
   }
@@ -185,7 +184,7 @@ export class RepositoryRegistry {
    */
   async remove(name: string): Promise<Result<readonly string[], Refusal>> {
     const { repositories } = this.#parts
-    const read = await this.#read()
+    const read = await this.#reload()
     if (!read.ok) return read
     const denial = this.#checkModifiable(name, 'remove')
     if (denial !== undefined) return err(denial)
@@ -263,11 +262,8 @@ export class RepositoryRegistry {
     after: RepositoryChange['after'],
     write: () => Promise<Result<void, Refusal>>,
   ): Promise<Result<readonly string[], Refusal>> {
-    const {
-      repositories: { settings },
-      checkLeftovers,
-      hooks,
-    } = this.#parts
+    const { repositories, checkLeftovers, hooks } = this.#parts
+    const { settings } = repositories
     const before = Object.hasOwn(settings, name) ? settings[name] : undefined
     const warnings = await checkLeftovers({ name, before, after })
     if (!warnings.ok) return warnings
@@ -296,7 +292,7 @@ export class RepositoryRegistry {
     const { control, newRequestId } = this.#parts
     const preconditions = revision === undefined ? [] : [{ key: operation.key, revision }]
     const written = await control.write([operation], { preconditions, requestId: newRequestId() })
-    await this.#read()
+    await this.#reload()
     if (written.ok) return ok(undefined)
     if (written.error.kind !== 'conflict') return err(storeRefusal(written.error))
     return CONFLICT
@@ -308,7 +304,7 @@ export class RepositoryRegistry {
   ): Promise<Result<void, Refusal>> {
     const { control, newRequestId } = this.#parts
     return retryOnConflict(CONFLICT, async (): Promise<Result<void, Refusal> | 'conflict'> => {
-      const before = await this.#read()
+      const before = await this.#reload()
       if (!before.ok) return before
       const planned = plan(before.value)
       if (!planned.ok) return planned
@@ -327,7 +323,8 @@ export class RepositoryRegistry {
       if (!written.ok) {
         return written.error.kind === 'conflict' ? 'conflict' : err(storeRefusal(written.error))
       }
-      await this.#listAddedBetween(Math.max(0, ...revisions.values()), written.value)
+      const readAt = Math.max(0, ...revisions.values())
+      await this.#addMissedMembers(readAt, written.value)
       return ok(undefined)
     })
   }
@@ -336,8 +333,8 @@ export class RepositoryRegistry {
    * Adds to `public` any repository that an older release created between this node's read and
    * write. No precondition can detect such a repository.
    */
-  async #listAddedBetween(readAt: number, writtenAt: Revision): Promise<void> {
-    const stored = await this.#read()
+  async #addMissedMembers(readAt: number, writtenAt: Revision): Promise<void> {
+    const stored = await this.#reload()
     if (!stored.ok || stored.value.get(PUBLIC)?.revision !== writtenAt) return
     const members = publicMembers(stored.value, this.#parts.repositories, readAt)
     if (isListStored(members, stored.value)) return
@@ -345,7 +342,7 @@ export class RepositoryRegistry {
   }
 
   /** Reads the stored repositories, and applies them to this node's `Repositories`. */
-  async #read(): Promise<Result<StoredRepositories, Refusal>> {
+  async #reload(): Promise<Result<StoredRepositories, Refusal>> {
     const { control, repositories } = this.#parts
     const listed = await control.list(KEY_PREFIX)
     if (!listed.ok) return err(storeRefusal(listed.error))
@@ -380,9 +377,8 @@ function validateChange(
   const reusesPassword = next.password !== undefined && !('password' in changes)
   if (!reusesPassword) return undefined
   const isSameServer = originOf(next.url) === originOf(String(current['url']))
-  return isSameServer
-    ? undefined
-    : 'The new URL points to a different server, so the stored password cannot be reused: provide the password again.'
+  if (isSameServer) return undefined
+  return 'The new URL points to a different server, so the stored password cannot be reused: provide the password again.'
 }
 
 function originOf(url: string): string | undefined {

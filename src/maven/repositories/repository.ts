@@ -88,7 +88,7 @@ export type RepositorySettings = Readonly<
 
 /** Returns a proxy's settings with the defaults filled in. */
 export function proxySettings(
-  given: Remote & Omit<SettingsOf<'proxy'>, 'type'> & { readonly metadataAgeMsMax?: number },
+  settings: Remote & Omit<SettingsOf<'proxy'>, 'type'> & { readonly metadataAgeMsMax?: number },
 ): Omit<ProxyRepository, 'name'> {
   const {
     versions = 'release',
@@ -96,11 +96,11 @@ export function proxySettings(
     deny = [],
     storageBytesMax = 0,
     offline = false,
-  } = given
-  const { metadataAgeMsMax = defaultMetadataMinutes(versions) * 60_000 } = given
+  } = settings
+  const { metadataAgeMsMax = defaultMetadataMinutes(versions) * 60_000 } = settings
   return {
     type: 'proxy',
-    ...given,
+    ...settings,
     versions,
     allow,
     deny,
@@ -148,13 +148,16 @@ export class Repositories {
   #byName: ReadonlyMap<string, Repository>
   #caches: ReadonlyMap<string, CacheRepository>
 
-  /** `isOffline` disables all upstream requests. */
-  constructor(given: RepositorySettings, isOffline = false) {
-    this.#configured = given
+  /**
+   * Starts with the declared and the built-in repositories. `isOffline` disables all upstream
+   * requests.
+   */
+  constructor(configured: RepositorySettings, isOffline = false) {
+    this.#configured = configured
     this.#isOffline = isOffline
-    this.#settings = given
-    this.#byName = repositoriesIn(given, isOffline)
-    this.#caches = cachesIn(given)
+    this.#settings = configured
+    this.#byName = collectRepositories(configured, isOffline)
+    this.#caches = collectCaches(configured)
   }
 
   /**
@@ -179,8 +182,8 @@ export class Repositories {
       Object.assign(settings, { [PUBLIC]: { ...publicGroup, members } })
     }
     this.#settings = settings
-    this.#byName = repositoriesIn(settings, isOffline || this.#isOffline)
-    this.#caches = cachesIn(settings)
+    this.#byName = collectRepositories(settings, isOffline || this.#isOffline)
+    this.#caches = collectCaches(settings)
   }
 
   /**
@@ -217,11 +220,11 @@ export class Repositories {
   }
 
   hosted(): readonly HostedRepository[] {
-    return [...this.#byName.values()].filter((it) => it.type === 'hosted')
+    return [...this.#byName.values()].filter((each) => each.type === 'hosted')
   }
 
   proxies(): readonly ProxyRepository[] {
-    return [...this.#byName.values()].filter((it) => it.type === 'proxy')
+    return [...this.#byName.values()].filter((each) => each.type === 'proxy')
   }
 
   all(): readonly Repository[] {
@@ -267,10 +270,10 @@ export class Repositories {
     const found = this.find(name)
     if (!found.ok) return found
     const repository = found.value
-    const own = hostedOf(repository)
-    const [only] = own
-    if (only !== undefined && own.length === 1) return ok(only)
-    const hosted = own.length > 0 ? own : this.hosted()
+    const hostedMembers = hostedOf(repository)
+    const [only] = hostedMembers
+    if (only !== undefined && hostedMembers.length === 1) return ok(only)
+    const hosted = hostedMembers.length > 0 ? hostedMembers : this.hosted()
     const description = repository.type === 'proxy' ? `a proxy of ${repository.url}` : 'a group'
     const names = hosted.map((member) => member.name).join(' or ')
     const summary = `deploy to ${names}`
@@ -296,37 +299,37 @@ export function withJoined(
   return [...head, ...namesOf('hosted'), ...tail, ...namesOf('proxy')]
 }
 
-function repositoriesIn(
+function collectRepositories(
   settings: RepositorySettings,
   isOffline = false,
 ): ReadonlyMap<string, Repository> {
   const all = new Map<string, Repository>()
-  const exclusiveGroups = exclusiveGroupsIn(settings)
-  for (const [name, given] of Object.entries(settings)) {
-    if (given.type === 'hosted') all.set(name, { name, ...given })
-    if (given.type !== 'proxy') continue
-    all.set(name, { name, ...given, offline: given.offline || isOffline, exclusiveGroups })
+  const exclusiveGroups = collectExclusiveGroups(settings)
+  for (const [name, entry] of Object.entries(settings)) {
+    if (entry.type === 'hosted') all.set(name, { name, ...entry })
+    if (entry.type !== 'proxy') continue
+    all.set(name, { name, ...entry, offline: entry.offline || isOffline, exclusiveGroups })
   }
   const nonGroups = new Map(all) as ReadonlyMap<string, Member>
-  for (const [name, given] of Object.entries(settings)) {
-    if (given.type !== 'group') continue
+  for (const [name, entry] of Object.entries(settings)) {
+    if (entry.type !== 'group') continue
     const members = [...memberNamesOf(name, settings)].flatMap((each) => nonGroups.get(each) ?? [])
-    all.set(name, { ...given, name, members })
+    all.set(name, { ...entry, name, members })
   }
   return all
 }
 
-function exclusiveGroupsIn(settings: RepositorySettings): readonly ExclusiveGroup[] {
-  const groups = Object.entries(settings).flatMap(([proxy, given]) =>
-    given.type === 'proxy' ? (given.exclusive ?? []).map((groupId) => ({ groupId, proxy })) : [],
+function collectExclusiveGroups(settings: RepositorySettings): readonly ExclusiveGroup[] {
+  const groups = Object.entries(settings).flatMap(([proxy, entry]) =>
+    entry.type === 'proxy' ? (entry.exclusive ?? []).map((groupId) => ({ groupId, proxy })) : [],
   )
   return groups.sort((a, b) => b.groupId.length - a.groupId.length)
 }
 
-function cachesIn(settings: RepositorySettings): ReadonlyMap<string, CacheRepository> {
+function collectCaches(settings: RepositorySettings): ReadonlyMap<string, CacheRepository> {
   const caches = new Map<string, CacheRepository>()
-  for (const [name, given] of Object.entries(settings)) {
-    if (given.type === 'cache') caches.set(name, { name, ...given })
+  for (const [name, entry] of Object.entries(settings)) {
+    if (entry.type === 'cache') caches.set(name, { name, ...entry })
   }
   return caches
 }
@@ -339,9 +342,9 @@ export function memberNamesOf(
 ): ReadonlySet<string> {
   if (found.has(name)) return found
   found.add(name)
-  const given = settings[name]
-  if (given?.type === 'group') {
-    for (const member of given.members) memberNamesOf(member, settings, found)
+  const entry = settings[name]
+  if (entry?.type === 'group') {
+    for (const member of entry.members) memberNamesOf(member, settings, found)
   }
   return found
 }
@@ -356,8 +359,8 @@ export function isStage(member: Member): boolean {
 }
 
 /** Returns the repository whose permissions and quota apply to a member's files. */
-export function accountOf<Of extends Member>(member: Of): Of | HostedRepository {
-  return (member.type === 'hosted' && member.destination) || member
+export function accountOf<Kind extends Member>(member: Kind): Kind | HostedRepository {
+  return member.type === 'hosted' ? (member.destination ?? member) : member
 }
 
 /** Returns the members that are hosted repositories. */
@@ -378,9 +381,10 @@ export function checkVersionPolicy(
   if (repository.versions === 'any') return ok(undefined)
   const version = versionOf(layout)
   if (version === undefined) return ok(undefined)
-  if (isSnapshot(version) === (repository.versions === 'snapshot')) return ok(undefined)
-  const wanted = repository.versions === 'snapshot' ? 'SNAPSHOT versions' : 'release versions'
-  const other = repository.versions === 'snapshot' ? 'releases' : 'snapshots'
+  const wantsSnapshots = repository.versions === 'snapshot'
+  if (isSnapshot(version) === wantsSnapshots) return ok(undefined)
+  const wanted = wantsSnapshots ? 'SNAPSHOT versions' : 'release versions'
+  const other = wantsSnapshots ? 'releases' : 'snapshots'
   const detail = `'${repository.name}' accepts ${wanted} only, so it rejects ${version}.`
   const advice = repository.name === other ? 'another repository' : `a repository such as ${other}`
   const summary = `it accepts ${wanted} only, so deploy to ${advice}`

@@ -34,7 +34,8 @@ export function valueSchema(setting: SettingDeclaration): z.ZodMiniType {
 
 /** Returns the schema of a list. It also accepts a single string, as in an environment variable. */
 export function listSchema(format: SettingDeclaration['format']) {
-  const error = `must be a list like ["${format?.example ?? 'a", "b'}"]`
+  const example = format?.example === undefined ? '"a", "b"' : `"${format.example}"`
+  const error = `must be a list like [${example}]`
   const list = z.union([z.array(z.string()), z.pipe(z.string(), z.transform(splitList))], { error })
   const member = format ? z.string().check(z.regex(format.pattern, format.rule)) : z.string()
   return z.pipe(list, z.array(member))
@@ -52,7 +53,7 @@ const RemoteUrl = z.string().check(
 const NotFoundStatuses = z.pipe(
   z.pipe(
     z.unknown(),
-    z.transform((given) => splitList(String(given)).map(Number)),
+    z.transform((input) => splitList(String(input)).map(Number)),
   ),
   z.custom<number[]>(
     (statuses) => (statuses as number[]).every((each) => each === 401 || each === 403),
@@ -62,11 +63,12 @@ const NotFoundStatuses = z.pipe(
 
 /** Reports whether a size is empty, or is zero with any unit. */
 function isZero(size: string): boolean {
-  return Number(size.replace(/(?<=0)\s*[kmgt]?i?b?$/i, '')) === 0
+  const withoutUnit = size.replace(/(?<=0)\s*[kmgt]?i?b?$/i, '')
+  return Number(withoutUnit) === 0
 }
 
 const SizeOrZero = quantity(
-  (given) => (isZero(String(given)) ? 0 : parseBytes(given)),
+  (input) => (isZero(String(input)) ? 0 : parseBytes(input)),
   'must be a size such as "50GB", or 0 for no limit',
 )
 

@@ -24,9 +24,7 @@ import { listSchema, valueSchema } from './setting-schemas.ts'
 
 const GiB = 1_024 * 1_024 * 1_024
 
-/**
- * Minimum build cache size. A smaller cache would hold no build, so the unit is probably missing.
- */
+/** Minimum build cache size. No build fits into less, so a smaller value probably has no unit. */
 const CACHE_BYTES_MIN = 1_024 * 1_024
 
 /** A repository's settings as the user wrote them, before defaults are applied. */
@@ -47,7 +45,7 @@ function repositorySchema(extraProxyFields: z.core.$ZodLooseShape) {
   return union as unknown as z.ZodMiniType<GivenRepository>
 }
 
-const Declared = repositorySchema({})
+const DeclaredSchema = repositorySchema({})
 
 /**
  * Schema of a repository that is added by command. It allows an inline password, which the cluster
@@ -65,17 +63,17 @@ const RepositoryName = z
     ),
   )
 
-const Repositories = z.pipe(
-  z._default(z.record(RepositoryName, Declared), {}),
-  z.transform((given, { issues }): RepositorySettings => {
-    const declared = Object.entries(given).map(
+const RepositoriesSchema = z.pipe(
+  z._default(z.record(RepositoryName, DeclaredSchema), {}),
+  z.transform((input, { issues }): RepositorySettings => {
+    const declared = Object.entries(input).map(
       ([name, each]) => [name, withDefaultSettings(each)] as const,
     )
     const all = { ...BUILT_IN, ...Object.fromEntries(declared) }
     for (const [name] of declared) {
       const message = validate(name, all)
       if (message === undefined) continue
-      issues.push({ code: 'custom', message, input: given, path: [name] })
+      issues.push({ code: 'custom', message, input, path: [name] })
     }
     return all
   }),
@@ -93,7 +91,7 @@ export const ArtifactSection = z.strictObject({
    * Repositories declared in this file, which cannot be changed with commands. Built-in
    * repositories can be declared too.
    */
-  repositories: Repositories,
+  repositories: RepositoriesSchema,
   /** The largest file accepted. If this limit is too high, one upload can fill the disk. */
   uploadBytesMax: z._default(quantity(parseBytes, 'must be a size such as "2GB"'), 20 * GiB),
   /** Groups, including subgroups, whose artifacts are never requested from an upstream. */
@@ -114,7 +112,7 @@ export const settings: SliceSettings<ArtifactSettings> = {
  */
 export function checkAdded(
   name: string,
-  given: Readonly<Record<string, unknown>>,
+  input: Readonly<Record<string, unknown>>,
   others: RepositorySettings,
 ): Result<GivenRepository, Refusal> {
   const parsedName = z.safeParse(RepositoryName, name)
@@ -122,9 +120,9 @@ export function checkAdded(
     const text = `"${name}" is not a valid name: ${parsedName.error.issues[0]?.message}`
     return invalidSettings([{ name: 'name', text }])
   }
-  const misplaced = validateSettingsForType(name, given)
+  const misplaced = validateSettingsForType(name, input)
   if (misplaced !== undefined) return invalid(misplaced)
-  const read = readSettings(RepositorySchema, given)
+  const read = readSettings(RepositorySchema, input)
   if (read.issues !== undefined) {
     return invalidSettings(
       read.issues.map(({ path = [], message }) => ({ name: path.join('.'), text: message })),
@@ -141,12 +139,12 @@ function invalidSettings(inputs: readonly InvalidInput[]): Result<never, Refusal
 
 function validateSettingsForType(
   name: string,
-  given: Readonly<Record<string, unknown>>,
+  input: Readonly<Record<string, unknown>>,
 ): string | undefined {
-  const type = String(given['type'])
+  const type = String(input['type'])
   if (!Object.hasOwn(REPOSITORY_TYPES, type)) return undefined
   const setting = ALL_SETTINGS.find(
-    (each) => given[each.name] !== undefined && each.of.every((other) => other !== type),
+    (each) => input[each.name] !== undefined && each.of.every((other) => other !== type),
   )
   if (setting === undefined) return undefined
   const types = setting.of.join(' and ')
@@ -156,13 +154,13 @@ function validateSettingsForType(
 /**
  * Returns the settings with defaults added, and with minutes and seconds converted to milliseconds.
  */
-export function withDefaultSettings(given: GivenRepository): RepositorySettings[string] {
-  if (given.type === 'group' || given.type === 'cache') return given
-  if (given.type === 'hosted') {
-    const { adminOnly = false, ...others } = given
+export function withDefaultSettings(input: GivenRepository): RepositorySettings[string] {
+  if (input.type === 'group' || input.type === 'cache') return input
+  if (input.type === 'hosted') {
+    const { adminOnly = false, ...others } = input
     return { adminOnly, ...others }
   }
-  const { metadataMaxAgeMinutes: minutes, timeoutSeconds: seconds, ...rest } = given
+  const { metadataMaxAgeMinutes: minutes, timeoutSeconds: seconds, ...rest } = input
   return proxySettings({
     ...rest,
     ...(minutes !== undefined && { metadataAgeMsMax: minutes * 60_000 }),
@@ -177,9 +175,9 @@ export function validateRepository(
   name: string,
   all: ReadonlyMap<string, Pick<GivenRepository, 'type'>>,
 ): string | undefined {
-  const settings = [...all].map(([each, given]) => [
+  const settings = [...all].map(([each, input]) => [
     each,
-    withDefaultSettings(given as GivenRepository),
+    withDefaultSettings(input as GivenRepository),
   ])
   return validate(name, Object.fromEntries(settings))
 }
@@ -211,30 +209,22 @@ function validateGroup(
     return `the group ${name} includes ${cache}, which is a build cache and has no artifacts`
   }
   const cyclicMember = members.find((member) => memberNamesOf(member, all).has(name))
-  return (
-    cyclicMember &&
-    `the group ${name} includes ${cyclicMember}, which creates a cycle back to ${name}`
-  )
+  if (cyclicMember === undefined) return undefined
+  return `the group ${name} includes ${cyclicMember}, which creates a cycle back to ${name}`
 }
 
 function validateCredentials(
   name: string,
-  {
-    username,
-    bearer,
-    header,
-    password,
-    passwordFile,
-    passwordVariable,
-  }: Extract<RepositorySettings[string], { type: 'proxy' }>,
+  proxy: Extract<RepositorySettings[string], { type: 'proxy' }>,
 ): string | undefined {
+  const { username, bearer, header, password, passwordFile, passwordVariable } = proxy
   const passwords = [password, passwordFile, passwordVariable].filter((each) => each !== undefined)
   const loginMethods = [username, bearer || undefined, header].filter((each) => each !== undefined)
   if (loginMethods.length > 1) {
     return `the repository ${name} accepts only one of username, bearer and header`
   }
   if (passwords.length === loginMethods.length) return undefined
-  const needed =
-    loginMethods.length === 1 && username === undefined ? 'a token' : 'a username and a password'
+  const usesToken = loginMethods.length === 1 && username === undefined
+  const needed = usesToken ? 'a token' : 'a username and a password'
   return `the repository ${name} needs ${needed}; supply the secret with either password_file or password_variable`
 }

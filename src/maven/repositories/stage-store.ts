@@ -27,7 +27,10 @@ export type StageRecord = {
   readonly restoreState: string | undefined
   /** The latest publication attempt, with the stage's file count and size at that time. */
   readonly publication?: Amount & { readonly id: string; readonly artifact: string }
-  /** The time when the stage was published or dropped. The next two fields are unset until then. */
+  /**
+   * The time when the stage was published or dropped. `outcome` and `isEmptied` are unset until
+   * then.
+   */
   readonly endedMs?: number
   readonly outcome?: string
   /** Whether the stage's files have been deleted. */

@@ -11,6 +11,7 @@ import type { GivenRepository } from './settings.ts'
 const PREFIX = 'repository/'
 
 export type StoredRepository = {
+  /** The settings as the user entered them, without defaults. */
   readonly given: GivenRepository
   /** The revision at which the repository was added, or `DECIDED`. */
   readonly since: Revision
@@ -37,8 +38,9 @@ export function decodeRepositories(
   const decoded = entries
     .filter(({ key }) => key.startsWith(PREFIX))
     .map(({ key, value, revision }) => {
-      const { since = revision, ...given } = JSON.parse(value) as { since?: Revision }
-      const stored = { given: { type: 'proxy', ...given } as GivenRepository, since, revision }
+      const { since = revision, ...fields } = JSON.parse(value) as { since?: Revision }
+      const settings = { type: 'proxy', ...fields } as GivenRepository
+      const stored = { given: settings, since, revision }
       return [key.slice(PREFIX.length), stored] as const
     })
   return new Map(decoded.sort(([, a], [, b]) => a.since - b.since))
@@ -46,10 +48,11 @@ export function decodeRepositories(
 
 export function putRepository(
   name: string,
-  { type, ...given }: GivenRepository,
+  { type, ...fields }: GivenRepository,
   since?: Revision,
 ): ControlOperation {
-  const kind = type === 'proxy' ? {} : { type }
-  const value = JSON.stringify({ ...kind, ...given, ...(since !== undefined && { since }) })
+  const typeField = type === 'proxy' ? {} : { type }
+  const sinceField = since === undefined ? {} : { since }
+  const value = JSON.stringify({ ...typeField, ...fields, ...sinceField })
   return { kind: 'put', key: repositoryKey(name), value }
 }

@@ -27,8 +27,10 @@ export function exclusiveElsewhere(
 ): ExclusiveGroup | undefined {
   const nearest = exclusiveGroups?.find(({ groupId }) => isBelow([groupId], path))
   if (nearest === undefined) return undefined
-  const isOwn = exclusiveGroups?.some((it) => it.groupId === nearest.groupId && it.proxy === name)
-  return isOwn ? undefined : nearest
+  const includesThisProxy = exclusiveGroups?.some(
+    ({ groupId, proxy }) => groupId === nearest.groupId && proxy === name,
+  )
+  return includesThisProxy ? undefined : nearest
 }
 
 /** Returns the path's kind of version, or undefined if it is not specific to one version. */
@@ -36,9 +38,9 @@ function versionKindOf(
   layout: ArtifactPath | MetadataPath | OtherPath,
 ): 'release' | 'snapshot' | undefined {
   if (layout.kind === 'metadata') return layout.level.kind === 'version' ? 'snapshot' : undefined
-  if (layout.kind === 'other' && layout.version === undefined) return undefined
   const version = layout.kind === 'other' ? layout.version : layout.baseVersion
-  return version !== undefined && isSnapshot(version) ? 'snapshot' : 'release'
+  if (version === undefined) return undefined
+  return isSnapshot(version) ? 'snapshot' : 'release'
 }
 
 /**

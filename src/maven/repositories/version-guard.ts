@@ -76,16 +76,18 @@ export class VersionGuard {
   }
 
   /**
-   * Runs a write of blocks or settings, unless a node runs a version older than `needs`. Older
+   * Runs a write of blocks or settings, unless a node runs a version older than `minVersion`. Older
    * versions then cannot run for as long as the state contains anything that they would ignore.
    */
-  async change<T>(needs: MinVersion, write: () => Promise<Result<T, Refusal>>) {
+  async change<T>(minVersion: MinVersion, write: () => Promise<Result<T, Refusal>>) {
     const { hosting, neededVersion } = this.#parts
-    if (hosting === undefined) return needs === undefined ? write() : err(OLD_NODE)
-    if (needs !== undefined) {
+    if (hosting === undefined) {
+      return minVersion === undefined ? write() : err(OLD_NODE)
+    }
+    if (minVersion !== undefined) {
       const before = await neededVersion()
       if (!before.ok) return before
-      const required = await hosting.requireVersion(newestOf([needs, before.value]))
+      const required = await hosting.requireVersion(newestOf([minVersion, before.value]))
       if (!required.ok) return err(refusal(required.error.kind, required.error.detail))
     }
     const written = await write()

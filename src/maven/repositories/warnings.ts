@@ -11,9 +11,10 @@ export function warningsOn(
   if (settings.type === 'group' || settings.type === 'cache') return []
   if (settings.type === 'proxy') {
     const hasUnusedExemptions = settings.minAge === undefined && settings.minAgeExempt?.length
+    const isMissingAdvisories = settings.refuse?.length && !hasAdvisories
     return definedWarnings(
       hasUnusedExemptions ? NO_MIN_AGE : warnOfMinutes('min-age', settings.minAge),
-      settings.refuse?.length && !hasAdvisories ? NO_ADVISORIES : undefined,
+      isMissingAdvisories ? NO_ADVISORIES : undefined,
       warnOfUnreachable(settings),
       warnOfBytes('storage-bytes-max', settings.storageBytesMax),
     )
@@ -21,10 +22,12 @@ export function warningsOn(
   const { keepAge, keepUsed, cleanupInclude, cleanupExclude, quota } = settings
   const hasScope = cleanupInclude?.length || cleanupExclude?.length
   const hasSnapshotRule = settings.snapshotBuildsMax || settings.dropReleasedSnapshots
-  const hasUnusedScope = hasScope && !hasRules(settings) && !settings.snapshotBuildsMax
+  const hasAnyRule = hasRules(settings) || settings.snapshotBuildsMax
+  const hasUnusedScope = hasScope && !hasAnyRule
+  const hasUnusedSnapshotRule = hasSnapshotRule && settings.versions === 'release'
   return definedWarnings(
     hasUnusedScope ? NO_RULES : undefined,
-    hasSnapshotRule && settings.versions === 'release' ? NO_SNAPSHOTS : undefined,
+    hasUnusedSnapshotRule ? NO_SNAPSHOTS : undefined,
     warnOfMinutes('keep-age', keepAge),
     warnOfMinutes('keep-used', keepUsed),
     warnOfBytes('quota', quota),
@@ -56,18 +59,19 @@ function warnOfUnreachable({
   const covers = (parent: string, child: string) => `${child}.`.startsWith(`${parent}.`)
   const isAllowed = (groupId: string) =>
     allow.length === 0 || allow.some((each) => covers(each, groupId) || covers(groupId, each))
-  const unreachable = exclusive.filter(
-    (it) => !isAllowed(it) || deny.some((each) => covers(each, it)),
-  )
+  const isDenied = (groupId: string) => deny.some((each) => covers(each, groupId))
+  const unreachable = exclusive.filter((groupId) => !isAllowed(groupId) || isDenied(groupId))
   if (unreachable.length === 0) return undefined
   return `This proxy's allow or deny setting excludes ${unreachable.join(', ')}, and exclusive excludes the other upstreams.`
 }
+
+const DAYS_PER_MONTH = 30
 
 /** Warns about a duration in `m`, which means minutes but is often intended as months. */
 function warnOfMinutes(setting: string, text: string | undefined): string | undefined {
   const [, digits] = /^(\d+(?:\.\d+)?)\s*m$/i.exec(text?.trim() ?? '') ?? []
   if (digits === undefined) return undefined
-  const days = Math.round(Number(digits) * 30)
+  const days = Math.round(Number(digits) * DAYS_PER_MONTH)
   return `${setting} ${text} is read as minutes. For months write ${days}d; for minutes write ${digits}min.`
 }
 

@@ -60,7 +60,8 @@ export class Archetypes {
   readonly #parts: ArchetypesParts
   readonly #merges = new SingleFlight<Result<Generated, Refusal>>()
   /**
-   * Merged catalogs, kept for the checksum request that follows. Weak, since catalogs are large.
+   * Merged catalogs, cached for the checksum request that follows a download. The references are
+   * weak, since catalogs are large.
    */
   readonly #merged = boundedMap<string, WeakRef<Generated>>(CACHED_MAX)
 
@@ -80,7 +81,7 @@ export class Archetypes {
     const hosted = await this.#hostedArchetypes(repository, principal)
     if (!hosted.ok) return hosted
     const stored: StoredCatalog[] = []
-    let failure: Result<never, Refusal> | undefined
+    let upstreamFailure: Result<never, Refusal> | undefined
     for (const { holder, found } of await this.#readMembers(repository)) {
       if (found.ok) {
         stored.push({ holder, file: found.value })
@@ -88,11 +89,11 @@ export class Archetypes {
       }
       if (found.error.kind === 'not-found') continue
       if (hostedOf(holder).length > 0) return found
-      failure ??= found
+      upstreamFailure ??= found
     }
     if (hosted.value.length === 0 && stored.length <= 1) {
       const [only] = stored
-      if (only === undefined && failure !== undefined) return failure
+      if (only === undefined && upstreamFailure !== undefined) return upstreamFailure
       return ok({ kind: 'stored', holder: only?.holder ?? repository })
     }
     const file = await this.#cachedMerge(hosted.value, stored)
@@ -162,18 +163,25 @@ export class Archetypes {
     hosted: readonly Archetype[],
     stored: readonly StoredCatalog[],
   ): Promise<Result<Generated, Refusal>> {
-    const own = new Set(hosted.map(({ groupId, artifactId }) => `${groupId}:${artifactId}`))
+    const hostedArtifacts = new Set(
+      hosted.map(({ groupId, artifactId }) => `${groupId}:${artifactId}`),
+    )
     const seen = new Set<string>()
-    const isNew = ({ groupId, artifactId, version }: Archetype) => {
-      const name = `${groupId}:${artifactId}:${version}`
-      if (own.has(`${groupId}:${artifactId}`) || seen.has(name)) return false
-      seen.add(name)
-      return true
+    const renderUnseen = (archetypes: readonly Archetype[]) => {
+      const entries: string[] = []
+      for (const archetype of archetypes) {
+        const artifact = `${archetype.groupId}:${archetype.artifactId}`
+        const name = `${artifact}:${archetype.version}`
+        if (hostedArtifacts.has(artifact) || seen.has(name)) continue
+        seen.add(name)
+        entries.push(renderArchetype(archetype))
+      }
+      return entries.join('')
     }
     const pieces = [utf8(CATALOG_START + hosted.map(renderArchetype).join(''))]
     for (const { file } of stored) {
       const read = await this.#parse(file, (archetypes) => {
-        pieces.push(utf8(archetypes.filter(isNew).map(renderArchetype).join('')))
+        pieces.push(utf8(renderUnseen(archetypes)))
       })
       if (!read.ok) return read
     }

@@ -1,4 +1,4 @@
-/** Brings the index entries of one artifact in line with its records. */
+/** Updates the index entries of one artifact to match its records. */
 import { decodeJson, encodeJson } from '../../base/json.ts'
 import type { MapOperation } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
@@ -101,8 +101,9 @@ class ArtifactUpdate {
   readonly #changedPaths: readonly string[] | undefined
   readonly #summaries = new Map<string, VersionSummary>()
   /**
-   * The versions that have file entries, if all versions are compared. An interrupted update or a
-   * 0.6.0 node leaves such entries behind for versions that are not indexed as long.
+   * The versions that have file entries. It is filled only when all versions are compared. An
+   * interrupted update or a 0.6.0 node may leave such entries behind for a version that is not
+   * indexed as a long SNAPSHOT.
    */
   #withFileEntries: ReadonlySet<string> = new Set()
   /** The most recently read version. It is usually the latest version, which `#finish` needs. */
@@ -116,7 +117,8 @@ class ArtifactUpdate {
     this.#key = { repository: request.repository, artifactDirectory: request.artifactDirectory }
     this.#writer = writer
     this.#isRebuilt = request.isRebuilt === true || writer.wasInterrupted
-    this.#changedVersions = this.#isRebuilt || writer.isNew ? undefined : request.versions
+    const comparesAllVersions = this.#isRebuilt || writer.isNew
+    this.#changedVersions = comparesAllVersions ? undefined : request.versions
     this.#changedPaths = request.paths
     this.#hasChanged = writer.wasInterrupted
   }
@@ -166,14 +168,14 @@ class ArtifactUpdate {
 
   /** Compares only the changed files of a long SNAPSHOT if possible, and otherwise all files. */
   async #compareChangedFiles(version: string): Promise<Result<void, Refusal>> {
-    const known = this.#summaries.get(version)
+    const indexed = this.#summaries.get(version)
     const paths = this.#changedPaths
-    if (known?.newest === undefined || paths === undefined) return this.#compareRecords(version)
+    if (indexed?.newest === undefined || paths === undefined) return this.#compareRecords(version)
     const fileEntries = new FileEntries(this.#parts, this.#key, version)
-    const updated = await orRefusal(fileEntries.update(known, paths))
+    const updated = await orRefusal(fileEntries.update(indexed, paths))
     if (!updated.ok) return updated
     if (updated.value === undefined) return this.#compareRecords(version)
-    const isSame = updated.value.totals.fingerprint === known.fingerprint
+    const isSame = updated.value.totals.fingerprint === indexed.fingerprint
     return this.#index(version, { ...updated.value, checksums: [], isSame })
   }
 
@@ -201,25 +203,26 @@ class ArtifactUpdate {
     const { store } = this.#parts
     const entries = all.filter((entry) => !isQuarantined(store.decode(entry).record))
     const records = entries.map((entry) => store.decode(entry).record)
-    const known = this.#summaries.get(version)
-    const wasLong = known?.newest !== undefined
+    const indexed = this.#summaries.get(version)
+    const wasLong = indexed?.newest !== undefined
     const hasLeftovers = !wasLong && this.#withFileEntries.has(version)
-    if (records.length === 0 && known === undefined && !hasLeftovers) return ok(undefined)
+    if (records.length === 0 && indexed === undefined && !hasLeftovers) return ok(undefined)
     const fileEntries = new FileEntries(this.#parts, this.#key, version)
     const fingerprint = wasLong ? fileEntries.fingerprintOf(entries) : fingerprintOf(records)
-    const isSame = !this.#isRebuilt && !hasLeftovers && known?.fingerprint === fingerprint
-    if (isSame && !known.isPartial) return ok(undefined)
-    const long = fileEntries.describe(entries)
-    const changes =
-      long !== undefined || wasLong || hasLeftovers
-        ? await orRefusal(fileEntries.replaceAll(long === undefined ? [] : entries))
-        : ok(NO_FILE_CHANGES)
+    const isSame = !this.#isRebuilt && !hasLeftovers && indexed?.fingerprint === fingerprint
+    if (isSame && !indexed.isPartial) return ok(undefined)
+    const longSnapshot = fileEntries.describe(entries)
+    const isLong = longSnapshot !== undefined
+    const affectsFileEntries = isLong || wasLong || hasLeftovers
+    const changes = affectsFileEntries
+      ? await orRefusal(fileEntries.replaceAll(isLong ? entries : []))
+      : ok(NO_FILE_CHANGES)
     if (!changes.ok) return changes
     if (records.length === 0) return this.#replace(version, undefined, [], changes.value)
     return this.#index(version, {
-      totals: long?.totals ?? totalsOf(records),
-      files: long?.files ?? filesOf(store, this.#key, entries),
-      checksums: long === undefined ? checksumTerms(records) : [],
+      totals: longSnapshot?.totals ?? totalsOf(records),
+      files: longSnapshot?.files ?? filesOf(store, this.#key, entries),
+      checksums: isLong ? [] : checksumTerms(records),
       changes: changes.value,
       isSame,
     })
@@ -228,41 +231,37 @@ class ArtifactUpdate {
   async #index(version: string, found: FoundVersion): Promise<Result<void, Refusal>> {
     const { totals, files, checksums, changes, isSame } = found
     if (isSame && !this.#summaries.get(version)?.isPartial) return ok(undefined)
-    const pom = await this.#pomOf(version, files)
+    const pom = await this.#readEffectivePom(version, files)
     if (!pom.ok) return pom
     this.#lastRead = { version, files, pom: pom.value }
-    const isPartial = (pom.value?.faults.length ?? 0) > 0
+    const isPartial = pom.value !== undefined && pom.value.faults.length > 0
     if (isSame && isPartial) return ok(undefined)
     const isHostedArchetype =
       this.#parts.isHosted && isArchetype(files.map(({ stored }) => stored.record))
-    const archetype = isHostedArchetype ? await this.#archetypeTerms(files) : ok([])
+    const archetype = isHostedArchetype ? await this.#readArchetypeTerms(files) : ok([])
     if (!archetype.ok) return archetype
+    const terms = [...checksums, ...dependencyTerms(this.#key, pom.value), ...archetype.value]
     const entry: VersionEntry = {
       ...totals,
       ...(isPartial && { isPartial }),
-      terms:
-        version === LOOSE
-          ? []
-          : [...checksums, ...dependencyTerms(this.#key, pom.value), ...archetype.value],
+      terms: version === LOOSE ? [] : terms,
     }
     return this.#replace(version, entry, files, changes)
   }
 
-  async #archetypeTerms(files: readonly VersionFile[]): Promise<Result<Term[], Refusal>> {
+  async #readArchetypeTerms(files: readonly VersionFile[]): Promise<Result<Term[], Refusal>> {
     const declaredPom = await this.#parts.poms.declared(files)
-    return declaredPom.ok
-      ? ok([[ARCHETYPE_TERM, declaredPom.value?.description ?? '']])
-      : declaredPom
+    if (!declaredPom.ok) return declaredPom
+    return ok([[ARCHETYPE_TERM, declaredPom.value?.description ?? '']])
   }
 
-  async #pomOf(
+  async #readEffectivePom(
     version: string,
     files: readonly VersionFile[],
   ): Promise<Result<PlacedPom | undefined, Refusal>> {
     const { isHosted, poms } = this.#parts
-    return isHosted && version !== LOOSE
-      ? poms.effective(this.#key.artifactDirectory, version, files)
-      : ok(undefined)
+    if (!isHosted || version === LOOSE) return ok(undefined)
+    return poms.effective(this.#key.artifactDirectory, version, files)
   }
 
   /**
@@ -277,8 +276,8 @@ class ArtifactUpdate {
     changes: FileChanges,
   ): Promise<Result<void, Refusal>> {
     const sortKey = versionKey(this.#key, version)
-    const known = this.#summaries.get(version)
-    const stored = known
+    const indexed = this.#summaries.get(version)
+    const stored = indexed
       ? await this.#parts.space.get(bucketOf(this.#key.artifactDirectory), sortKey)
       : ok(undefined)
     if (!stored.ok) return err(storeRefusal(stored.error))
@@ -287,8 +286,9 @@ class ArtifactUpdate {
     const storedTerms = stored.value ? decodeJson<VersionEntry>(stored.value.value).terms : []
     const before = [...changes.before, ...storedTerms]
     const after = [...changes.after, ...(entry?.terms ?? [])]
-    // Leftover file entries do not show which postings exist.
-    const isRebuilt = this.#isRebuilt || (known?.newest === undefined && changes.before.length > 0)
+    // Leftover file entries do not show which postings exist, so all postings are written.
+    const hasLeftovers = indexed?.newest === undefined && changes.before.length > 0
+    const isRebuilt = this.#isRebuilt || hasLeftovers
     this.#hasChanged = true
     this.#hasOtherFiles ||= version === LOOSE
     if (entry === undefined) {
@@ -298,7 +298,7 @@ class ArtifactUpdate {
       this.#summaries.set(version, summary)
     }
     const postings = postingChanges(this.#key, version, { before, after }, isRebuilt)
-    const last: MapOperation[] =
+    const entryOperations: MapOperation[] =
       entry === undefined
         ? [
             { kind: 'delete', sortKey: cleanupNeedsKey(this.#key, version) },
@@ -309,7 +309,7 @@ class ArtifactUpdate {
       ...postings.filter(({ kind }) => kind === 'delete'),
       ...changes.operations,
       ...postings.filter(({ kind }) => kind === 'put'),
-      ...last,
+      ...entryOperations,
     ])
   }
 
@@ -343,8 +343,8 @@ class ArtifactUpdate {
     if (!added.ok) return added
     const { name = '', description = '' } = declaredPom.value ?? {}
     const lines = [
-      { ...this.#lineOf(versions), latest, versions: versions.length, name, description },
-      this.#lineOf([LOOSE]),
+      { ...this.#catalogLineFor(versions), latest, versions: versions.length, name, description },
+      this.#catalogLineFor([LOOSE]),
     ]
     return this.#writer.finish(
       terms.after,
@@ -355,7 +355,7 @@ class ArtifactUpdate {
   async #read(version: string): Promise<Result<ReadVersion, Refusal>> {
     const files = version === LOOSE ? ok([]) : await this.#readFiles(version)
     if (!files.ok) return files
-    const pom = await this.#pomOf(version, files.value)
+    const pom = await this.#readEffectivePom(version, files.value)
     return pom.ok ? ok({ version, files: files.value, pom: pom.value }) : pom
   }
 
@@ -367,7 +367,7 @@ class ArtifactUpdate {
     return entries.ok ? ok(filesOf(store, this.#key, entries.value)) : entries
   }
 
-  #lineOf(versions: readonly string[]): CatalogEntry {
+  #catalogLineFor(versions: readonly string[]): CatalogEntry {
     const summaries = versions.flatMap((version) => this.#summaries.get(version) ?? [])
     return {
       ...this.#key,

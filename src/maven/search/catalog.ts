@@ -34,7 +34,10 @@ export type StoredCatalogEntry = CatalogEntry & {
 type Shard = { readonly version: Version; readonly lines: readonly StoredCatalogEntry[] }
 type Bucket = { readonly version: Version; readonly shards: ReadonlyMap<string, Shard> }
 
-/** Idle time after which the catalog is dropped from memory. It exceeds a pause in typing. */
+/**
+ * Idle time after which the catalog is dropped from memory. It is longer than a user's pause while
+ * typing a search.
+ */
 const IDLE_MS = 20_000
 
 /** Reads the catalog, and caches it in memory while searches keep arriving. */
@@ -139,6 +142,7 @@ export function withLines(
   return bare.length <= VALUE_BYTES_MAX ? bare : undefined
 }
 
+/** Number of fields in a line before the name and the description. */
 const FIELDS_WITHOUT_PROSE = 7
 
 /** Length limits of the name and the description. Each fills about one line of a web page. */
@@ -178,6 +182,7 @@ function parseLine(row: string): StoredCatalogEntry {
     fields
   const [name = '', description = ''] = fields.slice(FIELDS_WITHOUT_PROSE)
   const slash = artifactDirectory.lastIndexOf('/')
+  const groupPath = slash < 0 ? '' : artifactDirectory.slice(0, slash)
   return {
     artifactDirectory,
     repository,
@@ -188,7 +193,7 @@ function parseLine(row: string): StoredCatalogEntry {
     updatedMs: Number(updatedMs),
     name,
     description,
-    groupText: artifactDirectory.slice(0, Math.max(0, slash)).replaceAll('/', '.').toLowerCase(),
+    groupText: groupPath.replaceAll('/', '.').toLowerCase(),
     artifactText: artifactDirectory.slice(slash + 1).toLowerCase(),
     proseText: row.slice(row.length - name.length - description.length - 1).toLowerCase(),
   }

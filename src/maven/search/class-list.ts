@@ -13,7 +13,10 @@ export type ClassList = Map<string, string>
  */
 const CLASSES_MAX = 20_000
 
-/** Decompression limit. Neither a class name nor a version is longer than a path. */
+/**
+ * Decompression limit of 2 KiB per row, since a class name and a version are each no longer than a
+ * path.
+ */
 const GUNZIP_OPTIONS = { maxOutputLength: CLASSES_MAX * 2_048 }
 
 /**
@@ -42,17 +45,18 @@ export function simpleNameOf(className: string): string {
 
 /** Records that `version` contains these classes, keeping the highest version of each. */
 export function addClasses(list: ClassList, version: string, classes: readonly string[]): void {
+  // Cached results of `compareVersions`, since many classes have the same version.
   const isLower = new Map<string, boolean>()
   for (const name of classes) {
-    const knownVersion = list.get(name)
-    if (knownVersion === undefined) {
+    const listedVersion = list.get(name)
+    if (listedVersion === undefined) {
       if (list.size < CLASSES_MAX) list.set(name, version)
       continue
     }
-    if (!isLower.has(knownVersion)) {
-      isLower.set(knownVersion, compareVersions(knownVersion, version) < 0)
+    if (!isLower.has(listedVersion)) {
+      isLower.set(listedVersion, compareVersions(listedVersion, version) < 0)
     }
-    if (isLower.get(knownVersion)) list.set(name, version)
+    if (isLower.get(listedVersion)) list.set(name, version)
   }
 }
 
@@ -83,5 +87,6 @@ export function versionOfClass(packed: Uint8Array | undefined, name: string): st
   const rowPrefix = `\n${name}:`
   const start = rows.indexOf(rowPrefix)
   if (start < 0) return undefined
-  return rows.slice(start + rowPrefix.length, rows.indexOf('\n', start + 1))
+  const versionStart = start + rowPrefix.length
+  return rows.slice(versionStart, rows.indexOf('\n', versionStart))
 }

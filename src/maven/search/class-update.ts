@@ -81,11 +81,13 @@ export class ClassUpdate {
     const kept = new Map(
       [...this.#before].filter(([, version]) => !this.#readVersions.has(version)),
     )
-    const older = sortVersions(versions.filter((version) => !this.#readVersions.has(version)))
-    for (const version of older.slice(-OLDER_VERSIONS_MAX).reverse()) {
+    // Search the other versions, highest first, for the classes that the changed versions lost.
+    const unread = sortVersions(versions.filter((version) => !this.#readVersions.has(version)))
+    for (const version of unread.slice(-OLDER_VERSIONS_MAX).reverse()) {
       if (invalidated.every((name) => this.#found.has(name))) break
       const files = await readNewestFiles(this.#parts, this.#key, version)
-      const changed = files.ok ? await this.change(version, files.value) : files
+      if (!files.ok) return files
+      const changed = await this.change(version, files.value)
       if (!changed.ok) return changed
     }
     for (const [version, entries] of Map.groupBy(this.#found, ([, version]) => version)) {

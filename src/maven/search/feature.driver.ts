@@ -60,6 +60,9 @@ type IndexFollower = Pick<SearchIndexParts, 'onIndexed' | 'onSwept'> & {
 /** Number of hits that the method `search` returns. It is fixed for compatibility. */
 const PLAIN_HITS_MAX = 30
 
+/** Size of the secret that signs tickets, which is the output size of its HMAC-SHA256. */
+const TICKET_KEY_BYTES = 32
+
 export class ArtifactCatalog {
   readonly index: SearchIndex
   /** The index of version contents, which is notified after each update of the search index. */
@@ -77,7 +80,7 @@ export class ArtifactCatalog {
     const tickets = new Tickets({
       control: context.control,
       newRequestId: () => context.newRequestId(),
-      newKey: () => randomBytes(32).toString('hex'),
+      newKey: () => randomBytes(TICKET_KEY_BYTES).toString('hex'),
       nowMs: () => store.nowMs(),
     })
     this.#parts = parts
@@ -131,8 +134,8 @@ export class ArtifactCatalog {
     const principal =
       caller ??
       createPrincipal({ name: 'node', isAnonymous: false, permissions: [{ action: 'read' }] })
-    const found = await this.withScope(principal, undefined, (it) =>
-      search(this.search, it, request),
+    const found = await this.withScope(principal, undefined, (scope) =>
+      search(this.search, scope, request),
     )
     if (!found.ok) return found
     const { hits, hasMore, isIndexing } = found.value
@@ -163,7 +166,9 @@ export function catalogMethods(catalog: () => ArtifactCatalog): readonly AdminMe
         ),
     ),
     defineAdminMethod(api.browse, (input, { principal }) =>
-      catalog().withScope(principal, input.repository, (it) => browse(catalog().search, it, input)),
+      catalog().withScope(principal, input.repository, (scope) =>
+        browse(catalog().search, scope, input),
+      ),
     ),
     defineAdminMethod(api.getArtifact, (input, { principal }) =>
       catalog().withScope(principal, input.repository, (scope) =>
@@ -200,8 +205,9 @@ export function catalogMethods(catalog: () => ArtifactCatalog): readonly AdminMe
       })
       if (!swept.ok) return swept
       progress({ message: 'scanning hosted versions for the libraries that they use' })
-      const rebuilt = (await catalog().follower?.rebuild(() => signal.aborted)) ?? swept
-      return rebuilt.ok ? ok({ artifacts: swept.value }) : rebuilt
+      const rebuilt = await catalog().follower?.rebuild(() => signal.aborted)
+      if (rebuilt?.ok === false) return rebuilt
+      return ok({ artifacts: swept.value })
     }),
   ]
 }

@@ -110,6 +110,7 @@ export function dependencyTerm(groupId: string, artifactId: string, version = ''
  * Size of the first page read from each bucket, enough for most lookups. Later pages are larger.
  */
 const FIRST_PAGE_ENTRIES = 8
+const PAGE_GROWTH_FACTOR = 4
 const PAGE_ENTRIES_MAX = 128
 
 /**
@@ -125,7 +126,8 @@ export async function* postingsOf(
   })
   for (;;) {
     const empty = cursors.filter(({ buffered, isLast }) => buffered.length === 0 && !isLast)
-    for (const read of await Promise.all(empty.map((it) => advance(space, prefix, it)))) {
+    const reads = await Promise.all(empty.map((cursor) => readNextPage(space, prefix, cursor)))
+    for (const read of reads) {
       if (!read.ok) return yield read
     }
     const entry = takeLowest(cursors)
@@ -146,13 +148,13 @@ type Cursor = {
   isLast: boolean
 }
 
-async function advance(
+async function readNextPage(
   space: MapSpace,
   prefix: string,
   cursor: Cursor,
 ): Promise<Result<void, Refusal>> {
   const { bucket, after, limit } = cursor
-  cursor.limit = Math.min(4 * limit, PAGE_ENTRIES_MAX)
+  cursor.limit = Math.min(PAGE_GROWTH_FACTOR * limit, PAGE_ENTRIES_MAX)
   const page = await space.scan(bucket, prefix, after === undefined ? { limit } : { after, limit })
   if (!page.ok) return err(storeRefusal(page.error))
   cursor.buffered = page.value.entries.toReversed()

@@ -46,7 +46,8 @@ export const BUSY = refusal('unavailable', 'Another node is indexing this artifa
 
 /**
  * Batches the index writes of one artifact. Every write is conditional on the version of the
- * artifact's head, which was first read before the records.
+ * artifact's head. `open` reads the head before the caller reads the records, so a write fails if
+ * another node has indexed the artifact since then.
  */
 export class IndexWriter {
   readonly isNew: boolean
@@ -69,9 +70,9 @@ export class IndexWriter {
     const found = await parts.space.get(bucketOf(key.artifactDirectory), headKey)
     if (!found.ok) return err(storeRefusal(found.error))
     const head = found.value ? decodeJson<Head>(found.value.value) : { terms: [] }
-    const { serverId = parts.serverId, timeMs = 0 } = head.writer ?? {}
-    const isLeased = serverId !== parts.serverId && parts.store.nowMs() - timeMs < LEASE_MS
-    if (isLeased) return err(BUSY)
+    const { writer } = head
+    const hasOtherWriter = writer !== undefined && writer.serverId !== parts.serverId
+    if (hasOtherWriter && parts.store.nowMs() - writer.timeMs < LEASE_MS) return err(BUSY)
     return ok(new IndexWriter(parts, key, headKey, head, found.value?.version ?? 'absent'))
   }
 

@@ -33,7 +33,10 @@ const QUIET_MS = 1_000
 /** Maximum time for which continuing deploys postpone indexing. */
 const POSTPONED_MS_MAX = 30_000
 
-/** Concurrent updates on a busy node: enough to share disk syncs, but deploys queue behind them. */
+/**
+ * Number of concurrent updates on a busy node. It is enough to share disk syncs, and low because
+ * deploys queue behind the updates.
+ */
 const BUSY_CONCURRENCY = 8
 
 /** Concurrent updates on an idle node, as after an import. The updates also share reads. */
@@ -42,7 +45,10 @@ export const CONCURRENT_UPDATES_MAX = 32
 /** Maximum number of artifacts that a search indexes first: the modules of a large build. */
 const CATCH_UP_MAX = 32
 
-/** The limit for a backlog above `CATCH_UP_MAX`, when the search cannot be complete anyway. */
+/**
+ * Number of artifacts that a search indexes first if more than `CATCH_UP_MAX` are pending. Its
+ * results cannot be complete in that case anyway.
+ */
 const BACKLOG_CATCH_UP_MAX = 2
 
 /** Retry limits while another node is indexing the same artifact. */
@@ -57,11 +63,11 @@ export class Indexer {
   readonly #parts: IndexerParts
   readonly #updater: Updater
   /** The latest running or queued update of each artifact, by partition key. */
-  readonly #running = new Map<string, Promise<unknown>>()
+  readonly #latestUpdates = new Map<string, Promise<unknown>>()
   /** The running updates that were taken from `pending`. */
   readonly #inFlight = new Set<Promise<boolean>>()
   #changedMs = 0
-  #isWorking = false
+  #isDraining = false
   #isClosed = false
 
   constructor(parts: IndexerParts, updater: Updater) {
@@ -75,7 +81,8 @@ export class Indexer {
 
   /** The number of updates to run concurrently. */
   get concurrency(): number {
-    return !this.#parts.pace.isBusy && this.#isQuiet() ? CONCURRENT_UPDATES_MAX : BUSY_CONCURRENCY
+    const isIdle = !this.#parts.pace.isBusy && this.#isQuiet()
+    return isIdle ? CONCURRENT_UPDATES_MAX : BUSY_CONCURRENCY
   }
 
   /**
@@ -97,17 +104,18 @@ export class Indexer {
   /** Queues an update for an outdated artifact, unless one is already pending or running. */
   addUnlessPending(key: ArtifactKey): void {
     const name = partitionKeyOf(key.repository, key.artifactDirectory)
-    if (this.pending.has(name) || this.#running.has(name)) return
+    if (this.pending.has(name) || this.#latestUpdates.has(name)) return
     this.pending.add(key)
-    if (!this.#isWorking) void this.#work()
+    if (!this.#isDraining) void this.#drainPending()
   }
 
-  /**
-   * Indexes the latest changes immediately, and waits for all updates of pending changes in flight.
-   */
+  /** Indexes the latest changes immediately, and waits for all updates in `#inFlight`. */
   async catchUp(): Promise<void> {
     const count = this.pending.size > CATCH_UP_MAX ? BACKLOG_CATCH_UP_MAX : CATCH_UP_MAX
-    if (this.#inFlight.size < CATCH_UP_MAX) void this.#begin(this.pending.take(count, 'newest'))
+    if (this.#inFlight.size < CATCH_UP_MAX) {
+      const requests = this.pending.take(count, 'newest')
+      void this.#startUpdates(requests)
+    }
     await Promise.all(this.#inFlight)
   }
 
@@ -117,18 +125,18 @@ export class Indexer {
    */
   update(request: UpdateRequest): Promise<Result<boolean, Refusal>> {
     const key = partitionKeyOf(request.repository, request.artifactDirectory)
-    const updated = Promise.resolve(this.#running.get(key))
-      .then(() => this.#attempt(request))
+    const updated = Promise.resolve(this.#latestUpdates.get(key))
+      .then(() => this.#updateWithRetries(request))
       .catch((cause) => {
         const { failure } = this.#updater
         if (!this.#isClosed) this.#parts.log.error({ err: cause, artifact: key }, failure)
         return err(refusal('corrupt', `${key} cannot be indexed.`))
       })
       .finally(() => {
-        if (this.#running.get(key) === updated) this.#running.delete(key)
-        if (this.#running.size === 0 && this.pending.size === 0) this.#updater.forget()
+        if (this.#latestUpdates.get(key) === updated) this.#latestUpdates.delete(key)
+        if (this.#latestUpdates.size === 0 && this.pending.size === 0) this.#updater.forget()
       })
-    this.#running.set(key, updated)
+    this.#latestUpdates.set(key, updated)
     return updated
   }
 
@@ -136,7 +144,7 @@ export class Indexer {
   retryLater(request: UpdateRequest, error: Refusal): boolean {
     if (!TRANSIENT_KINDS.has(error.kind)) return false
     this.pending.add(request)
-    if (!this.#isWorking) void this.#work()
+    if (!this.#isDraining) void this.#drainPending()
     return true
   }
 
@@ -147,38 +155,40 @@ export class Indexer {
   #onChange(): void {
     this.#changedMs = this.#parts.store.nowMs()
     this.#updater.forget()
-    if (!this.#isWorking) void this.#work()
+    if (!this.#isDraining) void this.#drainPending()
   }
 
-  async #work(): Promise<void> {
+  async #drainPending(): Promise<void> {
     const { sleep, pace } = this.#parts
-    this.#isWorking = true
+    this.#isDraining = true
     for (let waitedMs = 0; waitedMs < POSTPONED_MS_MAX; waitedMs += QUIET_MS) {
       await sleep(QUIET_MS)
       if (this.#isQuiet()) break
     }
     while (this.pending.size > 0 && !this.#isClosed) {
       const requests = this.pending.take(this.concurrency, 'oldest')
-      const done = await Promise.all(this.#begin(requests))
+      const done = await Promise.all(this.#startUpdates(requests))
       if (done.includes(false)) await sleep(RETRY_MS)
       else await pace.pause()
     }
-    this.#isWorking = false
+    this.#isDraining = false
   }
 
   /** Starts the updates. Each promise resolves with false if its request was queued for a retry. */
-  #begin(requests: readonly UpdateRequest[]): Promise<boolean>[] {
+  #startUpdates(requests: readonly UpdateRequest[]): Promise<boolean>[] {
     return requests.map((request) => {
       const done: Promise<boolean> = this.update(request).then((updated) => {
         this.#inFlight.delete(done)
-        return updated.ok || !this.retryLater(request, updated.error)
+        if (updated.ok) return true
+        const isRequeued = this.retryLater(request, updated.error)
+        return !isRequeued
       })
       this.#inFlight.add(done)
       return done
     })
   }
 
-  async #attempt(request: UpdateRequest): Promise<Result<boolean, Refusal>> {
+  async #updateWithRetries(request: UpdateRequest): Promise<Result<boolean, Refusal>> {
     const { sleep, log } = this.#parts
     const { failure } = this.#updater
     for (let attempt = 1; !this.#isClosed; attempt++) {

@@ -17,7 +17,9 @@ function offeredVersions(
   { artifactDirectory, repositories }: Places,
   which: WantedVersions,
 ): Promise<Result<readonly string[], Refusal>> {
-  const members = scope.membersFor(artifactDirectory).filter((it) => repositories.includes(it.name))
+  const members = scope
+    .membersFor(artifactDirectory)
+    .filter((member) => repositories.includes(member.name))
   return reader.versions({ type: 'group', name: 'all', members }, idsOf(artifactDirectory), which)
 }
 
@@ -33,8 +35,9 @@ export async function newestVersion(
 
 /**
  * Returns the files whose version cannot count as the newest, because the metadata does not list
- * it. Incomplete deploys never count for a proxy's copy, which would otherwise replace a file that
- * such a deploy is missing.
+ * it. A proxy's files are checked against complete versions only. Otherwise an incomplete hosted
+ * deploy would make its version count, and the proxy's copy would be returned for a file that the
+ * deploy is missing.
  */
 export async function unlistedFiles(
   reader: Reader,

@@ -24,7 +24,8 @@ export type FilePage = {
 export type FileRange = { readonly after: string; readonly limit: number }
 
 /**
- * Maximum directories read for one page, about a second's work. The page ends there even if empty.
+ * Maximum number of directories read for one page, about a second's work. The page ends at this
+ * limit even if it is empty.
  */
 const DIRECTORIES_PER_PAGE_MAX = 5_000
 
@@ -81,13 +82,13 @@ async function searchDirectories(
   query: NexusQuery,
   page: PageBuilder,
 ): Promise<Result<string | undefined, Refusal>> {
-  const all = await directoriesFor(parts, scope, query)
+  const all = await listDirectories(parts, scope, query)
   if (!all.ok) return all
   const isSorted = query.sort !== undefined
   if (isSorted && all.value.length > DIRECTORIES_PER_PAGE_MAX) return err(TOO_MANY_TO_SORT)
-  const remaining = all.value.filter(
-    ([key]) => isSorted || key > page.after || page.after.startsWith(key),
-  )
+  // In the default order, skip the directories that earlier pages have finished.
+  const isUnfinished = (key: string) => key > page.after || page.after.startsWith(key)
+  const remaining = all.value.filter(([key]) => isSorted || isUnfinished(key))
   for (const [count, [key, directory]] of remaining.entries()) {
     if (count === DIRECTORIES_PER_PAGE_MAX) return ok(key)
     for await (const found of filesStoredUnder(parts, scope, directory)) {
@@ -100,7 +101,7 @@ async function searchDirectories(
 }
 
 /** Lists the directories that may contain matching files, in sort key order. */
-async function directoriesFor(
+async function listDirectories(
   { catalog, refresh }: SearchParts,
   scope: Scope,
   query: NexusQuery,
@@ -161,17 +162,22 @@ class PageBuilder {
   offer(file: RepositoryFile): void {
     if (!isMatching(file, this.#query)) return
     const key = sortKeyOf(file, this.#query)
-    const sign = this.#query.isDescending ? -1 : 1
-    if (this.after !== '' && sign * compareText(key, this.after) <= 0) return
-    const insertAt =
-      this.#matches.findLastIndex((other) => sign * compareText(other.key, key) < 0) + 1
-    this.#matches.splice(insertAt, 0, { key, file })
+    const isOnEarlierPage = this.after !== '' && !this.#precedes(this.after, key)
+    if (isOnEarlierPage) return
+    const predecessor = this.#matches.findLastIndex((other) => this.#precedes(other.key, key))
+    this.#matches.splice(predecessor + 1, 0, { key, file })
     this.#matches.splice(this.#limit + 1)
+  }
+
+  /** Reports whether the sort key `a` comes before `b` in the query's direction. */
+  #precedes(a: string, b: string): boolean {
+    return this.#query.isDescending ? a > b : a < b
   }
 
   finish(stoppedAt: string | undefined): FilePage {
     const shown = this.#matches.slice(0, this.#limit)
-    const next = this.isFull ? (shown.at(-1)?.key ?? this.after) : stoppedAt
+    const lastKey = shown.at(-1)?.key ?? this.after
+    const next = this.isFull ? lastKey : stoppedAt
     return { files: shown.map(({ file }) => file), next }
   }
 }

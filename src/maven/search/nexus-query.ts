@@ -64,34 +64,35 @@ const WORDS_MAX = 12
 export function parseNexusQuery(
   parameters: readonly (readonly [string, string])[],
 ): Result<NexusQuery, Refusal> {
-  const given = new Map<string, string>()
-  for (const [written, value] of parameters) {
-    const name = ownValue(ALIASES, written) ?? written
-    const other = given.get(name) ?? value
-    if (other !== value) {
+  const values = new Map<string, string>()
+  for (const [spelling, value] of parameters) {
+    const name = ownValue(ALIASES, spelling) ?? spelling
+    const earlierValue = values.get(name)
+    if (earlierValue !== undefined && earlierValue !== value) {
       return invalid(
-        `'${written}' is given twice, as '${other}' and '${value}'. Use one value per request.`,
+        `'${spelling}' is given twice, as '${earlierValue}' and '${value}'. Use one value per request.`,
       )
     }
-    given.set(name, value)
+    values.set(name, value)
   }
-  const unknown = [...given.keys()].find((name) => !PARAMETERS.includes(name))
+  const unknown = [...values.keys()].find((name) => !PARAMETERS.includes(name))
   if (unknown !== undefined) {
-    const known = [...PARAMETERS, ...Object.keys(ALIASES)].join(', ')
-    return invalid(`'${unknown}' is not supported. Supported parameters: ${known}.`)
+    const supported = [...PARAMETERS, ...Object.keys(ALIASES)].join(', ')
+    return invalid(`'${unknown}' is not supported. Supported parameters: ${supported}.`)
   }
-  const text = (name: string) => given.get(name) || undefined
+  const text = (name: string) => values.get(name) || undefined
   const sort = SORTS.find((each) => each === text('sort'))
   if (sort !== text('sort')) return invalid(`'sort' must be one of ${SORTS.join(', ')}.`)
   const defaultDirection = sort === 'version' ? 'desc' : 'asc'
   const direction = text('direction')?.toLowerCase() ?? defaultDirection
   if (!/^(?:asc|desc)$/.test(direction)) return invalid("'direction' must be asc or desc.")
-  if (!/^(?:[0-9a-f]{40})?$/i.test(text('sha1') ?? '')) {
-    return invalid('A SHA-1 must have 40 hex digits.')
-  }
-  if (!/^(?:[0-9a-f]{64})?$/i.test(text('sha256') ?? '')) {
+  const sha1 = text('sha1')
+  if (sha1 && !/^[0-9a-f]{40}$/i.test(sha1)) return invalid('A SHA-1 must have 40 hex digits.')
+  const sha256 = text('sha256')
+  if (sha256 && !/^[0-9a-f]{64}$/i.test(sha256)) {
     return invalid('A SHA-256 must have 64 hex digits.')
   }
+  const prerelease = text('prerelease')
   const words = (text('q') ?? '').toLowerCase().match(/[^\s*:"]+/g) ?? []
   return ok({
     repository: text('repository'),
@@ -101,10 +102,10 @@ export function parseNexusQuery(
     version: text('version') ?? '*',
     baseVersion: text('maven.baseVersion') ?? '*',
     extension: text('maven.extension') ?? '*',
-    classifier: given.get('maven.classifier'),
-    isSnapshot: text('prerelease') === undefined ? undefined : text('prerelease') === 'true',
-    checksums: ['sha1', 'sha256'].flatMap((name) => text(name)?.toLowerCase() ?? []),
-    ...formatsOf(parameters, given),
+    classifier: values.get('maven.classifier'),
+    isSnapshot: prerelease === undefined ? undefined : prerelease === 'true',
+    checksums: [sha1, sha256].flatMap((hex) => hex?.toLowerCase() ?? []),
+    ...chooseFormats(parameters, values),
     sort,
     isDescending: sort !== undefined && direction === 'desc',
     continuationToken: text('continuationToken'),
@@ -115,17 +116,17 @@ export function parseNexusQuery(
  * Chooses between a Maven search and a raw search. Aether's repositories have no format, so without
  * the `format` parameter the other parameters decide.
  */
-function formatsOf(
+function chooseFormats(
   parameters: readonly (readonly [string, string])[],
-  given: ReadonlyMap<string, string>,
+  values: ReadonlyMap<string, string>,
 ): Pick<NexusQuery, 'isMaven' | 'rawFiles'> {
-  const format = given.get('format') || undefined
+  const format = values.get('format') || undefined
   const isMaven = /^maven2?$/.test(format ?? 'maven2')
   const needsCoordinates = parameters.some(([name, value]) => COORDINATE.test(name) && value !== '')
   const allowsRaw = format === undefined || format === 'raw'
   if (needsCoordinates || !allowsRaw) return { isMaven, rawFiles: 'none' }
-  const group = given.get('group') ?? ''
-  const name = given.get('name') ?? ''
+  const group = values.get('group') ?? ''
+  const name = values.get('name') ?? ''
   const isPath = format === 'raw' || `${group}${name}`.includes('/')
   if (isPath) return { isMaven: false, rawFiles: 'all' }
   return { isMaven, rawFiles: FILE_PATTERN.test(name) ? 'all' : 'outside-layout' }

@@ -57,8 +57,8 @@ export async function findPage(
   query: NexusQuery,
   position: Position = ['', 0],
 ): Promise<Result<SearchPage, Refusal>> {
-  const [first] = position
-  const isRaw = first.startsWith(RAW_PREFIX)
+  const [firstBatch] = position
+  const isRaw = firstBatch.startsWith(RAW_PREFIX)
   const found = isRaw
     ? ok({ components: [], next: undefined })
     : await findComponents(parts, scope, query, position)
@@ -68,7 +68,7 @@ export async function findPage(
   // scanner would read all their records.
   const isIdentified = query.checksums.length > 0 && components.length > 0
   if (next !== undefined || isIdentified) return ok({ components, rawFiles: [], next })
-  const after = isRaw ? first.slice(RAW_PREFIX.length) : ''
+  const after = isRaw ? firstBatch.slice(RAW_PREFIX.length) : ''
   const raw = await findFiles(parts, scope, query, {
     after,
     limit: PAGE_COMPONENTS - components.length,
@@ -90,25 +90,27 @@ async function findComponents(
   parts: SearchParts,
   scope: Scope,
   query: NexusQuery,
-  [first, skipped]: Position,
+  [firstBatch, skipped]: Position,
 ): Promise<Result<ComponentPage, Refusal>> {
-  const candidates = query.isMaven ? await candidatesOf(parts, scope, query) : ok([])
+  const candidates = query.isMaven ? await findCandidates(parts, scope, query) : ok([])
   if (!candidates.ok) return candidates
   if (query.sort === 'version' && candidates.value.length > SORTED_ARTIFACTS_MAX) {
     const detail = `sort=version supports at most ${SORTED_ARTIFACTS_MAX} artifacts. Narrow the search with the group and name parameters.`
     return err(refusal('invalid', detail))
   }
   const sign = query.isDescending ? -1 : 1
-  const batches = [...Map.groupBy(candidates.value, (it) => batchOf(it, query))]
-    .filter(([name]) => first === '' || sign * compareText(name, first) >= 0)
-    .sort(([a], [b]) => sign * compareText(a, b))
+  const compareNames = (a: string, b: string) => sign * compareText(a, b)
+  const batches = [...Map.groupBy(candidates.value, (candidate) => batchOf(candidate, query))]
+    .filter(([name]) => firstBatch === '' || compareNames(name, firstBatch) >= 0)
+    .sort(([a], [b]) => compareNames(a, b))
   const components: Component[] = []
   for (const [count, [name, batch]] of batches.entries()) {
     if (count === ARTIFACTS_PER_PAGE_MAX) return ok({ components, next: [name, 0] })
-    const found = await componentsOf(parts, batch, query)
-    const all = found.ok ? await sortByVersion(parts, scope, found.value, query) : found
+    const found = await readComponents(parts, batch, query)
+    if (!found.ok) return found
+    const all = await sortByVersion(parts, scope, found.value, query)
     if (!all.ok) return all
-    const start = name === first ? skipped : 0
+    const start = name === firstBatch ? skipped : 0
     const end = start + PAGE_COMPONENTS - components.length
     components.push(...all.value.slice(start, end))
     if (end < all.value.length) return ok({ components, next: [name, end] })
@@ -119,7 +121,7 @@ async function findComponents(
 /** An artifact that may match. If `version` is set, only that version can match. */
 type Candidate = ArtifactKey & { readonly version?: string | undefined }
 
-async function candidatesOf(
+async function findCandidates(
   { space, catalog, refresh }: SearchParts,
   scope: Scope,
   query: NexusQuery,
@@ -165,8 +167,9 @@ async function candidatesOf(
   )
 }
 
+/** Returns the base version if the query names one version without wildcards. */
 function namedVersion(query: NexusQuery): string | undefined {
-  const named = [query.version, query.baseVersion].find((it) => /^[^*/:]{1,255}$/.test(it))
+  const named = [query.version, query.baseVersion].find((each) => /^[^*/:]{1,255}$/.test(each))
   return named && baseVersionOf(named)
 }
 
@@ -191,7 +194,7 @@ function batchOf(
 }
 
 /** Returns the matching components of a batch, highest version first. */
-async function componentsOf(
+async function readComponents(
   { store, policy }: SearchParts,
   batch: readonly Candidate[],
   query: NexusQuery,
@@ -218,11 +221,15 @@ async function componentsOf(
     .reverse()
     .flatMap((version) => {
       const files = newestFirst(byVersion.get(version) ?? [])
-      return [...Map.groupBy(files, (it) => `${it.place.partitionKey}:${it.layout.fileVersion}`)]
+      return [...Map.groupBy(files, componentKeyOf).values()]
     })
-    .map(([, files]) => ({ files, matching: files.filter((file) => isMatching(file, query)) }))
+    .map((files) => ({ files, matching: files.filter((file) => isMatching(file, query)) }))
     .filter(({ matching }) => matching.length > 0)
   return ok(components)
+}
+
+function componentKeyOf({ place, layout }: VersionFile): string {
+  return `${place.partitionKey}:${layout.fileVersion}`
 }
 
 /** Orders components for `sort=version`. Versions that the metadata does not list rank lowest. */
@@ -236,27 +243,28 @@ async function sortByVersion(
   const isExact = namedVersion(query) !== undefined || query.checksums.length > 0
   const files = isExact ? [] : descending.flatMap(({ matching }) => matching)
   const unlisted = new Set<VersionFile | undefined>()
-  for (const [artifactDirectory, artifactFiles] of Map.groupBy(
-    files,
-    (it) => it.layout.artifactDirectory,
-  )) {
+  const byArtifact = Map.groupBy(files, ({ layout }) => layout.artifactDirectory)
+  for (const [artifactDirectory, artifactFiles] of byArtifact) {
     const found = await unlistedFiles(reader, scope, artifactDirectory, artifactFiles)
     if (!found.ok) return found
     for (const file of found.value) unlisted.add(file)
   }
-  const { first = [], last = [] } = Object.groupBy(descending, ({ matching }) =>
-    unlisted.has(matching[0]) ? 'last' : 'first',
-  )
-  const ranked = [...first, ...last.map((each) => ({ ...each, isUnlisted: true }) as const)]
+  const isUnlisted = ({ matching }: Component) => unlisted.has(matching[0])
+  const ranked: Component[] = [
+    ...descending.filter((component) => !isUnlisted(component)),
+    ...descending.filter(isUnlisted).map((each) => ({ ...each, isUnlisted: true }) as const),
+  ]
   return ok(query.isDescending ? ranked : ranked.reverse())
 }
 
 function isMatching(file: VersionFile, query: NexusQuery): boolean {
   const { baseVersion, fileVersion, snapshot, coordinates } = file.layout
   const isSnapshotFile = snapshot !== undefined
+  const matchesVersion =
+    matchesWildcard(query.version, fileVersion) || matchesWildcard(query.version, baseVersion)
   const matchesSnapshot = query.isSnapshot === undefined || query.isSnapshot === isSnapshotFile
   return (
-    (matchesWildcard(query.version, fileVersion) || matchesWildcard(query.version, baseVersion)) &&
+    matchesVersion &&
     matchesWildcard(query.baseVersion, baseVersion) &&
     matchesWildcard(query.extension, coordinates.extension) &&
     matchesWildcard(query.classifier ?? '*', coordinates.classifier ?? '') &&

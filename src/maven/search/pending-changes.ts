@@ -37,12 +37,14 @@ export class PendingChanges {
   recordWrite(partitionKey: PartitionKey, operations: readonly MapOperation[]): boolean {
     const { repository, artifactDirectory } = parsePartitionKey(partitionKey)
     if (repository === UNINDEXED || isStageName(repository)) return false
-    const fileWrites = operations.filter((it) => it.kind !== 'check' && isFileKey(it.sortKey))
+    const fileWrites = operations.filter((each) => each.kind !== 'check' && isFileKey(each.sortKey))
     for (const { sortKey } of fileWrites) {
-      const start = artifactDirectory.length + 1
-      const end = sortKey.indexOf('/', start)
-      const versions = end < 0 ? undefined : [sortKey.slice(start, end)]
-      this.#add(partitionKey, { versions, paths: versions?.some(isSnapshot) ? [sortKey] : [] })
+      const versionStart = artifactDirectory.length + 1
+      const versionEnd = sortKey.indexOf('/', versionStart)
+      // A file outside any version causes a comparison of all versions.
+      const versions = versionEnd < 0 ? undefined : [sortKey.slice(versionStart, versionEnd)]
+      const paths = versions?.some(isSnapshot) ? [sortKey] : []
+      this.#add(partitionKey, { versions, paths })
     }
     return fileWrites.length > 0
   }
@@ -83,16 +85,19 @@ export class PendingChanges {
     }
     this.#pathCount -= paths?.size ?? 0
     const changes = {
-      versions: extended(versions, added.versions, VERSIONS_MAX),
-      paths: extended(paths, added.paths, PATHS_MAX - this.#pathCount),
+      versions: addWithinLimit(versions, added.versions, VERSIONS_MAX),
+      paths: addWithinLimit(paths, added.paths, PATHS_MAX - this.#pathCount),
     }
     this.#pathCount += changes.paths?.size ?? 0
     this.#changed.set(key, changes)
   }
 }
 
-/** Adds to a set. Returns undefined, which means all, if either is undefined or the set is full. */
-function extended(
+/**
+ * Adds to a set. Returns undefined, which means all, if `set` or `added` is undefined, or if the
+ * set grows beyond `sizeMax`.
+ */
+function addWithinLimit(
   set: Set<string> | undefined,
   added: readonly string[] | undefined,
   sizeMax: number,

@@ -38,7 +38,7 @@ export class Popularity {
   readonly #parts: PopularityParts
   #scores: ReadonlyMap<string, number> = new Map()
   #expiresMs = 0
-  #reading: Promise<void> | undefined
+  #recomputing: Promise<void> | undefined
 
   constructor(parts: PopularityParts) {
     this.#parts = parts
@@ -46,11 +46,11 @@ export class Popularity {
 
   async current(): Promise<PopularityScore> {
     const { store, sleep } = this.#parts
-    if (this.#reading === undefined && store.nowMs() >= this.#expiresMs) {
-      this.#reading = this.#read().finally(() => {
-        this.#reading = undefined
+    if (this.#recomputing === undefined && store.nowMs() >= this.#expiresMs) {
+      this.#recomputing = this.#recompute().finally(() => {
+        this.#recomputing = undefined
       })
-      await Promise.race([this.#reading, sleep(WAIT_MS)])
+      await Promise.race([this.#recomputing, sleep(WAIT_MS)])
     }
     const scores = this.#scores
     return (artifact) => scores.get(keyOf(artifact)) ?? 0
@@ -59,7 +59,7 @@ export class Popularity {
   /**
    * Recomputes the scores. Keeps the old scores after an error, since they only affect the order.
    */
-  async #read(): Promise<void> {
+  async #recompute(): Promise<void> {
     const { store, downloads, pace } = this.#parts
     const firstDay = dayOf(store.nowMs() - RECENT_DAYS * DAY_MS)
     const scores = new Map<string, number>()
@@ -68,7 +68,8 @@ export class Popularity {
       if (!page.ok) return
       for (const version of page.value) {
         const score = scoreOf(version.counts, firstDay)
-        if (score > 0) scores.set(keyOf(version), (scores.get(keyOf(version)) ?? 0) + score)
+        const key = keyOf(version)
+        if (score > 0) scores.set(key, (scores.get(key) ?? 0) + score)
       }
       records += page.value.length
       await pace.pause()

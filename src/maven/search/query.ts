@@ -31,10 +31,13 @@ const WORDS_MAX = 12
 /** Minimum length of a class name prefix. A shorter prefix matches thousands of classes. */
 const CLASS_LENGTH_MIN = 3
 
-/** Parses any text. Text that is no checksum, class name or coordinates becomes a word search. */
-export function parseQuery(given: string): Query {
-  // Treat typographic quotes as plain quotes.
-  const text = given
+/**
+ * Parses any text. Text that is not a checksum, a class name or coordinates becomes a word search.
+ */
+export function parseQuery(input: string): Query {
+  // Collapse wildcards, replace typographic quotes with plain quotes, and drop invisible
+  // characters.
+  const text = input
     .replace(/\*+/g, '*')
     .replace(/[\u201c\u201d]/g, '"')
     .replace(/[\u2018\u2019]/g, "'")
@@ -50,7 +53,7 @@ export function parseQuery(given: string): Query {
     .split(/[\s:/,;"']+/)
     .filter((word) => word !== '')
     .slice(0, WORDS_MAX)
-  const className = wantedClass(topLevelClass ?? text)
+  const className = parseClassName(topLevelClass ?? text)
   const isClass = topLevelClass !== undefined && className !== undefined
   return { kind: isClass ? 'class' : 'words', words, className }
 }
@@ -68,12 +71,13 @@ function extractClass(text: string): string | undefined {
 /** A class name with an optional package. A member or nested class after it is not captured. */
 const CLASS_NAME = /^((?:[\p{Ll}_][\p{L}\d_]*\.)*\p{Lu}[\p{L}\d_]*)(?:[.$#][\p{L}\d_.$*]*)?;?$/u
 
-function wantedClass(text: string): WantedClass | undefined {
+function parseClassName(text: string): WantedClass | undefined {
   const dot = text.lastIndexOf('.')
   const name = text.slice(dot + 1).toLowerCase()
   if (!/^[\p{L}\d_.]{1,255}$/u.test(text) || name === '') return undefined
   if (name.length < CLASS_LENGTH_MIN && dot < 0) return undefined
-  return { name, inPackage: text.slice(0, Math.max(0, dot)).toLowerCase() }
+  const inPackage = dot < 0 ? '' : text.slice(0, dot).toLowerCase()
+  return { name, inPackage }
 }
 
 /** The parsers for each notation of coordinates. The first that matches wins. */
@@ -112,7 +116,9 @@ function parseXml(text: string): ParsedCoordinates {
 
 function parsePackageUrl(text: string): ParsedCoordinates {
   const found = /pkg:maven\/([\w.-]+)\/([\w.-]*)(?:@([^?#\s"']+))?/i.exec(text)
-  return found ? [found[1], found[2], found[3]?.replace(/%2b/gi, '+')] : undefined
+  if (found === null) return undefined
+  const [, groupId, artifactId, version] = found
+  return [groupId, artifactId, version?.replace(/%2b/gi, '+')]
 }
 
 /** Parses sbt's notation. With `%%` the artifactId has no Scala suffix, and matches as a prefix. */
@@ -128,27 +134,38 @@ function parseNamedFields(text: string): ParsedCoordinates {
   const version = field('version|rev')
   if (name?.includes(':')) return [...name.split(':', 2), version]
   const group = field('group|org')
-  return group === undefined || name === undefined ? undefined : [group, name, version]
+  if (group === undefined || name === undefined) return undefined
+  return [group, name, version]
 }
 
-/** Parses `log4j-core:2.14.1`. After a dotted name, `2` or `3d` starts an artifactId instead. */
+/**
+ * Parses `log4j-core:2.14.1`. If the name has a dot, the version needs a dot too: in `com.acme:3d`,
+ * the second part is an artifactId.
+ */
 function parseNameAndVersion(text: string): ParsedCoordinates {
   const found = /^([\w.-]+):(\d+\.[\w.+-]*)$/.exec(text) ?? /^([\w-]+):(\d[\w+-]*)$/.exec(text)
-  return found ? ['', found[1], found[2]?.replace(/\.$/, '')] : undefined
+  if (found === null) return undefined
+  const [, artifactId, version] = found
+  return ['', artifactId, version?.replace(/\.$/, '')]
 }
 
 /** The types that may precede the version in Maven's notation, as in `g:a:jar:1.0:compile`. */
 const TYPES = /^(?:jar|pom|war|ear|aar|zip|bundle|test-jar|maven-plugin|tar\.gz)$/
 
+const QUOTED_COORDINATES = /["']([\w.-]+:[\w.:-][^\s"']*)["']/
+const UNQUOTED_COORDINATES = /(?<![\w.-])([\w.-]+:[\w.:-][^\s"'(),]*)/
+
+/** A groupId or an artifactId alone: `g:` or `:a`. */
+const SINGLE_ID = /^([\w.-]+:|:[\w.-]+)$/
+
 /** Parses `g:a:v`, whether alone, in quotes, or within a line of build output. */
 function parseColonNotation(text: string): ParsedCoordinates {
   const found =
-    /["']([\w.-]+:[\w.:-][^\s"']*)["']/.exec(text) ??
-    /(?<![\w.-])([\w.-]+:[\w.:-][^\s"'(),]*)/.exec(text) ??
-    /^([\w.-]+:|:[\w.-]+)$/.exec(text)
+    QUOTED_COORDINATES.exec(text) ?? UNQUOTED_COORDINATES.exec(text) ?? SINGLE_ID.exec(text)
   const [notation = ''] = found?.[1]?.split('@') ?? []
   const [groupId, artifactId, ...rest] = notation.replace(/:{2,}/g, ':').split(':')
-  const version = TYPES.test(rest[0] ?? '') ? rest.find((it) => /^\d/.test(it)) : rest[0]
+  const hasType = TYPES.test(rest[0] ?? '')
+  const version = hasType ? rest.find((part) => /^\d/.test(part)) : rest[0]
   return [groupId, artifactId, version?.replace(/\.$/, '')]
 }
 
@@ -160,6 +177,7 @@ function parsePath(text: string): ParsedCoordinates {
   return [layout.coordinates.groupId, layout.coordinates.artifactId, layout.baseVersion]
 }
 
+/** The part of a URL or local path that precedes Maven's layout. */
 const REPOSITORY_ROOT = /^.*?(?:\.m2\/repository|\/repository\/[^/]+|\/maven2)\/|^\//
 
 function parseFileName(text: string): ParsedCoordinates {

@@ -14,7 +14,7 @@ export type Match = {
   readonly artifactDirectory: string
   readonly rank: number
   /** The popularity score, which orders matches of the same rank. Higher is better. */
-  readonly use?: number
+  readonly popularity?: number
   /** The version that the query names, or that has the checksum. */
   readonly version?: string | undefined
   /** The matching classes, and the repository that has them. */
@@ -42,9 +42,10 @@ export class BestMatches {
 
   offer(match: Match): void {
     if (this.#worst !== undefined && compareMatches(match, this.#worst) > 0) return
-    const known = this.#kept.get(match.artifactDirectory)
-    if (known !== undefined && compareMatches(known, match) <= 0) return
+    const existing = this.#kept.get(match.artifactDirectory)
+    if (existing !== undefined && compareMatches(existing, match) <= 0) return
     this.#kept.set(match.artifactDirectory, match)
+    // Trim only at twice the count, so that most offers need no sort.
     if (this.#kept.size < 2 * this.#count) return
     const best = this.sorted()
     this.#kept = new Map(best.map((each) => [each.artifactDirectory, each]))
@@ -59,7 +60,7 @@ export class BestMatches {
 function compareMatches(a: Match, b: Match): number {
   return (
     a.rank - b.rank ||
-    (b.use ?? 0) - (a.use ?? 0) ||
+    (b.popularity ?? 0) - (a.popularity ?? 0) ||
     compareText(a.artifactDirectory, b.artifactDirectory)
   )
 }
@@ -100,7 +101,11 @@ function idsMatchGlob({ groupText, artifactText }: StoredCatalogEntry, pattern: 
 
 /**
  * Ranks a catalog line for coordinates with lowercase ids, or returns undefined if it does not
- * match. If a version is given, the artifactId must match fully, apart from a Scala suffix.
+ * match. If a version is given, the artifactId must match fully, apart from a Scala suffix. The
+ * ranks are:
+ * - 0 to 2: the groupId is exact, and the artifactId equals, starts with, or contains the wanted
+ *   id.
+ * - 3 to 5: the same, with a groupId that is not exact.
  */
 export function rankByIds(line: StoredCatalogEntry, wanted: WantedArtifact): number | undefined {
   const { groupId, artifactId, version } = wanted
@@ -160,15 +165,15 @@ export async function matchClasses(
     if (!packageName.includes(inPackage) || !scope.sees(posting.value)) continue
     const isExact = simpleName.toLowerCase() === name
     const rank = isExact ? CLASS_RANKS[kind].exact : CLASS_RANKS[kind].prefix
-    const known = found.get(artifactDirectory) ?? {
+    const existing = found.get(artifactDirectory) ?? {
       artifactDirectory,
       rank,
       classes: { repository, names: [] },
     }
-    if (known.classes.repository !== repository) continue
-    if (rank < known.rank) known.classes.names.unshift(className)
-    else known.classes.names.push(className)
-    found.set(artifactDirectory, { ...known, rank: Math.min(rank, known.rank) })
+    if (existing.classes.repository !== repository) continue
+    if (rank < existing.rank) existing.classes.names.unshift(className)
+    else existing.classes.names.push(className)
+    found.set(artifactDirectory, { ...existing, rank: Math.min(rank, existing.rank) })
   }
   return ok([...found.values()])
 }

@@ -45,7 +45,8 @@ export class SearchIndex {
   readonly #state: JsonEntry<SweepState>
   #checking: Promise<Result<unknown, Refusal>> | undefined
   /**
-   * The sweep check that concurrent searches share. They wait for a sweep only if it is the first.
+   * The sweep check that concurrent searches wait for. If it starts a sweep, they wait only if the
+   * records have never been swept.
    */
   #searchCheck: Promise<void> | undefined
   #checkedMs = 0
@@ -87,9 +88,10 @@ export class SearchIndex {
     const unregister = async () => {
       await this.#indexer.catchUp()
       if (this.#indexer.isBehind || this.#indexer.pending.hasOverflowed) return
-      await this.#state.update(
-        (state) => state && { ...state, writers: state.writers.filter((it) => it !== serverId) },
-      )
+      await this.#state.update((state) => {
+        if (state === undefined) return undefined
+        return { ...state, writers: state.writers.filter((writer) => writer !== serverId) }
+      })
     }
     if (this.#isWriter) await this.#waitBriefly(unregister().catch(this.#logFailure))
     this.#indexer.close()
@@ -100,9 +102,8 @@ export class SearchIndex {
     const isDue = this.#parts.store.nowMs() - this.#checkedMs >= SEARCH_CHECK_INTERVAL_MS
     if (isDue && this.#checking === undefined) {
       const { promise: repeatStarted, resolve } = Promise.withResolvers<void>()
-      this.#searchCheck = this.#waitBriefly(
-        Promise.race([this.#check(resolve).catch(this.#logFailure), repeatStarted]),
-      )
+      const checked = this.#check(resolve).catch(this.#logFailure)
+      this.#searchCheck = this.#waitBriefly(Promise.race([checked, repeatStarted]))
     }
     await this.#searchCheck
     const { reports } = await this.#catchUpAllNodes()
@@ -147,6 +148,7 @@ export class SearchIndex {
     }
   }
 
+  /** Updates the directories of a batch, and resolves with the number that have files. */
   async #sweepBatch(batch: readonly UpdateRequest[]): Promise<number> {
     const found = await Promise.all(
       batch.map(async (request) => {
@@ -160,8 +162,8 @@ export class SearchIndex {
   }
 
   /**
-   * Runs a sweep if one is due, or joins the running check. `onRepeated` is called when a sweep
-   * starts over records that were swept before.
+   * Runs a sweep if one is due, or joins the running check. `onRepeated` is called when the sweep
+   * starts, if an earlier sweep has already covered the records.
    */
   #check(onRepeated?: () => void): Promise<Result<unknown, Refusal>> {
     this.#checking ??= this.#sweepIfDue(onRepeated).finally(() => {
@@ -181,13 +183,13 @@ export class SearchIndex {
     const swept = await this.sweep({ isRebuilt: false, isCancelled: () => false })
     if (!swept.ok) return swept
     this.#parts.onSwept()
-    return this.#state.update((state) =>
-      state?.sweep?.by === serverId
-        ? { ...state, sweep: { ...state.sweep, isDone: true } }
-        : undefined,
-    )
+    return this.#state.update((state) => {
+      if (state?.sweep?.by !== serverId) return undefined
+      return { ...state, sweep: { ...state.sweep, isDone: true } }
+    })
   }
 
+  /** Claims a due sweep for this node. Resolves with undefined if this node has none to run. */
   async #claim(): Promise<Result<'first' | 'repeated' | undefined, Refusal>> {
     const { serverId: self, store, context } = this.#parts
     // Register again, since other nodes may have presumed this node dead.
@@ -220,11 +222,10 @@ export class SearchIndex {
   /** Lists this node as a writer, so that a sweep follows if it dies with unindexed changes. */
   async #register(): Promise<void> {
     const { serverId } = this.#parts
-    await this.#state.update((state = NO_STATE) =>
-      state.writers.includes(serverId)
-        ? undefined
-        : { ...state, writers: [...state.writers, serverId] },
-    )
+    await this.#state.update((state = NO_STATE) => {
+      if (state.writers.includes(serverId)) return undefined
+      return { ...state, writers: [...state.writers, serverId] }
+    })
   }
 
   async #catchUpAllNodes() {

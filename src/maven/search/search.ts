@@ -53,6 +53,9 @@ const CLASSES_MAX = 5
  */
 const SPARE_MATCHES = 50
 
+/** Rank of the artifact that complete coordinates name. It precedes all ranks of `rankByIds`. */
+const EXACT_RANK = -1
+
 /** Searches for artifacts. An empty text finds the most recently updated artifacts. */
 export async function search(
   parts: SearchParts,
@@ -61,22 +64,22 @@ export async function search(
 ): Promise<Result<SearchResponse, Refusal>> {
   const query = parseQuery(text)
   const [isIndexing] = await Promise.all([parts.refresh(), parts.catalog.preload()])
-  const found = await matchesOf(parts, scope, query, limit)
+  const found = await findMatches(parts, scope, query, limit)
   if (!found.ok) return found
   const remaining = found.value.slice(0, limit + SPARE_MATCHES)
   const artifactDirectories = new Set(remaining.map(({ artifactDirectory }) => artifactDirectory))
   const lines = await parts.catalog.select(
-    (it) => artifactDirectories.has(it.artifactDirectory) && isVisible(scope, it),
+    (line) => artifactDirectories.has(line.artifactDirectory) && isVisible(scope, line),
   )
   if (!lines.ok) return lines
-  const linesOf = Map.groupBy(lines.value, ({ artifactDirectory }) => artifactDirectory)
+  const linesByDirectory = Map.groupBy(lines.value, ({ artifactDirectory }) => artifactDirectory)
   const hits: SearchHit[] = []
   while (hits.length < limit && remaining.length > 0) {
     const reads = remaining.splice(0, limit - hits.length).map((match) => {
-      return hitOf(parts, scope, {
+      return readHit(parts, scope, {
         query,
         match,
-        lines: linesOf.get(match.artifactDirectory) ?? [],
+        lines: linesByDirectory.get(match.artifactDirectory) ?? [],
       })
     })
     for (const hit of await Promise.all(reads)) {
@@ -93,7 +96,7 @@ function isVisible(scope: Scope, line: StoredCatalogEntry): boolean {
 }
 
 /** Returns the matches for a query, best first. */
-async function matchesOf(
+async function findMatches(
   { space, catalog, popularity }: SearchParts,
   scope: Scope,
   query: Query,
@@ -103,7 +106,7 @@ async function matchesOf(
     const postings = await findByChecksum(space, scope, query.hex)
     if (!postings.ok) return postings
     const byVersion = new Map(
-      postings.value.map((it) => [`${it.artifactDirectory}/${it.detail}`, it]),
+      postings.value.map((posting) => [`${posting.artifactDirectory}/${posting.detail}`, posting]),
     )
     const matches = [...byVersion.values()].map(({ artifactDirectory, detail }) => ({
       artifactDirectory,
@@ -116,6 +119,7 @@ async function matchesOf(
     )
     return ok(matches.map((match) => ({ ...match, rank: 0 })))
   }
+  // One further match shows whether there are more results.
   const best = new BestMatches(limit + SPARE_MATCHES + 1)
   const version = query.kind === 'coordinates' ? query.version : undefined
   const rankOf = rankerFor(query)
@@ -127,7 +131,7 @@ async function matchesOf(
     best.offer({
       artifactDirectory: entry.artifactDirectory,
       rank,
-      use: popularityOf(entry),
+      popularity: popularityOf(entry),
       version,
     })
   })
@@ -135,7 +139,9 @@ async function matchesOf(
   if (query.kind === 'coordinates') {
     // Complete coordinates are looked up directly, even if they are not indexed yet.
     const isComplete = parseArtifactSelector(`${query.groupId}:${query.artifactId}`).ok
-    if (isComplete) best.offer({ artifactDirectory: artifactDirectoryOf(query), rank: -1, version })
+    if (isComplete) {
+      best.offer({ artifactDirectory: artifactDirectoryOf(query), rank: EXACT_RANK, version })
+    }
     return ok(best.sorted())
   }
   const wantsClasses = query.kind === 'class' || best.size < limit
@@ -168,7 +174,7 @@ type MatchWithLines = {
 }
 
 /** Builds the hit for a match from its records. Returns undefined if the match is stale. */
-async function hitOf(
+async function readHit(
   parts: SearchParts,
   scope: Scope,
   found: MatchWithLines,
@@ -176,23 +182,27 @@ async function hitOf(
   const { query, match, lines } = found
   const { artifactDirectory, classes } = match
   const named = classes
-    ? await versionWithClass(parts.space, artifactDirectory, classes)
+    ? await readVersionWithClass(parts.space, artifactDirectory, classes)
     : ok(match.version)
   if (!named.ok) return named
   const chosen = await chooseVersion(parts, scope, found, named.value)
   if (!chosen.ok) return chosen
   if (chosen.value === undefined) return ok(undefined)
   const { version, files } = chosen.value
-  const file =
-    query.kind === 'checksum' ? files.find((it) => hasChecksum(it, query.hex)) : undefined
-  const isClassStale = classes !== undefined && version !== named.value
-  const isStale = query.kind === 'checksum' ? file === undefined : isClassStale
-  if (isStale) return ok(undefined)
+  const isNamedVersion = version === named.value
+  let file: VersionFile | undefined
+  if (query.kind === 'checksum') {
+    file = files.find((each) => hasChecksum(each, query.hex))
+    if (file === undefined) return ok(undefined)
+  } else if (classes !== undefined && !isNamedVersion) {
+    return ok(undefined)
+  }
   const count = await countVersions(parts.space, scope, lines)
   if (!count.ok) return count
   const catalogLine = lines.find((line) => line.latest === version) ?? lines[0]
   const holders = new Set([...lines, ...files].map(({ repository }) => repository))
-  const times = [...lines.map((it) => it.updatedMs), files[0]?.stored.record.timeMs ?? 0]
+  const times = [...lines.map((line) => line.updatedMs), files[0]?.stored.record.timeMs ?? 0]
+  const isHighestCached = !isNamedVersion && areProxies(scope, [...holders])
   return ok({
     ...idsOf(artifactDirectory),
     version,
@@ -205,7 +215,7 @@ async function hitOf(
     updatedMs: Math.max(...times),
     blocked: file ? blockOnFile(parts.policy, file) : blockOnVersion(parts.policy, files),
     missingVersion: match.version === version ? undefined : match.version,
-    isHighestCached: (version !== named.value && areProxies(scope, [...holders])) || undefined,
+    isHighestCached: isHighestCached || undefined,
     path: file?.place.path,
     classes: classes?.names.slice(0, CLASSES_MAX),
   })
@@ -215,7 +225,10 @@ export function hasChecksum({ stored }: Pick<VersionFile, 'stored'>, hex: string
   return stored.record.sums.sha1 === hex || stored.record.sums.sha256 === hex
 }
 
-/** Reads the version to show: `named` if it exists, otherwise the newest. */
+/**
+ * Reads the version to show: `named` if it exists, otherwise the newest that builds can resolve,
+ * and otherwise the latest stored version.
+ */
 async function chooseVersion(
   { store, policy, reader }: SearchParts,
   scope: Scope,
@@ -223,8 +236,8 @@ async function chooseVersion(
   named: string | undefined,
 ): Promise<Result<{ version: string; files: readonly VersionFile[] } | undefined, Refusal>> {
   const all = scope.placesOf(artifactDirectory)
-  const listed =
-    lines.length === 0 ? all : { artifactDirectory, repositories: lines.map((it) => it.repository) }
+  const repositories = lines.map(({ repository }) => repository)
+  const listed = repositories.length === 0 ? all : { artifactDirectory, repositories }
   const choices = [async () => ok(named), () => newestVersion(reader, scope, listed)]
   for (const choose of choices) {
     const chosen = await choose()
@@ -243,7 +256,7 @@ async function chooseVersion(
   return ok({ version, files: versions.value.get(version) ?? [] })
 }
 
-async function versionWithClass(
+async function readVersionWithClass(
   space: MapSpace,
   artifactDirectory: string,
   { repository, names: [name = ''] }: NonNullable<Match['classes']>,
@@ -264,7 +277,9 @@ async function countVersions(
   const policies = lines.map(({ artifactDirectory, repository }) => {
     return scope.membersFor(artifactDirectory).find(({ name }) => name === repository)?.versions
   })
-  const isDisjoint = lines.length <= 1 || policies.sort().join() === 'release,snapshot'
+  const isReleaseAndSnapshotPair =
+    policies.length === 2 && policies.includes('release') && policies.includes('snapshot')
+  const isDisjoint = lines.length <= 1 || isReleaseAndSnapshotPair
   if (isDisjoint) return ok(lines.reduce((sum, { versions }) => sum + versions, 0))
   const versions = new Set<string>()
   for (const line of lines) {
@@ -274,6 +289,7 @@ async function countVersions(
       for (const { sortKey } of page.value) versions.add(sortKey.slice(prefix.length))
     }
   }
+  // The entry for loose files has an empty version.
   versions.delete('')
   return ok(versions.size)
 }

@@ -32,6 +32,9 @@ const DEPENDENCY_TERMS_LENGTH_MAX = 120_000
  */
 const PLACES_LENGTH_MAX = 120
 
+/** Length of a fingerprint in hex digits (64 bits). */
+const FINGERPRINT_DIGITS = 16
+
 /**
  * Coordinates that can be indexed: no part contains a colon or an unresolved property. The version
  * may be a range or empty.
@@ -45,7 +48,7 @@ export function fingerprintOf(records: readonly FileRecord[]): string {
   const parts = records.map(({ sums, timeMs }) => `${sums.sha256}${timeMs}`)
   // Release 0.6.0 did not index the archetype term, so its archetypes must count as changed.
   if (isArchetype(records)) parts.push(ARCHETYPE_TERM)
-  return hash('sha1', parts.join(), 'hex').slice(0, 16)
+  return hash('sha1', parts.join(), 'hex').slice(0, FINGERPRINT_DIGITS)
 }
 
 export function totalsOf(records: readonly FileRecord[]): VersionTotals {
@@ -74,12 +77,9 @@ export function dependencyTerms(key: ArtifactKey, pom: PlacedPom | undefined): T
   const places = formatPlaces(key, pom)
   const terms = requirementsOf(pom)
     .filter(({ version }) => version !== '')
-    .map(
-      (it): Term => [
-        dependencyTerm(it.groupId, it.artifactId, it.version),
-        `${places}:${it.scope}`,
-      ],
-    )
+    .map(({ groupId, artifactId, version, scope }): Term => {
+      return [dependencyTerm(groupId, artifactId, version), `${places}:${scope}`]
+    })
   return truncateTerms(terms)
 }
 
@@ -102,7 +102,8 @@ export function latestDependencyTerms(key: ArtifactKey, pom: PlacedPom | undefin
  */
 export function placesIn(value: string): { repository: string; groupId: string | undefined }[] {
   const [places = ''] = value.split(':')
-  return (places === '' ? [] : places.split(',')).map((place) => {
+  if (places === '') return []
+  return places.split(',').map((place) => {
     const [repository = '', groupId] = place.split('/')
     return { repository, groupId: groupId && decodeURIComponent(groupId) }
   })
@@ -113,34 +114,39 @@ function formatPlaces(
   { places }: PlacedPom,
 ): string {
   const { groupId } = idsOf(artifactDirectory)
-  const others = places.filter((it) => it.repository !== repository || it.groupId !== groupId)
+  const others = places.filter(
+    (place) => place.repository !== repository || place.groupId !== groupId,
+  )
   const joinDistinct = (names: string[]) => [...new Set(names)].sort().join()
   const groups = joinDistinct(
-    others.map((it) => `${it.repository}/${encodeURIComponent(it.groupId)}`),
+    others.map((place) => `${place.repository}/${encodeURIComponent(place.groupId)}`),
   )
-  return groups.length <= PLACES_LENGTH_MAX
-    ? groups
-    : joinDistinct(others.map((it) => it.repository))
+  if (groups.length <= PLACES_LENGTH_MAX) return groups
+  return joinDistinct(others.map((place) => place.repository))
 }
 
 function truncateTerms(terms: readonly Term[]): Term[] {
+  const kept: Term[] = []
   let length = 0
-  return terms.filter(([term, value]) => {
+  for (const [term, value] of terms) {
     length += term.length + value.length
-    return length <= DEPENDENCY_TERMS_LENGTH_MAX
-  })
+    if (length > DEPENDENCY_TERMS_LENGTH_MAX) break
+    kept.push([term, value])
+  }
+  return kept
 }
 
 /** Returns the POM's parent, dependencies and imported BOMs, if they can be indexed. */
 function requirementsOf(pom: EffectivePom): readonly (Gav & { readonly scope: string })[] {
+  const indexableScope = (scope: string) => (/^\w{1,16}$/.test(scope) ? scope : '')
   const all = [
     ...(pom.parent === undefined ? [] : [{ ...pom.parent, scope: 'parent' }]),
-    ...pom.dependencies.map((it) => ({ ...it, scope: /^\w{1,16}$/.exec(it.scope)?.[0] ?? '' })),
+    ...pom.dependencies.map((each) => ({ ...each, scope: indexableScope(each.scope) })),
     ...pom.imports.map((bom) => ({ ...bom, scope: 'import' })),
   ]
   return all
-    .map((it) => (it.version.includes('${') ? { ...it, version: '' } : it))
-    .filter((it) => INDEXABLE.test(`${it.groupId}:${it.artifactId}:${it.version}`))
+    .map((gav) => (gav.version.includes('${') ? { ...gav, version: '' } : gav))
+    .filter((gav) => INDEXABLE.test(`${gav.groupId}:${gav.artifactId}:${gav.version}`))
     .slice(0, DEPENDENCIES_MAX)
 }
 

@@ -70,9 +70,9 @@ export async function takeInventory(
     { kind: 'trash', partialSizes: trashSizes(parts) },
   ]
   const sizes = [...indexed.value.sizes]
-  for (const { partialSizes: stream, ...source } of sources) {
+  for (const { partialSizes, ...source } of sources) {
     let bytes = 0
-    for await (const partialSize of stream) {
+    for await (const partialSize of partialSizes) {
       if (!partialSize.ok) return partialSize
       bytes += partialSize.value
       await pause()

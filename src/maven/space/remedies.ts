@@ -35,8 +35,9 @@ export function remedyOfArtifact(repositories: Repositories, artifact: CatalogEn
   const found = repositories.find(name)
   if (!found.ok) return remedyOfSize(repositories, { ...artifact, kind: 'removed' })
   const hosted = found.value.type === 'hosted' ? found.value : undefined
-  if (hosted && isSnapshot(latest) && keepsAllBuilds(hosted))
+  if (hosted && isSnapshot(latest) && keepsAllBuilds(hosted)) {
     return cleanupRemedy(repositories, hosted)
+  }
   const version = hosted && versions > 0 ? ':<version>' : ''
   const quotedTarget = shellWord(artifactName(artifact)) + version
   return `aether delete ${quotedTarget} --repository ${shellWord(name)} --dry-run`

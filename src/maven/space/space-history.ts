@@ -52,12 +52,14 @@ export class SpaceHistory {
    */
   async add(sample: Sample, history: readonly Sample[]): Promise<void> {
     const sortKey = keyOf(sample)
-    const existing = history.find((it) => keyOf(it) === sortKey)
+    const existing = history.find((each) => keyOf(each) === sortKey)
     const addsSizes = existing?.sizes === undefined && sample.sizes !== undefined
     if (existing !== undefined && !addsSizes) return
-    const deletes = expiredSamples([...history.filter((it) => it !== existing), sample])
+    const others = history.filter((each) => each !== existing)
+    // One operation of the write is reserved for the new sample.
+    const deletes = expiredSamples([...others, sample])
       .slice(0, OPERATIONS_MAX - 1)
-      .map((it): MapOperation => ({ kind: 'delete', sortKey: keyOf(it) }))
+      .map((expired): MapOperation => ({ kind: 'delete', sortKey: keyOf(expired) }))
     await this.#store.write(this.#space, PARTITION_KEY, [
       { kind: 'put', sortKey, value: encodeJson(sample) },
       ...deletes,
@@ -65,6 +67,10 @@ export class SpaceHistory {
   }
 }
 
+/**
+ * Returns the samples to delete. Apart from the hourly samples, one sample per day is kept,
+ * preferably a sample with sizes.
+ */
 function expiredSamples(samples: readonly Sample[]): Sample[] {
   const older = samples.slice(0, -HOURLY_SAMPLES_MAX)
   const days = Map.groupBy(older, ({ timeMs }) => Math.floor(timeMs / DAY_MS))

@@ -34,8 +34,8 @@ const FIRST_RUN_MS = 60_000
 const SCRAPED_INTERVAL_MS = 10 * 60_000
 
 /**
- * Maximum age of the report in the metrics. It bridges an index sweep or a failed run. After that
- * the metrics are absent instead of stale.
+ * Maximum age of the report in the metrics. It is long enough to outlast an index sweep or a failed
+ * run. After that the metrics are absent instead of stale.
  */
 const REPORT_AGE_MS_MAX = 3 * INTERVAL_MS
 
@@ -125,7 +125,8 @@ export class SpaceMonitor {
       this.#job.wake()
     }
     const report = this.#latestCompleteReport
-    return report && ageOf(report.measuredMs) < REPORT_AGE_MS_MAX ? report : undefined
+    if (report === undefined) return undefined
+    return ageOf(report.measuredMs) < REPORT_AGE_MS_MAX ? report : undefined
   }
 }
 

@@ -43,7 +43,7 @@ export function reportOf(
 ): SpaceReport {
   const { timeMs, isIndexing, sizes, largest, disks } = measurement
   const now = sampleOf(measurement)
-  const earlier = history.filter((it) => it.timeMs < timeMs)
+  const earlier = history.filter((each) => each.timeMs < timeMs)
   const growthOfSizes = (matches: (size: Size) => boolean) =>
     growthOf(earlier, now, ({ sizes }) => sizes && sumOf(sizes.filter(matches)))
   const consumers = sizes.map((size) => {
@@ -53,7 +53,7 @@ export function reportOf(
     return {
       ...size,
       limitBytes: limitOf(repositories, size) || undefined,
-      growth: growthOfSizes((it) => it.kind === kind && it.repository === repository),
+      growth: growthOfSizes((each) => each.kind === kind && each.repository === repository),
       remedy: canShrink ? remedyOfSize(repositories, size) : undefined,
     }
   })
@@ -63,8 +63,10 @@ export function reportOf(
     return { name: artifactName(artifact), repository, versions, files, bytes, remedy }
   })
   const forecasts = disks.flatMap(({ node, space }) => {
-    const usedIn = (sample: Sample) => sample.disks.find((it) => it.node === node)?.usedBytes
-    return space === undefined ? [] : forecastOf(node, space, growthOf(earlier, now, usedIn))
+    const usedBytesIn = (sample: Sample) =>
+      sample.disks.find((each) => each.node === node)?.usedBytes
+    if (space === undefined) return []
+    return forecastOf(node, space, growthOf(earlier, now, usedBytesIn))
   })
   return {
     measuredMs: timeMs,
@@ -94,7 +96,8 @@ function growthOf(
     if (periodMs < GROWTH_PERIOD_MS_MIN || periodMs >= GROWTH_PERIOD_MS_MAX) continue
     const bytesThen = bytesIn(sample)
     if (bytesThen === undefined) continue
-    return { bytesPerDay: Math.round(((bytesNow - bytesThen) * DAY_MS) / periodMs), periodMs }
+    const grownBytes = bytesNow - bytesThen
+    return { bytesPerDay: Math.round((grownBytes * DAY_MS) / periodMs), periodMs }
   }
   return undefined
 }

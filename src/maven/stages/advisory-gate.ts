@@ -59,8 +59,10 @@ export async function checkAdvisories(
     parts.sleep(WARNING_WAIT_MS_MAX).then(() => undefined),
   ])
   deadline.aborted = true
-  const skipped = 'The advisory check did not finish, and --fail-on requires a complete check.'
-  return ok({ faults: [], warnings: verdict?.ok ? verdict.value.warnings : [skipped] })
+  const unfinishedWarning =
+    'The advisory check did not finish, and --fail-on requires a complete check.'
+  const warnings = verdict?.ok ? verdict.value.warnings : [unfinishedWarning]
+  return ok({ faults: [], warnings })
 }
 
 async function checkModules(
@@ -73,14 +75,14 @@ async function checkModules(
   if (!matcher.ok) return matcher
   if (matcher.value.status === undefined) return ok({ faults: [NO_ADVISORIES], warnings: [] })
   const analyse = await contents.ofStage(principal, from)
-  const subjects = subjectsOf(store, from.name, modules)
+  const versions = groupByVersion(store, from.name, modules)
   const reports: ModuleReport[] = []
-  for (const subject of subjects) {
+  for (const staged of versions) {
     if (deadline.aborted) break
-    onProgress({ message: 'checking advisories', done: reports.length, total: subjects.length })
-    const found = await analyse(subject)
+    onProgress({ message: 'checking advisories', done: reports.length, total: versions.length })
+    const found = await analyse(staged)
     if (!found.ok) return found
-    reports.push(reportOn(subject.name, checkContents(matcher.value, found.value), request))
+    reports.push(reportOn(staged.name, checkContents(matcher.value, found.value), request))
   }
   const faults = reports.flatMap(({ failure }) => failure ?? [])
   const warnings = reports.flatMap(({ warning }) => warning ?? [])
@@ -98,9 +100,9 @@ type ModuleReport = Readonly<Record<'failure' | 'warning' | 'gap', string | unde
  */
 function reportOn(name: string, checked: AdvisoryCheck, { failOn }: StageChecks): ModuleReport {
   const { findings, probable = [], doubts, worstGap } = checked
-  const failing = findings.filter((it) => failOn && isAtLeast(it.advisory.severity, failOn))
+  const failing = findings.filter(({ advisory }) => failOn && isAtLeast(advisory.severity, failOn))
   const others = [...findings, ...probable]
-    .filter((it) => !failing.includes(it))
+    .filter((finding) => !failing.includes(finding))
     .sort((a, b) => compareAdvisories(a.advisory, b.advisory))
   const isUnread = worstGap === 'aborted' || worstGap === 'unread'
   const more = doubts.length > 1 ? ` (and ${showCount(doubts.length - 1, 'more gap')})` : ''
@@ -112,7 +114,7 @@ function reportOn(name: string, checked: AdvisoryCheck, { failOn }: StageChecks)
 }
 
 /** Groups all files of the stage by version. Files outside any version are grouped by directory. */
-function subjectsOf(
+function groupByVersion(
   store: ArtifactStore,
   stage: string,
   modules: readonly SourceModule[],

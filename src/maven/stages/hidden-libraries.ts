@@ -23,12 +23,14 @@ export async function hiddenLibraryWarnings(
   artifactDirectories: readonly string[],
 ): Promise<Result<readonly string[], Refusal>> {
   const found = await mapModules([...new Set(artifactDirectories)], (directory) =>
-    warningFor(parts, principal, directory),
+    checkArtifact(parts, principal, directory),
   )
-  return found.ok ? ok([...new Set(found.value.flatMap((warning) => warning ?? []))]) : found
+  if (!found.ok) return found
+  const warnings = found.value.filter((warning) => warning !== undefined)
+  return ok([...new Set(warnings)])
 }
 
-async function warningFor(
+async function checkArtifact(
   { store, repositories, claims, ownership }: HiddenLibraryParts,
   principal: Principal,
   artifactDirectory: string,
@@ -41,12 +43,14 @@ async function warningFor(
   const target = targetAt('artifact', artifactDirectory)
   const claimed = await claims.find(withGroup(target))
   if (!claimed.ok) return claimed
-  const hidden = verdict.value.asked.filter(
+  const unshared = verdict.value.asked.filter(
     (proxy) => !claimed.value.some(({ entry }) => isSharedWith(entry, proxy)),
   )
   const ids = idsOf(artifactDirectory)
-  const visible = hidden.filter(({ name }) => principal.may('read', { repository: name, ...ids }))
-  for (const { name } of visible) {
+  const readable = unshared.filter(({ name }) =>
+    principal.may('read', { repository: name, ...ids }),
+  )
+  for (const { name } of readable) {
     const isCached = await hasCopies(store, { repository: name, artifactDirectory })
     if (!isCached.ok) return isCached
     if (!isCached.value) continue

@@ -6,7 +6,10 @@ import type { Findings } from './version-checks.ts'
 
 type Files = ReadonlyMap<string, FileRecord>
 
-/** Names listed in a warning: enough to recognize which part of the build did not run again. */
+/**
+ * Maximum number of names in a warning: enough to recognize which part of the build did not run
+ * again.
+ */
 const LISTED_NAMES_MAX = 10
 
 const START_OVER = 'Unless that is intended, drop the stage and run the build again.'
@@ -39,14 +42,14 @@ function staleSignatures(files: Files): readonly string[] {
  */
 function notRedeployed(files: Files): readonly string[] {
   // Only changed files and POMs count, because a client may retry one upload after a lost response.
-  const maxCount = [...files]
+  const latestRunCount = [...files]
     .filter(([path, { redeployed }]) => redeployed?.isChanged || path.endsWith('.pom'))
     .reduce((most, [, file]) => Math.max(most, redeployCountOf(file)), 0)
-  const startMs = [...files.values()]
-    .filter((file) => redeployCountOf(file) >= maxCount)
+  const latestRunStartMs = [...files.values()]
+    .filter((file) => redeployCountOf(file) >= latestRunCount)
     .reduce((first, file) => Math.min(first, lastUploadMs(file)), Infinity)
   const leftovers = [...files].filter(
-    ([, file]) => redeployCountOf(file) < maxCount && lastUploadMs(file) <= startMs,
+    ([, file]) => redeployCountOf(file) < latestRunCount && lastUploadMs(file) <= latestRunStartMs,
   )
   if (leftovers.length === 0) return []
   const names = leftovers

@@ -29,13 +29,17 @@ const TICKET_KEY = 'tickets/key'
 /** Ticket lifetime. The holder of a revoked token can read the jar for at most this long. */
 const LIFETIME_MS = 60 * 60_000
 
+/** Length of the signature in hex digits (128 bits). It must match the length in `TICKET`. */
+const SIGNATURE_DIGITS = 32
+
 /** The ticket format: `~<expiry>.<signature>.<repository>`. */
 export const TICKET = /^~([0-9a-z]{1,11})\.([0-9a-f]{32})\.([\w.-]+)$/
 
 /** Returns the URL path of a jar's contents, relative to the server root. */
 export function contentsPath(jar: JarName, ticket?: string): string {
   const names = [jar.classifier, jar.groupId, jar.artifactId, jar.version].map(encodeURIComponent)
-  return `${names.join('/')}/${ticket === undefined ? '' : `${ticket}/`}`
+  const segments = ticket === undefined ? names : [...names, ticket]
+  return `${segments.join('/')}/`
 }
 
 export class Tickets {
@@ -46,7 +50,9 @@ export class Tickets {
     this.#parts = parts
   }
 
-  /** Issues a ticket. The caller must have checked that the user may read the jar there. */
+  /**
+   * Issues a ticket. The caller must have checked that the user may read the jar in `repository`.
+   */
   async issue(jar: JarName, repository: string): Promise<Result<string, Refusal>> {
     const expiry = (this.#parts.nowMs() + LIFETIME_MS).toString(36)
     const signature = await this.#sign(jar, repository, expiry)
@@ -57,11 +63,12 @@ export class Tickets {
    * Returns the repository for which the ticket is valid, or undefined if it is expired or forged.
    */
   async verify(jar: JarName, ticket: string): Promise<Result<string | undefined, Refusal>> {
-    const [, expiry = '0', givenSignature = '', repository = ''] = TICKET.exec(ticket) ?? []
+    const [, expiry = '0', ticketSignature = '', repository = ''] = TICKET.exec(ticket) ?? []
     if (Number.parseInt(expiry, 36) <= this.#parts.nowMs()) return ok(undefined)
     const signature = await this.#sign(jar, repository, expiry)
     if (!signature.ok) return signature
-    return ok(timingSafeEqual(utf8(signature.value), utf8(givenSignature)) ? repository : undefined)
+    const isAuthentic = timingSafeEqual(utf8(signature.value), utf8(ticketSignature))
+    return ok(isAuthentic ? repository : undefined)
   }
 
   async #sign(jar: JarName, repository: string, expiry: string): Promise<Result<string, Refusal>> {
@@ -71,7 +78,8 @@ export class Tickets {
       this.#key = key.value
     }
     const signed = `${contentsPath(jar)}${repository}/${expiry}`
-    return ok(createHmac('sha256', utf8(this.#key)).update(signed).digest('hex').slice(0, 32))
+    const hmac = createHmac('sha256', utf8(this.#key)).update(signed).digest('hex')
+    return ok(hmac.slice(0, SIGNATURE_DIGITS))
   }
 
   /**
@@ -87,7 +95,7 @@ export class Tickets {
       preconditions: [{ key: TICKET_KEY, revision: 'absent' }],
       requestId: newRequestId(),
     })
-    const exists = written.ok || written.error.kind === 'conflict'
-    return exists ? this.#readOrCreateKey() : err(storeRefusal(written.error))
+    if (written.ok || written.error.kind === 'conflict') return this.#readOrCreateKey()
+    return err(storeRefusal(written.error))
   }
 }

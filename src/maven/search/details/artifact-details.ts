@@ -73,7 +73,7 @@ export async function describeArtifact(
     const blocked = blockOnVersion(policy, all)
     return { version, repositories, files, bytes, ...provenanceOf(mainFileOf(all)), blocked }
   })
-  const deployments = await deploymentsOf(parts, scope, artifact.value, repositories)
+  const deployments = await findDeployments(parts, scope, artifact.value, repositories)
   if (!deployments.ok) return deployments
   const badge = await badgeVersion(parts.reader, scope, artifact.value)
   if (!badge.ok) return badge
@@ -92,6 +92,7 @@ export async function describeArtifact(
   })
 }
 
+/** Reports whether all named repositories are proxies. Names outside the scope are ignored. */
 export function areProxies({ members }: Scope, repositories: readonly string[]): boolean {
   return members.every(({ name, type }) => type === 'proxy' || !repositories.includes(name))
 }
@@ -108,9 +109,8 @@ export async function findVersion(
   const found = await readVersions(store, scope.placesOf(selector.value.artifactDirectory), version)
   if (!found.ok) return found
   const files = found.value.get(version)
-  return files === undefined
-    ? err(notFoundRefusal(name))
-    : ok({ ...selector.value, version, files })
+  if (files === undefined) return err(notFoundRefusal(name))
+  return ok({ ...selector.value, version, files })
 }
 
 export async function describeVersion(
@@ -120,11 +120,11 @@ export async function describeVersion(
 ): Promise<Result<VersionDetails, Refusal>> {
   const { groupId, artifactId, version, files } = found
   const { repositories } = summaryOf(files)
-  const deployments = await deploymentsOf(parts, scope, found, repositories)
+  const deployments = await findDeployments(parts, scope, found, repositories)
   if (!deployments.ok) return deployments
-  const javadoc = await pathOfContents(parts, scope, found, 'javadoc')
+  const javadoc = await issueContentsPath(parts, scope, found, 'javadoc')
   if (!javadoc.ok) return javadoc
-  const sources = await pathOfContents(parts, scope, found, 'sources')
+  const sources = await issueContentsPath(parts, scope, found, 'sources')
   if (!sources.ok) return sources
   return ok({
     groupId,
@@ -138,7 +138,7 @@ export async function describeVersion(
       .slice(0, FILES_MAX)
       .map((file) => describeFile(parts.policy, file)),
     totalFiles: files.length,
-    deployments: deployments.value.filter((it) => baseVersionOf(it.version) === version),
+    deployments: deployments.value.filter((each) => baseVersionOf(each.version) === version),
     javadocPath: javadoc.value,
     sourcesPath: sources.value,
   })
@@ -172,7 +172,8 @@ function provenanceOf(file: VersionFile | undefined) {
   return origin === undefined ? { timeMs, publisher } : { timeMs, upstream: origin.url }
 }
 
-async function pathOfContents(
+/** Returns the URL path for browsing the jar, with a ticket unless the principal is anonymous. */
+async function issueContentsPath(
   { tickets, policy }: DetailsParts,
   { principal }: Scope,
   { groupId, artifactId, version, files }: FoundVersion,
@@ -186,10 +187,10 @@ async function pathOfContents(
 }
 
 /**
- * Returns the deployments that run the artifact. Like the list of its users, they are shown only to
- * principals who may deploy it.
+ * Returns the deployments that run the artifact. They are shown only to principals who may deploy
+ * the artifact, as is the list of its users.
  */
-async function deploymentsOf(
+async function findDeployments(
   { hosting }: DetailsParts,
   { principal }: Scope,
   { groupId, artifactId }: ArtifactSelector,
@@ -201,10 +202,10 @@ async function deploymentsOf(
   const running = maySee ? await hosting?.runningJars() : undefined
   if (running === undefined) return ok([])
   if (!running.ok) return err(storeRefusal(running.error))
-  const own = running.value.filter((it) => it.artifact.startsWith(`${groupId}:${artifactId}:`))
-  return ok(
-    own.map(({ artifact, ...user }) => ({ ...user, version: artifact.replace(/^.*:/, '') })),
-  )
+  const deployments = running.value
+    .filter(({ artifact }) => artifact.startsWith(`${groupId}:${artifactId}:`))
+    .map(({ artifact, ...user }) => ({ ...user, version: artifact.replace(/^.*:/, '') }))
+  return ok(deployments)
 }
 
 export function notFoundRefusal(name: string): Refusal {

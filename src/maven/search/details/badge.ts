@@ -11,8 +11,8 @@ const COLOURS = { label: '#555', release: '#0b6bb3', snapshot: '#a85400' }
 
 /** Renders the badge as an SVG image without scripts, styles or external references. */
 export function renderBadge(label: string, version: string): string {
-  const left = partOf(label)
-  const right = partOf(version)
+  const left = layOutText(label)
+  const right = layOutText(version)
   const width = left.width + right.width
   const colour = isSnapshot(version) ? COLOURS.snapshot : COLOURS.release
   const textAt = (start: number, part: Part) =>
@@ -35,10 +35,10 @@ export function renderBadge(label: string, version: string): string {
 
 type Part = { readonly xml: string; readonly width: number }
 
-function partOf(text: string): Part {
+function layOutText(text: string): Part {
   const characters = [...text.replace(/\p{C}/gu, '')].slice(0, TEXT_LENGTH_MAX)
   const width = characters.reduce((sum, character) => sum + widthOf(character), 0)
-  const xml = characters.join('').replace(/[&<>]/g, (it) => `&#${it.charCodeAt(0)};`)
+  const xml = characters.join('').replace(/[&<>]/g, (special) => `&#${special.charCodeAt(0)};`)
   return { xml, width: Math.ceil(width) + 2 * PADDING }
 }
 

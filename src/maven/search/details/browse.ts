@@ -40,15 +40,15 @@ export async function browse(
   })
   if (!lines.ok) return lines
   const withLooseFiles = lines.value.filter(
-    (it) => it.artifactDirectory === path && it.versions === 0,
+    ({ artifactDirectory, versions }) => artifactDirectory === path && versions === 0,
   )
   const read = await Promise.all([
-    versionsOf(parts, scope, path),
-    filesOfVersion(parts, scope, path),
-    ...withLooseFiles.map((line) => looseFilesOf(parts, line)),
+    listVersions(parts, scope, path),
+    listVersionFiles(parts, scope, path),
+    ...withLooseFiles.map((line) => listLooseFiles(parts, line)),
   ])
   const below = lines.value.filter(({ artifactDirectory }) => artifactDirectory !== path)
-  const groups = [directoriesOf(scope, below, base)]
+  const groups = [summarizeDirectories(scope, below, base)]
   for (const entries of read) {
     if (!entries.ok) return entries
     groups.push(entries.value)
@@ -84,7 +84,7 @@ async function withNewestVersions(
   return ok(entries)
 }
 
-function directoriesOf(
+function summarizeDirectories(
   scope: Scope,
   lines: readonly StoredCatalogEntry[],
   base: string,
@@ -96,7 +96,7 @@ function directoriesOf(
   const entries = Array.from(byName, ([name, below]): BrowseEntry => {
     const path = base + name
     const artifacts = below.filter(({ versions }) => versions > 0)
-    const own = artifacts.filter(({ artifactDirectory }) => artifactDirectory === path)
+    const artifactLines = artifacts.filter(({ artifactDirectory }) => artifactDirectory === path)
     const amounts = {
       name,
       path,
@@ -109,21 +109,24 @@ function directoriesOf(
     const belongsToArtifact = (line: StoredCatalogEntry) => {
       if (line.artifactDirectory !== path) return false
       if (line.versions > 0) return true
-      return scope.membersFor(path).some((it) => it.name === line.repository && it.type === 'proxy')
+      return scope
+        .membersFor(path)
+        .some((member) => member.name === line.repository && member.type === 'proxy')
     }
     // An artifact that is also a group, like com/acme/shop with com.acme.shop:cart, is shown as a
     // directory, so that users can enter it.
-    if (own.length === 0 || !below.every(belongsToArtifact)) {
+    if (artifactLines.length === 0 || !below.every(belongsToArtifact)) {
       const count = new Set(artifacts.map(({ artifactDirectory }) => artifactDirectory)).size
       return { ...amounts, kind: 'directory', artifacts: count }
     }
-    const version = own.length === 1 ? own[0]?.latest : latestOf(own.map(({ latest }) => latest))
+    const versions = artifactLines.map(({ latest }) => latest)
+    const version = versions.length === 1 ? versions[0] : latestOf(versions)
     return { ...amounts, kind: 'artifact', artifact: nameOf(path), version }
   })
   return entries.sort((a, b) => compareText(a.name, b.name))
 }
 
-async function versionsOf(
+async function listVersions(
   { store, policy }: SearchParts,
   scope: Scope,
   artifactDirectory: string,
@@ -144,7 +147,7 @@ async function versionsOf(
   return ok(entries.reverse())
 }
 
-async function filesOfVersion(
+async function listVersionFiles(
   { store, policy }: SearchParts,
   scope: Scope,
   directory: string,
@@ -161,7 +164,7 @@ async function filesOfVersion(
   return ok(entries.sort((a, b) => compareText(a.name, b.name)))
 }
 
-async function looseFilesOf(
+async function listLooseFiles(
   { store, policy }: SearchParts,
   { repository, artifactDirectory }: StoredCatalogEntry,
 ): Promise<Result<BrowseEntry[], Refusal>> {

@@ -36,12 +36,12 @@ export async function listDependents(
   if (utf8(parsed.value.path).length > NAME_BYTES_MAX) {
     return err(refusal('invalid', 'These coordinates are too long to be indexed.'))
   }
-  if (after !== undefined && !checkPath(after.replace(':', '/')).ok) return err(INVALID_CURSOR)
+  if (after !== undefined && !isValidCursor(after)) return err(INVALID_CURSOR)
   const isIndexing = await parts.refresh()
   const prefix = `${dependencyTerm(parsed.value.groupId, parsed.value.artifactId, version)}:`
   const highest = new Map<string, Posting>()
   let next: string | undefined
-  const startAfter = after && prefix + after + AFTER_COLON
+  const startAfter = after === undefined ? undefined : prefix + after + AFTER_COLON
   for await (const posting of postingsOf(parts.space, prefix, startAfter)) {
     if (!posting.ok) return posting
     if (!scope.sees(posting.value)) continue
@@ -50,14 +50,14 @@ export async function listDependents(
     const places = [{ repository, groupId: idsOf(artifactDirectory).groupId }, ...placesIn(value)]
     if (!places.every((place) => scope.principal.may('read', place))) continue
     const key = `${artifactDirectory}:${repository}`
-    const known = highest.get(key)
-    if (known === undefined && highest.size === limit) {
+    const previous = highest.get(key)
+    if (previous === undefined && highest.size === limit) {
       next = [...highest.keys()].at(-1)
       break
     }
-    if (!known || compareVersions(detail, known.detail) > 0) highest.set(key, posting.value)
+    if (!previous || compareVersions(detail, previous.detail) > 0) highest.set(key, posting.value)
   }
-  const reads = Array.from(highest.values(), (it) => dependentOf(parts, it, version))
+  const reads = Array.from(highest.values(), (each) => readDependent(parts, each, version))
   const dependents: Dependent[] = []
   for (const dependent of await Promise.all(reads)) {
     if (!dependent.ok) return dependent
@@ -66,14 +66,20 @@ export async function listDependents(
   return ok({ dependents, next, isIndexing })
 }
 
+/** Checks a cursor, which has the form `<artifact directory>:<repository>`. */
+function isValidCursor(cursor: string): boolean {
+  return checkPath(cursor.replace(':', '/')).ok
+}
+
 /** Builds a dependent from its posting. Returns undefined if the version has been deleted. */
-async function dependentOf(
+async function readDependent(
   { store, policy }: SearchParts,
   posting: Posting,
-  wanted: string | undefined,
+  requestedVersion: string | undefined,
 ): Promise<Result<Dependent | undefined, Refusal>> {
   const { artifactDirectory, repository, detail, value } = posting
-  const [, scope = '', version = detail, requires = wanted] = value.split(':')
+  // The value is `places:scope`, or `places:scope:version:required version` for a latest version.
+  const [, scope = '', version = detail, requires = requestedVersion] = value.split(':')
   const files = await readVersion(store, posting, version)
   if (!files.ok) return files
   if (files.value.length === 0) return ok(undefined)

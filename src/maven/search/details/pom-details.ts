@@ -49,21 +49,21 @@ export async function describePom(
   while (remaining.length > 0) {
     const lookups = remaining
       .splice(0, CONCURRENT_LOOKUPS_MAX)
-      .map((it) => lookUp(parts, scope, it))
+      .map((declared) => describeDependency(parts, scope, declared))
     for (const dependency of await Promise.all(lookups)) {
       if (!dependency.ok) return dependency
       dependencies.push(dependency.value)
     }
   }
   return ok({
-    name: proseOf(pom.name),
-    description: proseOf(pom.description),
+    name: toSingleLine(pom.name),
+    description: toSingleLine(pom.description),
     url: webUrlOf(pom.url),
     scmUrl: webUrlOf(pom.scmUrl),
-    packaging: proseOf(pom.packaging),
+    packaging: toSingleLine(pom.packaging),
     managesVersions: pom.managed.length + pom.imports.length > 0,
     licenses: pom.licences.slice(0, LICENCES_MAX).map(({ name, url }) => ({
-      name: proseOf(name ?? url) ?? 'unnamed',
+      name: toSingleLine(name ?? url) ?? 'unnamed',
       spdx: spdxOf(name, url),
       url: webUrlOf(url),
     })),
@@ -73,7 +73,7 @@ export async function describePom(
   })
 }
 
-async function lookUp(
+async function describeDependency(
   { store, policy }: DetailsParts,
   scope: Scope,
   declared: EffectivePom['dependencies'][number],
@@ -106,13 +106,14 @@ function problemOf({ faults, dependencies, licences }: EffectivePom): string | u
     ...truncationNote(licences, LICENCES_MAX, 'licences'),
     ...faults.map(({ detail }) => detail),
   ]
-  return clauses.length === 0
-    ? undefined
-    : proseOf(`These details are incomplete: ${clauses.join('; ')}.`)
+  if (clauses.length === 0) return undefined
+  return toSingleLine(`These details are incomplete: ${clauses.join('; ')}.`)
 }
 
-function proseOf(text: string | undefined): string | undefined {
-  return text?.replace(/\s+/g, ' ').trim().slice(0, PROSE_LENGTH_MAX).toWellFormed() || undefined
+function toSingleLine(text: string | undefined): string | undefined {
+  const line = text?.replace(/\s+/g, ' ').trim()
+  if (!line) return undefined
+  return line.slice(0, PROSE_LENGTH_MAX).toWellFormed()
 }
 
 /** Returns the URL if it is HTTP or HTTPS. A `javascript:` URL in a POM must not become a link. */
