@@ -11,8 +11,9 @@ import { parentOf } from '../model/selector.ts'
 import { Scope } from '../policy/access/scope.ts'
 import { fileAt, filesStoredUnder, type RepositoryFile } from '../read/repository-files.ts'
 import type { ArtifactKey } from '../store/partition-key.ts'
-import { matchesWildcard, type NexusQuery } from './nexus-query.ts'
+import type { NexusQuery } from './nexus-query.ts'
 import { hasChecksum, type SearchParts } from './search.ts'
+import { matchesWildcard } from './wildcard.ts'
 
 /** A page of results. `next` is the `after` value for the next page. */
 export type FilePage = {

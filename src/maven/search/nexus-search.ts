@@ -16,9 +16,10 @@ import {
 import type { ArtifactKey } from '../store/partition-key.ts'
 import { unlistedFiles } from './newest-version.ts'
 import { findFiles } from './nexus-file-search.ts'
-import { matchesWildcard, type NexusQuery } from './nexus-query.ts'
+import type { NexusQuery } from './nexus-query.ts'
 import { findByChecksum, rankByWords } from './ranking.ts'
 import { hasChecksum, type SearchParts } from './search.ts'
+import { matchesWildcard } from './wildcard.ts'
 
 /** A component's files. `matching` has the files that match the query, and is never empty. */
 export type Component = {

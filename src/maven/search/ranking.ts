@@ -8,6 +8,7 @@ import type { StoredCatalogEntry } from './catalog.ts'
 import { simpleNameOf } from './class-list.ts'
 import { checksumTerm, classTerm, type Posting, postingsOf } from './index-store.ts'
 import type { WantedArtifact, WantedClass } from './query.ts'
+import { matchesWildcard } from './wildcard.ts'
 
 /** An artifact that matches a query. A lower `rank` is better. */
 export type Match = {
@@ -78,7 +79,7 @@ export function rankByWords(
 ): number | undefined {
   const { groupText, artifactText, proseText } = line
   const isInIds = (word: string) => {
-    if (word.includes('*') && idsMatchGlob(line, word)) return true
+    if (word.includes('*') && idsMatchWildcard(line, word)) return true
     if (artifactText.includes(word) || groupText.includes(word)) return true
     return word.includes('.') && `${groupText}.${artifactText}`.includes(word)
   }
@@ -91,11 +92,14 @@ export function rankByWords(
   return artifactText.includes(last) ? 2 : 3
 }
 
-function idsMatchGlob({ groupText, artifactText }: StoredCatalogEntry, pattern: string): boolean {
+function idsMatchWildcard(
+  { groupText, artifactText }: StoredCatalogEntry,
+  pattern: string,
+): boolean {
   return (
-    matchesGlob(artifactText, pattern) ||
-    matchesGlob(groupText, pattern) ||
-    matchesGlob(`${groupText}.`, pattern)
+    matchesWildcard(pattern, artifactText) ||
+    matchesWildcard(pattern, groupText) ||
+    matchesWildcard(pattern, `${groupText}.`)
   )
 }
 
@@ -120,21 +124,7 @@ export function rankByIds(line: StoredCatalogEntry, wanted: WantedArtifact): num
 }
 
 function matchesId(id: string, wanted: string): boolean {
-  return wanted.includes('*') ? matchesGlob(id, wanted) : id.includes(wanted)
-}
-
-/** Matches the whole text against a pattern with at least one `*`, without backtracking. */
-function matchesGlob(text: string, pattern: string): boolean {
-  const [first = '', ...middle] = pattern.split('*')
-  const last = middle.pop() ?? ''
-  if (!text.startsWith(first)) return false
-  let end = first.length
-  for (const part of middle) {
-    const start = text.indexOf(part, end)
-    if (start < 0) return false
-    end = start + part.length
-  }
-  return text.slice(end).endsWith(last)
+  return wanted.includes('*') ? matchesWildcard(wanted, id) : id.includes(wanted)
 }
 
 /** The ranks of class matches by query kind, on the scale of `rankByWords`. */
