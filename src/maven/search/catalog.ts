@@ -195,6 +195,6 @@ function parseLine(row: string): StoredCatalogEntry {
     description,
     groupText: groupPath.replaceAll('/', '.').toLowerCase(),
     artifactText: artifactDirectory.slice(slash + 1).toLowerCase(),
-    proseText: row.slice(row.length - name.length - description.length - 1).toLowerCase(),
+    proseText: `${name}\t${description}`.toLowerCase(),
   }
 }

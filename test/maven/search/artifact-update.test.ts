@@ -4,10 +4,11 @@ import { expect, onTestFinished, test } from 'vitest'
 import { StoredPoms } from '../../../src/maven/dependencies/stored-poms.ts'
 import { JarReader } from '../../../src/maven/read/jar/stored-jar.ts'
 import { updateArtifact } from '../../../src/maven/search/artifact-update.ts'
-import { withLines } from '../../../src/maven/search/catalog.ts'
-import { bucketOf, postingsOf } from '../../../src/maven/search/index-store.ts'
+import { Catalog, withLines } from '../../../src/maven/search/catalog.ts'
+import { bucketOf, postingsOf, shardKey } from '../../../src/maven/search/index-store.ts'
 import { BUSY } from '../../../src/maven/search/index-writer.ts'
 import { PendingChanges } from '../../../src/maven/search/pending-changes.ts'
+import { rankByWords } from '../../../src/maven/search/ranking.ts'
 import { pagesIn } from '../../../src/maven/store/walk.ts'
 import { jarOf } from '../../support/fixture/jar.ts'
 import { openRepository } from '../fixture.ts'
@@ -128,4 +129,15 @@ test('a full shard of the catalog gives up descriptions before artifacts', () =>
     .toString()
     .split('\n')
   expect([rows.length, rows[0]]).toEqual([2_000, 'com/acme/app\tr\t1\t1\t1\t1\t1'])
+})
+
+test('a catalog line without a description does not match the digits of its time', async () => {
+  const { store, partsFor, close } = await openIndex()
+  onTestFinished(close)
+  const { space } = partsFor('bare')
+  const value = Buffer.from('com/acme/app\tr\t1\t1\t1\t1\t7')
+  const put = { kind: 'put', sortKey: shardKey(KEY.artifactDirectory), value }
+  await store.write(space, bucketOf(KEY.artifactDirectory), [put])
+  const lines = await new Catalog(space, () => new Promise(() => {})).select(() => true)
+  expect(lines.value.map((line) => rankByWords(line, ['app', '7']))).toEqual([undefined])
 })
