@@ -2,7 +2,7 @@ import { concurrently } from '../base/concurrently.ts'
 import type { Digest } from '../base/ids.ts'
 import { CHUNK_BYTES_MAX, type Chunk } from './blob-list.ts'
 import { type Contents, FORMATS, type Group, type Section, type Unreadable } from './contents.ts'
-import { type BackupDirectory, digestOf, type ListedObjects } from './directory.driver.ts'
+import { type BackupDirectory, hashObject, type ListedObjects } from './directory.driver.ts'
 import { backupFailure } from './failure.ts'
 import type { BackupSource, OnProgress, SourcePage } from './port.ts'
 import { SectionWriter } from './section-writer.driver.ts'
@@ -183,7 +183,7 @@ export class BackupCopy {
   }
 
   async #storePage(bytes: Uint8Array, overwrites = false): Promise<Digest> {
-    const digest = await digestOf(bytes)
+    const digest = await hashObject(bytes)
     if (overwrites || !this.#isPresent(digest)) await this.#write(digest, bytes)
     this.#options.onProgress?.('records', this.addedBytes)
     return digest
@@ -215,7 +215,7 @@ export class BackupCopy {
         signal?.throwIfAborted()
         const bytes = buffers[worker].subarray(0, sizeBytes)
         if (!(await source.readBlob(blob, start, bytes))) continue
-        if ((await digestOf(bytes)) !== digest) continue
+        if ((await hashObject(bytes)) !== digest) continue
         await this.#write(digest, bytes)
         doneBytes += sizeBytes
         onProgress?.('large files', doneBytes, totalBytes)

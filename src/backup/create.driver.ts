@@ -13,7 +13,7 @@ import { isInside } from './files.disk.ts'
 import { BackupKey } from './key.disk.ts'
 import { DirectoryLock } from './lock.disk.ts'
 import type { BackupSource, BackupStart, OnProgress } from './port.ts'
-import { type Pruned, prune } from './prune.driver.ts'
+import { type PruneResult, prune } from './prune.driver.ts'
 
 export type CreateOptions = {
   readonly source: BackupSource
@@ -37,7 +37,7 @@ export type CreateOptions = {
   readonly signal?: AbortSignal
 }
 
-export type CreatedBackup = Pruned & {
+export type CreatedBackup = PruneResult & {
   readonly backup: Backup
   /** Bytes that this backup wrote to the directory. */
   readonly addedBytes: number

@@ -93,7 +93,7 @@ export class BackupDirectory {
     await this.storage.sync('objects')
     const { id, text } = encodeContents(contents, (await this.ids()).at(-1))
     const bytes = Buffer.from(text)
-    await this.storage.write(contentsFile(id), bytes, await digestOf(bytes))
+    await this.storage.write(contentsFile(id), bytes, await hashObject(bytes))
     await this.storage.sync('backups')
     return { ...contents, id }
   }
@@ -118,7 +118,7 @@ export class BackupDirectory {
   async readObject(digest: Digest): Promise<Result<Uint8Array, Damage>> {
     const file = objectFile(digest)
     const bytes = await this.#read(file)
-    if (!bytes.ok || (await digestOf(bytes.value)) === digest) return bytes
+    if (!bytes.ok || (await hashObject(bytes.value)) === digest) return bytes
     return err({ file, problem: 'damaged' })
   }
 
@@ -171,7 +171,7 @@ export class BackupDirectory {
 }
 
 /** Returns the SHA-256 of an object. */
-export async function digestOf(bytes: Uint8Array): Promise<Digest> {
+export async function hashObject(bytes: Uint8Array): Promise<Digest> {
   return (await stepwiseHash('sha256', bytes)).toString('hex') as Digest
 }
 

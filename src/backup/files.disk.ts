@@ -15,7 +15,7 @@ export async function writeSynced(path: string, content: Uint8Array | string): P
 }
 
 /** Lists the names in a directory. Returns an empty list if the directory does not exist. */
-export async function namesIn(path: string): Promise<string[]> {
+export async function listNames(path: string): Promise<string[]> {
   return (await unlessMissing(readdir(path))) ?? []
 }
 

@@ -97,7 +97,7 @@ export class PageReuse {
   }
 
   /** Selects the current entries of a page that `plan` has dropped. */
-  currentIn(page: StoredPage, entries: readonly Entry[]): Entry[] {
+  selectCurrent(page: StoredPage, entries: readonly Entry[]): Entry[] {
     return entries.filter((entry) => {
       const key = this.#keys.get(entryName(entry))
       return key?.state === 'unchanged' && key.last?.page === page

@@ -13,7 +13,7 @@ export type PruneOptions = {
   readonly unused: Set<Digest>
 }
 
-export type Pruned = {
+export type PruneResult = {
   /** Ids of the removed backups. */
   readonly removed: readonly string[]
   /** An unreadable file of an older backup. If set, no objects were removed. */
@@ -25,7 +25,7 @@ export type Pruned = {
  * newest complete backup is always kept, since it has the only good copy of the data that is
  * missing from later backups.
  */
-export async function prune(options: PruneOptions): Promise<Pruned> {
+export async function prune(options: PruneOptions): Promise<PruneResult> {
   const { directory, lock, newest, keep = Number.POSITIVE_INFINITY, unused } = options
   const others = (await directory.ids()).filter((id) => id !== newest.id).reverse()
   const completeId =

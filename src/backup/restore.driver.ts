@@ -23,7 +23,7 @@ export type RestoreOptions = {
   readonly onProgress: OnProgress
 }
 
-export type Restored = {
+export type RestoreResult = {
   /** Damaged backup files, whose content was not restored. */
   readonly damage: readonly Damage[]
   /** Undefined if the restore was left unfinished because of the damage. */
@@ -52,7 +52,7 @@ export class BackupRestore {
   }
 
   /** Runs the restore. A rerun resumes an interrupted restore without uploading its blobs again. */
-  async run(): Promise<Restored> {
+  async run(): Promise<RestoreResult> {
     const { backup, target, control, skipsDamaged } = this.#options
     const { blobs, directories, records } = backup.sections
     await target.begin(backup.id)

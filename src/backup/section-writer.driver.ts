@@ -75,7 +75,7 @@ export class SectionWriter {
         const { file, problem } = page.error
         throw backupFailure(`${file} in ${this.#directory.path} is ${problem}`, RUN_AGAIN)
       }
-      await this.#append(reuse.currentIn(old, page.value.entries))
+      await this.#append(reuse.selectCurrent(old, page.value.entries))
     }
     await this.#flush()
     return kept

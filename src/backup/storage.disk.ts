@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { concurrently } from '../base/concurrently.ts'
 import { makeDirectory } from '../base/directory.disk.ts'
 import { syncDirectory } from '../base/durable-file.disk.ts'
-import { namesIn, unlessMissing, writeSynced } from './files.disk.ts'
+import { listNames, unlessMissing, writeSynced } from './files.disk.ts'
 import { type BackupStorage, type ListedFile, type TouchOptions, UUID_NAME } from './storage.ts'
 
 /** Folder in which files are written before they are renamed to their final names. */
@@ -26,7 +26,7 @@ export class DiskStorage implements BackupStorage {
   }
 
   names(folder: string): Promise<string[]> {
-    return namesIn(this.#path(folder))
+    return listNames(this.#path(folder))
   }
 
   async *filesBelow(folder: string): AsyncGenerator<ListedFile> {

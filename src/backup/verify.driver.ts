@@ -5,7 +5,7 @@ import { type BackupDirectory, contentsFile, type Damage } from './directory.dri
 import type { BackupKey } from './key.disk.ts'
 import type { OnProgress } from './port.ts'
 
-export type Verified = Unreadable & {
+export type VerifyResult = Unreadable & {
   readonly id: string
   readonly damage: readonly Damage[]
   /** Whether the encrypted part was checked, which needs the backup's key. */
@@ -31,7 +31,7 @@ export class BackupVerifier {
     this.#onProgress = onProgress
   }
 
-  async verify(id: string): Promise<Verified> {
+  async verify(id: string): Promise<VerifyResult> {
     const result = await this.#directory.readBackup(id)
     if (!result.ok) {
       return {

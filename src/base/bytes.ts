@@ -40,7 +40,7 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
 }
 
 /** Decodes an even number of hex digits. */
-export function bytesOfHex(digits: string): Uint8Array {
+export function decodeHex(digits: string): Uint8Array {
   return Uint8Array.fromHex(digits)
 }
 

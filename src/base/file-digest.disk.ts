@@ -5,7 +5,7 @@ import { open } from 'node:fs/promises'
 const PIECE_BYTES = 256 * 1_024
 
 /** Returns the SHA-256 of a file, in hex. Rejects with the system's error. */
-export async function digestOfFile(path: string): Promise<string> {
+export async function hashFile(path: string): Promise<string> {
   await using file = await open(path)
   const hash = createHash('sha256')
   const piece = Buffer.allocUnsafe(PIECE_BYTES)

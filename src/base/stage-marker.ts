@@ -24,7 +24,7 @@ export function stageMarker(id: string): string {
 }
 
 /** Returns the stage id of the marker in a user agent or token. */
-export function markedStageIn(text: string): string | undefined {
+export function findMarkedStage(text: string): string | undefined {
   return MARKER.exec(text)?.[1]
 }
 

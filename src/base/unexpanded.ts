@@ -1,7 +1,7 @@
 /** Finds values in settings that a shell would expand, but that Aether uses literally. */
 import { snakeCase } from './text.ts'
 
-export type Unexpanded = {
+export type UnexpandedValue = {
   readonly path: readonly PropertyKey[]
   /** The warning text. It omits the value, which may be a secret. */
   readonly sentence: string
@@ -13,7 +13,10 @@ export type Unexpanded = {
 const VARIABLE = /\$\{(?:env\.)?[a-z_]\w*(?=[:}])|(?<![^\s/])\$[A-Z][A-Z0-9_]+(?![^\s/])/i
 
 /** Searches a TOML value recursively, including all nested tables and arrays. */
-export function findUnexpanded(value: unknown, path: readonly PropertyKey[] = []): Unexpanded[] {
+export function findUnexpanded(
+  value: unknown,
+  path: readonly PropertyKey[] = [],
+): UnexpandedValue[] {
   if (typeof value === 'object' && value !== null) {
     return Object.entries(value).flatMap(([key, item]) => findUnexpanded(item, [...path, key]))
   }

@@ -7,7 +7,7 @@ import { INSTALL_AGAIN } from '../slice/jar.disk.ts'
  * Returns the name of the `<name>-<version>.jar` file with the highest version. Rejects with
  * `slice-refused` if the directory has no such file.
  */
-export async function newestJar(directory: string, name: string): Promise<string> {
+export async function findNewestJar(directory: string, name: string): Promise<string> {
   const jars = (await listFiles(directory))
     .map((file) => ({ file, version: parseJarVersion(file, name) }))
     .filter((jar): jar is { file: string; version: string } => jar.version !== undefined)

@@ -16,7 +16,7 @@ import {
   step,
 } from '../slice/index.ts'
 import { INSTALL_AGAIN, loadSlice, readSliceJar, type SliceJar } from '../slice/jar.disk.ts'
-import { newestJar } from './bundled-jars.disk.ts'
+import { findNewestJar } from './bundled-jars.disk.ts'
 
 export type SliceSources = {
   /** Directory of the jars that ship with this distribution. */
@@ -162,7 +162,7 @@ export class HostedSlice {
 
   async #findBundledJar(): Promise<string> {
     const { bundled } = this.#sources
-    return join(bundled, await newestJar(bundled, this.name))
+    return join(bundled, await findNewestJar(bundled, this.name))
   }
 
   async #readJar(path: string): Promise<SliceJar> {

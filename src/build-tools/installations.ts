@@ -33,7 +33,7 @@ export const GRADLE: Tool = {
 }
 
 /** Returns the home directory of the installation that the user most likely runs. */
-export function installationOf(tool: Tool, env: Variables): string | undefined {
+export function findInstallation(tool: Tool, env: Variables): string | undefined {
   for (const directory of findCandidates(tool, env)) {
     // Homebrew keeps the installation in `libexec`, Nix in `maven`, and mvnd in `mvn`.
     const homes = ['', 'libexec', tool.name, tool.program].map((subdirectory) =>

@@ -3,7 +3,7 @@ import { err, type Result } from '../base/result.ts'
 import { errorMessage } from '../base/text.ts'
 import { type Failure, fileFailure, refused } from '../client/failure.ts'
 import { POM_BYTES_MAX } from '../maven/index.ts'
-import { type ArchivedFile, embeddedProjects } from '../safeguards/upload/embedded-projects.ts'
+import { type ArchivedFile, listEmbeddedProjects } from '../safeguards/upload/embedded-projects.ts'
 import type { EmbeddedProject } from '../safeguards/upload/project-choice.ts'
 import { openZip } from '../slice/zip.disk.ts'
 
@@ -21,7 +21,7 @@ export async function readEmbeddedProjects(
     return err(refused(`${path} is not a jar: ${errorMessage(error)}`))
   }
   try {
-    const projects = await embeddedProjects(listFiles(zip))
+    const projects = await listEmbeddedProjects(listFiles(zip))
     return projects.ok ? projects : err(refused(`${path} ${projects.error}`))
   } catch (error) {
     return err(refused(`${path} is damaged: ${errorMessage(error)}`))

@@ -5,7 +5,7 @@ import { parseProperties } from '../base/properties.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import { describeFileError, type Failure, refused } from '../client/failure.ts'
 import { childrenOf, parseXml, textOf, type XmlElement } from '../maven/index.ts'
-import { GRADLE, homeOf, installationOf, MAVEN, type Variables } from './installations.ts'
+import { findInstallation, GRADLE, homeOf, MAVEN, type Variables } from './installations.ts'
 import { readFromJar } from './jar.ts'
 import { SETTINGS_BYTES_MAX } from './maven-settings.ts'
 import { isMirrorOf, MAVEN_CENTRAL } from './mirror-of.ts'
@@ -25,7 +25,7 @@ export async function findCentral(
   env: Variables,
   server: string,
 ): Promise<Result<string, Failure>> {
-  const mavenDirectory = mavenHome(env)
+  const mavenDirectory = findMavenHome(env)
   const directories = [
     join(homeOf(env), '.m2'),
     ...(mavenDirectory ? [join(mavenDirectory, 'conf')] : []),
@@ -58,8 +58,8 @@ export async function findCentral(
 }
 
 /** Returns Maven's installation directory. */
-export function mavenHome(env: Variables): string | undefined {
-  return installationOf(MAVEN, env)
+export function findMavenHome(env: Variables): string | undefined {
+  return findInstallation(MAVEN, env)
 }
 
 type Settings = { readonly file: string; readonly root: XmlElement }
@@ -192,7 +192,7 @@ function interpolate(text: string, properties: ReadonlyMap<string, string | unde
  */
 async function noMavenFailure(env: Variables): Promise<Failure> {
   const message = 'cannot determine the URL of Maven Central: no Maven installation was found'
-  const gradle = installationOf(GRADLE, env)
+  const gradle = findInstallation(GRADLE, env)
   const url = gradle && (await readGradleUrl(join(gradle, 'lib')))
   if (url) return refused(message, `To use the same URL as Gradle: ${ADD_COMMAND} ${url}`)
   const script = 'println(repositories.mavenCentral().url)'

@@ -7,21 +7,21 @@ import { type Failure, refused } from '../client/failure.ts'
 import { homeOf, readScript, type Variables } from './installations.ts'
 import {
   applyRcFiles,
-  directoryWith,
-  jvmOptions,
+  findDirectoryWith,
+  findLauncher,
   type Launcher,
-  launcherOf,
-  projectFlags,
+  readJvmOptions,
+  readProjectFlags,
 } from './maven-launcher.ts'
 import {
-  definedIn,
   GLOBAL_SETTINGS,
   type MavenOption,
+  optionValues,
   POM_FILE,
+  parseDefinitions,
+  splitWords,
   USER_SETTINGS,
-  valuesOf,
   withoutOption,
-  wordsIn,
 } from './maven-options.ts'
 import { type MavenSettings, NO_SETTINGS, readSettingsFile } from './maven-settings.ts'
 import { type BuildCommand, writeSecret } from './run-build.ts'
@@ -62,10 +62,10 @@ export async function readMavenCommand(
   if (!afterRc.ok) return afterRc
   const env = afterRc.value
   const mavenProgram = isMaven ? program : findMavenInScript(words, cwd)
-  const launcher = await launcherOf(mavenProgram, env, cwd)
+  const launcher = await findLauncher(mavenProgram, env, cwd)
   const mayReadEnvFlags = launcher.isModern || !isMaven
-  const envFlags = mayReadEnvFlags ? wordsIn(env['MAVEN_ARGS']) : []
-  const overridableFiles = settingsFileArguments(wordsIn(shellEnv['MAVEN_ARGS']))
+  const envFlags = mayReadEnvFlags ? splitWords(env['MAVEN_ARGS']) : []
+  const overridableFiles = settingsFileArguments(splitWords(shellEnv['MAVEN_ARGS']))
   if (settingsFileArguments(envFlags).some((file) => !overridableFiles.includes(file))) {
     const message =
       'MAVEN_ARGS in a mavenrc file specifies a settings file, which this command cannot override'
@@ -73,10 +73,10 @@ export async function readMavenCommand(
   }
   const pomFile = findPomFile([...envFlags, ...args], cwd)
   const topDirectory = dirname(pomFile)
-  const root = env['MAVEN_BASEDIR'] || directoryWith('.mvn', topDirectory) || topDirectory
-  const configFlags = await projectFlags(root, launcher)
-  const definedProperties = definedIn([
-    ...(await jvmOptions(root, env)),
+  const root = env['MAVEN_BASEDIR'] || findDirectoryWith('.mvn', topDirectory) || topDirectory
+  const configFlags = await readProjectFlags(root, launcher)
+  const definedProperties = parseDefinitions([
+    ...(await readJvmOptions(root, env)),
     ...configFlags,
     ...envFlags,
     ...args,
@@ -116,7 +116,7 @@ export async function withChangedSettings(
   const copy = join(directory, 'settings.xml')
   const original = isMaven ? userSettings : globalSettings
   await writeSecret(copy, change(original.text))
-  const otherEnvFlags = withoutOption(wordsIn(env['MAVEN_ARGS']), option)
+  const otherEnvFlags = withoutOption(splitWords(env['MAVEN_ARGS']), option)
   const [program = '', ...args] = words
   const settingsArgs = [option.short, copy]
   if (!isMaven) {
@@ -137,8 +137,8 @@ export function checkScript(
   options: readonly MavenOption[],
 ): Failure | undefined {
   const calls = readScriptText(words, cwd).match(/\bmvnw?\s[^\n;|&]*/g) ?? []
-  const args = calls.flatMap((call) => wordsIn(call))
-  const option = options.find((each) => valuesOf(args, each).length > 0)
+  const args = calls.flatMap((call) => splitWords(call))
+  const option = options.find((each) => optionValues(args, each).length > 0)
   if (option === undefined) return undefined
   return refused(
     `your build script passes a settings file to Maven with ${option.short}, but this command would override the file`,
@@ -147,7 +147,7 @@ export function checkScript(
 }
 
 function findMavenInScript(words: readonly string[], cwd: string): string {
-  return wordsIn(readScriptText(words, cwd)).find(isMavenProgram) ?? 'mvn'
+  return splitWords(readScriptText(words, cwd)).find(isMavenProgram) ?? 'mvn'
 }
 
 /**
@@ -161,15 +161,15 @@ function readScriptText(words: readonly string[], cwd: string): string {
 }
 
 function settingsFileArguments(args: readonly string[]): readonly string[] {
-  return [...valuesOf(args, USER_SETTINGS), ...valuesOf(args, GLOBAL_SETTINGS)]
+  return [...optionValues(args, USER_SETTINGS), ...optionValues(args, GLOBAL_SETTINGS)]
 }
 
 function findPomFile(args: readonly string[], cwd: string): string {
-  return pomFileAt(resolve(cwd, valuesOf(args, POM_FILE)[0] ?? '.'))
+  return resolvePomFile(resolve(cwd, optionValues(args, POM_FILE)[0] ?? '.'))
 }
 
 /** Resolves a directory to its `pom.xml`. Maven accepts a directory wherever it expects a POM. */
-export function pomFileAt(path: string): string {
+export function resolvePomFile(path: string): string {
   return existsSync(path) && statSync(path).isDirectory() ? join(path, 'pom.xml') : path
 }
 
@@ -195,7 +195,7 @@ async function readSettingsFor(
   defaultDirectory: string | undefined,
   cwd: string,
 ): Promise<Result<MavenSettings, Failure>> {
-  const [specifiedPath] = valuesOf(flags, option)
+  const [specifiedPath] = optionValues(flags, option)
   if (specifiedPath === undefined) {
     const file = defaultDirectory && resolve(cwd, defaultDirectory, 'settings.xml')
     if (!file || !existsSync(file)) return ok(NO_SETTINGS)

@@ -8,8 +8,8 @@ import { basename, dirname, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { err, ok, type Result } from '../base/result.ts'
 import { type Failure, refused } from '../client/failure.ts'
-import { homeOf, installationOf, MAVEN, type Variables } from './installations.ts'
-import { wordsIn } from './maven-options.ts'
+import { findInstallation, homeOf, MAVEN, type Variables } from './installations.ts'
+import { splitWords } from './maven-options.ts'
 
 export type Launcher = {
   /**
@@ -53,22 +53,26 @@ export async function applyRcFiles(
 }
 
 /** Finds the nearest directory, from `start` upwards, that contains an entry called `name`. */
-export function directoryWith(name: string, start: string): string | undefined {
+export function findDirectoryWith(name: string, start: string): string | undefined {
   if (existsSync(join(start, name))) return start
-  return dirname(start) === start ? undefined : directoryWith(name, dirname(start))
+  return dirname(start) === start ? undefined : findDirectoryWith(name, dirname(start))
 }
 
 /**
  * Finds the installation that `program` starts. Maven's start scripts ignore `MAVEN_HOME`, so that
  * variable is only a fallback.
  */
-export async function launcherOf(program: string, env: Variables, cwd: string): Promise<Launcher> {
+export async function findLauncher(
+  program: string,
+  env: Variables,
+  cwd: string,
+): Promise<Launcher> {
   const directory = dirname(resolve(cwd, program))
   if (/^mvnw/i.test(basename(program))) return findWrapperLauncher(directory, env)
   const pathOverride = basename(program) === program ? {} : { PATH: directory }
   const home =
-    installationOf({ ...MAVEN, homeVariables: [] }, { ...env, ...pathOverride }) ??
-    installationOf(MAVEN, env)
+    findInstallation({ ...MAVEN, homeVariables: [] }, { ...env, ...pathOverride }) ??
+    findInstallation(MAVEN, env)
   const script = home === undefined ? '' : await readTextOrEmpty(join(home, 'bin', 'mvn'))
   // The version is assumed to be modern unless Maven's own start script shows otherwise.
   const isMavenScript = script.includes('classworlds')
@@ -92,21 +96,24 @@ async function findWrapperLauncher(directory: string, env: Variables): Promise<L
 }
 
 /** Reads the arguments in `.mvn/maven.config`. */
-export async function projectFlags(root: string, launcher: Launcher): Promise<readonly string[]> {
+export async function readProjectFlags(
+  root: string,
+  launcher: Launcher,
+): Promise<readonly string[]> {
   const lines = await readConfigLines(join(root, '.mvn', 'maven.config'))
   return lines.flatMap((line) => {
     const isOptionWithValue = /^-[\w-]+\s/.test(line)
     const isSingleArgument = launcher.isModern && !isOptionWithValue
-    return isSingleArgument ? line : wordsIn(line)
+    return isSingleArgument ? line : splitWords(line)
   })
 }
 
 /** Collects the options for Maven's JVM. Later options override earlier ones. */
-export async function jvmOptions(root: string, env: Variables): Promise<readonly string[]> {
+export async function readJvmOptions(root: string, env: Variables): Promise<readonly string[]> {
   const projectOptions = await readConfigLines(join(root, '.mvn', 'jvm.config'))
   const before = [env['JAVA_TOOL_OPTIONS'], env['JDK_JAVA_OPTIONS']]
   const after = [env['MAVEN_OPTS'], env['MAVEN_DEBUG_OPTS'], env['_JAVA_OPTIONS']]
-  return [...before, ...projectOptions, ...after].flatMap((text) => wordsIn(text))
+  return [...before, ...projectOptions, ...after].flatMap((text) => splitWords(text))
 }
 
 /**

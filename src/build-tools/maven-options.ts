@@ -21,7 +21,7 @@ export const POM_FILE: MavenOption = {
 export const PROFILES: MavenOption = { short: '-P', long: '--activate-profiles' }
 const DEFINE: MavenOption = { short: '-D', long: '--define' }
 
-export function valuesOf(args: readonly string[], option: MavenOption): readonly string[] {
+export function optionValues(args: readonly string[], option: MavenOption): readonly string[] {
   return extractOption(args, option).values
 }
 
@@ -30,9 +30,9 @@ export function withoutOption(args: readonly string[], option: MavenOption): rea
 }
 
 /** Returns the properties that `-D` defines. The last definition wins. */
-export function definedIn(args: readonly string[]): ReadonlyMap<string, string> {
+export function parseDefinitions(args: readonly string[]): ReadonlyMap<string, string> {
   return new Map(
-    valuesOf(args, DEFINE).map((definition) => {
+    optionValues(args, DEFINE).map((definition) => {
       const [name = '', ...value] = definition.split('=')
       return [name, value.length === 0 ? 'true' : value.join('=')]
     }),
@@ -44,7 +44,7 @@ export function withoutProperty(args: readonly string[], name: string): readonly
 }
 
 /** Splits `text` at whitespace outside double quotes. */
-export function wordsIn(text = ''): readonly string[] {
+export function splitWords(text = ''): readonly string[] {
   return text.match(/(?:"[^"\n]*"|\S)+/g) ?? []
 }
 

@@ -11,8 +11,8 @@ import {
   textOf,
   type XmlElement,
 } from '../maven/index.ts'
-import { type MavenCommand, pomFileAt } from './maven-command.ts'
-import { PROFILES, valuesOf } from './maven-options.ts'
+import { type MavenCommand, resolvePomFile } from './maven-command.ts'
+import { optionValues, PROFILES } from './maven-options.ts'
 
 /** A POM and its profiles that may be active. */
 export type PomLayer = { readonly pom: XmlElement; readonly profiles: readonly XmlElement[] }
@@ -92,7 +92,7 @@ export class MavenProject {
         ...textsAt(sections, 'subprojects/subproject'),
       ]
       for (const name of names.slice(0, MODULES_MAX - files.size)) {
-        files.add(pomFileAt(resolve(file, '..', name)))
+        files.add(resolvePomFile(resolve(file, '..', name)))
       }
     }
     return modules
@@ -120,7 +120,7 @@ export class MavenProject {
   async #readLocalParent(parent: XmlElement, childFile?: string): Promise<LoadedPom | undefined> {
     const relativePath = childrenOf(parent, 'relativePath')[0]?.text.trim() ?? '..'
     if (childFile === undefined || relativePath === '') return undefined
-    const file = pomFileAt(resolve(childFile, '..', relativePath))
+    const file = resolvePomFile(resolve(childFile, '..', relativePath))
     const pom = await this.#loadCached(file, () => tryReadFile(file))
     if (pom === undefined) return undefined
     const found = gavOf(pom)
@@ -161,7 +161,7 @@ export class MavenProject {
     const isReleaseGoal = (flag: string) => /release.*:(?:perform|stage)$/.test(flag)
     if (!isMaven || flags.some(isReleaseGoal)) return all
     const activatedIds = [
-      ...valuesOf(flags, PROFILES).flatMap((list) => list.split(/[\s,+?]+/)),
+      ...optionValues(flags, PROFILES).flatMap((list) => list.split(/[\s,+?]+/)),
       ...textsAt(this.#settings, 'activeProfiles/activeProfile'),
     ]
     return all.filter(

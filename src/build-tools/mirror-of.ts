@@ -2,16 +2,16 @@
  * A repository to match against mirrors. It is external unless its host is `localhost` or
  * `127.0.0.1`.
  */
-export type Mirrored = { readonly id: string; readonly isExternal: boolean }
+export type MirroredRepository = { readonly id: string; readonly isExternal: boolean }
 
-export const MAVEN_CENTRAL: Mirrored = { id: 'central', isExternal: true }
+export const MAVEN_CENTRAL: MirroredRepository = { id: 'central', isExternal: true }
 
 /**
  * Reports whether a `<mirrorOf>` pattern matches a repository, like maven-resolver's
  * DefaultMirrorSelector. The pattern lists ids, `*` and `external:*`, and `!id` excludes a
  * repository.
  */
-export function isMirrorOf(mirrorOf: string, { id, isExternal }: Mirrored): boolean {
+export function isMirrorOf(mirrorOf: string, { id, isExternal }: MirroredRepository): boolean {
   const names = mirrorOf.split(',').map((name) => name.trim())
   const explicit = names.find((name) => name === id || name === `!${id}`)
   if (explicit !== undefined) return explicit === id
@@ -24,7 +24,7 @@ export function isMirrorOf(mirrorOf: string, { id, isExternal }: Mirrored): bool
  */
 export function mirrorFor<Mirror extends { readonly mirrorOf: string }>(
   mirrors: readonly Mirror[],
-  repository: Mirrored,
+  repository: MirroredRepository,
 ): Mirror | undefined {
   return (
     mirrors.find(({ mirrorOf }) => mirrorOf === repository.id) ??

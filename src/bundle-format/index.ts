@@ -26,7 +26,7 @@ export {
   SIGNATURE,
   SITE_NAME,
   type VersionList,
-  type Withdrawn,
+  type WithdrawnFile,
 } from './manifest.ts'
 export { type Component, type Licence, type PomMetadata, purlOf, renderSbom } from './sbom.ts'
 export {
@@ -34,7 +34,7 @@ export {
   readPublicKey,
   readSigningKey,
   type SigningKey,
-  signersOf,
   signManifest,
+  verifySigners,
 } from './signature.ts'
 export { centralDirectory, localHeader, type ZipEntry } from './stored-zip.ts'

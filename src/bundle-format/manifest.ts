@@ -148,7 +148,7 @@ const Manifest = z.object({
 /** The contents of one part of a bundle, and its references to the other parts. */
 export type Manifest = z.output<typeof Manifest>
 export type PartFile = Manifest['files'][number]
-export type Withdrawn = Manifest['withdrawn'][number]
+export type WithdrawnFile = Manifest['withdrawn'][number]
 export type PartAdvisories = z.output<typeof Advisories>
 export type PluginName = Manifest['plugins'][number]
 export type VersionList = NonNullable<Manifest['versions']>[number]

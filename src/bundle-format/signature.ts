@@ -91,7 +91,7 @@ function withSignature(envelope: Envelope, key: SigningKey): string {
  * Returns the public keys that signed the manifest. Rejects an envelope that belongs to another
  * manifest or contains an invalid signature. The caller decides whether any of the keys is trusted.
  */
-export function signersOf(
+export function verifySigners(
   envelope: Uint8Array,
   manifest: Uint8Array,
 ): Result<readonly string[], PartRefusal> {

@@ -5,7 +5,7 @@ import type { Failure } from './failure.ts'
 import type { Server } from './server.ts'
 
 /** Lists the proxy repositories. Any user with read permission may list them. */
-export async function upstreamsOf(
+export async function fetchUpstreams(
   server: Server,
 ): Promise<Result<readonly UpstreamSummary[], Failure>> {
   const response = await callRepository(server, listUpstreams, {})

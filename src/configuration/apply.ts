@@ -12,7 +12,7 @@ import { headingOf } from './change-lines.ts'
 import { resolveSecret } from './configuration.ts'
 import type { Call, Change, SettingChanges } from './plan.ts'
 
-export type Applied = {
+export type ApplyResult = {
   /** Server warnings about settings that are probably unintended. */
   readonly warnings: readonly string[]
   /** Signing secrets of the added webhooks, by name. The server returns each secret only once. */
@@ -36,7 +36,7 @@ export async function applyChanges(
   caller: Caller,
   warn: (text: string) => void,
   futureSubjects: readonly string[] = [],
-): Promise<Result<Applied, Failure>> {
+): Promise<Result<ApplyResult, Failure>> {
   const warnings = new Set<string>()
   const prematureWarnings = new Set<string | undefined>()
   const signingSecrets: Record<string, string> = {}
@@ -69,7 +69,7 @@ function warnsOfSubject({ warning = '', warningParts }: JoinedWarnings, subject:
   return warningParts.some(({ kind }) => kind === 'subject')
 }
 
-export function signingSecretLines(secrets: Applied['signingSecrets']): readonly string[] {
+export function signingSecretLines(secrets: ApplyResult['signingSecrets']): readonly string[] {
   return Object.entries(secrets).map(
     ([name, secret]) => `The signing secret of the webhook ${name}, shown only once: ${secret}`,
   )
@@ -78,7 +78,7 @@ export function signingSecretLines(secrets: Applied['signingSecrets']): readonly
 function interruptionFailure(
   change: Change,
   cause: Failure,
-  secrets: Applied['signingSecrets'],
+  secrets: ApplyResult['signingSecrets'],
 ): Failure {
   const retryAdvice = 'The earlier changes were applied. Run the command again to continue.'
   return {

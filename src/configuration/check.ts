@@ -45,7 +45,7 @@ export class PlanCheck {
     this.#plannedRepositories = new Map([...kept, ...placeholders, ...file.repositories])
   }
 
-  faultsOf(changes: readonly Change[]): readonly FileFault[] {
+  findFaults(changes: readonly Change[]): readonly FileFault[] {
     const faults: FileFault[] = []
     const add = (section: Section, name: string, messages: readonly (string | undefined)[]) => {
       const path = this.#file.pathOf(section, name)
@@ -115,7 +115,7 @@ export class PlanCheck {
 
   #checkRemovable(name: string): string | undefined {
     if (this.#file.pathOf('repositories', name) !== undefined) return undefined
-    if (this.#state.filled.has(name)) {
+    if (this.#state.nonEmpty.has(name)) {
       return `the repository ${name} is not in the configuration file, but cannot be removed because it has artifacts. Add the repository to the file, or delete its artifacts first`
     }
     for (const [group, { members }] of this.#plannedRepositories) {

@@ -41,7 +41,7 @@ export type ServerState = Configuration & {
   /** The repositories that were added with a command. Only these can be removed. */
   readonly added: ReadonlySet<string>
   /** The hosted repositories that contain files. */
-  readonly filled: ReadonlySet<string>
+  readonly nonEmpty: ReadonlySet<string>
   readonly tokens: ReadonlySet<string>
   /** The SHA-256 of each webhook's URL. Servers before 0.4.0 do not report it. */
   readonly webhookDigests: ReadonlyMap<string, string | undefined>

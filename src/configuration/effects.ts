@@ -2,7 +2,7 @@
 import type { Grant } from '../api-types/grants.ts'
 import { leafRepositories } from '../api-types/group-members.ts'
 import { showBytes } from '../base/quantity.ts'
-import { unreadMembers } from '../safeguards/unread-members.ts'
+import { unreadableMemberWarnings } from '../safeguards/unread-members.ts'
 import type { RepositoryEntry } from './configuration.ts'
 import type { Change, Plan } from './plan.ts'
 
@@ -96,7 +96,7 @@ export class RepositoryEffects {
   }
 
   #describeMissingGrants(group: string, after: readonly NamedRepository[]): readonly string[] {
-    return unreadMembers(group, { before: this.#before, after }, this.#grants)
+    return unreadableMemberWarnings(group, { before: this.#before, after }, this.#grants)
   }
 
   #describeAnonymousAccess(): readonly string[] {

@@ -2,7 +2,7 @@
 
 import { customSettings } from '../api-types/repository-settings.ts'
 import { DEFAULT_EVENTS, WebhookEvent } from '../api-types/webhooks.ts'
-import { certificatesIn } from '../base/pem.ts'
+import { extractCertificates } from '../base/pem.ts'
 import type { RepositoryEntry, WebhookEntry } from './configuration.ts'
 
 /**
@@ -12,7 +12,7 @@ import type { RepositoryEntry, WebhookEntry } from './configuration.ts'
 export function repositoryEntry(entry: RepositoryEntry): RepositoryEntry {
   const { type, versions, password } = entry
   const custom = customSettings(entry).map(({ name }) => [name, entry[name]])
-  const certificates = certificatesIn(entry.certificateAuthority ?? '')
+  const certificates = extractCertificates(entry.certificateAuthority ?? '')
   return {
     type,
     ...(type === 'hosted' && { versions }),

@@ -10,7 +10,7 @@ import { TrustRule } from '../api-types/trust.ts'
 import { addWebhook } from '../api-types/webhooks.ts'
 import { findUnexpanded } from '../base/unexpanded.ts'
 import { blockReason, parseBlockTarget, RepositorySchema } from '../maven/index.ts'
-import { normalUserName } from '../node/access/users/identity-provider.ts'
+import { normalizeUserName } from '../node/access/users/identity-provider.ts'
 import { isSameName, readSettings, suggestion } from '../slice/index.ts'
 import {
   type Configuration,
@@ -173,7 +173,7 @@ export class ConfigurationFile implements Configuration {
   #readGrants(entry: unknown, path: Path): void {
     const table = this.#read(GrantTable, entry, path)
     if (table === undefined) return
-    const subject = table.subject.replace(/(?<=^user:).*/, normalUserName)
+    const subject = table.subject.replace(/(?<=^user:).*/, normalizeUserName)
     const action = table.action === 'admin' ? 'administer' : table.action
     for (const repository of table.repositories ?? [undefined]) {
       const grant = { subject, action, repository, groupId: table.groupId } as const

@@ -49,7 +49,7 @@ export async function readServerState(server: Server): Promise<Result<ServerStat
     ),
     declared: namesOf(repositories.filter(({ isDeclared }) => isDeclared)),
     added: namesOf(repositories.filter(({ isAdded }) => isAdded)),
-    filled: nonEmpty.value,
+    nonEmpty: nonEmpty.value,
     tokens: namesOf(tokens.value.tokens),
     webhookDigests: new Map(hooks.map(({ name, urlSha256 }) => [name, urlSha256])),
   })

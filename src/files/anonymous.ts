@@ -36,7 +36,7 @@ const NOT_PUBLIC = refuse(
 )
 
 /** Looks up the bucket that is published under `name`. */
-export async function publicBucket(
+export async function findPublicBucket(
   directory: BucketDirectory,
   name: string,
 ): Promise<S3Result<OwnedBucket>> {

@@ -3,7 +3,7 @@ import type { JobResult } from '../base/jobs.ts'
 import { ownValue } from '../base/own-value.ts'
 import { ok } from '../base/result.ts'
 import { showCount } from '../base/text.ts'
-import { crossOriginHeaders, preflight, publicBucket, publicDownload } from './anonymous.ts'
+import { crossOriginHeaders, findPublicBucket, preflight, publicDownload } from './anonymous.ts'
 import type { Reply, ReplyHeaders } from './operations/call.ts'
 import { postObject } from './operations/form-upload.ts'
 import { route } from './operations/routing.ts'
@@ -176,7 +176,7 @@ export class FileService {
     const { route: matched, request } = routed.value
     const operation = matched.name
     if (request.bucket === '') return { operation, outcome: MUST_BE_SIGNED }
-    const ownedBucket = await publicBucket(this, request.bucket)
+    const ownedBucket = await findPublicBucket(this, request.bucket)
     if (!ownedBucket.ok)
       return { operation, outcome: matched.isDownload ? ownedBucket : MUST_BE_SIGNED }
     const corsHeaders = await this.#corsHeaders(request, ownedBucket.value)

@@ -9,11 +9,11 @@ import { findReadable, redact } from './policy/access/readable.ts'
 import type { Use } from './policy/download-policy.ts'
 import type { Reader } from './read/reader.ts'
 import type { Repositories } from './repositories/repository.ts'
-import { pieces } from './store/content.ts'
+import { readPieces } from './store/content.ts'
 import type { FoundFile } from './store/found-file.ts'
 import type { ArtifactStore } from './store/store.ts'
 import type { Tree } from './store/tree.ts'
-import { versionsIn } from './store/walk.ts'
+import { streamVersions } from './store/walk.ts'
 import type { Deployer } from './write/deploy/deployer.ts'
 import type { Stored } from './write/deploy/upload.ts'
 import type { Actor } from './write/entry-points.ts'
@@ -96,7 +96,7 @@ export class ArtifactService {
     const source = await this.#parts.reader.source(file.value)
     if (!source.ok) return source
     const { sizeBytes, sums } = file.value.stored.record
-    const bytes = pieces(this.#parts.store.blobs, source.value)
+    const bytes = readPieces(this.#parts.store.blobs, source.value)
     return ok({ sizeBytes, sha256: sums.sha256, bytes })
   }
 
@@ -108,7 +108,7 @@ export class ArtifactService {
     const { artifactDirectory, baseVersion } = path.value
     const classifiers = new Set<string>()
     for (const { name } of repositories.hosted()) {
-      for await (const version of versionsIn(store, name, artifactDirectory, baseVersion)) {
+      for await (const version of streamVersions(store, name, artifactDirectory, baseVersion)) {
         if (!version.ok) return version
         for (const { sortKey } of version.value.files) {
           const layout = parseLayout(sortKey)

@@ -14,7 +14,7 @@ import { serviceJobs } from '../slice/service/service-jobs.driver.ts'
 import { adminMethods } from './api/admin-methods.ts'
 import { blueprintMethods } from './api/blueprint-methods.ts'
 import type { ApiResult } from './api/operation.ts'
-import { resultOf } from './api/reply.http.ts'
+import { parseReply } from './api/reply.http.ts'
 import { ApiServer } from './api/server.http.ts'
 import { Brokers } from './brokers.ts'
 import { ReadAhead } from './consumers/read-ahead.ts'
@@ -195,7 +195,7 @@ async function post<T>(
 ): Promise<ApiResult<T>> {
   if (messaging === undefined) return NOT_OWNER
   const call = { blueprint, path, body: utf8(JSON.stringify(input)) }
-  return resultOf(await messaging.router.call(call, signal))
+  return parseReply(await messaging.router.call(call, signal))
 }
 
 function createStores(context: SliceContext): Stores {

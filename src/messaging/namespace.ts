@@ -9,7 +9,7 @@ import { Subscriptions } from './consumers/subscriptions.ts'
 import { Listeners } from './listeners.ts'
 import { deleteLog } from './log/log-deletion.ts'
 import { sizeOf } from './log/log-state.ts'
-import type { Stores, Waiting } from './log/stores.ts'
+import type { PendingCall, Stores } from './log/stores.ts'
 import { OFFSET_RETENTION_DEFAULT_MS, OffsetExpiry } from './offset-expiry.ts'
 import { Offsets } from './offsets.ts'
 import { NOT_OWNER, refuse } from './refusal.ts'
@@ -42,7 +42,7 @@ export class Namespace implements TopicOwner {
   readonly offsets: Offsets
   readonly offsetExpiry: OffsetExpiry
   readonly subscriptions: Subscriptions
-  readonly waits = new Set<Waiting>()
+  readonly waits = new Set<PendingCall>()
   settings: BlueprintSettings
   /** Reason for closing. Undefined while the namespace is open. */
   closedBecause: string | undefined

@@ -42,7 +42,7 @@ export function olderAuthorization(view: ServiceView, boot: string, blueprint: s
  * Verifies an older peer's authorization header, and returns its blueprint. Such headers are
  * rejected once every member supports the handshake.
  */
-export function blueprintOfOlderPeer(view: ServiceView, boot: string, authorization = '') {
+export function authenticateOlderPeer(view: ServiceView, boot: string, authorization = '') {
   const blueprint = /^Peer (\S+) [0-9a-f]{64}$/.exec(authorization)?.[1]
   if (blueprint === undefined || !hasOlderMember(view)) return undefined
   const expected = Buffer.from(olderAuthorization(view, boot, blueprint))

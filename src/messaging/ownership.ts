@@ -2,13 +2,13 @@
 import type { ServiceView } from 'aether/slice'
 import { holdersOf, type Peer, peerOf } from 'aether/slice/placement'
 import type { BlueprintSettings } from './broker.ts'
-import { placementKeyOf, type Share, sharesOf } from './shares.ts'
+import { parseShares, placementKeyOf, type Share } from './shares.ts'
 
 export class Ownership {
   readonly view: ServiceView
   readonly settings: ReadonlyMap<string, BlueprintSettings>
   readonly shares: readonly Share[]
-  readonly malformedShares: ReturnType<typeof sharesOf>['malformed']
+  readonly malformedShares: ReturnType<typeof parseShares>['malformed']
   readonly #boot: string
   readonly #holdersByBlueprint = new Map<string, readonly ('here' | Peer | undefined)[]>()
 
@@ -20,7 +20,7 @@ export class Ownership {
     this.settings = new Map(
       blueprints.map(([name, { settings }]) => [name, settings as BlueprintSettings]),
     )
-    const { shares, malformed } = sharesOf(this.settings)
+    const { shares, malformed } = parseShares(this.settings)
     this.shares = shares
     this.malformedShares = malformed
   }

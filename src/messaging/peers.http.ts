@@ -10,7 +10,7 @@ import { assert } from '../base/assert.ts'
 import { ok } from '../base/result.ts'
 import type { BrokerResult } from './broker.ts'
 import {
-  blueprintOfOlderPeer,
+  authenticateOlderPeer,
   connectToOlderPeer,
   isOlder,
   olderAuthorization,
@@ -56,7 +56,7 @@ export class Peers {
   /** Returns the blueprint of a peer's request, or undefined if the sender is not a peer. */
   blueprintOf({ socket, headers }: IncomingMessage): string | undefined {
     if (this.accepted.has(socket)) return `${headers[BLUEPRINT_HEADER]}`
-    return this.#view && blueprintOfOlderPeer(this.#view, this.#boot, headers.authorization)
+    return this.#view && authenticateOlderPeer(this.#view, this.#boot, headers.authorization)
   }
 
   /** Sends a request to a peer. Fails with `unavailable` only if the peer did not receive it. */

@@ -6,7 +6,9 @@
 export type Share = { readonly owner: string; readonly name: string; readonly user: string }
 
 /** Parses the `share` settings of these blueprints into valid shares and malformed entries. */
-export function sharesOf(settings: ReadonlyMap<string, { readonly share?: string | undefined }>) {
+export function parseShares(
+  settings: ReadonlyMap<string, { readonly share?: string | undefined }>,
+) {
   const shares: Share[] = []
   const malformed: { readonly blueprint: string; readonly entry: string }[] = []
   for (const [owner, { share = '' }] of settings) {

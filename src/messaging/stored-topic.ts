@@ -6,7 +6,7 @@ import { compact } from './log/compaction.ts'
 import { Log, type LogOwner } from './log/log.ts'
 import { sizeOf } from './log/log-state.ts'
 import { retainedFrom } from './log/retention.ts'
-import type { Stores, Waiting } from './log/stores.ts'
+import type { PendingCall, Stores } from './log/stores.ts'
 import type { BatchRules } from './records/index.ts'
 import { NOT_OWNER } from './refusal.ts'
 import { describeConfig, settingsOf, type TopicConfig, type TopicSettings } from './topic-config.ts'
@@ -85,7 +85,7 @@ export class StoredTopic implements LogOwner {
     return this.#owner.isClosed
   }
 
-  get waits(): Set<Waiting> {
+  get waits(): Set<PendingCall> {
     return this.#owner.waits
   }
 

@@ -3,7 +3,7 @@ import * as z from 'zod/mini'
 import { ok, type Result } from '../base/result.ts'
 import type { Failure } from '../client/failure.ts'
 import { childrenOf, parseXml, textOf, textsOf, type XmlElement } from '../maven/index.ts'
-import { type CatalogItem, isSupportedPackageType, jsonIn } from './import/catalog.ts'
+import { type CatalogItem, isSupportedPackageType, parseJsonDocument } from './import/catalog.ts'
 import type { OtherServer } from './other-server.ts'
 import type { NamedEntry } from './translation.ts'
 
@@ -38,7 +38,7 @@ export async function withArtifactorySettings(
     // Only the paid editions support this endpoint.
     const response = await server.get(`api/repositories/${encodeURIComponent(key)}`)
     if (!response.ok) return response
-    const parsed = z.safeParse(Settings, jsonIn(response.value.body))
+    const parsed = z.safeParse(Settings, parseJsonDocument(response.value.body))
     settings.set(key, parsed.data ?? {})
   }
   // A virtual repository searches its local members first, regardless of their order in its list.

@@ -9,7 +9,7 @@ import type { RepositoryEntry } from '../configuration/configuration.ts'
 import { CLEANUP_SETTINGS } from '../configuration/plan.ts'
 import { hasRules } from '../maven/index.ts'
 import { withArtifactorySettings } from './artifactory.ts'
-import { CATALOGS, itemsOf } from './import/catalog.ts'
+import { CATALOGS, parseCatalogItems } from './import/catalog.ts'
 import { type OtherServer, SIGN_IN } from './other-server.ts'
 import { withReposiliteMirrors } from './reposilite.ts'
 import {
@@ -70,7 +70,7 @@ async function discoverRepositories(
     const response = await server.get(path)
     if (!response.ok) return response
     isDenied ||= response.value.status === 401 || response.value.status === 403
-    const items = itemsOf(response.value.status === 200 ? response.value.body : undefined)
+    const items = parseCatalogItems(response.value.status === 200 ? response.value.body : undefined)
     const cataloged = read(items)
     const stores = cataloged.map(({ name, origin }): NamedEntry => {
       const url = typeof origin === 'object' ? origin.url : undefined

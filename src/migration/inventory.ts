@@ -45,7 +45,7 @@ export class Inventory {
    * Scans the source. `existing` maps source repository names to their names in Aether, for the
    * repositories that already exist.
    */
-  static async take(
+  static async scan(
     source: Source,
     stored: StoredFiles | undefined,
     existing: ReadonlyMap<string, string>,

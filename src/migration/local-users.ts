@@ -13,7 +13,7 @@ import type { Caller } from '../client/caller.ts'
 import { type Failure, fileFailure } from '../client/failure.ts'
 import { plain } from '../client/plain.ts'
 import type { Server } from '../client/server.ts'
-import { describeGroups, remarksOnAddress } from '../safeguards/user-text.ts'
+import { describeGroups, loopbackWarnings } from '../safeguards/user-text.ts'
 
 /** Maximum length of a token name before a numeric suffix. A name has at most 63 characters. */
 const TOKEN_STEM_LENGTH_MAX = 60
@@ -118,7 +118,7 @@ export function tokenStemOf(userName: string): string {
  * Applies the plan and returns the lines to print. Appends each password link to the file
  * immediately, because the server returns it only once.
  */
-export async function bringUsers(
+export async function applyUserPlan(
   { changes }: UserPlan,
   linksPath: string,
   { server, environment }: Caller,
@@ -152,7 +152,7 @@ export async function bringUsers(
     linkCount += 1
   }
   const summary = `Added ${showCount(linkCount, 'user')}. Send each user their password link from ${linksPath}, then delete that file. The links are valid for seven days.`
-  return ok(linkCount === 0 ? lines : [...lines, summary, ...remarksOnAddress(serverUrl)])
+  return ok(linkCount === 0 ? lines : [...lines, summary, ...loopbackWarnings(serverUrl)])
 }
 
 /** Applies the source's group changes, from `before` to `now`, to the user's groups in Aether. */

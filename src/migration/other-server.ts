@@ -62,7 +62,7 @@ export class OtherServer {
    */
   async get(path: string, options?: RequestOptions): Promise<Result<BufferedResponse, Failure>> {
     try {
-      const response = await this.remote.ask(this.url + path, options)
+      const response = await this.remote.request(this.url + path, options)
       const { origin } = new URL(response.redirectedTo ?? this.url)
       if (this.url.startsWith(`${origin}/`)) return ok(response)
       return err(refused(`${this.url} redirects to ${origin}`, 'Specify the final URL.'))

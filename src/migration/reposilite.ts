@@ -1,7 +1,7 @@
 /** Translates Reposilite's mirrors. A mirror is a URL or another repository on the same server. */
 import { shellWord } from '../base/shell-word.ts'
 import { repositoryNameFor } from '../maven/index.ts'
-import { itemsOf, mirrorsIn, REPOSILITE_SETTINGS } from './import/catalog.ts'
+import { parseCatalogItems, parseReposiliteMirrors, REPOSILITE_SETTINGS } from './import/catalog.ts'
 import type { OtherServer } from './other-server.ts'
 import { type NamedEntry, type Target, withoutLogin } from './translation.ts'
 
@@ -18,7 +18,7 @@ export async function withReposiliteMirrors(
   remarks: string[],
 ): Promise<readonly NamedEntry[]> {
   const settings = await server.get(REPOSILITE_SETTINGS)
-  const mirrors = mirrorsIn(settings.ok ? settings.value.body : undefined)
+  const mirrors = parseReposiliteMirrors(settings.ok ? settings.value.body : undefined)
   remarks.push(NEW_URLS_REMARK, ...remarksOnRemoteMirrors(server.url, mirrors))
   const entries: NamedEntry[] = []
   for (const store of stores) {
@@ -47,7 +47,9 @@ function listLocalMirrors(name: string, mirrors: Mirrors): string[] {
  */
 async function isEmpty(server: OtherServer, name: string): Promise<boolean> {
   const listing = await server.get(`api/maven/details/${encodeURIComponent(name)}`)
-  return listing.ok && listing.value.status === 200 && itemsOf(listing.value.body).length === 0
+  return (
+    listing.ok && listing.value.status === 200 && parseCatalogItems(listing.value.body).length === 0
+  )
 }
 
 function remarksOnRemoteMirrors(serverUrl: string, mirrors: Mirrors): string[] {

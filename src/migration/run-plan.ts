@@ -145,7 +145,7 @@ class RunPlanner {
   #firstBase(theirs: RepositoryEntry, ours: RepositoryEntry): Partial<RepositoryEntry> {
     const { wanted, state } = this.#input
     const isUnused = (name: string) =>
-      state.repositories.get(name)?.type === 'hosted' && !state.filled.has(name)
+      state.repositories.get(name)?.type === 'hosted' && !state.nonEmpty.has(name)
     const members = ours.members?.filter((name) => wanted.repositories.has(name) || isUnused(name))
     return { ...pick(ours, (key) => key in theirs || CLEANUP_SETTINGS.has(key)), members }
   }

@@ -16,7 +16,7 @@ import type { Translation } from './translation.ts'
 /**
  * Relaxes the version policy of each repository that contains versions which Aether would reject.
  */
-export function fittedToContent(translation: Translation, inventory: Inventory): Translation {
+export function relaxVersionPolicies(translation: Translation, inventory: Inventory): Translation {
   const repositories = new Map(translation.repositories)
   const remarks = [...translation.remarks]
   for (const [there, here] of translation.names) {

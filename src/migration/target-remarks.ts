@@ -46,7 +46,7 @@ export async function remarksOnTarget(
       .map(({ name }) => `the trust rule ${name}`),
   ]
   const distinct = [...new Set(descriptions)]
-  const nonEmptyTargets = [...state.filled].filter((name) => file.repositories.has(name))
+  const nonEmptyTargets = [...state.nonEmpty].filter((name) => file.repositories.has(name))
   const remarks: string[] = []
   if (distinct.length > 0) {
     const heading = "This server's existing permissions also apply to the copied files:"

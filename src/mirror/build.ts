@@ -6,10 +6,10 @@ import type { Variables } from '../build-tools/installations.ts'
 import { checkScript, type MavenCommand, readMavenCommand } from '../build-tools/maven-command.ts'
 import {
   GLOBAL_SETTINGS,
+  splitWords,
   USER_SETTINGS,
   withoutOption,
   withoutProperty,
-  wordsIn,
 } from '../build-tools/maven-options.ts'
 import { withEntry, withServer } from '../build-tools/maven-settings.ts'
 import {
@@ -20,7 +20,7 @@ import {
 } from '../build-tools/run-build.ts'
 import type { Failure } from '../client/failure.ts'
 import { gradleScript } from './gradle-script.ts'
-import { sbtVariables } from './sbt.ts'
+import { prepareSbtEnvironment } from './sbt.ts'
 
 /** The repository through which a build resolves its dependencies while it is recorded. */
 export type RecordingTarget = {
@@ -63,7 +63,7 @@ export async function redirectBuild(
   const { isMaven } = parsed.value
   const conflict = isMaven ? undefined : checkScript(words, cwd, [USER_SETTINGS, GLOBAL_SETTINGS])
   if (conflict !== undefined) return err(conflict)
-  const environmentFlags = withoutOverriddenFlags(wordsIn(env['MAVEN_ARGS']))
+  const environmentFlags = withoutOverriddenFlags(splitWords(env['MAVEN_ARGS']))
   const localRepository = join(directory, 'repository')
   const settings = await writeSettingsCopies(parsed.value, target, directory)
   const mavenFlags = [...settings, SKIP_CACHE, `-Dmaven.repo.local=${localRepository}`]
@@ -77,7 +77,7 @@ export async function redirectBuild(
     localRepository,
     env: {
       ...env,
-      ...(await sbtVariables(env, { ...target, id: MIRROR_ID }, directory)),
+      ...(await prepareSbtEnvironment(env, { ...target, id: MIRROR_ID }, directory)),
       GRADLE_USER_HOME: await createGradleHome(directory, env, script, isGradleSetting),
       // Maven 3.9 and later read this variable, which covers a Maven that is started by a script.
       MAVEN_ARGS: (isMaven ? environmentFlags : [...mavenFlags, ...environmentFlags]).join(' '),

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { showCount } from '../base/text.ts'
 import { DirectoryTree } from '../migration/import/directory.ts'
-import { filesBelow } from '../migration/import/tree.ts'
+import { walkFiles } from '../migration/import/tree.ts'
 import { MIRROR_ID } from './build.ts'
 import type { Recorder } from './wrappers.ts'
 
@@ -18,7 +18,7 @@ export async function recordBypassed(
   const tree = new DirectoryTree(localRepository)
   const missingCounts = new Map<string, number>()
   const root = { repository: undefined, directory: tree.root, path: [] }
-  for await (const file of filesBelow(tree, root)) {
+  for await (const file of walkFiles(tree, root)) {
     if (!('path' in file) || typeof file.origin !== 'object') continue
     const { remote } = file.origin
     // Newer Maven versions append a hash of the URL to the id.

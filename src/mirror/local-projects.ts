@@ -16,7 +16,9 @@ const MODULES_MAX = 2_000
 const POM_BYTES_MAX = 2 * 1_024 * 1_024
 
 /** Returns the Maven projects in the directories, including all their modules. */
-export async function localProjects(directories: readonly string[]): Promise<readonly Project[]> {
+export async function readLocalProjects(
+  directories: readonly string[],
+): Promise<readonly Project[]> {
   const projects: Project[] = []
   const properties = new Map<string, string>()
   const files = new Set(directories.map((directory) => join(directory, 'pom.xml')))

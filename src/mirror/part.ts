@@ -13,7 +13,7 @@ import {
   SBOM,
   SET,
   SIGNATURE,
-  signersOf,
+  verifySigners,
 } from '../bundle-format/index.ts'
 import { type Failure, refused } from '../client/failure.ts'
 import { damaged, StoredZip } from './zip.ts'
@@ -49,13 +49,13 @@ export async function withPart<T>(
 }
 
 async function readPart(path: string, zip: StoredZip): Promise<Result<Part, Failure>> {
-  const bytes = await zip.document(MANIFEST, MANIFEST_BYTES_MAX)
+  const bytes = await zip.readEntry(MANIFEST, MANIFEST_BYTES_MAX)
   if (bytes === undefined) {
     const next = 'To create a bundle, run: aether mirror export'
     return err(refused(`${path} is not a bundle part: ${MANIFEST} is missing`, next))
   }
-  const signature = await zip.document(SIGNATURE, MANIFEST_BYTES_MAX)
-  const signers = signature === undefined ? ok([]) : signersOf(signature, bytes)
+  const signature = await zip.readEntry(SIGNATURE, MANIFEST_BYTES_MAX)
+  const signers = signature === undefined ? ok([]) : verifySigners(signature, bytes)
   if (!signers.ok) return err(refused(`${path} cannot be trusted: ${signers.error.detail}`))
   const manifest = parseManifest(bytes)
   if (!manifest.ok) return damaged(path, manifest.error.detail)
@@ -85,7 +85,7 @@ export async function findDamage(
   for (const [name, sha256] of expected) {
     if (!zip.entries.has(name)) return `${name} is missing`
     const sum = createHash('sha256')
-    for await (const piece of zip.bytesOf(name)) {
+    for await (const piece of zip.streamEntry(name)) {
       sum.update(piece)
       doneBytes += piece.length
       onProgress(doneBytes)

@@ -16,7 +16,7 @@ type Source = Pick<BuildAccess, 'id' | 'baseUrl' | 'realm'> & {
  * Returns environment variables that give sbt empty caches and make it use only this repository,
  * regardless of the build's own resolvers.
  */
-export async function sbtVariables(
+export async function prepareSbtEnvironment(
   env: Variables,
   source: Source,
   directory: string,

@@ -3,7 +3,7 @@ import { basename, dirname, join, resolve } from 'node:path'
 import { parseProperties } from '../base/properties.ts'
 import { shellWord } from '../base/shell-word.ts'
 import type { Server } from '../client/server.ts'
-import { upstreamsOf } from '../client/upstreams.ts'
+import { fetchUpstreams } from '../client/upstreams.ts'
 import { checkPath } from '../maven/index.ts'
 
 /** Destination for recording a build's files. `server` authenticates with the recording's token. */
@@ -74,7 +74,7 @@ async function recordGradle(
   // A distribution that is stored in the project is copied with the project.
   if (url === null || !url.protocol.startsWith('http')) return undefined
   const plainUrl = `${url.origin}${url.pathname}`
-  const upstreams = await upstreamsOf(server)
+  const upstreams = await fetchUpstreams(server)
   const candidates = (upstreams.ok ? upstreams.value : [])
     .filter((upstream) => plainUrl.startsWith(`${upstream.url}/`))
     .map((upstream) => ({ name: upstream.name, path: plainUrl.slice(upstream.url.length + 1) }))

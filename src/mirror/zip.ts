@@ -40,7 +40,7 @@ export class StoredZip {
    * Streams an entry's content. The yielded buffers are never reused. Throws if the zip file is
    * truncated or its headers are inconsistent.
    */
-  async *bytesOf(name: string): AsyncGenerator<Buffer, undefined> {
+  async *streamEntry(name: string): AsyncGenerator<Buffer, undefined> {
     const entry = this.entries.get(name)
     if (entry === undefined) throw new Error(`${name} is missing`)
     const header = await this.#readAt(entry.offset, LOCAL_HEADER_BYTES)
@@ -58,12 +58,12 @@ export class StoredZip {
   }
 
   /** Reads a small entry into memory. Returns undefined if the entry is missing. */
-  async document(name: string, bytesMax: number): Promise<Buffer | undefined> {
+  async readEntry(name: string, bytesMax: number): Promise<Buffer | undefined> {
     const entry = this.entries.get(name)
     if (entry === undefined) return undefined
     if (entry.sizeBytes > bytesMax) throw new Error(`${name} has ${entry.sizeBytes} bytes`)
     const pieces: Buffer[] = []
-    for await (const piece of this.bytesOf(name)) pieces.push(piece)
+    for await (const piece of this.streamEntry(name)) pieces.push(piece)
     return Buffer.concat(pieces)
   }
 

@@ -11,7 +11,12 @@ import type { NodeTopic } from '../platform/state/peers.driver.ts'
 import type { Authenticator } from './access/authenticator.ts'
 import type { TokenStore } from './access/token-store.ts'
 import type { AdminService } from './api/admin/admin-routes.ts'
-import { artifactsOf, indexerReportOf, remotesOf, repositoryMethods } from './artifacts.ts'
+import {
+  artifactsOf,
+  readRemotesReport,
+  refreshIndexerReport,
+  repositoryMethods,
+} from './artifacts.ts'
 import type { Auditor } from './audit/auditor.ts'
 import { createPlatformCalls } from './calls.ts'
 import type { Config } from './config/config.ts'
@@ -104,8 +109,8 @@ export function createApplications(
     callService: (name, method, input) =>
       connections.callAdmin(name, method, input, platformCall()),
     answer: (topic) => {
-      if (topic === 'remotes') return remotesOf(repository)
-      if (topic === 'indexer') return indexerReportOf(repository)
+      if (topic === 'remotes') return readRemotesReport(repository)
+      if (topic === 'indexer') return refreshIndexerReport(repository)
       if (queryHandlers === undefined) throw new Error('the query handlers are not set')
       return queryHandlers[topic]()
     },

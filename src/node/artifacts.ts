@@ -51,7 +51,7 @@ export function artifactsOf(slice: HostedSlice): Artifacts {
 }
 
 /** Returns this node's upstream report, or undefined if its repository is not running. */
-export async function remotesOf(slice: HostedSlice): Promise<unknown> {
+export async function readRemotesReport(slice: HostedSlice): Promise<unknown> {
   const report = await repositoryMethods(slice).remotes()
   return report.ok ? report.value : undefined
 }
@@ -60,7 +60,7 @@ export async function remotesOf(slice: HostedSlice): Promise<unknown> {
  * Indexes this node's latest deploys, and returns the indexer report. Returns undefined if the
  * repository is not running or is too old.
  */
-export async function indexerReportOf(slice: HostedSlice): Promise<unknown> {
+export async function refreshIndexerReport(slice: HostedSlice): Promise<unknown> {
   const report = await repositoryMethods(slice).indexer({})
   return report.ok ? report.value : undefined
 }
@@ -69,7 +69,7 @@ export async function indexerReportOf(slice: HostedSlice): Promise<unknown> {
  * Returns the public proxy repositories that `reader` may see. Returns none if this node's
  * repository is not running or is too old.
  */
-export async function publicProxiesOf(
+export async function readPublicProxies(
   slice: HostedSlice,
   reader?: Principal,
 ): Promise<PublicProxies> {

@@ -18,8 +18,14 @@ import { isSameName } from '../slice/index.ts'
 import { isS3Url } from '../storage/s3-client/index.ts'
 import { type BackupSchedule, readBackupSection } from './config/backup-section.ts'
 import { containsData } from './config/data-directory.ts'
-import { asOwner, makeOwnedDirectory, type Owner, ownerOf, ownUser } from './config/file-owner.ts'
-import { dataDirectoryOf, type LocalNode, settingsPathOf } from './config/systemd-unit.ts'
+import {
+  asOwner,
+  describeCurrentUser,
+  findNonRootOwner,
+  makeOwnedDirectory,
+  type Owner,
+} from './config/file-owner.ts'
+import { type LocalNode, resolveDataDirectory, settingsPathOf } from './config/systemd-unit.ts'
 import { enterUnit } from './config/unit-user.ts'
 import { isAccessDenied, writeProblem } from './file-access.ts'
 import { replaceContent } from './joining/settings-file.ts'
@@ -55,7 +61,7 @@ export async function setUpBackups(
   const directory = isS3Url(destination) ? destination : resolve(localNode.cwd, destination)
   const node = enterUnit(localNode, { prepare: (user) => chownIfEmpty(directory, user) })
   const config = settingsPathOf(node)
-  const data = dataDirectoryOf(node)
+  const data = resolveDataDirectory(node)
   requireNode(node, config, data)
   const configuredKey = existsSync(config) ? readSchedule(config, node.cwd)?.keyFile : undefined
   const namedKey = target.keyFile && resolve(localNode.cwd, target.keyFile)
@@ -63,7 +69,7 @@ export async function setUpBackups(
   await requireSeparate(directory, keyFile, data)
 
   // Root may also set up a node that another user starts manually, without systemd.
-  const owner = node.unitUser ?? ownerOf(data, dirname(config))
+  const owner = node.unitUser ?? findNonRootOwner(data, dirname(config))
   if (owner !== undefined) chownIfEmpty(directory, owner)
   const { key, hadBackups } = await asOwner(owner, async () => {
     using backups = await openBackups(directory, node.cwd)
@@ -148,7 +154,7 @@ async function requireWritable(backups: BackupDirectory): Promise<void> {
     if (!isAccessDenied(cause)) throw cause
     const problem = [backups.path, join(backups.path, PARTIAL)].map(writeProblem).find(Boolean)
     throw backupFailure(
-      problem ?? `${ownUser()} cannot write to ${backups.path}`,
+      problem ?? `${describeCurrentUser()} cannot write to ${backups.path}`,
       'The settings were not changed. A directory that already has backups must belong to that user with all its files.',
     )
   }
@@ -195,6 +201,6 @@ function writeSection(
   } catch (cause) {
     if (!isAccessDenied(cause)) throw cause
     const next = `The destination and the key are ready. Add this to the file yourself:\n${section}`
-    throw backupFailure(`${ownUser()} cannot write to ${config}`, next)
+    throw backupFailure(`${describeCurrentUser()} cannot write to ${config}`, next)
   }
 }

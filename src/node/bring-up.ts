@@ -99,7 +99,7 @@ export class BringUp {
     // Create the token last: it is shown only once, and would be lost if a later step failed.
     const freshToken = await (renewsAdminToken ? this.#renewAdminToken() : this.#claimAdminToken())
     if (wait.isStopped) return new Promise(() => {})
-    this.#versionsSettled = this.#versions.settle(loaded.repository)
+    this.#versionsSettled = this.#versions.storeBundledServices(loaded.repository)
     backups.start()
     return { freshToken }
   }

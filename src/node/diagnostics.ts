@@ -15,7 +15,7 @@ import { VERSION } from './program-version.ts'
  * Collects the diagnostics. `certificateEndsMs` is the expiry time of the current HTTPS
  * certificate.
  */
-export async function diagnosticsOf(
+export async function collectDiagnostics(
   config: Config,
   certificateEndsMs: number | undefined,
   log: readonly string[],

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { AetherError } from '../base/fault.ts'
 import { shellWord } from '../base/shell-word.ts'
 import { containsData } from './config/data-directory.ts'
-import { ownUser } from './config/file-owner.ts'
+import { describeCurrentUser } from './config/file-owner.ts'
 
 const { R_OK, W_OK } = constants
 
@@ -18,7 +18,7 @@ export function dataAccessError(data: string): AetherError | undefined {
     ? firstAccessError([data, ...stores, ...stores.flatMap(listEntries)], R_OK | W_OK)
     : creationAccessError(data)
   if (accessError === undefined) return undefined
-  const message = `${ownUser()} cannot use the data directory ${data}: ${accessError.message}`
+  const message = `${describeCurrentUser()} cannot use the data directory ${data}: ${accessError.message}`
   return new AetherError('disk-failed', message, adviceOnDirectory(data, accessError), accessError)
 }
 
@@ -30,7 +30,7 @@ export function writeProblem(directory: string): string | undefined {
   if (accessError === undefined) return undefined
   const remedy =
     accessError.code === 'EROFS' ? READ_ONLY_HINT : `As root, run: ${chownCommand(directory)}`
-  return `${ownUser()} cannot write to ${directory}. ${remedy}`
+  return `${describeCurrentUser()} cannot write to ${directory}. ${remedy}`
 }
 
 /** Reports whether reading `path` is denied, by the file itself or by a parent directory. */

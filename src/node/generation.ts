@@ -10,7 +10,7 @@ type Control = Cluster['control']
  * Implements `Hosting.generation`. It may be called for every request, so the result is cached per
  * control state revision.
  */
-export function generationOf(
+export function createGenerationLookup(
   service: string,
   { control, isKnownByAll }: Pick<Cluster, 'control' | 'isKnownByAll'>,
 ): NonNullable<Hosting['generation']> {

@@ -13,7 +13,7 @@ import { waitForFeature } from '../platform/state/wait-for-feature.driver.ts'
 import type { Hosting, MemberDisk, Reclaim } from '../slice/index.ts'
 import { localDisk } from '../storage/disk.ts'
 import { RESTORE } from './backup/control-keys.ts'
-import { generationOf } from './generation.ts'
+import { createGenerationLookup } from './generation.ts'
 import { compareVersions } from './services/bundled.ts'
 
 type HostingParts = {
@@ -52,7 +52,7 @@ export function hostingFor(
       const found = await control.get(RESTORE)
       return found.ok ? ok(found.value?.value) : found
     },
-    generation: generationOf(service, cluster),
+    generation: createGenerationLookup(service, cluster),
     isBackupRunning: () => cluster.transfer.pause.isPaused(),
     async requireVersion(version) {
       if (version !== undefined) {

@@ -6,7 +6,7 @@ import { Guard } from './access/guard.ts'
 import type { RestartRequests } from './api/restart-requests.ts'
 import type { ApiParts } from './api/route-table.ts'
 import type { Applications } from './applications.ts'
-import { publicProxiesOf } from './artifacts.ts'
+import { readPublicProxies } from './artifacts.ts'
 import type { BackupParts } from './backup/cluster-access.ts'
 import type { Config } from './config/config.ts'
 import { publicPathOf } from './config/public-url.ts'
@@ -57,7 +57,7 @@ export function createHttpServer(
       address: publicAddressOf(config),
       metrics,
       authenticator,
-      publicProxies: (reader) => publicProxiesOf(loaded.repository, reader),
+      publicProxies: (reader) => readPublicProxies(loaded.repository, reader),
       notReady: () => readiness.probeFailureReason(),
     }),
   })

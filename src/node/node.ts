@@ -10,9 +10,9 @@ import { localDisk } from '../storage/disk.ts'
 import { Authenticator } from './access/authenticator.ts'
 import { anonymousAccess, remoteAnonymousAccess } from './access-options.ts'
 import { type Applications, createApplications } from './applications.ts'
-import { publicProxiesOf } from './artifacts.ts'
+import { readPublicProxies } from './artifacts.ts'
 import { recentAuditPartitions } from './audit/audit-log.ts'
-import { auditorOf } from './audit/auditor.ts'
+import { createAuditor } from './audit/auditor.ts'
 import type { BackupParts } from './backup/cluster-access.ts'
 import { NodeBackups } from './backup/node-backups.ts'
 import { BringUp } from './bring-up.ts'
@@ -135,7 +135,7 @@ export async function openNode(options: NodeOptions): Promise<AetherNode> {
     report,
   })
   try {
-    const auditor = auditorOf(cluster, newRequestId, logger)
+    const auditor = createAuditor(cluster, newRequestId, logger)
     const tls = await openCertificates(config, report)
     const parts: NodeParts = { cluster, metrics, loaded, services, auditor, invitations, tls }
     return await startNode(parts, options, wireNode(parts, options))
@@ -237,7 +237,7 @@ async function startNode(
     get anonymous() {
       return authenticator.anonymous({})
     },
-    publicProxies: () => publicProxiesOf(parts.loaded.repository),
+    publicProxies: () => readPublicProxies(parts.loaded.repository),
     ready,
     failed: Promise.race([applications.clusterFailed, watchStartup(ready, url, options)]),
     notReadyReason: () => readiness.notReadyReason(),

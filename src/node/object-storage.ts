@@ -24,7 +24,7 @@ export async function openObjectStorage(
 }
 
 /** Returns this node's part of the `aether storage` report. */
-export async function storageReportOf(cluster: Cluster): Promise<StorageReport> {
+export async function createStorageReport(cluster: Cluster): Promise<StorageReport> {
   const storage = await cluster.checkedOffloadStatus()
   if (storage !== undefined) return { storage }
   const { failure, isCounted = true } = cluster.missingStoreStatus() ?? {}

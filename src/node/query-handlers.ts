@@ -3,7 +3,7 @@ import type { AccessControl } from './access/access-control.ts'
 import type { QueryHandlers } from './applications.ts'
 import type { NodeBackups } from './backup/node-backups.ts'
 import type { NodeOptions, NodeParts } from './node-parts.ts'
-import { storageReportOf } from './object-storage.ts'
+import { createStorageReport } from './object-storage.ts'
 import { checkRestart } from './restart-check.ts'
 
 /** Creates the handlers with which this node responds to the status queries of any node. */
@@ -17,12 +17,16 @@ export function createQueryHandlers(
     jobs: async () => metrics.jobs(),
     backups: () => backups.schedules(),
     'start-backup': () => backups.startNow(),
-    storage: () => storageReportOf(cluster),
+    storage: () => createStorageReport(cluster),
     'restart-check': () => checkRestart(config, cluster, restart),
     diagnostics: async (): Promise<NodeDiagnostics> => {
-      const { diagnosticsOf } = await import('./diagnostics.ts')
+      const { collectDiagnostics } = await import('./diagnostics.ts')
       const currentConfig = { ...config, backup: backups.schedule }
-      const diagnostics = await diagnosticsOf(currentConfig, tls?.current[0]?.untilMs, recentLog)
+      const diagnostics = await collectDiagnostics(
+        currentConfig,
+        tls?.current[0]?.untilMs,
+        recentLog,
+      )
       return { ...diagnostics, anonymous: access.anonymous }
     },
   }

@@ -6,7 +6,7 @@ import { AetherError } from '../base/fault.ts'
 import { type RecoveryPlan, recoverCluster } from '../cluster/recovery.driver.ts'
 import { parseAddress } from '../cluster/wire/index.ts'
 import { readConfig } from './config/config.ts'
-import { asOwner, ownerOf } from './config/file-owner.ts'
+import { asOwner, findNonRootOwner } from './config/file-owner.ts'
 import type { Flags, Variables } from './config/given.ts'
 
 export type RecoverOptions = {
@@ -36,7 +36,7 @@ export async function recoverNode(options: RecoverOptions): Promise<boolean> {
     const next = 'Specify the configuration file of the surviving node: --config <file>'
     throw new AetherError('settings-refused', 'the settings have no [cluster]', next)
   }
-  return asOwner(ownerOf(`${directory}/engine`), () =>
+  return asOwner(findNonRootOwner(`${directory}/engine`), () =>
     recoverCluster({ directory, peering, confirm: (plan) => confirm(plan, options) }),
   )
 }

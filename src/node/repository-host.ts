@@ -4,7 +4,7 @@ import { FEATURES, type Feature } from '../cluster/index.ts'
 import type { Platform } from '../platform/platform.driver.ts'
 import { waitForFeature } from '../platform/state/wait-for-feature.driver.ts'
 import type { IndexerReport, RepositoryHost } from '../slice/index.ts'
-import { type RightStores, rightsOn } from './access/repository-rights.ts'
+import { listRepositoryRights, type RightStores } from './access/repository-rights.ts'
 import type { TokenStore } from './access/token-store.ts'
 import { clusterFailure } from './api/api-refusal.ts'
 import { type PublicAddress, rootUrlOf } from './ui/shown-url.ts'
@@ -43,7 +43,7 @@ export function repositoryHost({
     },
     rootUrlOf: (request) => rootUrlOf(request, address),
     rightsOn: async (repository) => {
-      const rights = await rightsOn(repository, access)
+      const rights = await listRepositoryRights(repository, access)
       if (rights.ok) return rights
       return err({
         kind: 'unavailable',

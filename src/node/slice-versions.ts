@@ -64,14 +64,14 @@ export class SliceVersions {
    * Stores the bundled services in the repository, once all members support service records.
    * Retries until it succeeds or the node closes.
    */
-  async settle(slice: HostedSlice): Promise<void> {
+  async storeBundledServices(slice: HostedSlice): Promise<void> {
     const { platform, isKnownByAll, log } = this.#parts
     let lastError = ''
     while (!this.#closing.signal.aborted) {
       const { origin } = slice
       if (origin !== undefined && isKnownByAll()) {
         const jar = createReadStream(origin.file)
-        const stored = await platform.services.settle(origin.version, jar)
+        const stored = await platform.services.initialize(origin.version, jar)
         if (stored.ok || this.#closing.signal.aborted) return
         if (stored.error !== lastError) log.warn({ reason: stored.error }, NOT_STORED_MESSAGE)
         lastError = stored.error

@@ -16,7 +16,7 @@ import { fingerprintOf } from '../cluster/control/keyring.driver.ts'
 import { LEVEL } from '../cluster/index.ts'
 import { isS3Url } from '../storage/s3-client/index.ts'
 import type { Config } from './config/config.ts'
-import { ownUser } from './config/file-owner.ts'
+import { describeCurrentUser } from './config/file-owner.ts'
 import { dataAccessError, isUnreadable, writeProblem } from './file-access.ts'
 import { Certificates } from './http/certificates.ts'
 import { isLocalOnly } from './local-only.ts'
@@ -113,7 +113,7 @@ function checkLazilyReadKeys({ backup, mirror }: Config): void {
   const keys = { 'backup.key_file': backup?.keyFile, 'mirror.signing_key': mirror.signingKey }
   for (const [setting, path] of Object.entries(keys)) {
     if (path === undefined || !isUnreadable(path)) continue
-    const message = `${setting}: ${ownUser()} cannot read ${path}`
+    const message = `${setting}: ${describeCurrentUser()} cannot read ${path}`
     throw new AetherError('settings-refused', message, 'Allow that user to read the file.')
   }
 }

@@ -10,7 +10,7 @@ import {
 } from '../platform/agent/shutdown.process.ts'
 import { readConfig } from './config/config.ts'
 import { type ConfigRefusal, type Flags, refuse, type Variables } from './config/given.ts'
-import { dataDirectoryOf, type LocalNode } from './config/systemd-unit.ts'
+import { type LocalNode, resolveDataDirectory } from './config/systemd-unit.ts'
 import { enterUnit } from './config/unit-user.ts'
 
 export type StopTarget = {
@@ -97,7 +97,7 @@ function findDataDirectory({
     const node: LocalNode = mayEnterUnit ? enterUnit(invocation) : invocation
     // Do not validate the unit's settings: invalid settings may be why it failed and left
     // applications running.
-    if (node.unitUser !== undefined) return ok(dataDirectoryOf(node))
+    if (node.unitUser !== undefined) return ok(resolveDataDirectory(node))
     const config = readConfig(flags, env)
     return config.ok ? ok(config.value.data) : config
   } catch (cause) {

@@ -1,8 +1,8 @@
 export { serviceOwner } from './agent/instance-token.ts'
-export { directoriesIn } from './data/directory-list.ts'
+export { decodeDirectories } from './data/directory-list.ts'
 export { artifactsInUse } from './deployments/artifacts-in-use.ts'
 export type { Author } from './deployments/checks.ts'
-export { configOf } from './deployments/instance-settings.ts'
+export { resolveSliceConfig } from './deployments/instance-settings.ts'
 export { runningBuilds } from './deployments/running-builds.ts'
 export { runningJars } from './deployments/running-jars.ts'
 export { pinsIn, secretsFor, versionKey } from './deployments/secret-versions.ts'
@@ -10,7 +10,7 @@ export type { PlatformRefusal } from './refusal.ts'
 export { type MetricsTarget, metricsTargetsOf } from './routes/metrics-targets.ts'
 export {
   listedRoutes,
-  requestOf,
+  parseRouteQuery,
   testRoute,
 } from './routes/route-list.ts'
 export { isLeader } from './scheduler/leader.ts'

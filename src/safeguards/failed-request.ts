@@ -69,7 +69,7 @@ export function readFailedRequest(pasted: string): FailedRequest | undefined {
   const failedCoordinates = failure?.[1]?.replace(/[.,:]$/, '')
   const subject =
     failedCoordinates === undefined
-      ? (subjectOfPath(decodePath(path)) ?? parseCoordinatesSubject(text))
+      ? (parsePathSubject(decodePath(path)) ?? parseCoordinatesSubject(text))
       : parseCoordinatesSubject(failedCoordinates)
   if (subject === undefined) return undefined
   const status = findStatus(rest)
@@ -96,7 +96,7 @@ function decodePath(path: string): string {
 }
 
 /** Extracts the coordinates from the path of a file or of a version directory. */
-export function subjectOfPath(path: string): Subject | undefined {
+export function parsePathSubject(path: string): Subject | undefined {
   const parsed = readLayout(path)
   const layout = parsed.kind === 'checksum' ? parsed.target : parsed
   if (layout.kind === 'artifact') {

@@ -20,7 +20,7 @@ export const JOINS_PUBLIC_NOTE =
 const GROUPS_MAX = 10
 
 /** Lists the deployed artifacts that a new proxy does not fetch: a heading, then indented lines. */
-export function textOfDeployed(
+export function describeDeployed(
   name: string,
   { artifacts, isComplete }: Deployed,
 ): readonly string[] {

@@ -9,7 +9,7 @@ type Repositories = readonly Pick<Repository, 'name' | 'members'>[]
  * Returns a warning for each subject that could read all members of a group, but cannot read a new
  * member. Grants apply to the members and not to the group, so they do not extend to new members.
  */
-export function unreadMembers(
+export function unreadableMemberWarnings(
   group: string,
   { before, after }: { readonly before: Repositories; readonly after: Repositories },
   grants: readonly Grant[],

@@ -6,7 +6,7 @@ export function describeGroups(groups: readonly string[]): string {
  * Warns if the URL is a loopback address. Administrators often work on the server itself, with a
  * URL that nobody else can open.
  */
-export function remarksOnAddress(serverUrl: string): readonly string[] {
+export function loopbackWarnings(serverUrl: string): readonly string[] {
   return isLoopbackUrl(serverUrl)
     ? [
         `If the user is on another machine, replace ${serverUrl} with an address that the user can reach.`,

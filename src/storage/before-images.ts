@@ -3,7 +3,7 @@
  * snapshot's range first changes, its value is copied. This copy is the before-image. A scan reads
  * the current entries, and replaces the changed entries with their before-images.
  */
-import { bytesOfHex, compareBytes, hex } from '../base/bytes.ts'
+import { compareBytes, decodeHex, hex } from '../base/bytes.ts'
 import { type EngineBounds, type EngineEntry, type EngineOperation, keyAfter } from './engine.ts'
 import type { LevelStore } from './level-store.ts'
 
@@ -120,7 +120,7 @@ function withImages(
   const end = hex(bounds.lt)
   for (const [hexKey, value] of images) {
     if (value === undefined || hexKey < first || hexKey >= end) continue
-    entries.push({ key: bytesOfHex(hexKey), value })
+    entries.push({ key: decodeHex(hexKey), value })
   }
   return entries.sort((a, b) => compareBytes(a.key, b.key))
 }

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import type { Section } from '../../src/backup/contents.ts'
-import { BackupDirectory, digestOf } from '../../src/backup/directory.driver.ts'
+import { BackupDirectory, hashObject } from '../../src/backup/directory.driver.ts'
 import { byPartitionKey, deletionOf, type Entry, encodePage } from '../../src/backup/page.ts'
 import { SectionWriter } from '../../src/backup/section-writer.driver.ts'
 import { DiskStorage } from '../../src/backup/storage.disk.ts'
@@ -28,7 +28,7 @@ class Partition {
   }
 
   async store(bytes: Uint8Array) {
-    const digest = await digestOf(bytes)
+    const digest = await hashObject(bytes)
     await this.directory.writeObject(digest, bytes)
     this.addedBytes += bytes.length
     return digest

@@ -3,7 +3,7 @@ import { cpSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { partitionOf } from '../../src/cluster/map/partitioning.ts'
-import { HAD_UNKNOWN, incompleteOperation } from '../../src/cluster/map/replica/promise.ts'
+import { incompleteOperation, VERSION_UNKNOWN } from '../../src/cluster/map/replica/promise.ts'
 import { localDisk } from '../../src/storage/disk.ts'
 import { openLevelStore } from '../../src/storage/level.disk.ts'
 import { openStorage } from '../../src/storage/storage.disk.ts'
@@ -102,7 +102,7 @@ test('partitions without a complete copy answer 503 until their loss is accepted
   const storage = await openStorage(place)
   for (const name of partial) {
     const partition = partitionOf('artifacts', `releases/com/acme/${name}`)
-    await storage.engine.commit([incompleteOperation(partition, HAD_UNKNOWN)])
+    await storage.engine.commit([incompleteOperation(partition, VERSION_UNKNOWN)])
   }
   await storage.close()
   const plan = JSON.parse((await recover(survivor, '--others-are-off', '--json')).stdout)

@@ -2,7 +2,7 @@ import { buffer } from 'node:stream/consumers'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ZipFile } from 'yazl'
-import { readFileName } from '../../src/console/developer/upload/file-name.ts'
+import { parseFileName } from '../../src/console/developer/upload/file-name.ts'
 import { zipEntries } from '../../src/console/developer/upload/zip-entries.ts'
 
 test.each([
@@ -16,7 +16,7 @@ test.each([
   ['pom.xml', '', '|||pom'],
   ['app-1.0', '', 'app|1.0||'],
 ])('reads the name %s with the version "%s"', (name, version, parts) => {
-  expect(Object.values(readFileName(name, version)).join('|')).toBe(parts)
+  expect(Object.values(parseFileName(name, version)).join('|')).toBe(parts)
 })
 
 function zipOf(files: Record<string, string>, compress = true, comment = ''): Promise<Buffer> {

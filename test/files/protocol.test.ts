@@ -3,7 +3,7 @@ import { crc32 } from 'node:zlib'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { AwsChunkedDecoder } from '../../src/files/protocol/aws-chunked.ts'
-import { rangeOf } from '../../src/files/protocol/conditions.ts'
+import { parseRange } from '../../src/files/protocol/conditions.ts'
 import { CRCS } from '../../src/files/protocol/crc.ts'
 import { Payload } from '../../src/files/protocol/payload.ts'
 import { parseRequest, percentEncodePath } from '../../src/files/protocol/request.ts'
@@ -174,7 +174,7 @@ test('reads the XML that it writes, and refuses other text without throwing', ()
 test('a range is inside its object, whatever the header says', () => {
   const number = fc.oneof(fc.constantFrom('', '9'.repeat(400), '-1', 'x'), fc.nat(30).map(String))
   const property = fc.property(number, number, fc.nat(20), (first, last, sizeBytes) => {
-    const { value } = rangeOf(new Map([['range', `bytes=${first}-${last}`]]), { sizeBytes })
+    const { value } = parseRange(new Map([['range', `bytes=${first}-${last}`]]), { sizeBytes })
     return !value || (value.start >= 0 && value.start < value.end && value.end <= sizeBytes)
   })
   fc.assert(property, { numRuns: 500 })

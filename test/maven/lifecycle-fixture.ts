@@ -8,7 +8,7 @@ import { promotionMethod } from '../../src/maven/lifecycle/promotion/promotion-a
 import { parseLayout } from '../../src/maven/model/layout.ts'
 import { blockMethods } from '../../src/maven/policy/blocks/block-admin.ts'
 import { usageMethod } from '../../src/maven/policy/usage/usage-admin.ts'
-import { bytesOf } from '../../src/maven/store/content.ts'
+import { readContent } from '../../src/maven/store/content.ts'
 import { newRemovalCause } from '../../src/maven/write/removal.ts'
 import { trashMethods } from '../../src/maven/write/trash/trash-admin.ts'
 import { createPrincipal } from '../../src/slice/index.ts'
@@ -78,7 +78,7 @@ export async function openLifecycle(settings = {}) {
     }
     const found = await reader.file(repositoryOf(from), layout)
     if (!found.ok) return found.error.kind
-    const bytes = await bytesOf(store.blobs, unwrap(await reader.source(found.value)))
+    const bytes = await readContent(store.blobs, unwrap(await reader.source(found.value)))
     return Buffer.from(unwrap(bytes)).toString()
   }
 

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { err } from '../../src/base/result.ts'
 import { reportLoad } from '../../src/messaging/load-report.ts'
-import { placementKeyOf, sharesOf } from '../../src/messaging/shares.ts'
+import { parseShares, placementKeyOf } from '../../src/messaging/shares.ts'
 import { batchOf, call, got, logOf, messagesOf, receive, World } from './fixture.ts'
 
 let world: World
@@ -195,7 +195,7 @@ test('a blueprint sees of another only what is shared with it, and cannot delete
 
 test('blueprints that shares connect are placed together', () => {
   const settings = { a: {}, b: { share: 'x:c, nonsense' }, c: {}, d: { share: 'y:c' } }
-  const { shares, malformed } = sharesOf(new Map(Object.entries(settings)))
+  const { shares, malformed } = parseShares(new Map(Object.entries(settings)))
   expect(['a', 'b', 'c', 'd'].map((it) => placementKeyOf(it, shares))).toEqual(['a', 'b', 'b', 'b'])
   expect(malformed).toEqual([{ blueprint: 'b', entry: ' nonsense' }])
 })

@@ -6,7 +6,7 @@ import { ReadAhead } from '../../src/messaging/consumers/read-ahead.ts'
 import { BlockCache } from '../../src/messaging/log/block-cache.ts'
 import { TailBudget } from '../../src/messaging/log/tail-budget.ts'
 import { decodeRecords, encodeBatch, splitBatches } from '../../src/messaging/records/index.ts'
-import { sharesOf } from '../../src/messaging/shares.ts'
+import { parseShares } from '../../src/messaging/shares.ts'
 import { Warnings } from '../../src/messaging/warnings.ts'
 import { ContextNode } from '../slice/context/fixture.ts'
 import { VirtualClock } from '../support/twin/clock.ts'
@@ -71,7 +71,7 @@ export class World {
     })
     const entries = Object.entries(blueprints)
     const settings = new Map(entries.map(([name, it]) => [name, { ...DEFAULTS, ...it }]))
-    brokers.assign({ settings, shares: sharesOf(settings).shares })
+    brokers.assign({ settings, shares: parseShares(settings).shares })
     return brokers
   }
 

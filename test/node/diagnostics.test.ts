@@ -2,7 +2,7 @@ import { chmodSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { readConfig } from '../../src/node/config/config.ts'
-import { diagnosticsOf } from '../../src/node/diagnostics.ts'
+import { collectDiagnostics } from '../../src/node/diagnostics.ts'
 import { temporaryDirectory } from '../support/fixture/server.ts'
 
 test('names the files of the first token and of both secrets if others may read them', async () => {
@@ -24,5 +24,5 @@ test('names the files of the first token and of both secrets if others may read 
     },
   )
   if (!config.ok) throw new Error(config.error.detail)
-  expect((await diagnosticsOf(config.value, undefined, [])).openKeyFiles).toEqual(files)
+  expect((await collectDiagnostics(config.value, undefined, [])).openKeyFiles).toEqual(files)
 })

@@ -281,7 +281,7 @@ class Parser extends TokenReader {
       this.expect('=')
       return { key, value: this.#expression() }
     }
-    if (this.token.kind === 'name' && this.isBefore('=')) {
+    if (this.token.kind === 'name' && this.isAfterNext('=')) {
       const key: Expression = { kind: 'constant', value: this.name() }
       this.take()
       return { key, value: this.#expression() }

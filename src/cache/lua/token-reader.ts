@@ -36,7 +36,7 @@ export class TokenReader {
   }
 
   /** Reports whether the token after the next token is `text`. */
-  protected isBefore(text: string): boolean {
+  protected isAfterNext(text: string): boolean {
     this.#lookAhead ??= this.#scanner.next()
     return isKeywordOrSymbol(this.#lookAhead, text)
   }

@@ -1,14 +1,14 @@
 import type { Span } from '../engine.ts'
 import type { Command } from './command.ts'
-import { integerIn, textOf } from './protocol/number.ts'
+import { decodeLatin1, parseInteger } from './protocol/number.ts'
 
 /** Returns the keys of a request. `args[0]` is the command name. */
 export function keysIn(args: readonly Span[], command: Command): readonly Span[] {
-  const name = textOf(args[0] as Span).toLowerCase()
+  const name = decodeLatin1(args[0] as Span).toLowerCase()
   if (name === 'xread' || name === 'xreadgroup') return streamKeys(args)
   const countIndex = KEY_COUNT_INDEXES[name]
   if (countIndex !== undefined) {
-    const count = Number(integerIn(args[countIndex] as Span) ?? 0)
+    const count = Number(parseInteger(args[countIndex] as Span) ?? 0)
     const target = name.endsWith('store') ? args.slice(1, 2) : []
     return [...target, ...args.slice(countIndex + 1, countIndex + 1 + count)]
   }
@@ -18,7 +18,7 @@ export function keysIn(args: readonly Span[], command: Command): readonly Span[]
 
 /** Returns the keys after STREAMS, which are followed by the same number of ids. */
 function streamKeys(args: readonly Span[]): readonly Span[] {
-  const streamsIndex = args.findIndex((arg) => textOf(arg).toLowerCase() === 'streams')
+  const streamsIndex = args.findIndex((arg) => decodeLatin1(arg).toLowerCase() === 'streams')
   if (streamsIndex < 0) return []
   const keysAndIds = args.slice(streamsIndex + 1)
   return keysAndIds.slice(0, Math.floor(keysAndIds.length / 2))
@@ -35,7 +35,7 @@ function declaredKeys(args: readonly Span[], { keys }: Command): readonly Span[]
 /** Returns the key of the last STORE or STOREDIST option, or no key if there is no such option. */
 function storeOptionKeys(args: readonly Span[]): readonly Span[] {
   const options = args.slice(2)
-  const storeIndex = options.findLastIndex((arg) => /^store(dist)?$/i.test(textOf(arg)))
+  const storeIndex = options.findLastIndex((arg) => /^store(dist)?$/i.test(decodeLatin1(arg)))
   return storeIndex < 0 ? [] : options.slice(storeIndex + 1, storeIndex + 2)
 }
 

@@ -1,13 +1,13 @@
 import { ownValue } from '../../base/own-value.ts'
 import type { Span } from '../engine.ts'
 import { NO_INTEGER, SYNTAX } from './errors.ts'
-import { INT64_LIMIT, integerIn } from './protocol/number.ts'
+import { INT64_LIMIT, parseInteger } from './protocol/number.ts'
 
 /**
  * Parses an expiry option such as `PX 500`. Returns the absolute time in milliseconds, or an error
  * that names the command.
  */
-export function expiryIn(
+export function parseExpiry(
   option: string,
   value: Span,
   nowMs: number,
@@ -15,7 +15,7 @@ export function expiryIn(
 ): number | string {
   const unit = ownValue(UNITS, option)
   if (unit === undefined) return SYNTAX
-  const amount = integerIn(value)
+  const amount = parseInteger(value)
   if (amount === undefined) return NO_INTEGER
   const sinceMs = unit.isAbsolute ? 0 : nowMs
   const timeMs = sinceMs + Number(amount) * unit.ms

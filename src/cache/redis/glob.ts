@@ -2,7 +2,7 @@ import type { Span } from '../engine.ts'
 import { copyOf } from './values.ts'
 
 /** Returns a matcher for a Redis glob pattern with `*`, `?`, `[a-z]`, `[^a]` and `\`. */
-export function globOf(span: Span): (key: Uint8Array) => boolean {
+export function compileGlob(span: Span): (key: Uint8Array) => boolean {
   const pattern = copyOf(span)
   return (key) => isMatch(pattern, key)
 }

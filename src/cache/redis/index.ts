@@ -8,4 +8,4 @@ export type { Location, Locations, PeerAddress, PeerAnswers } from './server/loc
 export { Service } from './server/service.ts'
 export type { ProcessUsage } from './server/service-options.ts'
 export type { Unchecked, User } from './server/user.ts'
-export { textIn } from './values.ts'
+export { decodeUtf8 } from './values.ts'

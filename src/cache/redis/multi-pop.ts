@@ -1,8 +1,8 @@
 import type { Span } from '../engine.ts'
 import { SYNTAX } from './errors.ts'
-import { integerIn, textOf } from './protocol/number.ts'
+import { decodeLatin1, parseInteger } from './protocol/number.ts'
 import type { Client } from './server/client.ts'
-import { timeoutIn } from './timeout.ts'
+import { parseTimeoutMs } from './timeout.ts'
 
 /** A parsed LMPOP, BLMPOP, ZMPOP or BZMPOP request. */
 type MultiPop<End> = {
@@ -24,9 +24,9 @@ export function parseMultiPop<End>(
   parseEnd: (arg: Span) => End | undefined,
 ): MultiPop<End> | string {
   const isBlocking = numKeysIndex === 2
-  const timeoutMs = isBlocking ? timeoutIn(client.arg(1)) : undefined
+  const timeoutMs = isBlocking ? parseTimeoutMs(client.arg(1)) : undefined
   if (typeof timeoutMs === 'string') return timeoutMs
-  const keyCount = integerIn(client.arg(numKeysIndex))
+  const keyCount = parseInteger(client.arg(numKeysIndex))
   if (keyCount === undefined || keyCount < 1) return 'ERR numkeys should be greater than 0'
   const keysStart = numKeysIndex + 1
   const keysEnd = keysStart + Number(keyCount)
@@ -41,9 +41,9 @@ export function parseMultiPop<End>(
 /** Parses an optional `COUNT count` at argument `at`. Returns the count or an error. */
 function parseCountOption(client: Client, at: number): number | string {
   if (client.count === at) return 1
-  const isCount = textOf(client.arg(at)).toLowerCase() === 'count'
+  const isCount = decodeLatin1(client.arg(at)).toLowerCase() === 'count'
   if (!isCount || client.count !== at + 2) return SYNTAX
-  const count = integerIn(client.arg(at + 1))
+  const count = parseInteger(client.arg(at + 1))
   if (count === undefined || count < 1) return 'ERR count should be greater than 0'
   return Number(count)
 }

@@ -1,6 +1,6 @@
 import { ownValue } from '../../base/own-value.ts'
 import type { Client } from './server/client.ts'
-import { textIn } from './values.ts'
+import { decodeUtf8 } from './values.ts'
 
 /** A subcommand, such as LIST in CLIENT LIST. */
 export type Subcommand = {
@@ -19,7 +19,7 @@ export function runSubcommand(
   subcommands: Subcommands,
 ): undefined {
   const { reply, count } = client
-  const name = textIn(client.arg(1)).toLowerCase()
+  const name = decodeUtf8(client.arg(1)).toLowerCase()
   const subcommand = ownValue(subcommands, name)
   const arity = name === 'help' ? 2 : subcommand?.arity
   if (arity === undefined) {

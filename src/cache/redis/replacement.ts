@@ -7,7 +7,7 @@ import type { Client } from './server/client.ts'
  * fill. If `items` is empty, the key is deleted. If there is no room, changes nothing, replies with
  * an error and returns undefined.
  */
-export function replacementFor(
+export function replaceCollection(
   client: Client,
   key: Span,
   kind: number,

@@ -1,12 +1,12 @@
 import type { Span } from '../engine.ts'
-import { decimalIn, INT64_LIMIT } from './protocol/number.ts'
+import { INT64_LIMIT, parseDecimal } from './protocol/number.ts'
 
 /**
  * Parses a blocking command's timeout from seconds into milliseconds, where 0 means no timeout.
  * Returns an error message if the argument is invalid.
  */
-export function timeoutIn(span: Span): number | string {
-  const seconds = decimalIn(span)
+export function parseTimeoutMs(span: Span): number | string {
+  const seconds = parseDecimal(span)
   if (seconds === undefined || !Number.isFinite(seconds) || seconds * 1_000 >= INT64_LIMIT) {
     return 'ERR timeout is not a float or out of range'
   }

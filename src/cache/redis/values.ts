@@ -11,7 +11,7 @@ export const STREAM = 5
 
 const decoder = new TextDecoder('utf-8')
 
-export function textIn({ bytes, start, end }: Span): string {
+export function decodeUtf8({ bytes, start, end }: Span): string {
   return decoder.decode(bytes.subarray(start, end))
 }
 

@@ -4,7 +4,14 @@ import { reportOf } from '../control/administration.ts'
 import { copyInto, copyItemInto, deleteFrom, deleteItemFrom, renameIn } from '../engine.ts'
 import type { NamedCache } from '../named-cache.ts'
 import { wholeCacheOf } from '../partitions.ts'
-import { type Client, type Command, type Commands, numberAt, OK, textIn } from '../redis/index.ts'
+import {
+  type Client,
+  type Command,
+  type Commands,
+  decodeUtf8,
+  numberAt,
+  OK,
+} from '../redis/index.ts'
 import { type CacheDescription, DEFAULT_SETTINGS } from '../settings.ts'
 import type { History } from './history.ts'
 
@@ -48,7 +55,7 @@ export function copyCommands(parts: CopyParts): Commands {
     'aether.configure': peerOnly(
       5,
       change((client, cache) =>
-        applyDescription(parts.caches, cache, JSON.parse(textIn(client.arg(4)))),
+        applyDescription(parts.caches, cache, JSON.parse(decodeUtf8(client.arg(4)))),
       ),
     ),
     'aether.put': peerOnly(
@@ -86,7 +93,7 @@ export function copyCommands(parts: CopyParts): Commands {
     'aether.hold': peerOnly(
       7,
       change((client, { claims }) => {
-        const [key, owner] = [textIn(client.arg(4)), textIn(client.arg(5))]
+        const [key, owner] = [decodeUtf8(client.arg(4)), decodeUtf8(client.arg(5))]
         claims.set({ key, owner, endMs: expiryAt(client, 6) }, client.nowMs)
       }),
     ),
@@ -102,7 +109,7 @@ export function copyCommands(parts: CopyParts): Commands {
  */
 function changeHandler(caches: Caches, apply: Change) {
   return (client: Client): undefined => {
-    const cache = caches.find(textIn(client.arg(1)))
+    const cache = caches.find(decodeUtf8(client.arg(1)))
     if (cache?.leader !== client) return client.reply.error(OUTDATED)
     apply(client, cache)
     cache.copiedCount++
@@ -129,9 +136,9 @@ function applyDescription(
  * clears the copy and replies 0.
  */
 function beginCopy(client: Client, { caches, table }: CopyParts): undefined {
-  const name = textIn(client.arg(1))
+  const name = decodeUtf8(client.arg(1))
   if (numberAt(client, 2) < (table()?.epoch ?? 0)) return client.reply.error(OUTDATED)
-  const description: CacheDescription = JSON.parse(textIn(client.arg(5)))
+  const description: CacheDescription = JSON.parse(decodeUtf8(client.arg(5)))
   const cache = caches.open(name, description.settings)
   applyDescription(caches, cache, description)
   const [epoch, number] = [numberAt(client, 3), numberAt(client, 4)]
@@ -164,25 +171,25 @@ function coordinationCommands({
      */
     'aether.history': peerOnly(3, (client) => {
       if (numberAt(client, 2) < (table()?.epoch ?? 0)) return client.reply.error(OUTDATED)
-      const cache = caches.find(textIn(client.arg(1)))
+      const cache = caches.find(decodeUtf8(client.arg(1)))
       if (cache !== undefined) cache.leader = undefined
       const { epoch = 0, number = 0, isPartial = false } = cache ?? {}
       client.reply.text(JSON.stringify({ epoch, number, isPartial } satisfies History))
     }),
     /** Announces that another process holds entries of a cache that this process should lead. */
     'aether.held': peerOnly(2, (client) => {
-      caches.open(textIn(client.arg(1)))
+      caches.open(decodeUtf8(client.arg(1)))
       return client.reply.raw(OK)
     }),
     'aether.copy': peerOnly(3, (client) => {
-      const isSent = copyTo(textIn(client.arg(1)), textIn(client.arg(2)))
+      const isSent = copyTo(decodeUtf8(client.arg(1)), decodeUtf8(client.arg(2)))
       return isSent ? client.reply.raw(OK) : client.reply.error('ERR there is nothing to copy')
     }),
     /**
      * Drops the local copy. The leader sends this once all of the cache's replicas are complete.
      */
     'aether.release': peerOnly(3, (client) => {
-      const cache = caches.find(textIn(client.arg(1)))
+      const cache = caches.find(decodeUtf8(client.arg(1)))
       if (numberAt(client, 2) !== table()?.epoch) return client.reply.error(OUTDATED)
       if (cache !== undefined) {
         cache.leader = undefined
@@ -194,7 +201,7 @@ function coordinationCommands({
       return client.reply.raw(OK)
     }),
     'aether.beat': peerOnly(3, (client) =>
-      client.reply.integer(heardFrom(textIn(client.arg(1)), numberAt(client, 2))),
+      client.reply.integer(heardFrom(decodeUtf8(client.arg(1)), numberAt(client, 2))),
     ),
     'aether.table': peerOnly(1, (client) => client.reply.text(JSON.stringify(table() ?? null))),
     'aether.reports': peerOnly(1, (client) =>
@@ -203,11 +210,11 @@ function coordinationCommands({
         : client.reply.error('TRYAGAIN this node cannot reach a majority'),
     ),
     'aether.purge': peerOnly(2, (client) => {
-      caches.purge(textIn(client.arg(1)))
+      caches.purge(decodeUtf8(client.arg(1)))
       return client.reply.raw(OK)
     }),
     'aether.empty': peerOnly(2, (client) => {
-      const name = textIn(client.arg(1))
+      const name = decodeUtf8(client.arg(1))
       for (const cache of led()) if (wholeCacheOf(cache.name) === name) cache.clear()
       return client.reply.raw(OK)
     }),

@@ -13,7 +13,7 @@ import type { Blob } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { BlobUpload } from './blob-upload.driver.ts'
 import { type ChunkEntry, distinctEntries } from './manifest.ts'
-import { type ManifestRefusal, type Manifests, retryOnSharing } from './manifests.driver.ts'
+import { type ManifestRefusal, type Manifests, retryOnContention } from './manifests.driver.ts'
 import { type ChunkIndex, newGeneration } from './references/chunk-index.driver.ts'
 
 export type BlobCommit = {
@@ -39,7 +39,7 @@ type Attempt = Promise<Result<boolean, ManifestRefusal>>
 export async function commitBlob(commit: BlobCommit): Promise<Result<void, ManifestRefusal>> {
   const { manifests, index, blob, pages } = commit
   const chunks = distinctEntries(pages)
-  return retryOnSharing(async (conflicts) => {
+  return retryOnContention(async (conflicts) => {
     let committed: Awaited<Attempt>
     if (index === undefined || chunks.length === 0) {
       committed = await storeUnindexed(commit)

@@ -241,7 +241,7 @@ export class ChunkReader implements BlobReader {
   ): Promise<Corrupt | Unavailable> {
     const { index, blob } = this.#options
     if (error.kind === 'unavailable') return error
-    const references = await index?.referencesOf(entry.digest, blob.digest)
+    const references = await index?.readReferences(entry.digest, blob.digest)
     const isOffloaded =
       references?.ok && references.value.some((reference) => reference.isOffloaded)
     return isOffloaded ? { kind: 'unavailable', reason: NO_STORE } : error

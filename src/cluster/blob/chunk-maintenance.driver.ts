@@ -216,7 +216,7 @@ export class ChunkMaintenance {
       if (space !== this.catalog.space) continue
       const inventory = this.repair.inventoryOf(partition)
       if (isFreed) {
-        inventory.outdate()
+        inventory.markOutdated()
         continue
       }
       for (const { digest, sizeBytes } of this.catalog.chunksOf({ partitionKey, sortKey, value })) {
@@ -241,7 +241,7 @@ export class ChunkMaintenance {
     const gained = difference(followed, this.#followedPartitions)
     for (const partition of gained) this.repair.inventoryOf(partition).invalidate()
     for (const partition of difference(this.#followedPartitions, followed)) {
-      this.repair.inventoryOf(partition).outdate()
+      this.repair.inventoryOf(partition).markOutdated()
     }
     // A manifest in any partition may list chunks of the gained partitions.
     if (gained.length > 0 && !this.isIndexed) this.#invalidateAll()

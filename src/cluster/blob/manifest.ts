@@ -14,7 +14,7 @@
  * `CHUNK_BYTES` long, so an entry can be located by its index.
  */
 import { assert } from '../../base/assert.ts'
-import { bytesOfHex, concat, hex, viewOf } from '../../base/bytes.ts'
+import { concat, decodeHex, hex, viewOf } from '../../base/bytes.ts'
 import { AetherError } from '../../base/fault.ts'
 import { crc32, fastChecksum } from '../../base/hash.ts'
 import type { BlobReference, Digest } from '../../base/ids.ts'
@@ -121,7 +121,7 @@ const REFERENCE_BYTES = 16
 
 export function encodeReferences(references: readonly BlobReference[]): Uint8Array {
   const header = Uint8Array.of(REFERENCES_FORMAT, KIND_REFERENCES)
-  return concat([header, ...references.map(bytesOfHex)])
+  return concat([header, ...references.map(decodeHex)])
 }
 
 export function decodeReferences(bytes: Uint8Array): readonly BlobReference[] {
@@ -162,7 +162,7 @@ export function isGenerationKey(sortKey: string): boolean {
 }
 
 export function encodeGeneration(generation: Generation): Uint8Array {
-  return concat([Uint8Array.of(REFERENCES_FORMAT, KIND_GENERATION), bytesOfHex(generation)])
+  return concat([Uint8Array.of(REFERENCES_FORMAT, KIND_GENERATION), decodeHex(generation)])
 }
 
 export function decodeGeneration(bytes: Uint8Array): Generation {
@@ -299,13 +299,13 @@ function writeFirstHeader(
 ): void {
   page.set(formatAndKind)
   viewOf(page).setBigUint64(BLOB_SIZE_OFFSET, BigInt(blob.sizeBytes))
-  page.set(bytesOfHex(blob.sha1), SHA1_OFFSET)
+  page.set(decodeHex(blob.sha1), SHA1_OFFSET)
 }
 
 /** Writes a chunk entry at `start`, and returns its length in bytes. */
 function writeEntry(page: Uint8Array, start: number, entry: Omit<ChunkEntry, 'format'>): number {
   const view = viewOf(page)
-  page.set(bytesOfHex(entry.digest), start)
+  page.set(decodeHex(entry.digest), start)
   view.setUint32(start + CHUNK_SIZE_OFFSET, entry.sizeBytes)
   entry.checksums.forEach((checksum, i) => {
     view.setUint32(start + CHECKSUMS_OFFSET + CHECKSUM_BYTES * i, checksum)

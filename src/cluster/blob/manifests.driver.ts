@@ -93,7 +93,7 @@ export class Manifests {
   }
 
   /** Returns the blob's generation, or undefined if the blob is missing or has no generation. */
-  async generationOf(digest: Digest): Promise<Result<Generation | undefined, Unavailable>> {
+  async readGeneration(digest: Digest): Promise<Result<Generation | undefined, Unavailable>> {
     const found = await this.#space.get(digest, GENERATION_KEY)
     return found.ok ? ok(found.value && decodeGeneration(found.value.value)) : found
   }
@@ -151,7 +151,7 @@ export class Manifests {
     digest: Digest,
     references: readonly BlobReference[],
   ): Promise<Result<boolean, ManifestRefusal>> {
-    return retryOnSharing(async () => {
+    return retryOnContention(async () => {
       const firstPage = await this.#space.get(digest, pageKey(0))
       if (!firstPage.ok) return firstPage
       if (firstPage.value === undefined) return ok(false)
@@ -166,7 +166,7 @@ export class Manifests {
     digest: Digest,
     released: readonly BlobReference[],
   ): Promise<Result<StoredManifest | undefined, ManifestRefusal>> {
-    return retryOnSharing(async () => {
+    return retryOnContention(async () => {
       const found = await this.#space.get(digest, REFERENCES_KEY)
       if (!found.ok) return found
       if (found.value === undefined) return ok(undefined)
@@ -255,7 +255,7 @@ const ATTEMPTS_MAX = 1_024
 /**
  * Retries a conditional write that competes with other uploads and releases of the same content.
  */
-export function retryOnSharing<T>(attempt: (conflicts: number) => Promise<T | 'conflict'>) {
+export function retryOnContention<T>(attempt: (conflicts: number) => Promise<T | 'conflict'>) {
   return retryOnConflict(err(CONTENDED), attempt, ATTEMPTS_MAX)
 }
 

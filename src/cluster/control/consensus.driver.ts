@@ -25,7 +25,7 @@ import { rolledBack } from './exclusion.ts'
 import type { Keyring } from './keyring.driver.ts'
 import { ControlMachine } from './machine.ts'
 import type { Membership } from './members.ts'
-import { logMissing, RecordLog } from './record-log.disk.ts'
+import { logMissingError, RecordLog } from './record-log.disk.ts'
 import { ReplicatedControlStore } from './replicated-store.ts'
 
 export class Consensus {
@@ -148,7 +148,7 @@ export class Consensus {
     let records = 0
     const replay = (record: LogRecord): void => {
       if (snapshot === undefined) {
-        throw logMissing('the snapshot that the log is based on is missing')
+        throw logMissingError('the snapshot that the log is based on is missing')
       }
       records++
       for (const effect of this.#rabia.step({ kind: 'replay', record })) {
@@ -165,7 +165,7 @@ export class Consensus {
     if (isNewDirectory || logIncarnation === incarnation) return
     await log.close()
     const expected = incarnation ?? 'unknown'
-    throw logMissing(
+    throw logMissingError(
       `the consensus log was written for data directory ID ${logIncarnation}, but this data directory has the ID ${expected}`,
     )
   }

@@ -14,7 +14,7 @@ import { concat, text } from '../../base/bytes.ts'
 import { AetherError } from '../../base/fault.ts'
 import type { RequestId } from '../../base/ids.ts'
 import type { Engine, EngineEntry } from '../../storage/index.ts'
-import { type ControlStateSnapshot, type StoredEntry, writesLost } from './state.ts'
+import { type ControlStateSnapshot, type StoredEntry, writesLostError } from './state.ts'
 import type { Transition } from './transitions.ts'
 
 /**
@@ -75,7 +75,7 @@ function checkEntries({ entries, history }: ControlStateSnapshot): void {
   for (const { key, value, revision } of lastChanges.values()) {
     const expected = value === undefined ? undefined : revision
     if (entriesByKey.get(key)?.revision === expected) continue
-    throw writesLost(`the change made in revision ${revision} is missing from the stored data`)
+    throw writesLostError(`the change made in revision ${revision} is missing from the stored data`)
   }
 }
 

@@ -111,7 +111,7 @@ export class RecordLog {
 type Part = { readonly token: number; readonly entries: LogEntry[] }
 
 /** Returns the error for a log that is missing or belongs to another data directory. */
-export function logMissing(detail: string): AetherError {
+export function logMissingError(detail: string): AetherError {
   return new AetherError(
     'data-damaged',
     `the consensus log does not belong to this data directory: ${detail}`,

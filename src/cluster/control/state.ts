@@ -137,11 +137,12 @@ export class ControlState {
     this.#entryUnits = 0
     for (const transition of history) {
       const isNext = this.revision === 0 || transition.revision === this.revision + 1
-      if (!isNext) throw writesLost(`revision ${transition.revision} follows ${this.revision}`)
+      if (!isNext) throw writesLostError(`revision ${transition.revision} follows ${this.revision}`)
       this.#transitions.add(transition)
     }
     for (const [key, entry] of entries) {
-      if (entry.revision > this.revision) throw writesLost(`revision ${entry.revision} is missing`)
+      if (entry.revision > this.revision)
+        throw writesLostError(`revision ${entry.revision} is missing`)
       this.#cells.set(key, { entry })
       this.#entryUnits += unitsOf(key, entry.value)
     }
@@ -221,7 +222,7 @@ function unitsOf(key: string, value: string | undefined): number {
 }
 
 /** Returns the error for a stored control state that is missing acknowledged writes. */
-export function writesLost(detail: string): AetherError {
+export function writesLostError(detail: string): AetherError {
   return new AetherError(
     'data-damaged',
     `the control state has lost acknowledged writes: ${detail}`,

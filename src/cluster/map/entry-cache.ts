@@ -5,7 +5,7 @@ import type { Result } from '../../base/result.ts'
 /** A cached entry. `result` is what `MapSpace.get` returns, allocated once and reused. */
 export type CachedEntry = {
   readonly entry: Versioned
-  readonly answer: Promise<Result<Versioned, never>>
+  readonly result: Promise<Result<Versioned, never>>
 }
 
 /** Size limit for the record cache. Records are smaller, and most file bodies are larger. */

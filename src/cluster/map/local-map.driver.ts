@@ -30,7 +30,7 @@ import type { TombstonePurger } from './tombstone-purger.driver.ts'
 
 export class LocalMap {
   /** Returns a version that was committed before this start. `peek` trusts entries up to it. */
-  committedEarlier: ((partition: PartitionId) => Version | undefined) | undefined
+  committedBeforeStart: ((partition: PartitionId) => Version | undefined) | undefined
   /** The stale replicas, which `peek` must ignore; undefined on a single node. */
   staleness: Staleness | undefined
   readonly #parts: LocalMapParts
@@ -180,7 +180,7 @@ export class LocalMap {
     const entry = this.#lookUpIntact(location, sortKey, replica)
     if (entry === undefined) return undefined
     if (replica.isCommitted(entry.version)) return entry
-    const committedBeforeStart = this.committedEarlier?.(location.partition) ?? VERSION_NONE
+    const committedBeforeStart = this.committedBeforeStart?.(location.partition) ?? VERSION_NONE
     return compareWriteVersions(entry.version, committedBeforeStart) <= 0 ? entry : undefined
   }
 
@@ -271,7 +271,7 @@ export class LocalMap {
   }
 
   #cacheEntry(name: string, entry: Versioned): void {
-    this.#parts.cache.set(name, { entry, answer: Promise.resolve(ok(entry)) })
+    this.#parts.cache.set(name, { entry, result: Promise.resolve(ok(entry)) })
   }
 }
 

@@ -102,7 +102,7 @@ export class ReplicatedMap implements DistributedMap {
    * partition.
    */
   assumeCommitted(committedVersionOf: (partition: PartitionId) => Version | undefined): void {
-    this.#parts.local.committedEarlier = committedVersionOf
+    this.#parts.local.committedBeforeStart = committedVersionOf
   }
 
   /** Makes `peek` ignore stale replicas. */

@@ -40,7 +40,7 @@ export class Space implements MapSpace {
     if (router !== undefined) return this.#get(partitionKey, sortKey)
     const name = entryName(this.#name, partitionKey, sortKey)
     if (local.isMissing(name)) return MISSING_RESULT
-    return cache.get(name)?.answer ?? this.#get(partitionKey, sortKey)
+    return cache.get(name)?.result ?? this.#get(partitionKey, sortKey)
   }
 
   peek(partitionKey: string, sortKey: string): Versioned | undefined {

@@ -3,7 +3,7 @@
  * the background comparison report the tombstones. The queue is not persisted: tombstones forgotten
  * in a restart or failover are found again by a listing or comparison.
  */
-import { bytesOfHex, hex } from '../../base/bytes.ts'
+import { decodeHex, hex } from '../../base/bytes.ts'
 import type { PartitionId } from '../../base/ids.ts'
 import type { Job, JobResult, Jobs } from '../../base/jobs.ts'
 import { err } from '../../base/result.ts'
@@ -154,7 +154,7 @@ function firstBatch(waiting: ReadonlySet<string>): Uint8Array[] {
   let sizeBytes = 0
   for (const name of waiting) {
     if (keys.length >= BATCH_KEYS || sizeBytes >= BATCH_BYTES) break
-    const key = bytesOfHex(name)
+    const key = decodeHex(name)
     keys.push(key)
     sizeBytes += key.length
   }

@@ -178,7 +178,8 @@ export class PeerLinks {
       onDisconnected: (peer, reason) => this.#disconnected(peer, reason),
       onDrain: (peer) => this.network.drained(peer),
       onUnreachable: (peer, reason, attempt) => this.#unreachable(peer, reason, attempt),
-      onUntrustedCertificate: (host, reason) => this.#reachability.mistrusted(host, reason),
+      onUntrustedCertificate: (host, reason) =>
+        this.#reachability.rejectedCertificate(host, reason),
       onUnencryptedPeer: (peer) => this.#reachability.rejectedUnencrypted(peer),
       onDuplicate: (node, host) => liveness.refusedDuplicate({ node, host }),
       onRefused: (peer, reason, epoch) => {

@@ -77,7 +77,7 @@ export class Reachability {
   /**
    * Logs a rejected certificate. Anyone who can connect can cause this, so the lines are limited.
    */
-  mistrusted(host: string, reason: string): void {
+  rejectedCertificate(host: string, reason: string): void {
     const entry = `${host} ${reason}`
     if (this.#loggedRejections.has(entry) || this.#loggedRejections.size >= LOGGED_REJECTIONS_MAX)
       return

@@ -82,7 +82,7 @@ export class ClientRequests {
    */
   settleKnown(sessions: Sessions): void {
     for (const request of [...this.#waiting.values()]) {
-      const recordedOutcome = sessions.known(request)
+      const recordedOutcome = sessions.recordedOutcome(request)
       if (recordedOutcome) this.settle(request, recordedOutcome)
     }
     for (const { id, requests } of this.open) {

@@ -67,7 +67,7 @@ export class Rabia {
         castingBallot: () => this.#votingRight.ballotCast(),
         proposing: () => this.#seal(),
         applied: (batch, settled) => this.#applied(batch, settled),
-        entered: () => this.#enterSlot(),
+        decided: () => this.#enterSlot(),
       },
     })
   }
@@ -195,7 +195,7 @@ export class Rabia {
   }
 
   #request(request: Request): void {
-    const recordedOutcome = this.#ledger.sessions.known(request)
+    const recordedOutcome = this.#ledger.sessions.recordedOutcome(request)
     if (recordedOutcome) {
       this.#clientRequests.reply(request, recordedOutcome)
       return

@@ -199,7 +199,7 @@ export class Sequencer {
           // A decision before this node's first vote counts as one phase.
           const phases = Math.max(1, this.#agreement.votedPhase)
           this.#commit(effect.body, phases)
-          host.entered()
+          host.decided()
           break
         }
         case 'violation':
@@ -277,7 +277,7 @@ export type SequencerHost = {
   /** Called with the outcomes of an applied slot. The ledger is at the next slot. */
   applied(batch: Batch | undefined, settled: readonly Settled[]): void
   /** Called when this node has decided a slot. The owner calls `enter` to begin the next. */
-  entered(): void
+  decided(): void
 }
 
 /**

@@ -26,7 +26,7 @@ export class Sessions {
   }
 
   /** Returns the outcome of a request that was already applied or superseded. */
-  known({ client, seq }: Request): RecordedOutcome | undefined {
+  recordedOutcome({ client, seq }: Request): RecordedOutcome | undefined {
     const session = this.#byClient.get(client)
     return session && outcomeInSession(session, seq)
   }

@@ -69,7 +69,7 @@ export function decodeSnapshot(bytes: Uint8Array): SnapshotContent {
 }
 
 /** Wraps encoded snapshot bytes, and reads the slot and digest from them. */
-export function snapshotOf(bytes: Uint8Array): Snapshot {
+export function parseSnapshot(bytes: Uint8Array): Snapshot {
   const { slot, digest } = decodeSnapshot(bytes)
   return { slot, digest, bytes }
 }

@@ -7,7 +7,7 @@ import { sizeOf } from './history.ts'
 import type { Ledger, LedgerLimits } from './ledger.ts'
 import type { SnapshotChunk, SnapshotFetch, SnapshotOffer } from './message.ts'
 import type { SlotNumber } from './slot-number.ts'
-import { isReadable, type Snapshot, snapshotOf } from './snapshot.ts'
+import { isReadable, parseSnapshot, type Snapshot } from './snapshot.ts'
 
 /**
  * Manages a replica's snapshots. It takes snapshots, trims the log that they cover, and sends them
@@ -174,7 +174,7 @@ export class SnapshotTransfer {
       this.#out.push({ kind: 'stalled', slot: this.#ledger.slot, reason })
       return
     }
-    this.#receivedSnapshot = snapshotOf(bytes)
+    this.#receivedSnapshot = parseSnapshot(bytes)
     this.#saveReceived()
   }
 

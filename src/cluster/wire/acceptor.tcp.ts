@@ -10,7 +10,7 @@ import {
   type SessionKeys,
 } from './handshake.ts'
 import { needsMacs, SecretTlsServer } from './secret-tls.tcp.ts'
-import { type BoundSocket, serverWith, withTls } from './socket.tcp.ts'
+import { type BoundSocket, createPeerServer, withTls } from './socket.tcp.ts'
 import { withTlsOffer } from './tls-offer.ts'
 import {
   type Address,
@@ -49,7 +49,7 @@ export class Acceptor {
         invitations?.serve(socket, invitation)
       },
     })
-    this.#server = serverWith(tls, {
+    this.#server = createPeerServer(tls, {
       onRaw: (socket) => this.#trackPending(socket),
       onReady: (bound) => this.#greet(bound),
       onUntrustedCertificate: (host, reason) => onUntrustedCertificate?.(host, reason),

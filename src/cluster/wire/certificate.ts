@@ -15,11 +15,11 @@ export function isKeyRefused(code: string | undefined): boolean {
 }
 
 /** Error text for a wrong key usage. A node uses its certificate as both server and client. */
-export const BOTH_PURPOSES =
+export const WRONG_KEY_USAGE =
   'is not valid for both server and client authentication: issue it with extendedKeyUsage = serverAuth, clientAuth'
 
 const MESSAGES_BY_CODE: Readonly<Record<string, string>> = {
-  INVALID_PURPOSE: `its certificate ${BOTH_PURPOSES}`,
+  INVALID_PURPOSE: `its certificate ${WRONG_KEY_USAGE}`,
   CERT_HAS_EXPIRED: 'its certificate has expired: renew it',
   CERT_NOT_YET_VALID: 'its certificate is not valid yet: compare the clocks of both machines',
 }

@@ -78,7 +78,7 @@ export class Seal {
    * Returns the MAC of a frame. `sealed` holds the version and the sequence number, which make it
    * unique, and `body` holds the messages.
    */
-  of(sealed: Uint8Array, ...body: readonly Uint8Array[]): Uint8Array {
+  computeMac(sealed: Uint8Array, ...body: readonly Uint8Array[]): Uint8Array {
     const bodyBytes = body.reduce((sum, { length }) => sum + length, 0)
     if (SEALED_BYTES + bodyBytes <= SHORT_MAC_BYTES_MAX) {
       return shortMac(this.#shortKey, sealed, ...body)
@@ -126,7 +126,7 @@ export class FrameWriter {
     const sealed = head.subarray(LENGTH_BYTES, LENGTH_BYTES + SEALED_BYTES)
     const bodyInHead = head.subarray(BODY_OFFSET)
     const body = isSingle ? [bodyInHead, first.payload] : [bodyInHead]
-    head.set(this.#seal.of(sealed, ...body), LENGTH_BYTES + SEALED_BYTES)
+    head.set(this.#seal.computeMac(sealed, ...body), LENGTH_BYTES + SEALED_BYTES)
     return pieces
   }
 }
@@ -146,7 +146,8 @@ export class FrameReader {
     const sealed = piece.subarray(0, SEALED_BYTES)
     const mac = piece.subarray(SEALED_BYTES, HEADER_BYTES)
     const body = piece.subarray(HEADER_BYTES)
-    if (this.#seal && !timingSafeEqual(mac, this.#seal.of(sealed, body))) return err('foreign')
+    if (this.#seal && !timingSafeEqual(mac, this.#seal.computeMac(sealed, body)))
+      return err('foreign')
     const view = new DataView(piece.buffer, piece.byteOffset, HEADER_BYTES)
     if (view.getUint8(0) !== PROTOCOL_VERSION) return err('malformed')
     const sequence = getUint48(view, VERSION_BYTES)
@@ -179,7 +180,7 @@ export function hasDamagedLength(length: number, start: Uint8Array): boolean {
  * afterwards. Only long payloads have their own buffer, and shorter payloads are left to the
  * garbage collector.
  */
-export function giveBackPayload({ buffer, length }: Uint8Array): void {
+export function freePayload({ buffer, length }: Uint8Array): void {
   if (buffer instanceof ArrayBuffer && length > SHARED_BYTES_MAX) buffer.transfer(0)
 }
 

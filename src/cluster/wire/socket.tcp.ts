@@ -27,7 +27,7 @@ type ServerEvents = {
  * Returns the function that dials peers, using TLS if certificates are configured. Dialing throws
  * if the certificate and key in `tls` do not match.
  */
-export function dialWith(tls: TransportTls | undefined): Dial {
+export function createDial(tls: TransportTls | undefined): Dial {
   if (tls === undefined) return (address) => withoutTls(dialTcp(address))
   return (address) => {
     const servername = isIP(address.host) === 0 ? { servername: address.host } : {}
@@ -39,7 +39,7 @@ export function dialWith(tls: TransportTls | undefined): Dial {
 }
 
 /** Creates the server that peers dial, using TLS if certificates are configured. */
-export function serverWith(
+export function createPeerServer(
   tls: TransportTls | undefined,
   { onRaw, onReady, onUntrustedCertificate }: ServerEvents,
 ): Server {

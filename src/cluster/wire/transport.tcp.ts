@@ -3,7 +3,7 @@ import type { NodeId } from '../../base/ids.ts'
 import { Acceptor } from './acceptor.tcp.ts'
 import { Dialer, matchesIncarnation } from './dialer.tcp.ts'
 import { PAYLOAD_BYTES_MAX } from './frame.ts'
-import { type Dial, dialWith } from './socket.tcp.ts'
+import { createDial, type Dial } from './socket.tcp.ts'
 import {
   type Address,
   type Admission,
@@ -36,7 +36,7 @@ export class TcpTransport implements Transport {
     assert(options.secret.length >= SECRET_BYTES_MIN, 'the cluster secret is too short')
     this.#options = options
     this.#limits = { ...TRANSPORT_LIMITS, ...options.limits }
-    this.#dial = dialWith(options.tls)
+    this.#dial = createDial(options.tls)
     this.#acceptor = new Acceptor({
       transport: options,
       limits: this.#limits,

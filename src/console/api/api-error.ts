@@ -31,7 +31,7 @@ const PROXY_ERRORS: Readonly<Record<number, string>> = {
  * Converts an error response to an `ApiError`. A reverse proxy may have sent its own error page
  * instead of a JSON problem.
  */
-export function apiErrorOf(status: number, body: string): ApiError {
+export function parseApiError(status: number, body: string): ApiError {
   try {
     const problem = JSON.parse(body)
     if (typeof problem.detail === 'string') return new ApiError({ ...problem, status })

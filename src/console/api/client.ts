@@ -5,7 +5,7 @@
 import type { Endpoint, Infer, PathParams, Schema, Sent } from '../../api-types/endpoint.ts'
 import type { AdminSpec } from '../../slice/index.ts'
 import { encodePath, NODE_URL } from '../location.ts'
-import { ApiError, apiErrorOf, NO_RESPONSE, type Problem, problemOf } from './api-error.ts'
+import { ApiError, NO_RESPONSE, type Problem, parseApiError, problemOf } from './api-error.ts'
 import { JSON_LINES, readResult } from './progress.ts'
 import { expireToken, storedToken } from './stored-token.ts'
 
@@ -32,7 +32,7 @@ export async function request(path: string, options: RequestOptions = {}): Promi
   const isTokenRejected = response.status === 401 && sentStoredToken
   // The stored token may have been replaced while the request was in flight.
   if (isTokenRejected && token === storedToken()) expireToken()
-  throw apiErrorOf(response.status, await response.text())
+  throw parseApiError(response.status, await response.text())
 }
 
 export type ApiResponse<E> = E extends { readonly response: infer Of extends Schema }

@@ -1,5 +1,5 @@
 import { NODE_URL } from '../location.ts'
-import { ApiError, apiErrorOf, NO_RESPONSE } from './api-error.ts'
+import { ApiError, NO_RESPONSE, parseApiError } from './api-error.ts'
 import { storedToken } from './stored-token.ts'
 
 /**
@@ -20,7 +20,7 @@ export function sendForm(
     request.onerror = () => reject(new ApiError(NO_RESPONSE))
     request.onload = () => {
       if (request.status < 300) resolve()
-      else reject(apiErrorOf(request.status, request.responseText))
+      else reject(parseApiError(request.status, request.responseText))
     }
     request.send(form)
   })

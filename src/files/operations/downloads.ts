@@ -1,8 +1,8 @@
 import type { ByteRange } from '../../base/port.ts'
 import { ok } from '../../base/result.ts'
 import { type Checksum, checksumHeader } from '../protocol/checksum.ts'
-import { checkRead, httpDate, PRECONDITION_FAILED, rangeOf } from '../protocol/conditions.ts'
-import { overridesOf } from '../protocol/metadata.ts'
+import { checkRead, httpDate, PRECONDITION_FAILED, parseRange } from '../protocol/conditions.ts'
+import { parseOverrides } from '../protocol/metadata.ts'
 import { type Request, readCount } from '../protocol/request.ts'
 import { refuse, type S3Result } from '../refusal.ts'
 import type { BlueprintStore } from '../store/blueprint-store.ts'
@@ -45,7 +45,7 @@ export function checksumHeaders(checksum: Checksum | undefined): ReplyHeaders {
 /** Builds the response without its body, and determines the byte range to send. */
 function buildHead(request: Request, object: OpenObject): S3Result<Reply & { range?: ByteRange }> {
   const { record } = object
-  const overrides = overridesOf(request)
+  const overrides = parseOverrides(request)
   if (!overrides.ok) return overrides
   const validators = { etag: `"${record.etag}"`, 'last-modified': httpDate(record.modifiedMs) }
   const condition = checkRead(request.headers, record)
@@ -53,7 +53,9 @@ function buildHead(request: Request, object: OpenObject): S3Result<Reply & { ran
   if (condition === 'not-modified') return ok({ kind: 'not-modified', headers: validators })
 
   const hasPartNumber = request.query.has('partNumber')
-  const requested = hasPartNumber ? rangeOfPart(request, object) : rangeOf(request.headers, record)
+  const requested = hasPartNumber
+    ? rangeOfPart(request, object)
+    : parseRange(request.headers, record)
   if (!requested.ok) return requested
   const range = requested.value ?? { start: 0, end: record.sizeBytes }
   const isPartial = requested.value !== undefined && range.start < range.end

@@ -20,7 +20,7 @@ import type { ObjectDescription } from '../store/records.ts'
 import type { Source } from '../store/source.ts'
 import { addHeader, checkHeaders, type HeaderRules } from './amz-headers.ts'
 import { type Reply, xmlReply } from './call.ts'
-import { BODY_BYTES_MAX, descriptionOf, storedHeaders } from './objects.ts'
+import { BODY_BYTES_MAX, parseDescription, storedHeaders } from './objects.ts'
 
 const POST_OBJECT: HeaderRules = { name: 'PostObject', headers: ['x-amz-acl'] }
 
@@ -73,7 +73,7 @@ function parseFormDescription(
   fields: FormFields,
   headers: ReadonlyMap<string, string>,
 ): S3Result<ObjectDescription> {
-  const description = descriptionOf(headers)
+  const description = parseDescription(headers)
   const tagging = fields.get('tagging')
   if (!description.ok || !tagging) return description
   const document = parseXml(utf8(tagging), 'Tagging')

@@ -1,6 +1,6 @@
 import { ok } from '../../base/result.ts'
 import { ALGORITHMS, type ChecksumMethod, checksumHeader, isCrc } from '../protocol/checksum.ts'
-import { copyRangeOf } from '../protocol/conditions.ts'
+import { parseCopyRange } from '../protocol/conditions.ts'
 import { type Headers, type Request, readCount } from '../protocol/request.ts'
 import { malformedXml } from '../protocol/xml.ts'
 import { NO_SUCH_UPLOAD, notImplemented, refuse, type S3Result } from '../refusal.ts'
@@ -20,8 +20,8 @@ import { PAGE_SIZE_MAX } from './listings.ts'
 import {
   BODY_BYTES_MAX,
   checkCopySource,
-  copySourceOf,
-  descriptionOf,
+  parseCopySource,
+  parseDescription,
   preconditionOf,
 } from './objects.ts'
 
@@ -29,7 +29,7 @@ import {
 const PARTS_MAX = 10_000
 
 export const createMultipartUpload: Operation = async ({ request, store }) => {
-  const description = descriptionOf(request.headers)
+  const description = parseDescription(request.headers)
   if (!description.ok) return description
   const method = parseChecksumMethod(request.headers)
   if (!method.ok) return method
@@ -60,13 +60,13 @@ export const uploadPartCopy: Operation = async (call) => {
   const { request, store } = call
   const found = await findPart(call)
   if (!found.ok) return found
-  const from = copySourceOf(request.headers)
+  const from = parseCopySource(request.headers)
   if (!from.ok) return from
   const object = await store.objects.open(from.value)
   if (!object.ok) return object
   const allowed = checkCopySource(request.headers, object.value.record)
   if (!allowed.ok) return allowed
-  const range = copyRangeOf(request.headers, object.value.record.sizeBytes)
+  const range = parseCopyRange(request.headers, object.value.record.sizeBytes)
   if (!range.ok) return range
   if (range.value.end - range.value.start > BODY_BYTES_MAX) {
     return refuse('EntityTooLarge', `A part can have at most ${BODY_BYTES_MAX} bytes.`)

@@ -1,7 +1,7 @@
 import { ok } from '../../base/result.ts'
 import { isPublicByHeader } from '../protocol/acl.ts'
 import { checkRead, checkWrite, matchesEtag, PRECONDITION_FAILED } from '../protocol/conditions.ts'
-import { metadataOf } from '../protocol/metadata.ts'
+import { parseMetadata } from '../protocol/metadata.ts'
 import {
   type Headers,
   isKeyTooLong,
@@ -9,7 +9,7 @@ import {
   parseName,
   splitOnce,
 } from '../protocol/request.ts'
-import { tagsOfHeader } from '../protocol/tags.ts'
+import { parseTagHeader } from '../protocol/tags.ts'
 import { childrenOf, childText, malformedXml, type XmlElement } from '../protocol/xml.ts'
 import { notImplemented, refuse, type S3Result } from '../refusal.ts'
 import type { Precondition } from '../store/objects.ts'
@@ -33,7 +33,7 @@ const DELETES_MAX = 1_000
 
 export const putObject: Operation = async (call) => {
   const { request, store } = call
-  const description = descriptionOf(request.headers)
+  const description = parseDescription(request.headers)
   if (!description.ok) return description
   const payload = call.payload({ bytesMax: BODY_BYTES_MAX, needsSize: true })
   if (!payload.ok) return payload
@@ -43,10 +43,10 @@ export const putObject: Operation = async (call) => {
 }
 
 /** Reads an object's metadata, tags and ACL from the headers of an upload. */
-export function descriptionOf(headers: Headers): S3Result<ObjectDescription> {
-  const metadata = metadataOf(headers)
+export function parseDescription(headers: Headers): S3Result<ObjectDescription> {
+  const metadata = parseMetadata(headers)
   if (!metadata.ok) return metadata
-  const tags = tagsOfHeader(headers)
+  const tags = parseTagHeader(headers)
   if (!tags.ok) return tags
   const isPublic = isPublicByHeader(headers)
   if (!isPublic.ok) return isPublic
@@ -65,7 +65,7 @@ export function storedHeaders({ etag, checksum }: ObjectRecord) {
 export const copyObject: Operation = async (call) => {
   const { request, store } = call
   const { headers } = request
-  const from = copySourceOf(headers)
+  const from = parseCopySource(headers)
   if (!from.ok) return from
   const directive = headers.get('x-amz-metadata-directive') ?? 'COPY'
   const tagDirective = headers.get('x-amz-tagging-directive') ?? 'COPY'
@@ -78,7 +78,7 @@ export const copyObject: Operation = async (call) => {
       'An object can be copied onto itself only with x-amz-metadata-directive: REPLACE.'
     return refuse('InvalidRequest', detail)
   }
-  const requested = descriptionOf(headers)
+  const requested = parseDescription(headers)
   if (!requested.ok) return requested
   const algorithm = headers.get('x-amz-checksum-algorithm')?.toUpperCase()
   const derive = (source: ObjectRecord) => {
@@ -136,7 +136,7 @@ export function preconditionOf({ request }: Call): Precondition {
   return (current) => checkWrite(request.headers, current)
 }
 
-export function copySourceOf(headers: Headers): S3Result<ObjectName> {
+export function parseCopySource(headers: Headers): S3Result<ObjectName> {
   const [path, query] = splitOnce(headers.get('x-amz-copy-source') ?? '', '?')
   if (query !== '' && query !== 'versionId=null') return notImplemented('object versioning')
   // The JavaScript SDK leaves encoding to its users, so the header may contain raw UTF-8.

@@ -1,6 +1,6 @@
 /** ETags, and the checksums that clients send in `x-amz-checksum-…`. */
 import { createHash } from 'node:crypto'
-import { bytesOfHex, concat } from '../../base/bytes.ts'
+import { concat, decodeHex } from '../../base/bytes.ts'
 import { crc32 } from '../../base/hash.ts'
 import type { Digest } from '../../base/ids.ts'
 import { CRCS } from './crc.ts'
@@ -79,7 +79,7 @@ export function isCrc(algorithm: Algorithm): algorithm is CrcName {
 
 /** Returns a multipart object's ETag: the MD5 of the part MD5s, followed by the part count. */
 export function multipartEtag(etags: readonly string[]): string {
-  const md5 = createHash('md5').update(bytesOfHex(etags.join('')))
+  const md5 = createHash('md5').update(decodeHex(etags.join('')))
   return `${md5.digest('hex')}-${etags.length}`
 }
 
@@ -114,5 +114,5 @@ function createRunningHash(algorithm: Algorithm): RunningHash {
 }
 
 function bytesOfCrc(name: CrcName, crc: bigint): Uint8Array {
-  return bytesOfHex(crc.toString(16).padStart(2 * CRCS[name].sizeBytes, '0'))
+  return decodeHex(crc.toString(16).padStart(2 * CRCS[name].sizeBytes, '0'))
 }

@@ -58,7 +58,7 @@ export function unquote(etag: string): string {
  * Parses the `Range` header. Returns undefined to select the whole object, which, as in S3, also
  * applies to multiple ranges and invalid ranges.
  */
-export function rangeOf(
+export function parseRange(
   headers: Headers,
   { sizeBytes, etag, modifiedMs }: Validators & { readonly sizeBytes: number },
 ): S3Result<ByteRange | undefined> {
@@ -81,7 +81,7 @@ function resolveRange(first: string, last: string, sizeBytes: number): ByteRange
 }
 
 /** Parses `x-amz-copy-source-range`, which must specify both ends and lie within the source. */
-export function copyRangeOf(headers: Headers, sizeBytes: number): S3Result<ByteRange> {
+export function parseCopyRange(headers: Headers, sizeBytes: number): S3Result<ByteRange> {
   const header = headers.get('x-amz-copy-source-range')
   if (header === undefined) return ok({ start: 0, end: sizeBytes })
   const [, first, last] = /^bytes=(\d+)-(\d+)$/.exec(header) ?? []

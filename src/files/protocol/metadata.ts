@@ -24,7 +24,7 @@ export function isMetadata(name: string): boolean {
   return STANDARD_HEADERS.includes(name) || name.startsWith(USER_METADATA_PREFIX)
 }
 
-export function metadataOf(headers: Headers): S3Result<Record<string, string>> {
+export function parseMetadata(headers: Headers): S3Result<Record<string, string>> {
   const metadata: Record<string, string> = { 'content-type': 'binary/octet-stream' }
   let sizeBytes = 0
   for (const [name, rawValue] of headers) {
@@ -38,7 +38,7 @@ export function metadataOf(headers: Headers): S3Result<Record<string, string>> {
   return refuse('MetadataTooLarge', detail)
 }
 
-export function overridesOf({ query }: Request): S3Result<Record<string, string>> {
+export function parseOverrides({ query }: Request): S3Result<Record<string, string>> {
   const overrides: Record<string, string> = {}
   for (const name of STANDARD_HEADERS) {
     const rawValue = query.get(`response-${name}`)

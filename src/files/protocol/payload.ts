@@ -1,4 +1,4 @@
-import { bytesOfHex } from '../../base/bytes.ts'
+import { decodeHex } from '../../base/bytes.ts'
 import { ok } from '../../base/result.ts'
 import { notImplemented, refuse, type S3Result } from '../refusal.ts'
 import { AwsChunkedDecoder } from './aws-chunked.ts'
@@ -122,7 +122,7 @@ export class Payload {
     if (sha256 !== undefined && sha256 !== digests.sha256) {
       return refuse('XAmzContentSHA256Mismatch', 'The body does not match x-amz-content-sha256.')
     }
-    if (md5 !== undefined && md5 !== bytesOfHex(digests.md5).toBase64()) {
+    if (md5 !== undefined && md5 !== decodeHex(digests.md5).toBase64()) {
       return refuse('BadDigest', 'The body does not match Content-MD5.')
     }
     if (algorithm === undefined) return ok(digests)

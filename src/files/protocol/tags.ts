@@ -16,7 +16,7 @@ const VALUE_LENGTH_MAX = 256
 /**
  * Parses `x-amz-tagging`, which is formatted like a query string. Returns undefined for no tags.
  */
-export function tagsOfHeader(headers: Headers): S3Result<Tags | undefined> {
+export function parseTagHeader(headers: Headers): S3Result<Tags | undefined> {
   const tags: [string, string][] = []
   for (const pair of headers.get('x-amz-tagging')?.split('&') ?? []) {
     if (pair === '') continue

@@ -53,7 +53,7 @@ export async function* readObject(
     yield ok(object.bytes.subarray(range.start, range.end))
     return
   }
-  for await (const segment of segmentsOf(partition, object, range)) {
+  for await (const segment of findSegments(partition, object, range)) {
     if (!segment.ok) return yield segment
     for await (const piece of readSegment(partition, segment.value)) {
       yield piece
@@ -63,7 +63,7 @@ export async function* readObject(
 }
 
 /** Yields the blob segments that make up a byte range of a non-inline object. */
-export async function* segmentsOf(
+export async function* findSegments(
   partition: Partition,
   { record: { content }, layout = [] }: OpenObject,
   range: ByteRange,

@@ -98,14 +98,14 @@ export type Content =
   | { readonly kind: 'blob'; readonly id: string; readonly digest: Digest }
   | { readonly kind: 'parts'; readonly id: string; readonly count: number }
 
-export type HeldBlob = { readonly digest: Digest; readonly reference: BlobReference }
+export type ReferencedBlob = { readonly digest: Digest; readonly reference: BlobReference }
 
 /** Number and size of each part, in order. A layout of 10,000 parts fits into one map value. */
 export type Layout = readonly (readonly [number: number, sizeBytes: number])[]
 
 /** Content that copies can share. `uses` counts the objects and segments that refer to it. */
 export type ContentRecord = { readonly uses: number } & (
-  | { readonly kind: 'blob'; readonly blob: HeldBlob }
+  | { readonly kind: 'blob'; readonly blob: ReferencedBlob }
   | { readonly kind: 'parts'; readonly layout: Layout }
 )
 
@@ -147,7 +147,7 @@ export type PartRecord = {
  * `kept`.
  */
 export type GarbageRecord = { readonly dueMs: number } & (
-  | { readonly kind: 'pending' | 'blob'; readonly blob: HeldBlob }
+  | { readonly kind: 'pending' | 'blob'; readonly blob: ReferencedBlob }
   | { readonly kind: 'parts'; readonly upload: string; readonly kept?: readonly number[] }
 )
 

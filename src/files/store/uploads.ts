@@ -3,7 +3,7 @@ import { ok } from '../../base/result.ts'
 import { type ChecksumMethod, Digester, type Digests } from '../protocol/checksum.ts'
 import { NO_SUCH_UPLOAD, noSuchBucket, refuse, type S3Result } from '../refusal.ts'
 import { abandonBlobInBackground, addUse, claimBlob, putBlob, removeUse } from './contents.ts'
-import { GONE, type OpenObject, readObject, segmentsOf, withGrace } from './object-reader.ts'
+import { findSegments, GONE, type OpenObject, readObject, withGrace } from './object-reader.ts'
 import type { Objects, Precondition } from './objects.ts'
 import type { Partition } from './partition.ts'
 import type { Quota } from './quota.ts'
@@ -102,7 +102,7 @@ export class Uploads {
     range: ByteRange,
   ): Promise<S3Result<PartRecord>> {
     const segments: Segment[] = []
-    for await (const segment of segmentsOf(this.#partition, object, range)) {
+    for await (const segment of findSegments(this.#partition, object, range)) {
       if (!segment.ok) return segment
       segments.push(segment.value)
       if (segments.length > SEGMENTS_MAX) break

@@ -18,9 +18,9 @@ import { findWritable } from '../policy/access/writable.ts'
 import type { Repositories } from '../repositories/repository.ts'
 import { CombinedWrites } from '../store/combined-writes.ts'
 import type { ArtifactStore } from '../store/store.ts'
-import { announcedSums, CheckedBody } from '../write/deploy/announced-sums.ts'
+import { CheckedBody, parseAnnouncedSums } from '../write/deploy/announced-sums.ts'
 import type { Deployer } from '../write/deploy/deployer.ts'
-import { announcedHistory } from '../write/deploy/history-headers.ts'
+import { parseHistoryHeaders } from '../write/deploy/history-headers.ts'
 import { readBody } from '../write/deploy/request-body.ts'
 import type { Stored } from '../write/deploy/upload.ts'
 import { clientActor } from '../write/entry-points.ts'
@@ -120,8 +120,8 @@ async function deploy(
   if (layout.kind !== 'artifact' || !isStoredAsNamed(layout)) return 'skipped'
   const hosted = findWritable(repositories, principal, repository, 'deploy')
   if (!hosted.ok) return 'skipped'
-  const sums = announcedSums(headers)
-  const history = announcedHistory(headers, principal)
+  const sums = parseAnnouncedSums(headers)
+  const history = parseHistoryHeaders(headers, principal)
   if (!sums.ok || !history.ok) return 'skipped'
   const upload = await deployer.begin({
     repository: hosted.value,

@@ -6,7 +6,11 @@ import { type AdminMethod, defineAdminMethod } from '../../slice/index.ts'
 import { parseLayout } from '../model/layout.ts'
 import { checkPath } from '../model/path.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
-import { type Counted, type DownloadStore, sortKeyOf } from '../policy/usage/download-store.ts'
+import {
+  type DownloadStore,
+  sortKeyOf,
+  type VersionCounts,
+} from '../policy/usage/download-store.ts'
 import { NO_DOWNLOADS } from '../policy/usage/downloads.ts'
 import type { Reader } from '../read/reader.ts'
 import type { Repositories } from '../repositories/repository.ts'
@@ -131,7 +135,7 @@ function lastDownloadOf(
   { repositories, store }: FileLookupParts,
   { repository, path, downloadedMs = 0 }: RequestedFile,
   record: FileRecord | undefined,
-): Counted | undefined {
+): VersionCounts | undefined {
   const ignoredUntilMs =
     record?.imported === undefined ? 0 : record.imported.timeMs + IMPORT_GRACE_MS
   if (downloadedMs <= ignoredUntilMs || !checkPath(path).ok) return undefined

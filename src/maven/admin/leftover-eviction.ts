@@ -10,7 +10,7 @@ import type { Amount } from '../store/entry-move.ts'
 import { decodeRecord } from '../store/record.ts'
 import type { ArtifactStore, Entry } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
-import { directoriesIn, forEachOf, versionsIn } from '../store/walk.ts'
+import { forEachConcurrently, streamVersions, walkDirectories } from '../store/walk.ts'
 import { serverActor } from '../write/entry-points.ts'
 import { newRemovalCause } from '../write/removal.ts'
 import type { Remover } from '../write/trash/remover.ts'
@@ -40,12 +40,12 @@ export async function evictLeftovers(
 ): Promise<Result<void, Refusal>> {
   const { name, from, isCancelled, onEvicted } = request
   const cause = newRemovalCause(store, serverActor('eviction'))
-  return forEachOf(directoriesIn(tree, name, ''), async (directory) => {
+  return forEachConcurrently(walkDirectories(tree, name, ''), async (directory) => {
     if (isCancelled()) return err(refusal('unavailable', 'The eviction was interrupted.'))
     // Check for each directory, because a repository with this name may be added during the run.
     const proxy = resolveProxy(repositories, request)
     if (!proxy.ok) return proxy
-    for await (const version of versionsIn(store, name, directory)) {
+    for await (const version of streamVersions(store, name, directory)) {
       if (!version.ok) return version
       const files = version.value.files.filter((file) => isCopyFrom(file, from))
       if (files.length === 0) continue

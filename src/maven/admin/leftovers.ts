@@ -13,7 +13,7 @@ import type { RepositoryChange } from '../repositories/repository.ts'
 import { decodeRecord } from '../store/record.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
-import { directoriesIn, firstOf, versionsIn } from '../store/walk.ts'
+import { firstOf, streamVersions, walkDirectories } from '../store/walk.ts'
 import type { Trash } from '../write/trash/trash.ts'
 
 export type LeftoverParts = {
@@ -70,9 +70,9 @@ async function findSampleFile(
   { store, tree }: LeftoverParts,
   name: string,
 ): Promise<Result<SampleFile | undefined, Refusal>> {
-  for await (const directory of directoriesIn(tree, name, '')) {
+  for await (const directory of walkDirectories(tree, name, '')) {
     if (!directory.ok) return directory
-    const version = await firstOf(versionsIn(store, name, directory.value))
+    const version = await firstOf(streamVersions(store, name, directory.value))
     if (!version.ok) return version
     const [file] = version.value?.files ?? []
     if (file === undefined) continue

@@ -8,8 +8,8 @@ import {
   frameHead,
   inBlocks,
   parseManifest,
-  signersOf,
   signManifest,
+  verifySigners,
 } from '../../bundle-format/index.ts'
 import {
   type AdminCall,
@@ -123,7 +123,7 @@ async function receive(call: AdminCall, check: (head: Head) => Promise<Signers>)
  */
 async function verify(head: Head, keys: BundleKeys): Promise<Signers> {
   const { manifest, signature, allowUntrusted } = head
-  const signed = signature === undefined ? ok([]) : signersOf(utf8(signature), utf8(manifest))
+  const signed = signature === undefined ? ok([]) : verifySigners(utf8(signature), utf8(manifest))
   if (!signed.ok) return invalid(`This part cannot be trusted: ${signed.error.detail}.`)
   const signers: readonly string[] = signed.value
   if (allowUntrusted) return ok(signers)

@@ -3,7 +3,7 @@ import type { Log } from '../../slice/index.ts'
 import type { AdvisoryStore } from '../advisories/osv/advisory-store.ts'
 import { checkLimits } from '../lifecycle/cleanup/rule-limits.ts'
 import type { Refusal } from '../model/refusal.ts'
-import { exclusiveProposal, keepsItsArtifacts } from '../proxy/exclusive-proposal.ts'
+import { exclusiveProposal, isImplicitlyExclusive } from '../proxy/exclusive-proposal.ts'
 import type { Proxies } from '../proxy/proxies.ts'
 import type { Quotas } from '../repositories/quotas.ts'
 import {
@@ -87,7 +87,7 @@ function settingsHooks(
     warnings: (settings) => warningsOn(settings, advisories.records.set !== undefined),
     proposedExclusive: async (name) => {
       const proxy = repositories.proxies().find((each) => each.name === name)
-      if (proxy === undefined || !keepsItsArtifacts(proxy)) return undefined
+      if (proxy === undefined || !isImplicitlyExclusive(proxy)) return undefined
       const proposed = await exclusiveProposal({ repositories, store, tree }, proxy)
       return proposed.ok ? proposed.value : []
     },

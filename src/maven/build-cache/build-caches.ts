@@ -5,7 +5,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import type { InlineContext } from '../../slice/index.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import type { CacheRepository, Repositories } from '../repositories/repository.ts'
-import { eachPiece, type Source } from '../store/content.ts'
+import { forEachPiece, type Source } from '../store/content.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { type Content, receiveBody, tooLarge } from '../write/deploy/request-body.ts'
 import { BUILD_INFO, type EntryPath, NamedFiles } from './entry-path.ts'
@@ -113,7 +113,7 @@ export class BuildCaches {
     // Verify before sending: an aborted download disables Gradle's cache for the rest of the build,
     // while a miss does not.
     const isInMemory = source.value.kind === 'inline' || blobs.cached(file.sha256) !== undefined
-    const checked = isInMemory ? ok(undefined) : await eachPiece(blobs, source.value, () => {})
+    const checked = isInMemory ? ok(undefined) : await forEachPiece(blobs, source.value, () => {})
     if (checked.ok) {
       this.eviction.use(id, entry)
       return { file, source: source.value }
@@ -190,7 +190,7 @@ export class BuildCaches {
     const { blobs, store } = this.#parts
     const listedFiles = new NamedFiles()
     if (path.file === BUILD_INFO) {
-      const read = await eachPiece(blobs, content.source, (piece) => listedFiles.add(piece))
+      const read = await forEachPiece(blobs, content.source, (piece) => listedFiles.add(piece))
       if (!read.ok) {
         await store.release(content)
         return read

@@ -12,7 +12,7 @@ import {
 import type { AdvisoryStore } from '../advisories/osv/advisory-store.ts'
 import type { SetUpdate } from '../advisories/osv/set-update.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
-import { pieces } from '../store/content.ts'
+import { readPieces } from '../store/content.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { SiteAnswers } from './site-answers.ts'
 
@@ -52,7 +52,7 @@ export class BundledAdvisories {
   }
 
   bytesOf({ sha256 }: PartAdvisories): AsyncIterable<Uint8Array> {
-    return pieces(this.#options.store.blobs, { kind: 'blob', digest: sha256 })
+    return readPieces(this.#options.store.blobs, { kind: 'blob', digest: sha256 })
   }
 
   /**

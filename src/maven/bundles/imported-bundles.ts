@@ -7,10 +7,10 @@ import {
   nameOf,
   parseSet,
   type SetEntry,
-  type Withdrawn,
+  type WithdrawnFile,
 } from '../../bundle-format/index.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
-import { bytesOf } from '../store/content.ts'
+import { readContent } from '../store/content.ts'
 import { receiveBody } from '../write/deploy/request-body.ts'
 import { eachEntry } from './site-store.ts'
 
@@ -102,7 +102,7 @@ export class ImportedBundles {
     for (const [site, { list, sha256 }] of sets) {
       const bytes =
         list === undefined
-          ? await bytesOf(this.#parts.blobs, { kind: 'blob', digest: sha256 })
+          ? await readContent(this.#parts.blobs, { kind: 'blob', digest: sha256 })
           : ok(utf8(list))
       if (!bytes.ok) return bytes
       lists.set(site, parseSet(text(bytes.value)))
@@ -120,7 +120,7 @@ export class ImportedBundles {
   }
 
   /** Records a withdrawal, so that importing an older part does not restore the file. */
-  async withdraw(file: Withdrawn, createdMs: number): Promise<Result<void, Refusal>> {
+  async withdraw(file: WithdrawnFile, createdMs: number): Promise<Result<void, Refusal>> {
     const withdrawal: Withdrawal = { sha256: file.sha256, createdMs }
     const value = utf8(JSON.stringify(withdrawal))
     const operations = [{ kind: 'put', sortKey: nameOf(file), value } as const]

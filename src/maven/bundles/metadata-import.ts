@@ -8,7 +8,7 @@ import { renderMetadata } from '../model/metadata/metadata-xml.ts'
 import type { Refusal } from '../model/refusal.ts'
 import type { CacheImport } from '../proxy/index.ts'
 import type { Repositories } from '../repositories/repository.ts'
-import { bytesOf } from '../store/content.ts'
+import { readContent } from '../store/content.ts'
 import { partitionKeyOf } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Deployer } from '../write/deploy/deployer.ts'
@@ -81,9 +81,9 @@ export class MetadataImport {
     if (!copy.ok) return copy
     let existing = EMPTY
     if (copy.value !== undefined) {
-      const source = await store.sourceOf(place, copy.value)
+      const source = await store.readSource(place, copy.value)
       if (!source.ok) return source
-      const bytes = await bytesOf(store.blobs, source.value)
+      const bytes = await readContent(store.blobs, source.value)
       if (!bytes.ok) return bytes
       const parsed = parseMetadataHint(bytes.value)
       if (parsed.ok) existing = parsed.value

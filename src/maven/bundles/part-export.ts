@@ -25,7 +25,7 @@ import { withCoordinates } from '../model/version-membership.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
 import type { Reader } from '../read/reader.ts'
 import type { Repository } from '../repositories/repository.ts'
-import { bytesOf, pieces } from '../store/content.ts'
+import { readContent, readPieces } from '../store/content.ts'
 import type { FoundFile } from '../store/found-file.ts'
 import type { BundledAdvisories } from './bundled-advisories.ts'
 import { markShared, type SharedClaimsParts } from './shared-claims.ts'
@@ -272,7 +272,7 @@ export class PartExport {
       if (pom === undefined) return undefined
       const source = await this.#parts.reader.source(pom.found)
       if (!source.ok) return undefined
-      const bytes = await bytesOf(this.#parts.store.blobs, source.value)
+      const bytes = await readContent(this.#parts.store.blobs, source.value)
       return bytes.ok ? bytes.value : undefined
     })
     const filesWithCoordinates = chosen.flatMap(({ file }) => {
@@ -298,7 +298,7 @@ export class PartExport {
     for (const { found } of chosen) {
       const source = await reader.source(found)
       if (!source.ok) throw new Error(source.error.detail)
-      yield* pieces(store.blobs, source.value)
+      yield* readPieces(store.blobs, source.value)
     }
   }
 }

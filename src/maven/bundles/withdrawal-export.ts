@@ -5,7 +5,7 @@
 
 import type { Digest } from '../../base/ids.ts'
 import { ok, type Result } from '../../base/result.ts'
-import { nameOf, type Withdrawn } from '../../bundle-format/index.ts'
+import { nameOf, type WithdrawnFile } from '../../bundle-format/index.ts'
 import { parseLayout } from '../model/layout.ts'
 import { isImmutable } from '../model/media-type.ts'
 import type { Refusal } from '../model/refusal.ts'
@@ -15,7 +15,7 @@ import type { Repositories } from '../repositories/repository.ts'
 import { recordKeyOf } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { wasRemovedDeliberately } from '../write/removal-note.ts'
-import { type Deletion, itemsIn } from '../write/trash/trash-index.ts'
+import { type Deletion, streamTrashItems } from '../write/trash/trash-index.ts'
 import { parseName, type Site } from './site-store.ts'
 
 export type WithdrawalExportParts = {
@@ -32,9 +32,9 @@ export async function withdrawalsFor(
   parts: WithdrawalExportParts,
   { sent, round }: Site,
   present: ReadonlyMap<string, Digest>,
-): Promise<Result<readonly Withdrawn[], Refusal>> {
-  const withdrawn: Withdrawn[] = []
-  const unexplained: Withdrawn[] = []
+): Promise<Result<readonly WithdrawnFile[], Refusal>> {
+  const withdrawn: WithdrawnFile[] = []
+  const unexplained: WithdrawnFile[] = []
   for (const [name, record] of sent) {
     if (present.get(name) === record.sha256) continue
     if (record.isWithdrawn && record.round === round) continue
@@ -57,7 +57,7 @@ export async function withdrawalsFor(
  */
 async function mustWithdraw(
   { repositories, store, policy }: WithdrawalExportParts,
-  { repository, path, sha256 }: Withdrawn,
+  { repository, path, sha256 }: WithdrawnFile,
 ): Promise<Result<boolean | undefined, Refusal>> {
   const layout = parseLayout(path)
   const place = recordKeyOf(repository, layout)
@@ -79,13 +79,13 @@ async function mustWithdraw(
  */
 async function findDeletedInTrash(
   store: ArtifactStore,
-  files: readonly Withdrawn[],
-): Promise<Result<readonly Withdrawn[], Refusal>> {
+  files: readonly WithdrawnFile[],
+): Promise<Result<readonly WithdrawnFile[], Refusal>> {
   if (files.length === 0) return ok([])
   const byDirectory = Map.groupBy(files, (file) => parentOf(nameOf(file)))
   const byName = Map.groupBy(files, nameOf)
-  const lastCause = new Map<Withdrawn, Deletion['cause']>()
-  for await (const found of itemsIn(store)) {
+  const lastCause = new Map<WithdrawnFile, Deletion['cause']>()
+  for await (const found of streamTrashItems(store)) {
     if (!found.ok) return found
     const { item } = found.value
     const affected = byDirectory.get(nameOf(item)) ?? byName.get(nameOf(item)) ?? []

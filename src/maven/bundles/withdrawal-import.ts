@@ -1,11 +1,11 @@
 import { ok, type Result } from '../../base/result.ts'
-import { type Manifest, nameOf, type Withdrawn } from '../../bundle-format/index.ts'
+import { type Manifest, nameOf, type WithdrawnFile } from '../../bundle-format/index.ts'
 import { type LayoutPath, parseLayout } from '../model/layout.ts'
 import { checkPath } from '../model/path.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { parentOf } from '../model/selector.ts'
 import type { Member, Repositories } from '../repositories/repository.ts'
-import { readEntries, recordIn } from '../store/entry-move.ts'
+import { decodeEntryRecord, readEntries } from '../store/entry-move.ts'
 import { recordKeyOf } from '../store/partition-key.ts'
 import type { ArtifactStore, Entry } from '../store/store.ts'
 import type { Actor } from '../write/entry-points.ts'
@@ -80,7 +80,7 @@ export class WithdrawalImport {
     site,
     withdrawn,
     createdMs,
-  }: Manifest): Promise<Result<readonly Withdrawn[], Refusal>> {
+  }: Manifest): Promise<Result<readonly WithdrawnFile[], Refusal>> {
     if (withdrawn.length === 0) return ok([])
     const { importedBundles } = this.#parts
     const [newestMs, sets, applied] = await Promise.all([
@@ -91,21 +91,23 @@ export class WithdrawalImport {
     if (!newestMs.ok) return newestMs
     if (!sets.ok) return sets
     if (!applied.ok) return applied
-    const keyOf = (file: Withdrawn) => `${file.sha256} ${nameOf(file)}`
+    const keyOf = (file: WithdrawnFile) => `${file.sha256} ${nameOf(file)}`
     // If this part is the newest, ignore the site's stored list. The part's own list replaces it,
     // and does not contain the withdrawn files.
     const isNewest = (newestMs.value ?? 0) <= createdMs
     const supersededSite = isNewest ? site : undefined
     const lists = [...sets.value].filter(([name]) => name !== supersededSite)
     const wanted = new Set(lists.flatMap(([, files]) => files.map(keyOf)))
-    const isApplied = (file: Withdrawn) => {
+    const isApplied = (file: WithdrawnFile) => {
       const last = applied.value.get(nameOf(file))
       return last?.sha256 === file.sha256 && last.createdMs >= createdMs
     }
     return ok(withdrawn.filter((file) => !wanted.has(keyOf(file)) && !isApplied(file)))
   }
 
-  async #findLocal(files: readonly Withdrawn[]): Promise<Result<readonly LocalFile[], Refusal>> {
+  async #findLocal(
+    files: readonly WithdrawnFile[],
+  ): Promise<Result<readonly LocalFile[], Refusal>> {
     const { store, repositories } = this.#parts
     const local: LocalFile[] = []
     for (const file of files) {
@@ -116,7 +118,7 @@ export class WithdrawalImport {
       const found = await readEntries(store, partitionKey, [path])
       if (!found.ok) return found
       const [entry] = found.value
-      if (entry === undefined || recordIn(entry)?.sums.sha256 !== file.sha256) continue
+      if (entry === undefined || decodeEntryRecord(entry)?.sums.sha256 !== file.sha256) continue
       local.push({ name: nameOf(file), repository: repository.value, layout, entry })
     }
     return ok(local)

@@ -16,7 +16,7 @@ import { type Refusal, refusal } from '../model/refusal.ts'
 import { withoutHiddenBlock } from '../policy/access/hidden-blocks.ts'
 import type { Reader } from '../read/reader.ts'
 import { membersOf, type Repositories, type Repository } from '../repositories/repository.ts'
-import { bytesOf, pieces } from '../store/content.ts'
+import { readContent, readPieces } from '../store/content.ts'
 import type { FoundFile } from '../store/found-file.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
@@ -134,7 +134,7 @@ class RepositorySource implements JarSource {
     if (!source.ok) return refuse(source.error)
     return ok({
       sha256: found.value.stored.record.sums.sha256,
-      bytes: pieces(store.blobs, source.value),
+      bytes: readPieces(store.blobs, source.value),
     })
   }
 
@@ -154,7 +154,7 @@ class RepositorySource implements JarSource {
       return { reason: `its POM has more than ${POM_BYTES_MAX} bytes` }
     }
     const source = found.ok ? await reader.source(found.value) : found
-    const bytes = source.ok ? await bytesOf(store.blobs, source.value) : source
+    const bytes = source.ok ? await readContent(store.blobs, source.value) : source
     if (bytes.ok) return bytes.value
     if (bytes.error.kind === 'not-found') return undefined
     if (isWithheld(bytes.error)) return { reason: clauseOf(bytes.error) }

@@ -5,7 +5,7 @@
 import { ok, type Result } from '../../base/result.ts'
 import { METADATA_FILE, parseLayout } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
-import { UNINDEXED } from '../policy/access/scope.ts'
+import { UNINDEXED_REPOSITORY } from '../policy/access/scope.ts'
 import type { Blocks } from '../policy/blocks/blocks.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
 import type { Reader } from '../read/reader.ts'
@@ -50,7 +50,7 @@ export function searchOrderOf(
   )
   const byName = new Map(preferred.map((member) => [member.name, member]))
   const others = [...repositories.hosted(), ...repositories.proxies()].filter(
-    ({ name }) => !byName.has(name) && name !== UNINDEXED,
+    ({ name }) => !byName.has(name) && name !== UNINDEXED_REPOSITORY,
   )
   return [[...byName.values()], others]
 }

@@ -7,7 +7,7 @@ import type { Refusal } from '../model/refusal.ts'
 import { baseVersionOf } from '../model/version.ts'
 import { artifactDirectoryOf, idsOf } from '../policy/access/scope.ts'
 import { fileOfKind, readVersion, type VersionFile } from '../read/stored-versions.ts'
-import { bytesOf } from '../store/content.ts'
+import { readContent } from '../store/content.ts'
 import type { ArtifactKey } from '../store/partition-key.ts'
 import { orRefusal, orThrow, ReadFailure } from '../store/read-failure.ts'
 import type { ArtifactStore } from '../store/store.ts'
@@ -188,8 +188,8 @@ export async function readDescriptor(
   { place, stored }: Pick<VersionFile, 'place' | 'stored'>,
 ): Promise<Result<Uint8Array | undefined, Refusal>> {
   if (stored.record.sizeBytes > POM_BYTES_MAX) return ok(undefined)
-  const source = await store.sourceOf(place, stored)
-  const bytes = source.ok ? await bytesOf(store.blobs, source.value) : source
+  const source = await store.readSource(place, stored)
+  const bytes = source.ok ? await readContent(store.blobs, source.value) : source
   if (!bytes.ok && bytes.error.kind === 'corrupt') return ok(undefined)
   return bytes
 }

@@ -2,8 +2,8 @@ import type { Exchange } from '../../slice/index.ts'
 import type { RequestPath } from '../model/path.ts'
 import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
 import type { CacheImport } from '../proxy/cache-import.ts'
-import { announcedSums } from '../write/deploy/announced-sums.ts'
-import { announcedHistory } from '../write/deploy/history-headers.ts'
+import { parseAnnouncedSums } from '../write/deploy/announced-sums.ts'
+import { parseHistoryHeaders } from '../write/deploy/history-headers.ts'
 import { clientActor } from '../write/entry-points.ts'
 import { bodyOf } from './body.http.ts'
 import { clientAddressOf } from './client-address.http.ts'
@@ -30,9 +30,9 @@ export async function importCopy(
   const { request, response, principal } = exchange
   if (!principal.may('administer')) return forbidden()
   if (isDirectory || path === '') return refusal('invalid', 'This is a directory.')
-  const sums = announcedSums(request.headers)
+  const sums = parseAnnouncedSums(request.headers)
   if (!sums.ok) return sums.error
-  const history = announcedHistory(request.headers, principal)
+  const history = parseHistoryHeaders(request.headers, principal)
   if (!history.ok) return history.error
   const url = String(request.headers[ORIGIN_HEADER])
   const origin = url === '' ? {} : { url }

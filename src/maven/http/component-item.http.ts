@@ -10,7 +10,7 @@ import { checkDelete } from '../policy/access/writable.ts'
 import { filesStoredUnder, type RepositoryFile } from '../read/repository-files.ts'
 import { findDeletable } from '../write/trash/delete-target.ts'
 import { type ComponentListParts, type ItemKind, refuseAsNexus } from './component-list.http.ts'
-import { type DeleteRequestParts, removeOptionsOf } from './delete.http.ts'
+import { type DeleteRequestParts, newRemoveOptions } from './delete.http.ts'
 import { decodeId, NexusItems, sendJson } from './nexus-items.http.ts'
 
 export type ComponentItemParts = ComponentListParts & DeleteRequestParts
@@ -42,7 +42,7 @@ export async function handleItem(
   if (!files.ok) return files.error
   const [first] = files.value
   if (first === undefined) return NO_SUCH_ITEM
-  const formatter = await NexusItems.of(parts, exchange, files.value, '/')
+  const formatter = await NexusItems.load(parts, exchange, files.value, '/')
   if (!formatter.ok) return formatter.error
   if (kind === 'assets') return sendJson(exchange, formatter.value.asset(first))
   const json = item.isFile
@@ -110,7 +110,7 @@ async function deleteItem(
   const files = await readItemFiles(parts, exchange, item)
   if (!files.ok) return files.error
   if (files.value.length === 0) return NO_SUCH_ITEM
-  const options = removeOptionsOf(store, exchange)
+  const options = newRemoveOptions(store, exchange)
   const isComponent = !item.isFile && layout.kind === 'artifact'
   const removed = isComponent
     ? await parts.remover.removeBuild(repository, layout, options)

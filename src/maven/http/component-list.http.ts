@@ -59,7 +59,7 @@ export async function listAsNexus(
   const page = await readPage(filesOfAll(parts, scope, start), kind)
   if (!page.ok) return page.error
   const { files, hasMore } = page.value
-  const formatter = await NexusItems.of(parts, exchange, files, '/')
+  const formatter = await NexusItems.load(parts, exchange, files, '/')
   if (!formatter.ok) return formatter.error
   const items =
     kind === 'assets'

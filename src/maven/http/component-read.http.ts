@@ -2,7 +2,7 @@ import { type Exchange, maySomewhere } from '../../slice/index.ts'
 import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
 import { repositoryNameFor } from '../model/repository-name.ts'
 import { visibleRepositories } from '../policy/access/readable.ts'
-import { UNINDEXED } from '../policy/access/scope.ts'
+import { UNINDEXED_REPOSITORY } from '../policy/access/scope.ts'
 import { type ComponentItemParts, handleItem } from './component-item.http.ts'
 import { listAsNexus } from './component-list.http.ts'
 import { type NexusSearchParts, searchAsNexus } from './component-search.http.ts'
@@ -66,7 +66,7 @@ function sendRepositories(
   if (!maySomewhere(principal, 'read')) return forbidden()
   const listed = visibleRepositories(repositories, principal)
     // Hide the internal repository that holds the node's own services.
-    .filter((repository) => repository.name !== UNINDEXED)
+    .filter((repository) => repository.name !== UNINDEXED_REPOSITORY)
     .map((repository) => ({
       name: repository.name,
       format: 'maven2',

@@ -43,7 +43,7 @@ export async function searchAsNexus(
   if (!page.ok) return page.error
   const { components, rawFiles, next } = page.value
   const mavenFiles = components.flatMap(({ files }) => files)
-  const formatter = await NexusItems.of(parts, exchange, [...mavenFiles, ...rawFiles], '')
+  const formatter = await NexusItems.load(parts, exchange, [...mavenFiles, ...rawFiles], '')
   if (!formatter.ok) return formatter.error
   const items =
     resultKind === 'assets'

@@ -7,7 +7,7 @@ import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
 import { repositoryNameFor } from '../model/repository-name.ts'
 import type { UploadRouterParts } from '../stages/upload-router.ts'
 import { preconditionOf, preconditionUnsupported } from '../store/precondition.ts'
-import { announcedSums, CheckedBody } from '../write/deploy/announced-sums.ts'
+import { CheckedBody, parseAnnouncedSums } from '../write/deploy/announced-sums.ts'
 import { type ComponentParts, ComponentUpload } from '../write/deploy/component-upload.ts'
 import { interrupted } from '../write/deploy/request-body.ts'
 import { bodyOf } from './body.http.ts'
@@ -15,7 +15,7 @@ import { clientAddressOf } from './client-address.http.ts'
 import { handleNexusRead, type NexusReadParts } from './component-read.http.ts'
 import { findFormTarget } from './form-target.http.ts'
 import { refuse } from './problem.http.ts'
-import { isStaging, refuseStaging } from './staging.http.ts'
+import { isNexusStagingRequest, refuseStaging } from './staging.http.ts'
 
 /**
  * Limit on the parts of a form, enough for twenty files with their fields. Files up to 64 KiB stay
@@ -53,7 +53,7 @@ export class ComponentHttp {
   }
 
   readonly handle = async (exchange: Exchange): Promise<void> => {
-    if (isStaging(exchange)) return refuseStaging(exchange)
+    if (isNexusStagingRequest(exchange)) return refuseStaging(exchange)
     const read = handleNexusRead(this.#parts, exchange)
     if (read !== undefined) {
       const denial = await read
@@ -78,7 +78,7 @@ export class ComponentHttp {
     if (!destination.ok) return destination
     if (otherNames.length > 0) return err(refusal('invalid', ONE_REPOSITORY))
     if (preconditionOf(request.headers) !== undefined) return err(preconditionUnsupported())
-    const sums = announcedSums(request.headers)
+    const sums = parseAnnouncedSums(request.headers)
     if (!sums.ok) return sums
     const form = createFormParser(request)
     if (form === undefined) return err(refusal('invalid', NO_FORM))

@@ -49,14 +49,14 @@ export async function handleDelete(
   const removed = await parts.remover.remove(
     repository.value,
     path,
-    removeOptionsOf(store, exchange),
+    newRemoveOptions(store, exchange),
   )
   if (!removed.ok) return removed.error
   response.writeHead(204).end()
   return undefined
 }
 
-export function removeOptionsOf(store: ArtifactStore, exchange: Exchange): RemoveOptions {
+export function newRemoveOptions(store: ArtifactStore, exchange: Exchange): RemoveOptions {
   const { request, principal } = exchange
   return {
     cause: newRemovalCause(store, clientActor('delete', principal, clientAddressOf(exchange))),

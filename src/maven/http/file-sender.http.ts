@@ -77,7 +77,7 @@ export class FileSender {
     { place, stored }: FoundFile,
     head: Head,
   ): Promise<Refusal | undefined> {
-    const source = await this.#store.sourceOf(place, stored)
+    const source = await this.#store.readSource(place, stored)
     if (!source.ok) return source.error
     // An inline record always has an inline source, so this check only narrows the type.
     if (source.value.kind !== 'inline') return undefined

@@ -6,7 +6,7 @@ import { findWritable } from '../policy/access/writable.ts'
 import { findDestination, noSuchStage } from '../stages/stage-access.ts'
 import { UploadRouter, type UploadRouterParts } from '../stages/upload-router.ts'
 import type { FormTarget } from '../write/deploy/component-upload.ts'
-import { markerOf, stageNamed } from './stage-request.http.ts'
+import { parseStageMarker, parseStageName } from './stage-request.http.ts'
 
 export async function findFormTarget(
   parts: UploadRouterParts,
@@ -14,8 +14,8 @@ export async function findFormTarget(
   name: string,
 ): Promise<Result<FormTarget, Refusal>> {
   const { repositories, stageStore } = parts
-  const stageIdInUrl = stageNamed(repositories, name)
-  const id = stageIdInUrl ?? markerOf(request)
+  const stageIdInUrl = parseStageName(repositories, name)
+  const id = stageIdInUrl ?? parseStageMarker(request)
   if (id !== undefined && !maySomewhere(principal, 'deploy')) return err(forbidden())
   const found = id === undefined ? ok(undefined) : await stageStore.read(id)
   if (!found.ok) return found

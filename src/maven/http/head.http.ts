@@ -2,7 +2,7 @@ import type { Validators } from '../model/conditional-request.ts'
 import type { LayoutPath } from '../model/layout.ts'
 import { isImmutable, isPage, mediaTypeOf } from '../model/media-type.ts'
 import type { ArrivingFile } from '../proxy/index.ts'
-import { sumsOf } from '../store/content.ts'
+import { computeSums } from '../store/content.ts'
 import { publishedMs, timesOf } from '../store/published.ts'
 import type { FileRecord, Sums } from '../store/record.ts'
 
@@ -75,7 +75,7 @@ export function arrivingHead(layout: LayoutPath, file: ArrivingFile): Head {
 
 /** Returns the headers for generated content, such as metadata, a checksum or a listing. */
 export function generatedHead(mediaType: string, bytes: Uint8Array, modifiedMs?: number): Head {
-  const sums = sumsOf(bytes)
+  const sums = computeSums(bytes)
   const fields = [
     ...commonFields(mediaType, sums, modifiedMs, bytes.length),
     'Cache-Control',

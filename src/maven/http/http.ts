@@ -26,10 +26,14 @@ import type { Archetypes } from '../search/archetypes.ts'
 import type { FactSource } from '../store/facts.ts'
 import { preconditionOf } from '../store/precondition.ts'
 import type { Tree } from '../store/tree.ts'
-import { type AnnouncedSums, announcedSums, CheckedBody } from '../write/deploy/announced-sums.ts'
+import {
+  type AnnouncedSums,
+  CheckedBody,
+  parseAnnouncedSums,
+} from '../write/deploy/announced-sums.ts'
 import { findBodyByChecksum, SEND_THE_FILE } from '../write/deploy/checksum-deploy.ts'
 import type { Deployer } from '../write/deploy/deployer.ts'
-import { announcedHistory } from '../write/deploy/history-headers.ts'
+import { parseHistoryHeaders } from '../write/deploy/history-headers.ts'
 import type { Stored, UploadRequest } from '../write/deploy/upload.ts'
 import { clientActor } from '../write/entry-points.ts'
 import { describeUpload, isArtifactoryRequest } from './artifactory.http.ts'
@@ -384,9 +388,9 @@ function parseUploadHeaders({ request, principal }: Exchange): Result<UploadHead
   const length = headers['content-length']
   const sizeBytes = length === undefined ? undefined : Number(length)
   const precondition = preconditionOf(headers)
-  const sums = announcedSums(headers)
+  const sums = parseAnnouncedSums(headers)
   if (!sums.ok) return sums
-  const history = announcedHistory(headers, principal)
+  const history = parseHistoryHeaders(headers, principal)
   if (!history.ok) return history
   const { sha256 } = sums.value
   const digest = sha256 === undefined ? {} : { sha256: sha256 as Digest }

@@ -7,10 +7,10 @@ import type { Exchange } from '../../slice/index.ts'
 import { mediaTypeOf } from '../model/media-type.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { SANDBOX_SCRIPT, withSandboxScript } from '../read/jar/sandbox-script.ts'
-import { rangeOfEntry, type StoredJar } from '../read/jar/stored-jar.ts'
+import { locateEntry, type StoredJar } from '../read/jar/stored-jar.ts'
 import type { JarName } from '../read/jar/tickets.ts'
 import { type Child, renderListing } from '../read/listing.ts'
-import { pieces } from '../store/content.ts'
+import { readPieces } from '../store/content.ts'
 import { redirectToListing } from './directory.http.ts'
 import { generatedHead, sandboxFor } from './head.http.ts'
 import { sendBytes } from './response.http.ts'
@@ -45,7 +45,7 @@ export async function sendEntry(
   if (entry !== undefined) {
     const mediaType = isJavadoc ? mediaTypeOf(file) : sourceTypeOf(file)
     const addsSandboxScript = isPage && mediaType.startsWith('text/html') && entry.sizeBytes > 0
-    return sendBody(exchange, blobs, { jar, entry, mediaType, hasScript: addsSandboxScript })
+    return sendBody(exchange, blobs, { jar, entry, mediaType, addsSandboxScript })
   }
   const children = childrenOf(jar, isDirectory ? path : `${path}/`)
   if (children.length === 0 && path !== '') return refusal('not-found', `The jar has no ${path}.`)
@@ -86,18 +86,18 @@ type Body = {
   readonly jar: StoredJar
   readonly entry: ZipEntry
   readonly mediaType: string
-  readonly hasScript: boolean
+  readonly addsSandboxScript: boolean
 }
 
 async function sendBody(
   { request, response }: Exchange,
   blobs: BlobStore,
-  { jar, entry, mediaType, hasScript: addsSandboxScript }: Body,
+  { jar, entry, mediaType, addsSandboxScript }: Body,
 ): Promise<Refusal | undefined> {
   if (entry.sizeBytes > ENTRY_BYTES_MAX) {
     return refusal('invalid', 'This entry is too large to be shown. Download the jar.')
   }
-  const range = await rangeOfEntry(blobs, jar, entry)
+  const range = await locateEntry(blobs, jar, entry)
   if (!range.ok) return range.error
   response.writeHead(200, {
     'Content-Type': mediaType,
@@ -113,7 +113,7 @@ async function sendBody(
     response.end()
     return undefined
   }
-  const stored = copiesOf(pieces(blobs, jar.source, range.value))
+  const stored = copiesOf(readPieces(blobs, jar.source, range.value))
   const transform = (body: AsyncIterable<Uint8Array>) => {
     const checked = checkSize(entry.sizeBytes, body)
     return addsSandboxScript ? withSandboxScript(checked) : checked

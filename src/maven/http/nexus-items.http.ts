@@ -36,7 +36,7 @@ export class NexusItems {
    * before each asset's path: Nexus 3.71 starts paths with a slash, but Aether's search omits the
    * slash to stay compatible with its earlier releases.
    */
-  static async of(
+  static async load(
     parts: NexusItemParts,
     { request }: Exchange,
     files: readonly RepositoryFile[],

@@ -1,7 +1,7 @@
 /** Extracts the stage id from a request. */
 import type { IncomingMessage } from 'node:http'
 import {
-  markedStageIn,
+  findMarkedStage,
   STAGE_ID_LENGTH,
   STAGE_PREFIX,
   STAGE_VIEW_SUFFIX,
@@ -18,7 +18,7 @@ const VIEW = new RegExp(
  * Returns the stage id in a repository name from a URL. An actual repository with that name takes
  * precedence.
  */
-export function stageNamed(repositories: Repositories, name: string): string | undefined {
+export function parseStageName(repositories: Repositories, name: string): string | undefined {
   return Object.hasOwn(repositories.settings, name) ? undefined : NAME.exec(name)?.[1]
 }
 
@@ -26,16 +26,18 @@ export function stageNamed(repositories: Repositories, name: string): string | u
  * Splits a view URL (`/repository/stage-<id>-in/…`) into the stage id and the URL without the
  * stage.
  */
-export function viewAt(url: string): { readonly id: string; readonly url: string } | undefined {
+export function parseViewUrl(
+  url: string,
+): { readonly id: string; readonly url: string } | undefined {
   const [, mount, id, rest] = VIEW.exec(url) ?? []
   return id === undefined ? undefined : { id, url: `${mount}${rest}` }
 }
 
 /** Returns the stage id that a build has added to its user agent or appended to its token. */
-export function markerOf({ headers }: IncomingMessage): string | undefined {
+export function parseStageMarker({ headers }: IncomingMessage): string | undefined {
   const { authorization = '', 'user-agent': userAgent = '' } = headers
   const credentials = /^basic /i.test(authorization)
     ? Buffer.from(authorization.slice('basic '.length), 'base64').toString('latin1')
     : authorization
-  return markedStageIn(userAgent) ?? markedStageIn(credentials)
+  return findMarkedStage(userAgent) ?? findMarkedStage(credentials)
 }

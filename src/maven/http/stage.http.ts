@@ -13,7 +13,7 @@ import type { MavenHttp } from './http.ts'
 import type { Middleware } from './middleware.ts'
 import { refuse } from './problem.http.ts'
 import { StageReadHttp, type StageReadParts } from './stage-read.http.ts'
-import { markerOf, stageNamed, viewAt } from './stage-request.http.ts'
+import { parseStageMarker, parseStageName, parseViewUrl } from './stage-request.http.ts'
 
 type StageHttpParts = StageReadParts &
   UploadRouterParts & { readonly maven: Pick<MavenHttp, 'deploy'> }
@@ -50,7 +50,7 @@ class StageHttp {
   readonly handle: HttpHandler = (exchange) => {
     const { request } = exchange
     const { url = '', method } = request
-    const marker = method === 'PUT' ? markerOf(request) : undefined
+    const marker = method === 'PUT' ? parseStageMarker(request) : undefined
     if (marker === undefined && !url.includes(MOUNT)) return this.#next(exchange)
     return this.#dispatch(exchange, marker).then((rejected) => {
       if (rejected !== undefined) refuse(exchange, rejected)
@@ -60,11 +60,11 @@ class StageHttp {
   async #dispatch(exchange: Exchange, marker: string | undefined): Handled {
     const { request } = exchange
     const { url = '', method } = request
-    const view = viewAt(url)
+    const view = parseViewUrl(url)
     request.url = view?.url ?? url
     const target = parseRequestUrl(request.url)
     if (!target.ok) return this.#passOn(exchange)
-    const id = view?.id ?? stageNamed(this.#parts.repositories, target.value.repository)
+    const id = view?.id ?? parseStageName(this.#parts.repositories, target.value.repository)
     if (id === undefined) {
       return marker ? this.#writeWithMarker(exchange, marker, target.value) : this.#passOn(exchange)
     }

@@ -8,7 +8,7 @@ import type { Exchange } from '../../slice/index.ts'
 const STAGING =
   /^(?:https?:\/\/[^/]*)?\/service\/(?:local\/(?:status|staging)|rest\/v1\/(?:staging|tags))(?:[/?.]|$)/i
 
-export function isStaging({ request }: Exchange): boolean {
+export function isNexusStagingRequest({ request }: Exchange): boolean {
   return STAGING.test(request.url ?? '')
 }
 

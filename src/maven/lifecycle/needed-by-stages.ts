@@ -10,10 +10,10 @@ import type { Selector } from '../model/selector.ts'
 import { artifactAt } from '../policy/access/group-id.ts'
 import { artifactDirectoryOf } from '../policy/access/scope.ts'
 import { accountOf } from '../repositories/repository.ts'
-import { activeStages, type StageStore } from '../repositories/stage-store.ts'
-import { allDirectoriesIn } from '../store/read-ahead.ts'
+import { listActiveStages, type StageStore } from '../repositories/stage-store.ts'
+import { walkAllDirectories } from '../store/read-ahead.ts'
 import type { Stream } from '../store/walk.ts'
-import { wholeVersionsIn } from '../store/whole-versions.ts'
+import { streamWholeVersions } from '../store/whole-versions.ts'
 import type { DeleteTarget } from '../write/trash/delete-target.ts'
 
 type Parts = ResolverParts & { readonly stageStore: StageStore }
@@ -27,7 +27,7 @@ export async function warnOfStagedNeeds(
   principal: Principal,
   { repository, selectors }: DeleteTarget,
 ): Promise<Result<readonly string[], Refusal>> {
-  const stages = repository.type === 'hosted' ? await activeStages(parts) : ok([])
+  const stages = repository.type === 'hosted' ? await listActiveStages(parts) : ok([])
   if (!stages.ok) return stages
   const storedNeeds = new StoredNeeds(parts).addStages(stages.value)
   const isDeleted = (need: Need) => selectors.some((selector) => selects(selector, need))
@@ -84,10 +84,10 @@ function selects(selector: Selector, need: Need): boolean {
 }
 
 async function* versionsOfStage(parts: Parts, repository: string): Stream<StoredVersion> {
-  for await (const directory of allDirectoriesIn(parts.tree, repository)) {
+  for await (const directory of walkAllDirectories(parts.tree, repository)) {
     if (!directory.ok) return yield directory
     const key = { repository, artifactDirectory: directory.value.artifactDirectory }
-    for await (const found of wholeVersionsIn(parts, directory.value))
+    for await (const found of streamWholeVersions(parts, directory.value))
       yield found.ok ? ok({ ...key, version: found.value.version }) : found
   }
 }

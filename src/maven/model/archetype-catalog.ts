@@ -4,7 +4,7 @@
 import sax from 'sax'
 import type { LayoutPath } from './layout.ts'
 import { escapeXml } from './pom.ts'
-import { ILLEGAL, xmlDecoder } from './xml.ts'
+import { ILLEGAL_CHARACTER, xmlDecoder } from './xml.ts'
 
 export const ARCHETYPE_CATALOG = 'archetype-catalog.xml'
 
@@ -26,7 +26,7 @@ export const CATALOG_START =
 
 export const CATALOG_END = '  </archetypes>\n</archetype-catalog>\n'
 
-const ILLEGAL_CHARACTERS = new RegExp(ILLEGAL, 'gu')
+const ILLEGAL_CHARACTERS = new RegExp(ILLEGAL_CHARACTER, 'gu')
 
 export function renderArchetype(archetype: Archetype): string {
   const lines = FIELDS.flatMap((name) => {

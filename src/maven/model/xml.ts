@@ -75,7 +75,7 @@ const DEPTH_MAX = 100
 const ELEMENTS_MAX = 20_000
 
 /** A character that XML 1.0 forbids. The parser itself checks only character references. */
-export const ILLEGAL = /[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/u
+export const ILLEGAL_CHARACTER = /[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/u
 
 function parse(source: string): Result<XmlElement, XmlRefusal> {
   const document: OpenElement = { name: '', text: '', children: [] }
@@ -128,7 +128,8 @@ function prune(
   elementsMax: number,
   children?: readonly string[],
 ): Result<string, XmlRefusal> {
-  if (ILLEGAL.test(source)) return malformed('contains a character that XML does not allow')
+  if (ILLEGAL_CHARACTER.test(source))
+    return malformed('contains a character that XML does not allow')
   let depth = 0
   let elements = 0
   let textStart = 0

@@ -31,7 +31,7 @@ export type DownloadPolicyParts = {
 }
 
 /** A file to check, which is stored or is arriving from an upstream. */
-export type JudgedFile = {
+export type FileToCheck = {
   /** The member repository that has the file. */
   readonly repository: string
   readonly layout: LayoutPath
@@ -70,7 +70,7 @@ export class DownloadPolicy {
   }
 
   /** Applies all rules for serving a file, without I/O. Most requests need no further check. */
-  decide({ repository, layout, record }: JudgedFile): Decision {
+  decide({ repository, layout, record }: FileToCheck): Decision {
     const { repositories, advisoryRule, minimumAge } = this.#parts
     const blocked = this.checkBlocks(layout, record.sums)
     if (blocked !== undefined) return { kind: 'refused', refusal: blocked }
@@ -110,7 +110,7 @@ export class DownloadPolicy {
   /**
    * Returns an error if the file must not be served. It may fetch the POM to get a version's age.
    */
-  async check(file: JudgedFile): Promise<Refusal | undefined> {
+  async check(file: FileToCheck): Promise<Refusal | undefined> {
     const decision = this.decide(file)
     switch (decision.kind) {
       case 'served':
@@ -146,7 +146,7 @@ export class DownloadPolicy {
   }
 
   /** Reports whether listings include a stored file. */
-  isShown({ layout, record }: JudgedFile & { readonly record: FileRecord }): boolean {
+  isShown({ layout, record }: FileToCheck & { readonly record: FileRecord }): boolean {
     if (this.restrictionOnCopy(layout, record) !== undefined) return false
     return !isQuarantined(record) && this.blockOnFile(layout, record.sums) === undefined
   }
@@ -248,7 +248,7 @@ export class DownloadPolicy {
   }
 
   /** Counts a request that is served a file. `found` is absent while the file is still arriving. */
-  countUse(use: Use, { repository, layout }: JudgedFile, found?: FoundFile): void {
+  countUse(use: Use, { repository, layout }: FileToCheck, found?: FoundFile): void {
     const { counter, firstDownloads } = this.#parts
     const { principal, user = principal.name, isDownload } = use
     if (layout.kind === 'artifact') {

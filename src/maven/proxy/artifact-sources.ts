@@ -21,7 +21,7 @@ import { partitionKeyOf } from '../store/partition-key.ts'
 import { isFileKey, type Origin } from '../store/record.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
-import { directoriesIn } from '../store/walk.ts'
+import { walkDirectories } from '../store/walk.ts'
 import { type ClaimAdviceParts, withClaimAdvice } from './claim-advice.ts'
 import type { Ownership } from './ownership.ts'
 
@@ -125,12 +125,12 @@ export class ArtifactSources {
     const verdict = await ownership.judge(proxiesOf(repository), layout)
     if (!verdict.ok) return verdict
     const { groupId, artifactId, version } = layout.coordinates
-    const offline = verdict.value.asked.filter((proxy) => proxy.offline)
+    const offline = verdict.value.queried.filter((proxy) => proxy.offline)
     const offlineExclusions = offline.map(({ name }) => ({
       repository: name,
       reason: 'it is offline',
     }))
-    const advised = await withClaimAdvice(this.#parts, layout, verdict.value.spared)
+    const advised = await withClaimAdvice(this.#parts, layout, verdict.value.excluded)
     const spared = advised.map(({ proxy, reason, remedy }) => {
       return { repository: proxy.name, reason, ...(remedy !== undefined && { remedy }) }
     })
@@ -139,7 +139,7 @@ export class ArtifactSources {
       artifact: `${groupId}:${artifactId}:${version}`,
       through: repository.name,
       blocked: policy.blockOnVersion(layout.artifactDirectory, version, []),
-      asked: verdict.value.asked.filter((proxy) => !proxy.offline).map(({ name }) => name),
+      asked: verdict.value.queried.filter((proxy) => !proxy.offline).map(({ name }) => name),
       spared: [...spared, ...offlineExclusions],
     }
     let restrictedCopyMessage: string | undefined
@@ -219,7 +219,7 @@ export class ArtifactSources {
   async *#artifactsIn(
     repository: string,
   ): AsyncGenerator<Result<string | undefined, Refusal>, void, void> {
-    for await (const directory of directoriesIn(this.#parts.tree, repository, '')) {
+    for await (const directory of walkDirectories(this.#parts.tree, repository, '')) {
       if (!directory.ok) return yield directory
       const versions = await this.#parts.facts.versions(repository, directory.value)
       if (!versions.ok) return yield versions

@@ -12,7 +12,7 @@ import { METADATA_BYTES_MAX, parseMetadataHint } from '../model/metadata/metadat
 import { FILE_CONTENDED, type Refusal, refusal } from '../model/refusal.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
 import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
-import { bytesOf } from '../store/content.ts'
+import { readContent } from '../store/content.ts'
 import { recordKeyOf } from '../store/partition-key.ts'
 import type { FileRecord, Origin } from '../store/record.ts'
 import type { ArtifactStore, StoredFile } from '../store/store.ts'
@@ -219,16 +219,19 @@ export class CacheImport {
   ): Promise<Result<string | undefined, Refusal>> {
     const { blobs } = this.#parts.store
     if (layout.kind === 'metadata') {
-      const bytes = await bytesOf(blobs, source)
+      const bytes = await readContent(blobs, source)
       if (!bytes.ok) return bytes
       const parsed = parseMetadataHint(bytes.value)
       return ok(parsed.ok ? undefined : parsed.error.detail.replace(/\.$/, ''))
     }
     if (Object.keys(expected).length > 0) return ok(undefined)
-    const start = await bytesOf(blobs, source, { start: 0, end: Math.min(START_BYTES, sizeBytes) })
+    const start = await readContent(blobs, source, {
+      start: 0,
+      end: Math.min(START_BYTES, sizeBytes),
+    })
     if (!start.ok) return start
     const endRange = { start: Math.max(0, sizeBytes - END_BYTES), end: sizeBytes }
-    const end = await bytesOf(blobs, source, endRange)
+    const end = await readContent(blobs, source, endRange)
     return end.ok ? ok(formatError(layout.path, start.value, end.value)) : end
   }
 }

@@ -4,7 +4,7 @@ import { CHECKSUM_FILE_BYTES_MAX } from '../model/checksum.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import { allowsSkipping, isAmbiguous } from './classification.ts'
 import { algorithmsOf, announcedSums } from './download-validation.ts'
-import { startOf } from './explanation.ts'
+import { readStart } from './explanation.ts'
 import type { Exchange, RequestHeaders, UpstreamClient } from './upstream-client.ts'
 import { type Get, type MissingStatus, probe } from './upstream-probe.ts'
 import { causeOfResponse, failureWithoutResponse, type UpstreamFault } from './upstream-refusal.ts'
@@ -53,7 +53,7 @@ export class ChecksumFiles {
     else this.#shortenStreak(exchange)
     if (exchange.kind === 'not-found' || exchange.kind === 'excluded') return ok(undefined)
     if (exchange.kind === 'found') {
-      return startOf(exchange.response.body, CHECKSUM_FILE_BYTES_MAX).then(
+      return readStart(exchange.response.body, CHECKSUM_FILE_BYTES_MAX).then(
         (bytes) => ok(bytes),
         (error) => err(interruptionOf(path, error)),
       )

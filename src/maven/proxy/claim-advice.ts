@@ -14,7 +14,7 @@ import { type EvidenceParts, hasCopies } from '../policy/claims/claim-evidence.t
 import { type ClaimTarget, targetAt, withGroup } from '../policy/claims/claim-target.ts'
 import type { Claims, FoundClaim } from '../policy/claims/claims.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
-import { bytesOf } from '../store/content.ts'
+import { readContent } from '../store/content.ts'
 import type { FactSource } from '../store/facts.ts'
 import { type ArtifactKey, partitionKeyOf } from '../store/partition-key.ts'
 
@@ -24,7 +24,7 @@ export type ClaimAdviceParts = EvidenceParts & {
 }
 
 /** An upstream that is not queried for a file. */
-export type Spared = {
+export type ExcludedUpstream = {
   readonly proxy: ProxyRepository
   /** The reason, as a clause that can follow "because". */
   readonly reason: string
@@ -57,8 +57,8 @@ type Advice = { readonly reason?: string; readonly remedy: (proxy: string) => st
 export async function withClaimAdvice(
   parts: ClaimAdviceParts,
   layout: ArtifactPath | OtherPath,
-  excluded: readonly Spared[],
-): Promise<readonly Spared[]> {
+  excluded: readonly ExcludedUpstream[],
+): Promise<readonly ExcludedUpstream[]> {
   const claim = excluded.find((each) => each.claim)?.claim
   if (claim === undefined || layout.kind !== 'artifact') return excluded
   const advice = await (claim.target.kind === 'group'
@@ -179,8 +179,8 @@ async function hasProjectPom(
   if (!stored.ok) return stored
   if (stored.value === undefined) return ok(false)
   if (stored.value.record.sizeBytes > GENERATED_POM_BYTES_MAX) return ok(true)
-  const source = await store.sourceOf(place, stored.value)
-  const bytes = source.ok ? await bytesOf(store.blobs, source.value) : source
+  const source = await store.readSource(place, stored.value)
+  const bytes = source.ok ? await readContent(store.blobs, source.value) : source
   // An unreadable POM must neither fail the 404 nor lead to the advice to share.
   return ok(!bytes.ok || PROJECT_POM_CONTENT.test(text(bytes.value)))
 }

@@ -5,12 +5,12 @@
  */
 import { ok, type Result } from '../../base/result.ts'
 import type { Refusal } from '../model/refusal.ts'
-import { bytesOf, pieces } from '../store/content.ts'
+import { readContent, readPieces } from '../store/content.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { type Content, receiveBody } from '../write/deploy/request-body.ts'
 import { algorithmsOf, checksumMismatch, type ExpectedSums } from './download-validation.ts'
 import { isErrorPage, START_BYTES } from './error-page.ts'
-import { startOf } from './explanation.ts'
+import { readStart } from './explanation.ts'
 
 const ENCODINGS = ['gzip', 'deflate', 'br', 'zstd'] as const
 export type Encoding = (typeof ENCODINGS)[number]
@@ -64,14 +64,14 @@ async function chooseBody(
   const matches = ({ sums }: Content) =>
     hasChecksum && checksumMismatch(sums, expected) === undefined
   if (matches(body)) return ok(body)
-  const magic = await bytesOf(store.blobs, body.source, {
+  const magic = await readContent(store.blobs, body.source, {
     start: 0,
     end: Math.min(GZIP_MAGIC_BYTES, body.sizeBytes),
   })
   if (!magic.ok) return magic
   if (encoding === 'gzip' && !isGzip(magic.value)) return ok(body)
-  const decompressed = () => decompress(encoding, pieces(store.blobs, body.source))
-  const start = await startOf(decompressed(), START_BYTES).catch(() => undefined)
+  const decompressed = () => decompress(encoding, readPieces(store.blobs, body.source))
+  const start = await readStart(decompressed(), START_BYTES).catch(() => undefined)
   const isArchive = encoding === 'gzip' && start !== undefined && isGzipArchive(path, start)
   if (isArchive && !hasChecksum) return ok(body)
   const file = await receiveBody(decompressed(), store.blobs, { maxBytes })

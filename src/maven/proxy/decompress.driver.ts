@@ -20,10 +20,10 @@ export function decompress(
   body: AsyncIterable<Uint8Array>,
 ): AsyncIterable<Uint8Array> {
   // The callback can ignore errors, because they also reach the reader of the last stream.
-  return copies(pipeline(copies(body), DECOMPRESSORS[encoding](), () => {}))
+  return copyPieces(pipeline(copyPieces(body), DECOMPRESSORS[encoding](), () => {}))
 }
 
 /** Yields a copy of each piece, because the blob store and zlib reuse their buffers. */
-export async function* copies(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+export async function* copyPieces(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   for await (const piece of pieces) yield new Uint8Array(piece)
 }

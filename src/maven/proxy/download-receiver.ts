@@ -30,10 +30,10 @@ import { SharedBody } from './shared-body.ts'
 import type { Fault, ReceiveResult } from './upstream.ts'
 import {
   type Expectation,
-  expectationOf,
+  fetchExpectation,
   knownSums,
   overrideOf,
-  type Requested,
+  type RequestedFile,
   verify,
 } from './verification.ts'
 
@@ -58,7 +58,7 @@ type ReceiverParts = {
 }
 
 /** A file that an upstream is sending, with the callbacks that report its progress. */
-export type IncomingFile = Requested & {
+export type IncomingFile = RequestedFile & {
   readonly place: RecordKey
   /** The redirect target, if it belongs to another proxy. See `Origin`. */
   readonly redirectedTo: string | undefined
@@ -111,7 +111,7 @@ export class DownloadReceiver {
     const download: Download = {
       incoming,
       response,
-      expectation: expectationOf(incoming, response),
+      expectation: fetchExpectation(incoming, response),
       earlierSums: evicted.value,
       timeMs: store.nowMs(),
       limits: {
@@ -186,13 +186,13 @@ export class DownloadReceiver {
     }
     this.#sharedBodyCount += 1
     try {
-      const begun = (stored: PartialBlob) => {
+      const onBlobStarted = (stored: PartialBlob) => {
         body.setPartialBlob(stored)
         void this.#verifyEarly(download, body, stored)
       }
       const content = await receiveBody(body.streamForStorage(onFirstBytes), store.blobs, {
         ...limits,
-        begun,
+        onBlobStarted,
       })
       const result = content.ok
         ? await this.#verifyAndRecord(download, content.value, body)

@@ -2,7 +2,7 @@
 import { text } from '../../base/bytes.ts'
 import { parseChecksumFile } from '../model/checksum.ts'
 import type { Sums } from '../store/record.ts'
-import { isErrorPage, latin1Of, START_BYTES, textOf } from './error-page.ts'
+import { decodeLatin1, decodeText, isErrorPage, START_BYTES } from './error-page.ts'
 
 /** The checksums that an upstream publishes for a file. Empty if it publishes none. */
 export type ExpectedSums = Partial<Pick<Sums, 'sha256' | 'sha1'>>
@@ -31,7 +31,10 @@ export function announcedSums(headers: Readonly<Record<string, string | undefine
 }
 
 /** Parses a checksum file. The result is empty if the file contains no valid checksum. */
-export function sumInFile(bytes: Uint8Array, algorithm: keyof ExpectedSums = 'sha1'): ExpectedSums {
+export function parseSumFile(
+  bytes: Uint8Array,
+  algorithm: keyof ExpectedSums = 'sha1',
+): ExpectedSums {
   try {
     const sum = parseChecksumFile(text(bytes), algorithm)
     return sum.ok ? { [algorithm]: sum.value } : {}
@@ -91,7 +94,7 @@ export function formatError(path: string, start: Uint8Array, end: Uint8Array): s
   if (XML.test(path) && !(startsAsXml(start) && endsAsXml(path, end))) {
     return 'the received file is not a complete XML file'
   }
-  const text = textOf(start)
+  const text = decodeText(start)
   if (text === undefined) return undefined
   const ending = decodeEnding(end)
   if (JSON_FILE.test(path) && !(JSON_START.test(text) && JSON_END.test(ending))) {
@@ -106,7 +109,7 @@ export function formatError(path: string, start: Uint8Array, end: Uint8Array): s
 }
 
 function startsAsXml(start: Uint8Array): boolean {
-  return /^\W*</.test(latin1Of(start))
+  return /^\W*</.test(decodeLatin1(start))
 }
 
 /** Reports whether the file ends like complete XML. */
@@ -120,7 +123,7 @@ function endsAsXml(path: string, end: Uint8Array): boolean {
  * in UTF-16 as in the other encodings that POMs use.
  */
 function decodeEnding(end: Uint8Array): string {
-  return latin1Of(end.subarray(-START_BYTES)).replaceAll('\0', '')
+  return decodeLatin1(end.subarray(-START_BYTES)).replaceAll('\0', '')
 }
 
 /**

@@ -14,7 +14,7 @@ const PLAIN_ERROR_LENGTH_MAX = 512
  * Reports whether the first bytes of a file are an error message in HTML, XML, JSON or plain text.
  */
 export function isErrorPage(path: string, start: Uint8Array): boolean {
-  const text = textOf(start)?.trim()
+  const text = decodeText(start)?.trim()
   if (text === undefined) return false
   const markup = text.replace(XML_PROLOG, '')
   if (XML_ERROR.test(markup) || isJsonError(text)) return true
@@ -32,8 +32,8 @@ export function isHtmlName(path: string): boolean {
 /**
  * Decodes the ASCII characters of a text in any common encoding. Returns undefined for binary data.
  */
-export function textOf(bytes: Uint8Array): string | undefined {
-  const latin1 = latin1Of(bytes.subarray(0, START_BYTES))
+export function decodeText(bytes: Uint8Array): string | undefined {
+  const latin1 = decodeLatin1(bytes.subarray(0, START_BYTES))
   const text = UTF_16_BOM.test(latin1)
     ? latin1.replace(UTF_16_BOM, '').replaceAll('\0', '')
     : latin1.replace(UTF_8_BOM, '')
@@ -45,7 +45,7 @@ const UTF_8_BOM = /^\xef\xbb\xbf/
 const CONTROL_CHARACTER = /[^\t\n\f\r\x20-\xff]/
 
 /** Decodes at most a few KB as Latin-1. Spread syntax would be ten times slower than `apply`. */
-export function latin1Of(bytes: Uint8Array): string {
+export function decodeLatin1(bytes: Uint8Array): string {
   return Reflect.apply(String.fromCharCode, undefined, bytes)
 }
 

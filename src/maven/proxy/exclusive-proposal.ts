@@ -15,7 +15,7 @@ const LOOKUPS_MAX = 100
  * Reports whether an artifact that this proxy has supplied must not come from other upstreams,
  * although the proxy has no `exclusive` setting.
  */
-export function keepsItsArtifacts(proxy: ProxyRepository): boolean {
+export function isImplicitlyExclusive(proxy: ProxyRepository): boolean {
   return proxy.exclusive === undefined && hasCredentials(proxy)
 }
 

@@ -18,16 +18,16 @@ export async function readExplanation(
   response: RemoteResponse,
   sleep: (ms: number) => Promise<void>,
 ): Promise<string | undefined> {
-  const reading = startOf(response.body, BODY_BYTES_MAX).catch(() => undefined)
+  const reading = readStart(response.body, BODY_BYTES_MAX).catch(() => undefined)
   const body = await Promise.race([reading, sleep(BODY_MS_MAX)])
   if (!body) response.discard()
-  return explanationOf(response.statusText ?? '', body || new Uint8Array())
+  return extractExplanation(response.statusText ?? '', body || new Uint8Array())
 }
 
 /** Length from which a reason phrase is not a standard phrase. Nexus puts its explanation there. */
 const CUSTOM_PHRASE_LENGTH_MIN = 32
 
-export function explanationOf(statusText: string, body: Uint8Array): string | undefined {
+export function extractExplanation(statusText: string, body: Uint8Array): string | undefined {
   const text = decodeUserText(body).trim()
   const phrase = statusText.length >= CUSTOM_PHRASE_LENGTH_MIN ? statusText : undefined
   const message = findJsonMessage(parseJsonObject(text)) ?? phrase ?? visibleText(text)
@@ -76,7 +76,7 @@ function findSquidError(page: string): string | undefined {
 }
 
 /** Reads the first `bytesMax` bytes of a body, and closes the body if it has more. */
-export async function startOf(
+export async function readStart(
   body: AsyncIterable<Uint8Array>,
   bytesMax: number,
 ): Promise<Uint8Array> {

@@ -44,7 +44,7 @@ export class KnownFiles {
   }
 
   /** Returns files to probe with, other than `path`. Empty if no node has fetched another file. */
-  async except(path: string): Promise<readonly string[]> {
+  async probePathsFor(path: string): Promise<readonly string[]> {
     const found = new Set(this.#recent.filter((each) => each !== path))
     if (found.size >= PROBED_MAX) return [...found].slice(0, PROBED_MAX)
     for await (const stored of this.#storedPaths()) {

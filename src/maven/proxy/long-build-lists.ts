@@ -7,7 +7,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import type { LayoutPath } from '../model/layout.ts'
 import { BuildListParser } from '../model/metadata/build-list-parser.ts'
 import { renderMetadata } from '../model/metadata/metadata-xml.ts'
-import { eachPiece, type Source } from '../store/content.ts'
+import { forEachPiece, type Source } from '../store/content.ts'
 import type { Fault } from './upstream.ts'
 
 /** Size limit: about 30,000 builds at GitHub Packages, with sources, Javadoc and all checksums. */
@@ -29,7 +29,7 @@ export async function shortenBuildList(
   sleep: (ms: number) => Promise<void>,
 ): Promise<Result<Uint8Array, Fault>> {
   const parser = new BuildListParser()
-  const read = await eachPiece(blobs, source, async (piece) => {
+  const read = await forEachPiece(blobs, source, async (piece) => {
     for (let start = 0; start < piece.length; start += STEP_BYTES) {
       parser.write(piece.subarray(start, start + STEP_BYTES))
       await sleep(0)

@@ -30,7 +30,7 @@ export async function collectMetadata(
   if (cached.length > 0) {
     // A cached list can be served, so the client waits for the others only until the deadline.
     const areAllCached = cached.length === upstreams.length
-    const timeout = areAllCached ? undefined : deadline().then(() => err(LATE))
+    const timeout = areAllCached ? undefined : deadline().then(() => err(SLOW_UPSTREAM))
     const responses = ready.map((proxy) => {
       if (timeout === undefined || cached.includes(proxy)) return read(proxy)
       return Promise.race([read(proxy), timeout])
@@ -65,7 +65,7 @@ async function readInOrder(
   return merge(responses)
 }
 
-export const LATE = refusal('unavailable', 'An upstream is slow to respond. Try again.')
+export const SLOW_UPSTREAM = refusal('unavailable', 'An upstream is slow to respond. Try again.')
 
 function hasLists(collected: Collected): boolean {
   return collected.ok && collected.value.length > 0

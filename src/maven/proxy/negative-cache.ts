@@ -20,7 +20,7 @@ export class NegativeCache {
   readonly #entries = boundedMap<string, CachedMiss>(ENTRIES_MAX)
 
   /** Returns the number of consecutive misses for the file, or 0 if the entry has expired. */
-  countMiss(key: string, nowMs: number): number {
+  consecutiveMisses(key: string, nowMs: number): number {
     const entry = this.#entries.get(key)
     if (entry === undefined) return 0
     const ttlMs = backOffMs(MISS_TTL, entry.misses)
@@ -56,7 +56,7 @@ export class NegativeCache {
   }
 
   /** Forgets the missing files that are directly in these directories. */
-  forgetBelow(directories: ReadonlySet<string>): void {
+  forgetDirectories(directories: ReadonlySet<string>): void {
     if (directories.size === 0) return
     for (const key of [...this.#entries.keys()]) {
       if (directories.has(key.slice(0, key.lastIndexOf('/')))) this.#entries.delete(key)

@@ -9,7 +9,7 @@ import { POM_BYTES_MAX, parsePom } from '../model/pom.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import { reasonNotToRequest } from '../repositories/upstream-policy.ts'
-import { bytesOf } from '../store/content.ts'
+import { readContent } from '../store/content.ts'
 import type { FactSource } from '../store/facts.ts'
 import {
   type PartitionKey,
@@ -65,7 +65,7 @@ export class OfflineAnswers {
   }
 
   /** Returns the error of the first offline proxy whose upstream may have the file. */
-  async refusalOf(
+  async findRefusal(
     proxies: readonly ProxyRepository[],
     layout: ArtifactPath | OtherPath,
   ): Promise<Refusal | undefined> {
@@ -145,9 +145,9 @@ export class OfflineAnswers {
     const found = await store.file(place)
     if (!found.ok) return found
     if (!found.value || found.value.record.sizeBytes > POM_BYTES_MAX) return ok(undefined)
-    const source = await store.sourceOf(place, found.value)
+    const source = await store.readSource(place, found.value)
     if (!source.ok) return source
-    const bytes = await bytesOf(store.blobs, source.value)
+    const bytes = await readContent(store.blobs, source.value)
     if (!bytes.ok) return bytes
     const pom = parsePom(bytes.value)
     if (!pom.ok) return ok(undefined)

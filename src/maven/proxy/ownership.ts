@@ -7,7 +7,7 @@ import { METADATA_FILE, parseLayout } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { isVersionNumber } from '../model/version-membership.ts'
 import { idsOf } from '../policy/access/scope.ts'
-import { holdsFor, isSharedWith } from '../policy/claims/claim-store.ts'
+import { claimsTarget, isSharedWith } from '../policy/claims/claim-store.ts'
 import { targetAt, targetsCovering } from '../policy/claims/claim-target.ts'
 import type { Claims, FoundClaim } from '../policy/claims/claims.ts'
 import { coveringGroup } from '../policy/private-groups.ts'
@@ -16,8 +16,8 @@ import { exclusiveElsewhere, isBelow, reasonNotToRequest } from '../repositories
 import type { FactSource } from '../store/facts.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
-import { DEPLOY_THE_FILE, generalRemedy, type Spared } from './claim-advice.ts'
-import { keepsItsArtifacts } from './exclusive-proposal.ts'
+import { DEPLOY_THE_FILE, type ExcludedUpstream, generalRemedy } from './claim-advice.ts'
+import { isImplicitlyExclusive } from './exclusive-proposal.ts'
 
 type OwnershipParts = {
   readonly store: ArtifactStore
@@ -34,9 +34,9 @@ type UpstreamPath = ArtifactPath | MetadataPath | OtherPath
 /** The upstreams to query for a path. There are none if the path is our own. */
 export type Verdict = {
   /** The proxies to query, in order. */
-  readonly asked: readonly ProxyRepository[]
+  readonly queried: readonly ProxyRepository[]
   /** The excluded proxies, each with the reason. */
-  readonly spared: readonly Spared[]
+  readonly excluded: readonly ExcludedUpstream[]
 }
 
 /**
@@ -60,18 +60,18 @@ export class Ownership {
       const reason = `${group} is listed in private_groups`
       return ok(verdictOf(proxies, [], { reason, remedy: DEPLOY_THE_VERSION }))
     }
-    const bySettings: Spared[] = []
+    const bySettings: ExcludedUpstream[] = []
     const permitted: ProxyRepository[] = []
     for (const proxy of proxies) {
       const exclusion = exclusionBySettings(proxy, layout)
       if (exclusion === undefined) permitted.push(proxy)
       else bySettings.push({ proxy, ...exclusion })
     }
-    if (permitted.length === 0) return ok<Verdict>({ asked: [], spared: bySettings })
+    if (permitted.length === 0) return ok<Verdict>({ queried: [], excluded: bySettings })
     const decided = await this.#decide(permitted, layout)
     if (!decided.ok) return decided
-    const allExcluded = [...bySettings, ...decided.value.spared]
-    return ok<Verdict>({ asked: decided.value.asked, spared: allExcluded })
+    const allExcluded = [...bySettings, ...decided.value.excluded]
+    return ok<Verdict>({ queried: decided.value.queried, excluded: allExcluded })
   }
 
   /**
@@ -100,7 +100,7 @@ export class Ownership {
     if (!isGroup || anyPlugin.kind !== 'metadata') return ok(undefined)
     const artifactClaims = await this.#parts.claims.find([targetAt('artifact', directory)])
     if (!artifactClaims.ok) return artifactClaims
-    const isArtifact = artifactClaims.value.some(({ target, entry }) => holdsFor(target, entry))
+    const isArtifact = artifactClaims.value.some(({ target, entry }) => claimsTarget(target, entry))
     return isArtifact ? ok(undefined) : this.judge(proxies, anyPlugin)
   }
 
@@ -114,7 +114,7 @@ export class Ownership {
     const shared = proxies.filter((proxy) =>
       found.value.some(({ entry }) => isSharedWith(entry, proxy)),
     )
-    const claim = found.value.find(({ target, entry }) => holdsFor(target, entry))
+    const claim = found.value.find(({ target, entry }) => claimsTarget(target, entry))
     if (claim?.target.kind === 'group') {
       // An import or bundle delivers a group's hosted files and proxy copies in any order, so
       // proxies with imported copies stay allowed.
@@ -144,11 +144,11 @@ export class Ownership {
     trusted: readonly ProxyRepository[],
     layout: UpstreamPath,
   ): Promise<Result<Verdict, Refusal>> {
-    const candidates = proxies.length < 2 ? [] : proxies.filter(keepsItsArtifacts)
+    const candidates = proxies.length < 2 ? [] : proxies.filter(isImplicitlyExclusive)
     const exclusiveSources = await this.#findSources(candidates, layout, () => true)
     if (!exclusiveSources.ok) return exclusiveSources
     const [owner] = exclusiveSources.value
-    if (owner === undefined) return ok<Verdict>({ asked: proxies, spared: [] })
+    if (owner === undefined) return ok<Verdict>({ queried: proxies, excluded: [] })
     const sources = await this.#findSources(proxies, layout, () => true)
     if (!sources.ok) return sources
     const allowed = proxies.filter(
@@ -213,7 +213,7 @@ const OWN_VERSION = {
 function exclusionBySettings(
   proxy: ProxyRepository,
   layout: UpstreamPath,
-): Omit<Spared, 'proxy'> | undefined {
+): Omit<ExcludedUpstream, 'proxy'> | undefined {
   const exclusive = exclusiveElsewhere(proxy, layout)
   if (exclusive === undefined) {
     const reason = reasonNotToRequest(proxy, layout)
@@ -240,8 +240,8 @@ function claimedVerdict(
 function verdictOf(
   proxies: readonly ProxyRepository[],
   allowed: readonly ProxyRepository[],
-  exclusion: Omit<Spared, 'proxy'>,
+  exclusion: Omit<ExcludedUpstream, 'proxy'>,
 ): Verdict {
   const others = proxies.filter((proxy) => !allowed.includes(proxy))
-  return { asked: allowed, spared: others.map((proxy) => ({ proxy, ...exclusion })) }
+  return { queried: allowed, excluded: others.map((proxy) => ({ proxy, ...exclusion })) }
 }

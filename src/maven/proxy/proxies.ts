@@ -12,7 +12,7 @@ import type { FoundFile } from '../store/found-file.ts'
 import type { Sums } from '../store/record.ts'
 import type { ArrivingFile } from './arriving-file.ts'
 import { AwaitedVersions, type AwaitedVersionsParts } from './awaited-versions.ts'
-import { type ClaimAdviceParts, type Spared, withClaimAdvice } from './claim-advice.ts'
+import { type ClaimAdviceParts, type ExcludedUpstream, withClaimAdvice } from './claim-advice.ts'
 import { explainDeletion } from './deleted-release.ts'
 import { ABSENT, type FetchOutcome } from './fetch-outcome.ts'
 import { OfflineAnswers } from './offline-answers.ts'
@@ -21,7 +21,7 @@ import { buildsIn } from './upstream-builds.ts'
 import { placeOf, UpstreamCopies, type UpstreamCopiesParts } from './upstream-copies.ts'
 import { UpstreamMetadata } from './upstream-metadata.ts'
 import { UpstreamReport } from './upstream-report.ts'
-import { type Searched, UpstreamSearch } from './upstream-search.ts'
+import { type SearchResult, UpstreamSearch } from './upstream-search.ts'
 import { VersionLists, type VersionListsParts } from './version-lists.ts'
 
 export type ProxiesParts = UpstreamCopiesParts &
@@ -107,7 +107,7 @@ export class Proxies {
     )
     if (source === undefined || this.#copies.isCurrent(source, layout, found.stored)) return false
     const verdict = await this.#parts.ownership.judge([source], layout)
-    if (!verdict.ok || verdict.value.asked.length === 0) return false
+    if (!verdict.ok || verdict.value.queried.length === 0) return false
     await this.#copies.fetch(source, layout)
     return true
   }
@@ -134,7 +134,7 @@ export class Proxies {
   }
 
   /** Records that a client was served a file. It is cheap enough to call for every file. */
-  served(found: FoundFile): void {
+  recordServed(found: FoundFile): void {
     this.#report.recordServed(found)
   }
 
@@ -157,7 +157,7 @@ export class Proxies {
   }
 
   /** Returns the checksums of a file that was fetched but could not be stored. */
-  sumsOf(repository: Repository, layout: ArtifactPath | OtherPath): Sums | undefined {
+  passThroughSums(repository: Repository, layout: ArtifactPath | OtherPath): Sums | undefined {
     const sums = proxiesOf(repository).map((proxy) => this.#copies.passThroughSums(proxy, layout))
     return sums.find((each) => each !== undefined)
   }
@@ -210,8 +210,8 @@ export class Proxies {
   async #search<Found extends ArrivingFile>(
     repository: Repository,
     layout: ArtifactPath | OtherPath,
-    fetch: (proxy: ProxyRepository) => Promise<Searched<Found>>,
-  ): Promise<Searched<Found>> {
+    fetch: (proxy: ProxyRepository) => Promise<SearchResult<Found>>,
+  ): Promise<SearchResult<Found>> {
     const all = proxiesOf(repository)
     const isFile = all.length === 0 ? ok(true) : await this.#mayBeFile(repository, layout)
     if (!isFile.ok) return isFile
@@ -219,7 +219,7 @@ export class Proxies {
     const verdict = await this.#parts.ownership.judge(all, layout)
     if (!verdict.ok) return verdict
     const parts = { facts: this.#parts.facts, copies: this.#copies, offline: this.#offline }
-    const request = { repository, layout, upstreams: verdict.value.asked, fetch }
+    const request = { repository, layout, upstreams: verdict.value.queried, fetch }
     const found = await new UpstreamSearch(parts, request).run()
     if (!found.ok || found.value.kind !== 'absent') return found
     return this.#explainMiss(repository, layout, verdict.value)
@@ -229,20 +229,20 @@ export class Proxies {
   async #explainMiss(
     repository: Repository,
     layout: ArtifactPath | OtherPath,
-    { asked, spared }: Verdict,
-  ): Promise<Searched<never>> {
-    const isNoneQueried = asked.length === 0
+    { queried, excluded }: Verdict,
+  ): Promise<SearchResult<never>> {
+    const isNoneQueried = queried.length === 0
     const ifUnknown = isNoneQueried
-      ? await this.#offline.refusalOf(proxiesOf(repository), layout)
+      ? await this.#offline.findRefusal(proxiesOf(repository), layout)
       : undefined
     if (isNoneQueried && layout.kind === 'artifact') {
       const awaited = await this.#awaited.check(repository, layout, ifUnknown)
       if (awaited) return err(awaited)
     }
-    const isClaimed = spared.some(({ claim }) => claim !== undefined)
+    const isClaimed = excluded.some(({ claim }) => claim !== undefined)
     const deleted = await explainDeletion(this.#parts.store, repository, { layout, isClaimed })
     if (deleted !== undefined) return err(deleted)
-    const advised = await withClaimAdvice(this.#parts, layout, spared)
+    const advised = await withClaimAdvice(this.#parts, layout, excluded)
     // A proxy's own settings are worth mentioning only if no upstream was queried.
     const fallback = isNoneQueried ? advised[0] : undefined
     const reported = advised.find(({ remedy }) => remedy) ?? fallback
@@ -289,8 +289,8 @@ function missWithoutUpstreams(
 function exclusionRefusal(
   repository: Repository,
   { path }: ArtifactPath | OtherPath,
-  { proxy, reason, remedy = '' }: Spared,
-  all: readonly Spared[],
+  { proxy, reason, remedy = '' }: ExcludedUpstream,
+  all: readonly ExcludedUpstream[],
 ): Refusal {
   const others = all.filter((other) => other.reason === reason && other.proxy !== proxy)
   const otherProxies = others.map((other) => ` (nor is '${other.proxy.name}')`).join('')

@@ -12,7 +12,7 @@ import { partitionKeyOf, type RecordKey } from '../store/partition-key.ts'
 import { encodeRecord, evictedKey, type FileRecord, isFileKey } from '../store/record.ts'
 import type { ArtifactStore, StoredFile } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
-import { directoriesIn } from '../store/walk.ts'
+import { walkDirectories } from '../store/walk.ts'
 import { serverActor } from '../write/entry-points.ts'
 import { newRemovalCause, type Removal } from '../write/removal.ts'
 import type { ExpectedSums } from './download-validation.ts'
@@ -98,7 +98,7 @@ export class ProxyStorage {
   }
 
   /** Records that a client downloaded the file. Causes at most one write per `USE_PERIOD_MS`. */
-  use(place: RecordKey, { record }: StoredFile): void {
+  recordUse(place: RecordKey, { record }: StoredFile): void {
     if (this.#parts.store.nowMs() - lastUseMs(record) < USE_PERIOD_MS) return
     if (this.#pendingUses.size >= PENDING_USES_MAX) return
     this.#pendingUses.set(`${place.partitionKey} ${place.path}`, place)
@@ -222,7 +222,7 @@ export class ProxyStorage {
     let files = 0
     let bytes = 0
     let found: CachedFile[] = []
-    for await (const directory of directoriesIn(tree, name, '')) {
+    for await (const directory of walkDirectories(tree, name, '')) {
       if (!directory.ok) return directory
       if (this.#isClosed) return err(refusal('unavailable', 'The node is stopping.'))
       const partitionKey = partitionKeyOf(name, directory.value)

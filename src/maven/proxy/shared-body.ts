@@ -3,7 +3,7 @@ import { streamOf } from '../../base/bytes.ts'
 import type { Digest } from '../../base/ids.ts'
 import type { BlobStore, ByteRange, PartialBlob } from '../../base/port.ts'
 import { freeBuffer } from '../../base/transient.ts'
-import { pieces } from '../store/content.ts'
+import { readPieces } from '../store/content.ts'
 import type { Sums } from '../store/record.ts'
 
 /**
@@ -193,7 +193,7 @@ export class SharedBody {
         )
         if (piece === undefined && this.#digest !== undefined) {
           const source = { kind: 'blob', digest: this.#digest } as const
-          yield* pieces(this.#blobs, source, { start: reader.position, end })
+          yield* readPieces(this.#blobs, source, { start: reader.position, end })
           return
         }
         if (piece === undefined && reader.position < limit) {

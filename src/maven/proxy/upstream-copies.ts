@@ -114,7 +114,7 @@ export class UpstreamCopies {
     const nowMs = this.#clock.nowMs()
     if (!isSkippable(proxy)) return false
     if (!this.upstreamOf(proxy).health.isPausedByFailure(nowMs)) return false
-    const isKnownMiss = this.#negativeCache.countMiss(keyOf(proxy, path), nowMs) > 0
+    const isKnownMiss = this.#negativeCache.consecutiveMisses(keyOf(proxy, path), nowMs) > 0
     return !isKnownMiss && !this.isInFlight(proxy, path)
   }
 
@@ -158,7 +158,7 @@ export class UpstreamCopies {
     artifactDirectory: string,
     versions: readonly string[],
   ): void {
-    this.#negativeCache.forgetBelow(
+    this.#negativeCache.forgetDirectories(
       new Set(versions.map((version) => `${upstreamKeyOf(proxy)}/${artifactDirectory}/${version}`)),
     )
   }
@@ -215,7 +215,7 @@ export class UpstreamCopies {
     const outcomeAfter = (misses: number) => (misses >= missesUntilGone ? ABSENT : COPIED)
     const isRuleLifted = this.#negativeCache.excludedUrl(key) && !this.excludedBy(proxy, path)
     if (isRuleLifted) this.#negativeCache.forget(key)
-    const missCount = this.#negativeCache.countMiss(key, this.#clock.nowMs())
+    const missCount = this.#negativeCache.consecutiveMisses(key, this.#clock.nowMs())
     if (missCount > 0) return outcomeAfter(missCount)
     const download = () => this.#download(proxy, path, copy, fetch)
     const usesLease = copy === undefined && proxy.via === undefined && !hasWaited

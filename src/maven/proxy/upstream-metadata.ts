@@ -8,7 +8,7 @@ import { parseMetadataHint } from '../model/metadata/metadata-hint.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { redirectTarget } from '../repositories/redirect-target.ts'
 import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
-import { bytesOf } from '../store/content.ts'
+import { readContent } from '../store/content.ts'
 import type { FactSource } from '../store/facts.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { ArrivingFile } from './arriving-file.ts'
@@ -92,9 +92,9 @@ export class UpstreamMetadata {
     const cached = this.#parsed.get(key)
     if (cached?.sha256 === sums.sha256)
       return ok({ proxy, metadata: cached.metadata, redirectedTo })
-    const source = await store.sourceOf(place, found.value)
+    const source = await store.readSource(place, found.value)
     if (!source.ok) return source
-    const bytes = await bytesOf(store.blobs, source.value)
+    const bytes = await readContent(store.blobs, source.value)
     if (!bytes.ok) return bytes
     const parsed = parse(bytes.value)
     if (!parsed.ok) return parsed

@@ -3,7 +3,7 @@ import { boundedMap } from '../../base/bounded-map.ts'
 import type { Clock } from '../../base/clock.ts'
 import type { ProbeOutcome, ResponseHead } from './classification.ts'
 import { isErrorPage, START_BYTES } from './error-page.ts'
-import { startOf } from './explanation.ts'
+import { readStart } from './explanation.ts'
 import type { Exchange, RequestHeaders } from './upstream-client.ts'
 
 /** Sends a GET to the upstream, with additional headers. */
@@ -34,7 +34,7 @@ export async function probe(
     switch (exchange.kind) {
       case 'found': {
         const { response } = exchange
-        const start = await startOf(response.body, START_BYTES).catch(() => undefined)
+        const start = await readStart(response.body, START_BYTES).catch(() => undefined)
         if (start === undefined || isErrorPage(path, start)) return 'fails'
         if (denial === undefined || serverOf(denial) === serverOf(response)) return 'serves'
         break

@@ -22,7 +22,7 @@ export class UpstreamReport {
     if (stored.record.origin === undefined) return
     if (isFetched) this.recordMiss(name)
     else this.#countsOf(name).hits += 1
-    this.#storage.use(place, stored)
+    this.#storage.recordUse(place, stored)
   }
 
   recordMiss(name: string): void {

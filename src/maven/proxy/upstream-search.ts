@@ -21,14 +21,14 @@ export type UpstreamSearchParts = {
   readonly offline: OfflineAnswers
 }
 
-export type Searched<Found> = Result<FetchOutcome | Found, Refusal>
+export type SearchResult<Found> = Result<FetchOutcome | Found, Refusal>
 
 type SearchRequest<Found> = {
   readonly repository: Repository
   readonly layout: ArtifactPath | OtherPath
   /** The upstreams that may supply the file, in the group's order. */
   readonly upstreams: readonly ProxyRepository[]
-  readonly fetch: (proxy: ProxyRepository) => Promise<Searched<Found>>
+  readonly fetch: (proxy: ProxyRepository) => Promise<SearchResult<Found>>
 }
 
 /** The reason why an upstream has not supplied the file. */
@@ -59,7 +59,7 @@ export class UpstreamSearch<Found extends ArrivingFile> {
     this.#request = request
   }
 
-  async run(): Promise<Searched<Found>> {
+  async run(): Promise<SearchResult<Found>> {
     const { upstreams, layout } = this.#request
     for (const proxy of upstreams) {
       if (this.#parts.copies.isPaused(proxy, layout)) this.#misses.set(proxy, { kind: 'paused' })
@@ -73,7 +73,7 @@ export class UpstreamSearch<Found extends ArrivingFile> {
   }
 
   /** Requests the file from each of the upstreams that has not responded yet, until it is found. */
-  async #findIn(upstreams: readonly ProxyRepository[]): Promise<Searched<Found> | undefined> {
+  async #findIn(upstreams: readonly ProxyRepository[]): Promise<SearchResult<Found> | undefined> {
     for (const proxy of upstreams) {
       const earlierMiss = this.#misses.get(proxy)
       const hasResponded = earlierMiss !== undefined && earlierMiss.kind !== 'paused'
@@ -107,7 +107,7 @@ export class UpstreamSearch<Found extends ArrivingFile> {
     const { repository, layout } = this.#request
     const target = proxy.offline ? undefined : this.#parts.copies.excludedBy(proxy, layout)
     if (target === undefined) return { kind: 'absent' }
-    const offline = await this.#parts.offline.refusalOf([target.proxy], layout)
+    const offline = await this.#parts.offline.findRefusal([target.proxy], layout)
     if (offline !== undefined) return { kind: 'unknown', refusal: offline }
     return { kind: 'excluded', refusal: excludedRefusal(repository, proxy, target) }
   }
@@ -137,7 +137,7 @@ export class UpstreamSearch<Found extends ArrivingFile> {
     return ok(suppliers.length > 0 ? suppliers : upstreams)
   }
 
-  #responseFor(upstreams: readonly ProxyRepository[]): Searched<never> {
+  #responseFor(upstreams: readonly ProxyRepository[]): SearchResult<never> {
     const misses = upstreams.map((proxy) => this.#misses.get(proxy))
     for (const kind of REPORTED_MISS_KINDS) {
       for (const miss of misses) {

@@ -312,7 +312,11 @@ export class Upstream {
   }
 
   async #probe(request: UpstreamRequest, denial?: ResponseHead): Promise<ProbeOutcome> {
-    return probe(this.#followUpGet(request), await this.#knownFiles.except(request.path), denial)
+    return probe(
+      this.#followUpGet(request),
+      await this.#knownFiles.probePathsFor(request.path),
+      denial,
+    )
   }
 
   #followUpGet({ headers }: UpstreamRequest): Get {

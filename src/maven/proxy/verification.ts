@@ -7,7 +7,7 @@ import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
 import { parseMetadataHint } from '../model/metadata/metadata-hint.ts'
 import type { Refusal } from '../model/refusal.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
-import { bytesOf } from '../store/content.ts'
+import { readContent } from '../store/content.ts'
 import type { Content } from '../write/deploy/request-body.ts'
 import type { ChecksumFile } from './checksum-files.ts'
 import {
@@ -18,13 +18,13 @@ import {
   type ExpectedSums,
   formatError,
   hasKnownFormat,
-  sumInFile,
+  parseSumFile,
 } from './download-validation.ts'
-import { isErrorPage, isHtmlName, START_BYTES, textOf } from './error-page.ts'
+import { decodeText, isErrorPage, isHtmlName, START_BYTES } from './error-page.ts'
 import type { Fault, ReceiveResult, Upstream, UpstreamRequest } from './upstream.ts'
 
 /** A file that was requested from an upstream. */
-export type Requested = {
+export type RequestedFile = {
   readonly proxy: ProxyRepository
   readonly upstream: Upstream
   readonly request: UpstreamRequest
@@ -41,7 +41,7 @@ export type Expectation = {
 }
 
 /** Returns the file's checksum from `checksum_overrides`, which replaces all other checks. */
-export function overrideOf({ proxy, layout }: Requested): ExpectedSums | undefined {
+export function overrideOf({ proxy, layout }: RequestedFile): ExpectedSums | undefined {
   const prefix = `${layout.path}=`
   const sum = (proxy.checksumOverrides ?? [])
     .filter((override) => override.startsWith(prefix))
@@ -55,15 +55,15 @@ export function overrideOf({ proxy, layout }: Requested): ExpectedSums | undefin
 const SHA1_LENGTH = 40
 
 /** Returns the checksums that are known without another request. */
-export function knownSums(requested: Requested, { headers }: RemoteResponse): ExpectedSums {
+export function knownSums(requested: RequestedFile, { headers }: RemoteResponse): ExpectedSums {
   return overrideOf(requested) ?? announcedSums(headers)
 }
 
 /**
  * Returns the expected checksums. Requests the checksum file unless a checksum is already known.
  */
-export async function expectationOf(
-  requested: Requested,
+export async function fetchExpectation(
+  requested: RequestedFile,
   response: RemoteResponse,
 ): Promise<Result<Expectation, Fault>> {
   const { layout } = requested
@@ -79,7 +79,7 @@ export async function expectationOf(
     const found = await fetchChecksumFile(requested, algorithm)
     if (!found.ok) return found
     if (found.value === undefined) continue
-    const sums = sumInFile(found.value, algorithm)
+    const sums = parseSumFile(found.value, algorithm)
     if (algorithmsOf(sums).length > 0) return ok({ sums })
     expectation = { sums, pageForMissing: found.value }
   }
@@ -87,7 +87,7 @@ export async function expectationOf(
 }
 
 async function fetchChecksumFile(
-  { upstream, request, earlySha1 }: Requested,
+  { upstream, request, earlySha1 }: RequestedFile,
   algorithm: 'sha1' | 'sha256',
 ): Promise<ChecksumFile> {
   const early = algorithm === 'sha1' ? await earlySha1 : undefined
@@ -109,7 +109,7 @@ type ReceivedFile = {
  */
 export async function verify(
   blobs: BlobStore,
-  requested: Requested,
+  requested: RequestedFile,
   received: ReceivedFile,
 ): Promise<ReceiveResult> {
   const { proxy, layout } = requested
@@ -126,7 +126,7 @@ export async function verify(
 /** Returns the reason why the file is invalid, or undefined if it is valid. */
 async function findDefect(
   blobs: BlobStore,
-  requested: Requested,
+  requested: RequestedFile,
   received: ReceivedFile,
 ): Promise<Result<string | undefined, Refusal>> {
   const { kind, path } = requested.layout
@@ -135,7 +135,7 @@ async function findDefect(
   const mismatch = checksumMismatch(sums, expected)
   if (kind === 'metadata') {
     if (mismatch !== undefined) return ok(mismatch)
-    const bytes = await bytesOf(blobs, source)
+    const bytes = await readContent(blobs, source)
     if (!bytes.ok) return bytes
     const parsed = parseMetadataHint(bytes.value)
     if (parsed.ok) return ok(undefined)
@@ -147,12 +147,15 @@ async function findDefect(
     const mayBeErrorPage = hasKnownFormat(path) && sizeBytes <= PAGE_BYTES_MAX
     if (!mayBeErrorPage) return ok(undefined)
   }
-  const start = await bytesOf(blobs, source, { start: 0, end: Math.min(START_BYTES, sizeBytes) })
+  const start = await readContent(blobs, source, {
+    start: 0,
+    end: Math.min(START_BYTES, sizeBytes),
+  })
   if (!start.ok) return start
   // A cache that has stored an error page publishes the checksum of that page.
   if (hasChecksum) return ok(isErrorPage(path, start.value) ? ERROR_PAGE : undefined)
   const endRange = { start: Math.max(0, sizeBytes - END_BYTES), end: sizeBytes }
-  const end = await bytesOf(blobs, source, endRange)
+  const end = await readContent(blobs, source, endRange)
   if (!end.ok) return end
   if (isServedAsErrorPage(path, start.value, received)) return ok(ERROR_PAGE)
   return ok(formatError(path, start.value, end.value))
@@ -172,9 +175,9 @@ function isServedAsErrorPage(
   start: Uint8Array,
   { contentType = '', expectation: { pageForMissing } }: ReceivedFile,
 ): boolean {
-  const text = textOf(start)
+  const text = decodeText(start)
   if (text === undefined) return false
-  const missingFilePage = pageForMissing && textOf(pageForMissing)
+  const missingFilePage = pageForMissing && decodeText(pageForMissing)
   // A page may contain the requested path, which ends in `.sha1` for the checksum.
   const withoutSuffix = (page: string) =>
     page.replace(/\.sha(?:1|256)/g, '').slice(0, COMPARED_LENGTH)

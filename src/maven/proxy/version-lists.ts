@@ -16,7 +16,7 @@ import {
 import type { FactSource } from '../store/facts.ts'
 import { recordKeyOf } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
-import { collectMetadata, LATE } from './metadata-sources.ts'
+import { collectMetadata, SLOW_UPSTREAM } from './metadata-sources.ts'
 import type { Ownership, Verdict } from './ownership.ts'
 import { placeOf, REFRESH_MS_MAX, type UpstreamCopies } from './upstream-copies.ts'
 import type { Listing, UpstreamMetadata } from './upstream-metadata.ts'
@@ -56,12 +56,12 @@ export class VersionLists {
     const verdicts = await this.#judge(proxies, layout)
     if (!verdicts.ok) return verdicts
     const { release, snapshot } = verdicts.value
-    if (release.asked.length + snapshot.asked.length === 0) {
+    if (release.queried.length + snapshot.queried.length === 0) {
       return this.#listPluginPrefixes(proxies, layout)
     }
     const listings = await this.#collect(verdicts.value, layout)
     if (!listings.ok) return listings
-    const down = release.asked.filter((proxy) => this.#copies.isDown(proxy))
+    const down = release.queried.filter((proxy) => this.#copies.isDown(proxy))
     const ordered = proxies.flatMap((proxy, index) => {
       const listing = listings.value.find((each) => each.proxy === proxy)
       const skipped = down.filter((each) => proxies.indexOf(each) < index)
@@ -146,16 +146,16 @@ export class VersionLists {
       },
     })
     const releases = await collectMetadata(
-      release.asked,
+      release.queried,
       sourcesFor({ release, snapshot: NO_UPSTREAMS }),
     )
-    if (!releases.ok || snapshot.asked.length === 0) return releases
+    if (!releases.ok || snapshot.queried.length === 0) return releases
     const sources = sourcesFor({ release: NO_UPSTREAMS, snapshot })
-    const collecting = collectMetadata(snapshot.asked, sources)
+    const collecting = collectMetadata(snapshot.queried, sources)
     if (releases.value.length === 0) return collecting
     // If a cached list exists, `collectMetadata` enforces the deadline and falls back to that list.
-    const hasCopies = await Promise.all(snapshot.asked.map(sources.hasCopy))
-    const timeout = hasCopies.includes(true) ? [] : [deadline().then(() => err(LATE))]
+    const hasCopies = await Promise.all(snapshot.queried.map(sources.hasCopy))
+    const timeout = hasCopies.includes(true) ? [] : [deadline().then(() => err(SLOW_UPSTREAM))]
     const snapshots = await Promise.race([collecting, ...timeout])
     if (!snapshots.ok) return releases
     const distinct = new Set([...releases.value, ...snapshots.value])
@@ -233,7 +233,7 @@ export class VersionLists {
    */
   async #withheldBySkippedMembers(
     proxy: ProxyRepository,
-    { asked }: Verdict,
+    { queried: asked }: Verdict,
     files: readonly FileFact[],
   ): Promise<ReadonlySet<string>> {
     const { store, policy } = this.#parts
@@ -273,9 +273,9 @@ export class VersionLists {
   }
 }
 
-const NO_UPSTREAMS: Verdict = { asked: [], spared: [] }
+const NO_UPSTREAMS: Verdict = { queried: [], excluded: [] }
 
-function isQueried({ asked }: Verdict, proxy: ProxyRepository): boolean {
+function isQueried({ queried: asked }: Verdict, proxy: ProxyRepository): boolean {
   return asked.some(({ name }) => name === proxy.name)
 }
 

@@ -25,7 +25,7 @@ const LAST_CHARACTER = '\u{10ffff}'
  * Returns the readable files below `directory` that are stored with the artifact. One file that
  * passes `isShown` is enough to list a SNAPSHOT version, so its other builds are skipped.
  */
-export async function listedFiles(
+export async function readListedFiles(
   store: ArtifactStore,
   { repository, artifactDirectory }: ArtifactKey,
   directory: string,

@@ -15,7 +15,7 @@ import type { FactSource } from '../store/facts.ts'
 import { publishedMs, timesOf } from '../store/published.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
-import { listedFiles } from './listed-files.ts'
+import { readListedFiles } from './listed-files.ts'
 
 export type Child = {
   readonly name: string
@@ -124,7 +124,7 @@ async function readVisiblePaths(
   // A version's files are stored under its artifact, other files under their own directory.
   for (const artifactDirectory of new Set([directory, parentOf(directory)])) {
     const key = { repository: member.name, artifactDirectory }
-    const listed = await listedFiles(store, key, directory, isVisible)
+    const listed = await readListedFiles(store, key, directory, isVisible)
     if (!listed.ok) return listed
     for (const { path, record } of filterVisible(listed.value.files)) {
       published.push({ path, timeMs: publishedMs(timesOf(record)) })

@@ -7,7 +7,7 @@ import type { Repositories } from '../repositories/repository.ts'
 import type { LocationIndex } from '../store/location-index.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
-import { directoriesIn, versionsIn } from '../store/walk.ts'
+import { streamVersions, walkDirectories } from '../store/walk.ts'
 
 type BackfillParts = {
   readonly store: ArtifactStore
@@ -71,7 +71,7 @@ export class LocationBackfill {
   async #walk(repository: string, signal: AbortSignal): Promise<Result<unknown, Refusal>> {
     const { tree, sleep, pace } = this.#parts
     let count = 0
-    for await (const directory of directoriesIn(tree, repository, '')) {
+    for await (const directory of walkDirectories(tree, repository, '')) {
       if (signal.aborted) return STOPPED
       if (!directory.ok) return directory
       const added = await this.#indexDirectory(repository, directory.value)
@@ -85,8 +85,8 @@ export class LocationBackfill {
 
   async #indexDirectory(repository: string, directory: string): Promise<Result<unknown, Refusal>> {
     const { store, locations } = this.#parts
-    if (locations.known(directory)?.includes(repository)) return ok(undefined)
-    for await (const files of versionsIn(store, repository, directory)) {
+    if (locations.peek(directory)?.includes(repository)) return ok(undefined)
+    for await (const files of streamVersions(store, repository, directory)) {
       if (!files.ok) return files
       const { version } = files.value
       const isRelease = version !== undefined && !isSnapshot(version)

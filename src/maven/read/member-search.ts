@@ -37,7 +37,7 @@ export class MemberSearch {
     if (!isRelease(layout)) return undefined
     if (repository.type !== 'group') return this.#findLocalIn(repository, layout)
     const { locations } = this.#parts
-    const holders = locations.known(layout.artifactDirectory)
+    const holders = locations.peek(layout.artifactDirectory)
     const first = repository.members.find(({ name }) => locations.mayHave(name, holders))
     const found = first && this.#findLocalIn(first, layout)
     if (found === undefined || holders?.length === 1) return found
@@ -86,7 +86,7 @@ export class MemberSearch {
   ): Promise<Result<readonly Member[], Refusal>> {
     if (members.length < 2 || !isRelease(layout)) return ok(members)
     const { locations } = this.#parts
-    const cached = locations.known(layout.artifactDirectory)
+    const cached = locations.peek(layout.artifactDirectory)
     const holders =
       cached === undefined ? await locations.read(layout.artifactDirectory) : ok(cached)
     if (!holders.ok) return holders

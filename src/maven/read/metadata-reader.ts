@@ -12,7 +12,7 @@ import {
 } from '../model/metadata/metadata.ts'
 import { renderMetadata } from '../model/metadata/metadata-xml.ts'
 import { SnapshotBuilds, type SnapshotDirectory } from '../model/metadata/snapshot-builds.ts'
-import { fitsXml, fittingXml } from '../model/metadata/xml-characters.ts'
+import { fitsXml, withoutNonXmlEntries } from '../model/metadata/xml-characters.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { isSnapshot } from '../model/version.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
@@ -71,7 +71,7 @@ export class MetadataReader {
       const others = await this.#parts.proxies.builds(repository, layout, level)
       if (!others.ok) return others
       const { facts, opaque } = others.value
-      const builds = await this.buildsOf(repository, artifactDirectory, level, facts)
+      const builds = await this.readBuilds(repository, artifactDirectory, level, facts)
       if (!builds.ok) return builds
       return this.#render(repository, layout, builds.value.metadata ?? opaque)
     }
@@ -157,7 +157,7 @@ export class MetadataReader {
     if (metadata === undefined) return notFound(repository, layout)
     let generated = this.#rendered.get(metadata)
     if (generated === undefined) {
-      const fitting = fittingXml(metadata)
+      const fitting = withoutNonXmlEntries(metadata)
       if (fitting === undefined) return notFound(repository, layout)
       generated = { bytes: renderMetadata(fitting), modifiedMs: parseTime(metadata.lastUpdated) }
       this.#rendered.set(metadata, generated)
@@ -170,7 +170,7 @@ export class MetadataReader {
    * may be omitted, except for the build that `version` names. The result is cached if only one
    * source has builds.
    */
-  async buildsOf(
+  async readBuilds(
     repository: Repository,
     artifactDirectory: string,
     version: SnapshotDirectory & Partial<Pick<Coordinates, 'version'>>,

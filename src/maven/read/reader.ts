@@ -9,11 +9,11 @@ import {
   parseLayout,
 } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
-import type { JudgedFile, Use } from '../policy/download-policy.ts'
+import type { FileToCheck, Use } from '../policy/download-policy.ts'
 import type { FetchOutcome } from '../proxy/fetch-outcome.ts'
 import type { ArrivingFile } from '../proxy/index.ts'
 import { proxiesOf, type Repository } from '../repositories/repository.ts'
-import { checksumOf, type Source } from '../store/content.ts'
+import { readChecksum, type Source } from '../store/content.ts'
 import type { FoundFile } from '../store/found-file.ts'
 import type { StoredFile } from '../store/store.ts'
 import { type FilePath, MemberSearch } from './member-search.ts'
@@ -98,11 +98,11 @@ export class Reader {
     return ok(file)
   }
 
-  #countUse(use: Use | undefined, judged: JudgedFile, file: FoundFile | ArrivingFile): void {
+  #countUse(use: Use | undefined, judged: FileToCheck, file: FoundFile | ArrivingFile): void {
     if (use === undefined) return
     const found = file.kind === 'stored' ? file : undefined
     this.#parts.policy.countUse(use, judged, found)
-    if (found !== undefined) this.#parts.proxies.served(found)
+    if (found !== undefined) this.#parts.proxies.recordServed(found)
   }
 
   /** Searches the group's members, then fetches from an upstream. */
@@ -165,7 +165,7 @@ export class Reader {
   }
 
   source(found: FoundFile): Promise<Result<Source, Refusal>> {
-    return this.#parts.store.sourceOf(found.place, found.stored)
+    return this.#parts.store.readSource(found.place, found.stored)
   }
 
   /** Returns the hex checksum of a stored file or of generated metadata. */
@@ -175,7 +175,7 @@ export class Reader {
       const generated = await this.metadata(repository, target)
       return generated.ok ? ok(digest(generated.value.bytes, algorithm)) : generated
     }
-    const upstreamSums = this.#parts.proxies.sumsOf(repository, target)
+    const upstreamSums = this.#parts.proxies.passThroughSums(repository, target)
     const blocked = this.#parts.policy.checkBlocks(target, upstreamSums)
     if (blocked !== undefined) return err(blocked)
     const sum = upstreamSums?.[algorithm]
@@ -230,7 +230,7 @@ export class Reader {
     const source = await this.source(found)
     if (!source.ok) return source
     const { blobs } = this.#parts.store
-    const sum = await checksumOf(blobs, source.value, stored.record.sums, algorithm)
+    const sum = await readChecksum(blobs, source.value, stored.record.sums, algorithm)
     if (sum.ok) this.#computedChecksums.set(stored, new Map(computed).set(algorithm, sum.value))
     return sum
   }
@@ -252,7 +252,7 @@ export class Reader {
         ? await this.#parts.proxies.builds(repository, metadata, version)
         : undefined
     if (upstreamBuilds?.ok === false) return upstreamBuilds
-    const builds = await this.#metadata.buildsOf(
+    const builds = await this.#metadata.readBuilds(
       repository,
       artifactDirectory,
       version,
@@ -275,7 +275,7 @@ export class Reader {
  * Builds the input for `DownloadPolicy`. A stored file is judged by its own path, which differs
  * from `layout` if a SNAPSHOT name was resolved to a build.
  */
-function judgedFileOf(layout: FilePath, file: FoundFile | ArrivingFile): JudgedFile {
+function judgedFileOf(layout: FilePath, file: FoundFile | ArrivingFile): FileToCheck {
   const { repository } = file
   if (file.kind === 'arriving') {
     const { timeMs, sums, lastModified, redirectedTo, standsInFor } = file

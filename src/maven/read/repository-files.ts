@@ -74,7 +74,7 @@ export async function* filesStoredUnder(
 }
 
 /** Returns the stored file at a path, if it is visible in the scope and not blocked. */
-export async function fileAt(
+export async function readVisibleFile(
   { store, policy }: Omit<RepositoryFilesParts, 'tree'>,
   scope: Scope,
   repository: string,

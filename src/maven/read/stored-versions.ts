@@ -15,7 +15,7 @@ import {
 } from '../store/partition-key.ts'
 import { isQuarantined } from '../store/record.ts'
 import type { ArtifactStore, Entry, StoredFile } from '../store/store.ts'
-import { firstOf, versionsIn } from '../store/walk.ts'
+import { firstOf, streamVersions } from '../store/walk.ts'
 import { readWholeVersion, type VersionParts } from '../store/whole-versions.ts'
 
 /** A readable file whose name has coordinates. */
@@ -94,7 +94,7 @@ export async function readVersion(
   key: ArtifactKey,
   version: string,
 ): Promise<Result<VersionFile[], Refusal>> {
-  const found = await firstOf(versionsIn(store, key.repository, key.artifactDirectory, version))
+  const found = await firstOf(streamVersions(store, key.repository, key.artifactDirectory, version))
   return found.ok ? ok(filesOf(store, key, found.value?.files ?? [])) : found
 }
 
@@ -110,7 +110,7 @@ export async function readVersions(
   const { repositories, artifactDirectory } = artifact
   const reads = repositories.map(async (repository): Promise<Result<VersionFile[], Refusal>> => {
     const files: VersionFile[][] = []
-    for await (const found of versionsIn(store, repository, artifactDirectory, only)) {
+    for await (const found of streamVersions(store, repository, artifactDirectory, only)) {
       if (!found.ok) return found
       files.push(filesOf(store, { repository, artifactDirectory }, found.value.files))
     }

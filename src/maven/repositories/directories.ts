@@ -28,7 +28,7 @@ export async function isDirectory(
 ): Promise<Result<boolean, Refusal>> {
   for (const member of membersOf(repository)) {
     // A version's files are stored under its artifact, which is the parent directory.
-    const stored = await storedBelow(parts.store, member, parentOf(path), path)
+    const stored = await readFilesBelow(parts.store, member, parentOf(path), path)
     if (!stored.ok) return stored
     if (stored.value.length > 0) return ok(true)
     const hasFiles = await containsFiles(parts, member, path)
@@ -38,7 +38,7 @@ export async function isDirectory(
 }
 
 /** Returns the readable files below `directory` that are stored under `artifactDirectory`. */
-export async function storedBelow(
+export async function readFilesBelow(
   store: ArtifactStore,
   member: Member,
   artifactDirectory: string,

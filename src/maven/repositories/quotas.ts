@@ -7,7 +7,7 @@ import { partitionKeyOf } from '../store/partition-key.ts'
 import { decodeRecord } from '../store/record.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
-import { directoriesIn, versionsIn } from '../store/walk.ts'
+import { streamVersions, walkDirectories } from '../store/walk.ts'
 import type { HostedRepository } from './repository.ts'
 import { StageStore, stageName } from './stage-store.ts'
 
@@ -183,9 +183,9 @@ export class Quotas {
   async #countBytes(name: string): Promise<Result<BytesByPublication, Refusal>> {
     const { store, tree } = this.#parts
     const bytes = new Map<string | undefined, number>()
-    for await (const artifactDirectory of directoriesIn(tree, name, '')) {
+    for await (const artifactDirectory of walkDirectories(tree, name, '')) {
       if (!artifactDirectory.ok) return artifactDirectory
-      for await (const version of versionsIn(store, name, artifactDirectory.value)) {
+      for await (const version of streamVersions(store, name, artifactDirectory.value)) {
         if (!version.ok) return version
         if (this.#isClosed) return err(refusal('unavailable', 'The node is stopping.'))
         for (const { value } of version.value.files) {

@@ -1,4 +1,4 @@
-import { certificatesIn } from '../../base/pem.ts'
+import { extractCertificates } from '../../base/pem.ts'
 import type { RepositorySettings } from './repository.ts'
 
 /** Returns the settings under their user-facing names, with secrets removed. */
@@ -21,5 +21,5 @@ export function shownSettings(
 /** Reduces inline PEM text to its certificates, without any keys. Other values are unchanged. */
 function shownAuthority(certificateAuthority: string) {
   if (!certificateAuthority.includes('-----BEGIN')) return { certificateAuthority }
-  return { certificateAuthority: 'stored', certificates: certificatesIn(certificateAuthority) }
+  return { certificateAuthority: 'stored', certificates: extractCertificates(certificateAuthority) }
 }

@@ -73,7 +73,7 @@ export function isActiveStage({ state }: StageRecord): boolean {
 }
 
 /** Returns the repositories of the stages that are open or being published. */
-export async function activeStages(parts: {
+export async function listActiveStages(parts: {
   readonly stageStore: StageStore
   readonly repositories: Repositories
 }): Promise<Result<readonly HostedRepository[], Refusal>> {

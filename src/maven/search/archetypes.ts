@@ -18,9 +18,9 @@ import { idsOf, Scope } from '../policy/access/scope.ts'
 import type { Generated } from '../read/metadata-reader.ts'
 import type { Reader } from '../read/reader.ts'
 import { hostedOf, membersOf, type Repository } from '../repositories/repository.ts'
-import { eachPiece } from '../store/content.ts'
+import { forEachPiece } from '../store/content.ts'
 import type { FoundFile } from '../store/found-file.ts'
-import { ARCHETYPE_TERM, postingsOf } from './index-store.ts'
+import { ARCHETYPE_TERM, scanPostings } from './index-store.ts'
 import type { SearchParts } from './search.ts'
 
 export type FoundCatalog =
@@ -119,7 +119,7 @@ export class Archetypes {
     await search.refresh()
     const scope = new Scope(principal, members)
     const indexed = new Map<string, Map<string, string>>()
-    for await (const posting of postingsOf(search.space, `${ARCHETYPE_TERM}:`)) {
+    for await (const posting of scanPostings(search.space, `${ARCHETYPE_TERM}:`)) {
       if (!posting.ok) return posting
       if (!scope.sees(posting.value)) continue
       const { artifactDirectory, detail: version, value: description } = posting.value
@@ -197,7 +197,7 @@ export class Archetypes {
     const source = await reader.source(file)
     if (!source.ok) return source
     const parser = new CatalogParser()
-    return eachPiece(search.store.blobs, source.value, async (piece) => {
+    return forEachPiece(search.store.blobs, source.value, async (piece) => {
       for (let at = 0; at < piece.length; at += SLICE_BYTES) {
         visit(parser.write(piece.subarray(at, at + SLICE_BYTES)))
         await sleep(0)

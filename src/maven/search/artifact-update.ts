@@ -10,7 +10,7 @@ import type { ArtifactKey } from '../store/partition-key.ts'
 import { orRefusal } from '../store/read-failure.ts'
 import { isQuarantined } from '../store/record.ts'
 import type { Entry } from '../store/store.ts'
-import { pagesIn, versionsIn } from '../store/walk.ts'
+import { streamPages, streamVersions } from '../store/walk.ts'
 import type { CatalogEntry } from './catalog.ts'
 import { ClassUpdate } from './class-update.ts'
 import {
@@ -143,7 +143,7 @@ class ArtifactUpdate {
   async #readSummaries(): Promise<Result<void, Refusal>> {
     const prefix = versionKey(this.#key, '')
     const bucket = bucketOf(this.#key.artifactDirectory)
-    for await (const page of pagesIn(this.#parts.space, bucket, prefix)) {
+    for await (const page of streamPages(this.#parts.space, bucket, prefix)) {
       if (!page.ok) return page
       for (const { sortKey, value } of page.value) {
         this.#summaries.set(sortKey.slice(prefix.length), decodeSummary(value))
@@ -185,7 +185,12 @@ class ArtifactUpdate {
     const deletedVersions = new Set(
       only === undefined ? [...this.#summaries.keys(), ...this.#withFileEntries] : [only],
     )
-    for await (const found of versionsIn(this.#parts.store, repository, artifactDirectory, only)) {
+    for await (const found of streamVersions(
+      this.#parts.store,
+      repository,
+      artifactDirectory,
+      only,
+    )) {
       if (!found.ok) return found
       const { version = LOOSE, files } = found.value
       deletedVersions.delete(version)

@@ -6,7 +6,7 @@ import { SingleFlight } from '../../base/single-flight.ts'
 import { isSameVersion } from '../../base/write-version.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import type { ArtifactKey } from '../store/partition-key.ts'
-import { pagesIn, type Stream } from '../store/walk.ts'
+import { type Stream, streamPages } from '../store/walk.ts'
 import { BUCKETS, CATALOG } from './index-store.ts'
 
 /**
@@ -88,7 +88,7 @@ export class Catalog {
     const cached = this.#buckets.get(name)
     if (cached !== undefined && isSameVersion(cached.version, version.value)) return ok(cached)
     const shards = new Map<string, Shard>()
-    for await (const page of pagesIn(this.#space, name, CATALOG)) {
+    for await (const page of streamPages(this.#space, name, CATALOG)) {
       if (!page.ok) return page
       for (const { sortKey, value, version } of page.value) {
         const before = cached?.shards.get(sortKey)
@@ -115,7 +115,7 @@ export class Catalog {
 /** Yields the catalog shard by shard, without caching it. */
 export async function* catalogShards(space: MapSpace): Stream<readonly CatalogEntry[]> {
   for (const bucket of BUCKETS) {
-    for await (const page of pagesIn(space, bucket, CATALOG)) {
+    for await (const page of streamPages(space, bucket, CATALOG)) {
       if (!page.ok) return yield page
       for (const { value } of page.value) yield ok(rowsOf(value).map(parseLine))
     }

@@ -14,7 +14,7 @@ import { filesOf, newestBuild, type VersionFile } from '../read/stored-versions.
 import type { ArtifactKey } from '../store/partition-key.ts'
 import { orThrow, ReadFailure } from '../store/read-failure.ts'
 import type { ArtifactStore, Entry } from '../store/store.ts'
-import { pagesIn } from '../store/walk.ts'
+import { streamPages } from '../store/walk.ts'
 import { bucketOf, checksumTerm, fileEntryKey, postingKey, type Term } from './index-store.ts'
 import { readRecords } from './newest-files.ts'
 import { SHORT_FILES_MAX, type VersionTotals } from './version-entry.ts'
@@ -73,7 +73,7 @@ export class FileEntries {
   async replaceAll(entries: readonly Entry[]): Promise<FileChanges> {
     const prefix = fileEntryKey(this.#key, this.#version, '')
     const stored = new Map<string, string>()
-    for await (const page of pagesIn(this.#parts.space, this.#bucket, prefix)) {
+    for await (const page of streamPages(this.#parts.space, this.#bucket, prefix)) {
       for (const { sortKey, value } of orThrow(page)) {
         stored.set(sortKey.slice(prefix.length), text(value))
       }

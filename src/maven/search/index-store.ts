@@ -116,7 +116,7 @@ const PAGE_ENTRIES_MAX = 128
 /**
  * Yields the postings with this key prefix from all buckets, in key order, starting after `after`.
  */
-export async function* postingsOf(
+export async function* scanPostings(
   space: MapSpace,
   prefix: string,
   after?: string,

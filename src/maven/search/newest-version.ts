@@ -39,7 +39,7 @@ export async function newestVersion(
  * deploy would make its version count, and the proxy's copy would be returned for a file that the
  * deploy is missing.
  */
-export async function unlistedFiles(
+export async function findUnlistedFiles(
   reader: Reader,
   scope: Scope,
   artifactDirectory: string,

@@ -9,7 +9,7 @@ import { checkPath } from '../model/path.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { parentOf } from '../model/selector.ts'
 import { Scope } from '../policy/access/scope.ts'
-import { fileAt, filesStoredUnder, type RepositoryFile } from '../read/repository-files.ts'
+import { filesStoredUnder, type RepositoryFile, readVisibleFile } from '../read/repository-files.ts'
 import type { ArtifactKey } from '../store/partition-key.ts'
 import type { NexusQuery } from './nexus-query.ts'
 import { hasChecksum, type SearchParts } from './search.ts'
@@ -66,7 +66,7 @@ async function searchPath(
   if (!checkPath(path).ok) return ok(undefined)
   const layout = parseLayout(path)
   for (const { name: repository } of scope.members) {
-    const found = await fileAt(parts, scope, repository, layout)
+    const found = await readVisibleFile(parts, scope, repository, layout)
     if (!found.ok) return found
     if (found.value !== undefined) page.offer(found.value)
   }

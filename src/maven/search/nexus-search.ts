@@ -14,7 +14,7 @@ import {
   type VersionFile,
 } from '../read/stored-versions.ts'
 import type { ArtifactKey } from '../store/partition-key.ts'
-import { unlistedFiles } from './newest-version.ts'
+import { findUnlistedFiles } from './newest-version.ts'
 import { findFiles } from './nexus-file-search.ts'
 import type { NexusQuery } from './nexus-query.ts'
 import { findByChecksum, rankByWords } from './ranking.ts'
@@ -246,7 +246,7 @@ async function sortByVersion(
   const unlisted = new Set<VersionFile | undefined>()
   const byArtifact = Map.groupBy(files, ({ layout }) => layout.artifactDirectory)
   for (const [artifactDirectory, artifactFiles] of byArtifact) {
-    const found = await unlistedFiles(reader, scope, artifactDirectory, artifactFiles)
+    const found = await findUnlistedFiles(reader, scope, artifactDirectory, artifactFiles)
     if (!found.ok) return found
     for (const file of found.value) unlisted.add(file)
   }

@@ -6,7 +6,7 @@ import type { Refusal } from '../model/refusal.ts'
 import type { Scope } from '../policy/access/scope.ts'
 import type { StoredCatalogEntry } from './catalog.ts'
 import { simpleNameOf } from './class-list.ts'
-import { checksumTerm, classTerm, type Posting, postingsOf } from './index-store.ts'
+import { checksumTerm, classTerm, type Posting, scanPostings } from './index-store.ts'
 import type { WantedArtifact, WantedClass } from './query.ts'
 import { matchesWildcard } from './wildcard.ts'
 
@@ -145,7 +145,7 @@ export async function matchClasses(
 ): Promise<Result<Match[], Refusal>> {
   const found = new Map<string, Match & { classes: { repository: string; names: string[] } }>()
   let count = 0
-  for await (const posting of postingsOf(space, classTerm(name))) {
+  for await (const posting of scanPostings(space, classTerm(name))) {
     if (!posting.ok) return posting
     count += 1
     if (count > POSTINGS_MAX || found.size > limit) break
@@ -178,7 +178,7 @@ export async function findByChecksum(
   hex: string,
 ): Promise<Result<Posting[], Refusal>> {
   const found: Posting[] = []
-  for await (const posting of postingsOf(space, `${checksumTerm(hex)}:`)) {
+  for await (const posting of scanPostings(space, `${checksumTerm(hex)}:`)) {
     if (!posting.ok) return posting
     if (scope.sees(posting.value)) found.push(posting.value)
     // The same empty jar may be deployed with thousands of versions.

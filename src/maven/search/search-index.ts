@@ -3,10 +3,10 @@ import type { Jobs } from '../../base/jobs.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { IndexerReport, InlineContext } from '../../slice/index.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
-import { UNINDEXED } from '../policy/access/scope.ts'
+import { UNINDEXED_REPOSITORY } from '../policy/access/scope.ts'
 import { JsonEntry } from '../store/json-entry.ts'
 import type { Tree } from '../store/tree.ts'
-import { directoriesIn } from '../store/walk.ts'
+import { walkDirectories } from '../store/walk.ts'
 import type { UpdateRequest } from './artifact-update.ts'
 import { Indexer, type IndexerParts } from './indexer.ts'
 import { SearchUpdater, type SearchUpdaterParts } from './search-updater.ts'
@@ -137,9 +137,9 @@ export class SearchIndex {
   async *#batches(isRebuilt: boolean): AsyncIterable<Result<UpdateRequest[], Refusal>> {
     const { repositories, tree } = this.#parts
     for (const { name: repository, type } of repositories.all()) {
-      if (type === 'group' || repository === UNINDEXED) continue
+      if (type === 'group' || repository === UNINDEXED_REPOSITORY) continue
       const batch: UpdateRequest[] = []
-      for await (const artifactDirectory of directoriesIn(tree, repository, '')) {
+      for await (const artifactDirectory of walkDirectories(tree, repository, '')) {
         if (!artifactDirectory.ok) return yield artifactDirectory
         batch.push({ repository, artifactDirectory: artifactDirectory.value, isRebuilt })
         if (batch.length >= this.#indexer.concurrency) yield ok(batch.splice(0))

@@ -17,7 +17,7 @@ import {
   type VersionFile,
 } from '../read/stored-versions.ts'
 import type { ArtifactStore } from '../store/store.ts'
-import { pagesIn } from '../store/walk.ts'
+import { streamPages } from '../store/walk.ts'
 import type { Catalog, StoredCatalogEntry } from './catalog.ts'
 import { versionOfClass } from './class-list.ts'
 import { areProxies } from './details/artifact-details.ts'
@@ -284,7 +284,7 @@ async function countVersions(
   const versions = new Set<string>()
   for (const line of lines) {
     const prefix = versionKey(line, '')
-    for await (const page of pagesIn(space, bucketOf(line.artifactDirectory), prefix)) {
+    for await (const page of streamPages(space, bucketOf(line.artifactDirectory), prefix)) {
       if (!page.ok) return page
       for (const { sortKey } of page.value) versions.add(sortKey.slice(prefix.length))
     }

@@ -100,7 +100,7 @@ export function latestDependencyTerms(key: ArtifactKey, pom: PlacedPom | undefin
  * Parses the places in a posting's value. To see the posting, a caller needs read permission for
  * these places and for the artifact.
  */
-export function placesIn(value: string): { repository: string; groupId: string | undefined }[] {
+export function parsePlaces(value: string): { repository: string; groupId: string | undefined }[] {
   const [places = ''] = value.split(':')
   if (places === '') return []
   return places.split(',').map((place) => {

@@ -9,15 +9,15 @@ import type { MapSpace } from '../../base/port.ts'
 import { ok, type Result } from '../../base/result.ts'
 import type { BuildCaches } from '../build-cache/build-caches.ts'
 import type { Refusal } from '../model/refusal.ts'
-import { UNINDEXED } from '../policy/access/scope.ts'
+import { UNINDEXED_REPOSITORY } from '../policy/access/scope.ts'
 import type { Repositories } from '../repositories/repository.ts'
-import { activeStages, type StageStore } from '../repositories/stage-store.ts'
+import { listActiveStages, type StageStore } from '../repositories/stage-store.ts'
 import { type CatalogEntry, catalogShards } from '../search/catalog.ts'
 import { amountIn } from '../store/entry-move.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
-import { directoriesIn, type Stream, versionsIn } from '../store/walk.ts'
-import { itemsIn } from '../write/trash/trash-index.ts'
+import { type Stream, streamVersions, walkDirectories } from '../store/walk.ts'
+import { streamTrashItems } from '../write/trash/trash-index.ts'
 
 export type InventoryParts = {
   readonly store: ArtifactStore
@@ -61,11 +61,15 @@ export async function takeInventory(
   }
   const indexed = await readCatalog(parts, pause)
   if (!indexed.ok) return indexed
-  const stages = await activeStages(parts)
+  const stages = await listActiveStages(parts)
   if (!stages.ok) return stages
   const stageNames = stages.value.map(({ name }) => name)
   const sources: readonly (Omit<Size, 'bytes'> & { readonly partialSizes: Stream<number> })[] = [
-    { kind: 'hosted', repository: UNINDEXED, partialSizes: versionSizes(parts, [UNINDEXED]) },
+    {
+      kind: 'hosted',
+      repository: UNINDEXED_REPOSITORY,
+      partialSizes: versionSizes(parts, [UNINDEXED_REPOSITORY]),
+    },
     { kind: 'stages', partialSizes: versionSizes(parts, stageNames) },
     { kind: 'trash', partialSizes: trashSizes(parts) },
   ]
@@ -93,7 +97,7 @@ async function readCatalog(
 ): Promise<Result<Inventory, Refusal>> {
   const members = [...repositories.hosted(), ...repositories.proxies()]
   const kinds = new Map(members.map(({ name, type }) => [name, type]))
-  kinds.delete(UNINDEXED)
+  kinds.delete(UNINDEXED_REPOSITORY)
   const sums = new Map([...kinds.keys()].map((name) => [name, 0]))
   let largest: CatalogEntry[] = []
   for await (const shard of catalogShards(searchSpace)) {
@@ -115,9 +119,9 @@ async function* versionSizes(
   repositories: readonly string[],
 ): Stream<number> {
   for (const repository of repositories) {
-    for await (const directory of directoriesIn(tree, repository, '')) {
+    for await (const directory of walkDirectories(tree, repository, '')) {
       if (!directory.ok) return yield directory
-      for await (const version of versionsIn(store, repository, directory.value)) {
+      for await (const version of streamVersions(store, repository, directory.value)) {
         yield version.ok ? ok(amountIn(version.value.files).bytes) : version
       }
     }
@@ -127,7 +131,7 @@ async function* versionSizes(
 async function* trashSizes({ store }: InventoryParts): Stream<number> {
   let count = 0
   let bytes = 0
-  for await (const found of itemsIn(store)) {
+  for await (const found of streamTrashItems(store)) {
     if (!found.ok) return yield found
     bytes += found.value.item.bytes
     count += 1

@@ -6,7 +6,7 @@ import type { DiskForecast, Growth, SpaceKind, SpaceReport } from '../../api-typ
 import { GROWTH_PERIOD_MS_MIN } from '../../api-types/space-text.ts'
 import { type DiskSpace, uploadFloorBytes } from '../../base/disk-shortage.ts'
 import type { MemberDisk } from '../../slice/index.ts'
-import { UNINDEXED } from '../policy/access/scope.ts'
+import { UNINDEXED_REPOSITORY } from '../policy/access/scope.ts'
 import type { Repositories } from '../repositories/repository.ts'
 import type { Inventory, Size } from './inventory.ts'
 import { artifactName, remedyOfArtifact, remedyOfSize } from './remedies.ts'
@@ -49,7 +49,7 @@ export function reportOf(
   const consumers = sizes.map((size) => {
     const { kind, repository, bytes } = size
     // The services repository gets no remedy, because the nodes need its jars.
-    const canShrink = bytes > 0 && repository !== UNINDEXED
+    const canShrink = bytes > 0 && repository !== UNINDEXED_REPOSITORY
     return {
       ...size,
       limitBytes: limitOf(repositories, size) || undefined,

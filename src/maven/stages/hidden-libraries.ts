@@ -39,11 +39,11 @@ async function checkArtifact(
   if (layout.kind !== 'metadata') return ok(undefined)
   const verdict = await ownership.judge(repositories.proxies(), layout)
   if (!verdict.ok) return verdict
-  if (verdict.value.asked.length === 0) return ok(undefined)
+  if (verdict.value.queried.length === 0) return ok(undefined)
   const target = targetAt('artifact', artifactDirectory)
   const claimed = await claims.find(withGroup(target))
   if (!claimed.ok) return claimed
-  const unshared = verdict.value.asked.filter(
+  const unshared = verdict.value.queried.filter(
     (proxy) => !claimed.value.some(({ entry }) => isSharedWith(entry, proxy)),
   )
   const ids = idsOf(artifactDirectory)

@@ -6,7 +6,7 @@ import { shellWord } from '../../base/shell-word.ts'
 import { describePermission, type Principal } from '../../slice/index.ts'
 import { StoredNeeds } from '../dependencies/stored-needs.ts'
 import { findUnknownModules } from '../lifecycle/promotion/modules.ts'
-import { needsOfRelease } from '../lifecycle/publication/module-needs.ts'
+import { analyzeReleaseNeeds } from '../lifecycle/publication/module-needs.ts'
 import {
   amountOf,
   type CopyRequest,
@@ -48,7 +48,10 @@ type Verdict = { readonly faults: readonly StageFault[]; readonly warnings: read
 
 export type CheckedStage = Verdict & { readonly modules: readonly PlannedModule[] }
 
-export const EMPTY: StageFault = { kind: 'empty', detail: 'Nothing was deployed to the stage.' }
+export const EMPTY_STAGE_FAULT: StageFault = {
+  kind: 'empty',
+  detail: 'Nothing was deployed to the stage.',
+}
 
 /** Dependency level of a module that is not in the dependency graph. Real levels start at 1. */
 export const NO_LEVEL = 0
@@ -58,7 +61,7 @@ export async function checkStage(
   request: CheckRequest,
 ): Promise<Result<CheckedStage, Refusal>> {
   const { from, to, modules, allowSnapshots, onProgress } = request
-  if (modules.length === 0) return ok({ modules: [], faults: [EMPTY], warnings: [] })
+  if (modules.length === 0) return ok({ modules: [], faults: [EMPTY_STAGE_FAULT], warnings: [] })
   onProgress({ message: 'checking' })
   const principal = withStagePermissions(request.principal, from)
   const versions = joinParts(modules).flatMap(({ artifactDirectory, version }) =>
@@ -66,7 +69,7 @@ export async function checkStage(
   )
   const [plans, needs, unknownModules, quotaCheck] = await Promise.all([
     mapModules(modules, (module) => planModule(parts, request, module)),
-    needsOfRelease(
+    analyzeReleaseNeeds(
       { stored: new StoredNeeds(parts).addStages([from]), repositories: parts.repositories },
       {
         from: from.name,

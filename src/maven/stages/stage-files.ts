@@ -8,7 +8,13 @@ import { partitionKeyOf } from '../store/partition-key.ts'
 import { earlySumsKey, isFileKey, isMarkKey, isQuarantined } from '../store/record.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
-import { directoriesIn, forEachOf, pagesIn, type Stream, versionsIn } from '../store/walk.ts'
+import {
+  forEachConcurrently,
+  type Stream,
+  streamPages,
+  streamVersions,
+  walkDirectories,
+} from '../store/walk.ts'
 import { serverActor } from '../write/entry-points.ts'
 import { newRemovalCause, type Removal } from '../write/removal.ts'
 
@@ -24,13 +30,13 @@ export type StageFileParts = {
  */
 const FILES_MAX = 100_000
 
-export async function* modulesIn(
+export async function* streamModules(
   { store, tree }: StageFileParts,
   name: string,
 ): Stream<SourceModule> {
-  for await (const directory of directoriesIn(tree, name, '')) {
+  for await (const directory of walkDirectories(tree, name, '')) {
     if (!directory.ok) return yield directory
-    for await (const found of versionsIn(store, name, directory.value)) {
+    for await (const found of streamVersions(store, name, directory.value)) {
       yield found.ok ? ok({ artifactDirectory: directory.value, ...found.value }) : found
     }
   }
@@ -42,7 +48,7 @@ export async function readModules(
 ): Promise<Result<readonly SourceModule[], Refusal>> {
   const modules: SourceModule[] = []
   let fileCount = 0
-  for await (const module of modulesIn(parts, name)) {
+  for await (const module of streamModules(parts, name)) {
     if (!module.ok) return module
     modules.push(module.value)
     fileCount += module.value.files.length
@@ -76,18 +82,21 @@ export function deleteFiles(
   repository: HostedRepository,
 ): Promise<Result<void, Refusal>> {
   const cause = newRemovalCause(store, serverActor('stage'))
-  return forEachOf(directoriesIn(tree, repository.name, ''), async (artifactDirectory) => {
-    const partitionKey = partitionKeyOf(repository.name, artifactDirectory)
-    const prefix = artifactDirectory === '' ? '' : `${artifactDirectory}/`
-    for await (const page of pagesIn(store.artifacts, partitionKey, prefix)) {
-      if (!page.ok) return page
-      const entries = page.value.filter(({ sortKey }) => isFileKey(sortKey) || isMarkKey(sortKey))
-      const request = { cause, repository, artifactDirectory, path: artifactDirectory, entries }
-      const removed = await removal.remove({ ...request, version: undefined })
-      if (!removed.ok) return removed
-    }
-    return deleteAll(store, 'artifacts', partitionKey, earlySumsKey(''))
-  })
+  return forEachConcurrently(
+    walkDirectories(tree, repository.name, ''),
+    async (artifactDirectory) => {
+      const partitionKey = partitionKeyOf(repository.name, artifactDirectory)
+      const prefix = artifactDirectory === '' ? '' : `${artifactDirectory}/`
+      for await (const page of streamPages(store.artifacts, partitionKey, prefix)) {
+        if (!page.ok) return page
+        const entries = page.value.filter(({ sortKey }) => isFileKey(sortKey) || isMarkKey(sortKey))
+        const request = { cause, repository, artifactDirectory, path: artifactDirectory, entries }
+        const removed = await removal.remove({ ...request, version: undefined })
+        if (!removed.ok) return removed
+      }
+      return deleteAll(store, 'artifacts', partitionKey, earlySumsKey(''))
+    },
+  )
 }
 
 /**
@@ -99,7 +108,7 @@ export async function deleteDirectories(
   name: string,
 ): Promise<Result<void, Refusal>> {
   const directories: string[] = []
-  for await (const directory of directoriesIn(tree, name, '')) {
+  for await (const directory of walkDirectories(tree, name, '')) {
     if (!directory.ok) return directory
     directories.push(directory.value)
   }
@@ -116,7 +125,7 @@ async function deleteAll(
   partitionKey: string,
   prefix: string,
 ): Promise<Result<void, Refusal>> {
-  for await (const page of pagesIn(store[space], partitionKey, prefix)) {
+  for await (const page of streamPages(store[space], partitionKey, prefix)) {
     if (!page.ok) return page
     const deletes = page.value.map(({ sortKey }): MapOperation => ({ kind: 'delete', sortKey }))
     while (deletes.length > 0) {

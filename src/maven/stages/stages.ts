@@ -40,9 +40,15 @@ import {
   noSuchStage,
   stageAccessDenied,
 } from './stage-access.ts'
-import { type CheckedStage, type CheckParts, checkStage, EMPTY, NO_LEVEL } from './stage-checks.ts'
+import {
+  type CheckedStage,
+  type CheckParts,
+  checkStage,
+  EMPTY_STAGE_FAULT,
+  NO_LEVEL,
+} from './stage-checks.ts'
 import { type ExpiryParts, expiresMs, StageExpiry } from './stage-expiry.ts'
-import { fingerprintOf, modulesIn, readModules } from './stage-files.ts'
+import { fingerprintOf, readModules, streamModules } from './stage-files.ts'
 
 export type StagesParts = PublisherParts &
   CheckParts &
@@ -195,7 +201,7 @@ export class Stages {
     const wanted = current.value.filter(isWanted).sort((a, b) => b.openedMs - a.openedMs)
     const views = await mapModules(wanted, async (stage) => {
       if (stage.state !== 'open') return ok(viewOf(stage))
-      const first = await firstOf(modulesIn(this.#parts, stageName(stage.id)))
+      const first = await firstOf(streamModules(this.#parts, stageName(stage.id)))
       if (!first.ok) return first
       return ok(viewOf(stage, first.value && moduleName(first.value)))
     })
@@ -208,7 +214,7 @@ export class Stages {
     const { stage } = found.value
     if (stage.state !== 'open') return ok({ ...summaryViewOf(stage), faults: [] })
     // Skip the checks, because the caller may have no permission for the default destination.
-    if (stage.isUnbound) return ok({ ...summaryViewOf(stage), faults: [EMPTY] })
+    if (stage.isUnbound) return ok({ ...summaryViewOf(stage), faults: [EMPTY_STAGE_FAULT] })
     const checked = await this.#check(stage, checks, call)
     if (!checked.ok) return checked
     return ok({ ...contentsOf(stage, checked.value), faults: checked.value.faults })

@@ -17,7 +17,7 @@ export type Source =
  * Computes the checksums that clients upload and request. SHA-512 is left out, and computed when it
  * is first needed.
  */
-export function sumsOf(bytes: Uint8Array): Sums {
+export function computeSums(bytes: Uint8Array): Sums {
   return {
     sha256: hash('sha256', bytes, 'hex') as Digest,
     sha1: hash('sha1', bytes, 'hex'),
@@ -29,7 +29,7 @@ export function sumsOf(bytes: Uint8Array): Sums {
  * Returns a checksum in hex. If `sums` does not have it, it is computed by reading the whole
  * content.
  */
-export async function checksumOf(
+export async function readChecksum(
   blobs: BlobStore,
   source: Source,
   sums: Sums,
@@ -38,7 +38,7 @@ export async function checksumOf(
   const storedSum = sums[algorithm]
   if (storedSum !== undefined) return ok(storedSum)
   const sum = createHash(algorithm)
-  const read = await eachPiece(blobs, source, (piece) => sum.update(piece))
+  const read = await forEachPiece(blobs, source, (piece) => sum.update(piece))
   return read.ok ? ok(sum.digest('hex')) : read
 }
 
@@ -46,14 +46,14 @@ export async function checksumOf(
  * Reads the content, or a range of it, into memory. Use it only for small content, and do not
  * modify the result.
  */
-export async function bytesOf(
+export async function readContent(
   blobs: BlobStore,
   source: Source,
   range?: ByteRange,
 ): Promise<Result<Uint8Array, Refusal>> {
   if (source.kind === 'inline') return ok(sliceRange(source.bytes, range))
   const copies: Uint8Array[] = []
-  const read = await eachPiece(blobs, source, (piece) => copies.push(piece.slice()), range)
+  const read = await forEachPiece(blobs, source, (piece) => copies.push(piece.slice()), range)
   return read.ok ? ok(concat(copies)) : read
 }
 
@@ -76,7 +76,7 @@ export function readRefusal(error: Missing | Corrupt | Unavailable): Refusal {
  * Yields the content piece by piece. Each piece is valid only until the next piece is requested.
  * Throws a `ReadFailure` if the content cannot be read.
  */
-export async function* pieces(
+export async function* readPieces(
   blobs: BlobStore,
   source: Source,
   range?: ByteRange,
@@ -104,14 +104,14 @@ function sliceRange(bytes: Uint8Array, range: ByteRange | undefined): Uint8Array
 }
 
 /** Calls `visit` for each piece, and awaits it before reading the next piece. */
-export async function eachPiece(
+export async function forEachPiece(
   blobs: BlobStore,
   source: Source,
   visit: (piece: Uint8Array) => unknown,
   range?: ByteRange,
 ): Promise<Result<void, Refusal>> {
   try {
-    for await (const piece of pieces(blobs, source, range)) await visit(piece)
+    for await (const piece of readPieces(blobs, source, range)) await visit(piece)
     return ok(undefined)
   } catch (cause) {
     if (cause instanceof ReadFailure) return err(cause.refusal)

@@ -51,7 +51,7 @@ export async function moveOperations(
 /** Releases the blobs of the records that the moves deleted. Call it after the write. */
 export async function releaseRemoved(store: ArtifactStore, moves: readonly Move[]): Promise<void> {
   const deletes = moves.filter(({ to }) => to === undefined)
-  const removed = deletes.flatMap(({ entry }) => recordIn(entry) ?? [])
+  const removed = deletes.flatMap(({ entry }) => decodeEntryRecord(entry) ?? [])
   await Promise.all(removed.map((record) => store.release(record)))
 }
 
@@ -63,7 +63,7 @@ async function prepareMove(
   const { sortKey, value, version } = entry
   const operations: MapOperation[] = [{ kind: 'delete', sortKey, condition: version }]
   if (to !== undefined) operations.push({ kind: 'put', sortKey: to, value, condition: 'absent' })
-  if (!recordIn(entry)?.inline) return ok(operations)
+  if (!decodeEntryRecord(entry)?.inline) return ok(operations)
   operations.push({ kind: 'delete', sortKey: bodyKey(sortKey) })
   if (to === undefined) return ok(operations)
   const body = await store.artifacts.get(partitionKey, bodyKey(sortKey))
@@ -74,12 +74,12 @@ async function prepareMove(
 }
 
 /** Decodes the entry's file record. Returns undefined for a version mark. */
-export function recordIn({ sortKey, value }: Entry): FileRecord | undefined {
+export function decodeEntryRecord({ sortKey, value }: Entry): FileRecord | undefined {
   return isMarkKey(sortKey) ? undefined : decodeRecord(value)
 }
 
 export function amountIn(entries: readonly Entry[]): Amount {
-  const sizes = entries.flatMap((entry) => recordIn(entry)?.sizeBytes ?? [])
+  const sizes = entries.flatMap((entry) => decodeEntryRecord(entry)?.sizeBytes ?? [])
   return { files: sizes.length, bytes: sizes.reduce((sum, size) => sum + size, 0) }
 }
 

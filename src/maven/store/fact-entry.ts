@@ -24,7 +24,7 @@ export type FactEntry = {
 }
 
 /** Decodes an entry below an artifact's directory. An entry without a value was deleted. */
-export function factEntryOf(
+export function decodeFactEntry(
   artifactDirectory: string,
   { sortKey, value }: { readonly sortKey: string; readonly value?: Uint8Array | undefined },
 ): FactEntry {
@@ -50,7 +50,7 @@ export function versionOfKey(artifactDirectory: string, sortKey: string): string
 }
 
 /** Returns the facts of the records whose file names have coordinates. */
-export function factsIn(records: readonly Entry[]): readonly FileFact[] {
+export function decodeFileFacts(records: readonly Entry[]): readonly FileFact[] {
   return records.flatMap(({ sortKey, value }) => factOf(sortKey, decodeRecord(value)) ?? [])
 }
 

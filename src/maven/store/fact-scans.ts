@@ -5,7 +5,7 @@ import { summarizeVersion, type VersionSummary } from '../model/metadata/metadat
 import type { RecentFacts } from '../model/metadata/recent-builds.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { isSnapshot } from '../model/version.ts'
-import { factEntryOf, versionOfKey } from './fact-entry.ts'
+import { decodeFactEntry, versionOfKey } from './fact-entry.ts'
 import { FilesView, RecentView, type VersionList } from './fact-views.ts'
 import type { ArtifactKey } from './partition-key.ts'
 import { completeKey, isFileKey, reservationKey } from './record.ts'
@@ -20,7 +20,7 @@ export async function scanArtifact(store: ArtifactStore, artifact: ArtifactKey):
   const scanned = await store.scan(
     partitionKeyOfArtifact(artifact),
     `${artifactDirectory}/`,
-    (entry) => view.apply(factEntryOf(artifactDirectory, entry)),
+    (entry) => view.apply(decodeFactEntry(artifactDirectory, entry)),
   )
   return scanned.ok ? ok({ view, version: scanned.value.version }) : scanned
 }
@@ -35,7 +35,7 @@ export async function scanVersion(
   const { artifactDirectory } = artifact
   const partitionKey = partitionKeyOfArtifact(artifact)
   const add = (entry: Pick<Entry, 'sortKey' | 'value'>) => {
-    if (view.dependsOn(entry.sortKey)) view.apply(factEntryOf(artifactDirectory, entry))
+    if (view.dependsOn(entry.sortKey)) view.apply(decodeFactEntry(artifactDirectory, entry))
   }
   const partitionVersion = await store.artifacts.version(partitionKey)
   if (!partitionVersion.ok) return err(storeRefusal(partitionVersion.error))
@@ -124,10 +124,11 @@ class SummaryBuilder {
     if (this.#current?.version !== version) {
       this.#summarizeCurrent()
       const view = new RecentView(directory, version)
-      for (const mark of this.#marks.get(version) ?? []) view.apply(factEntryOf(directory, mark))
+      for (const mark of this.#marks.get(version) ?? [])
+        view.apply(decodeFactEntry(directory, mark))
       this.#current = { version, view }
     }
-    this.#current.view.apply(factEntryOf(directory, entry))
+    this.#current.view.apply(decodeFactEntry(directory, entry))
   }
 
   finish(): VersionList {

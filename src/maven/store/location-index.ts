@@ -68,7 +68,7 @@ export class LocationIndex {
    * Returns the repositories of an artifact from local data only, or undefined if they are not
    * known locally.
    */
-  known(artifactDirectory: string): readonly string[] | undefined {
+  peek(artifactDirectory: string): readonly string[] | undefined {
     const entry = this.#space.peek(artifactDirectory, REPOSITORIES_KEY)
     if (entry === undefined) return undefined
     let stored = this.#decoded.get(entry)

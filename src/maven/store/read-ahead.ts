@@ -70,7 +70,7 @@ export async function* flatMapAhead<T, U>(
 export type ListedDirectory = ArtifactKey & { readonly subdirectories: readonly string[] }
 
 /** Yields all directories of a repository, in the order of `walkDirectories`. */
-export function allDirectoriesIn(tree: Tree, repository: string): Stream<ListedDirectory> {
+export function walkAllDirectories(tree: Tree, repository: string): Stream<ListedDirectory> {
   const list = async (artifactDirectory: string) => {
     const names = await tree.directories(repository, artifactDirectory)
     return names.ok ? ok({ repository, artifactDirectory, subdirectories: names.value }) : names

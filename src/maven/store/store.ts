@@ -51,7 +51,7 @@ export type WriteError = Conflict | Unavailable | OutcomeUnknown | NoSpace
 type BlobHolder = Pick<FileRecord, 'sums'> & { readonly reference?: BlobReference }
 
 /** Checksums that arrived before their file, and the write condition that they are unchanged. */
-export type HeldSums = { readonly earlySums: EarlySums; readonly condition: Condition }
+export type StoredEarlySums = { readonly earlySums: EarlySums; readonly condition: Condition }
 
 /**
  * Typed access to artifact records. An unchanged record yields the same `StoredFile` object, so
@@ -141,7 +141,7 @@ export class ArtifactStore {
   }
 
   /** Returns the source of the file's bytes. */
-  async sourceOf(place: RecordKey, stored: StoredFile): Promise<Result<Source, Refusal>> {
+  async readSource(place: RecordKey, stored: StoredFile): Promise<Result<Source, Refusal>> {
     const { record, version } = stored
     if (!record.inline) return ok({ kind: 'blob', digest: record.sums.sha256 })
     const local = this.artifacts.peek(place.partitionKey, bodyKey(place.path))
@@ -202,7 +202,7 @@ export class ArtifactStore {
   }
 
   /** Reads the checksums that arrived before the file. */
-  async earlySums({ partitionKey, path }: RecordKey): Promise<Result<HeldSums, Refusal>> {
+  async earlySums({ partitionKey, path }: RecordKey): Promise<Result<StoredEarlySums, Refusal>> {
     const found = await this.artifacts.get(partitionKey, earlySumsKey(path))
     if (!found.ok) return err(storeRefusal(found.error))
     if (found.value === undefined) return ok({ earlySums: {}, condition: 'absent' })

@@ -4,7 +4,7 @@ import { SampledCache, type Weight } from '../../base/sampled-cache.ts'
 import { SingleFlight } from '../../base/single-flight.ts'
 import { isSameVersion } from '../../base/write-version.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
-import { type FactEntry, factEntryOf } from './fact-entry.ts'
+import { decodeFactEntry, type FactEntry } from './fact-entry.ts'
 import { type ArtifactKey, type PartitionKey, partitionKeyOf } from './partition-key.ts'
 import type { ArtifactStore } from './store.ts'
 
@@ -82,7 +82,7 @@ export class ViewCache<Value> {
       if (!isSameVersion(cached.version, written.previous)) continue
       const changes = operations
         .filter(({ kind, sortKey }) => kind !== 'check' && cached.view.dependsOn(sortKey))
-        .map((operation) => factEntryOf(cached.artifactDirectory, operation))
+        .map((operation) => decodeFactEntry(cached.artifactDirectory, operation))
       this.#advance(cached, changes, written.version)
     }
   }
@@ -122,7 +122,9 @@ export class ViewCache<Value> {
     for (const [at, entry] of found.entries()) {
       if (!entry.ok) return err(storeRefusal(entry.error))
       const sortKey = relevantKeys[at] ?? ''
-      changes.push(factEntryOf(cached.artifactDirectory, { sortKey, value: entry.value?.value }))
+      changes.push(
+        decodeFactEntry(cached.artifactDirectory, { sortKey, value: entry.value?.value }),
+      )
     }
     // The changes may undo newer writes that `follow` applied in the meantime. The view's version
     // is therefore set back as well, so that the next request catches up again.

@@ -21,7 +21,7 @@ export type VersionFiles = {
 }
 
 /** Yields the entries whose sort key begins with `prefix`, one page at a time. */
-export async function* pagesIn(
+export async function* streamPages(
   space: MapSpace,
   partitionKey: string,
   prefix: string,
@@ -32,7 +32,7 @@ export async function* pagesIn(
 }
 
 /** Yields a directory (`''` is the root) and all its descendants that have ever held a file. */
-export async function* directoriesIn(
+export async function* walkDirectories(
   tree: Tree,
   repository: string,
   directory: string,
@@ -50,7 +50,7 @@ export async function* directoriesIn(
  * Yields the files stored under `artifactDirectory`, grouped by version. `only` selects one
  * version.
  */
-export async function* versionsIn(
+export async function* streamVersions(
   store: ArtifactStore,
   repository: string,
   artifactDirectory: string,
@@ -61,7 +61,7 @@ export async function* versionsIn(
   const loose: Entry[] = []
   let current: { version: string; files: Entry[] } | undefined
   const partitionKey = partitionKeyOf(repository, artifactDirectory)
-  for await (const page of pagesIn(store.artifacts, partitionKey, prefix)) {
+  for await (const page of streamPages(store.artifacts, partitionKey, prefix)) {
     if (!page.ok) return yield page
     for (const entry of page.value.filter(({ sortKey }) => isFileKey(sortKey))) {
       const slash = entry.sortKey.indexOf('/', base.length)
@@ -94,7 +94,7 @@ export async function firstOf<T>(stream: Stream<T>): Promise<Result<T | undefine
 const CONCURRENT_TASKS_MAX = 32
 
 /** Runs `work` concurrently for the values of a stream, and stops at the first failure. */
-export async function forEachOf<T>(
+export async function forEachConcurrently<T>(
   stream: Stream<T>,
   work: (value: T) => Promise<Result<unknown, Refusal>>,
 ): Promise<Result<void, Refusal>> {

@@ -18,12 +18,12 @@ import type { ListedDirectory } from './read-ahead.ts'
 import type { ArtifactStore, Entry } from './store.ts'
 import type { Tree } from './tree.ts'
 import {
-  directoriesIn,
   firstOf,
   looseFilesOf,
   type Stream,
+  streamVersions,
   type VersionFiles,
-  versionsIn,
+  walkDirectories,
 } from './walk.ts'
 
 export type VersionParts = { readonly store: ArtifactStore; readonly tree: Tree }
@@ -38,7 +38,7 @@ type VersionPart = VersionFiles & { readonly artifactDirectory: string }
  * Yields the versions of an artifact, or just the version `only`. A directory counts as a version
  * only if it has a file in the layout of Maven, sbt or Ivy, so `reports/2024` does not.
  */
-export async function* wholeVersionsIn(
+export async function* streamWholeVersions(
   parts: VersionParts,
   key: ArtifactKey | ListedDirectory,
   only?: string,
@@ -46,7 +46,12 @@ export async function* wholeVersionsIn(
   const listed = await listSubdirectories(parts.tree, key, only)
   if (!listed.ok) return yield listed
   const unvisited = new Set(listed.value)
-  for await (const found of versionsIn(parts.store, key.repository, key.artifactDirectory, only)) {
+  for await (const found of streamVersions(
+    parts.store,
+    key.repository,
+    key.artifactDirectory,
+    only,
+  )) {
     if (!found.ok) return yield found
     const { version, files } = found.value
     if (version === undefined) continue
@@ -71,7 +76,7 @@ export async function readWholeVersion(
   key: ArtifactKey,
   version: string,
 ): Promise<Result<readonly Entry[], Refusal>> {
-  const found = await firstOf(wholeVersionsIn(parts, key, version))
+  const found = await firstOf(streamWholeVersions(parts, key, version))
   return found.ok ? ok(found.value?.files ?? []) : found
 }
 
@@ -163,10 +168,10 @@ async function scanOtherFiles(
 ): Promise<Result<readonly Entry[], Refusal>> {
   const files: (readonly Entry[])[] = []
   const versionDirectory = `${artifactDirectory}/${version}`
-  for await (const directory of directoriesIn(tree, repository, versionDirectory)) {
+  for await (const directory of walkDirectories(tree, repository, versionDirectory)) {
     if (!directory.ok) return directory
     if (!isDirectoryOf({ artifactDirectory, version }, directory.value)) continue
-    const found = await firstOf(looseFilesOf(versionsIn(store, repository, directory.value)))
+    const found = await firstOf(looseFilesOf(streamVersions(store, repository, directory.value)))
     if (!found.ok) return found
     files.push(found.value?.files ?? [])
   }

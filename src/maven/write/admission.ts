@@ -227,7 +227,7 @@ export class Admission {
     const notReserved = { kind: 'check', sortKey, condition: 'absent' } as const
     const written = await this.#write(request, write, [...operations, notReserved])
     if (!written.ok || written.value === 'written') return written
-    const holder = await this.#parts.reservations.holderOf(module)
+    const holder = await this.#parts.reservations.findHolder(module)
     if (!holder.ok) return holder
     if (holder.value === undefined) return written
     const summary = `this release is being published from '${holder.value.source}'`

@@ -8,7 +8,7 @@ import type { Repositories } from '../repositories/repository.ts'
 import { type PartitionKey, partitionKeyOf } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
-import { directoriesIn, forEachOf, pagesIn } from '../store/walk.ts'
+import { forEachConcurrently, streamPages, walkDirectories } from '../store/walk.ts'
 import { type Outbox, sourceOfServer } from './outbox.ts'
 import { decodeEvents, deleteEntries, OUTBOX_PREFIX, sourceOfEntry } from './outbox-entry.ts'
 
@@ -155,7 +155,7 @@ export class OutboxRecovery {
   async #publishAll(isDue: SourceFilter, signal: AbortSignal): Promise<Result<void, Refusal>> {
     const { repositories, tree } = this.#parts
     for (const { name } of [...repositories.hosted(), ...repositories.proxies()]) {
-      const done = await forEachOf(directoriesIn(tree, name, ''), (directory) =>
+      const done = await forEachConcurrently(walkDirectories(tree, name, ''), (directory) =>
         this.#publish(partitionKeyOf(name, directory), isDue, signal),
       )
       if (!done.ok) return done
@@ -169,7 +169,7 @@ export class OutboxRecovery {
     signal: AbortSignal,
   ): Promise<Result<void, Refusal>> {
     const { store, audit, outbox } = this.#parts
-    for await (const page of pagesIn(store.artifacts, partitionKey, OUTBOX_PREFIX)) {
+    for await (const page of streamPages(store.artifacts, partitionKey, OUTBOX_PREFIX)) {
       if (!page.ok) return page
       const entries = page.value.filter(({ sortKey }) => isDue(sourceOfEntry(sortKey)))
       if (entries.length === 0) continue

@@ -14,12 +14,12 @@ import {
   type Amount,
   addAmounts,
   amountIn,
+  decodeEntryRecord,
   essentialsFirst,
   MOVES_PER_WRITE,
   moveOperations,
   NOTHING,
   readEntries,
-  recordIn,
   releaseRemoved,
 } from '../store/entry-move.ts'
 import { partitionKeyOf } from '../store/partition-key.ts'
@@ -251,7 +251,7 @@ export class Removal {
     if (written.ok) return ok({ files, bytes, purgedFiles: prefix === undefined ? files : 0 })
     if (written.error.kind !== 'conflict') return err(storeRefusal(written.error))
     if (module === undefined) return ok('conflict')
-    const holder = await this.#parts.reservations.holderOf(module)
+    const holder = await this.#parts.reservations.findHolder(module)
     if (!holder.ok) return holder
     return holder.value ? err(notDeletableNow(request.path, holder.value)) : ok('conflict')
   }
@@ -280,7 +280,7 @@ export class Removal {
       const detail = `${path} was deployed again during the cleanup. Run the cleanup again.`
       return err(refusal('unavailable', detail))
     }
-    const record = current.value.map(recordIn).find((each) => each !== undefined)
+    const record = current.value.map(decodeEntryRecord).find((each) => each !== undefined)
     if (precondition !== undefined) {
       const allowed = checkPrecondition(precondition, record)
       if (!allowed.ok) return allowed
@@ -302,7 +302,7 @@ function reservableModuleOf(request: RemovalRequest): ModuleKey | undefined {
 /** Reports whether a file was stored again, or a cached copy was used, since `before` was read. */
 function hasChangedFile(current: readonly Entry[], before: readonly Entry[]): boolean {
   const lastMs = (entry: Entry) => {
-    const record = recordIn(entry)
+    const record = decodeEntryRecord(entry)
     return record?.usedMs ?? record?.timeMs
   }
   const times = new Map(before.map((entry) => [entry.sortKey, lastMs(entry)]))
@@ -352,7 +352,7 @@ function notesOf(
 
 function summarizeImported(entries: readonly Entry[]): RemovalNote['imported'] {
   const files = entries.flatMap((entry) => {
-    const record = recordIn(entry)
+    const record = decodeEntryRecord(entry)
     return record?.imported ? [{ path: entry.sortKey, upToMs: record.timeMs }] : []
   })
   const [newest] = files.sort((a, b) => b.upToMs - a.upToMs)

@@ -58,7 +58,7 @@ export class Reservations {
    * Returns the publication that holds the module. If that publication was aborted, undone or
    * removed, the reservation is released instead.
    */
-  async holderOf(key: ModuleKey): Promise<Result<Publication | undefined, Refusal>> {
+  async findHolder(key: ModuleKey): Promise<Result<Publication | undefined, Refusal>> {
     const reserved = await this.read(key)
     if (!reserved.ok) return reserved
     if (reserved.value === undefined) return ok(undefined)
@@ -93,7 +93,10 @@ export class Reservations {
     return ok(undefined)
   }
 
-  async prepared(publication: string, key: ModuleKey): Promise<Result<readonly Entry[], Refusal>> {
+  async readPrepared(
+    publication: string,
+    key: ModuleKey,
+  ): Promise<Result<readonly Entry[], Refusal>> {
     const prefix = preparedPrefix(publication, key)
     const found = await this.#store.scan(partitionKeyOfModule(key), prefix, (entry) => entry)
     return found.ok ? ok(found.value.entries) : found
@@ -108,7 +111,7 @@ export class Reservations {
       if (!reserved.ok) return reserved
       if (reserved.value?.publication !== publication) return ok(undefined)
       const { condition } = reserved.value
-      const entries = await this.prepared(publication, key)
+      const entries = await this.readPrepared(publication, key)
       if (!entries.ok) return entries
       const remaining = entries.value.map((entry) => ({ entry, to: undefined }))
       do {

@@ -3,7 +3,7 @@ import * as z from 'zod/mini'
 import { ok } from '../../base/result.ts'
 import type { BrokerResult } from '../broker.ts'
 import { type Consumable, DEFAULT_POLICY } from '../consumers/delivery.ts'
-import { failureOf, withoutFailure } from '../consumers/failure-header.ts'
+import { decodeFailure, withoutFailure } from '../consumers/failure-header.ts'
 import { replyToOf } from '../consumers/replies.ts'
 import type { SubscriptionId } from '../consumers/subscriptions.ts'
 import { refuse } from '../refusal.ts'
@@ -120,7 +120,7 @@ export const deadLetters = operation(
       for (const record of read.value) {
         messages.push({
           ...messageOf(withoutFailure(record), 0),
-          ...failureOf(record),
+          ...decodeFailure(record),
           subscription: name,
         })
       }

@@ -62,7 +62,7 @@ export const request = operation(
     const location = broker.locate('queue', name)
     if (!location.ok) return location
     const { subscriptions } = location.value.namespace
-    const log = await subscriptions.logOf(location.value.name, broker.blueprint)
+    const log = await subscriptions.ensureLogForSend(location.value.name, broker.blueprint)
     if (!log.ok) return log
     const { clock, timers, newId } = broker.stores
     const id = newId()
@@ -109,7 +109,7 @@ async function ensureLogs({
   const location = broker.locate(kind, name)
   if (!location.ok) return location
   const { subscriptions } = location.value.namespace
-  const log = await subscriptions.logOf(location.value.name, broker.blueprint)
+  const log = await subscriptions.ensureLogForSend(location.value.name, broker.blueprint)
   return log.ok ? ok([log.value]) : log
 }
 

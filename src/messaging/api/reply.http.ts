@@ -32,7 +32,7 @@ export function replyOf(result: ApiResult): Reply {
   return { status: STATUS[result.error.kind], body: JSON.stringify(result.error) }
 }
 
-export function resultOf<T>({ status, body }: Reply): ApiResult<T> {
+export function parseReply<T>({ status, body }: Reply): ApiResult<T> {
   const json = JSON.parse(typeof body === 'string' ? body : new TextDecoder().decode(body))
   return status === 200 ? { ok: true, value: json } : { ok: false, error: json }
 }

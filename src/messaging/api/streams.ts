@@ -4,7 +4,7 @@ import { ok } from '../../base/result.ts'
 import type { Topic } from '../broker.ts'
 import { longPoll } from '../consumers/long-poll.ts'
 import { RecordReader } from '../consumers/record-reader.ts'
-import { offsetOf } from '../consumers/stream-group.ts'
+import { resolveOffset } from '../consumers/stream-group.ts'
 import { refuse } from '../refusal.ts'
 import { changeConfig, type TopicConfig, warningsAbout } from '../topic-config.ts'
 import { withEmptyBody } from './consuming.ts'
@@ -66,7 +66,7 @@ export const read = operation(
     if (!topic.ok) return topic
     const log = topic.value.partitions[partition]
     if (log === undefined) return noPartition(topic.value, partition)
-    const offset = await offsetOf(log, from)
+    const offset = await resolveOffset(log, from)
     if (!offset.ok) return offset
     const records = await longPoll(broker.stores.timers, {
       caller,

@@ -16,7 +16,7 @@ export function withoutFailure(record: StoredRecord): StoredRecord {
   return { ...record, headers: record.headers.filter(({ key }) => key !== FAILURE_HEADER) }
 }
 
-export function failureOf({ headers }: StoredRecord): Failure | undefined {
+export function decodeFailure({ headers }: StoredRecord): Failure | undefined {
   const value = headers.find(({ key }) => key === FAILURE_HEADER)?.value
   return value ? decodeJson<Failure>(value) : undefined
 }

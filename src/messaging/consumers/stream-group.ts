@@ -180,7 +180,7 @@ export class StreamGroup implements Consumable {
     const offsets: [number, number][] = []
     for (const [index, log] of this.#topic.partitions.entries()) {
       if (!indexes.includes(index)) continue
-      const offset = await offsetOf(log, to)
+      const offset = await resolveOffset(log, to)
       if (!offset.ok) return offset
       offsets.push([index, Math.min(offset.value, log.endOffset)])
     }
@@ -216,7 +216,10 @@ export class StreamGroup implements Consumable {
 /**
  * Resolves a position to an offset. A timestamp after the last record resolves to the end offset.
  */
-export async function offsetOf(log: Partition, position: Position): Promise<BrokerResult<number>> {
+export async function resolveOffset(
+  log: Partition,
+  position: Position,
+): Promise<BrokerResult<number>> {
   if (position === 'earliest') return ok(log.startOffset)
   if (position === 'latest') return ok(log.endOffset)
   if (typeof position === 'number') return ok(position)

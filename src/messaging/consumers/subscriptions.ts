@@ -43,7 +43,7 @@ export type SubscriptionId = {
   readonly isTemporary?: boolean | undefined
 }
 
-export type Subscribed = SubscriptionId & {
+export type SubscriptionEntry = SubscriptionId & {
   readonly subscription: Subscription
   readonly log: Partition
 }
@@ -54,7 +54,7 @@ export class Subscriptions {
   readonly #stores: Stores
   readonly #catalog: Catalog
   readonly #topics: Topics
-  readonly #all = new Map<string, Subscribed>()
+  readonly #all = new Map<string, SubscriptionEntry>()
   readonly #deletions = new Mutex()
 
   constructor(stores: Stores, catalog: Catalog, topics: Topics) {
@@ -80,7 +80,7 @@ export class Subscriptions {
     return results.find((result) => !result.ok) ?? ok(undefined)
   }
 
-  all(): Subscribed[] {
+  all(): SubscriptionEntry[] {
     return [...this.#all.values()]
   }
 
@@ -91,7 +91,7 @@ export class Subscriptions {
   /**
    * Returns the log of a queue or topic. Creates the log, and a queue's subscription, if necessary.
    */
-  async logOf(source: string, blueprint: string): Promise<BrokerResult<Partition>> {
+  async ensureLogForSend(source: string, blueprint: string): Promise<BrokerResult<Partition>> {
     const log = await this.#ensureLog(source)
     if (!log.ok || !isQueue(source)) return log
     const subscribed = await this.ensure({ source, name: '' }, blueprint)
@@ -128,7 +128,7 @@ export class Subscriptions {
   }
 
   /** Deletes the matching subscriptions and their dead letters. */
-  deleteAll(matches: (subscribed: Subscribed) => boolean): Promise<BrokerResult<void>> {
+  deleteAll(matches: (subscribed: SubscriptionEntry) => boolean): Promise<BrokerResult<void>> {
     return this.#deletions.run(async () => {
       for (const subscribed of this.all().filter(matches)) {
         const deadName = deadNameOf(subscribed)
@@ -152,7 +152,7 @@ export class Subscriptions {
   /** Handles timeouts, and deletes the messages that no subscription needs. */
   async maintain(): Promise<void> {
     const nowMs = this.#stores.timers.nowMs()
-    const isExpired = ({ isTemporary, subscription }: Subscribed) =>
+    const isExpired = ({ isTemporary, subscription }: SubscriptionEntry) =>
       isTemporary === true && nowMs - subscription.usedMs > TEMPORARY_IDLE_MS
     await this.deleteAll(isExpired)
     for (const { subscription } of this.all()) await subscription.expire()
@@ -173,7 +173,7 @@ export class Subscriptions {
     await Promise.all(trims.map(({ log, offset }) => log.deleteBefore(offset)))
   }
 
-  #isOrphan({ source, log }: Subscribed): boolean {
+  #isOrphan({ source, log }: SubscriptionEntry): boolean {
     return this.#topics.topic(source)?.logs[0] !== log
   }
 

@@ -1,5 +1,5 @@
 /** One codec for all of Kafka's messages, driven by their definitions. */
-import { bytesOfHex, hex, utf8 } from '../../base/bytes.ts'
+import { decodeHex, hex, utf8 } from '../../base/bytes.ts'
 import { MalformedError, type WireReader, type WireWriter } from '../records/index.ts'
 import type { Field, Fields } from './messages.ts'
 
@@ -157,7 +157,7 @@ class Encoder {
         this.struct(fields, value as Struct)
         break
       case 'uuid':
-        writer.bytes(bytesOfHex(value as string))
+        writer.bytes(decodeHex(value as string))
         break
       case 'bool':
         writer.int8(Number(value))

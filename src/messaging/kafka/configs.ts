@@ -78,7 +78,7 @@ async function findEntries(
   if (resourceType !== RESOURCE.topic) return ONLY_TOPICS
   const topic = broker.topic(resourceName)
   if (topic !== undefined) return topicConfigOf(topic.config())
-  return failureOf(await ownershipCheck.ofTopic(resourceName), ERROR.requestTimedOut)
+  return failureOf(await ownershipCheck.missingTopicError(resourceName), ERROR.requestTimedOut)
 }
 
 /** Applies changes to a topic. `others` has the values for settings that the changes omit. */

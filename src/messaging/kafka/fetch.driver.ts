@@ -42,7 +42,7 @@ export async function fetchRecords(
     const attempt = new FetchAttempt(broker, request, version)
     const responses = await attempt.read()
     const waitMs = deadlineMs - performance.now()
-    if (attempt.isEnough || waitMs <= 0 || signal.aborted) return { responses }
+    if (attempt.isReady || waitMs <= 0 || signal.aborted) return { responses }
     await nextAppend(attempt.endOffsets, waitMs, signal)
   }
 }
@@ -68,7 +68,7 @@ class FetchAttempt {
     this.#bytesMax = Math.min(request.maxBytes, RESPONSE_BYTES_MAX)
   }
 
-  get isEnough(): boolean {
+  get isReady(): boolean {
     return this.#shouldRespondNow || this.#sizeBytes >= this.#request.minBytes
   }
 
@@ -93,7 +93,7 @@ class FetchAttempt {
       : broker.topic(requestedTopic.topic)
     const partition = topic?.partitions[index]
     if (partition === undefined) {
-      const refusal = await this.#ownershipCheck.ofPartition(requestedTopic.topic, index)
+      const refusal = await this.#ownershipCheck.missingPartitionError(requestedTopic.topic, index)
       const failed = this.#fail(index, refusal)
       const isUnknownId =
         this.#usesIds && topic === undefined && failed.errorCode === ERROR.unknownTopicOrPartition

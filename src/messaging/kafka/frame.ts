@@ -55,7 +55,7 @@ export class FrameSplitter {
       this.#chunks = []
       this.#bufferedBytes = 0
       if (this.#frameBytes === undefined) {
-        const size = frameSizeOf(whole, this.#frameBytesMax)
+        const size = parseFrameSize(whole, this.#frameBytesMax)
         if (!size.ok) return size
         this.#frameBytes = size.value
       } else {
@@ -67,7 +67,7 @@ export class FrameSplitter {
 }
 
 /** Reads and validates a frame's four-byte size prefix. */
-export function frameSizeOf(bytes: Uint8Array, bytesMax: number): Result<number, string> {
+export function parseFrameSize(bytes: Uint8Array, bytesMax: number): Result<number, string> {
   const size = new WireReader(bytes).int32()
   if (size >= 0 && size <= bytesMax) return ok(size)
   return err(`the request has ${size} bytes, but the limit is ${bytesMax}`)

@@ -22,7 +22,7 @@ export async function listOffsets(
     if (!confirmed.ok) return confirmed
     const partition = broker.topic(name)?.partitions[index]
     if (partition !== undefined) return offsetAt(partition, timestampMs)
-    return err(await ownershipCheck.ofPartition(name, index))
+    return err(await ownershipCheck.missingPartitionError(name, index))
   }
   const topics = await mapSequentially(request.topics, async ({ name, partitions }) => ({
     name,
@@ -45,7 +45,7 @@ export async function deleteRecords(
   const ownershipCheck = new OwnershipCheck(broker)
   const deleteBefore = async (name: string, index: number, offset: number) => {
     const partition = broker.topic(name)?.partitions[index]
-    if (partition === undefined) return err(await ownershipCheck.ofPartition(name, index))
+    if (partition === undefined) return err(await ownershipCheck.missingPartitionError(name, index))
     const owned = broker.checkOwnership(name)
     if (!owned.ok) return owned
     if (offset < LATEST) return outOfRange(offset, partition)

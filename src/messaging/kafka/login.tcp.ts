@@ -9,7 +9,7 @@ import {
   decodeRequest,
   encodeApiVersions,
   encodeResponse,
-  frameSizeOf,
+  parseFrameSize,
   SIZE_BYTES,
 } from './frame.ts'
 
@@ -90,7 +90,7 @@ function checkPassword(message: Uint8Array, gateway: Gateway): ReturnType<Gatewa
 async function readFrame(socket: Socket): Promise<Result<Uint8Array, Rejected>> {
   const prefix = await readBytes(socket, SIZE_BYTES)
   if (prefix === undefined) return err({})
-  const size = frameSizeOf(prefix, FRAME_BYTES_MAX)
+  const size = parseFrameSize(prefix, FRAME_BYTES_MAX)
   if (!size.ok) return err({ reason: `before the login, ${size.error}` })
   const frame = await readBytes(socket, size.value)
   return frame === undefined ? err({}) : ok(frame)

@@ -39,7 +39,8 @@ export async function metadata(
   const byName = async (name: string): Promise<TopicMetadata> => {
     const existing = broker.topic(name)
     if (existing !== undefined) return describe(existing)
-    if (!allowAutoTopicCreation) return failedTopic(name, await ownershipCheck.ofTopic(name))
+    if (!allowAutoTopicCreation)
+      return failedTopic(name, await ownershipCheck.missingTopicError(name))
     const created = await broker.ensureTopic(name)
     if (created.ok) return describe(created.value)
     broker.warn({ topic: name, reason: created.error.detail }, 'could not auto-create a topic')
@@ -48,7 +49,7 @@ export async function metadata(
   const byId = async (topicId: string): Promise<TopicMetadata> => {
     const existing = broker.topicById(topicId)
     if (existing !== undefined) return describe(existing)
-    const refusal = await ownershipCheck.ofTopic(topicId)
+    const refusal = await ownershipCheck.missingTopicError(topicId)
     const isAbsent = refusal.kind === 'unknown-topic'
     const errorCode = isAbsent ? ERROR.unknownTopicId : ERROR.leaderNotAvailable
     return { name: null, topicId, errorCode }

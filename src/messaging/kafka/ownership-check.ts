@@ -13,11 +13,11 @@ export class OwnershipCheck {
     this.#broker = broker
   }
 
-  ofTopic(name: string): Promise<Refusal> {
+  missingTopicError(name: string): Promise<Refusal> {
     return this.#confirm(`there is no topic ${name}`)
   }
 
-  ofPartition(topic: string, index: number): Promise<Refusal> {
+  missingPartitionError(topic: string, index: number): Promise<Refusal> {
     return this.#confirm(`${topic} has no partition ${index}`)
   }
 

@@ -59,7 +59,7 @@ async function store(
   const topic = broker.topic(name)
   const partition = topic?.partitions[index]
   if (topic === undefined || partition === undefined) {
-    return err(failureOf(await ownershipCheck.ofPartition(name, index)))
+    return err(failureOf(await ownershipCheck.missingPartitionError(name, index)))
   }
   const batch = records ?? new Uint8Array()
   const checked = validateBatch(batch, { ...topic.batchRules(), budget })

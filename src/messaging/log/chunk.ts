@@ -56,7 +56,7 @@ export function newChunk(parts: readonly Uint8Array[], { offset, slot, nowMs }: 
 }
 
 /** Rebuilds chunks from the values of consecutive slots that start at `firstSlot`. */
-export function chunksOf(values: readonly Uint8Array[], firstSlot: number): Chunk[] {
+export function decodeChunks(values: readonly Uint8Array[], firstSlot: number): Chunk[] {
   const chunks: Chunk[] = []
   let start = 0
   while (true) {

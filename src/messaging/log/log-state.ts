@@ -3,7 +3,7 @@ import { ok } from '../../base/result.ts'
 import type { BrokerResult } from '../broker.ts'
 import { ProducerTable } from '../records/index.ts'
 import { batchesOf } from './batches.ts'
-import { type Chunk, chunksOf, SLOT_PREFIX } from './chunk.ts'
+import { type Chunk, decodeChunks, SLOT_PREFIX } from './chunk.ts'
 import { numberedKey } from './entry.ts'
 import type { FencedKey } from './fenced-key.ts'
 import { SEGMENT_PREFIX, type Segment } from './segment.ts'
@@ -52,7 +52,7 @@ export class LogState {
     const state = new LogState(head.value)
     state.segments = segments.value.map(({ value }) => decodeJson<Segment>(value))
     const values = slots.value.map(({ value }) => value)
-    for (const chunk of chunksOf(values, firstSlot)) state.add(chunk)
+    for (const chunk of decodeChunks(values, firstSlot)) state.add(chunk)
     state.restoreProducers()
     return ok(state)
   }
@@ -106,7 +106,7 @@ export class LogState {
     return { startOffset, firstSlot, endOffset: this.endOffset, producers }
   }
 
-  adopt(head: Head): void {
+  applyHead(head: Head): void {
     this.#head = head
     this.#tail = this.#tail.filter(({ endSlot }) => endSlot > head.firstSlot)
     this.tailBytes = sizeOf(this.#tail)

@@ -320,7 +320,7 @@ export class Log implements Partition {
   #applyHead(head: Head, segments: readonly Segment[]): void {
     const { firstSlot } = this.state
     this.state.segments = segments
-    this.#changeTail(() => this.state.adopt(head))
+    this.#changeTail(() => this.state.applyHead(head))
     void this.#deleteSlots(firstSlot, head.firstSlot)
   }
 

@@ -1,6 +1,6 @@
 import { backOffMs } from '../../base/back-off.ts'
 import type { MonotonicClock } from '../../base/clock.ts'
-import type { Term, Waiting } from './stores.ts'
+import type { PendingCall, Term } from './stores.ts'
 
 /** Retry delays. They double, so that retries do not add to the load of a busy map. */
 const BACK_OFF = { firstMs: 50, maxMs: 500 }
@@ -26,7 +26,7 @@ const WAIT_MS_MAX = 300_000
  * Retry state of one map call. Closing the term adds the load of reopening all topics, so it
  * happens only if even reads fail, or after `WAIT_MS_MAX`.
  */
-export class MapWait implements Waiting {
+export class MapWait implements PendingCall {
   readonly sinceMs: number
   reason = 'a request to the data store is still pending'
   readonly #timers: MonotonicClock

@@ -28,10 +28,10 @@ export type Stores = {
 export type Term = {
   readonly isClosed: boolean
   /** Map calls in progress, oldest first. */
-  readonly waits: Set<Waiting>
+  readonly waits: Set<PendingCall>
   /** Closes the term. In-memory state may be stale at this point, so the next term reloads it. */
   close(reason: string): void
 }
 
 /** A pending map call: its start time on the `timers` clock, and why its last attempt failed. */
-export type Waiting = { readonly sinceMs: number; readonly reason: string }
+export type PendingCall = { readonly sinceMs: number; readonly reason: string }

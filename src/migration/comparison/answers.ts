@@ -16,7 +16,7 @@ import {
 } from '../../maven/index.ts'
 import { artifactAt, type Endpoint, holdsArtifact } from '../endpoints.ts'
 import { REQUESTS_MAX, type RemoteServer } from '../import/remote-server.ts'
-import { sha1Of } from '../import/sum.ts'
+import { readSha1 } from '../import/sum.ts'
 import { someLines } from '../some-lines.ts'
 import { type MetadataDifference, metadataDifferences } from './metadata-differences.ts'
 import type { OwnReads, OwnResponse } from './own-reads.ts'
@@ -56,10 +56,10 @@ type ComparisonParts = {
   readonly repositoriesUrl: string
   readonly reads: OwnReads
   /** Called with the number of comparisons completed so far. */
-  readonly onAsked: (count: number) => void
+  readonly onProgress: (count: number) => void
 }
 
-export class AnswerComparison {
+export class ResponseComparison {
   readonly result: ComparedResponses = {
     metadata: 0,
     files: 0,
@@ -140,7 +140,7 @@ export class AnswerComparison {
         'Run the command again.',
       )
     }
-    this.#parts.onAsked(result.metadata + result.files + result.anonymous)
+    this.#parts.onProgress(result.metadata + result.files + result.anonymous)
   }
 
   async #compareMetadata(
@@ -165,7 +165,7 @@ export class AnswerComparison {
   }
 
   async #fetchSourceMetadata(repository: string, path: string): Promise<readonly Metadata[]> {
-    const { status, body } = await this.#parts.remote.ask(this.#sourceUrl(repository, path))
+    const { status, body } = await this.#parts.remote.request(this.#sourceUrl(repository, path))
     if (status === 404) return []
     if (status !== 200) throw new Error(`the source server returned ${status}`)
     const metadata = parseMetadataHint(body)
@@ -184,7 +184,7 @@ export class AnswerComparison {
     const response = await this.#fetchFromAether(endpoint, `${path}.sha1`)
     if (response.status !== 200) return this.#reportErrorResponse(endpoint, path, response)
     if (first === undefined) return
-    const { sha1: sourceSha1 } = await sha1Of(first.file)
+    const { sha1: sourceSha1 } = await readSha1(first.file)
     if (sourceSha1 === String(response.body)) return
     const why = `the file in Aether differs from the file in ${first.there} on the source server`
     this.#report(endpoint.here, path, why, whyCommand(endpoint, path))
@@ -194,7 +194,7 @@ export class AnswerComparison {
     const isMetadata = path.endsWith(METADATA_FILE)
     const requestPath = isMetadata ? path : `${path}.sha1`
     const options = { method: 'HEAD', isAnonymous: true } as const
-    const source = await this.#parts.remote.ask(this.#sourceUrl(endpoint.there, path), options)
+    const source = await this.#parts.remote.request(this.#sourceUrl(endpoint.there, path), options)
     const anonymous = await this.#fetchFromAether(endpoint, requestPath, { isAnonymous: true })
     const signedIn = await this.#fetchFromAether(endpoint, requestPath)
     const isServed = anonymous.status === 200
@@ -318,7 +318,7 @@ function abbreviateNames(names: readonly string[]): string {
   return names.slice(-NAMES_MAX).join(', ') + more
 }
 
-export function linesOfAnswers(answers: ComparedResponses): readonly string[] {
+export function describeComparedResponses(answers: ComparedResponses): readonly string[] {
   const { metadata, files, anonymous, differentAnswers, different } = answers
   const counts = `${showCount(metadata, 'metadata file')}, ${showCount(files, 'other file')} and ${showCount(anonymous, 'anonymous request')}`
   const outcome = differentAnswers === 0 ? 'all are the same.' : `${differentAnswers} differ.`

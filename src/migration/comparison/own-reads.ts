@@ -8,7 +8,7 @@ import { callRepository } from '../../client/api.ts'
 import type { Failure } from '../../client/failure.ts'
 import type { Server } from '../../client/server.ts'
 import { parseLayout, parseMetadataHint } from '../../maven/index.ts'
-import { jsonIn } from '../import/catalog.ts'
+import { parseJsonDocument } from '../import/catalog.ts'
 import type { StoredFiles } from '../import/stored-files.ts'
 
 /**
@@ -66,7 +66,7 @@ export class OwnReads {
       })
       const body = Buffer.from(rawBody)
       if (status === 200) return { status, body, why: '' }
-      const { detail } = Object(jsonIn(body))
+      const { detail } = Object(parseJsonDocument(body))
       return { status, body, why: `${detail ?? ''}` }
     } catch (error) {
       return { status: 0, body: Buffer.alloc(0), why: errorMessage(error) }
@@ -86,7 +86,7 @@ export class OwnReads {
     const layout = parsed.kind === 'checksum' ? parsed.target : parsed
     if (layout.kind === 'other')
       return (await this.#isStored(stores, layout.path)) ? 'safe' : 'unknown'
-    const holders = await this.#stored.holdersOf(layout.artifactDirectory, stores)
+    const holders = await this.#stored.findRepositoriesWith(layout.artifactDirectory, stores)
     if (holders.some(isProxy)) return 'safe'
     if (holders.length === 0) return 'unknown'
     if (layout.kind === 'artifact' && (await this.#isStored(holders, layout.path))) return 'safe'

@@ -29,7 +29,7 @@ export type ComparisonPaths = {
 }
 
 /** Returns an upper bound on the number of requests to the source server. */
-export function requestsFor(endpoints: readonly Endpoint[]): number {
+export function estimateSourceRequests(endpoints: readonly Endpoint[]): number {
   const urls = new Set<string>()
   for (const endpoint of endpoints) {
     const { metadata, anonymous } = comparisonPathsFor(endpoint)

@@ -35,7 +35,7 @@ export type CatalogItem = {
 }
 
 /** Parses a document as JSON. Returns undefined for anything else, such as an HTML page. */
-export function jsonIn(document: Uint8Array | undefined): unknown {
+export function parseJsonDocument(document: Uint8Array | undefined): unknown {
   try {
     return JSON.parse(Buffer.from(document ?? []).toString())
   } catch {
@@ -44,8 +44,8 @@ export function jsonIn(document: Uint8Array | undefined): unknown {
 }
 
 /** Returns the entries of a catalog, or an empty list if the document is not a catalog. */
-export function itemsOf(document: Uint8Array | undefined): readonly CatalogItem[] {
-  const value = jsonIn(document)
+export function parseCatalogItems(document: Uint8Array | undefined): readonly CatalogItem[] {
+  const value = parseJsonDocument(document)
   const list = Array.isArray(value) ? value : (value as { files?: unknown } | null)?.files
   if (!Array.isArray(list)) return []
   return list.filter((item) => typeof item === 'object' && item !== null)
@@ -108,8 +108,11 @@ const ReposiliteSettings = z.object({
  * Returns the URLs and repositories that each Reposilite repository mirrors. The map is empty if
  * the document has another format.
  */
-export function mirrorsIn(settings: Uint8Array | undefined): Map<string, readonly string[]> {
-  const { repositories = [] } = z.safeParse(ReposiliteSettings, jsonIn(settings)).data ?? {}
+export function parseReposiliteMirrors(
+  settings: Uint8Array | undefined,
+): Map<string, readonly string[]> {
+  const { repositories = [] } =
+    z.safeParse(ReposiliteSettings, parseJsonDocument(settings)).data ?? {}
   return new Map(
     repositories.map(({ id, proxied }) => [id, (proxied ?? []).map(({ reference }) => reference)]),
   )

@@ -8,7 +8,7 @@ import type { Server } from '../../client/server.ts'
 import { artifactPath, type Coordinates, encodePath, parseLayout } from '../../maven/index.ts'
 import type { SourceFile } from './source.ts'
 import type { StoredFiles } from './stored-files.ts'
-import { sha1Of } from './sum.ts'
+import { readSha1 } from './sum.ts'
 import type { Targets } from './target.ts'
 import { UpstreamChecksums } from './upstream-checksums.ts'
 
@@ -19,7 +19,7 @@ type CopiesParts = {
   /** The names of the server's `proxy` repositories. */
   readonly proxies: readonly string[]
   /** Whether `--repository` was given. */
-  readonly isNamed: boolean
+  readonly hasRepositoryFlag: boolean
   /** Whether `--as-cached` was given. */
   readonly asCached: boolean
 }
@@ -78,9 +78,9 @@ export class Copies {
     if ('missing' in target || target.origin !== undefined) return { file }
     const { asCached } = this.#parts
     const remote = asCached ? await this.#findProxy(coordinates) : undefined
-    const sha1 = remote && (await this.#checksums.of(remote, file.path))
+    const sha1 = remote && (await this.#checksums.fetchSha1(remote, file.path))
     // Ignore read errors here. The upload reports them.
-    const local = sha1 ? await sha1Of(file).catch(() => undefined) : undefined
+    const local = sha1 ? await readSha1(file).catch(() => undefined) : undefined
     if (remote && sha1 && sha1 === local?.sha1) {
       const earlier = { repository: target.repository, sha1 }
       const sum = { algorithm: 'sha1', value: sha1 } as const
@@ -131,10 +131,10 @@ export class Copies {
    * Lists the deployed artifacts that hide upstream versions, based on upstream responses and on
    * the files that the proxies have cached.
    */
-  async hidden(): Promise<Hidden> {
+  async findHiddenArtifacts(): Promise<Hidden> {
     const { stored, proxies, asCached } = this.#parts
     await concurrently(this.#deployed, LOOKUP_FILES_MAX, async ([artifact, directory]) => {
-      const [holder] = (await stored?.holdersOf(directory, proxies)) ?? []
+      const [holder] = (await stored?.findRepositoriesWith(directory, proxies)) ?? []
       if (holder && !this.#proxyByArtifact.has(artifact))
         this.#proxyByArtifact.set(artifact, holder)
     })
@@ -143,7 +143,7 @@ export class Copies {
       const repository = this.#proxyByArtifact.get(artifact)
       return repository === undefined ? [] : [{ artifact, repository }]
     })
-    const uncheckedProxies = asCached ? this.#checksums.unanswered : proxies
+    const uncheckedProxies = asCached ? this.#checksums.failedRepositories : proxies
     const repositories = [...uncheckedProxies].sort()
     const notFoundUpstream = deployed.filter((artifact) => !this.#proxyByArtifact.has(artifact))
     const unverified = repositories.length === 0 ? [] : notFoundUpstream
@@ -153,7 +153,7 @@ export class Copies {
 
   /** Determines the origin of a file that a build fetched from an unknown repository. */
   async #withOrigin(file: SourceFile, coordinates: Coordinates): Promise<SourceFile> {
-    if (this.#parts.isNamed) return { ...file, origin: undefined }
+    if (this.#parts.hasRepositoryFlag) return { ...file, origin: undefined }
     const { proxies } = this.#parts
     const [firstProxy] = proxies
     if (firstProxy === undefined || (await this.#isOwnGroup(coordinates.groupId))) {
@@ -170,7 +170,7 @@ export class Copies {
   #isOwnGroup(groupId: string): Promise<boolean> {
     const { stored, targets, proxies } = this.#parts
     const existsIn = async (repositories: readonly string[]) => {
-      const holders = await stored?.holdersOf(groupId.replaceAll('.', '/'), repositories)
+      const holders = await stored?.findRepositoriesWith(groupId.replaceAll('.', '/'), repositories)
       return Boolean(holders?.length)
     }
     const isOwn = async () => (await existsIn(targets.hosted())) && !(await existsIn(proxies))
@@ -197,7 +197,7 @@ export class Copies {
   }: Coordinates): Promise<string | undefined> {
     const pom = { groupId, artifactId, version, extension: 'pom' }
     for (const repository of this.#parts.proxies) {
-      if ((await this.#checksums.of(repository, artifactPath(pom))) === undefined) continue
+      if ((await this.#checksums.fetchSha1(repository, artifactPath(pom))) === undefined) continue
       this.#proxyByArtifact.set(nameOf(pom), repository)
       return repository
     }

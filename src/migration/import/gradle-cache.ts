@@ -28,7 +28,7 @@ const MODULE_BYTES_MAX = 4 * 1_024 * 1_024
  * Finds Gradle's cache at or below the tree's root, or detects that the root is inside the cache.
  * `rootPath` contains the segments of the root's own path.
  */
-export async function gradleCacheIn<At>(
+export async function findGradleCache<At>(
   tree: FileTree<At>,
   rootPath: readonly string[],
 ): Promise<CachePosition<At> | undefined> {
@@ -70,7 +70,7 @@ async function findVersionDepth<At>(
 }
 
 /** Yields the cached files with their paths in Maven's layout. */
-export async function* filesOfCache<At>(
+export async function* walkGradleCache<At>(
   tree: FileTree<At>,
   { directory, names }: CachePosition<At>,
 ): AsyncGenerator<Finding> {
@@ -81,7 +81,7 @@ export async function* filesOfCache<At>(
     return
   }
   for (const child of directories) {
-    yield* filesOfCache(tree, { directory: child, names: [...names, child.name] })
+    yield* walkGradleCache(tree, { directory: child, names: [...names, child.name] })
   }
 }
 

@@ -66,7 +66,7 @@ export function parseEpochMs(text: unknown): number | undefined {
 }
 
 /** Reads a file's history from its JSON document in Nexus 2's `.nexus/attributes` directory. */
-export async function historyOfNexus2<At>(
+export async function readNexus2History<At>(
   tree: FileTree<At>,
   file: Child<At>,
 ): Promise<FileHistory> {
@@ -87,7 +87,7 @@ export async function historyOfNexus2<At>(
 /**
  * Reads a file's history from the `<file>.artifactory-metadata` directory of an Artifactory export.
  */
-export async function historyOfArtifactory<At>(
+export async function readArtifactoryHistory<At>(
   tree: FileTree<At>,
   directory: Child<At>,
 ): Promise<FileHistory> {

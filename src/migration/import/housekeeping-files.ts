@@ -44,7 +44,7 @@ const TRACKER_BYTES_MAX = 4 * 1_024 * 1_024
  * the directory has no tracker file. A line is `app-1.0.jar>central=` for a downloaded file, and
  * `app-1.0.jar>=` for an installed file (see maven-resolver's EnhancedLocalRepositoryManager).
  */
-export async function originsIn<At>(
+export async function readOrigins<At>(
   tree: FileTree<At>,
   files: ReadonlyMap<string, Child<At>>,
 ): Promise<ReadonlyMap<string, Origin> | undefined> {

@@ -11,7 +11,7 @@ import type { IsAccepted } from './leftovers.ts'
 import type { Progress, Results } from './observers.ts'
 import type { Finding, LeftOut, Skipped, Source, SourceFile } from './source.ts'
 import { isProxyTarget, mayBeCopy, type Targets } from './target.ts'
-import { type ImportUpload, type Taken, UPLOADS_MAX } from './upload.ts'
+import { type ImportOutcome, type ImportUpload, UPLOADS_MAX } from './upload.ts'
 
 /**
  * Local files processed concurrently. Enough for several batches, so that their uploads overlap.
@@ -119,7 +119,7 @@ export class ImportRun {
     return undefined
   }
 
-  async #importFile(found: SourceFile, isDryRun: boolean): Promise<Result<Taken, Failure>> {
+  async #importFile(found: SourceFile, isDryRun: boolean): Promise<Result<ImportOutcome, Failure>> {
     const { copies, targets, upload } = this.#parts
     const classified = await this.#limitLookups(() => copies.classify(found))
     if (isDryRun) {
@@ -128,7 +128,7 @@ export class ImportRun {
       const target = targets.of(classified.file)
       return ok('missing' in target ? target : { ...target, isNew: true, sizeBytes: 0 })
     }
-    const outcome = await upload.take(classified.file)
+    const outcome = await upload.upload(classified.file)
     if (!outcome.ok || !('repository' in outcome.value)) return outcome
     const removed = await this.#limitLookups(() => copies.removeDeployedDuplicate(classified))
     return removed.ok ? outcome : removed

@@ -6,8 +6,8 @@ import { encodePath, METADATA_FILE } from '../../maven/index.ts'
 import {
   CATALOGS,
   type CatalogRepository,
-  itemsOf,
-  mirrorsIn,
+  parseCatalogItems,
+  parseReposiliteMirrors,
   REPOSILITE_SETTINGS,
 } from './catalog.ts'
 import type { Child, FileTree, Listed } from './file-tree.ts'
@@ -104,7 +104,7 @@ export class ListingTree implements FileTree<ListingAddress> {
     const settings = isReposilite
       ? await this.remote.read(rootUrl + REPOSILITE_SETTINGS).catch(() => undefined)
       : undefined
-    const mirrors = mirrorsIn(settings)
+    const mirrors = parseReposiliteMirrors(settings)
     for (const { name, path, origin, plainFormat, details } of catalog) {
       const isWanted = wanted === undefined ? plainFormat === undefined : wanted.includes(name)
       if (!isWanted) continue
@@ -204,8 +204,8 @@ async function fetchCatalog(
   // Do not probe inside a repository: a proxy would forward the requests to its upstream.
   if (nexusRepositoryAt(address) !== undefined) return []
   for (const { path, read } of CATALOGS) {
-    const { status, body } = await remote.ask(address + path)
-    const repositories = status === 200 ? read(itemsOf(body)) : []
+    const { status, body } = await remote.request(address + path)
+    const repositories = status === 200 ? read(parseCatalogItems(body)) : []
     if (repositories.length > 0) return repositories
   }
   return []
@@ -262,7 +262,7 @@ function parseJsonListing(
   parentPlace: string,
   at: ListingAddress,
 ): readonly Child<ListingAddress>[] {
-  return itemsOf(details).flatMap(({ name, type }) => {
+  return parseCatalogItems(details).flatMap(({ name, type }) => {
     if (name === undefined || (at.skipsMetadata && name.startsWith(METADATA_FILE))) return []
     const encoded = encodePath(name)
     const slash = type === 'DIRECTORY' ? '/' : ''

@@ -26,7 +26,7 @@ const PROPERTIES_BYTES_MAX = 1_024 * 1_024
 const CONCURRENT_READS_MAX = 32
 
 /** Returns the `content` directory of each Nexus blob store in the tree. */
-export async function blobStoresIn<At>(tree: FileTree<At>): Promise<readonly Child<At>[]> {
+export async function findBlobStores<At>(tree: FileTree<At>): Promise<readonly Child<At>[]> {
   const found: Child<At>[] = []
   for (const contentPath of CONTENT_PATHS) {
     let reached = [tree.root]
@@ -50,7 +50,7 @@ async function findSubdirectories<At>(
 /**
  * Yields the files of all repositories in the blob stores, except deleted files. Metadata is last.
  */
-export async function* blobsIn<At>(
+export async function* walkBlobStores<At>(
   tree: FileTree<At>,
   stores: readonly Child<At>[],
 ): AsyncGenerator<Finding> {

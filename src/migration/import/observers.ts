@@ -1,7 +1,7 @@
 /** Interfaces through which a running import reports progress and results to the command. */
 import type { Compared } from './comparison.ts'
 import type { Skipped } from './source.ts'
-import type { Taken } from './upload.ts'
+import type { ImportOutcome } from './upload.ts'
 
 export type Progress = {
   /** Number of files in the current step, if known. */
@@ -15,6 +15,6 @@ export type Results = {
   compared: Compared | undefined
   /** Number of files that have been imported or have failed so far. */
   readonly files: number
-  add(file: { readonly place: string }, taken: Exclude<Taken, { skipped: string }>): void
+  add(file: { readonly place: string }, taken: Exclude<ImportOutcome, { skipped: string }>): void
   skip(skipped: Pick<Skipped, 'skipped'>): void
 }

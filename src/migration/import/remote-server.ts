@@ -66,7 +66,7 @@ export class RemoteServer {
   }
 
   /** Sends a request and returns the buffered response, regardless of its status. */
-  ask(url: string, options: RequestOptions = {}): Promise<BufferedResponse> {
+  request(url: string, options: RequestOptions = {}): Promise<BufferedResponse> {
     return this.#limitRequests(async () => {
       const response = await this.#send(url, options)
       return { ...response, body: await readAll(response.body) }
@@ -78,7 +78,7 @@ export class RemoteServer {
    * page.
    */
   async read(url: string): Promise<Buffer> {
-    const { status, redirectedTo, body } = await this.ask(url)
+    const { status, redirectedTo, body } = await this.request(url)
     if (redirectedTo !== undefined) throw new Error(`it redirects to ${withoutQuery(redirectedTo)}`)
     if (status !== 200) throw new Error(`the server returned ${status}`)
     return body
@@ -86,7 +86,7 @@ export class RemoteServer {
 
   /** Returns a file's size and checksum from a HEAD request. */
   async summary(url: string): Promise<Summary> {
-    const response = await this.ask(url, { method: 'HEAD' })
+    const response = await this.request(url, { method: 'HEAD' })
     const problem = whyNotFile(url, response)
     if (problem !== undefined) throw new Error(problem)
     return {

@@ -7,19 +7,19 @@ import { type Failure, fileFailure, refused } from '../../client/failure.ts'
 import { DirectoryTree } from './directory.ts'
 import type { FileTree } from './file-tree.ts'
 import type { ImportFlags } from './flags.ts'
-import { filesOfCache, gradleCacheIn } from './gradle-cache.ts'
+import { findGradleCache, walkGradleCache } from './gradle-cache.ts'
 import { isIvyCache } from './ivy-cache.ts'
 import { ListingTree } from './listing.ts'
-import { blobStoresIn, blobsIn } from './nexus.ts'
+import { findBlobStores, walkBlobStores } from './nexus.ts'
 import { hasAssets, NexusAssets } from './nexus-assets.ts'
 import { findRepositoryRoots } from './repository-roots.ts'
 import type { Finding, Source } from './source.ts'
 import { mayBeCopy } from './target.ts'
-import { filesBelow, type Position } from './tree.ts'
+import { type Position, walkFiles } from './tree.ts'
 
 export const GRADLE = "Gradle's cache"
 
-export async function sourceAt(
+export async function openSource(
   from: string,
   flags: ImportFlags,
   { environment }: Caller,
@@ -70,12 +70,17 @@ async function openDirectory(from: string, directory: string): Promise<Result<So
     return err(fileFailure(from, error))
   }
   const tree = new DirectoryTree(directory)
-  const stores = await blobStoresIn(tree)
+  const stores = await findBlobStores(tree)
   if (stores.length > 0) {
-    return ok({ kind: 'blobs of Nexus', isSingle: false, findings: () => blobsIn(tree, stores) })
+    return ok({
+      kind: 'blobs of Nexus',
+      isSingle: false,
+      findings: () => walkBlobStores(tree, stores),
+    })
   }
-  const cache = await gradleCacheIn(tree, directory.split(sep))
-  if (cache) return ok({ kind: GRADLE, isSingle: true, findings: () => filesOfCache(tree, cache) })
+  const cache = await findGradleCache(tree, directory.split(sep))
+  if (cache)
+    return ok({ kind: GRADLE, isSingle: true, findings: () => walkGradleCache(tree, cache) })
   if (await isIvyCache(tree)) {
     const next =
       'Run the build through the server instead, so that Aether downloads and caches the dependencies.'
@@ -113,5 +118,5 @@ async function* walkRepositories<At>(
   tree: FileTree<At>,
   positions: readonly Position<At>[],
 ): AsyncGenerator<Finding> {
-  for (const position of positions) yield* filesBelow(tree, position)
+  for (const position of positions) yield* walkFiles(tree, position)
 }

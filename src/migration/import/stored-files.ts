@@ -53,7 +53,10 @@ export class StoredFiles {
    * Returns the repositories that contain the directory. Uses a lookup, because a directory listing
    * would make a proxy query its upstream.
    */
-  async holdersOf(directory: string, repositories: readonly string[]): Promise<readonly string[]> {
+  async findRepositoriesWith(
+    directory: string,
+    repositories: readonly string[],
+  ): Promise<readonly string[]> {
     const path = `${directory}/`
     const lookups = await Promise.all(
       repositories.map((repository) => this.find({ repository, path })),

@@ -43,7 +43,7 @@ async function readArtifactoryChecksum<At>(
  * Returns a file's size and SHA-1. Hashes the content only if the source provides no SHA-1. Rejects
  * if the file cannot be read.
  */
-export async function sha1Of(file: SourceFile): Promise<{ sizeBytes: number; sha1: string }> {
+export async function readSha1(file: SourceFile): Promise<{ sizeBytes: number; sha1: string }> {
   const providedSha1 = ({ sizeBytes, sum }: Summary) =>
     sum?.algorithm === 'sha1' ? { sizeBytes, sha1: sum.value.toLowerCase() } : undefined
   // Some servers reject HEAD requests.

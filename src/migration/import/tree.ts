@@ -1,7 +1,7 @@
 import { checksumExtension, METADATA_FILE } from '../../maven/index.ts'
 import type { Child, FileTree, Listed } from './file-tree.ts'
-import { historyOfArtifactory, historyOfNexus2 } from './history.ts'
-import { isHousekeepingFile, originsIn } from './housekeeping-files.ts'
+import { readArtifactoryHistory, readNexus2History } from './history.ts'
+import { isHousekeepingFile, readOrigins } from './housekeeping-files.ts'
 import type { Finding, Origin, SourceFile, Summary } from './source.ts'
 import { readSidecarChecksum } from './sum.ts'
 
@@ -22,7 +22,7 @@ export type Position<At> = {
 const PREFETCHED_LISTINGS = 4
 
 /** Yields all files in and below a directory. Its metadata comes after its other contents. */
-export async function* filesBelow<At>(
+export async function* walkFiles<At>(
   tree: FileTree<At>,
   position: Position<At>,
   listing = tree.list(position.directory),
@@ -43,7 +43,7 @@ export async function* filesBelow<At>(
       path,
       attributes: attributeDirectories.get(directory.name),
     }
-    yield* filesBelow(tree, below, listings.shift())
+    yield* walkFiles(tree, below, listings.shift())
   }
   yield* await collectFiles(tree, position, listed, byName(attributes?.files ?? []))
 }
@@ -72,7 +72,7 @@ async function collectFiles<At>(
   const files = byName(listed.files)
   const directories = byName(listed.directories)
   const readSummary = tree.summary?.bind(tree)
-  const origins = await originsIn(tree, files)
+  const origins = await readOrigins(tree, files)
   const found: Finding[] = []
   const metadata: SourceFile[] = []
   for (const file of listed.files) {
@@ -117,8 +117,8 @@ function historyReader<At>(
   artifactoryMetadata: Child<At> | undefined,
   nexusAttributes: Child<At> | undefined,
 ): SourceFile['history'] {
-  if (artifactoryMetadata) return () => historyOfArtifactory(tree, artifactoryMetadata)
-  if (nexusAttributes) return () => historyOfNexus2(tree, nexusAttributes)
+  if (artifactoryMetadata) return () => readArtifactoryHistory(tree, artifactoryMetadata)
+  if (nexusAttributes) return () => readNexus2History(tree, nexusAttributes)
   return undefined
 }
 

@@ -21,7 +21,7 @@ import { dateOf, historyHeaders } from './history.ts'
 import { ServerGone } from './remote-server.ts'
 import type { KnownSum, Opened, SourceFile } from './source.ts'
 import type { StoredFile, StoredFiles } from './stored-files.ts'
-import { sha1Of } from './sum.ts'
+import { readSha1 } from './sum.ts'
 import { isProxyTarget, type Target, type Targets } from './target.ts'
 
 /**
@@ -41,7 +41,7 @@ const LARGE_UPLOADS_MAX = 6
 /** Maximum size of a metadata file. No valid metadata is larger. */
 const METADATA_BYTES_MAX = 64 * 1_024 * 1_024
 
-export type Taken =
+export type ImportOutcome =
   | { readonly repository: string; readonly isNew: boolean; readonly sizeBytes: number }
   /** Skipped, since the import would undo a change in Aether. The reason covers all such files. */
   | { readonly skipped: string }
@@ -97,7 +97,7 @@ export class ImportUpload {
   }
 
   /** Imports one file. Returns an error only if the remaining files would fail too. */
-  async take(file: SourceFile): Promise<Result<Taken, Failure>> {
+  async upload(file: SourceFile): Promise<Result<ImportOutcome, Failure>> {
     const validPath = checkPath(file.path)
     if (!validPath.ok) return ok({ missing: validPath.error.detail })
     try {
@@ -129,7 +129,7 @@ export class ImportUpload {
       let why = `it is not in ${repository}`
       if (storedSha1 !== undefined) {
         if (isMutableCopy(file, target)) return ok(undefined)
-        const { sha1: sourceSha1 } = await sha1Of(file)
+        const { sha1: sourceSha1 } = await readSha1(file)
         if (sourceSha1 === storedSha1) return ok(undefined)
         why = `its SHA-1 is ${sourceSha1} at the source, and ${storedSha1} in ${repository}`
       }
@@ -142,7 +142,10 @@ export class ImportUpload {
     }
   }
 
-  async #importFile(file: SourceFile, target: ResolvedTarget): Promise<Result<Taken, Failure>> {
+  async #importFile(
+    file: SourceFile,
+    target: ResolvedTarget,
+  ): Promise<Result<ImportOutcome, Failure>> {
     const { path } = file
     if (this.#stored === undefined) return this.#send(path, await file.open(), target)
     const { repository } = target
@@ -151,7 +154,7 @@ export class ImportUpload {
     if (!stored.ok) return stored
     if (stored.value.sha1 !== undefined) {
       if (isMutableCopy(file, target)) return ok({ repository, isNew: false, sizeBytes: 0 })
-      const { sha1, sizeBytes } = await this.#limitSingle(() => sha1Of(file))
+      const { sha1, sizeBytes } = await this.#limitSingle(() => readSha1(file))
       if (sha1 === stored.value.sha1) return ok({ repository, isNew: false, sizeBytes })
     }
     const skipped = await this.#findLocalChange(file, stored.value)
@@ -184,7 +187,7 @@ export class ImportUpload {
    * Imports a metadata file. If it lists both releases and SNAPSHOTs, it is sent to the target
    * repository of each.
    */
-  async #importMetadata(file: SourceFile): Promise<Result<Taken, Failure>> {
+  async #importMetadata(file: SourceFile): Promise<Result<ImportOutcome, Failure>> {
     const opened = await file.open()
     if (opened.sizeBytes > METADATA_BYTES_MAX) return ok({ missing: 'it is too large' })
     const bytes = await readAll(opened)
@@ -193,7 +196,7 @@ export class ImportUpload {
     const isMixed = versions.some(isSnapshot) && !versions.every(isSnapshot)
     // An empty list selects the target by the file's path, which is the repository for releases.
     const versionLists = isMixed ? [versions.filter(isSnapshot), []] : [versions]
-    let outcome: Taken = { missing: 'it has no repository' }
+    let outcome: ImportOutcome = { missing: 'it has no repository' }
     for (const versionList of versionLists) {
       const target = this.#targets.of(file, versionList)
       if ('missing' in target) return ok(target)
@@ -213,7 +216,7 @@ export class ImportUpload {
     opened: Opened,
     { repository, origin }: ResolvedTarget,
     history?: FileHistory,
-  ): Promise<Result<Taken, Failure>> {
+  ): Promise<Result<ImportOutcome, Failure>> {
     const { sizeBytes, sum, modifiedMs } = opened
     const isCopy = origin !== undefined
     if (sizeBytes === 0 && sum === undefined) return ok({ missing: 'it is empty' })
@@ -316,7 +319,7 @@ function isMutableCopy({ path }: SourceFile, { origin }: ResolvedTarget): boolea
  * Returns the outcome for conflicting content. It replaces the server's advice to delete the whole
  * version, because the version's other imported files would not be imported again.
  */
-function conflict(path: string, repository: string): Taken {
+function conflict(path: string, repository: string): ImportOutcome {
   const command = `aether delete ${shellWord(path)} --repository ${shellWord(repository)}`
   return {
     missing: `it already exists with different content. To replace it, first run: ${command}`,

@@ -12,7 +12,7 @@ const FAILURES_MAX = 3
 /** Queries the upstreams of Aether's proxy repositories for checksums, through the server. */
 export class UpstreamChecksums {
   /** Repositories for which at least one upstream query failed. */
-  readonly unanswered = new Set<string>()
+  readonly failedRepositories = new Set<string>()
   readonly #server: Server
   readonly #requests = new Semaphore(REQUESTS_MAX, Number.POSITIVE_INFINITY)
   readonly #consecutiveFailures = new Map<string, number>()
@@ -25,7 +25,7 @@ export class UpstreamChecksums {
    * Returns the file's SHA-1 at the upstream. Returns undefined if it is missing or the query
    * fails.
    */
-  of(repository: string, path: string): Promise<string | undefined> {
+  fetchSha1(repository: string, path: string): Promise<string | undefined> {
     return this.#requests.run(async () => {
       const failures = () => this.#consecutiveFailures.get(repository) ?? 0
       if (failures() >= FAILURES_MAX) return undefined
@@ -33,7 +33,7 @@ export class UpstreamChecksums {
       const response = await callRepository(this.#server, getUpstreamChecksum, file)
       if (!response.ok) {
         this.#consecutiveFailures.set(repository, failures() + 1)
-        this.unanswered.add(repository)
+        this.failedRepositories.add(repository)
         return undefined
       }
       this.#consecutiveFailures.set(repository, 0)

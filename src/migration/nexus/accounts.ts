@@ -5,11 +5,11 @@ import { LocalUserName } from '../../api-types/local-users.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { compareText } from '../../base/text.ts'
 import { plain } from '../../client/plain.ts'
-import { normalUserName } from '../../node/access/users/identity-provider.ts'
+import { normalizeUserName } from '../../node/access/users/identity-provider.ts'
 import { isForArtifact, type Permission, PermissionIndex, targetOf } from '../../slice/index.ts'
 import { type MigratedUser, tokenStemOf } from '../local-users.ts'
 import type { Nexus } from './api.ts'
-import { matchOfSelector } from './content-selector.ts'
+import { parseSelector } from './content-selector.ts'
 import type { NexusRights, Rights } from './rights.ts'
 
 /** Maximum number of LDAP users that Nexus lists. */
@@ -65,7 +65,7 @@ export class NexusAccounts {
     const userGrants = ldapUsers.filter(isActive).flatMap(({ userId, roles, externalRoles }) => {
       const directRoles = (roles ?? []).filter((role) => !externalRoles?.includes(role))
       return grantsTo(
-        `user:${normalUserName(userId)}`,
+        `user:${normalizeUserName(userId)}`,
         this.#translateRoles(`The user ${userId}`, directRoles),
       )
     })
@@ -90,9 +90,9 @@ export class NexusAccounts {
    * Returns the local users. Each user is a member of the groups that stand for their Nexus roles.
    */
   users(): readonly MigratedUser[] {
-    const taken = new Set(this.#nexus.ldapUsers.map(({ userId }) => normalUserName(userId)))
+    const taken = new Set(this.#nexus.ldapUsers.map(({ userId }) => normalizeUserName(userId)))
     return this.#localUsers.flatMap(({ userId, roles }) => {
-      const name = normalUserName(userId)
+      const name = normalizeUserName(userId)
       const groups = roles.map((id) => this.#groupOf(id))
       const { group, permissions } = this.#combinationOf(roles)
       if (permissions.length > 0) groups.push(group)
@@ -152,7 +152,7 @@ export class NexusAccounts {
         `${who} may not ${rights.withheld.join(', ')} in Aether. These permissions were not migrated, because they would give more access than in Nexus: in Aether, deploy includes read, and delete includes deploy and read. To grant the permissions anyway: aether grant`,
       )
     }
-    if (rights.missesLater) this.#notCoveringFuture.push(who)
+    if (rights.excludesFutureRepositories) this.#notCoveringFuture.push(who)
     return rights
   }
 
@@ -169,7 +169,7 @@ export class NexusAccounts {
     const { roles, selectors, realms } = this.#nexus
     const used = this.#rights.privilegesOf(roles.map(({ id }) => id))
     for (const { name, expression } of selectors) {
-      const { directories, fit } = matchOfSelector(expression)
+      const { directories, fit } = parseSelector(expression)
       if (fit === 'exact' || !used.some((each) => each.contentSelector === name)) continue
       // The root directory has an empty name.
       const allowed = directories.join(', ') || 'all'

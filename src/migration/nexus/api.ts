@@ -6,7 +6,7 @@ import * as z from 'zod/mini'
 import { err, ok, type Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { type Failure, refused } from '../../client/failure.ts'
-import { jsonIn } from '../import/catalog.ts'
+import { parseJsonDocument } from '../import/catalog.ts'
 import { type OtherServer, SIGN_IN } from '../other-server.ts'
 
 const Text = z.nullish(z.string())
@@ -138,7 +138,7 @@ export async function readNexus(server: OtherServer): Promise<Result<Nexus, Fail
       const why = isWrongPassword ? 'rejected the password of' : `hides ${path} from`
       return err(refused(`Nexus ${why} ${who}`, SIGN_IN))
     }
-    if (status === 200) responses[name] = jsonIn(response.value.body) ?? null
+    if (status === 200) responses[name] = parseJsonDocument(response.value.body) ?? null
     else if (status !== 404) return err(refused(`Nexus returned ${status} for ${path}`))
   }
   const nexus = z.safeParse(Responses, responses)

@@ -11,7 +11,7 @@ type Versions = NonNullable<SettingValues['versions']>
  * of any one policy. Aether's rules can express only a single policy, so only the first supported
  * policy is migrated. That policy deletes no more than all policies together.
  */
-export function cleanupRulesOf(
+export function translateCleanupPolicies(
   policyNames: readonly string[],
   versions: Versions,
   { cleanupPolicies }: Nexus,

@@ -17,7 +17,7 @@ const TOKEN = /"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|[\w.]+|[=!][=~^$]|&&|\|\||\S/
  * Returns the directories in which the expression selects every file. The result may cover less
  * than the expression, but never more.
  */
-export function matchOfSelector(expression: string): PathMatch {
+export function parseSelector(expression: string): PathMatch {
   const tokens = [...(expression.match(TOKEN) ?? [])]
   let isValid = true
   /** Consumes the next token if it is one of `words`, and reports whether it did. */

@@ -6,7 +6,7 @@ import { parseLayout } from '../../maven/index.ts'
 import type { WhyWithheld } from '../inventory.ts'
 import { withoutLogin } from '../translation.ts'
 import type { Nexus, NexusRepository } from './api.ts'
-import { cleanupRulesOf } from './cleanup.ts'
+import { translateCleanupPolicies } from './cleanup.ts'
 import { anyOf, matchOfRegex, ROOT } from './path-patterns.ts'
 
 const VERSIONS = { RELEASE: 'release', SNAPSHOT: 'snapshot' } as const
@@ -21,7 +21,7 @@ const IVY_DIRECTORIES_REMARK =
   "a grant in Aether can cover more than in Nexus. A grant on com.acme covers both Maven's directory /com/acme/ and Ivy's directory /com.acme/. A Nexus content selector for /com/acme/ covers only Maven's directory."
 
 /** Translates one repository. `names` maps each migrated repository to its name in Aether. */
-export function entryOfRepository(
+export function translateRepository(
   repository: NexusRepository,
   nexus: Nexus,
   names: ReadonlyMap<string, string>,
@@ -61,7 +61,7 @@ export function entryOfRepository(
     if (storage?.writePolicy === 'ALLOW_ONCE') remark(REPLACEABLE_REMARK)
     if (nexus.selectors.length > 0) remark(IVY_DIRECTORIES_REMARK)
   }
-  const rules = cleanupRulesOf(cleanup?.policyNames ?? [], versions, nexus, remark)
+  const rules = translateCleanupPolicies(cleanup?.policyNames ?? [], versions, nexus, remark)
   return repositoryEntry({ type, versions, adminOnly: isReadOnly(repository), ...rules })
 }
 

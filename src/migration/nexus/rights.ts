@@ -8,7 +8,7 @@ import {
   targetOf,
 } from '../../slice/index.ts'
 import type { Nexus, NexusPrivilege, NexusRepository } from './api.ts'
-import { matchOfSelector } from './content-selector.ts'
+import { parseSelector } from './content-selector.ts'
 import { ROOT } from './path-patterns.ts'
 import { isReadOnly } from './repositories.ts'
 
@@ -34,7 +34,7 @@ export type Rights = {
    * Whether a privilege on a group or on all Maven repositories became grants on the current
    * repositories only.
    */
-  readonly missesLater: boolean
+  readonly excludesFutureRepositories: boolean
 }
 
 export class NexusRights {
@@ -84,7 +84,7 @@ export class NexusRights {
       isAdmin,
       permissions,
       withheld: [...new Set(withheld)],
-      missesLater: !groupIdsInFutureRepositories.every(isReadableEverywhere),
+      excludesFutureRepositories: !groupIdsInFutureRepositories.every(isReadableEverywhere),
     }
   }
 
@@ -187,7 +187,7 @@ export class NexusRights {
   #groupIdsOf({ type, contentSelector }: NexusPrivilege): readonly (string | undefined)[] {
     if (type !== 'repository-content-selector') return [undefined]
     const selector = this.#nexus.selectors.find(({ name }) => name === contentSelector)
-    return matchOfSelector(selector?.expression ?? '').directories.flatMap((directory) => {
+    return parseSelector(selector?.expression ?? '').directories.flatMap((directory) => {
       if (directory === ROOT) return [undefined]
       const artifact = directory.replace(/\.(?=[^.]*$)/, ':')
       const isGroupOnly = artifact === directory || SECOND_LEVEL_DOMAIN.test(directory)

@@ -11,7 +11,7 @@ import { chooseNames, type Target, type Translation, withoutEmptyGroups } from '
 import { NexusAccounts } from './accounts.ts'
 import type { Nexus } from './api.ts'
 import { remarksOnLdap } from './ldap.ts'
-import { entryOfRepository, withheldByPolicy } from './repositories.ts'
+import { translateRepository, withheldByPolicy } from './repositories.ts'
 import { NexusRights } from './rights.ts'
 
 const PERMISSIONS_REMARK =
@@ -56,7 +56,7 @@ export function translateNexus(
   const accounts = new NexusAccounts(nexus, rights, remarks)
   const repositories = new Map(
     migrated.map((each) => {
-      const entry = entryOfRepository(each, nexus, names, remarks)
+      const entry = translateRepository(each, nexus, names, remarks)
       const deniesAnonymous = each.type === 'group' && !accounts.anonymousReads(each.name)
       return [
         names.get(each.name) ?? '',

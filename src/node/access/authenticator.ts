@@ -8,9 +8,9 @@ import {
   type Credential,
   digestOf,
   expiredToken,
-  loginOf,
+  extractToken,
+  parseBasicLogin,
   type TokenVerifier,
-  tokenOf,
 } from './credential.ts'
 import { KeptPasswords } from './kept-passwords.ts'
 import { AccessPolicy, type AnonymousAccess } from './policy.ts'
@@ -162,9 +162,9 @@ export class Authenticator {
     header: string,
     address: ClientAddress,
   ): Promise<Result<Credential | undefined, Problem>> {
-    const login = loginOf(header)
+    const login = parseBasicLogin(header)
     if (login === undefined || looksLikeToken(login.password)) {
-      return this.verify(tokenOf(header) ?? '')
+      return this.verify(extractToken(header) ?? '')
     }
     const checked = await this.#passwords.check(login, address)
     if (!checked.ok) return err(tooManyFailures(checked.error.waitMs))
@@ -196,17 +196,17 @@ export class Authenticator {
    * expired. Personal and CI job tokens are not checked.
    */
   isRevoked(header: string): boolean {
-    const token = tokenOf(header) ?? ''
+    const token = extractToken(header) ?? ''
     if (this.#state?.verifiers?.some((each) => each.recognises(token))) return false
     return this.#lookUpHeader(header, Date.now()) === undefined
   }
 
   #lookUpHeader(header: string, nowMs: number): Credential | undefined {
-    const text = tokenOf(header)
+    const text = extractToken(header)
     if (text === undefined) return undefined
     const credential = this.#lookUp(text, nowMs)
     if (credential !== undefined) return credential
-    const login = loginOf(header)
+    const login = parseBasicLogin(header)
     const imported = login && this.#passwords.verifiedToken(login)
     return imported && this.#lookUpDigest(imported.sha256, nowMs)
   }

@@ -19,16 +19,16 @@ export type TokenVerifier = {
  * Extracts the token from `Bearer <token>` (RFC 6750), or from `Basic` (RFC 7617), where the token
  * is the password and the user name is ignored.
  */
-export function tokenOf(header: string): string | undefined {
+export function extractToken(header: string): string | undefined {
   const bearer = /^Bearer +(\S+)$/i.exec(header)
   if (bearer) return withoutStageMarker(bearer[1] as string)
-  return loginOf(header)?.password
+  return parseBasicLogin(header)?.password
 }
 
 export type Login = { readonly userName: string; readonly password: string }
 
 /** Decodes `Basic` credentials. Maven encodes them in Latin-1, most other clients in UTF-8. */
-export function loginOf(header: string): Login | undefined {
+export function parseBasicLogin(header: string): Login | undefined {
   const basic = /^Basic +([A-Za-z0-9+/=_-]+)$/i.exec(header)
   if (!basic) return undefined
   const bytes = Buffer.from(basic[1] as string, 'base64')

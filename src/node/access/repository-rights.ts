@@ -12,7 +12,7 @@ export type RightStores = Pick<AccessControl, 'grants' | 'tokens' | 'trust'>
  * Returns the grants, cluster tokens and trust rules that refer to a repository. Personal tokens
  * are left out, because they add no permissions.
  */
-export async function rightsOn(
+export async function listRepositoryRights(
   repository: string,
   stores: RightStores,
 ): Promise<Result<readonly RepositoryRight[], Unavailable>> {

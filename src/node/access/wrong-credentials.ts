@@ -1,6 +1,6 @@
 import { looksLikeToken } from '../../api-types/tokens.ts'
 import type { Principal, Problem } from '../../slice/index.ts'
-import { tokenOf } from './credential.ts'
+import { extractToken } from './credential.ts'
 
 /**
  * Returns the 401 for unknown credentials. Older Maven versions show only the title, so the title
@@ -12,7 +12,7 @@ export function wrongCredentials(
   anonymous: Principal,
   hasSignIn = false,
 ): Problem {
-  const token = tokenOf(authorization) ?? authorization
+  const token = extractToken(authorization) ?? authorization
   const isUnset = UNSET.test(token)
   const isPassword = hasSignIn && !isUnset && !looksLikeToken(token)
   const openActions = (['read', 'deploy'] as const)

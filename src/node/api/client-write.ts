@@ -12,7 +12,7 @@ import { type ApiRefusal, badRequest } from './api-refusal.ts'
  * `If-Match`, 'absent' for `If-None-Match: *`, or undefined for an unconditional write. `parse`
  * receives the entity tag without its quotes.
  */
-export function conditionOf<V>(
+export function parsePrecondition<V>(
   { 'if-match': match, 'if-none-match': noneMatch }: IncomingHttpHeaders,
   parse: (tag: string) => V | undefined,
 ): Result<V | 'absent' | undefined, ApiRefusal> {

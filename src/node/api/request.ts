@@ -3,7 +3,7 @@ import { type Endpoint, isPayload, type Schema } from '../../api-types/endpoint.
 import { KEY_BYTES_MAX } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Exchange } from '../../slice/index.ts'
-import { exceedsContentLength, readBody } from '../http/request-body.ts'
+import { contentLengthExceeds, readBody } from '../http/request-body.ts'
 import { type ApiRefusal, badRequest, invalidRequest } from './api-refusal.ts'
 
 /**
@@ -80,7 +80,7 @@ export async function readBytes(
   bytesMax: number,
   tooLarge: (bytesMax: number) => ApiRefusal = bodyTooLarge,
 ): Promise<Result<Buffer, ApiRefusal>> {
-  if (exceedsContentLength(exchange.request, bytesMax)) return err(tooLarge(bytesMax))
+  if (contentLengthExceeds(exchange.request, bytesMax)) return err(tooLarge(bytesMax))
   exchange.acceptBody()
   const body = await readBody(exchange.request, bytesMax)
   if (body.ok) return body

@@ -32,7 +32,7 @@ const PAGE_ENTRIES = 1_000
 
 const DROPPED = 'an event could not be stored for the audit log or a webhook'
 
-export function auditorOf(cluster: Cluster, newRequestId: () => RequestId, log: Log): Auditor {
+export function createAuditor(cluster: Cluster, newRequestId: () => RequestId, log: Log): Auditor {
   return new Auditor({
     control: cluster.control,
     map: cluster.map,

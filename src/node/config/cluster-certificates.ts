@@ -5,7 +5,7 @@ import { createSecureContext } from 'node:tls'
 import { err, ok, type Result } from '../../base/result.ts'
 import { errorMessage } from '../../base/text.ts'
 import type { NodeCertificates } from '../../cluster/keys/index.ts'
-import { BOTH_PURPOSES, type TransportTls } from '../../cluster/wire/index.ts'
+import { type TransportTls, WRONG_KEY_USAGE } from '../../cluster/wire/index.ts'
 import { hasExpired } from '../../cluster/wire/socket.tcp.ts'
 
 /**
@@ -68,7 +68,7 @@ function readTlsFiles(files: CertificateFiles): Result<TransportTls, ClusterSett
     }
   }
   if (allowsServerAndClientAuth(parts.certificate)) return ok(parts)
-  const detail = `the certificate ${files.certificate} of cluster.tls_certificate ${BOTH_PURPOSES}`
+  const detail = `the certificate ${files.certificate} of cluster.tls_certificate ${WRONG_KEY_USAGE}`
   return err({ detail })
 }
 

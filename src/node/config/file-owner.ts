@@ -6,7 +6,7 @@ import { dirname } from 'node:path'
 export type Owner = { readonly uid: number; readonly gid: number }
 
 /** Returns the owner of the first path that exists and does not belong to root. */
-export function ownerOf(...paths: readonly string[]): Owner | undefined {
+export function findNonRootOwner(...paths: readonly string[]): Owner | undefined {
   return paths
     .flatMap((path) => statSync(path, { throwIfNoEntry: false }) ?? [])
     .find(({ uid }) => uid !== 0)
@@ -24,7 +24,7 @@ function chownIfRoot(path: string, owner: Owner | undefined): void {
 export function makeOwnedDirectory(path: string, owner: Owner | undefined): void {
   mkdirSync(dirname(path), { recursive: true })
   if (!existsSync(path)) mkdirSync(path, { mode: 0o700 })
-  if (ownerOf(path) === undefined) chownIfRoot(path, owner)
+  if (findNonRootOwner(path) === undefined) chownIfRoot(path, owner)
 }
 
 /**
@@ -50,7 +50,7 @@ export async function asOwner<T>(owner: Owner | undefined, work: () => Promise<T
 }
 
 /** Describes this process's user for error messages. In a container, the user may have no name. */
-export function ownUser(): string {
+export function describeCurrentUser(): string {
   const uid = process.getuid?.()
   try {
     return `the user ${userInfo().username} (uid ${uid})`

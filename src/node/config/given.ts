@@ -11,7 +11,7 @@ import {
   isSameDirectory,
   unitDefaultData,
 } from './data-directory.ts'
-import { ownUser } from './file-owner.ts'
+import { describeCurrentUser } from './file-owner.ts'
 
 export type ConfigRefusal = { readonly kind: 'bad-config'; readonly detail: string }
 
@@ -143,7 +143,7 @@ function readSettingsFile(
     if (code === 'ENOENT') {
       return path === undefined ? ok([]) : refuse(`the configuration file ${name} does not exist`)
     }
-    const user = code === 'EACCES' ? ` by ${ownUser()}` : ''
+    const user = code === 'EACCES' ? ` by ${describeCurrentUser()}` : ''
     return refuse(`${name} cannot be read${user}: ${errorMessage(cause)}`)
   }
 }

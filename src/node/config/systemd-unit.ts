@@ -7,9 +7,9 @@ import { resolve } from 'node:path'
 import { AetherError } from '../../base/fault.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { containsData, DEFAULT_DATA, isSameDirectory } from './data-directory.ts'
-import { type Owner, ownerOf } from './file-owner.ts'
+import { findNonRootOwner, type Owner } from './file-owner.ts'
 import { CONFIG_FILE, type Flags, GivenSettings, type Variables } from './given.ts'
-import { accountOf, installedUnit, type Unit } from './unit-file.ts'
+import { lookUpAccount, readInstalledUnit, type Unit } from './unit-file.ts'
 
 /** The inputs from which a command locates the settings and data of a node on this machine. */
 export type LocalNode = {
@@ -25,7 +25,7 @@ export function settingsPathOf({ flags, env, cwd }: LocalNode): string {
 }
 
 /** Returns the data directory, even if other settings are invalid. */
-export function dataDirectoryOf(node: LocalNode): string {
+export function resolveDataDirectory(node: LocalNode): string {
   const read = (config: string) => GivenSettings.read({ ...node.flags, config }, node.env)
   const withFile = read(settingsPathOf(node))
   const settings = withFile.ok ? withFile : read(devNull)
@@ -47,15 +47,15 @@ export function usesSettingsOf(unit: Unit, command: LocalNode): boolean {
   if (path === settingsPathOf(nodeOf(unit))) return true
   if (command.flags.config || command.env['AETHER_CONFIG'] || existsSync(path)) return false
   if (usesDataOf(unit, command)) return true
-  return explicitDataPath(command) === undefined && !containsData(dataDirectoryOf(command))
+  return explicitDataPath(command) === undefined && !containsData(resolveDataDirectory(command))
 }
 
 export function usesDataOf(unit: Unit, command: LocalNode): boolean {
-  return isSameDirectory(dataDirectoryOf(command), dataDirectoryOf(nodeOf(unit)))
+  return isSameDirectory(resolveDataDirectory(command), resolveDataDirectory(nodeOf(unit)))
 }
 
 /** Applies the unit's environment variables, and changes to its working directory. */
-export function withSettingsOf(unit: Unit, command: LocalNode): LocalNode {
+export function applyUnitSettings(unit: Unit, command: LocalNode): LocalNode {
   const { config: _configFlag, ...others } = command.flags
   const { AETHER_CONFIG: _configVariable, AETHER_DATA: _dataVariable, ...inherited } = command.env
   const data = explicitDataPath(command)
@@ -75,17 +75,17 @@ export function withSettingsOf(unit: Unit, command: LocalNode): LocalNode {
  * other commands use `enterUnit`. Throws an AetherError.
  */
 export function adoptUnit(command: LocalNode): LocalNode {
-  const unit = installedUnit()
+  const unit = readInstalledUnit()
   if (unit === undefined || !usesSettingsOf(unit, command)) return command
   const config = settingsPathOf(nodeOf(unit))
   const data = explicitDataPath(command)
   if (data !== undefined && !usesDataOf(unit, command)) {
-    const message = `${unit.path} runs this node with the data directory ${dataDirectoryOf(nodeOf(unit))}, not ${data}`
+    const message = `${unit.path} runs this node with the data directory ${resolveDataDirectory(nodeOf(unit))}, not ${data}`
     throw new AetherError('settings-refused', message, `Omit --data, or set data in ${config}.`)
   }
-  const unitUser = accountOf(unit)
+  const unitUser = lookUpAccount(unit)
   checkDataOwner(unit, unitUser)
-  const node = withSettingsOf(unit, command)
+  const node = applyUnitSettings(unit, command)
   return { ...node, flags: { ...node.flags, config }, unitUser }
 }
 
@@ -101,7 +101,7 @@ function checkDataOwner(unit: Unit, user: Owner): void {
   const setting = settings.ok ? dataSetting(settings.value) : undefined
   if (typeof setting !== 'string') return
   const data = resolve(unit.cwd, setting)
-  if (data === unit.env['AETHER_DATA'] || ownerOf(data)?.uid === user.uid) return
+  if (data === unit.env['AETHER_DATA'] || findNonRootOwner(data)?.uid === user.uid) return
   throw new AetherError(
     'settings-refused',
     `${config} has data = ${JSON.stringify(setting)}, but the user ${unit.user} owns no such directory`,

@@ -42,7 +42,7 @@ export type Unit = {
 export type Account = Owner & { readonly groups: readonly number[]; readonly home: string }
 
 /** Reads the unit with its drop-ins. Returns undefined if it is not installed. */
-export function installedUnit(directories = UNIT_DIRECTORIES): Unit | undefined {
+export function readInstalledUnit(directories = UNIT_DIRECTORIES): Unit | undefined {
   const paths = directories.map((directory) => join(directory, UNIT_NAME))
   // Skip a masked unit, which is empty. The data still belongs to the user of the unit that it
   // masks.
@@ -75,7 +75,7 @@ export function installedUnit(directories = UNIT_DIRECTORIES): Unit | undefined 
 /**
  * Looks up the unit's user, including in directory services such as LDAP. Throws an AetherError.
  */
-export function accountOf(unit: Unit): Account {
+export function lookUpAccount(unit: Unit): Account {
   const userFields = lookUp('passwd', unit.user, unit)
   const [name = '', _password, uid, primaryGid, _comment, home = '/'] = userFields
   const lookUpGroupId = (group: string) => {

@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs'
 import { makeOwnedDirectory, type Owner } from './file-owner.ts'
 import type { Flags, Variables } from './given.ts'
-import { type LocalNode, usesDataOf, usesSettingsOf, withSettingsOf } from './systemd-unit.ts'
-import { type Account, accountOf, installedUnit, type Unit } from './unit-file.ts'
+import { applyUnitSettings, type LocalNode, usesDataOf, usesSettingsOf } from './systemd-unit.ts'
+import { type Account, lookUpAccount, readInstalledUnit, type Unit } from './unit-file.ts'
 
 export type EntryOptions = {
   /** Called before root privileges are dropped. */
@@ -26,14 +26,14 @@ const PRIVATE_VARIABLE = /^(XDG_\w+|TMPDIR|TMP|TEMP)$/
  * the service can read. Throws an AetherError or a system error.
  */
 export function enterUnit(requested: LocalNode, options: EntryOptions = {}): LocalNode {
-  const unit = installedUnit()
+  const unit = readInstalledUnit()
   if (unit === undefined || runsInUnit(unit, requested.env)) return requested
   const usesUnitSettings = usesSettingsOf(unit, requested)
   if (!usesUnitSettings && !usesDataOf(unit, requested)) return requested
   const isRoot = process.getuid?.() === 0
-  const account = isRoot ? accountOf(unit) : ownAccount(unit)
+  const account = isRoot ? lookUpAccount(unit) : ownAccount(unit)
   if (account === undefined) return requested
-  const node = usesUnitSettings ? withSettingsOf(unit, requested) : requested
+  const node = usesUnitSettings ? applyUnitSettings(unit, requested) : requested
   if (!isRoot) return { ...node, unitUser: account }
   options.prepare?.(account, unit)
   createDirectories(unit, account)
@@ -56,7 +56,7 @@ function runsInUnit(unit: Unit, env: Variables): boolean {
 /** Returns the unit's account if this process runs as its user. Other users run their own nodes. */
 function ownAccount(unit: Unit): Account | undefined {
   try {
-    const account = accountOf(unit)
+    const account = lookUpAccount(unit)
     return account.uid === process.getuid?.() ? account : undefined
   } catch {
     return undefined

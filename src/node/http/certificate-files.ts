@@ -30,7 +30,7 @@ export type PemFile = {
  * direct subdirectories. For a file, they are the file and any key files beside it. Rejects if
  * `location` cannot be read.
  */
-export async function pemFilesIn(location: string): Promise<readonly PemFile[]> {
+export async function listPemFiles(location: string): Promise<readonly PemFile[]> {
   if ((await stat(location)).isDirectory()) {
     const { files, folders } = await listDirectory(location, { isConfigured: true })
     const nested = await Promise.all(
@@ -40,11 +40,11 @@ export async function pemFilesIn(location: string): Promise<readonly PemFile[]> 
   }
   const { files } = await listDirectory(dirname(location), { isConfigured: false })
   const keys = files.filter(({ path }) => /key[^/]*$/i.test(path) && path !== location)
-  return [await pemFileAt(location), ...keys]
+  return [await statPemFile(location), ...keys]
 }
 
 /** Describes a single file without scanning its directory. Rejects if the file does not exist. */
-export async function pemFileAt(path: string): Promise<PemFile> {
+export async function statPemFile(path: string): Promise<PemFile> {
   return { path, isConfigured: true, version: fileVersion(await stat(path)) }
 }
 

@@ -6,10 +6,10 @@ import { errorMessage } from '../../base/text.ts'
 import type { Report } from '../../cluster/index.ts'
 import {
   type FoundCertificate,
+  listPemFiles,
   type PemFile,
-  pemFileAt,
-  pemFilesIn,
   readCertificates,
+  statPemFile,
 } from './certificate-files.ts'
 
 /**
@@ -39,7 +39,11 @@ export class Certificates {
    * usable certificate.
    */
   static async open(paths: readonly string[], report: Report, pollMs = POLL_INTERVAL_MS) {
-    const source = { paths, list: pemFilesIn, settingOf: (path: string) => `certificates ${path}` }
+    const source = {
+      paths,
+      list: listPemFiles,
+      settingOf: (path: string) => `certificates ${path}`,
+    }
     return Certificates.#open(source, report, pollMs)
   }
 
@@ -47,7 +51,7 @@ export class Certificates {
   static openPair(certificate: string, key: string, report: Report, pollMs = POLL_INTERVAL_MS) {
     const source = {
       paths: [...new Set([certificate, key])],
-      list: async (path: string) => [await pemFileAt(path)],
+      list: async (path: string) => [await statPemFile(path)],
       settingOf: () => `tls_certificate ${certificate} and tls_key ${key}`,
     }
     return Certificates.#open(source, report, pollMs)

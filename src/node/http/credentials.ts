@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net'
 import { CHALLENGE } from '../../slice/challenge.http.ts'
 import type { Authenticator } from '../access/authenticator.ts'
-import { tokenOf } from '../access/credential.ts'
+import { extractToken } from '../access/credential.ts'
 import { clientAddressOf } from '../access/users/client-address.ts'
 import { wrongCredentials } from '../access/wrong-credentials.ts'
 import type { HttpExchange } from './exchange.ts'
@@ -63,7 +63,7 @@ export function closeWhenUnauthorized(
   if (!isAdministrator && principal.releases === undefined) return
   const socket: Socket = request.socket
   if (socket.destroyed) return
-  const token = tokenOf(request.headers.authorization ?? '') ?? ''
+  const token = extractToken(request.headers.authorization ?? '') ?? ''
   const reverify = async () => {
     const verified = await authenticator.verify(token)
     return verified.ok && verified.value?.principal.may('administer') === isAdministrator

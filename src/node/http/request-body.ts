@@ -42,6 +42,6 @@ export function readBody(
  * Reports whether `Content-Length` exceeds the limit, so that the body can be rejected before it is
  * sent.
  */
-export function exceedsContentLength({ headers }: IncomingMessage, sizeBytesMax: number): boolean {
+export function contentLengthExceeds({ headers }: IncomingMessage, sizeBytesMax: number): boolean {
   return Number(headers['content-length'] ?? 0) > sizeBytesMax
 }

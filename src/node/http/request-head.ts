@@ -5,7 +5,10 @@ import type { IncomingMessage } from 'node:http'
  * line without a version (§3) results from a line break in the target. With two Host headers
  * (§3.2), a proxy may have used a different host than the node.
  */
-export function violationOf({ httpVersionMajor, rawHeaders }: IncomingMessage): string | undefined {
+export function findViolation({
+  httpVersionMajor,
+  rawHeaders,
+}: IncomingMessage): string | undefined {
   if (httpVersionMajor !== 1) return 'The request line does not end with HTTP/1.1.'
   let hostCount = 0
   for (let index = 0; index < rawHeaders.length; index += 2) {

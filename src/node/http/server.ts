@@ -24,7 +24,7 @@ import { retainHiddenClasses } from './hidden-classes.ts'
 import { Mounts, SliceMounts } from './mounts.ts'
 import { routedTarget } from './path-prefix.ts'
 import { isForConsole, isFrameUpgrade, isProbeRequest, PROBE_METHODS } from './request-class.ts'
-import { splitTarget, violationOf } from './request-head.ts'
+import { findViolation, splitTarget } from './request-head.ts'
 import { logRequest, type RequestLog } from './request-log.ts'
 
 /** Timeout for receiving the request headers. Only a deliberately slow client takes longer. */
@@ -225,7 +225,7 @@ export class HttpServer {
     // Rewrite the URL in place, so that all handlers see the routed target.
     request.url = routedTarget(request.url ?? '', this.#parts.pathPrefix, this.#parts.publicPath)
     const { path, authority } = splitTarget(request.url)
-    const violation = violationOf(request)
+    const violation = findViolation(request)
     if (violation !== undefined) {
       exchange.refuse(GUARD_PROBLEMS['bad-request'](violation))
       return

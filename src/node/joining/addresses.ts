@@ -56,7 +56,7 @@ export function parseAdvertised(text: string, config: Pick<Config, 'port'>): Add
  * loopback, because the advertised address may belong to a NAT, change, or resolve to loopback on
  * this machine. An explicit `listen` setting is kept if the advertised address is unchanged.
  */
-export async function listenAddressFor(
+export async function chooseListenAddress(
   { host, port }: Address,
   { cluster }: Config,
 ): Promise<Address> {
@@ -64,7 +64,7 @@ export async function listenAddressFor(
   const configured = isUnchanged ? parseAddress(cluster.listen) : undefined
   if (configured !== undefined) return configured
   if (isLoopback(host)) return { host, port }
-  const addresses = await addressesOf(host)
+  const addresses = await resolveHost(host)
   const isOnlyIpv6 = addresses.length > 0 && addresses.every((address) => isIP(address) === 6)
   return { host: isOnlyIpv6 ? '::' : '0.0.0.0', port }
 }
@@ -89,7 +89,7 @@ export async function withReachableListener(config: Config): Promise<Config> {
 }
 
 async function resolvesToLoopback(host: string): Promise<boolean> {
-  const [first] = await addressesOf(host)
+  const [first] = await resolveHost(host)
   return first !== undefined && isLoopback(first)
 }
 
@@ -97,7 +97,7 @@ async function resolvesToLoopback(host: string): Promise<boolean> {
  * Resolves `host` to its addresses, in the order that a server would use. Returns none if the
  * lookup fails.
  */
-export async function addressesOf(host: string): Promise<string[]> {
+export async function resolveHost(host: string): Promise<string[]> {
   const found = await lookup(host, { all: true }).catch(() => [])
   return found.map(({ address }) => address)
 }

@@ -12,7 +12,7 @@ import { localDisk } from '../../storage/disk.ts'
 import { isLoopback } from '../access/guard.ts'
 import type { Config } from '../config/config.ts'
 import type { LocalNode } from '../config/systemd-unit.ts'
-import { addressesOf, listenAddressFor, parseAdvertised } from './addresses.ts'
+import { chooseListenAddress, parseAdvertised, resolveHost } from './addresses.ts'
 import { clusterPortError, listenForProbes } from './ports.ts'
 import { SettingsFile, type WrittenSettings } from './settings-file.ts'
 
@@ -58,12 +58,12 @@ export async function initCluster(
     throw new AetherError('settings-refused', "the other nodes need this node's address", next)
   }
   const address = parseAdvertised(advertise, config)
-  const listen = await listenAddressFor(address, config)
+  const listen = await chooseListenAddress(address, config)
   const listener = await listenForProbes(listen, '').catch((cause) => {
     throw clusterPortError(listen, cause)
   })
   listener.close()
-  if ((await addressesOf(address.host)).length === 0) {
+  if ((await resolveHost(address.host)).length === 0) {
     options.warn(
       `the name ${address.host} does not resolve on this machine; ` +
         'the other nodes must be able to resolve it',

@@ -29,7 +29,7 @@ export type InvitationList = z.infer<typeof InvitationList>
 type Node = InvitationList['expected'][number]
 
 /** Parses the stored list, dropping expired invitations. */
-export function readList(value: string | undefined, nowMs: number): InvitationList {
+export function parseInvitationList(value: string | undefined, nowMs: number): InvitationList {
   const stored = value === undefined ? undefined : InvitationList.safeParse(parseJson(value)).data
   const { open = [], expected = [] } = stored ?? {}
   return { open: open.filter(({ expiresMs }) => expiresMs > nowMs), expected }

@@ -17,7 +17,7 @@ import type { Cluster } from '../../cluster/cluster.driver.ts'
 import { fingerprintOf } from '../../cluster/control/keyring.driver.ts'
 import type { Report } from '../../cluster/index.ts'
 import { type InvitationListener, parseAddress } from '../../cluster/wire/index.ts'
-import { DIRECTORIES, directoriesIn } from '../../platform/index.ts'
+import { DIRECTORIES, decodeDirectories } from '../../platform/index.ts'
 import { waitForFeature } from '../../platform/state/wait-for-feature.driver.ts'
 import type { ClusterConfig } from '../config/cluster-section.ts'
 import type { Config } from '../config/config.ts'
@@ -28,7 +28,7 @@ import {
   INVITATIONS_KEY,
   INVITE_AGAIN,
   type InvitationList,
-  readList,
+  parseInvitationList,
   redeem,
   withInvitation,
 } from './invitation-list.ts'
@@ -186,7 +186,7 @@ export class Invitations implements InvitationListener {
       proxy: { publicUrl: config.publicUrl, trustedProxies: [...config.trustedProxies] },
       settings: Object.keys(config.given.all()),
       encryptionKeyId: config.encryptionKeys && fingerprintOf(config.encryptionKeys.current),
-      dataDirectories: directoriesIn(cluster.control.applied.list(DIRECTORIES))
+      dataDirectories: decodeDirectories(cluster.control.applied.list(DIRECTORIES))
         .filter(({ node }) => !isConnected(node))
         .slice(0, OFFERED_DIRECTORIES_MAX)
         .map(({ id, node }) => ({ id, node })),
@@ -281,7 +281,7 @@ export class Invitations implements InvitationListener {
     return retryOnConflict(CONTENDED, async () => {
       const stored = await control.get(key)
       if (!stored.ok) return stored
-      const next = change(readList(stored.value?.value, Date.now()))
+      const next = change(parseInvitationList(stored.value?.value, Date.now()))
       if (!next.ok) return next
       const written = await control.write(
         [{ kind: 'put', key, value: JSON.stringify(next.value) }],
@@ -299,7 +299,7 @@ export class Invitations implements InvitationListener {
 const SERVE_FAILED_MESSAGE = 'could not respond to a node that is joining by invitation'
 
 function appliedList({ control }: Cluster): InvitationList {
-  return readList(control.applied.get(INVITATIONS_KEY)?.value, Date.now())
+  return parseInvitationList(control.applied.get(INVITATIONS_KEY)?.value, Date.now())
 }
 
 function keysOf({ cluster, encryptionKeys }: Config): Keys {

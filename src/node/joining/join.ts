@@ -22,7 +22,7 @@ import {
 import { dialInvited } from '../../cluster/wire/secret-tls.tcp.ts'
 import { isLoopback } from '../access/guard.ts'
 import type { Config } from '../config/config.ts'
-import { defaultClusterPort, listenAddressFor, parseAdvertised } from './addresses.ts'
+import { chooseListenAddress, defaultClusterPort, parseAdvertised } from './addresses.ts'
 import { settingsToCopy, settingWarnings } from './copied-settings.ts'
 import { holdsData, isHostName, type SetUp, type SetUpOptions } from './init.ts'
 import { type Invitation, parseInvitation } from './invitation.ts'
@@ -229,7 +229,7 @@ async function checkOwnPorts({
   warn,
 }: PortCheck) {
   const nonce = randomUUID()
-  const listen = await listenAddressFor(candidates.at(-1) ?? { host: '', port: 0 }, config)
+  const listen = await chooseListenAddress(candidates.at(-1) ?? { host: '', port: 0 }, config)
   const listeners: Server[] = []
   const servicePorts: number[] = []
   try {

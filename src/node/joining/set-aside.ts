@@ -1,7 +1,7 @@
 import { mkdtemp, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { renameDurably } from '../../base/durable-file.disk.ts'
-import { asOwner, ownerOf } from '../config/file-owner.ts'
+import { asOwner, findNonRootOwner } from '../config/file-owner.ts'
 
 const PREFIX = 'before-join-'
 
@@ -10,7 +10,7 @@ const PREFIX = 'before-join-'
  * path. A subdirectory is used because the data directory may be a mount point.
  */
 export function setDataAside(data: string): Promise<string> {
-  return asOwner(ownerOf(data), async () => {
+  return asOwner(findNonRootOwner(data), async () => {
     const names = await readdir(data)
     const aside = await mkdtemp(join(data, PREFIX))
     for (const name of names.filter((it) => it !== 'lost+found' && !it.startsWith(PREFIX))) {

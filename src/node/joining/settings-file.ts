@@ -19,7 +19,7 @@ import { isSameName } from '../../slice/index.ts'
 import { localDisk } from '../../storage/disk.ts'
 import { isLoopback } from '../access/guard.ts'
 import { type Config, readConfig } from '../config/config.ts'
-import { asOwner, makeOwnedDirectory, type Owner, ownerOf } from '../config/file-owner.ts'
+import { asOwner, findNonRootOwner, makeOwnedDirectory, type Owner } from '../config/file-owner.ts'
 import { isTable, type SettingValues } from '../config/shared-settings.ts'
 import { type LocalNode, settingsPathOf } from '../config/systemd-unit.ts'
 import type { Keys } from './messages.ts'
@@ -89,7 +89,7 @@ export class SettingsFile {
     this.config = this.read()
     const file = this.#originalContent && TomlFile.read(this.#originalContent)
     this.#file = file?.ok ? file.value : { table: {}, textWithout: () => '' }
-    this.#owner = node.unitUser ?? ownerOf(this.config.data, dirname(this.path))
+    this.#owner = node.unitUser ?? findNonRootOwner(this.config.data, dirname(this.path))
     this.#checkPreconditions()
   }
 
@@ -142,7 +142,7 @@ export class SettingsFile {
       const { data } = this.read()
       // Enroll last, because a waiting node starts as soon as it finds the enrollment.
       makeOwnedDirectory(data, this.#owner)
-      await asOwner(ownerOf(data), () => enroll(localDisk, data, membership.enrollment))
+      await asOwner(findNonRootOwner(data), () => enroll(localDisk, data, membership.enrollment))
       const isUnit = this.#node.unitUser !== undefined
       return { config: this.path, data, keyFiles, isOpened, isUnit }
     } catch (cause) {

@@ -19,7 +19,7 @@ import type { Config } from '../config/config.ts'
 import { publicHostOf } from '../config/public-url.ts'
 import { Certificates } from '../http/certificates.ts'
 import { bindListeners, fixedPortOf, reachableHost } from './listeners.ts'
-import { checkSettings, givenTableOf, selectKeys } from './service-settings.ts'
+import { checkSettings, findServiceTable, selectKeys } from './service-settings.ts'
 
 export type NodeServicesOptions = {
   readonly config: Config
@@ -202,7 +202,7 @@ export class NodeServices implements ServiceHost {
    */
   async #checkBundled(service: string, descriptor: ServiceDescriptor): Promise<void> {
     const { config } = this.#options
-    const table = givenTableOf(config, service, descriptor.section)
+    const table = findServiceTable(config, service, descriptor.section)
     if (!table.ok) throw new AetherError('settings-refused', table.error.detail, '')
     const isOwnSection = table.value.path.length === 1
     const declaredOnly = selectKeys(table.value, Object.keys(descriptor.settings))
@@ -214,7 +214,7 @@ export class NodeServices implements ServiceHost {
   #readSettings(service: string, descriptor: ServiceDescriptor, names: readonly string[]) {
     const { config, bundled } = this.#options
     const section = bundled.find(({ name }) => name === service)?.descriptor?.section
-    const table = givenTableOf(config, service, section)
+    const table = findServiceTable(config, service, section)
     if (!table.ok) return table
     const selected = selectKeys(table.value, names)
     const values = checkSettings(config, selected, descriptor)

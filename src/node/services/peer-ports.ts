@@ -6,7 +6,7 @@ import { NodeServices } from './node-services.ts'
  * Returns the ports at which other nodes would reach the services in `directory`, each with its
  * service name. Rejects like `NodeServices.open`.
  */
-export async function peerPortsOf(
+export async function findPeerPorts(
   config: Config,
   directory: string,
 ): Promise<ReadonlyMap<number, string>> {

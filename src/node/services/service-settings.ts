@@ -13,7 +13,7 @@ import { type Config, SETTING_NAMES } from '../config/config.ts'
 import { type ConfigRefusal, refuse } from '../config/given.ts'
 
 /** The unvalidated TOML table for a service. */
-export type GivenTable = {
+export type ServiceTable = {
   /** Location of the table: `['services', name]`, or the service's own section. */
   readonly path: readonly string[]
   readonly table: unknown
@@ -25,11 +25,11 @@ type Sources = Pick<Config, 'given' | 'services'>
  * Finds a service's table. `section` is the top-level section that its bundled jar declares, if
  * any.
  */
-export function givenTableOf(
+export function findServiceTable(
   { given, services }: Sources,
   service: string,
   section: string | undefined,
-): Result<GivenTable, ConfigRefusal> {
+): Result<ServiceTable, ConfigRefusal> {
   const path = ['services', service]
   const nestedTable = Object.hasOwn(services, service) ? services[service] : undefined
   const [ownSection] = section === undefined ? [] : Object.entries(given.pick([section]))
@@ -42,9 +42,9 @@ export function givenTableOf(
 
 /** Keeps the keys that are in `names`, and lists the remaining keys in `others`. */
 export function selectKeys(
-  { path, table }: GivenTable,
+  { path, table }: ServiceTable,
   names: readonly string[],
-): GivenTable & { readonly others: readonly string[] } {
+): ServiceTable & { readonly others: readonly string[] } {
   if (typeof table !== 'object' || table === null) return { path, table, others: [] }
   const isNamed = (key: string) => names.some((name) => isSameName(name, key))
   return {
@@ -60,7 +60,7 @@ export function selectKeys(
  */
 export function checkSettings(
   { given }: Sources,
-  { path, table }: GivenTable,
+  { path, table }: ServiceTable,
   descriptor: ServiceDescriptor,
 ): Result<SettingValues, ConfigRefusal> {
   // Nest the table under its full name, so that error messages include that name.

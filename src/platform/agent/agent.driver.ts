@@ -7,7 +7,7 @@ import { DEFAULT_STOP_TIMEOUT_MS } from '../blueprint/index.ts'
 import type { InstanceSpec, InstanceStatus } from '../runner/index.ts'
 import type { InstanceReport } from '../state/report.ts'
 import type { PlatformState } from '../state/state.driver.ts'
-import { type Plan, SERVICE_OWNER, type Workload, workloadsOf } from './workloads.ts'
+import { type Plan, planWorkloads, SERVICE_OWNER, type Workload } from './workloads.ts'
 
 /** The parameters for starting a slice's process on this node. */
 export type Launch = Pick<
@@ -127,7 +127,7 @@ export class Agent {
   }
 
   #plan(): Plan {
-    return workloadsOf(this.#options.self, this.#options.state.records)
+    return planWorkloads(this.#options.self, this.#options.state.records)
   }
 
   #updateLater(): void {

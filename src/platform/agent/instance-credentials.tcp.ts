@@ -1,8 +1,8 @@
 import type { Socket } from 'node:net'
 import { versionsIn } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
-import { isInstanceToken, makeInstanceToken, ownerOfToken } from './instance-token.ts'
-import { knownOwnerOfSocket, ownerOfSocket, type SocketOwner } from './socket-owner.disk.ts'
+import { isInstanceToken, makeInstanceToken, verifyInstanceToken } from './instance-token.ts'
+import { cachedSocketOwner, findSocketOwner, type SocketOwner } from './socket-owner.disk.ts'
 import { isSliceUser } from './users.disk.ts'
 
 type InstanceCredentialsOptions = {
@@ -26,7 +26,7 @@ export class InstanceCredentials {
    */
   ownerOf(token: string): string | undefined {
     const { key } = this.#options.state.records
-    return key === undefined ? undefined : ownerOfToken(Buffer.from(key, 'hex'), token)
+    return key === undefined ? undefined : verifyInstanceToken(Buffer.from(key, 'hex'), token)
   }
 
   /**
@@ -64,13 +64,13 @@ export class InstanceCredentials {
    */
   isInstance(socket: Socket): boolean | undefined {
     if (!this.#options.hasSliceUsers()) return false
-    const owner = knownOwnerOfSocket(socket)
+    const owner = cachedSocketOwner(socket)
     return owner === undefined ? undefined : mayBeInstance(owner)
   }
 
   /** Reports the same as `isInstance`, but looks up the socket's owner if it is not cached. */
   async findIsInstance(socket: Socket): Promise<boolean> {
-    return this.isInstance(socket) ?? mayBeInstance(await ownerOfSocket(socket))
+    return this.isInstance(socket) ?? mayBeInstance(await findSocketOwner(socket))
   }
 }
 

@@ -17,7 +17,7 @@ export function isInstanceToken(token: string): boolean {
  * Verifies an instance token and returns its blueprint or service. Returns undefined for any other
  * token.
  */
-export function ownerOfToken(key: Uint8Array, token: string): string | undefined {
+export function verifyInstanceToken(key: Uint8Array, token: string): string | undefined {
   const [, owner = '', mac = ''] = /^aether_run_([a-z0-9.-]+)_([0-9a-f]{64})$/.exec(token) ?? []
   const expected = utf8(deriveSecret(key, owner))
   const actual = utf8(mac)

@@ -3,7 +3,7 @@ import { access, mkdir, readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { concurrently } from '../../base/concurrently.ts'
 import { UNFINISHED_SUFFIX, writeDurably } from '../../base/durable-file.disk.ts'
-import { digestOfFile } from '../../base/file-digest.disk.ts'
+import { hashFile } from '../../base/file-digest.disk.ts'
 import type { Digest } from '../../base/ids.ts'
 import type { BlobStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
@@ -103,7 +103,7 @@ export class JarFiles {
 
   async #fetch(digest: Digest, path: string): Promise<Result<string, { readonly detail: string }>> {
     try {
-      const digestOnDisk = await digestOfFile(path).catch(() => undefined)
+      const digestOnDisk = await hashFile(path).catch(() => undefined)
       if (digestOnDisk !== digest) {
         await mkdir(this.#directory, { recursive: true })
         await this.#removeUnfinished(digest)

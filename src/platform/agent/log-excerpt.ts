@@ -15,7 +15,7 @@ const EXCEPTION_SHARE = 0.5
  * their causes, and the last lines. Keeps only the first frame of each stack trace. Earlier
  * processes are left out if the latest has an exception, since they usually repeat it.
  */
-export function explainingLines(lines: readonly LogLine[], count: number): readonly LogLine[] {
+export function selectFailureLines(lines: readonly LogLine[], count: number): readonly LogLine[] {
   const shortened = withoutLaterFrames(lines)
   // The runner writes a line when it starts a process, and another when the process has exited.
   // Skip the last line, which may be that of the exit. The index is -1 without a start line.

@@ -7,7 +7,7 @@ import type { LogLine } from '../runner/index.ts'
 import { readLog } from '../runner/logs/log-file.disk.ts'
 import { logDirectory, taskDirectory } from '../runner/paths.disk.ts'
 import type { PlatformPeers } from '../state/peers.driver.ts'
-import { explainingLines } from './log-excerpt.ts'
+import { selectFailureLines } from './log-excerpt.ts'
 
 export type InstanceLine = LogLine & { readonly instance: string }
 
@@ -92,7 +92,7 @@ export class InstanceLogs {
       ...line,
       text: stripVTControlCharacters(line.text),
     }))
-    return explainingLines(uncolored, count).map(({ text }) =>
+    return selectFailureLines(uncolored, count).map(({ text }) =>
       text.replace(/\p{Cc}+/gu, ' ').slice(0, EXCERPT_LINE_CHARS_MAX),
     )
   }

@@ -7,7 +7,7 @@ import { releasedConfiguration } from '../../compat/index.ts'
 import { dataPath } from '../data/directories.disk.ts'
 import { directoriesOf, isSamePlace } from '../data/directories.ts'
 import { usesProgramSettings } from '../deployments/checks.ts'
-import { configOf, settingsOf } from '../deployments/instance-settings.ts'
+import { resolveInstanceSettings, resolveSliceConfig } from '../deployments/instance-settings.ts'
 import { secretsFor } from '../deployments/secret-versions.ts'
 import { prepareLaunch } from '../launch/launch.driver.ts'
 import { internalUrlVariable } from '../routes/internal-routes.ts'
@@ -89,7 +89,7 @@ export class Preparation {
     const { dependencies } = slice
     const libraries = dependencies && (await this.#options.jars.classPath(dependencies.list.digest))
     if (libraries?.ok === false) return libraries
-    const instanceSettings = settingsOf(slice, secretsFor(slice, records))
+    const instanceSettings = resolveInstanceSettings(slice, secretsFor(slice, records))
     if (!instanceSettings.ok) return instanceSettings
     const setup = service
       ? await this.#setUpService(slice.name, service)
@@ -97,7 +97,9 @@ export class Preparation {
     if (!setup.ok) return setup
     const { env, config, listen, extraBytes = 0 } = setup.value
     const owner = service ? serviceOwner(slice.name) : blueprint
-    const user = this.#options.hasUsers ? await this.#users.of(`${owner}.${slice.name}`) : undefined
+    const user = this.#options.hasUsers
+      ? await this.#users.getOrCreate(`${owner}.${slice.name}`)
+      : undefined
     const data = slice.hasData ? dataPath(directory, id) : undefined
     if (data !== undefined) {
       if (this.#hadDataDirectory(workload) && !existsSync(data))
@@ -163,7 +165,7 @@ export class Preparation {
       const credentials = { key, salt, ports: ports.value }
       Object.assign(env, variablesFor(blueprint, service, descriptor, credentials))
     }
-    return ok({ env, config: configOf(slice, secretsFor(slice, state.records)) })
+    return ok({ env, config: resolveSliceConfig(slice, secretsFor(slice, state.records)) })
   }
 
   async #setUpService(

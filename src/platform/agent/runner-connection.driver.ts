@@ -69,7 +69,7 @@ export class RunnerConnection {
     const kept = this.#specs.filter(({ id }) => ids.includes(id))
     if (kept.length === this.#specs.length) return
     this.runner?.run(kept)
-    await this.runner?.untilOnly(ids, this.stopTimeoutMs)
+    await this.runner?.waitUntilOnlyRunning(ids, this.stopTimeoutMs)
   }
 
   /**

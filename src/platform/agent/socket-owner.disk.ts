@@ -16,7 +16,7 @@ export type SocketOwner = number | 'elsewhere' | 'closed' | 'unlisted' | 'unknow
  * Returns the owner if it is known without reading the socket table. For a local connection,
  * returns undefined until `findSocketOwner` has found the owner.
  */
-export function knownOwnerOfSocket(socket: Socket): SocketOwner | undefined {
+export function cachedSocketOwner(socket: Socket): SocketOwner | undefined {
   const owner = ownerCache.get(socket)
   if (owner !== undefined || isLocal(socket)) return owner
   ownerCache.set(socket, 'elsewhere')
@@ -27,8 +27,8 @@ export function knownOwnerOfSocket(socket: Socket): SocketOwner | undefined {
  * Looks up and caches the owner of a socket. Linux takes 10 to 50 ms to list all sockets, so the
  * table is read off the main thread.
  */
-export async function ownerOfSocket(socket: Socket): Promise<SocketOwner> {
-  const owner = knownOwnerOfSocket(socket) ?? (await readOwner(socket))
+export async function findSocketOwner(socket: Socket): Promise<SocketOwner> {
+  const owner = cachedSocketOwner(socket) ?? (await readOwner(socket))
   if (owner !== 'unknown') ownerCache.set(socket, owner)
   return owner
 }

@@ -30,7 +30,7 @@ export class SliceUsers {
   /**
    * Returns the user of `<blueprint>.<slice>`. A new id is written to disk before it is returned.
    */
-  of(owner: string): Promise<User> {
+  getOrCreate(owner: string): Promise<User> {
     return this.#mutex.run(async () => {
       this.#uids ??= await this.#load()
       const existing = this.#uids.get(owner)

@@ -38,7 +38,7 @@ export type Plan = {
 }
 
 /** Returns the workloads of `node`: its assigned instances, and the required services. */
-export function workloadsOf(node: NodeId, records: Records): Plan {
+export function planWorkloads(node: NodeId, records: Records): Plan {
   const workloads: Workload[] = []
   const remnants: Instance[] = []
   for (const [blueprint, { record }] of records.assignments) {

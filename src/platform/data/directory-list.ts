@@ -26,7 +26,7 @@ export function listDirectories(
 }
 
 /** Decodes directory records from control state entries, and skips deleted directories. */
-export function directoriesIn(entries: readonly { value: string }[]): readonly DataDirectory[] {
+export function decodeDirectories(entries: readonly { value: string }[]): readonly DataDirectory[] {
   return entries
     .flatMap(({ value }) => decodeRecord<DirectoriesRecord>(value)?.directories ?? [])
     .filter(({ isDeleted }) => !isDeleted)

@@ -23,7 +23,7 @@ import {
 import type { TaskRecord } from '../state/task-record.ts'
 import { waitForFeature } from '../state/wait-for-feature.driver.ts'
 import { auditEventOf, putTask } from '../tasks/new-task.ts'
-import { awaitedTask, heldBack } from '../tasks/rollout-gate.ts'
+import { awaitedTask, heldBackError } from '../tasks/rollout-gate.ts'
 import { BlueprintStore } from './blueprint-store.driver.ts'
 import { isEquivalent, withoutCanary, withVersion } from './canary.ts'
 import { type Author, unknownSecrets } from './checks.ts'
@@ -181,7 +181,7 @@ export class Deployments {
       return err({ kind: 'not-found', detail, next: `aether blueprint history ${shellWord(name)}` })
     }
     const task = awaitedTask(past, tasks)
-    if (task !== undefined) return err(heldBack(past, task))
+    if (task !== undefined) return err(heldBackError(past, task))
     const { reports } = this.#options.statusReports
     const faults = [
       ...unknownSecrets(past, read.value),

@@ -15,7 +15,7 @@ export type InstanceSettings = {
 }
 
 /** Returns a slice's environment variables and files, with secret references resolved. */
-export function settingsOf(
+export function resolveInstanceSettings(
   slice: SliceSpec,
   secrets: ReadonlyMap<string, Read<SecretRecord>>,
 ): Result<InstanceSettings, { readonly detail: string }> {
@@ -45,7 +45,7 @@ export function settingsOf(
 }
 
 /** Returns a slice's `config`, with secret references resolved. */
-export function configOf(
+export function resolveSliceConfig(
   { config, hasConfigSecrets }: SliceSpec,
   secrets: ReadonlyMap<string, Read<SecretRecord>>,
 ): SliceSpec['config'] {

@@ -1,7 +1,7 @@
 import type { CallError, CallErrorKind, Condition, DurableMap, Entry } from 'aether/slice'
 import type { NodeResponse } from '../../slice/ask-node.http.ts'
 import { contextError } from '../../slice/context-error.ts'
-import { detailIn, type NodeClient } from './node-client.http.ts'
+import { type NodeClient, parseErrorDetail } from './node-client.http.ts'
 
 /** Client for one of the blueprint's durable maps, using the node's HTTP API. */
 export class HttpMap<Value> implements DurableMap<Value> {
@@ -66,7 +66,7 @@ export class HttpMap<Value> implements DurableMap<Value> {
 
   #errorFrom(response: NodeResponse): CallError {
     const kind = ERROR_KINDS[response.status] ?? 'refused-input'
-    return contextError(kind, `map '${this.#name}': ${detailIn(response)}`)
+    return contextError(kind, `map '${this.#name}': ${parseErrorDetail(response)}`)
   }
 }
 

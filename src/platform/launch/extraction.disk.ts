@@ -7,7 +7,7 @@ import { crc32 } from 'node:zlib'
 import type { Entry, ZipFile } from 'yauzl'
 import { ZipFile as NewZipFile } from 'yazl'
 import { renameDurably, syncDirectory } from '../../base/durable-file.disk.ts'
-import { digestOfFile } from '../../base/file-digest.disk.ts'
+import { hashFile } from '../../base/file-digest.disk.ts'
 import { noteDiscardedBuffer } from '../../base/garbage-collector.process.ts'
 import { SingleFlight } from '../../base/single-flight.ts'
 import { foldLine, MANIFEST_PATH, parseAttributes } from '../../slice/index.ts'
@@ -99,7 +99,7 @@ async function hasSameContent(source: string, target: string): Promise<boolean> 
   const isSameFile = sourceStats.dev === targetStats.dev && sourceStats.ino === targetStats.ino
   if (isSameFile) return true
   if (sourceStats.size !== targetStats.size) return false
-  return (await digestOfFile(source)) === (await digestOfFile(target))
+  return (await hashFile(source)) === (await hashFile(target))
 }
 
 /** Extracts all files of a jar into `directory`. Rejects like `extractNested`. */

@@ -52,7 +52,7 @@ export class NodeClient {
 }
 
 /** Returns the error message of a response. */
-export function detailIn({ status, body }: NodeResponse): string {
+export function parseErrorDetail({ status, body }: NodeResponse): string {
   const problem = body.startsWith('{') ? JSON.parse(body) : {}
   return problem.detail ?? `the node responded with ${status}`
 }

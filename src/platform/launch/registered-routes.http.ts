@@ -4,7 +4,7 @@ import type { Log, Route } from 'aether/slice'
 import { RouteRegistry } from '#route-registry'
 import type { NodeResponse } from '../../slice/ask-node.http.ts'
 import { contextError } from '../../slice/context-error.ts'
-import { detailIn, NodeClient } from './node-client.http.ts'
+import { NodeClient, parseErrorDetail } from './node-client.http.ts'
 
 /**
  * Creates this instance's route registry. It sends the routes to the node after each change, and
@@ -20,7 +20,7 @@ export function registeredRoutes(log: Log): RouteRegistry {
 
   async function publish(routes: readonly Route[]): Promise<void> {
     const response = await putWithRetries(JSON.stringify({ routes }))
-    if (response.status !== 204) throw contextError('refused-input', detailIn(response))
+    if (response.status !== 204) throw contextError('refused-input', parseErrorDetail(response))
     if (response.connection === connection) return
     connection = response.connection
     connection.once('close', registerAgain)
@@ -40,7 +40,7 @@ export function registeredRoutes(log: Log): RouteRegistry {
       const outcome = await node.send(put, REQUEST_TIMEOUT_MS).catch((cause: Error) => cause)
       const isResponse = !(outcome instanceof Error)
       if (isResponse && FINAL_STATUSES.has(outcome.status)) return outcome
-      const reason = isResponse ? detailIn(outcome) : outcome.message
+      const reason = isResponse ? parseErrorDetail(outcome) : outcome.message
       if (attempt === WARN_AT_ATTEMPT) {
         log.warn({ reason }, 'the node has not accepted the routes yet')
       }

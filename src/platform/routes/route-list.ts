@@ -24,7 +24,7 @@ export type RouteQuery = {
  * Parses `target`, which is a path or an absolute URL, into a route query. Returns undefined if it
  * is neither.
  */
-export function requestOf(
+export function parseRouteQuery(
   method: string,
   target: string,
   host: string | null,

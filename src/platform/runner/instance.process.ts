@@ -16,7 +16,7 @@ import { Cgroup } from './system/cgroup.disk.ts'
 import type { CgroupTree } from './system/cgroup-tree.process.ts'
 import { familyOf, type Identity, type ProcessEntry } from './system/family.ts'
 import { deprioritize, setSessionPriority } from './system/priority.process.ts'
-import { listProcesses, memoryOf } from './system/process-table.process.ts'
+import { listProcesses, measureMemory } from './system/process-table.process.ts'
 import { setprivPrefix } from './system/setpriv.process.ts'
 
 /** One run of an instance: its process and all descendants, in their own session. */
@@ -165,7 +165,7 @@ export class InstanceProcess {
 
   get usage(): Usage {
     return {
-      memoryBytes: this.#cgroup?.memoryBytes ?? memoryOf(this.#family),
+      memoryBytes: this.#cgroup?.memoryBytes ?? measureMemory(this.#family),
       cpuMs: this.#cgroup?.cpuMs ?? this.#family.reduce((sum, entry) => sum + entry.cpuMs, 0),
     }
   }
@@ -173,7 +173,7 @@ export class InstanceProcess {
   /** Whether the instance has exceeded its memory limit. */
   get hasOverrun(): boolean {
     if (this.#cgroup?.hasOverrun) return true
-    return !this.#cgroup?.countsAllMemory && memoryOf(this.#family) > this.spec.memoryBytes
+    return !this.#cgroup?.countsAllMemory && measureMemory(this.#family) > this.spec.memoryBytes
   }
 
   /**

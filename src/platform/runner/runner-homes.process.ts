@@ -1,7 +1,7 @@
 /** Finds the runners of a data directory, and chooses the runner that may start instances. */
 import { runnerHome, usedRunnerHomes } from './paths.disk.ts'
 import { readRecord } from './record.disk.ts'
-import { inheritanceOf } from './system/inheritance.disk.ts'
+import { readInheritedAttributes } from './system/inheritance.disk.ts'
 import { listProcesses } from './system/process-table.process.ts'
 
 export type RunnerHomes = {
@@ -18,9 +18,9 @@ export type RunnerHomes = {
 export async function chooseHomes(data: string): Promise<RunnerHomes> {
   const homes = usedRunnerHomes(data)
   const pids = await runningPids(homes)
-  const ownAttributes = inheritanceOf(process.pid)
+  const ownAttributes = readInheritedAttributes(process.pid)
   const isCompatible = (pid: number) => {
-    const attributes = inheritanceOf(pid)
+    const attributes = readInheritedAttributes(pid)
     // A runner that cannot be inspected is assumed to be compatible.
     return attributes === undefined || attributes === ownAttributes
   }

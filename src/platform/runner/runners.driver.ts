@@ -63,7 +63,7 @@ export class Runners {
   }
 
   /** Waits until only the instances in `ids` have a process, or `graceMs` plus a margin is over. */
-  async untilOnly(ids: readonly string[], graceMs: number): Promise<void> {
+  async waitUntilOnlyRunning(ids: readonly string[], graceMs: number): Promise<void> {
     const remains = ({ id, pid }: InstanceStatus) => pid !== undefined && !ids.includes(id)
     await this.#reportSignal.until(() => !this.#statuses.some(remains), graceMs + KILL_MARGIN_MS)
   }

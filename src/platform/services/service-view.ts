@@ -1,5 +1,5 @@
 /** Derives the parts of a service's feed that come from the control state. */
-import { bytesOfHex } from '../../base/bytes.ts'
+import { decodeHex } from '../../base/bytes.ts'
 import { sha256Hex } from '../../base/hash.ts'
 import {
   fillTemplate,
@@ -114,7 +114,7 @@ export function variablesFor(
 
 /** Returns the secret with which a service's processes authenticate each other. */
 export function peerSecretOf(service: string, key = ''): string {
-  return makeInstanceToken(bytesOfHex(key), serviceOwner(`${service}.peers`))
+  return makeInstanceToken(decodeHex(key), serviceOwner(`${service}.peers`))
 }
 
 /**
@@ -128,7 +128,7 @@ export function serviceSecretOf(
   salt = '',
 ): string {
   const suffix = salt === '' ? '' : ` ${salt}`
-  return deriveSecret(bytesOfHex(key), `${service} for ${blueprint}${suffix}`)
+  return deriveSecret(decodeHex(key), `${service} for ${blueprint}${suffix}`)
 }
 
 /** Returns a blueprint's key record for a service. Until the first rotation, the salt is empty. */
@@ -141,7 +141,7 @@ export function clientKeyOf(
 }
 
 function credentialsOf(key: string, service: string, blueprint: string, salt = '') {
-  const bytes = bytesOfHex(key)
+  const bytes = decodeHex(key)
   return {
     token: makeInstanceToken(bytes, blueprint),
     secret: serviceSecretOf(key, service, blueprint, salt),

@@ -207,7 +207,10 @@ export class Services {
    * Records the running version of the in-process service, unless it has a record. Then stores the
    * preinstalled services in the `infra` repository, from which they are loaded in the future.
    */
-  async settle(version: string, bytes: AsyncIterable<Uint8Array>): Promise<Result<void, string>> {
+  async initialize(
+    version: string,
+    bytes: AsyncIterable<Uint8Array>,
+  ): Promise<Result<void, string>> {
     const { catalog, inside } = this.#options
     const record = await this.store.read(inside)
     if (!record.ok) return err(record.error.reason)

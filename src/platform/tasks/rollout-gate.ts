@@ -18,7 +18,7 @@ export function awaitedTask(
 }
 
 /** Returns the error for a rollback to a revision whose task has not succeeded. */
-export function heldBack({ name, revision }: Deployment, task: TaskRecord): PlatformRefusal {
+export function heldBackError({ name, revision }: Deployment, task: TaskRecord): PlatformRefusal {
   const detail = `revision ${revision} of ${name} cannot be deployed, because its task ${task.id} has not succeeded`
   const next = `A rollback never runs a task. To run it, apply the revision's file again. To see its output: aether task logs ${shellWord(task.id)}`
   return { kind: 'conflict', detail, next }

@@ -5,13 +5,13 @@ import { shellWord } from '../../base/shell-word.ts'
 import type { Facts } from './facts.ts'
 import {
   type Finding,
-  given,
   good,
   notChecked,
   onEachNode,
   problem,
-  unanswered,
+  silentNodeFindings,
   warning,
+  withResponse,
 } from './finding.ts'
 
 /** Backup interval assumed without a schedule. */
@@ -26,7 +26,7 @@ export const NO_BACKUP = problem('no backup has been created', SET_UP_BACKUPS)
 
 export function checkBackup(facts: Facts): Finding[] {
   const create = 'aether backup create <directory on another machine>'
-  return given(facts.backup, ({ lastMs, schedules, silent }) => {
+  return withResponse(facts.backup, ({ lastMs, schedules, silent }) => {
     const findings = schedules.flatMap(({ node, directory, failure }) =>
       failure === undefined
         ? []
@@ -38,7 +38,7 @@ export function checkBackup(facts: Facts): Finding[] {
       const next = `on ${node}: ${SET_UP_BACKUPS}`
       findings.push(warning(`${node}: ${backup.directory} is on the same disk as the data`, next))
     }
-    findings.push(...unanswered(silent))
+    findings.push(...silentNodeFindings(silent))
     if (lastMs === undefined) return [NO_BACKUP, ...findings]
     const ageMs = facts.nowMs - lastMs
     const summary = `the last backup started ${roughDuration(ageMs)} ago`

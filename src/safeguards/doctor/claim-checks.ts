@@ -1,7 +1,7 @@
 /** Checks whether the protection against dependency confusion hides files that builds need. */
 import { shareCommand, shareOneArtifactCommand } from '../../api-types/claims-text.ts'
 import type { Facts } from './facts.ts'
-import { type Finding, given, notChecked, orGood, warning } from './finding.ts'
+import { type Finding, notChecked, orGood, warning, withResponse } from './finding.ts'
 
 /** Maximum claims reported. More would bury the findings of other checks. */
 const REPORTED_MAX = 5
@@ -15,7 +15,7 @@ export function checkClaims(facts: Facts): Finding[] {
       notChecked('artifact-repo is too old for this check', 'aether infra upgrade artifact-repo'),
     ]
   }
-  return given(facts.claims, ({ claims, isComplete }) => {
+  return withResponse(facts.claims, ({ claims, isComplete }) => {
     // Skip a groupId that has a deliberately shared artifact, whose cached files are expected.
     const sharedGroups = new Set(
       claims
@@ -48,7 +48,7 @@ export function checkClaims(facts: Facts): Finding[] {
 
 export function checkStoppedCopies(facts: Facts): Finding[] {
   if (!hasProxies(facts) || isServiceOld(facts)) return []
-  return given(facts.stoppedCopies, ({ copies: [first] }) => {
+  return withResponse(facts.stoppedCopies, ({ copies: [first] }) => {
     if (first === undefined) return []
     const summary = `the private_groups setting denies access to previously downloaded files, such as ${first.path} from ${first.repository}`
     return [warning(summary, 'aether claim copies')]

@@ -5,13 +5,13 @@ import { showBytes } from '../../base/quantity.ts'
 import type { Facts } from './facts.ts'
 import {
   type Finding,
-  given,
   good,
   notChecked,
   orGood,
   problem,
-  unanswered,
+  silentNodeFindings,
   warning,
+  withResponse,
 } from './finding.ts'
 import { failuresOf } from './storage.ts'
 
@@ -24,7 +24,7 @@ const COPIES_MIN = 3
 const FREE_SHARE_MIN = 0.15
 
 export function checkCopies({ cluster }: Facts): Finding[] {
-  return given(cluster, (status) => {
+  return withResponse(cluster, (status) => {
     const reason = describeWeakness(status)
     if (reason !== undefined) return [problem(reason, STATUS_COMMAND)]
     const holders = status.members.filter(({ replicas }) => replicas > 0).length
@@ -38,9 +38,9 @@ export function checkCopies({ cluster }: Facts): Finding[] {
 
 export function checkDisks({ cluster }: Facts): Finding[] {
   const next = 'increase the disk size, or see what takes the space: aether storage'
-  return given(cluster, ({ members }) => {
+  return withResponse(cluster, ({ members }) => {
     const findings = members.flatMap(({ id, state, vitals }) => {
-      if (state === 'down' || !vitals?.diskTotalBytes) return unanswered([id])
+      if (state === 'down' || !vitals?.diskTotalBytes) return silentNodeFindings([id])
       const { diskFreeBytes, diskTotalBytes, isFull } = vitals
       const summary = `${id}: ${showBytes(diskFreeBytes)} of ${showBytes(diskTotalBytes)} are free`
       if (isFull) return problem(summary, next)
@@ -52,7 +52,7 @@ export function checkDisks({ cluster }: Facts): Finding[] {
 
 export function checkObjectStore({ storage }: Facts): Finding[] {
   const next = 'aether storage'
-  return given(storage, ({ nodes, silent }) => {
+  return withResponse(storage, ({ nodes, silent }) => {
     const failures = nodes.flatMap(failuresOf).map((failure) => problem(failure, next))
     if (nodes.every((node) => node.storage === undefined)) return failures
     const unchecked = nodes.flatMap(({ node, storage }) => (storage?.isChecked ? [] : node))
@@ -60,7 +60,7 @@ export function checkObjectStore({ storage }: Facts): Finding[] {
       notChecked(`${node} has not read from the object store yet`, next),
     )
     return orGood(
-      [...failures, ...unknown, ...unanswered(silent)],
+      [...failures, ...unknown, ...silentNodeFindings(silent)],
       'every node can read the object store',
     )
   })

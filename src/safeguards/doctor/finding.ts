@@ -50,7 +50,7 @@ export function orGood(findings: Finding[], summary: string): Finding[] {
 }
 
 /** Evaluates a successful response, or returns a finding that explains why the request failed. */
-export function given<T>(
+export function withResponse<T>(
   response: Result<T, RequestFailure>,
   evaluate: (value: T) => Finding[],
 ): Finding[] {
@@ -74,7 +74,7 @@ export function onEachNode(
   { diagnostics }: Facts,
   evaluate: (node: Immutable<NodeDiagnostics> & { readonly node: string }) => Finding | Finding[],
 ): Finding[] {
-  return given(diagnostics, ({ nodes, silent }) => {
+  return withResponse(diagnostics, ({ nodes, silent }) => {
     const groups = new Map<string, { finding: Finding; nodeNames: string[] }>()
     for (const report of nodes) {
       for (const finding of [evaluate(report)].flat()) {
@@ -88,12 +88,12 @@ export function onEachNode(
       ...finding,
       summary: `${nodeNames.join(', ')}: ${finding.summary}`,
     }))
-    return [...merged, ...unanswered(silent)]
+    return [...merged, ...silentNodeFindings(silent)]
   })
 }
 
 /** Returns a finding that lists the nodes that did not respond, if there are any. */
-export function unanswered(silent: readonly string[]): Finding[] {
+export function silentNodeFindings(silent: readonly string[]): Finding[] {
   if (silent.length === 0) return []
   return [
     notChecked(

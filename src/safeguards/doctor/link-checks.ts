@@ -4,8 +4,16 @@ import { STALL_ADVICE } from '../../api-types/stalls.ts'
 import { isStarved } from '../../base/stalls.ts'
 import { showCount } from '../../base/text.ts'
 import type { Facts } from './facts.ts'
-import { type Finding, given, notChecked, OLD_SERVER, orGood, problem, warning } from './finding.ts'
-import { clearLinks, failingLinks } from './links.ts'
+import {
+  type Finding,
+  notChecked,
+  OLD_SERVER,
+  orGood,
+  problem,
+  warning,
+  withResponse,
+} from './finding.ts'
+import { failingLinks, unencryptedLinks } from './links.ts'
 
 export function checkLinks(facts: Facts): Finding[] {
   return withLinks(facts, (links) => {
@@ -31,7 +39,7 @@ function involvesStarvedNode({ from, to }: Link, { cluster }: Facts): boolean {
 
 export function checkLinkEncryption(facts: Facts): Finding[] {
   return withLinks(facts, (links) => {
-    const findings = clearLinks(links).map(({ summary, next }) => warning(summary, next))
+    const findings = unencryptedLinks(links).map(({ summary, next }) => warning(summary, next))
     const linkUsers = new Set(links.map(({ service }) => service ?? 'the nodes'))
     return orGood(
       findings,
@@ -41,7 +49,7 @@ export function checkLinkEncryption(facts: Facts): Finding[] {
 }
 
 function withLinks({ cluster }: Facts, evaluate: (links: readonly Link[]) => Finding[]): Finding[] {
-  return given(cluster, ({ members, links }) => {
+  return withResponse(cluster, ({ members, links }) => {
     if (members.length === 1 || links?.length === 0) return []
     return links === undefined ? [OLD_SERVER] : evaluate(links)
   })

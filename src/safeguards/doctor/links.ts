@@ -11,7 +11,7 @@ export function describeLinks({ links = [] }: ClusterStatus): string[] {
   if (links.length === 0) return []
   const faults = [
     ...failingLinks(links).map(({ summary }) => `FAILING, ${summary}`),
-    ...clearLinks(links).map(({ summary, next }) => `${summary}; ${next}`),
+    ...unencryptedLinks(links).map(({ summary, next }) => `${summary}; ${next}`),
   ]
   if (faults.length > 0) return faults.map((fault) => `links: ${fault}`)
   const unchecked = links.filter(({ state }) => state === 'unchecked').length
@@ -33,7 +33,7 @@ export function failingLinks(links: readonly Link[]): LinkFault[] {
 }
 
 /** Reports unencrypted links: one entry per service, and one for the links between nodes. */
-export function clearLinks(links: readonly Link[]): LinkFault[] {
+export function unencryptedLinks(links: readonly Link[]): LinkFault[] {
   const unencrypted = links.filter(({ isEncrypted }) => !isEncrypted)
   return [...Map.groupBy(unencrypted, ({ service }) => service)].map(([service, serviceLinks]) => {
     const pairs = new Set(serviceLinks.map(({ from, to }) => [from, to].sort().join(' and ')))

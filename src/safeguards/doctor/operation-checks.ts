@@ -6,16 +6,16 @@ import type { Facts } from './facts.ts'
 import {
   type Finding,
   FOR_EACH,
-  given,
   good,
   notChecked,
   OLD_SERVER,
   onEachNode,
   orGood,
   problem,
+  silentNodeFindings,
   THEN_RESTART,
-  unanswered,
   warning,
+  withResponse,
 } from './finding.ts'
 
 const STATUS_COMMAND = 'aether cluster status'
@@ -27,7 +27,7 @@ const STATUS_COMMAND = 'aether cluster status'
 const OPEN_FILES_MIN = 16_384
 
 export function checkClocks({ cluster }: Facts): Finding[] {
-  return given(cluster, (status) => {
+  return withResponse(cluster, (status) => {
     const { clocks, hasQuorum, members } = status
     if (clocks === undefined) return [OLD_SERVER]
     if (!hasQuorum || !clocks.isKnown)
@@ -46,7 +46,7 @@ export function checkClocks({ cluster }: Facts): Finding[] {
     const isUp = (node: string) => members.some(({ id, state }) => id === node && state !== 'down')
     const compared = clocks.offsets.map(({ node }) => node).filter(isUp)
     const others = members.map(({ id }) => id).filter((id) => !compared.includes(id))
-    return [good(`the clocks of ${compared.join(', ')} agree`), ...unanswered(others)]
+    return [good(`the clocks of ${compared.join(', ')} agree`), ...silentNodeFindings(others)]
   })
 }
 
@@ -57,7 +57,7 @@ export function checkLimits(facts: Facts): Finding[] {
       'under systemd, set LimitNOFILE=65536 with: systemctl edit aether. Without systemd, run this before you start the node: ulimit -n 65536'
     return warning(`the open file limit is only ${openFilesMax}, which limits connections`, next)
   })
-  const growth = given(facts.repositories, ({ repositories }) => {
+  const growth = withResponse(facts.repositories, ({ repositories }) => {
     const hosted = repositories.filter(
       ({ type, adminOnly, quota }) => type === 'hosted' && !adminOnly && !quota,
     )
@@ -86,25 +86,28 @@ function warnIfUnlimited(
 }
 
 export function checkJobs({ jobs }: Facts): Finding[] {
-  return given(jobs, (listed) => {
+  return withResponse(jobs, (listed) => {
     const failing = listed.jobs
       .filter(({ consecutiveFailures }) => consecutiveFailures > 0)
       .map(({ node, name, lastError }) => `${node}: ${name} is failing: ${lastError}`)
       .map((summary) =>
         warning(summary, 'read the log in the support bundle: aether doctor --bundle'),
       )
-    return orGood([...failing, ...unanswered(listed.silent)], 'no background job is failing')
+    return orGood(
+      [...failing, ...silentNodeFindings(listed.silent)],
+      'no background job is failing',
+    )
   })
 }
 
 export function checkVersions({ diagnostics, services }: Facts): Finding[] {
-  const nodeFindings = given(diagnostics, ({ nodes, silent }) => {
+  const nodeFindings = withResponse(diagnostics, ({ nodes, silent }) => {
     const versions = [...new Set(nodes.map(({ version }) => version))]
     const listed = nodes.map(({ node, version }) => `${node} runs ${version}`).join(', ')
     const mixed = warning(listed, `install the same version on all nodes, ${THEN_RESTART}`)
-    return [...(versions.length > 1 ? [mixed] : []), ...unanswered(silent)]
+    return [...(versions.length > 1 ? [mixed] : []), ...silentNodeFindings(silent)]
   })
-  const serviceFindings = given(services, (listed) =>
+  const serviceFindings = withResponse(services, (listed) =>
     listed.services.flatMap(({ name, version, newer, failure, state }) => {
       if (state === 'FAILED')
         return problem(`${name} ${version} has failed`, `aether logs ${shellWord(name)}`)

@@ -4,7 +4,6 @@ import { shellWord } from '../../base/shell-word.ts'
 import type { Facts } from './facts.ts'
 import {
   type Finding,
-  given,
   good,
   notChecked,
   OLD_SERVER,
@@ -13,6 +12,7 @@ import {
   problem,
   THEN_RESTART,
   warning,
+  withResponse,
 } from './finding.ts'
 import { describeEncryption, describeSecretChange } from './keys.ts'
 
@@ -59,7 +59,7 @@ function certificateFinding(remainingMs: number, next: string): Finding {
 }
 
 export function checkEncryption({ cluster }: Facts): Finding[] {
-  return given(cluster, ({ keys, hasQuorum }) => {
+  return withResponse(cluster, ({ keys, hasQuorum }) => {
     if (keys === undefined) return [OLD_SERVER]
     if (!hasQuorum) return [notChecked('the cluster has no quorum', 'aether cluster status')]
     const { keyId, nextKeyId, waitingFor, withPreviousKey } = keys.encryption
@@ -116,7 +116,7 @@ export function checkAnonymousAccess(facts: Facts): Finding[] {
           REQUIRE_TOKENS,
         )
   })
-  const byGrants = given(facts.grants, ({ grants, artifactGrants = [] }) => {
+  const byGrants = withResponse(facts.grants, ({ grants, artifactGrants = [] }) => {
     const anonymousGrants = [...grants, ...artifactGrants].filter(
       ({ subject }) => subject === 'anonymous',
     )
@@ -131,7 +131,7 @@ export function checkAnonymousAccess(facts: Facts): Finding[] {
 }
 
 export function checkTokens({ tokens }: Facts): Finding[] {
-  return given(tokens, (listed) => {
+  return withResponse(tokens, (listed) => {
     const permanent = listed.tokens.filter(({ expiresMs }) => expiresMs === undefined)
     if (permanent.length === 0) return [good('every token has an expiry date')]
     const names = permanent.map(({ name, role }) => `${name} (${role})`).join(', ')
@@ -152,7 +152,7 @@ export function checkTokens({ tokens }: Facts): Finding[] {
 
 /** Checks that `private_groups` is set. Only a server with proxies risks dependency confusion. */
 export function checkPrivateGroups(facts: Facts): Finding[] {
-  return given(facts.repositories, ({ repositories }) => {
+  return withResponse(facts.repositories, ({ repositories }) => {
     if (repositories.every(({ type }) => type !== 'proxy')) return []
     return onEachNode(facts, ({ settings }) => {
       const setting = Object.entries(settings).find(([name]) => /^private[_-]?groups$/i.test(name))

@@ -3,7 +3,7 @@ import type { UpstreamSummary } from '../../api-types/repositories.ts'
 import { shownState } from '../../api-types/upstream-state.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import type { Facts } from './facts.ts'
-import { type Finding, given, good, unanswered, warning } from './finding.ts'
+import { type Finding, good, silentNodeFindings, warning, withResponse } from './finding.ts'
 
 export function checkUpstreams(facts: Facts): Finding[] {
   return [...checkHealth(facts), ...checkExclusive(facts)]
@@ -20,9 +20,9 @@ function checkExclusive({ repositories }: Facts): Finding[] {
  * Checks upstream health from the outcome of recent build requests, without sending any requests.
  */
 function checkHealth({ upstreams }: Facts): Finding[] {
-  return given(upstreams, ({ remotes, silent }) => {
+  return withResponse(upstreams, ({ remotes, silent }) => {
     if (remotes.length === 0) return []
-    const findings = [...remotes.flatMap(upstreamWarnings), ...unanswered(silent)]
+    const findings = [...remotes.flatMap(upstreamWarnings), ...silentNodeFindings(silent)]
     const working = remotes.filter((remote) => shownState(remote) === 'ok').map(({ name }) => name)
     if (working.length === 0) return findings
     return [good(`${working.join(', ')}: responded to the latest request`), ...findings]

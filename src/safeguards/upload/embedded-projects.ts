@@ -29,7 +29,7 @@ type Descriptor = {
  * are returned only if there are no others, because bundled libraries may have lost that file. An
  * error is a phrase to append to the archive's name.
  */
-export async function embeddedProjects(
+export async function listEmbeddedProjects(
   files: AsyncIterable<ArchivedFile> | Iterable<ArchivedFile>,
 ): Promise<Result<readonly EmbeddedProject[], string>> {
   const descriptors = new Map<string, Descriptor>()

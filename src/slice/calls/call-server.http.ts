@@ -3,7 +3,7 @@ import type { Socket } from 'node:net'
 import { readCallBody } from './body.http.ts'
 import type { Callee } from './callee.driver.ts'
 import { acceptLink } from './connect.tcp.ts'
-import { CALL_BYTES_MAX, CALL_HEADER, DEADLINE_HEADER, problemOf, waitMsOf } from './failure.ts'
+import { CALL_BYTES_MAX, CALL_HEADER, DEADLINE_HEADER, parseWaitMs, problemOf } from './failure.ts'
 import type { CallLink, CallOutcome } from './link.driver.ts'
 
 /**
@@ -21,7 +21,7 @@ export class CallServer {
   async handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { headers } = request
     const name = String(headers[CALL_HEADER.toLowerCase()])
-    const waitMs = waitMsOf(headers[DEADLINE_HEADER.toLowerCase()])
+    const waitMs = parseWaitMs(headers[DEADLINE_HEADER.toLowerCase()])
     const input = await readCallBody(request)
     const send = (outcome: CallOutcome) => sendOutcome(response, outcome)
     if (input === undefined) send(TOO_LARGE)

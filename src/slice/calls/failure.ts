@@ -28,7 +28,7 @@ export const CALL_HEADER = 'Aether-Call'
 export const DEADLINE_HEADER = 'Aether-Deadline-Ms'
 
 /** Parses the deadline header into the caller's timeout. */
-export function waitMsOf(header: unknown = CALL_MS): Result<number, CallFailure> {
+export function parseWaitMs(header: unknown = CALL_MS): Result<number, CallFailure> {
   const waitMs = Number(header)
   if (!Number.isNaN(waitMs)) return ok(Math.min(waitMs, CALL_MS_MAX))
   const detail = `${DEADLINE_HEADER} must be a number of milliseconds, not '${header}'`
@@ -65,7 +65,7 @@ export function problemOf({ kind, detail }: CallFailure): Problem {
  * Converts an HTTP error response to a failure. Programs in other languages may send a problem with
  * a `kind`, or just a status with any text.
  */
-export function failureOf(status: number, body: string): CallFailure {
+export function parseFailure(status: number, body: string): CallFailure {
   const { kind, detail = body } = parseProblem(body) ?? {}
   if (typeof kind === 'string' && Object.hasOwn(STATUS, kind))
     return { kind: kind as CallErrorKind, detail }

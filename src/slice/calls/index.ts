@@ -4,6 +4,6 @@ export {
   type CallFailure,
   DEADLINE_HEADER,
   FRAME_PROTOCOL,
+  parseWaitMs,
   problemOf,
-  waitMsOf,
 } from './failure.ts'

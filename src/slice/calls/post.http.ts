@@ -1,6 +1,6 @@
 import { Agent, request } from 'node:http'
 import { readCallBody } from './body.http.ts'
-import { CALL_HEADER, type CallFailure, DEADLINE_HEADER, failureOf, wholeMs } from './failure.ts'
+import { CALL_HEADER, type CallFailure, DEADLINE_HEADER, parseFailure, wholeMs } from './failure.ts'
 import { type CallOutcome, unsent } from './link.driver.ts'
 
 export type HttpCall = {
@@ -50,7 +50,7 @@ export function postCall({ port, method, body, waitMs }: HttpCall): Promise<Call
 function responseOutcome(status: number, body: Buffer | undefined): CallOutcome {
   if (body === undefined) return failed('failed', 'the result is too large')
   if (status >= 200 && status < 300) return { ok: true, value: body, mayRepeat: false }
-  return { ok: false, error: failureOf(status, body.toString()), mayRepeat: false }
+  return { ok: false, error: parseFailure(status, body.toString()), mayRepeat: false }
 }
 
 function failed(kind: CallFailure['kind'], detail: string): CallOutcome<never> {

@@ -13,7 +13,7 @@ import { AdminMethodInfo } from '../admin-method.ts'
 import type { SchemaIssue } from '../definition.ts'
 import { integer } from '../setting-types.ts'
 import { camelCase, readSettings } from '../settings.ts'
-import { faultsInPanels, Panel } from './panel.ts'
+import { Panel, validatePanels } from './panel.ts'
 import { type DeclaredSettings, PORT_MAX, Setting, schemaOfValue } from './settings.ts'
 
 /** Path of the descriptor inside a jar. */
@@ -187,7 +187,7 @@ function validateDescriptor(descriptor: ServiceDescriptor): readonly Fault[] {
     ...validateSettingReference(['memory_setting'], memorySetting, 'bytes', settings),
     ...validateListeners(descriptor),
     ...validateVariables(descriptor),
-    ...faultsInPanels(descriptor.panels ?? [], admin),
+    ...validatePanels(descriptor.panels ?? [], admin),
   ]
   if (upgrade === 'overlap' && (descriptor.dataDirectory || descriptor.placement)) {
     faults.push([

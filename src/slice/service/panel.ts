@@ -76,7 +76,7 @@ export type PanelView = Pick<Panel, keyof typeof view>
 type Fault = readonly [path: readonly string[], rule: string]
 
 /** Validates panels against the admin methods that they reference. */
-export function faultsInPanels(
+export function validatePanels(
   panels: readonly Panel[],
   methods: readonly AdminMethodInfo[],
 ): readonly Fault[] {

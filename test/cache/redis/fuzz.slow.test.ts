@@ -52,7 +52,7 @@ test('every request gets exactly one reply, whatever its arguments', () => {
       service.serve(client)
       const counter = new ReplyCounter()
       const replies = counter.push(reply.bytes.subarray(0, reply.size))
-      expect(counter.isBetween && replies).toBe(1)
+      expect(counter.isAtBoundary && replies).toBe(1)
       reply.size = 0
     }
   })

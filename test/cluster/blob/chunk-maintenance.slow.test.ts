@@ -331,7 +331,7 @@ describe('references without a manifest', () => {
   const collect = async () => {
     const { catalog, index } = world.node('n2').maintenance
     const [chunk] = await Array.fromAsync(catalog.chunksIn(partitionOfChunk(blob.digest)))
-    return index.blobsNeeding(chunk)
+    return index.pruneAndListBlobs(chunk)
   }
 
   test('are collected, with their chunks', async () => {

@@ -4,7 +4,7 @@
  * at any moment, of which the nodes hear when they hear of it. Checked all along; at the end everything heals and
  * all replicas must come to be equal.
  */
-import { bytesOfHex } from '../../../src/base/bytes.ts'
+import { decodeHex } from '../../../src/base/bytes.ts'
 import type { NodeId } from '../../../src/base/ids.ts'
 import { compareWriteVersions } from '../../../src/base/write-version.ts'
 import type { Consistency } from '../../../src/cluster/map/quorum.ts'
@@ -182,7 +182,7 @@ class Explorer {
     const chance = this.#maintenance.next()
     if (chance > 0.06 || node.replica === undefined) return
     for (const key of node.engine.dump('01').keys()) this.#keys.add(key)
-    const keys = [...this.#keys].map(bytesOfHex)
+    const keys = [...this.#keys].map(decodeHex)
     if (chance < 0.04) {
       const before = node.queue.length
       node.step({ kind: 'purge', keys, client: PURGER })
@@ -308,7 +308,8 @@ class Explorer {
     node.commit(count)
     this.#history.observe(node.engine)
     // A crash now would leave a replica that others rely on.
-    const isComplete = readPromise(partition, (key) => node.engine.get(key)).had === undefined
+    const isComplete =
+      readPromise(partition, (key) => node.engine.get(key)).completeUpTo === undefined
     if (isFetching && isComplete) this.#history.checkEntries(node.engine)
   }
 

@@ -7,7 +7,7 @@ import type { MapOperation, Version } from '../../../src/base/port.ts'
 import { compareWriteVersions } from '../../../src/base/write-version.ts'
 import { encodeEntry } from '../../../src/cluster/map/entry.ts'
 import { entryKey, entryPrefix, keyInPartition } from '../../../src/cluster/map/key.ts'
-import type { Purged } from '../../../src/cluster/map/replica/record.ts'
+import type { PurgedTombstone } from '../../../src/cluster/map/replica/record.ts'
 import { type EngineTwin, partition } from './replica-node.ts'
 
 export type Request = {
@@ -20,7 +20,7 @@ type Link = {
   readonly version: Version
   readonly requestId: string
   readonly before: string
-  readonly purged: readonly Purged[]
+  readonly purged: readonly PurgedTombstone[]
 }
 
 export class ReplicaHistory {

@@ -103,7 +103,7 @@ export class ReplicaNode {
   start(placement: Placement | undefined): void {
     const { self, bounds, consistency, canCompare } = this.#options
     const view = (key: Uint8Array) => this.engine.get(key)
-    const isComplete = readPromise(partition, view).had === undefined
+    const isComplete = readPromise(partition, view).completeUpTo === undefined
     const gte = recordPrefix(partition)
     const range = { gte, lt: prefixEnd(gte), limit: bounds.retained + 1 }
     const history = recoverHistory(partition, this.engine.scan(range), undefined, {

@@ -507,10 +507,10 @@ test('nobody leads while a disk may be lost and an incomplete replica had more t
   const takeover = new Takeover(9, [a, b, c], quorumsOf(3, 'strong'))
   const sealed = { kind: 'sealed', epoch: 9 } as const
   const history = [{ epoch: 2, first: 1, last: 9 }]
-  takeover.sealed(a, { ...sealed, history, had: { epoch: 2, seq: 9 } })
-  takeover.sealed(b, { ...sealed, history: [], had: undefined })
-  takeover.sealed(c, { ...sealed, history: undefined, had: { epoch: 2, seq: 11 } })
+  takeover.sealed(a, { ...sealed, history, completeUpTo: { epoch: 2, seq: 9 } })
+  takeover.sealed(b, { ...sealed, history: [], completeUpTo: undefined })
+  takeover.sealed(c, { ...sealed, history: undefined, completeUpTo: { epoch: 2, seq: 11 } })
   expect(takeover.choose(a, 0)).toBe(undefined)
-  takeover.sealed(c, { ...sealed, history: undefined, had: { epoch: 2, seq: 9 } })
+  takeover.sealed(c, { ...sealed, history: undefined, completeUpTo: { epoch: 2, seq: 9 } })
   expect(takeover.choose(a, 0)).toMatchObject({ from: a })
 })

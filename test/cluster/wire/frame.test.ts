@@ -92,7 +92,7 @@ test.each([
 
 test('a sound frame of another version is malformed', () => {
   const sealed = Uint8Array.of(1, 0, 0, 0, 0, 0, 0)
-  const piece = concat([sealed, new Seal(KEY).of(sealed)])
+  const piece = concat([sealed, new Seal(KEY).computeMac(sealed)])
   expect(new FrameReader(KEY).read(piece)).toEqual({ ok: false, error: 'malformed' })
 })
 
@@ -102,7 +102,7 @@ test.each([
   ['goes on after its last message', [1, 0, 0, 0, 1, 65, 1]],
 ])('a sealed frame that %s is malformed', (_, body) => {
   const sealed = Uint8Array.of(PROTOCOL_VERSION, 0, 0, 0, 0, 0, 0)
-  const mac = new Seal(KEY).of(sealed, Uint8Array.from(body))
+  const mac = new Seal(KEY).computeMac(sealed, Uint8Array.from(body))
   const piece = concat([sealed, mac, Uint8Array.from(body)])
   expect(new FrameReader(KEY).read(piece)).toEqual({ ok: false, error: 'malformed' })
 })

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto'
 import { describe, expect, test } from 'vitest'
 import { BuildCaches } from '../../../src/maven/build-cache/build-caches.ts'
 import { NamedFiles, parseEntryPath } from '../../../src/maven/build-cache/entry-path.ts'
-import { bytesOf } from '../../../src/maven/store/content.ts'
+import { readContent } from '../../../src/maven/store/content.ts'
 import { TrashExpiry } from '../../../src/maven/write/trash/trash-expiry.ts'
 import { large, openLifecycle } from '../lifecycle-fixture.ts'
 
@@ -52,7 +52,7 @@ async function open() {
   }
   async function get(path) {
     const found = await caches.find(cache(), parseEntryPath(path))
-    return found && Buffer.from((await bytesOf(store.blobs, found.source)).value).toString()
+    return found && Buffer.from((await readContent(store.blobs, found.source)).value).toString()
   }
   const fill = async (names) => {
     for (const name of names) expect(await put(keyOf(name), outputOf(name))).toBe('stored')

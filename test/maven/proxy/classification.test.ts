@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { classify } from '../../../src/maven/proxy/classification.ts'
-import { explanationOf, readExplanation } from '../../../src/maven/proxy/explanation.ts'
+import { extractExplanation, readExplanation } from '../../../src/maven/proxy/explanation.ts'
 
 const classOf = (response, context = {}) =>
   classify({ headers: {}, ...response }, { proxy: {}, path: 'a', ...context })
@@ -42,7 +42,7 @@ test.each([
   ],
   [409, 'Checksum policy rejected the artifact', 'failed'],
 ])('%i is classified by its explanation, case %#', (status, text, expected) => {
-  expect(classOf({ status, explanation: explanationOf('', Buffer.from(text)) })).toBe(expected)
+  expect(classOf({ status, explanation: extractExplanation('', Buffer.from(text)) })).toBe(expected)
 })
 
 test.each([
@@ -54,7 +54,7 @@ test.each([
   ['\u001f\u008b\u0008\0\0', undefined],
   ['', undefined],
 ])('an explanation is one line of text, case %#', (body, expected) => {
-  expect(explanationOf('Forbidden', Buffer.from(body))).toBe(expected)
+  expect(extractExplanation('Forbidden', Buffer.from(body))).toBe(expected)
 })
 
 test('an endless body gives a short explanation', async () => {

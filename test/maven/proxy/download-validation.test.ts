@@ -6,7 +6,7 @@ import { utf8 } from '../../../src/base/bytes.ts'
 import {
   announcedSums,
   formatError,
-  sumInFile,
+  parseSumFile,
 } from '../../../src/maven/proxy/download-validation.ts'
 
 const sha1 = hash('sha1', 'a')
@@ -26,9 +26,9 @@ test.each([
 })
 
 test('takes a page in place of a checksum for none', () => {
-  expect(sumInFile(utf8(`${sha1}  a.jar\n`))).toEqual({ sha1 })
-  expect(sumInFile(utf8('<html>Not found</html>'))).toEqual({})
-  expect(sumInFile(new Uint8Array([0xff, 0xfe, 0xff]))).toEqual({})
+  expect(parseSumFile(utf8(`${sha1}  a.jar\n`))).toEqual({ sha1 })
+  expect(parseSumFile(utf8('<html>Not found</html>'))).toEqual({})
+  expect(parseSumFile(new Uint8Array([0xff, 0xfe, 0xff]))).toEqual({})
 })
 
 async function zip(comment: string): Promise<Buffer> {

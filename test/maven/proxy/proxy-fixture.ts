@@ -5,7 +5,7 @@ import {
   proxySettings,
   type RepositorySettings,
 } from '../../../src/maven/repositories/repository.ts'
-import { bytesOf } from '../../../src/maven/store/content.ts'
+import { readContent } from '../../../src/maven/store/content.ts'
 import { recordKeyOf } from '../../../src/maven/store/partition-key.ts'
 import { RemotesTwin, type Reply } from '../../support/twin/remotes.ts'
 import { openRepository } from '../fixture.ts'
@@ -75,7 +75,7 @@ export async function openProxy(settings: RepositorySettings = {}) {
       if (parts.disk.capacityBytes > 0) await reader.file(repository.value, layout)
       return text
     }
-    node.proxies.served(file.value)
+    node.proxies.recordServed(file.value)
     const source = await reader.source(file.value)
     if (!source.ok) return source.error.kind
     return source.value.kind === 'inline' ? Buffer.from(source.value.bytes).toString() : 'a blob'
@@ -104,8 +104,8 @@ export async function openProxy(settings: RepositorySettings = {}) {
       const place = recordKeyOf('central', parseLayout(path))
       const found = await parts.store.file(place)
       if (!found.ok || found.value === undefined) return undefined
-      const source = await parts.store.sourceOf(place, found.value)
-      const bytes = source.ok ? await bytesOf(parts.store.blobs, source.value) : source
+      const source = await parts.store.readSource(place, found.value)
+      const bytes = source.ok ? await readContent(parts.store.blobs, source.value) : source
       return bytes.ok ? Buffer.from(bytes.value) : undefined
     },
     /** Writes down what was used and added, as happens a moment later. */

@@ -39,8 +39,8 @@ test('a clock that is set back ends blocks, rests and what was believed', () => 
   expect(health.admit(0)).toBeDefined()
   const absences = new NegativeCache()
   absences.add('a', 1_000_000)
-  expect(absences.countMiss('a', 1_000_001)).toBe(1)
-  expect(absences.countMiss('a', 0)).toBe(0)
+  expect(absences.consecutiveMisses('a', 1_000_001)).toBe(1)
+  expect(absences.consecutiveMisses('a', 0)).toBe(0)
 })
 
 /** The pauses in seconds, if the first request after each is limited again. */

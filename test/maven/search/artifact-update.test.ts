@@ -5,11 +5,11 @@ import { StoredPoms } from '../../../src/maven/dependencies/stored-poms.ts'
 import { JarReader } from '../../../src/maven/read/jar/stored-jar.ts'
 import { updateArtifact } from '../../../src/maven/search/artifact-update.ts'
 import { Catalog, withLines } from '../../../src/maven/search/catalog.ts'
-import { bucketOf, postingsOf, shardKey } from '../../../src/maven/search/index-store.ts'
+import { bucketOf, scanPostings, shardKey } from '../../../src/maven/search/index-store.ts'
 import { BUSY } from '../../../src/maven/search/index-writer.ts'
 import { PendingChanges } from '../../../src/maven/search/pending-changes.ts'
 import { rankByWords } from '../../../src/maven/search/ranking.ts'
-import { pagesIn } from '../../../src/maven/store/walk.ts'
+import { streamPages } from '../../../src/maven/store/walk.ts'
 import { jarOf } from '../../support/fixture/jar.ts'
 import { openRepository } from '../fixture.ts'
 import { pomOf } from './on-nodes/fixture.ts'
@@ -36,7 +36,7 @@ async function openIndex() {
   /** Without the shard, which stays when it is empty. */
   const entriesOf = async (name: string) => {
     const pages = await Array.fromAsync(
-      pagesIn(map.space(name), bucketOf(KEY.artifactDirectory), ''),
+      streamPages(map.space(name), bucketOf(KEY.artifactDirectory), ''),
     )
     return pages
       .flatMap((page) => page.value)
@@ -107,7 +107,7 @@ test('a lookup reads all postings in order while its pages grow', async () => {
   await deploy('1', classes)
   const parts = partsFor('kept')
   await updateArtifact(parts, KEY)
-  const postings = await Array.fromAsync(postingsOf(parts.space, 'class:'))
+  const postings = await Array.fromAsync(scanPostings(parts.space, 'class:'))
   expect(postings.map(({ value }) => value.detail)).toEqual(classes.map((it) => `com.acme.${it}`))
 })
 

@@ -13,7 +13,7 @@ import { readVersion } from '../../../src/maven/read/stored-versions.ts'
 import {
   bucketOf,
   checksumTerm,
-  postingsOf,
+  scanPostings,
   versionKey,
 } from '../../../src/maven/search/index-store.ts'
 import { readNewestFiles } from '../../../src/maven/search/newest-files.ts'
@@ -258,7 +258,7 @@ test('indexing a deploy and a deletion costs the same after 40 and after 400 bui
   expect(late.reads).toBeLessThanOrEqual(early.reads)
   expect(late.writtenBytes).toBeLessThan(1.05 * early.writtenBytes)
   const [oldest] = await index.records()
-  const postings = postingsOf(index.space, `${checksumTerm(oldest.sums.sha1)}:`)
+  const postings = scanPostings(index.space, `${checksumTerm(oldest.sums.sha1)}:`)
   const found = (await Array.fromAsync(postings)).map(({ value }) => value)
   expect(found).toContainEqual(expect.objectContaining({ ...KEY, detail: VERSION }))
 }, 120_000)

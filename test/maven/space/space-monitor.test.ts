@@ -5,7 +5,7 @@ import { StoredPoms } from '../../../src/maven/dependencies/stored-poms.ts'
 import { JarReader } from '../../../src/maven/read/jar/stored-jar.ts'
 import { updateArtifact } from '../../../src/maven/search/artifact-update.ts'
 import { SpaceMonitor } from '../../../src/maven/space/space-monitor.ts'
-import { directoriesIn } from '../../../src/maven/store/walk.ts'
+import { walkDirectories } from '../../../src/maven/store/walk.ts'
 import { pace } from '../idle-pace.ts'
 import { DAY_MINUTES, openLifecycle, unwrap } from '../lifecycle-fixture.ts'
 
@@ -34,7 +34,7 @@ async function open() {
   const index = async () => {
     const poms = new StoredPoms(store, () => ['r'])
     const parts = { store, space, serverId: 'a', poms, jars: new JarReader(store, sleep) }
-    for await (const { value: artifactDirectory } of directoriesIn(tree, 'r', '')) {
+    for await (const { value: artifactDirectory } of walkDirectories(tree, 'r', '')) {
       unwrap(await updateArtifact(parts, { repository: 'r', artifactDirectory }))
     }
   }

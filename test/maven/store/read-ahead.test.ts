@@ -1,8 +1,8 @@
 import { setImmediate } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { err, ok } from '../../../src/base/result.ts'
-import { allDirectoriesIn, flatMapAhead, mapAhead } from '../../../src/maven/store/read-ahead.ts'
-import { directoriesIn } from '../../../src/maven/store/walk.ts'
+import { flatMapAhead, mapAhead, walkAllDirectories } from '../../../src/maven/store/read-ahead.ts'
+import { walkDirectories } from '../../../src/maven/store/walk.ts'
 import { openLifecycle } from '../lifecycle-fixture.ts'
 
 const NUMBERS = Array.from({ length: 50 }, (_, at) => ok(at))
@@ -57,8 +57,8 @@ test('walks the directories in the order of a walk without reads ahead', async (
   const { tree } = await openLifecycle()
   const names = Array.from({ length: 40 }, (_, at) => `g${at % 2}/a${at % 13}/b${at}`)
   await Promise.all(names.map((name) => tree.add('r', name)))
-  const expected = await Array.fromAsync(directoriesIn(tree, 'r', ''))
-  const listed = await Array.fromAsync(allDirectoriesIn(tree, 'r'))
+  const expected = await Array.fromAsync(walkDirectories(tree, 'r', ''))
+  const listed = await Array.fromAsync(walkAllDirectories(tree, 'r'))
   expect(listed.map(({ value }) => ok(value.artifactDirectory))).toEqual(expected)
   expect(listed[0].value.subdirectories).toEqual(['g0', 'g1'])
 })

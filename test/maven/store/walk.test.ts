@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { ok } from '../../../src/base/result.ts'
-import { forEachOf } from '../../../src/maven/store/walk.ts'
+import { forEachConcurrently } from '../../../src/maven/store/walk.ts'
 
 test('passes on a rejection that happens while the stream is read, and never leaves it unhandled', async () => {
   async function* slowNumbers() {
@@ -11,5 +11,5 @@ test('passes on a rejection that happens while the stream is read, and never lea
     }
   }
   const work = async (value) => (value === 1 ? Promise.reject(new Error('damaged')) : ok(value))
-  await expect(forEachOf(slowNumbers(), work)).rejects.toThrow('damaged')
+  await expect(forEachConcurrently(slowNumbers(), work)).rejects.toThrow('damaged')
 })

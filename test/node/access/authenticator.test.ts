@@ -4,7 +4,7 @@ import { digestOf } from '../../../src/node/access/credential.ts'
 import {
   isInstanceToken,
   makeInstanceToken,
-  ownerOfToken,
+  verifyInstanceToken,
 } from '../../../src/platform/agent/instance-token.ts'
 
 function stored(name: string, token: string) {
@@ -71,7 +71,7 @@ test('an instance is not refused for good before its node knows the key of its t
   authenticator.setState({ tokens: TOKENS })
   let key: Uint8Array | undefined
   authenticator.useInstances({
-    ownerOf: (token) => key && ownerOfToken(key, token),
+    ownerOf: (token) => key && verifyInstanceToken(key, token),
     requiresRepository: () => false,
     mayOwnLater: (token) => key === undefined && isInstanceToken(token),
     isInstance: () => false,

@@ -1,7 +1,7 @@
 import { copyFileSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { accountOf, installedUnit } from '../../../src/node/config/unit-file.ts'
+import { lookUpAccount, readInstalledUnit } from '../../../src/node/config/unit-file.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 
 const SHIPPED = join(import.meta.dirname, '../../../deploy/aether.service')
@@ -14,7 +14,7 @@ function installed() {
     mkdirSync(join(directory, 'aether.service.d'), { recursive: true })
     writeFileSync(join(directory, 'aether.service.d', name), ['[Service]', ...lines].join('\r\n'))
   }
-  return { etc, lib, dropIn, read: () => installedUnit([etc, lib]) }
+  return { etc, lib, dropIn, read: () => readInstalledUnit([etc, lib]) }
 }
 
 test('the shipped unit gives its user, its directories and its capability', () => {
@@ -31,7 +31,7 @@ test('the shipped unit gives its user, its directories and its capability', () =
 })
 
 test('there is no unit on a machine without its file', () => {
-  expect(installedUnit([temporaryDirectory()])).toBeUndefined()
+  expect(readInstalledUnit([temporaryDirectory()])).toBeUndefined()
 })
 
 test("the operator's drop-in overrides the package's unit", () => {
@@ -63,8 +63,8 @@ test('a masked unit still names its user', () => {
 
 test.runIf(process.platform === 'linux')('a missing user is named with its remedy', () => {
   const unit = installed().read()
-  expect(accountOf({ ...unit, user: 'root' })).toMatchObject({ uid: 0, gid: 0, home: '/root' })
-  expect(() => accountOf({ ...unit, user: 'no-such-user' })).toThrow(
+  expect(lookUpAccount({ ...unit, user: 'root' })).toMatchObject({ uid: 0, gid: 0, home: '/root' })
+  expect(() => lookUpAccount({ ...unit, user: 'no-such-user' })).toThrow(
     expect.objectContaining({ next: 'Create it: useradd --system no-such-user' }),
   )
 })

@@ -9,7 +9,7 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, test } from 'vitest'
-import { pemFileAt } from '../../../src/node/http/certificate-files.ts'
+import { statPemFile } from '../../../src/node/http/certificate-files.ts'
 import { Certificates } from '../../../src/node/http/certificates.ts'
 import { temporaryDirectory } from '../../support/fixture/server.ts'
 
@@ -114,11 +114,11 @@ test('says at the start what is wrong with a place', async () => {
 test('a file counts as changed when only its permissions are fixed', async () => {
   const path = join(temporaryDirectory(), 'shop.key')
   writeFileSync(path, text('shop-ec.key'), { mode: 0o000 })
-  const unreadable = await pemFileAt(path)
+  const unreadable = await statPemFile(path)
   // Repeats the change, because file timestamps are coarse.
   const versionAfterFix = async () => {
     chmodSync(path, 0o600)
-    return (await pemFileAt(path)).version
+    return (await statPemFile(path)).version
   }
   await expect.poll(versionAfterFix).not.toBe(unreadable.version)
 })

@@ -1,10 +1,14 @@
 import { expect, test } from 'vitest'
 import { formatInvitation, parseInvitation } from '../../../src/node/joining/invitation.ts'
-import { readList, redeem, withInvitation } from '../../../src/node/joining/invitation-list.ts'
+import {
+  parseInvitationList,
+  redeem,
+  withInvitation,
+} from '../../../src/node/joining/invitation-list.ts'
 
 const MEMBERS = [{ id: 'node-1', address: 'a:8090' }]
 const invited = (...seeds: string[]) =>
-  seeds.reduce((list, seed) => withInvitation(list, seed, 1_000), readList(undefined, 0))
+  seeds.reduce((list, seed) => withInvitation(list, seed, 1_000), parseInvitationList(undefined, 0))
 
 test('an invitation is good once', () => {
   const used = redeem(invited('x'), 'x', { address: 'b:8090' }, MEMBERS).value
@@ -16,8 +20,12 @@ test('an invitation is good once', () => {
 
 test('an invitation expires', () => {
   const stored = JSON.stringify(invited('x'))
-  expect(redeem(readList(stored, 999), 'x', { address: 'b:8090' }, MEMBERS).ok).toBe(true)
-  expect(redeem(readList(stored, 1_000), 'x', { address: 'b:8090' }, MEMBERS).ok).toBe(false)
+  expect(redeem(parseInvitationList(stored, 999), 'x', { address: 'b:8090' }, MEMBERS).ok).toBe(
+    true,
+  )
+  expect(redeem(parseInvitationList(stored, 1_000), 'x', { address: 'b:8090' }, MEMBERS).ok).toBe(
+    false,
+  )
 })
 
 test('nodes that are not started yet get different names, and keep them if they join again', () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { explainingLines } from '../../../src/platform/agent/log-excerpt.ts'
+import { selectFailureLines } from '../../../src/platform/agent/log-excerpt.ts'
 
 const frames = (count) => Array.from({ length: count }, (_, n) => `\tat org.acme.A.f(A.java:${n})`)
 
@@ -8,7 +8,7 @@ function excerpt(count, ...texts) {
   const lines = texts
     .flat()
     .map((text) => ({ text, stream: text[0] === '#' ? 'aether' : 'stderr' }))
-  return explainingLines(lines, count).map(({ text }) => text)
+  return selectFailureLines(lines, count).map(({ text }) => text)
 }
 
 test('an excerpt has the exception and its causes, each with its first frame', () => {

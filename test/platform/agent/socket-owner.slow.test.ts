@@ -4,7 +4,7 @@ import { connect, createServer, type Socket } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { ownerOfSocket } from '../../../src/platform/agent/socket-owner.disk.ts'
+import { findSocketOwner } from '../../../src/platform/agent/socket-owner.disk.ts'
 
 const addresses = Object.values(networkInterfaces()).flat()
 const hasIpv6 = addresses.some(({ address }) => address === '::1')
@@ -40,13 +40,13 @@ describe.runIf(process.platform === 'linux').each(LISTENERS_AND_TARGETS)(
   (listener, target) => {
     test('has the user of its client', async () => {
       const { accepted } = await connection(listener, target)
-      expect(await ownerOfSocket(accepted)).toBe(process.getuid())
+      expect(await findSocketOwner(accepted)).toBe(process.getuid())
     })
 
     test('keeps it when the client has finished sending, and waits for the answer', async () => {
       const { client, accepted } = await connection(listener, target)
       await once(client.end(), 'finish')
-      expect(await ownerOfSocket(accepted)).toBe(process.getuid())
+      expect(await findSocketOwner(accepted)).toBe(process.getuid())
     })
 
     test.each(['destroy', 'resetAndDestroy'])('has no user after %s', async (close) => {
@@ -54,7 +54,7 @@ describe.runIf(process.platform === 'linux').each(LISTENERS_AND_TARGETS)(
       // Node keeps the address once it was asked for.
       expect(accepted.remotePort).toBe(client.localPort)
       await once(client[close](), 'close')
-      expect(await ownerOfSocket(accepted)).toBe('closed')
+      expect(await findSocketOwner(accepted)).toBe('closed')
     })
   },
 )
@@ -133,7 +133,7 @@ test.runIf(process.platform === 'linux')(
   async () => {
     const opening = Array.from({ length: 50 }, () => connection('127.0.0.1', '127.0.0.1'))
     const sockets = (await Promise.all(opening)).map(({ accepted }) => accepted)
-    const owners = Promise.all(sockets.map(ownerOfSocket))
+    const owners = Promise.all(sockets.map(findSocketOwner))
     expect(await Promise.race([owners, nextTurn('a turn')])).toBe('a turn')
     expect(new Set(await owners)).toEqual(new Set([process.getuid()]))
   },

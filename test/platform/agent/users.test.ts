@@ -14,7 +14,9 @@ function dataDirectory() {
 
 async function numbersOf(root, owners) {
   const users = new SliceUsers(root)
-  return (await Promise.all(owners.map((owner) => users.of(owner)))).map(({ uid }) => uid - FIRST)
+  return (await Promise.all(owners.map((owner) => users.getOrCreate(owner)))).map(
+    ({ uid }) => uid - FIRST,
+  )
 }
 
 test('each slice gets its own number, and keeps it after a restart', async () => {

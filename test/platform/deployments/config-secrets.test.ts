@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { parseBlueprint } from '../../../src/platform/blueprint/index.ts'
 import { unknownSecrets, unreplacedSecrets } from '../../../src/platform/deployments/checks.ts'
-import { configOf } from '../../../src/platform/deployments/instance-settings.ts'
+import { resolveSliceConfig } from '../../../src/platform/deployments/instance-settings.ts'
 import { releaseTokenViolation } from '../../../src/platform/deployments/release-token.ts'
 import { buildOf } from '../../../src/platform/deployments/slice-resolver.driver.ts'
 
@@ -15,7 +15,10 @@ const [slice] = blueprint.slices
 const secretsAt = (revision) => new Map([['db', { revision, record: { value: 'secret:"pw"' } }]])
 
 test('a secret in config arrives as its value, and a new value is a new build', () => {
-  expect(configOf(slice, secretsAt(1))).toEqual({ size: 2, pools: [{ password: 'secret:"pw"' }] })
+  expect(resolveSliceConfig(slice, secretsAt(1))).toEqual({
+    size: 2,
+    pools: [{ password: 'secret:"pw"' }],
+  })
   expect(buildOf(slice, 'd', secretsAt(1), [])).not.toBe(buildOf(slice, 'd', secretsAt(2), []))
 })
 
@@ -32,7 +35,7 @@ test('it has to exist, and a release token cannot add it', () => {
 
 test('a revision of 0.3.0 keeps the text, since nobody has checked who may have that secret', () => {
   const { hasConfigSecrets, ...released } = slice
-  expect(configOf(released, secretsAt(1))).toEqual(slice.config)
+  expect(resolveSliceConfig(released, secretsAt(1))).toEqual(slice.config)
   const current = { ...blueprint, slices: [released] }
   expect(releaseTokenViolation(blueprint, { by: 'ci', releases: 'shop' }, current)).toContain(
     'secret:db',

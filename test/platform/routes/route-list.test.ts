@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest'
-import { listedRoutes, requestOf, testRoute } from '../../../src/platform/routes/route-list.ts'
+import {
+  listedRoutes,
+  parseRouteQuery,
+  testRoute,
+} from '../../../src/platform/routes/route-list.ts'
 import type { PlacedRoute } from '../../../src/platform/routes/routes.ts'
 
 type Pattern = Partial<PlacedRoute['route']> & { readonly path: string }
@@ -22,7 +26,7 @@ const routes = [
 ]
 
 function ask(method: string, target: string, host: string | null = null) {
-  return testRoute(routes, requestOf(method, target, host)!)
+  return testRoute(routes, parseRouteQuery(method, target, host)!)
 }
 
 test('tells who answers, and why not another', () => {
@@ -51,7 +55,7 @@ test.each([
 test('takes the host from a URL', () => {
   expect(ask('GET', 'http://SHOP.example:8000/api/orders/7').route?.host).toBe('shop.example')
   expect(ask('GET', '/api/orders/7', 'shop.example').route?.host).toBe('shop.example')
-  expect(requestOf('GET', 'shop.example/api', null)).toBeUndefined()
+  expect(parseRouteQuery('GET', 'shop.example/api', null)).toBeUndefined()
 })
 
 test('lists routes by host and path', () => {

@@ -1,7 +1,7 @@
 import { spanOf } from '../../engine.ts'
 import { NO_INTEGER, SYNTAX } from '../errors.ts'
-import { globOf } from '../glob.ts'
-import { integerIn, textOf } from '../protocol/number.ts'
+import { compileGlob } from '../glob.ts'
+import { decodeLatin1, parseInteger } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import type { Collection } from './collection.ts'
 
@@ -24,12 +24,12 @@ export function scanItems(
   collection: Collection,
   { start, end, nameOf, send, width, supportsNoValues = false }: ScanSource,
 ): undefined {
-  const cursor = integerIn(client.arg(2))
+  const cursor = parseInteger(client.arg(2))
   if (cursor === undefined) return client.reply.error('ERR invalid cursor')
   const options = parseOptions(client, supportsNoValues)
   if (typeof options === 'string') return client.reply.error(options)
   const { cursors, random } = client.service
-  const resumeAfter = cursors.lastKeyOf(textOf(client.arg(2)))
+  const resumeAfter = cursors.lastKeyOf(decodeLatin1(client.arg(2)))
   let index = start
   if (resumeAfter !== undefined) {
     index = collection.lowerBound(spanOf(resumeAfter))
@@ -69,7 +69,7 @@ function parseOptions(client: Client, supportsNoValues: boolean): Options | stri
   let matches = (_name: Uint8Array) => true
   let omitsValues = false
   for (let at = 3; at < client.count; at++) {
-    const option = textOf(client.arg(at)).toLowerCase()
+    const option = decodeLatin1(client.arg(at)).toLowerCase()
     if (option === 'novalues') {
       if (!supportsNoValues) return 'ERR NOVALUES option can only be used in HSCAN'
       omitsValues = true
@@ -79,9 +79,9 @@ function parseOptions(client: Client, supportsNoValues: boolean): Options | stri
     at++
     const value = client.arg(at)
     if (option === 'match') {
-      matches = globOf(value)
+      matches = compileGlob(value)
     } else if (option === 'count') {
-      const requestedCount = integerIn(value)
+      const requestedCount = parseInteger(value)
       if (requestedCount === undefined) return NO_INTEGER
       if (requestedCount < 1) return SYNTAX
       count = Number(requestedCount)

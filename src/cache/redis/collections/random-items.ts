@@ -1,5 +1,5 @@
 import { NO_INTEGER } from '../errors.ts'
-import { integerIn } from '../protocol/number.ts'
+import { parseInteger } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { randomIndexes } from './random-indexes.ts'
 
@@ -23,7 +23,7 @@ export function replyRandom(client: Client, { count, send, width }: SampleSource
     const [index] = randomIndexes(count, 1, service.random)
     return index === undefined ? reply.null() : send(index)
   }
-  const wanted = integerIn(client.arg(2))
+  const wanted = parseInteger(client.arg(2))
   if (wanted === undefined) return reply.error(NO_INTEGER)
   if (wanted < -REPEATED_MAX) {
     return reply.error(`ERR value is out of range, it must be at least ${-REPEATED_MAX}`)

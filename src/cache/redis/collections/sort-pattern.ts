@@ -1,5 +1,5 @@
 import { type Span, spanOf } from '../../engine.ts'
-import { textOf } from '../protocol/number.ts'
+import { decodeLatin1 } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { HASH, STRING } from '../values.ts'
 import { Collection } from './collection.ts'
@@ -19,7 +19,7 @@ export type Lookup = (element: Uint8Array) => Uint8Array | undefined
  * Returns undefined for any other pattern, since it does not depend on the element.
  */
 export function lookupOf(client: Client, pattern: Span): Lookup | undefined {
-  const text = textOf(pattern)
+  const text = decodeLatin1(pattern)
   if (text === '#') return (element) => element
   const star = text.indexOf('*')
   if (star < 0) return undefined

@@ -2,7 +2,7 @@ import { ownValue } from '../../../base/own-value.ts'
 import { spanOf } from '../../engine.ts'
 import type { Commands } from '../command.ts'
 import { NO_INTEGER, SYNTAX } from '../errors.ts'
-import { integerIn, textOf } from '../protocol/number.ts'
+import { decodeLatin1, parseInteger } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { STRING } from '../values.ts'
 import { replaceValue } from './string.ts'
@@ -31,7 +31,7 @@ const INVALID_OFFSET = 'ERR bit offset is not an integer or out of range'
 
 /** Parses the request's bit offset. Returns undefined if it is malformed or out of range. */
 function parseOffset(client: Client): number | undefined {
-  const offset = integerIn(client.arg(2))
+  const offset = parseInteger(client.arg(2))
   const isValid = offset !== undefined && offset >= 0 && offset < 8 * client.service.valueBytesMax
   return isValid ? Number(offset) : undefined
 }
@@ -63,7 +63,7 @@ function maskOf(offset: number): number {
 function setbit(client: Client): undefined {
   const offset = parseOffset(client)
   if (offset === undefined) return client.reply.error(INVALID_OFFSET)
-  const bit = integerIn(client.arg(3))
+  const bit = parseInteger(client.arg(3))
   if (bit !== 0 && bit !== 1) {
     return client.reply.error('ERR bit is not an integer or out of range')
   }
@@ -83,9 +83,9 @@ type Range = { readonly start: number; readonly end: number }
 
 /** Parses `start [end [BYTE|BIT]]` from argument `first` on. Returns the range or an error. */
 function parseRange(client: Client, first: number, bytes: number): Range | string {
-  const unit = client.count > first + 2 ? textOf(client.arg(first + 2)).toLowerCase() : 'byte'
+  const unit = client.count > first + 2 ? decodeLatin1(client.arg(first + 2)).toLowerCase() : 'byte'
   if (client.count > first + 3 || (unit !== 'byte' && unit !== 'bit')) return SYNTAX
-  const boundAt = (at: number) => (at < client.count ? integerIn(client.arg(at)) : -1)
+  const boundAt = (at: number) => (at < client.count ? parseInteger(client.arg(at)) : -1)
   const from = boundAt(first)
   const to = boundAt(first + 1)
   if (from === undefined || to === undefined) return NO_INTEGER
@@ -129,7 +129,7 @@ function countSetBits(byte: number): number {
 }
 
 function bitpos(client: Client): undefined {
-  const bit = integerIn(client.arg(2))
+  const bit = parseInteger(client.arg(2))
   if (bit !== 0 && bit !== 1) return client.reply.error('ERR The bit argument must be 1 or 0.')
   // A missing key counts as an endless string of zero bits.
   if (client.cache.engine.peek(client.arg(1)) === 0) return client.reply.integer(bit === 0 ? 0 : -1)
@@ -158,7 +158,7 @@ const OPERATIONS: Readonly<Record<string, (a: number, b: number) => number>> = {
 }
 
 function bitop(client: Client): undefined {
-  const name = textOf(client.arg(1)).toLowerCase()
+  const name = decodeLatin1(client.arg(1)).toLowerCase()
   const operation = ownValue(OPERATIONS, name)
   if (operation === undefined && name !== 'not') return client.reply.error(SYNTAX)
   if (name === 'not' && client.count !== 4) {

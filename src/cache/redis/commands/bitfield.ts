@@ -1,6 +1,6 @@
 import type { Commands } from '../command.ts'
 import { NO_INTEGER, SYNTAX } from '../errors.ts'
-import { integerIn, textOf } from '../protocol/number.ts'
+import { decodeLatin1, parseInteger } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { replaceValue } from './string.ts'
 
@@ -53,17 +53,17 @@ function parseSteps(client: Client): readonly Step[] | string {
   const steps: Step[] = []
   let overflow = 'wrap'
   for (let at = 2; at < client.count; ) {
-    const subcommand = textOf(client.arg(at++)).toLowerCase()
+    const subcommand = decodeLatin1(client.arg(at++)).toLowerCase()
     const argCount = ARGUMENT_COUNTS.get(subcommand)
     if (argCount === undefined || at + argCount > client.count) return SYNTAX
     if (subcommand === 'overflow') {
-      overflow = textOf(client.arg(at++)).toLowerCase()
+      overflow = decodeLatin1(client.arg(at++)).toLowerCase()
       if (!OVERFLOWS.has(overflow)) return 'ERR Invalid OVERFLOW type specified'
       continue
     }
     const field = parseField(client, at)
     if (typeof field === 'string') return field
-    const operand = subcommand === 'get' ? 0 : integerIn(client.arg(at + 2))
+    const operand = subcommand === 'get' ? 0 : parseInteger(client.arg(at + 2))
     if (operand === undefined) return NO_INTEGER
     steps.push({ ...field, subcommand, operand: BigInt(operand), overflow })
     at += argCount
@@ -81,7 +81,7 @@ const ARGUMENT_COUNTS = new Map([
 const OVERFLOWS = new Set(['wrap', 'sat', 'fail'])
 
 function parseField(client: Client, at: number): Field | string {
-  const [, sign, width] = /^([iu])([1-9]\d?)$/.exec(textOf(client.arg(at))) ?? []
+  const [, sign, width] = /^([iu])([1-9]\d?)$/.exec(decodeLatin1(client.arg(at))) ?? []
   const isSigned = sign === 'i'
   const bits = Number(width ?? 0)
   if (bits < 1 || bits > (isSigned ? 64 : 63)) {
@@ -90,7 +90,7 @@ function parseField(client: Client, at: number): Field | string {
   const { bytes, start, end } = client.arg(at + 1)
   // An offset that begins with `#` is multiplied by the field's width.
   const isFieldIndex = bytes[start] === HASH_SIGN
-  const position = integerIn({ bytes, start: isFieldIndex ? start + 1 : start, end })
+  const position = parseInteger({ bytes, start: isFieldIndex ? start + 1 : start, end })
   if (position === undefined) return INVALID_OFFSET
   const offset = Number(position) * (isFieldIndex ? bits : 1)
   const isInRange = offset >= 0 && offset + bits <= 8 * client.service.valueBytesMax

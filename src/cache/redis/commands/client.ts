@@ -1,10 +1,10 @@
 import type { Commands } from '../command.ts'
 import { NO_INTEGER, SYNTAX } from '../errors.ts'
 import { runSubcommand, type Subcommands } from '../parts.ts'
-import { integerIn, textOf } from '../protocol/number.ts'
+import { decodeLatin1, parseInteger } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
-import { textIn } from '../values.ts'
+import { decodeUtf8 } from '../values.ts'
 
 /** CLIENT, and the peer commands that let it cover the connections on all nodes. */
 export const CLIENT_COMMANDS: Commands = {
@@ -20,7 +20,7 @@ export const CLIENT_COMMANDS: Commands = {
     isLocal: true,
     isPeerOnly: true,
     run: (client) => {
-      const { ageMs, ...identity }: Identity = JSON.parse(textIn(client.arg(1)))
+      const { ageMs, ...identity }: Identity = JSON.parse(decodeUtf8(client.arg(1)))
       Object.assign(client, identity, { connectedMs: client.nowMs - ageMs })
       client.reply.raw(OK)
     },
@@ -31,7 +31,7 @@ export const CLIENT_COMMANDS: Commands = {
     isLocal: true,
     isPeerOnly: true,
     run: (client) => {
-      const clients = client.service.clientsOf(textIn(client.arg(1)))
+      const clients = client.service.clientsOf(decodeUtf8(client.arg(1)))
       client.reply.text(JSON.stringify(clients.map(listingOf)))
     },
   },
@@ -43,9 +43,9 @@ export const CLIENT_COMMANDS: Commands = {
     isLocal: true,
     isPeerOnly: true,
     run: (client) => {
-      const space = textIn(client.arg(1))
-      const id = Number(textIn(client.arg(2)))
-      const reason = textIn(client.arg(3))
+      const space = decodeUtf8(client.arg(1))
+      const id = Number(decodeUtf8(client.arg(2)))
+      const reason = decodeUtf8(client.arg(3))
       const wasBlocked = unblockLocally(client, space, id, reason)
       client.reply.text(`${wasBlocked}`)
     },
@@ -69,7 +69,7 @@ const SUBCOMMANDS: Subcommands = {
     arity: 3,
     usage: 'SETNAME <name>',
     run: (client) => {
-      if (setName(client, textIn(client.arg(2)))) client.reply.raw(OK)
+      if (setName(client, decodeUtf8(client.arg(2)))) client.reply.raw(OK)
     },
   },
   setinfo: { arity: 4, usage: 'SETINFO LIB-NAME|LIB-VER <value>', run: setInfo },
@@ -89,7 +89,7 @@ function peerRequest(client: Client): readonly string[] | undefined {
 }
 
 function lowercaseArg(client: Client, index: number): string {
-  return textOf(client.arg(index)).toLowerCase()
+  return decodeLatin1(client.arg(index)).toLowerCase()
 }
 
 /** The client details that are sent to the node to which its requests are forwarded. */
@@ -190,7 +190,7 @@ function parseFilter(client: Client): ((listing: Listing) => boolean) | string {
   if (client.count === 2) return () => true
   const option = lowercaseArg(client, 2)
   if (option === 'id' && client.count > 3) {
-    const ids = client.args.slice(3, client.count).map((arg) => Number(integerIn(arg)))
+    const ids = client.args.slice(3, client.count).map((arg) => Number(parseInteger(arg)))
     const areValid = ids.every((id) => id > 0)
     if (!areValid) return 'ERR Invalid client ID'
     return ({ id }) => ids.includes(id)
@@ -198,7 +198,7 @@ function parseFilter(client: Client): ((listing: Listing) => boolean) | string {
   if (option !== 'type' || client.count !== 4) return SYNTAX
   const type = lowercaseArg(client, 3)
   if (!/^(normal|pubsub|master|replica|slave)$/.test(type)) {
-    return `ERR Unknown client type '${textIn(client.arg(3))}'`
+    return `ERR Unknown client type '${decodeUtf8(client.arg(3))}'`
   }
   return ({ isSubscribed }) => type === (isSubscribed ? 'pubsub' : 'normal')
 }
@@ -218,9 +218,9 @@ export function setName(client: Client, name: string): boolean {
 }
 
 function setInfo(client: Client): undefined {
-  const [option, value] = [lowercaseArg(client, 2), textIn(client.arg(3))]
+  const [option, value] = [lowercaseArg(client, 2), decodeUtf8(client.arg(3))]
   if (option !== 'lib-name' && option !== 'lib-ver') {
-    return client.reply.error(`ERR Unrecognized option '${textIn(client.arg(2))}'`)
+    return client.reply.error(`ERR Unrecognized option '${decodeUtf8(client.arg(2))}'`)
   }
   if (UNPRINTABLE.test(value)) return client.reply.error(`ERR ${option} ${INVALID_CHARACTERS}`)
   if (option === 'lib-name') client.library = value
@@ -245,7 +245,7 @@ function acceptOnOrOff(client: Client): undefined {
 /** Parses the arguments of CLIENT UNBLOCK. Returns them or an error. */
 function parseUnblock(client: Client): { readonly id: number; readonly reason: string } | string {
   if (client.count > 4) return SYNTAX
-  const id = integerIn(client.arg(2))
+  const id = parseInteger(client.arg(2))
   if (id === undefined) return NO_INTEGER
   const reason = client.count === 4 ? lowercaseArg(client, 3) : 'timeout'
   if (reason === 'timeout' || reason === 'error') return { id: Number(id), reason }

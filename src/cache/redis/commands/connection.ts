@@ -2,10 +2,10 @@ import { utf8 } from '../../../base/bytes.ts'
 import { spanOf } from '../../engine.ts'
 import type { Commands } from '../command.ts'
 import { SYNTAX } from '../errors.ts'
-import { textOf } from '../protocol/number.ts'
+import { decodeLatin1 } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
-import { textIn } from '../values.ts'
+import { decodeUtf8 } from '../values.ts'
 import { setName } from './client.ts'
 
 /** Connection commands. The commands marked `isOpen` work before authentication. */
@@ -17,8 +17,8 @@ export const CONNECTION_COMMANDS: Commands = {
     isOpen: true,
     run: (client) => {
       if (client.count > 3) return client.reply.error(SYNTAX)
-      const name = client.count === 3 ? textIn(client.arg(1)) : DEFAULT_USER
-      const password = textIn(client.arg(client.count - 1))
+      const name = client.count === 3 ? decodeUtf8(client.arg(1)) : DEFAULT_USER
+      const password = decodeUtf8(client.arg(client.count - 1))
       if (authenticate(client, name, password)) client.reply.raw(OK)
     },
   },
@@ -54,7 +54,7 @@ export const CONNECTION_COMMANDS: Commands = {
     isForScripts: true,
     isLocal: true,
     run: (client) => {
-      const database = textIn(client.arg(1))
+      const database = decodeUtf8(client.arg(1))
       if (!client.canSelect(database)) {
         const isNumber = /^\d+$/.test(database)
         const message = isNumber
@@ -115,19 +115,19 @@ function authenticate(client: Client, name: string, password: string): boolean {
 }
 
 function hello(client: Client): undefined {
-  const version = client.count > 1 ? textOf(client.arg(1)) : `${client.reply.version}`
+  const version = client.count > 1 ? decodeLatin1(client.arg(1)) : `${client.reply.version}`
   if (version !== '2' && version !== '3') {
     return client.reply.error('NOPROTO unsupported protocol version')
   }
   let name: string | undefined
   for (let at = 2; at < client.count; at++) {
-    const option = textOf(client.arg(at)).toLowerCase()
+    const option = decodeLatin1(client.arg(at)).toLowerCase()
     if (option === 'auth' && at + 2 < client.count) {
-      const [user, password] = [textIn(client.arg(at + 1)), textIn(client.arg(at + 2))]
+      const [user, password] = [decodeUtf8(client.arg(at + 1)), decodeUtf8(client.arg(at + 2))]
       if (!authenticate(client, user, password)) return
       at += 2
     } else if (option === 'setname' && at + 1 < client.count) {
-      name = textIn(client.arg(++at))
+      name = decodeUtf8(client.arg(++at))
     } else {
       return client.reply.error(`ERR Syntax error in HELLO option '${option}'`)
     }

@@ -4,7 +4,7 @@ import { scanItems } from '../collections/item-scan.ts'
 import { replyRandom } from '../collections/random-items.ts'
 import type { Commands } from '../command.ts'
 import { NO_INTEGER, SYNTAX } from '../errors.ts'
-import { decimalIn, decimalText, integerIn, sumOf, textOf } from '../protocol/number.ts'
+import { decimalText, decodeLatin1, parseDecimal, parseInteger, sumOf } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
 import { HASH } from '../values.ts'
@@ -124,12 +124,12 @@ function replyEachField(
 }
 
 function hincrby(client: Client): undefined {
-  const increment = integerIn(client.arg(3))
+  const increment = parseInteger(client.arg(3))
   if (increment === undefined) return client.reply.error(NO_INTEGER)
   const hash = client.collectionForWrite(client.arg(1), HASH)
   if (hash === undefined) return
   const current = hash.get(client.arg(2))
-  const value = current === undefined ? 0 : integerIn(spanOf(current))
+  const value = current === undefined ? 0 : parseInteger(spanOf(current))
   if (value === undefined) return client.reply.error('ERR hash value is not an integer')
   const sum = sumOf(value, increment)
   if (sum === undefined) return client.reply.error('ERR increment or decrement would overflow')
@@ -138,13 +138,13 @@ function hincrby(client: Client): undefined {
 }
 
 function hincrbyfloat(client: Client): undefined {
-  const increment = decimalIn(client.arg(3))
+  const increment = parseDecimal(client.arg(3))
   if (increment === undefined) return client.reply.error('ERR value is not a valid float')
   if (!Number.isFinite(increment)) return client.reply.error('ERR value is NaN or Infinity')
   const hash = client.collectionForWrite(client.arg(1), HASH)
   if (hash === undefined) return
   const current = hash.get(client.arg(2))
-  const value = current === undefined ? 0 : decimalIn(spanOf(current))
+  const value = current === undefined ? 0 : parseDecimal(spanOf(current))
   if (value === undefined) return client.reply.error('ERR hash value is not a float')
   const sum = value + increment
   if (!Number.isFinite(sum)) {
@@ -177,7 +177,7 @@ function hscan(client: Client): undefined {
 
 function hrandfield(client: Client): undefined {
   const { reply } = client
-  const hasValues = client.count === 4 && textOf(client.arg(3)).toLowerCase() === 'withvalues'
+  const hasValues = client.count === 4 && decodeLatin1(client.arg(3)).toLowerCase() === 'withvalues'
   if (client.count > 3 && !hasValues) return reply.error(SYNTAX)
   withHash(client, (hash) => {
     // RESP3 wraps each field and its value in a pair.

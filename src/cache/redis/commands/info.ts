@@ -1,10 +1,10 @@
 import type { Counts } from '../../engine.ts'
 import { type CacheSettings, DATABASES } from '../../settings.ts'
 import type { Commands } from '../command.ts'
-import { textOf } from '../protocol/number.ts'
+import { decodeLatin1 } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import type { ServerState } from '../server/server-state.ts'
-import { textIn } from '../values.ts'
+import { decodeUtf8 } from '../values.ts'
 
 /** INFO, which describes a blueprint's databases and clients on all nodes as one server. */
 export const INFO_COMMANDS: Commands = {
@@ -25,7 +25,7 @@ export const INFO_COMMANDS: Commands = {
     isLocal: true,
     isPeerOnly: true,
     run: (client) => {
-      client.reply.text(JSON.stringify(collectStatus(client.service, textIn(client.arg(1)))))
+      client.reply.text(JSON.stringify(collectStatus(client.service, decodeUtf8(client.arg(1)))))
     },
   },
 }
@@ -157,7 +157,7 @@ const SECTIONS: Readonly<Record<string, (client: Client, statuses: Statuses) => 
 
 /** Returns the names of the requested sections. */
 function requestedSections({ args, count }: Client): readonly string[] {
-  const requested = args.slice(1, count).map((arg) => textOf(arg).toLowerCase())
+  const requested = args.slice(1, count).map((arg) => decodeLatin1(arg).toLowerCase())
   const isAll = count === 1 || requested.some((name) => /^(all|everything|default)$/.test(name))
   return Object.keys(SECTIONS).filter((name) => isAll || requested.includes(name.toLowerCase()))
 }

@@ -3,8 +3,8 @@ import { type Entry, NEVER, type Span } from '../../engine.ts'
 import type { NamedCache } from '../../named-cache.ts'
 import type { Commands } from '../command.ts'
 import { NO_INTEGER, NO_KEY, SYNTAX } from '../errors.ts'
-import { globOf } from '../glob.ts'
-import { INT64_LIMIT, integerIn, textOf } from '../protocol/number.ts'
+import { compileGlob } from '../glob.ts'
+import { decodeLatin1, INT64_LIMIT, parseInteger } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
 import { HASH, LIST, SET, SORTED_SET, STREAM, STRING } from '../values.ts'
@@ -135,7 +135,7 @@ function del(client: Client): undefined {
 
 /** Sets a key's expiry. The request gives it in units of `unitMs`, relative to `sinceMs`. */
 function expire(client: Client, name: string, unitMs: number, sinceMs: number): undefined {
-  const amount = integerIn(client.arg(2))
+  const amount = parseInteger(client.arg(2))
   if (amount === undefined) return client.reply.error(NO_INTEGER)
   const offsetMs = Number(amount) * unitMs
   const timeMs = offsetMs + sinceMs
@@ -144,7 +144,7 @@ function expire(client: Client, name: string, unitMs: number, sinceMs: number): 
   }
   const options = new Set<string>()
   for (let at = 3; at < client.count; at++) {
-    const option = textOf(client.arg(at))
+    const option = decodeLatin1(client.arg(at))
     if (!EXPIRE_OPTIONS.has(option.toLowerCase())) {
       return client.reply.error(`ERR Unsupported option ${option}`)
     }
@@ -218,7 +218,7 @@ function copyCommand(client: Client): undefined {
   let database: Span | undefined
   let isReplacing = false
   for (let at = 3; at < client.count; at++) {
-    const option = textOf(client.arg(at)).toLowerCase()
+    const option = decodeLatin1(client.arg(at)).toLowerCase()
     if (option === 'replace') isReplacing = true
     else if (option === 'db' && at + 1 < client.count) database = client.arg(++at)
     else return client.reply.error(SYNTAX)
@@ -226,7 +226,7 @@ function copyCommand(client: Client): undefined {
   const target = targetDatabase(client, database)
   if (target === undefined) return
   const [from, to] = [client.arg(1), client.arg(2)]
-  if (target === client.cache && textOf(from) === textOf(to)) {
+  if (target === client.cache && decodeLatin1(from) === decodeLatin1(to)) {
     return client.reply.error(SAME_OBJECT)
   }
   const sourceExists = client.cache.engine.peek(from) !== 0
@@ -260,9 +260,9 @@ function move(client: Client): undefined {
  */
 function targetDatabase(client: Client, number: Span | undefined): NamedCache | undefined {
   if (number === undefined) return client.cache
-  const database = textOf(number)
+  const database = decodeLatin1(number)
   const target = client.cacheOf(database)
-  if (integerIn(number) === undefined) return client.reply.error(NO_INTEGER)
+  if (parseInteger(number) === undefined) return client.reply.error(NO_INTEGER)
   if (!client.canSelect(database)) return client.reply.error('ERR DB index is out of range')
   if (target === undefined) {
     return client.reply.error(
@@ -276,7 +276,7 @@ const SAME_OBJECT = 'ERR source and destination objects are the same'
 
 function keys(client: Client): undefined {
   const { engine } = client.cache
-  const matches = globOf(client.arg(1))
+  const matches = compileGlob(client.arg(1))
   const found: Uint8Array[] = []
   let cursor = 0
   do {
@@ -290,22 +290,22 @@ function keys(client: Client): undefined {
 }
 
 function scan(client: Client): undefined {
-  const start = integerIn(client.arg(1))
+  const start = parseInteger(client.arg(1))
   if (start === undefined || start < 0) return client.reply.error('ERR invalid cursor')
   let count = DEFAULT_SCAN_COUNT
   let matches = (_key: Uint8Array) => true
   let type: string | undefined
   for (let at = 2; at < client.count; at += 2) {
-    const option = textOf(client.arg(at)).toLowerCase()
+    const option = decodeLatin1(client.arg(at)).toLowerCase()
     if (at + 1 === client.count) return client.reply.error(SYNTAX)
     const value = client.arg(at + 1)
     if (option === 'count') {
-      const requestedCount = integerIn(value)
+      const requestedCount = parseInteger(value)
       if (requestedCount === undefined) return client.reply.error(NO_INTEGER)
       if (requestedCount < 1) return client.reply.error(SYNTAX)
       count = Number(requestedCount)
-    } else if (option === 'match') matches = globOf(value)
-    else if (option === 'type') type = textOf(value).toLowerCase()
+    } else if (option === 'match') matches = compileGlob(value)
+    else if (option === 'type') type = decodeLatin1(value).toLowerCase()
     else return client.reply.error(SYNTAX)
   }
   const { engine } = client.cache
@@ -370,5 +370,5 @@ function flushAll(client: Client): undefined {
 
 function hasValidFlushOptions(client: Client): boolean {
   if (client.count === 1) return true
-  return client.count === 2 && /^(a?sync)$/i.test(textOf(client.arg(1)))
+  return client.count === 2 && /^(a?sync)$/i.test(decodeLatin1(client.arg(1)))
 }

@@ -1,7 +1,7 @@
 import { type Match, matchesOf } from '../collections/sequence-matches.ts'
 import type { Commands } from '../command.ts'
 import { NO_INTEGER, SYNTAX } from '../errors.ts'
-import { integerIn, textOf } from '../protocol/number.ts'
+import { decodeLatin1, parseInteger } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { STRING } from '../values.ts'
 
@@ -63,12 +63,12 @@ function parseOptions(client: Client): Options | string {
     minMatchLength: 0,
   }
   for (let at = 3; at < client.count; at++) {
-    const word = textOf(client.arg(at)).toLowerCase()
+    const word = decodeLatin1(client.arg(at)).toLowerCase()
     if (word === 'len') options.isLengthOnly = true
     else if (word === 'idx') options.withIndexes = true
     else if (word === 'withmatchlen') options.withMatchLengths = true
     else if (word === 'minmatchlen' && at + 1 < client.count) {
-      const minMatchLength = integerIn(client.arg(++at))
+      const minMatchLength = parseInteger(client.arg(++at))
       if (minMatchLength === undefined) return NO_INTEGER
       options.minMatchLength = Number(minMatchLength)
     } else return SYNTAX

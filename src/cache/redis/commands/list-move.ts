@@ -3,9 +3,9 @@ import { List, type ListEnd } from '../collections/list.ts'
 import type { Commands } from '../command.ts'
 import { SYNTAX } from '../errors.ts'
 import { parseMultiPop } from '../multi-pop.ts'
-import { textOf } from '../protocol/number.ts'
+import { decodeLatin1 } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
-import { timeoutIn } from '../timeout.ts'
+import { parseTimeoutMs } from '../timeout.ts'
 import { areSame, copyOf, LIST } from '../values.ts'
 
 const TWO_KEYS = [1, 2, 1] as const
@@ -75,7 +75,7 @@ export function popSome(client: Client, list: List, end: ListEnd, maxCount: numb
 }
 
 function blockingPop(client: Client, end: ListEnd): undefined {
-  const timeoutMs = timeoutIn(client.arg(client.count - 1))
+  const timeoutMs = parseTimeoutMs(client.arg(client.count - 1))
   if (typeof timeoutMs === 'string') return client.reply.error(timeoutMs)
   const keys = client.args.slice(1, client.count - 1)
   const found = firstNonEmpty(client, keys)
@@ -91,7 +91,7 @@ function blockingPop(client: Client, end: ListEnd): undefined {
 
 /** Parses LEFT or RIGHT. */
 function parseEnd(span: Span): ListEnd | undefined {
-  const text = textOf(span).toLowerCase()
+  const text = decodeLatin1(span).toLowerCase()
   return text === 'left' || text === 'right' ? text : undefined
 }
 
@@ -124,7 +124,7 @@ function lmove(client: Client, timeout?: Span): undefined {
  * list. If `timeout` is given, blocks while the source is empty.
  */
 function move(client: Client, from: ListEnd, to: ListEnd, timeout?: Span): undefined {
-  const timeoutMs = timeout === undefined ? 0 : timeoutIn(timeout)
+  const timeoutMs = timeout === undefined ? 0 : parseTimeoutMs(timeout)
   if (typeof timeoutMs === 'string') return client.reply.error(timeoutMs)
   const [key, targetKey] = [client.arg(1), client.arg(2)]
   const found = firstNonEmpty(client, [key])

@@ -2,7 +2,7 @@ import { type Span, spanOf } from '../../engine.ts'
 import { List, type ListEnd } from '../collections/list.ts'
 import type { Commands } from '../command.ts'
 import { NO_INTEGER, NO_KEY, SYNTAX } from '../errors.ts'
-import { INT64_MIN, integerIn, textOf } from '../protocol/number.ts'
+import { decodeLatin1, INT64_MIN, parseInteger } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
 import { areSame, LIST } from '../values.ts'
@@ -52,10 +52,10 @@ function pushToExisting(client: Client, end: ListEnd): undefined {
 
 function pop(client: Client, end: ListEnd): undefined {
   if (client.count > 3) {
-    const name = textOf(client.arg(0)).toLowerCase()
+    const name = decodeLatin1(client.arg(0)).toLowerCase()
     return client.reply.error(`ERR wrong number of arguments for '${name}' command`)
   }
-  const maxCount = client.count === 3 ? integerIn(client.arg(2)) : 1
+  const maxCount = client.count === 3 ? parseInteger(client.arg(2)) : 1
   if (maxCount === undefined || maxCount < 0) {
     return client.reply.error('ERR value is out of range, must be positive')
   }
@@ -73,7 +73,7 @@ function resolveIndex(redisIndex: number | bigint, count: number): number {
 }
 
 function lindex(client: Client): undefined {
-  const redisIndex = integerIn(client.arg(2))
+  const redisIndex = parseInteger(client.arg(2))
   if (redisIndex === undefined) return client.reply.error(NO_INTEGER)
   withList(client, (list) => client.reply.bulkOrNull(list.at(resolveIndex(redisIndex, list.count))))
 }
@@ -83,7 +83,7 @@ function lindex(client: Client): undefined {
  * a half-open index range. Replies with an error and returns undefined if they are malformed.
  */
 function parseRange(client: Client): ((count: number) => readonly [number, number]) | undefined {
-  const [first, last] = [integerIn(client.arg(2)), integerIn(client.arg(3))]
+  const [first, last] = [parseInteger(client.arg(2)), parseInteger(client.arg(3))]
   if (first === undefined || last === undefined) {
     client.reply.error(NO_INTEGER)
     return undefined
@@ -117,7 +117,7 @@ function ltrim(client: Client): undefined {
 }
 
 function lset(client: Client): undefined {
-  const redisIndex = integerIn(client.arg(2))
+  const redisIndex = parseInteger(client.arg(2))
   if (redisIndex === undefined) return client.reply.error(NO_INTEGER)
   const items = client.collectionForWrite(client.arg(1), LIST)
   if (items === undefined) return
@@ -138,7 +138,7 @@ function find(list: List, element: Span, start = 0, step: 1 | -1 = 1): number {
 }
 
 function linsert(client: Client): undefined {
-  const side = textOf(client.arg(2)).toLowerCase()
+  const side = decodeLatin1(client.arg(2)).toLowerCase()
   if (side !== 'before' && side !== 'after') return client.reply.error(SYNTAX)
   const items = client.collectionForWrite(client.arg(1), LIST)
   if (items === undefined) return
@@ -151,7 +151,7 @@ function linsert(client: Client): undefined {
 }
 
 function lrem(client: Client): undefined {
-  const count = integerIn(client.arg(2))
+  const count = parseInteger(client.arg(2))
   if (count === undefined) return client.reply.error(NO_INTEGER)
   withList(client, (list) => {
     // A count of 0 removes all matches, and a negative count searches from the tail.
@@ -178,9 +178,9 @@ type LposOptions = { rank: number; count?: number; maxLength: number }
 function parseLposOptions(client: Client): LposOptions | string {
   const options: LposOptions = { rank: 1, maxLength: 0 }
   for (let at = 3; at < client.count; at += 2) {
-    const name = textOf(client.arg(at)).toLowerCase()
+    const name = decodeLatin1(client.arg(at)).toLowerCase()
     if (at + 1 === client.count) return SYNTAX
-    const value = integerIn(client.arg(at + 1))
+    const value = parseInteger(client.arg(at + 1))
     if (value === undefined) return NO_INTEGER
     if (name === 'rank') {
       if (value === 0) {

@@ -1,9 +1,9 @@
 import type { Commands } from '../command.ts'
-import { expiryIn } from '../expiry-option.ts'
-import { textOf } from '../protocol/number.ts'
+import { parseExpiry } from '../expiry-option.ts'
+import { decodeLatin1 } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
-import { STRING, textIn } from '../values.ts'
+import { decodeUtf8, STRING } from '../values.ts'
 
 /** Commands behind the slice API's `getOrSet`, which lets only one client load a missing value. */
 export const LOADING_COMMANDS: Commands = {
@@ -19,7 +19,7 @@ export const LOADING_COMMANDS: Commands = {
 
 function claim(client: Client): undefined {
   const { cache, nowMs, reply } = client
-  const [key, owner] = [textOf(client.arg(1)), textIn(client.arg(2))]
+  const [key, owner] = [decodeLatin1(client.arg(1)), decodeUtf8(client.arg(2))]
   const entry = cache.engine.peek(client.arg(1))
   if (entry !== 0) {
     const found = client.find(client.arg(1))
@@ -36,13 +36,18 @@ function claim(client: Client): undefined {
 
 function finishLoading(client: Client): undefined {
   const { cache, nowMs, reply, count } = client
-  const [key, owner] = [textOf(client.arg(1)), textIn(client.arg(2))]
+  const [key, owner] = [decodeLatin1(client.arg(1)), decodeUtf8(client.arg(2))]
   // Do nothing if this owner's claim has expired or was already released.
   if (cache.claims.ownerOf(key, nowMs) === owner) {
     const hasValue = count > 3
     const hasTtl = count > 5
     const expiry = hasTtl
-      ? expiryIn(textOf(client.arg(4)).toLowerCase(), client.arg(5), nowMs, 'aether.loaded')
+      ? parseExpiry(
+          decodeLatin1(client.arg(4)).toLowerCase(),
+          client.arg(5),
+          nowMs,
+          'aether.loaded',
+        )
       : cache.expiryFrom(nowMs)
     if (typeof expiry === 'string') return reply.error(expiry)
     if (hasValue) {

@@ -2,7 +2,7 @@ import { spanOf } from '../../engine.ts'
 import type { Collection } from '../collections/collection.ts'
 import type { Commands } from '../command.ts'
 import { SYNTAX } from '../errors.ts'
-import { integerIn, textOf } from '../protocol/number.ts'
+import { decodeLatin1, parseInteger } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { HASH, LIST, SORTED_SET, STREAM, STRING } from '../values.ts'
 
@@ -13,7 +13,7 @@ export const OBJECT_COMMANDS: Commands = {
 
 function object(client: Client): undefined {
   const { reply } = client
-  const subcommand = textOf(client.arg(1)).toLowerCase()
+  const subcommand = decodeLatin1(client.arg(1)).toLowerCase()
   if (subcommand === 'help' && client.count === 2) {
     reply.array(HELP.length)
     for (const line of HELP) reply.status(line)
@@ -75,7 +75,7 @@ const EMBSTR_BYTES_MAX = 44
 
 function stringEncoding(client: Client): string {
   const value = client.valueOf(client.cache.engine.peek(client.arg(2)))
-  if (integerIn(spanOf(value)) !== undefined) return 'int'
+  if (parseInteger(spanOf(value)) !== undefined) return 'int'
   return value.length <= EMBSTR_BYTES_MAX ? 'embstr' : 'raw'
 }
 
@@ -104,7 +104,7 @@ function fitsInListpack(items: Collection): boolean {
 function hasOnlyIntegers(items: Collection): boolean {
   for (let index = 0; index < items.count; index++) {
     const key = items.keyAt(index)
-    if (key === undefined || integerIn(spanOf(key)) === undefined) return false
+    if (key === undefined || parseInteger(spanOf(key)) === undefined) return false
   }
   return true
 }

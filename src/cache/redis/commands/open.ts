@@ -11,7 +11,7 @@ import {
 import type { Commands } from '../command.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
-import { textIn } from '../values.ts'
+import { decodeUtf8 } from '../values.ts'
 
 /** Commands with which slices open named caches, set their options and read their statistics. */
 export const OPEN_COMMANDS: Commands = {
@@ -22,11 +22,11 @@ export const OPEN_COMMANDS: Commands = {
   'aether.open': {
     arity: 5,
     run: (client) => {
-      const name = textIn(client.arg(1))
+      const name = decodeUtf8(client.arg(1))
       if (!CACHE_NAME.test(name)) {
         return client.reply.error('ERR invalid cache name: use a name such as prices or page-parts')
       }
-      const requested = parseSettings(textIn(client.arg(2)))
+      const requested = parseSettings(decodeUtf8(client.arg(2)))
       if (typeof requested === 'string') return client.reply.error(`ERR ${requested}`)
       const cache = `${client.space}/${name}`
       if (requested.partitioned && isDatabase(cache)) {
@@ -35,8 +35,8 @@ export const OPEN_COMMANDS: Commands = {
         )
       }
       const use = {
-        slice: textIn(client.arg(3)),
-        digest: textIn(client.arg(4)),
+        slice: decodeUtf8(client.arg(3)),
+        digest: decodeUtf8(client.arg(4)),
         settings: { ...DEFAULT_SETTINGS, ...requested },
       }
       const conflict = conflictWithBlueprint(client, cache, use.digest, requested)
@@ -58,7 +58,7 @@ export const OPEN_COMMANDS: Commands = {
     isLocal: true,
     isPeerOnly: true,
     run: (client) => {
-      client.service.caches.learn(textIn(client.arg(1)), JSON.parse(textIn(client.arg(2))))
+      client.service.caches.learn(decodeUtf8(client.arg(1)), JSON.parse(decodeUtf8(client.arg(2))))
       client.reply.raw(OK)
     },
   },

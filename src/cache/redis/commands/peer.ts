@@ -1,8 +1,8 @@
 import type { Commands } from '../command.ts'
-import { integerIn } from '../protocol/number.ts'
+import { parseInteger } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
-import { textIn } from '../values.ts'
+import { decodeUtf8 } from '../values.ts'
 
 /** Commands that cache processes send to each other. Other clients get "unknown command". */
 export const PEER_COMMANDS: Commands = {
@@ -15,11 +15,11 @@ export const PEER_COMMANDS: Commands = {
     isLocal: true,
     isPeerOnly: true,
     run: (client) => {
-      const space = textIn(client.arg(1))
-      const name = textIn(client.arg(2))
-      const database = textIn(client.arg(3))
-      const version = textIn(client.arg(4))
-      const hops = textIn(client.arg(5))
+      const space = decodeUtf8(client.arg(1))
+      const name = decodeUtf8(client.arg(2))
+      const database = decodeUtf8(client.arg(3))
+      const version = decodeUtf8(client.arg(4))
+      const hops = decodeUtf8(client.arg(5))
       client.setUser({ space, name })
       client.select(database)
       client.reply.raw(OK)
@@ -35,9 +35,9 @@ export const PEER_COMMANDS: Commands = {
     isLocal: true,
     isPeerOnly: true,
     run: (client) => {
-      const space = textIn(client.arg(1))
-      const command = textIn(client.arg(2))
-      const channel = textIn(client.arg(3))
+      const space = decodeUtf8(client.arg(1))
+      const command = decodeUtf8(client.arg(2))
+      const channel = decodeUtf8(client.arg(3))
       const { channels } = client.service
       const isSharded = command === 'spublish'
       client.reply.integer(channels.send(space, channel, client.arg(4), isSharded))
@@ -47,5 +47,5 @@ export const PEER_COMMANDS: Commands = {
 
 /** Returns an integer argument of a peer's request, or 0 if it is malformed. */
 export function numberAt(client: Client, index: number): number {
-  return Number(integerIn(client.arg(index)) ?? 0)
+  return Number(parseInteger(client.arg(index)) ?? 0)
 }

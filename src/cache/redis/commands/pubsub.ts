@@ -3,7 +3,7 @@ import { SYNTAX } from '../errors.ts'
 import { runSubcommand, type Subcommands } from '../parts.ts'
 import { type ChannelKind, databaseOf } from '../server/channels.ts'
 import type { Client } from '../server/client.ts'
-import { copyOf, textIn } from '../values.ts'
+import { copyOf, decodeUtf8 } from '../values.ts'
 
 /**
  * Pub/sub commands. Messages reach only current subscribers, and SPUBLISH reaches only subscribers
@@ -38,7 +38,7 @@ export const CHANNEL_COMMANDS: Commands = {
 function publish(client: Client, command: 'publish' | 'spublish'): undefined {
   const { service, space, reply } = client
   const { places, channels } = service
-  const channel = textIn(client.arg(1))
+  const channel = decodeUtf8(client.arg(1))
   const channelCache = `${space}/${databaseOf(channel)}`
   if (places !== undefined && places.placeOf(channelCache) !== 'here') {
     places.publish(channelCache, command, channel, copyOf(client.arg(2)))
@@ -58,16 +58,16 @@ function subscriptionsFor(client: Client, command: string): Set<string> {
 function subscribe(client: Client, command: string): undefined {
   const subscriptions = subscriptionsFor(client, command)
   for (let at = 1; at < client.count; at++) {
-    subscriptions.add(textIn(client.arg(at)))
+    subscriptions.add(decodeUtf8(client.arg(at)))
     client.service.channels.update(client)
-    replyConfirmation(client, command, textIn(client.arg(at)))
+    replyConfirmation(client, command, decodeUtf8(client.arg(at)))
   }
 }
 
 function unsubscribe(client: Client, command: string): undefined {
   const subscriptions = subscriptionsFor(client, command)
   const requested: string[] = []
-  for (let at = 1; at < client.count; at++) requested.push(textIn(client.arg(at)))
+  for (let at = 1; at < client.count; at++) requested.push(decodeUtf8(client.arg(at)))
   const names = requested.length > 0 ? requested : [...subscriptions]
   if (names.length === 0) replyConfirmation(client, command, undefined)
   for (const name of names) {
@@ -129,6 +129,6 @@ function listCounts(client: Client, kind: ChannelKind): undefined {
   reply.array(2 * (client.count - 2))
   for (let at = 2; at < client.count; at++) {
     reply.span(client.arg(at))
-    reply.integer(service.channels.countOf(space, textIn(client.arg(at)), kind))
+    reply.integer(service.channels.countOf(space, decodeUtf8(client.arg(at)), kind))
   }
 }

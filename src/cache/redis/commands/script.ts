@@ -18,7 +18,7 @@ import { LimitError } from '../../undo-log.ts'
 import type { Commands } from '../command.ts'
 import { NO_INTEGER } from '../errors.ts'
 import { runSubcommand, type Subcommands } from '../parts.ts'
-import { integerIn, textOf } from '../protocol/number.ts'
+import { decodeLatin1, parseInteger } from '../protocol/number.ts'
 import { OK, Reply } from '../protocol/reply.ts'
 import { replyWith } from '../script-reply.ts'
 import type { Client } from '../server/client.ts'
@@ -61,7 +61,7 @@ function evaluateSource(client: Client): undefined {
 }
 
 function evaluateDigest(client: Client): undefined {
-  const digest = textOf(client.arg(1)).toLowerCase()
+  const digest = decodeLatin1(client.arg(1)).toLowerCase()
   const cached = client.service.scripts.get(digest)
   if (cached !== undefined) return evaluate(client, cached, digest)
   return client.reply.error('NOSCRIPT No matching script. Please use EVAL.')
@@ -88,7 +88,9 @@ const SUBCOMMANDS: Subcommands = {
     run: (client) => {
       client.reply.array(client.count - 2)
       for (let at = 2; at < client.count; at++) {
-        client.reply.zeroOrOne(client.service.scripts.has(textOf(client.arg(at)).toLowerCase()))
+        client.reply.zeroOrOne(
+          client.service.scripts.has(decodeLatin1(client.arg(at)).toLowerCase()),
+        )
       }
     },
   },
@@ -96,7 +98,7 @@ const SUBCOMMANDS: Subcommands = {
     arity: -2,
     usage: 'FLUSH [ASYNC|SYNC]',
     run: (client) => {
-      const mode = client.count === 2 ? 'sync' : textOf(client.arg(2))
+      const mode = client.count === 2 ? 'sync' : decodeLatin1(client.arg(2))
       if (client.count > 3 || !/^a?sync$/i.test(mode)) {
         return client.reply.error('ERR SCRIPT FLUSH only support SYNC|ASYNC option')
       }
@@ -140,7 +142,7 @@ function compileCached({ service }: Client, source: Span, digest: string): Scrip
     return `ERR the script is longer than ${SOURCE_BYTES_MAX} bytes`
   }
   try {
-    const compiled = compileScript(textOf(source))
+    const compiled = compileScript(decodeLatin1(source))
     const totalBytes = [...scripts.values()].reduce(
       (sum, script) => sum + script.sourceLength,
       sourceBytes,
@@ -169,14 +171,14 @@ function computeDigest({ bytes, start, end }: Span): string {
 }
 
 function evaluate(client: Client, script: Script, digest: string): undefined {
-  const keyCount = integerIn(client.arg(2))
+  const keyCount = parseInteger(client.arg(2))
   if (keyCount === undefined) return client.reply.error(NO_INTEGER)
   if (keyCount < 0) return client.reply.error("ERR Number of keys can't be negative")
   if (keyCount > client.count - 3) {
     return client.reply.error("ERR Number of keys can't be greater than number of args")
   }
   const { args, count } = client
-  const keysAndArgs = args.slice(3, count).map(textOf)
+  const keysAndArgs = args.slice(3, count).map(decodeLatin1)
   const globals = new Table()
   globals.set('KEYS', new Table(keysAndArgs.slice(0, Number(keyCount))))
   globals.set('ARGV', new Table(keysAndArgs.slice(Number(keyCount))))

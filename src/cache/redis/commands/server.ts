@@ -1,11 +1,11 @@
 import { ownValue } from '../../../base/own-value.ts'
 import type { Commands } from '../command.ts'
 import { keysIn } from '../command-keys.ts'
-import { globOf } from '../glob.ts'
+import { compileGlob } from '../glob.ts'
 import { runSubcommand, type Subcommands } from '../parts.ts'
-import { textOf } from '../protocol/number.ts'
+import { decodeLatin1 } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
-import { textIn } from '../values.ts'
+import { decodeUtf8 } from '../values.ts'
 import { CONNECTIONS_MAX, policyOf, settingsOf } from './info.ts'
 
 /** Commands that report on the server. */
@@ -61,7 +61,7 @@ const MEMORY: Subcommands = {
 
 /** Handles CONFIG. Clients read these settings when they connect, but cannot change them. */
 function config(client: Client): undefined {
-  const subcommand = textOf(client.arg(1)).toLowerCase()
+  const subcommand = decodeLatin1(client.arg(1)).toLowerCase()
   if (subcommand === 'get' || subcommand === 'help') return runSubcommand(client, 'config', CONFIG)
   const hint =
     'Settings are in the [caches] section of the blueprint and the [caching] section of aether.toml.'
@@ -74,7 +74,7 @@ const CONFIG: Subcommands = {
 
 function getConfig(client: Client): undefined {
   const { reply, service } = client
-  const patterns = client.args.slice(2, client.count).map(globOf)
+  const patterns = client.args.slice(2, client.count).map(compileGlob)
   const cacheSettings = settingsOf(client)
   const cacheBytesMax = cacheSettings.bytesMax ?? Number.POSITIVE_INFINITY
   const settings = {
@@ -118,7 +118,7 @@ const COMMAND: Subcommands = {
     arity: -2,
     usage: 'INFO [<command> ...]',
     run: (client) => {
-      const names = client.args.slice(2, client.count).map((arg) => textIn(arg).toLowerCase())
+      const names = client.args.slice(2, client.count).map((arg) => decodeUtf8(arg).toLowerCase())
       describeAll(client, names.length === 0 ? commandNames(client) : names)
     },
   },
@@ -139,7 +139,7 @@ function describeAll(client: Client, names: readonly string[]): undefined {
 function replyKeys(client: Client): undefined {
   const { reply, service } = client
   const request = client.args.slice(2, client.count)
-  const spec = ownValue(service.commands, textOf(client.arg(2)).toLowerCase())
+  const spec = ownValue(service.commands, decodeLatin1(client.arg(2)).toLowerCase())
   if (spec === undefined) return reply.error('ERR Invalid command specified')
   const { arity } = spec
   const hasValidArity = arity > 0 ? request.length === arity : request.length >= -arity

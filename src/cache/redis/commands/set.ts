@@ -12,8 +12,8 @@ import {
 } from '../collections/set-algebra.ts'
 import type { Commands } from '../command.ts'
 import { NO_INTEGER, SYNTAX } from '../errors.ts'
-import { integerIn, textOf } from '../protocol/number.ts'
-import { replacementFor } from '../replacement.ts'
+import { decodeLatin1, parseInteger } from '../protocol/number.ts'
+import { replaceCollection } from '../replacement.ts'
 import type { Client } from '../server/client.ts'
 import { SET } from '../values.ts'
 
@@ -125,7 +125,7 @@ function add(set: Collection, member: Span): void {
 function spop(client: Client): undefined {
   const { reply, service } = client
   if (client.count > 3) return reply.error(SYNTAX)
-  const maxCount = client.count === 2 ? 1 : integerIn(client.arg(2))
+  const maxCount = client.count === 2 ? 1 : parseInteger(client.arg(2))
   if (maxCount === undefined) return reply.error(NO_INTEGER)
   if (maxCount < 0) return reply.error('ERR value is out of range, must be positive')
   withSet(client, (set) => {
@@ -160,7 +160,7 @@ function smove(client: Client): undefined {
   const to = client.collectionForWrite(targetKey, SET, 1, member.end - member.start)
   if (to === undefined) return
   const isMember = from.has(member)
-  if (isMember && textOf(key) !== textOf(targetKey)) {
+  if (isMember && decodeLatin1(key) !== decodeLatin1(targetKey)) {
     from.delete(member)
     add(to, member)
   }
@@ -194,7 +194,7 @@ function storeCombined(client: Client, combine: Combination): undefined {
   const sets = lookUpSets(client, 2, client.count)
   if (sets === undefined) return
   const members = combine(sets)
-  const set = replacementFor(client, client.arg(1), SET, members)
+  const set = replaceCollection(client, client.arg(1), SET, members)
   if (set === undefined) return
   for (const member of members) set.set(spanOf(member), EMPTY)
   client.reply.integer(set.count)
@@ -202,7 +202,7 @@ function storeCombined(client: Client, combine: Combination): undefined {
 
 function sintercard(client: Client): undefined {
   const { reply } = client
-  const keyCount = integerIn(client.arg(1))
+  const keyCount = parseInteger(client.arg(1))
   if (keyCount === undefined || keyCount < 1) {
     return reply.error('ERR numkeys should be greater than 0')
   }
@@ -212,9 +212,9 @@ function sintercard(client: Client): undefined {
   }
   let limit: number | bigint | undefined = 0
   for (let at = end; at < client.count; at += 2) {
-    const isLimit = textOf(client.arg(at)).toLowerCase() === 'limit'
+    const isLimit = decodeLatin1(client.arg(at)).toLowerCase() === 'limit'
     if (!isLimit || at + 1 === client.count) return reply.error(SYNTAX)
-    limit = integerIn(client.arg(at + 1))
+    limit = parseInteger(client.arg(at + 1))
     if (limit === undefined || limit < 0) return reply.error("ERR LIMIT can't be negative")
   }
   const sets = lookUpSets(client, 2, end)

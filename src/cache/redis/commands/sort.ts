@@ -4,8 +4,8 @@ import { List } from '../collections/list.ts'
 import { type Lookup, lookupOf } from '../collections/sort-pattern.ts'
 import type { Commands } from '../command.ts'
 import { NO_INTEGER, SYNTAX, WRONG_TYPE } from '../errors.ts'
-import { decimalIn, integerIn, textOf } from '../protocol/number.ts'
-import { replacementFor } from '../replacement.ts'
+import { decodeLatin1, parseDecimal, parseInteger } from '../protocol/number.ts'
+import { replaceCollection } from '../replacement.ts'
 import type { Client } from '../server/client.ts'
 import { SortedSet } from '../sorted-sets/index.ts'
 import { copyOf, LIST, SET, SORTED_SET } from '../values.ts'
@@ -69,21 +69,21 @@ function parseOptions(client: Client, isReadOnly: boolean): Options | string {
     target: undefined,
   }
   for (let at = 2; at < client.count; at++) {
-    const word = textOf(client.arg(at)).toLowerCase()
+    const word = decodeLatin1(client.arg(at)).toLowerCase()
     const remaining = client.count - at - 1
     if (word === 'asc') options.isDescending = false
     else if (word === 'desc') options.isDescending = true
     else if (word === 'alpha') options.isAlphabetic = true
     else if (word === 'limit' && remaining >= 2) {
-      const start = integerIn(client.arg(at + 1))
-      const count = integerIn(client.arg(at + 2))
+      const start = parseInteger(client.arg(at + 1))
+      const count = parseInteger(client.arg(at + 2))
       at += 2
       if (start === undefined || count === undefined) return NO_INTEGER
       options.start = Math.max(0, Number(start))
       if (count >= 0) options.count = Number(count)
     } else if (word === 'by' && remaining >= 1) {
       const pattern = client.arg(++at)
-      const hasWildcard = textOf(pattern).includes('*')
+      const hasWildcard = decodeLatin1(pattern).includes('*')
       options.by = hasWildcard ? lookupOf(client, pattern) : undefined
       options.isUnsorted = !hasWildcard
     } else if (word === 'get' && remaining >= 1) {
@@ -142,7 +142,7 @@ function sortElements(
   const weights: { readonly element: Uint8Array; readonly weight: number }[] = []
   for (const element of elements) {
     const text = by ? by(element) : element
-    const weight = text === undefined ? 0 : decimalIn(spanOf(text))
+    const weight = text === undefined ? 0 : parseDecimal(spanOf(text))
     if (weight === undefined) return undefined
     weights.push({ element, weight })
   }
@@ -156,7 +156,7 @@ function sortElements(
 /** Stores the result as a list under `key`, and replies with its length. */
 function store(client: Client, key: Span, outputs: readonly (Uint8Array | undefined)[]): undefined {
   const elements = outputs.map((element) => element ?? NO_BYTES)
-  const items = replacementFor(client, key, LIST, elements)
+  const items = replaceCollection(client, key, LIST, elements)
   if (items === undefined) return
   const list = new List(items)
   for (const element of elements) list.push('right', spanOf(element))

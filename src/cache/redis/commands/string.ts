@@ -1,8 +1,15 @@
 import { NEVER, type Span, spanOf } from '../../engine.ts'
 import type { Commands } from '../command.ts'
 import { NO_INTEGER, SYNTAX } from '../errors.ts'
-import { expiryIn } from '../expiry-option.ts'
-import { decimalIn, decimalText, INT64_MIN, integerIn, sumOf, textOf } from '../protocol/number.ts'
+import { parseExpiry } from '../expiry-option.ts'
+import {
+  decimalText,
+  decodeLatin1,
+  INT64_MIN,
+  parseDecimal,
+  parseInteger,
+  sumOf,
+} from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
 import { STRING } from '../values.ts'
@@ -182,7 +189,7 @@ function parseSetOptions(client: Client): SetOptions | string {
     expiryMs: undefined,
   }
   for (let at = 3; at < client.count; at++) {
-    const word = textOf(client.arg(at)).toLowerCase()
+    const word = decodeLatin1(client.arg(at)).toLowerCase()
     const hasExpiry = options.keepsTtl || options.expiryMs !== undefined
     const hasOtherCondition = options.condition !== undefined && options.condition !== word
     if (word === 'get') {
@@ -192,7 +199,7 @@ function parseSetOptions(client: Client): SetOptions | string {
     } else if (word === 'keepttl' && !hasExpiry) {
       options.keepsTtl = true
     } else if (!hasExpiry && at + 1 < client.count) {
-      const expiry = expiryIn(word, client.arg(++at), client.nowMs, 'set')
+      const expiry = parseExpiry(word, client.arg(++at), client.nowMs, 'set')
       if (typeof expiry === 'string') return expiry
       options.expiryMs = expiry
     } else {
@@ -204,7 +211,7 @@ function parseSetOptions(client: Client): SetOptions | string {
 
 function setWithTtl(client: Client, unit: 'ex' | 'px'): undefined {
   const name = unit === 'ex' ? 'setex' : 'psetex'
-  const expiry = expiryIn(unit, client.arg(2), client.nowMs, name)
+  const expiry = parseExpiry(unit, client.arg(2), client.nowMs, name)
   if (typeof expiry === 'string') return client.reply.error(expiry)
   if (!client.put(client.arg(1), client.arg(3), STRING, expiry)) return
   client.cache.notify('expire', client.arg(1))
@@ -221,10 +228,10 @@ function getex(client: Client): undefined {
 
 /** Parses the option of GETEX. Returns the new expiry or an error. */
 function parseGetexOption(client: Client): number | string {
-  const option = textOf(client.arg(2)).toLowerCase()
+  const option = decodeLatin1(client.arg(2)).toLowerCase()
   if (option === 'persist' && client.count === 3) return NEVER
   if (client.count !== 4) return SYNTAX
-  return expiryIn(option, client.arg(3), client.nowMs, 'getex')
+  return parseExpiry(option, client.arg(3), client.nowMs, 'getex')
 }
 
 function mset(client: Client): undefined {
@@ -274,7 +281,7 @@ export function replaceValue(client: Client, key: Span, value: Uint8Array): bool
 }
 
 function setrange(client: Client): undefined {
-  const offset = integerIn(client.arg(2))
+  const offset = parseInteger(client.arg(2))
   if (offset === undefined) return client.reply.error(NO_INTEGER)
   if (offset < 0) return client.reply.error('ERR offset is out of range')
   const { bytes, start, end } = client.arg(3)
@@ -292,8 +299,8 @@ function setrange(client: Client): undefined {
 }
 
 function getrange(client: Client): undefined {
-  const from = integerIn(client.arg(2))
-  const to = integerIn(client.arg(3))
+  const from = parseInteger(client.arg(2))
+  const to = parseInteger(client.arg(3))
   if (from === undefined || to === undefined) return client.reply.error(NO_INTEGER)
   const entry = client.find(client.arg(1))
   if (entry === undefined) return
@@ -307,7 +314,7 @@ function getrange(client: Client): undefined {
 }
 
 function incrementByArgument(client: Client, sign: 1 | -1): undefined {
-  const amount = integerIn(client.arg(2))
+  const amount = parseInteger(client.arg(2))
   if (amount === undefined) return client.reply.error(NO_INTEGER)
   if (sign === -1 && amount === INT64_MIN) {
     return client.reply.error('ERR decrement would overflow')
@@ -319,7 +326,7 @@ function incrementBy(client: Client, increment: number | bigint): undefined {
   const key = client.arg(1)
   const entry = client.find(key)
   if (entry === undefined) return
-  const value = entry === 0 ? 0 : integerIn(spanOf(client.valueOf(entry)))
+  const value = entry === 0 ? 0 : parseInteger(spanOf(client.valueOf(entry)))
   if (value === undefined) return client.reply.error(NO_INTEGER)
   const sum = sumOf(value, increment)
   if (sum === undefined) return client.reply.error('ERR increment or decrement would overflow')
@@ -330,8 +337,8 @@ function incrbyfloat(client: Client): undefined {
   const key = client.arg(1)
   const entry = client.find(key)
   if (entry === undefined) return
-  const value = entry === 0 ? 0 : decimalIn(spanOf(client.valueOf(entry)))
-  const increment = decimalIn(client.arg(2))
+  const value = entry === 0 ? 0 : parseDecimal(spanOf(client.valueOf(entry)))
+  const increment = parseDecimal(client.arg(2))
   if (value === undefined || increment === undefined) {
     return client.reply.error('ERR value is not a valid float')
   }

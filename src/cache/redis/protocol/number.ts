@@ -5,7 +5,7 @@ import type { Span } from '../../engine.ts'
  * Parses an integer as Redis does: signed 64-bit, without spaces, a plus sign or leading zeros.
  * Returns undefined for any other input.
  */
-export function integerIn(span: Span): number | bigint | undefined {
+export function parseInteger(span: Span): number | bigint | undefined {
   const { bytes, start, end } = span
   const isNegative = bytes[start] === MINUS
   const first = isNegative ? start + 1 : start
@@ -22,7 +22,7 @@ export function integerIn(span: Span): number | bigint | undefined {
     number = number * 10 + digit
   }
   if (digits <= SAFE_DIGITS) return isNegative ? -number : number
-  return checkInt64(BigInt(textOf(span)))
+  return checkInt64(BigInt(decodeLatin1(span)))
 }
 
 /** Adds two integers. Returns undefined if the sum overflows 64 bits. */
@@ -35,8 +35,8 @@ export function sumOf(a: number | bigint, b: number | bigint): number | bigint |
 }
 
 /** Parses a decimal number or an infinity. Returns undefined for any other input. */
-export function decimalIn(span: Span): number | undefined {
-  const text = textOf(span)
+export function parseDecimal(span: Span): number | undefined {
+  const text = decodeLatin1(span)
   if (/^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i.test(text)) return Number(text)
   if (!/^[+-]?inf(inity)?$/i.test(text)) return undefined
   return text.startsWith('-') ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY
@@ -77,12 +77,12 @@ function usesExponent(number: number): boolean {
 }
 
 /** Parses the output of `doubleText`. */
-export function doubleIn(text: string): number {
+export function parseDouble(text: string): number {
   return Number(text.replace('inf', 'Infinity'))
 }
 
 /** Decodes bytes as Latin-1, one character per byte. Meant for arguments that should be ASCII. */
-export function textOf({ bytes, start, end }: Span): string {
+export function decodeLatin1({ bytes, start, end }: Span): string {
   return textOfBytes(bytes, start, end)
 }
 

@@ -10,7 +10,7 @@ export class ReplyCounter {
   readonly #openArrays: number[] = []
 
   /** Whether the stream is at a reply boundary. */
-  get isBetween(): boolean {
+  get isAtBoundary(): boolean {
     return this.#bytesToSkip === 0 && this.#line === '' && this.#openArrays.length === 0
   }
 

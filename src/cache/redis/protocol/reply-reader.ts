@@ -1,6 +1,6 @@
 import { textOfBytes } from '../../byte-text.ts'
-import { textIn } from '../values.ts'
-import { doubleIn } from './number.ts'
+import { decodeUtf8 } from '../values.ts'
+import { parseDouble } from './number.ts'
 
 /** A parsed Redis reply: a bulk string, number, null, boolean, status, error or array. */
 export type ReplyValue =
@@ -40,7 +40,7 @@ export function readReply(bytes: Uint8Array, start: number): ParsedReply | undef
   const scalar = (value: ReplyValue) => ({ value, end, isPush: false })
   if (type === '+') return scalar({ status: line })
   if (type === '-') {
-    const message = textIn({ bytes, start: start + 1, end: lineEnd })
+    const message = decodeUtf8({ bytes, start: start + 1, end: lineEnd })
     return scalar(new ReplyError(message))
   }
   if (type === ':') {
@@ -49,7 +49,7 @@ export function readReply(bytes: Uint8Array, start: number): ParsedReply | undef
   }
   if (type === '_') return scalar(null)
   if (type === '#') return scalar(line === 't')
-  if (type === ',') return scalar(doubleIn(line))
+  if (type === ',') return scalar(parseDouble(line))
   const count = Number(line)
   if (count < 0) return scalar(null)
   if (type === '$') {

@@ -1,5 +1,5 @@
 import type { Span } from '../../engine.ts'
-import { textIn } from '../values.ts'
+import { decodeUtf8 } from '../values.ts'
 
 /** The state of the next request: complete, incomplete, too large, or malformed. */
 export type ReadStatus = 'request' | 'more' | 'too-large' | 'nonsense'
@@ -190,7 +190,7 @@ export class RequestReader {
     this.#at = end + 1
     // Any web page can make a browser POST to loopback, and the lines of the body would run as
     // commands.
-    const isHttp = this.count === 3 && /^HTTP\/\d/.test(textIn(this.args[2] as Span))
+    const isHttp = this.count === 3 && /^HTTP\/\d/.test(decodeUtf8(this.args[2] as Span))
     return isHttp ? this.#protocolError('this port is for Redis clients, not for HTTP') : undefined
   }
 

@@ -2,7 +2,7 @@ import { utf8 } from '../../../base/bytes.ts'
 import { type Span, spanOf } from '../../engine.ts'
 import type { KeyEvent, KeyEvents } from '../../named-cache.ts'
 import { spaceOf } from '../../settings.ts'
-import { globOf } from '../glob.ts'
+import { compileGlob } from '../glob.ts'
 import { copyOf } from '../values.ts'
 
 /**
@@ -89,7 +89,7 @@ export class Channels implements KeyEvents {
 
   names(space: string, pattern: Span | undefined, kind: ChannelKind): readonly string[] {
     const names = new Set(this.#subscribersIn(space).flatMap((client) => [...client[kind]]))
-    const matches = pattern === undefined ? () => true : globOf(pattern)
+    const matches = pattern === undefined ? () => true : compileGlob(pattern)
     return [...names].filter((name) => matches(utf8(name)))
   }
 
@@ -115,7 +115,7 @@ export class Channels implements KeyEvents {
       }
       if (isSharded) continue
       for (const pattern of client.patterns) {
-        const matches = globOf(spanOf(utf8(pattern)))
+        const matches = compileGlob(spanOf(utf8(pattern)))
         if (matches(name)) receivers.push([client, ['pmessage', pattern, channel]])
       }
     }

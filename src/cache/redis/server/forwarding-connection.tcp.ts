@@ -2,7 +2,7 @@ import { ownValue } from '../../../base/own-value.ts'
 import { type Span, spanOf } from '../../engine.ts'
 import { identityOf } from '../commands/client.ts'
 import { RedisConnection } from '../protocol/connection.tcp.ts'
-import { textOf } from '../protocol/number.ts'
+import { decodeLatin1 } from '../protocol/number.ts'
 import { ReplyCounter } from '../protocol/reply-counter.ts'
 import { ReplyError } from '../protocol/reply-reader.ts'
 import { RequestWriter } from '../protocol/request-writer.ts'
@@ -60,7 +60,7 @@ export class ForwardingConnection {
     this.#connection = new RedisConnection({
       to: (signal) => links.connect(place, { signal, withoutTls: place.withoutTls }),
       drained: onDrain,
-      closed: () => onLost(this.pendingCount, this.#counter.isBetween),
+      closed: () => onLost(this.pendingCount, this.#counter.isAtBoundary),
     })
     void this.#open()
   }
@@ -75,7 +75,7 @@ export class ForwardingConnection {
 
   /** Whether the relayed bytes end at a reply boundary. */
   get isBetween(): boolean {
-    return this.#counter.isBetween
+    return this.#counter.isAtBoundary
   }
 
   /** Whether the write buffer is full. `onDrain` is called when it has emptied. */
@@ -101,7 +101,7 @@ export class ForwardingConnection {
     }
     client.isForwarding = true
     this.#writer.add(client.args.slice(0, client.count))
-    const name = textOf(client.arg(0)).toLowerCase()
+    const name = decodeLatin1(client.arg(0)).toLowerCase()
     const command = ownValue(client.service.commands, name)
     const isReadOnly = command?.keys !== undefined && command.isWrite !== true
     const isRepeatable = this.pendingCount === 0 && (isReadOnly || BLOCKING_COMMANDS.has(name))

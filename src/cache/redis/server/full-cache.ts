@@ -1,12 +1,12 @@
 import type { Command } from '../command.ts'
-import { textOf } from '../protocol/number.ts'
+import { decodeLatin1 } from '../protocol/number.ts'
 import type { Client } from './client.ts'
 
 /** Returns an OOM error if the command may need memory, and the cache is full and never evicts. */
 export function refusalWhileFull(client: Client, command: Command): string | undefined {
   if (command.isWrite !== true || client.cache.settings.eviction !== 'none') return undefined
   if (!client.cache.engine.isFull) return undefined
-  const name = textOf(client.arg(0)).toLowerCase()
+  const name = decodeLatin1(client.arg(0)).toLowerCase()
   if (ALLOWED_WHEN_FULL.has(name)) return undefined
   return `OOM the cache '${client.cache.name}' is full, and eviction is disabled`
 }

@@ -23,10 +23,10 @@ import { SET_COMMANDS } from '../commands/set.ts'
 import { SORT_COMMANDS } from '../commands/sort.ts'
 import { STRING_COMMANDS } from '../commands/string.ts'
 import { TRANSACTION_COMMANDS } from '../commands/transaction.ts'
-import { textOf } from '../protocol/number.ts'
+import { decodeLatin1 } from '../protocol/number.ts'
 import { SORTED_SET_COMMANDS } from '../sorted-sets/index.ts'
 import { STREAM_COMMANDS } from '../streams/index.ts'
-import { textIn } from '../values.ts'
+import { decodeUtf8 } from '../values.ts'
 import { Channels, databaseOf } from './channels.ts'
 import { Client, type ClientOptions } from './client.ts'
 import { Cursors } from './cursors.ts'
@@ -127,11 +127,11 @@ export class Service implements ServerState<Client> {
     const command = findCommand(client)
     if (command === undefined || command.isLocal) return undefined
     if (checkBasicRules(client, command) !== undefined) return undefined
-    if (command === COMMANDS['aether.open']) return `${client.space}/${textIn(client.arg(1))}`
+    if (command === COMMANDS['aether.open']) return `${client.space}/${decodeUtf8(client.arg(1))}`
     // A transaction stays on the primary of its keys, which forwards any published messages.
     const isBound = client.queue !== undefined || client.watched.length > 0
     if (!command.isForAll || isBound) return `${client.space}/${client.database}`
-    const channel = client.count > 1 ? textIn(client.arg(1)) : ''
+    const channel = client.count > 1 ? decodeUtf8(client.arg(1)) : ''
     return `${client.space}/${databaseOf(channel)}`
   }
 
@@ -278,7 +278,7 @@ function findCommand(client: Client): Command | undefined {
   const { bytes, start, end } = client.arg(0)
   const code = packName(bytes, start, end)
   if (code !== 0) return BY_PACKED_NAME.get(code)
-  const name = textOf(client.arg(0)).toLowerCase()
+  const name = decodeLatin1(client.arg(0)).toLowerCase()
   const command = BY_NAME.get(name) ?? ownValue(client.service.peerCommands, name)
   return command?.isPeerOnly && !client.isPeer ? undefined : command
 }
@@ -316,7 +316,7 @@ function checkBasicRules(client: Client, command: Command): string | undefined {
   const { arity } = command
   const hasValidArity = arity > 0 ? client.count === arity : client.count >= -arity
   if (!hasValidArity) {
-    const name = textIn(client.arg(0)).toLowerCase()
+    const name = decodeUtf8(client.arg(0)).toLowerCase()
     return `ERR wrong number of arguments for '${name}' command`
   }
   return client.isSubscribed ? refusalWhileSubscribed(client) : undefined
@@ -336,14 +336,14 @@ function usesNamedCache({ database }: Client, command: Command): boolean {
  */
 function refusalInTransaction(client: Client, command: Command): string | undefined {
   if (client.queue === undefined || command !== COMMANDS['select']) return undefined
-  const database = textIn(client.arg(1))
+  const database = decodeUtf8(client.arg(1))
   if (!client.canSelect(database) || client.cacheOf(database) !== undefined) return undefined
   return 'ERR this database is served by another node: run SELECT before MULTI'
 }
 
 /** Restricts the commands of a RESP2 subscriber, which cannot distinguish replies from messages. */
 function refusalWhileSubscribed(client: Client): string | undefined {
-  const name = textOf(client.arg(0)).toLowerCase()
+  const name = decodeLatin1(client.arg(0)).toLowerCase()
   if (client.reply.version === 3 || WHILE_SUBSCRIBED.has(name)) return undefined
   return `ERR Can't execute '${name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context`
 }
@@ -364,9 +364,9 @@ const WHILE_SUBSCRIBED = new Set([
 function unknownCommandError(client: Client): string {
   let shownArgs = ''
   for (let at = 1; at < client.count && shownArgs.length < SHOWN_LENGTH_MAX; at++) {
-    shownArgs += `'${textIn(client.arg(at)).slice(0, SHOWN_LENGTH_MAX - shownArgs.length)}' `
+    shownArgs += `'${decodeUtf8(client.arg(at)).slice(0, SHOWN_LENGTH_MAX - shownArgs.length)}' `
   }
-  const name = textIn(client.arg(0)).slice(0, SHOWN_LENGTH_MAX)
+  const name = decodeUtf8(client.arg(0)).slice(0, SHOWN_LENGTH_MAX)
   return `ERR unknown command '${name}', with args beginning with: ${shownArgs}`
 }
 

@@ -1,4 +1,4 @@
-import { textOf } from '../protocol/number.ts'
+import { decodeLatin1 } from '../protocol/number.ts'
 import type { BlockingRead, Client } from './client.ts'
 import type { Waiter } from './waiters.ts'
 
@@ -20,7 +20,7 @@ export class Wait {
   ) {
     this.#client = client
     const { cache, args, count, service } = client
-    const awaited = blockedOn.waitKey ?? JSON.stringify(args.slice(0, count).map(textOf))
+    const awaited = blockedOn.waitKey ?? JSON.stringify(args.slice(0, count).map(decodeLatin1))
     const waitKey = `${cache.name} ${awaited}`
     this.#waiter = { waitKey, retry }
     const watcher = { touched: () => service.waiters.awaken(this.#waiter) }

@@ -1,7 +1,7 @@
 import type { Span } from '../../engine.ts'
 import type { Commands } from '../command.ts'
 import { NO_INTEGER, SYNTAX } from '../errors.ts'
-import { decimalIn, integerIn, textOf } from '../protocol/number.ts'
+import { decodeLatin1, parseDecimal, parseInteger } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { SET, SORTED_SET } from '../values.ts'
 import {
@@ -102,9 +102,9 @@ function zintercard(client: Client): undefined {
 /** Parses an optional `LIMIT <count>` at argument `at`. Returns the limit or an error. */
 function parseLimit(client: Client, at: number): number | string {
   if (client.count === at) return Number.POSITIVE_INFINITY
-  const isLimit = textOf(client.arg(at)).toLowerCase() === 'limit'
+  const isLimit = decodeLatin1(client.arg(at)).toLowerCase() === 'limit'
   if (!isLimit || client.count !== at + 2) return SYNTAX
-  const limit = integerIn(client.arg(at + 1))
+  const limit = parseInteger(client.arg(at + 1))
   if (limit === undefined || limit < 0) return "ERR LIMIT can't be negative"
   return limit === 0 ? Number.POSITIVE_INFINITY : Number(limit)
 }
@@ -113,10 +113,10 @@ function parseLimit(client: Client, at: number): number | string {
  * Returns the keys after `numkeys`. Replies with an error and returns undefined for a bad count.
  */
 function parseKeys(client: Client, numKeysIndex: 1 | 2): readonly Span[] | undefined {
-  const keyCount = integerIn(client.arg(numKeysIndex))
+  const keyCount = parseInteger(client.arg(numKeysIndex))
   if (keyCount === undefined) return client.reply.error(NO_INTEGER)
   if (keyCount < 1) {
-    const name = textOf(client.arg(0)).toLowerCase()
+    const name = decodeLatin1(client.arg(0)).toLowerCase()
     return client.reply.error(`ERR at least 1 input key is needed for '${name}' command`)
   }
   const keysStart = numKeysIndex + 1
@@ -135,16 +135,16 @@ function parseOptions(
   let aggregate: Aggregate = AGGREGATES.sum
   let hasScores = false
   for (let at = first; at < client.count; at++) {
-    const option = textOf(client.arg(at)).toLowerCase()
+    const option = decodeLatin1(client.arg(at)).toLowerCase()
     if (option === 'withscores') hasScores = true
     else if (combination === 'difference') return SYNTAX
     else if (option === 'weights' && at + keyCount < client.count) {
-      const parsedWeights = client.args.slice(at + 1, at + 1 + keyCount).map(decimalIn)
+      const parsedWeights = client.args.slice(at + 1, at + 1 + keyCount).map(parseDecimal)
       weights = parsedWeights.filter((weight) => weight !== undefined)
       if (weights.length < keyCount) return 'ERR weight value is not a float'
       at += keyCount
     } else if (option === 'aggregate' && at + 1 < client.count) {
-      const name = textOf(client.arg(++at)).toLowerCase()
+      const name = decodeLatin1(client.arg(++at)).toLowerCase()
       if (name !== 'sum' && name !== 'min' && name !== 'max') return SYNTAX
       aggregate = AGGREGATES[name]
     } else return SYNTAX

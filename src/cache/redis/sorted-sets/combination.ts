@@ -1,7 +1,7 @@
 import { compareBytes } from '../../../base/bytes.ts'
 import type { Span } from '../../engine.ts'
 import type { Collection } from '../collections/collection.ts'
-import { textOf } from '../protocol/number.ts'
+import { decodeLatin1 } from '../protocol/number.ts'
 import type { Scored } from './sorted-set.ts'
 
 /** An input of a union, intersection or difference: a sorted set or a plain set. */
@@ -44,7 +44,7 @@ export function unionOf(sources: readonly Weighted[], aggregate: Aggregate): rea
   const found = new Map<string, Scored>()
   for (const { source, weight } of sources) {
     for (const { member, score } of membersOf(source)) {
-      const name = textOf(member)
+      const name = decodeLatin1(member)
       const existing = found.get(name)
       const weighted = zeroIfNaN(score * weight)
       const combinedScore =

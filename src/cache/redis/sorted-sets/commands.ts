@@ -2,7 +2,7 @@ import { scanItems } from '../collections/item-scan.ts'
 import { replyRandom } from '../collections/random-items.ts'
 import type { Commands } from '../command.ts'
 import { SYNTAX } from '../errors.ts'
-import { decimalIn, doubleText, textOf } from '../protocol/number.ts'
+import { decodeLatin1, doubleText, parseDecimal } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { SORTED_SET } from '../values.ts'
 import { SORTED_SET_COMBINATION_COMMANDS } from './combination-commands.ts'
@@ -75,7 +75,7 @@ function zadd(client: Client): undefined {
   const options = new Set<string>()
   let first = 2
   for (; first < client.count; first++) {
-    const option = textOf(client.arg(first)).toLowerCase()
+    const option = decodeLatin1(client.arg(first)).toLowerCase()
     if (!ADD_OPTIONS.has(option)) break
     options.add(option)
   }
@@ -101,7 +101,7 @@ const ADD_OPTIONS = new Set(['nx', 'xx', 'gt', 'lt', 'ch', 'incr'])
 function addPairs(client: Client, first: number, options: ReadonlySet<string>): undefined {
   const members: Scored[] = []
   for (let at = first; at < client.count; at += 2) {
-    const score = decimalIn(client.arg(at))
+    const score = parseDecimal(client.arg(at))
     if (score === undefined) return client.reply.error('ERR value is not a valid float')
     members.push({ member: client.arg(at + 1), score })
   }
@@ -111,7 +111,7 @@ function addPairs(client: Client, first: number, options: ReadonlySet<string>): 
 function replyRank(client: Client, order: 'ascending' | 'descending'): undefined {
   const { reply, count } = client
   const hasScore = count > 3
-  if (count > 4 || (hasScore && textOf(client.arg(3)).toLowerCase() !== 'withscore')) {
+  if (count > 4 || (hasScore && decodeLatin1(client.arg(3)).toLowerCase() !== 'withscore')) {
     return reply.error(SYNTAX)
   }
   withSortedSet(client, (set) => {
@@ -126,7 +126,7 @@ function replyRank(client: Client, order: 'ascending' | 'descending'): undefined
 function zrandmember(client: Client): undefined {
   const { reply, count } = client
   const hasScores = count > 3
-  if (count > 4 || (hasScores && textOf(client.arg(3)).toLowerCase() !== 'withscores')) {
+  if (count > 4 || (hasScores && decodeLatin1(client.arg(3)).toLowerCase() !== 'withscores')) {
     return reply.error(SYNTAX)
   }
   const hasPairs = hasScores && reply.version === 3

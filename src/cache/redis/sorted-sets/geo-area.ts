@@ -24,7 +24,7 @@ export type Area = {
 export type GeoMatch = Scored & { readonly position: Position; readonly distanceM: number }
 
 /** Yields the members inside an area, ordered by score, which is their cell number. */
-export function* membersIn(set: SortedSet, area: Area): Generator<GeoMatch> {
+export function* searchArea(set: SortedSet, area: Area): Generator<GeoMatch> {
   const size = 2 ** (2 * BITS)
   yield* search(set, area, boundsOf(area), {
     first: 0,

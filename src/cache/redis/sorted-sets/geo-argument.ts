@@ -1,11 +1,11 @@
 import type { Span } from '../../engine.ts'
-import { decimalIn, textOf } from '../protocol/number.ts'
+import { decodeLatin1, parseDecimal } from '../protocol/number.ts'
 import type { Reply } from '../protocol/reply.ts'
 import { LATITUDE_MAX, LONGITUDE_MAX, type Position } from './geo-position.ts'
 
 /** Parses a longitude and a latitude. Returns the position or an error. */
-export function positionIn(longitudeArg: Span, latitudeArg: Span): Position | string {
-  const [longitude, latitude] = [decimalIn(longitudeArg), decimalIn(latitudeArg)]
+export function parsePosition(longitudeArg: Span, latitudeArg: Span): Position | string {
+  const [longitude, latitude] = [parseDecimal(longitudeArg), parseDecimal(latitudeArg)]
   if (longitude === undefined || latitude === undefined) return 'ERR value is not a valid float'
   if (Math.abs(longitude) <= LONGITUDE_MAX && Math.abs(latitude) <= LATITUDE_MAX) {
     return { longitude, latitude }
@@ -21,8 +21,8 @@ export function replyPosition(reply: Reply, { longitude, latitude }: Position): 
 }
 
 /** Returns a distance unit's length in meters, or undefined if the unit is unknown. */
-export function unitIn(span: Span): number | undefined {
-  const name = textOf(span).toLowerCase()
+export function parseUnitM(span: Span): number | undefined {
+  const name = decodeLatin1(span).toLowerCase()
   return Object.hasOwn(UNITS, name) ? UNITS[name] : undefined
 }
 

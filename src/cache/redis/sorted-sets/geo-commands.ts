@@ -1,9 +1,9 @@
 import type { Commands } from '../command.ts'
 import { SYNTAX } from '../errors.ts'
-import { textOf } from '../protocol/number.ts'
+import { decodeLatin1 } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { SORTED_SET } from '../values.ts'
-import { NO_UNIT, positionIn, replyPosition, unitIn } from './geo-argument.ts'
+import { NO_UNIT, parsePosition, parseUnitM, replyPosition } from './geo-argument.ts'
 import { cellOf, distanceM, geohashOf, type Position, positionOf } from './geo-position.ts'
 import { GEO_SEARCH_COMMANDS } from './geo-search-commands.ts'
 import { addMembers } from './scored-members.ts'
@@ -40,7 +40,7 @@ function geoadd(client: Client): undefined {
   const options = new Set<string>()
   let first = 2
   for (; first < client.count; first++) {
-    const option = textOf(client.arg(first)).toLowerCase()
+    const option = decodeLatin1(client.arg(first)).toLowerCase()
     if (!ADD_OPTIONS.has(option)) break
     options.add(option)
   }
@@ -48,7 +48,7 @@ function geoadd(client: Client): undefined {
   if (!hasTriples || (options.has('nx') && options.has('xx'))) return client.reply.error(SYNTAX)
   const members: Scored[] = []
   for (let at = first; at < client.count; at += 3) {
-    const position = positionIn(client.arg(at), client.arg(at + 1))
+    const position = parsePosition(client.arg(at), client.arg(at + 1))
     if (typeof position === 'string') return client.reply.error(position)
     members.push({ member: client.arg(at + 2), score: cellOf(position) })
   }
@@ -72,7 +72,7 @@ function replyEach(client: Client, send: (position: Position | undefined) => und
 function geodist(client: Client): undefined {
   const { reply, count } = client
   if (count > 5) return reply.error(SYNTAX)
-  const unitM = count === 5 ? unitIn(client.arg(4)) : 1
+  const unitM = count === 5 ? parseUnitM(client.arg(4)) : 1
   if (unitM === undefined) return reply.error(NO_UNIT)
   const items = client.collection(client.arg(1), SORTED_SET)
   if (items === undefined) return

@@ -1,9 +1,9 @@
 import type { Span } from '../../engine.ts'
 import { NO_INTEGER, SYNTAX } from '../errors.ts'
-import { decimalIn, integerIn, textOf } from '../protocol/number.ts'
+import { decodeLatin1, parseDecimal, parseInteger } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import type { Area } from './geo-area.ts'
-import { NO_UNIT, positionIn, unitIn } from './geo-argument.ts'
+import { NO_UNIT, parsePosition, parseUnitM } from './geo-argument.ts'
 import type { Position } from './geo-position.ts'
 
 /** The options of a geo search, collected in whatever order the request gives them. */
@@ -27,8 +27,8 @@ export type Query = {
 
 /** Parses a radius and its unit from argument `at` on into `query`. Returns an error, if any. */
 export function readRadius(client: Client, query: Query, at: number): string | undefined {
-  const radius = decimalIn(client.arg(at))
-  const unitM = unitIn(client.arg(at + 1))
+  const radius = parseDecimal(client.arg(at))
+  const unitM = parseUnitM(client.arg(at + 1))
   if (radius === undefined) return 'ERR need numeric radius'
   if (radius < 0) return 'ERR radius cannot be negative'
   if (unitM === undefined) return NO_UNIT
@@ -40,9 +40,9 @@ export function readRadius(client: Client, query: Query, at: number): string | u
 
 /** Parses a width, a height and their unit into `query`. Returns an error, if any. */
 function readBox(client: Client, query: Query, at: number): string | undefined {
-  const width = decimalIn(client.arg(at))
-  const height = decimalIn(client.arg(at + 1))
-  const unitM = unitIn(client.arg(at + 2))
+  const width = parseDecimal(client.arg(at))
+  const height = parseDecimal(client.arg(at + 1))
+  const unitM = parseUnitM(client.arg(at + 2))
   if (width === undefined) return 'ERR need numeric width'
   if (height === undefined) return 'ERR need numeric height'
   if (width < 0 || height < 0) return 'ERR height or width cannot be negative'
@@ -71,7 +71,7 @@ export function readOptions(
   options: Options,
 ): string | undefined {
   for (let at = first; at < client.count; at++) {
-    const name = textOf(client.arg(at)).toLowerCase()
+    const name = decodeLatin1(client.arg(at)).toLowerCase()
     const option = Object.hasOwn(options, name) ? options[name] : undefined
     if (option === undefined || at + option.argCount >= client.count) return SYNTAX
     const error = option.parse(query, client, at + 1)
@@ -121,7 +121,7 @@ export const OPTIONS: Options = {
   count: {
     argCount: 1,
     parse: (query, client, at) => {
-      const count = integerIn(client.arg(at))
+      const count = parseInteger(client.arg(at))
       if (count === undefined) return NO_INTEGER
       if (count < 1) return 'ERR COUNT must be > 0'
       query.count = Number(count)
@@ -153,7 +153,7 @@ export const AREA_OPTIONS: Options = {
     argCount: 2,
     parse: (query, client, at) => {
       if (query.center !== undefined) return SYNTAX
-      const position = positionIn(client.arg(at), client.arg(at + 1))
+      const position = parsePosition(client.arg(at), client.arg(at + 1))
       if (typeof position === 'string') return position
       query.center = position
       return undefined

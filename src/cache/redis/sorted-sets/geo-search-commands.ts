@@ -1,10 +1,10 @@
 import type { Span } from '../../engine.ts'
 import type { Commands } from '../command.ts'
-import { textOf } from '../protocol/number.ts'
+import { decodeLatin1 } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { SORTED_SET } from '../values.ts'
-import { type GeoMatch, membersIn } from './geo-area.ts'
-import { positionIn, replyPosition } from './geo-argument.ts'
+import { type GeoMatch, searchArea } from './geo-area.ts'
+import { parsePosition, replyPosition } from './geo-argument.ts'
 import { type Position, positionOf } from './geo-position.ts'
 import {
   AREA_OPTIONS,
@@ -57,7 +57,7 @@ function geosearch(client: Client, keyIndex: 1 | 2): undefined {
   const options = isStoring ? STORING_AREA_OPTIONS : AREA_OPTIONS
   const error = readOptions(client, query, keyIndex + 1, options)
   if (error !== undefined) return reply.error(error)
-  const name = textOf(client.arg(0)).toLowerCase()
+  const name = decodeLatin1(client.arg(0)).toLowerCase()
   if (query.center === undefined) {
     return reply.error(`ERR exactly one of FROMMEMBER or FROMLONLAT can be specified for ${name}`)
   }
@@ -71,7 +71,7 @@ function geosearch(client: Client, keyIndex: 1 | 2): undefined {
 /** Handles GEORADIUS and GEORADIUSBYMEMBER. The center is one member or two coordinates. */
 function georadius(client: Client, centerArgCount: 1 | 2, options: Options): undefined {
   const { reply } = client
-  const center = centerArgCount === 1 ? client.arg(2) : positionIn(client.arg(2), client.arg(3))
+  const center = centerArgCount === 1 ? client.arg(2) : parsePosition(client.arg(2), client.arg(3))
   if (typeof center === 'string') return reply.error(center)
   const query: Query = { center, unitM: 1 }
   // The center is followed by the radius, its unit and the options.
@@ -108,7 +108,7 @@ function findMatches(set: SortedSet, query: Query): readonly GeoMatch[] | undefi
   const center = centerOf(set, query.center)
   if (center === undefined || size === undefined) return set.count === 0 ? [] : undefined
   const matches: GeoMatch[] = []
-  for (const member of membersIn(set, { center, ...size })) {
+  for (const member of searchArea(set, { center, ...size })) {
     matches.push(member)
     if (isAny && matches.length === count) break
   }

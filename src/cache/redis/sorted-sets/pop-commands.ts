@@ -2,9 +2,9 @@ import type { Span } from '../../engine.ts'
 import type { Commands } from '../command.ts'
 import { SYNTAX } from '../errors.ts'
 import { parseMultiPop } from '../multi-pop.ts'
-import { integerIn, textOf } from '../protocol/number.ts'
+import { decodeLatin1, parseInteger } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
-import { timeoutIn } from '../timeout.ts'
+import { parseTimeoutMs } from '../timeout.ts'
 import { SORTED_SET } from '../values.ts'
 import { replyMember, replyMembers, replyPairs } from './scored-members.ts'
 import { type Scored, SortedSet } from './sorted-set.ts'
@@ -50,7 +50,7 @@ function popMembers(set: SortedSet, end: End, maxCount: number): readonly Scored
 
 function pop(client: Client, end: End): undefined {
   if (client.count > 3) return client.reply.error(SYNTAX)
-  const maxCount = client.count === 3 ? integerIn(client.arg(2)) : 1
+  const maxCount = client.count === 3 ? parseInteger(client.arg(2)) : 1
   if (maxCount === undefined || maxCount < 0) {
     return client.reply.error('ERR value is out of range, must be positive')
   }
@@ -82,7 +82,7 @@ function firstNonEmpty(
 
 function blockingPop(client: Client, end: End): undefined {
   const { reply, count } = client
-  const timeoutMs = timeoutIn(client.arg(count - 1))
+  const timeoutMs = parseTimeoutMs(client.arg(count - 1))
   if (typeof timeoutMs === 'string') return reply.error(timeoutMs)
   const keys = client.args.slice(1, count - 1)
   const found = firstNonEmpty(client, keys)
@@ -117,6 +117,6 @@ function popMany(client: Client, numKeysIndex: 1 | 2): undefined {
 
 /** Parses MIN or MAX. */
 function parseEnd(span: Span): End | undefined {
-  const text = textOf(span).toLowerCase()
+  const text = decodeLatin1(span).toLowerCase()
   return text === 'min' || text === 'max' ? text : undefined
 }

@@ -1,10 +1,10 @@
 import type { Span } from '../../engine.ts'
 import type { Commands } from '../command.ts'
 import { NO_INTEGER, SYNTAX } from '../errors.ts'
-import { integerIn, textOf } from '../protocol/number.ts'
+import { decodeLatin1, parseInteger } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { SORTED_SET } from '../values.ts'
-import { type Finder, finderOf, type Measure, memberAt, reversed } from './range.ts'
+import { type Finder, type Measure, memberAt, parseRange, reversed } from './range.ts'
 import { replyMembers, storeMembers } from './scored-members.ts'
 import { type Scored, SortedSet } from './sorted-set.ts'
 
@@ -86,7 +86,7 @@ function parseQuery(client: Client, first: number, implied: ImpliedOptions): Que
   let hasScores = false
   let limit: readonly [Span, Span] | undefined
   for (let at = first + 2; at < client.count; at++) {
-    const option = textOf(client.arg(at)).toLowerCase()
+    const option = decodeLatin1(client.arg(at)).toLowerCase()
     if (option === 'withscores') hasScores = true
     else if (option === 'limit' && at + 2 < client.count) {
       limit = [client.arg(at + 1), client.arg(at + 2)]
@@ -97,7 +97,7 @@ function parseQuery(client: Client, first: number, implied: ImpliedOptions): Que
     else return SYNTAX
   }
   measure ??= 'rank'
-  const [offset, maxCount] = limit?.map(integerIn) ?? [0, -1]
+  const [offset, maxCount] = limit?.map(parseInteger) ?? [0, -1]
   if (offset === undefined || maxCount === undefined) return NO_INTEGER
   if (limit !== undefined && measure === 'rank') {
     return `${SYNTAX}, LIMIT is only supported in combination with either BYSCORE or BYLEX`
@@ -107,7 +107,7 @@ function parseQuery(client: Client, first: number, implied: ImpliedOptions): Que
   }
   isReversed ??= false
   const [from, to] = [client.arg(first), client.arg(first + 1)]
-  const find = isReversed ? parseReversedRange(measure, from, to) : finderOf(measure, from, to)
+  const find = isReversed ? parseReversedRange(measure, from, to) : parseRange(measure, from, to)
   if (typeof find === 'string') return find
   return { find, isReversed, hasScores, limit: [Number(offset), Number(maxCount)] }
 }
@@ -117,8 +117,8 @@ function parseQuery(client: Client, first: number, implied: ImpliedOptions): Que
  * are given with the high bound first. Returns their finder or an error.
  */
 function parseReversedRange(measure: Measure, from: Span, to: Span): Finder | string {
-  if (measure !== 'rank') return finderOf(measure, to, from)
-  const find = finderOf(measure, from, to)
+  if (measure !== 'rank') return parseRange(measure, to, from)
+  const find = parseRange(measure, from, to)
   return typeof find === 'string' ? find : reversed(find)
 }
 
@@ -137,7 +137,7 @@ function selectMembers(set: SortedSet, { find, isReversed, limit }: Query): read
 }
 
 function count(client: Client, measure: Measure): undefined {
-  const find = finderOf(measure, client.arg(2), client.arg(3))
+  const find = parseRange(measure, client.arg(2), client.arg(3))
   if (typeof find === 'string') return client.reply.error(find)
   const items = client.collection(client.arg(1), SORTED_SET)
   if (items === undefined) return
@@ -146,7 +146,7 @@ function count(client: Client, measure: Measure): undefined {
 }
 
 function remove(client: Client, measure: Measure): undefined {
-  const find = finderOf(measure, client.arg(2), client.arg(3))
+  const find = parseRange(measure, client.arg(2), client.arg(3))
   if (typeof find === 'string') return client.reply.error(find)
   const items = client.collection(client.arg(1), SORTED_SET)
   if (items === undefined) return

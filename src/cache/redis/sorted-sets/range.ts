@@ -1,6 +1,6 @@
 import type { Span } from '../../engine.ts'
 import { NO_INTEGER } from '../errors.ts'
-import { decimalIn, integerIn } from '../protocol/number.ts'
+import { parseDecimal, parseInteger } from '../protocol/number.ts'
 import type { Scored, SortedSet } from './sorted-set.ts'
 
 /** The property to which a range's bounds apply. */
@@ -16,7 +16,7 @@ export type Range = { readonly start: number; readonly end: number; readonly isB
 export type Finder = (set: SortedSet) => Range
 
 /** Parses two bounds. Returns their finder or an error. */
-export function finderOf(measure: Measure, low: Span, high: Span): Finder | string {
+export function parseRange(measure: Measure, low: Span, high: Span): Finder | string {
   if (measure === 'rank') return byRank(low, high)
   return measure === 'score' ? byScore(low, high) : byName(low, high)
 }
@@ -35,7 +35,7 @@ export function memberAt(set: SortedSet, index: number, { isByName }: Range): Sc
 
 /** Parses inclusive rank bounds. A negative rank counts from the end. */
 function byRank(low: Span, high: Span): Finder | string {
-  const [first, last] = [integerIn(low), integerIn(high)]
+  const [first, last] = [parseInteger(low), parseInteger(high)]
   if (first === undefined || last === undefined) return NO_INTEGER
   return ({ count }) => {
     const rankOf = (bound: number | bigint) => (bound < 0 ? count + Number(bound) : Number(bound))
@@ -47,8 +47,8 @@ function byRank(low: Span, high: Span): Finder | string {
 function byScore(low: Span, high: Span): Finder | string {
   const isLowExclusive = low.bytes[low.start] === EXCLUSIVE
   const isHighExclusive = high.bytes[high.start] === EXCLUSIVE
-  const first = decimalIn(isLowExclusive ? withoutPrefix(low) : low)
-  const last = decimalIn(isHighExclusive ? withoutPrefix(high) : high)
+  const first = parseDecimal(isLowExclusive ? withoutPrefix(low) : low)
+  const last = parseDecimal(isHighExclusive ? withoutPrefix(high) : high)
   if (first === undefined || last === undefined) return 'ERR min or max is not a float'
   return (set) => {
     const start = isLowExclusive ? set.countAtOrBelow(first) : set.countBelow(first)

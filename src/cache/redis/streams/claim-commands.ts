@@ -1,11 +1,11 @@
 import type { Commands } from '../command.ts'
 import { NO_INTEGER, SYNTAX } from '../errors.ts'
-import { integerIn, textOf } from '../protocol/number.ts'
+import { decodeLatin1, parseInteger } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { copyOf, STREAM } from '../values.ts'
 import { replyEntries, type StreamEntry } from './entry.ts'
 import type { Consumer } from './group.ts'
-import { ID_MAX, INVALID_ID, idIn, idText, lowestIn, type StreamId } from './id.ts'
+import { ID_MAX, INVALID_ID, idText, parseId, parseRangeStart, type StreamId } from './id.ts'
 import { type GroupedStream, groupAt } from './lookup.ts'
 
 const KEY = [1, 1, 1] as const
@@ -73,13 +73,13 @@ function xclaim(client: Client): undefined {
   const nowMs = Math.floor(client.nowMs)
   const grouped = groupAt(client, client.collectionForWrite(client.arg(1), STREAM))
   if (grouped === undefined) return
-  const idleMsMin = integerIn(client.arg(4))
+  const idleMsMin = parseInteger(client.arg(4))
   if (idleMsMin === undefined) {
     return reply.error('ERR Invalid min-idle-time argument for XCLAIM')
   }
   const ids: StreamId[] = []
   for (let at = 5; at < client.count; at++) {
-    const id = idIn(client.arg(at))
+    const id = parseId(client.arg(at))
     if (id === undefined) break
     ids.push(id)
   }
@@ -107,7 +107,7 @@ function parseOptions(client: Client, first: number, nowMs: number): XclaimOptio
   let lastId = 0n
   const flags = new Set<string>()
   for (let at = first; at < client.count; at++) {
-    const option = textOf(client.arg(at)).toLowerCase()
+    const option = decodeLatin1(client.arg(at)).toLowerCase()
     if (option === 'force' || option === 'justid') {
       flags.add(option)
       continue
@@ -118,12 +118,12 @@ function parseOptions(client: Client, first: number, nowMs: number): XclaimOptio
       return `ERR Unrecognized XCLAIM option '${option.slice(0, SHOWN_OPTION_LENGTH_MAX)}'`
     }
     if (option === 'lastid') {
-      const id = idIn(client.arg(at))
+      const id = parseId(client.arg(at))
       if (id === undefined) return INVALID_ID
       lastId = id
       continue
     }
-    const value = integerIn(client.arg(at))
+    const value = parseInteger(client.arg(at))
     if (value === undefined) {
       return `ERR Invalid ${option.toUpperCase()} option argument for XCLAIM`
     }
@@ -139,19 +139,19 @@ function parseOptions(client: Client, first: number, nowMs: number): XclaimOptio
 function xautoclaim(client: Client): undefined {
   const { reply } = client
   const nowMs = Math.floor(client.nowMs)
-  const idleMsMin = integerIn(client.arg(4))
+  const idleMsMin = parseInteger(client.arg(4))
   if (idleMsMin === undefined) {
     return reply.error('ERR Invalid min-idle-time argument for XAUTOCLAIM')
   }
-  const start = lowestIn(client.arg(5))
+  const start = parseRangeStart(client.arg(5))
   if (typeof start === 'string') return reply.error(start)
   let maxCount = DEFAULT_COUNT
   let isJustId = false
   for (let at = 6; at < client.count; at++) {
-    const option = textOf(client.arg(at)).toLowerCase()
+    const option = decodeLatin1(client.arg(at)).toLowerCase()
     if (option === 'justid') isJustId = true
     else if (option === 'count' && at + 1 < client.count) {
-      const count = integerIn(client.arg(++at))
+      const count = parseInteger(client.arg(++at))
       if (count === undefined) return reply.error(NO_INTEGER)
       if (count < 1 || count > COUNT_MAX) return reply.error('ERR COUNT must be > 0')
       maxCount = Number(count)

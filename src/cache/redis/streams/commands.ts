@@ -1,7 +1,7 @@
 import type { Span } from '../../engine.ts'
 import type { Commands } from '../command.ts'
 import { NO_INTEGER, NO_KEY, SYNTAX } from '../errors.ts'
-import { integerIn, textOf } from '../protocol/number.ts'
+import { decodeLatin1, parseInteger } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
 import { STREAM } from '../values.ts'
@@ -9,15 +9,15 @@ import { STREAM_CLAIM_COMMANDS } from './claim-commands.ts'
 import { encodeFields, entriesAt, replyEntries } from './entry.ts'
 import { STREAM_GROUP_COMMANDS } from './group-commands.ts'
 import {
-  highestIn,
   ID_MAX,
   INVALID_ID,
-  idIn,
   idOf,
-  idsIn,
   idText,
-  lowestIn,
   millisecondsOf,
+  parseId,
+  parseIds,
+  parseRangeEnd,
+  parseRangeStart,
   type StreamId,
 } from './id.ts'
 import { STREAM_INFO_COMMANDS } from './info-commands.ts'
@@ -25,7 +25,7 @@ import { streamAt } from './lookup.ts'
 import { STREAM_PENDING_COMMANDS } from './pending-commands.ts'
 import { STREAM_READ_COMMANDS } from './read-commands.ts'
 import { Stream } from './stream.ts'
-import { trim, trimmingIn } from './trimming.ts'
+import { parseTrimmingOptions, trim } from './trimming.ts'
 
 const KEY = [1, 1, 1] as const
 
@@ -53,7 +53,7 @@ export const STREAM_COMMANDS: Commands = {
 
 function xadd(client: Client): undefined {
   const { reply } = client
-  const options = trimmingIn(client, 'xadd')
+  const options = parseTrimmingOptions(client, 'xadd')
   if (typeof options === 'string') return reply.error(options)
   const { trimming, mayCreate, nextIndex: idIndex } = options
   const fieldsIndex = idIndex + 1
@@ -91,7 +91,8 @@ function parseNewId(
   requested: Span,
   nowMs: number,
 ): ((lastId: StreamId) => StreamId | undefined) | string {
-  const text = requested.end - requested.start > WILDCARD_ID_BYTES_MAX ? '' : textOf(requested)
+  const text =
+    requested.end - requested.start > WILDCARD_ID_BYTES_MAX ? '' : decodeLatin1(requested)
   if (text === '*') {
     const firstIdOfNow = BigInt(nowMs) << 64n
     return (lastId) => (firstIdOfNow > lastId ? firstIdOfNow : lastId + 1n)
@@ -102,7 +103,7 @@ function parseNewId(
     if (firstId === undefined) return INVALID_ID
     return (lastId) => nextIdInMillisecond(firstId, lastId)
   }
-  const id = idIn(requested)
+  const id = parseId(requested)
   if (id === undefined) return INVALID_ID
   if (id === 0n) return 'ERR The ID specified in XADD must be greater than 0-0'
   return () => id
@@ -122,15 +123,15 @@ const WILDCARD_ID_BYTES_MAX = 22
 function xrange(client: Client, step: 1 | -1): undefined {
   const { reply } = client
   const [fromIndex, toIndex] = step === 1 ? [2, 3] : [3, 2]
-  const [from, to] = [lowestIn(client.arg(fromIndex)), highestIn(client.arg(toIndex))]
+  const [from, to] = [parseRangeStart(client.arg(fromIndex)), parseRangeEnd(client.arg(toIndex))]
   if (typeof from === 'string') return reply.error(from)
   if (typeof to === 'string') return reply.error(to)
   let maxCount = Number.POSITIVE_INFINITY
   for (let at = 4; at < client.count; at += 2) {
-    if (textOf(client.arg(at)).toLowerCase() !== 'count' || at + 1 === client.count) {
+    if (decodeLatin1(client.arg(at)).toLowerCase() !== 'count' || at + 1 === client.count) {
       return reply.error(SYNTAX)
     }
-    const value = integerIn(client.arg(at + 1))
+    const value = parseInteger(client.arg(at + 1))
     if (value === undefined) return reply.error(NO_INTEGER)
     maxCount = Math.max(0, Number(value))
   }
@@ -146,7 +147,7 @@ function xrange(client: Client, step: 1 | -1): undefined {
 }
 
 function xdel(client: Client): undefined {
-  const ids = idsIn(client, 2)
+  const ids = parseIds(client, 2)
   if (ids === undefined) return
   const stream = streamAt(client)
   if (stream === undefined) return
@@ -156,7 +157,7 @@ function xdel(client: Client): undefined {
 }
 
 function xtrim(client: Client): undefined {
-  const options = trimmingIn(client, 'xtrim')
+  const options = parseTrimmingOptions(client, 'xtrim')
   if (typeof options === 'string') return client.reply.error(options)
   const stream = streamAt(client)
   if (stream === undefined) return
@@ -166,20 +167,20 @@ function xtrim(client: Client): undefined {
 
 function xsetid(client: Client): undefined {
   const { reply } = client
-  const lastId = idIn(client.arg(2))
+  const lastId = parseId(client.arg(2))
   if (lastId === undefined) return reply.error(INVALID_ID)
   let addedCount: number | undefined
   let maxDeletedId = 0n
   for (let at = 3; at < client.count; at += 2) {
-    const option = textOf(client.arg(at)).toLowerCase()
+    const option = decodeLatin1(client.arg(at)).toLowerCase()
     if (at + 1 === client.count) return reply.error(SYNTAX)
     if (option === 'entriesadded') {
-      const value = integerIn(client.arg(at + 1))
+      const value = parseInteger(client.arg(at + 1))
       if (value === undefined) return reply.error(NO_INTEGER)
       if (value < 0) return reply.error('ERR entries_added must be positive')
       addedCount = Number(value)
     } else if (option === 'maxdeletedid') {
-      const id = idIn(client.arg(at + 1))
+      const id = parseId(client.arg(at + 1))
       if (id === undefined) return reply.error(INVALID_ID)
       if (id > lastId) return reply.error(`${ID_TOO_SMALL} provided max_deleted_entry_id`)
       maxDeletedId = id

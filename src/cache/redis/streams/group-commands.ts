@@ -1,12 +1,12 @@
 import type { Commands } from '../command.ts'
 import { NO_INTEGER, SYNTAX } from '../errors.ts'
 import { runSubcommand, type Subcommands } from '../parts.ts'
-import { integerIn, textOf } from '../protocol/number.ts'
+import { decodeLatin1, parseInteger } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
 import { copyOf, STREAM } from '../values.ts'
 import { Group, READ_UNKNOWN } from './group.ts'
-import { boundIn, INVALID_ID, idIn } from './id.ts'
+import { INVALID_ID, parseBound, parseId } from './id.ts'
 import { noGroupError } from './lookup.ts'
 import { Stream } from './stream.ts'
 
@@ -75,8 +75,8 @@ function create(client: Client): undefined {
   if (items === undefined) return
   const stream = new Stream(items)
   if (!stream.exists && !options.createsStream) return reply.error(NO_STREAM)
-  const isLast = textOf(client.arg(4)) === '$'
-  const lastId = isLast ? stream.lastId : idIn(client.arg(4))
+  const isLast = decodeLatin1(client.arg(4)) === '$'
+  const lastId = isLast ? stream.lastId : parseId(client.arg(4))
   if (lastId === undefined) return reply.error(INVALID_ID)
   const name = copyOf(client.arg(3))
   if (Group.find(stream, name) !== undefined) {
@@ -93,8 +93,8 @@ function setId(client: Client): undefined {
   if (stream === undefined) return
   const group = requireGroup(client)
   if (group === undefined) return
-  const isLast = textOf(client.arg(4)) === '$'
-  const lastId = isLast ? stream.lastId : boundIn(client.arg(4), 0n)
+  const isLast = decodeLatin1(client.arg(4)) === '$'
+  const lastId = isLast ? stream.lastId : parseBound(client.arg(4), 0n)
   if (lastId === undefined) return client.reply.error(INVALID_ID)
   group.lastId = lastId
   group.readCount = options.readCount
@@ -108,10 +108,10 @@ function parseOptions(client: Client, subcommand: 'create' | 'setid'): Options |
   let readCount = READ_UNKNOWN
   let createsStream = false
   for (let at = 5; at < client.count; at++) {
-    const option = textOf(client.arg(at)).toLowerCase()
+    const option = decodeLatin1(client.arg(at)).toLowerCase()
     if (option === 'mkstream' && subcommand === 'create') createsStream = true
     else if (option === 'entriesread' && at + 1 < client.count) {
-      const value = integerIn(client.arg(++at))
+      const value = parseInteger(client.arg(++at))
       if (value === undefined) return NO_INTEGER
       if (value < READ_UNKNOWN) return 'ERR value for ENTRIESREAD must be positive or -1'
       readCount = Number(value)

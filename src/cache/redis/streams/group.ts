@@ -1,7 +1,7 @@
 import { spanOf } from '../../engine.ts'
 import { EMPTY } from '../collections/collection.ts'
 import { ID, type StreamId } from './id.ts'
-import { RecordReader, recordOf } from './record.ts'
+import { encodeRecord, RecordReader } from './record.ts'
 import { NAME, NUMBER, prefixOf, Section } from './section.ts'
 import type { Stream } from './stream.ts'
 
@@ -79,12 +79,12 @@ export class Group {
   static create(stream: Stream, name: Uint8Array, lastId: StreamId, readCount: number): void {
     const number = stream.nextGroupNumber++
     stream.save()
-    stream.groups.set(name, recordOf(lastId, readCount, number, 0))
+    stream.groups.set(name, encodeRecord(lastId, readCount, number, 0))
   }
 
   /** Stores the group's record. Must be called after changing `lastId` or `readCount`. */
   save(): void {
-    const record = recordOf(this.lastId, this.readCount, this.#number, this.#nextConsumerNumber)
+    const record = encodeRecord(this.lastId, this.readCount, this.#number, this.#nextConsumerNumber)
     this.#stream.groups.set(this.name, record)
   }
 
@@ -129,7 +129,7 @@ export class Group {
 
   /** Stores a consumer's record with its activity times. */
   saveConsumer({ name, number, seenMs, activeMs }: Consumer): void {
-    this.#consumers.set(name, recordOf(number, seenMs, activeMs))
+    this.#consumers.set(name, encodeRecord(number, seenMs, activeMs))
   }
 
   /** Deletes a consumer and its pending entries, and returns the number of those entries. */
@@ -167,7 +167,7 @@ export class Group {
     if (previousOwner !== undefined && previousOwner !== consumer) {
       this.pendingOf(previousOwner).delete(id)
     }
-    this.pending.set(id, recordOf(consumer, timeMs, count))
+    this.pending.set(id, encodeRecord(consumer, timeMs, count))
     const consumerPending = this.pendingOf(consumer)
     if (previousOwner !== consumer || !consumerPending.has(id)) consumerPending.set(id, EMPTY)
   }

@@ -1,5 +1,5 @@
 import type { Span } from '../../engine.ts'
-import { textOf } from '../protocol/number.ts'
+import { decodeLatin1 } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import type { KeyCodec } from './section.ts'
 
@@ -14,9 +14,9 @@ export const ID_MAX: StreamId = 2n ** 128n - 1n
 export const INVALID_ID = 'ERR Invalid stream ID specified as stream command argument'
 
 /** Parses an id of the form `ms` or `ms-sequence`. Returns undefined if it is malformed. */
-export function idIn(span: Span, defaultSequence = 0n): StreamId | undefined {
+export function parseId(span: Span, defaultSequence = 0n): StreamId | undefined {
   if (span.end - span.start > ID_TEXT_LENGTH_MAX) return undefined
-  const [, ms, sequence] = /^(\d{1,20})(?:-(\d{1,20}))?$/.exec(textOf(span)) ?? []
+  const [, ms, sequence] = /^(\d{1,20})(?:-(\d{1,20}))?$/.exec(decodeLatin1(span)) ?? []
   if (ms === undefined) return undefined
   return idOf(BigInt(ms), sequence === undefined ? defaultSequence : BigInt(sequence))
 }
@@ -25,10 +25,10 @@ export function idIn(span: Span, defaultSequence = 0n): StreamId | undefined {
  * Parses all ids from argument `first` on. Replies with an error and returns undefined if any id is
  * malformed, so that the command applies to none of them.
  */
-export function idsIn(client: Client, first: number): readonly StreamId[] | undefined {
+export function parseIds(client: Client, first: number): readonly StreamId[] | undefined {
   const ids: StreamId[] = []
   for (let at = first; at < client.count; at++) {
-    const id = idIn(client.arg(at))
+    const id = parseId(client.arg(at))
     if (id === undefined) return client.reply.error(INVALID_ID)
     ids.push(id)
   }
@@ -44,28 +44,28 @@ export function idOf(ms: bigint, sequence: bigint): StreamId | undefined {
  * Parses the start of a range: an id, `-`, `+`, or an exclusive `(id`. Returns the first included
  * id or an error.
  */
-export function lowestIn(span: Span): StreamId | string {
-  if (!isExclusive(span)) return boundIn(span, 0n) ?? INVALID_ID
-  const id = idIn(withoutParenthesis(span))
+export function parseRangeStart(span: Span): StreamId | string {
+  if (!isExclusive(span)) return parseBound(span, 0n) ?? INVALID_ID
+  const id = parseId(withoutParenthesis(span))
   if (id === undefined) return INVALID_ID
   if (id === ID_MAX) return 'ERR invalid start ID for the interval'
   return id + 1n
 }
 
 /** Parses the end of a range, like `parseRangeStart`. Returns the last included id or an error. */
-export function highestIn(span: Span): StreamId | string {
-  if (!isExclusive(span)) return boundIn(span, HALF_MAX) ?? INVALID_ID
-  const id = idIn(withoutParenthesis(span), HALF_MAX)
+export function parseRangeEnd(span: Span): StreamId | string {
+  if (!isExclusive(span)) return parseBound(span, HALF_MAX) ?? INVALID_ID
+  const id = parseId(withoutParenthesis(span), HALF_MAX)
   if (id === undefined) return INVALID_ID
   if (id === 0n) return 'ERR invalid end ID for the interval'
   return id - 1n
 }
 
 /** Parses an id, or `-` for the smallest id, or `+` for the greatest id. */
-export function boundIn(span: Span, defaultSequence: bigint): StreamId | undefined {
-  const text = span.end - span.start === 1 ? textOf(span) : ''
+export function parseBound(span: Span, defaultSequence: bigint): StreamId | undefined {
+  const text = span.end - span.start === 1 ? decodeLatin1(span) : ''
   if (text === '-') return 0n
-  return text === '+' ? ID_MAX : idIn(span, defaultSequence)
+  return text === '+' ? ID_MAX : parseId(span, defaultSequence)
 }
 
 export function millisecondsOf(id: StreamId): bigint {

@@ -1,7 +1,7 @@
 import type { Commands } from '../command.ts'
 import { NO_INTEGER, NO_KEY, SYNTAX } from '../errors.ts'
 import { runSubcommand, type Subcommands } from '../parts.ts'
-import { integerIn, textOf } from '../protocol/number.ts'
+import { decodeLatin1, parseInteger } from '../protocol/number.ts'
 import type { Reply } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
 import { copyOf, STREAM } from '../values.ts'
@@ -90,10 +90,10 @@ function replyStream(client: Client): undefined {
 
 /** Parses `FULL [COUNT count]`. Returns the maximum number of entries to list, or an error. */
 function parseFullOption(client: Client): number | string {
-  if (textOf(client.arg(3)).toLowerCase() !== 'full') return SYNTAX
+  if (decodeLatin1(client.arg(3)).toLowerCase() !== 'full') return SYNTAX
   if (client.count === 4) return DEFAULT_COUNT
-  if (client.count !== 6 || textOf(client.arg(4)).toLowerCase() !== 'count') return SYNTAX
-  const count = integerIn(client.arg(5))
+  if (client.count !== 6 || decodeLatin1(client.arg(4)).toLowerCase() !== 'count') return SYNTAX
+  const count = parseInteger(client.arg(5))
   if (count === undefined) return NO_INTEGER
   if (count < 0) return DEFAULT_COUNT
   return count === 0 ? Number.POSITIVE_INFINITY : Number(count)

@@ -1,11 +1,11 @@
 import type { Commands } from '../command.ts'
 import { NO_INTEGER, SYNTAX } from '../errors.ts'
-import { integerIn, textOf } from '../protocol/number.ts'
+import { decodeLatin1, parseInteger } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { copyOf, STREAM } from '../values.ts'
 import type { Delivery, Group } from './group.ts'
-import { highestIn, idsIn, idText, lowestIn, type StreamId } from './id.ts'
-import { groupAt, groupIn } from './lookup.ts'
+import { idText, parseIds, parseRangeEnd, parseRangeStart, type StreamId } from './id.ts'
+import { findGroup, groupAt } from './lookup.ts'
 
 const KEY = [1, 1, 1] as const
 
@@ -16,11 +16,11 @@ export const STREAM_PENDING_COMMANDS: Commands = {
     keys: KEY,
     isWrite: true,
     run: (client) => {
-      const ids = idsIn(client, 3)
+      const ids = parseIds(client, 3)
       if (ids === undefined) return
       const items = client.collection(client.arg(1), STREAM)
       if (items === undefined) return
-      const group = groupIn(items, client.arg(2))?.group
+      const group = findGroup(items, client.arg(2))?.group
       if (group === undefined) return client.reply.integer(0)
       let acknowledgedCount = 0
       for (const id of ids) if (group.acknowledge(id)) acknowledgedCount++
@@ -90,15 +90,15 @@ type PendingQuery = {
 
 /** Parses `[IDLE ms] start end count [consumer]`. Returns the query or an error. */
 function parseQuery(client: Client): PendingQuery | string {
-  const hasIdle = textOf(client.arg(3)).toLowerCase() === 'idle'
+  const hasIdle = decodeLatin1(client.arg(3)).toLowerCase() === 'idle'
   const first = hasIdle ? 5 : 3
   const positionalCount = client.count - first
   const hasConsumer = positionalCount === 4
   if (positionalCount !== 3 && !hasConsumer) return SYNTAX
-  const idleMsMin = hasIdle ? integerIn(client.arg(4)) : 0
-  const maxCount = integerIn(client.arg(first + 2))
+  const idleMsMin = hasIdle ? parseInteger(client.arg(4)) : 0
+  const maxCount = parseInteger(client.arg(first + 2))
   if (idleMsMin === undefined || maxCount === undefined) return NO_INTEGER
-  const [from, to] = [lowestIn(client.arg(first)), highestIn(client.arg(first + 1))]
+  const [from, to] = [parseRangeStart(client.arg(first)), parseRangeEnd(client.arg(first + 1))]
   if (typeof from === 'string') return from
   if (typeof to === 'string') return to
   const consumer = hasConsumer ? copyOf(client.arg(first + 3)) : undefined

@@ -1,12 +1,12 @@
 import { type Span, spanOf } from '../../engine.ts'
 import type { Commands } from '../command.ts'
 import { WRONG_TYPE } from '../errors.ts'
-import { textOf } from '../protocol/number.ts'
+import { decodeLatin1 } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { STREAM } from '../values.ts'
 import { entriesAt, rangeAfter, type StreamEntry } from './entry.ts'
-import { INVALID_ID, idIn, idText, type StreamId } from './id.ts'
-import { type GroupedStream, groupIn, noKeyOrGroupError, streamAt } from './lookup.ts'
+import { INVALID_ID, idText, parseId, type StreamId } from './id.ts'
+import { findGroup, type GroupedStream, noKeyOrGroupError, streamAt } from './lookup.ts'
 import { advance } from './progress.ts'
 import {
   parseReadRequest,
@@ -40,7 +40,7 @@ function xread(client: Client): undefined {
         'ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.',
       )
     }
-    const lastId = specialId === '$' ? stream.lastId : idIn(client.arg(idIndex))
+    const lastId = specialId === '$' ? stream.lastId : parseId(client.arg(idIndex))
     if (lastId === undefined) return client.reply.error(INVALID_ID)
     // Resolve `$` once, so that entries added while the request blocks count as new on a retry.
     if (specialId === '$') args[idIndex] = spanOf(encoder.encode(idText(lastId)))
@@ -63,11 +63,11 @@ function xreadgroup(client: Client): undefined {
   const results: StreamResult[] = []
   for (const { key, idIndex } of keys) {
     const items = client.collection(key, STREAM)
-    const grouped = items && groupIn(items, name)
+    const grouped = items && findGroup(items, name)
     // Making room for one stream's pending entries may have evicted this stream.
     if (grouped === undefined) continue
     // `countReady` has validated the id, so only `>` fails to parse.
-    const lastId = idIn(client.arg(idIndex))
+    const lastId = parseId(client.arg(idIndex))
     if (lastId === undefined) {
       const entries = deliverNew(client, key, grouped, request)
       if (entries.length > 0) results.push({ key, entries })
@@ -92,14 +92,14 @@ function countReady(client: Client, request: StreamReadRequest, name: Span): num
     }
     const items = client.collection(key, STREAM)
     if (items === undefined) return undefined
-    const grouped = groupIn(items, name)
+    const grouped = findGroup(items, name)
     if (grouped === undefined) {
       return reply.error(`${noKeyOrGroupError(key, name)} in XREADGROUP with GROUP option`)
     }
     const specialId = specialIdOf(client.arg(idIndex))
     if (specialId === '$') return reply.error(MEANINGLESS_ID_ERROR)
     if (specialId !== '>') {
-      if (idIn(client.arg(idIndex)) === undefined) return reply.error(INVALID_ID)
+      if (parseId(client.arg(idIndex)) === undefined) return reply.error(INVALID_ID)
       readyCount++
       continue
     }
@@ -194,7 +194,7 @@ function isStream({ cache: { engine } }: Client, key: Span): boolean {
  * string.
  */
 function specialIdOf(arg: Span): string {
-  return arg.end - arg.start === 1 ? textOf(arg) : ''
+  return arg.end - arg.start === 1 ? decodeLatin1(arg) : ''
 }
 
 const encoder = new TextEncoder()

@@ -1,6 +1,6 @@
 import type { Span } from '../../engine.ts'
 import { NO_INTEGER, SYNTAX } from '../errors.ts'
-import { integerIn, textOf } from '../protocol/number.ts'
+import { decodeLatin1, parseInteger } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { copyOf } from '../values.ts'
 import { replyEntries, type StreamEntry } from './entry.ts'
@@ -35,15 +35,15 @@ export function parseReadRequest(
   let needsAck = true
   let at = 1
   for (; at < client.count; at++) {
-    const option = textOf(client.arg(at)).toLowerCase()
+    const option = decodeLatin1(client.arg(at)).toLowerCase()
     const remaining = client.count - at - 1
     if (option === 'streams' && remaining > 0) break
     if (option === 'count' && remaining > 0) {
-      const value = integerIn(client.arg(++at))
+      const value = parseInteger(client.arg(++at))
       if (value === undefined) return NO_INTEGER
       if (value > 0) maxCount = Number(value)
     } else if (option === 'block' && remaining > 0) {
-      const value = integerIn(client.arg(++at))
+      const value = parseInteger(client.arg(++at))
       if (value === undefined) return 'ERR timeout is not an integer or out of range'
       if (value < 0) return 'ERR timeout is negative'
       waitMs = Number(value)
@@ -82,7 +82,7 @@ export function replyOrBlock(
     keys: streamKeys,
     timeoutMs: waitMs,
     // A group's consumers have different names, but all wait for the same entries.
-    waitKey: group && JSON.stringify([group, ...streamKeys].map(textOf)),
+    waitKey: group && JSON.stringify([group, ...streamKeys].map(decodeLatin1)),
     giveUp: () => client.reply.nullArray(),
   })
 }

@@ -2,7 +2,7 @@ import { type Span, spanOf } from '../../engine.ts'
 import { ID, ID_BYTES, type StreamId } from './id.ts'
 
 /** Encodes a sequence of ids and numbers. Numbers are doubles, and exact up to 2^53. */
-export function recordOf(...parts: readonly (StreamId | number)[]): Span {
+export function encodeRecord(...parts: readonly (StreamId | number)[]): Span {
   let size = 0
   for (const part of parts) size += typeof part === 'bigint' ? ID_BYTES : NUMBER_BYTES
   const bytes = new Uint8Array(size)

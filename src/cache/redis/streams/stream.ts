@@ -1,7 +1,7 @@
 import type { Span } from '../../engine.ts'
 import type { Collection } from '../collections/collection.ts'
 import { ID, type StreamId } from './id.ts'
-import { RecordReader, recordOf } from './record.ts'
+import { encodeRecord, RecordReader } from './record.ts'
 import { NAME, prefixOf, Section } from './section.ts'
 
 /**
@@ -44,7 +44,7 @@ export class Stream {
   /** Stores the metadata record. Must be called after changing one of its fields. */
   save(): void {
     const { lastId, maxDeletedId, addedCount, nextGroupNumber } = this
-    this.#metadata.set(EMPTY_KEY, recordOf(lastId, maxDeletedId, addedCount, nextGroupNumber))
+    this.#metadata.set(EMPTY_KEY, encodeRecord(lastId, maxDeletedId, addedCount, nextGroupNumber))
   }
 
   /** Appends an entry. Its id must be greater than `lastId`. */

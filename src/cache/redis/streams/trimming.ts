@@ -1,8 +1,8 @@
 import type { Span } from '../../engine.ts'
 import { NO_INTEGER, SYNTAX } from '../errors.ts'
-import { integerIn, textOf } from '../protocol/number.ts'
+import { decodeLatin1, parseInteger } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
-import { INVALID_ID, idIn } from './id.ts'
+import { INVALID_ID, parseId } from './id.ts'
 import type { Stream } from './stream.ts'
 
 type Rule = {
@@ -23,19 +23,22 @@ export type TrimmingOptions = {
 }
 
 /** Parses the options of XADD or XTRIM. Returns them or an error. */
-export function trimmingIn(client: Client, command: 'xadd' | 'xtrim'): TrimmingOptions | string {
+export function parseTrimmingOptions(
+  client: Client,
+  command: 'xadd' | 'xtrim',
+): TrimmingOptions | string {
   const isAdding = command === 'xadd'
   let rule: Rule | undefined
   let limit: number | undefined
   let mayCreate = true
   let at = 2
   for (; at < client.count; at++) {
-    const option = textOf(client.arg(at)).toLowerCase()
+    const option = decodeLatin1(client.arg(at)).toLowerCase()
     const hasValue = at + 1 < client.count
     if ((option === 'maxlen' || option === 'minid') && hasValue) {
       if (rule !== undefined) return CONFLICTING_RULES
       // The threshold may be preceded by `~` for approximate or `=` for exact trimming.
-      const sign = textOf(client.arg(at + 1))
+      const sign = decodeLatin1(client.arg(at + 1))
       const hasSign = (sign === '~' || sign === '=') && at + 2 < client.count
       at += hasSign ? 2 : 1
       const surplusOf =
@@ -43,7 +46,7 @@ export function trimmingIn(client: Client, command: 'xadd' | 'xtrim'): TrimmingO
       if (typeof surplusOf === 'string') return surplusOf
       rule = { surplusOf, isApproximate: sign === '~' }
     } else if (option === 'limit' && hasValue) {
-      const value = integerIn(client.arg(++at))
+      const value = parseInteger(client.arg(++at))
       if (value === undefined) return NO_INTEGER
       if (value < 0) return 'ERR The LIMIT argument must be >= 0.'
       limit = Number(value)
@@ -87,14 +90,14 @@ export function trim(stream: Stream, { surplusOf, isApproximate, limit }: Trimmi
 export const BLOCK_ENTRIES = 100
 
 function parseMaxLength(threshold: Span): Rule['surplusOf'] | string {
-  const maxLength = integerIn(threshold)
+  const maxLength = parseInteger(threshold)
   if (maxLength === undefined) return NO_INTEGER
   if (maxLength < 0) return 'ERR The MAXLEN argument must be >= 0.'
   return ({ entries }) => entries.count - Number(maxLength)
 }
 
 function parseMinId(threshold: Span): Rule['surplusOf'] | string {
-  const minId = idIn(threshold)
+  const minId = parseId(threshold)
   if (minId === undefined) return INVALID_ID
   return ({ entries }) => entries.lowerBound(minId) - entries.start
 }

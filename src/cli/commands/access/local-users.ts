@@ -11,7 +11,7 @@ import { splitList } from '../../../base/text.ts'
 import { callApi } from '../../../client/api.ts'
 import { badUsage, type Failure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
-import { describeGroups, remarksOnAddress } from '../../../safeguards/user-text.ts'
+import { describeGroups, loopbackWarnings } from '../../../safeguards/user-text.ts'
 import { promptSecrets } from '../../input/prompt.ts'
 import type { CliEnvironment, CommandOutcome, Session } from '../../session/session.ts'
 import { checkUsage } from './check-usage.ts'
@@ -106,7 +106,7 @@ function showLink(summary: string, { code, ...invitation }: Invitation, session:
   const link = passwordLink({ serverUrl, username: user.name, code })
   warnUnlessJson(session, warning)
   const instructions = `Give the user this link to set their password. It can be used once, until ${showDay(expiresMs, '')}:`
-  const lines = [plain(summary), ...remarksOnAddress(serverUrl), instructions]
+  const lines = [plain(summary), ...loopbackWarnings(serverUrl), instructions]
   if (!session.json) session.environment.stderr.write(`${lines.join('\n')}\n`)
   return ok({ data: { ...invitation, link }, text: link })
 }

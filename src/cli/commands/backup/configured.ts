@@ -5,7 +5,7 @@ import type { Environment } from '../../../client/caller.ts'
 import { readBackupSection } from '../../../node/config/backup-section.ts'
 import { isSameDirectory } from '../../../node/config/data-directory.ts'
 import { nodeOf, settingsPathOf } from '../../../node/config/systemd-unit.ts'
-import { installedUnit } from '../../../node/config/unit-file.ts'
+import { readInstalledUnit } from '../../../node/config/unit-file.ts'
 import { enterUnit } from '../../../node/config/unit-user.ts'
 import { isUnreadable } from '../../../node/file-access.ts'
 
@@ -35,7 +35,7 @@ export function enterUnitFor(directory: BackupDirectory, { env, cwd }: Environme
  * settings, and then the systemd unit's settings.
  */
 function findSettings(directory: BackupDirectory, { env, cwd }: Environment) {
-  const unit = installedUnit()
+  const unit = readInstalledUnit()
   const nodes = [{ flags: {}, env, cwd }, ...(unit === undefined ? [] : [nodeOf(unit)])]
   for (const node of nodes) {
     const settingsPath = settingsPathOf(node)

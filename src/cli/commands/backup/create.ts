@@ -9,7 +9,7 @@ import { requireOutsideStore } from '../../../node/backup/outside-store.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { sourceOf } from './client.ts'
 import { enterUnitFor } from './configured.ts'
-import { excludedLines, keyFileOf, runBackupCommand, unreadableLines } from './run.ts'
+import { excludedLines, findKeyFile, runBackupCommand, unreadableLines } from './run.ts'
 
 export type CreateFlags = { readonly key?: string; readonly keep?: number }
 
@@ -21,7 +21,7 @@ const CONCURRENCY = 4
  */
 export function create(location: string, flags: CreateFlags, session: Session): CommandOutcome {
   return runBackupCommand(location, session, async (backups, onProgress) => {
-    const keyFile = keyFileOf(flags.key, backups, session)
+    const keyFile = findKeyFile(flags.key, backups, session)
     if (keyFile === undefined) {
       return err(
         badUsage(

@@ -2,7 +2,7 @@
 
 import { countUnreadable } from '../../../backup/index.ts'
 import { BackupKey } from '../../../backup/key.disk.ts'
-import { BackupVerifier, type Verified } from '../../../backup/verify.driver.ts'
+import { BackupVerifier, type VerifyResult } from '../../../backup/verify.driver.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
@@ -13,7 +13,7 @@ import {
   archiveAdvice,
   chooseBackups,
   damageLines,
-  keyFileOf,
+  findKeyFile,
   runBackupCommand,
   unreadableLines,
 } from './run.ts'
@@ -62,10 +62,10 @@ export function verify(
 ): CommandOutcome {
   return runBackupCommand(location, session, async (directory, onProgress) => {
     const ids = await chooseBackups(directory, id)
-    const keyFile = keyFileOf(keyFlag, directory, session)
+    const keyFile = findKeyFile(keyFlag, directory, session)
     const key = keyFile === undefined ? undefined : await BackupKey.read(keyFile)
     const verifier = new BackupVerifier(directory, key, onProgress)
-    const backups: Verified[] = []
+    const backups: VerifyResult[] = []
     for (const each of ids) backups.push(await verifier.verify(each))
     const data = { backups, checkedBytes: verifier.checkedBytes }
     const lines = backups.flatMap(describe)
@@ -91,7 +91,7 @@ export function verify(
   })
 }
 
-function describe(backup: Verified): string[] {
+function describe(backup: VerifyResult): string[] {
   const { id, damage, isKeyChecked } = backup
   const lines = damage.length > 0 ? [`${id} is damaged:`, ...damageLines(damage)] : []
   if (countUnreadable(backup) > 0) {

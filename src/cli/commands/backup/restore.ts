@@ -20,7 +20,7 @@ import {
   chooseBackups,
   damageLines,
   excludedLines,
-  keyFileOf,
+  findKeyFile,
   runBackupCommand,
   unreadableLines,
 } from './run.ts'
@@ -46,7 +46,7 @@ export async function restore(
     const { id, createdMs, sizeBytes, unreadableBlobs, unreadableRecords, excluded } = backup
     const control = flags.withoutKey
       ? []
-      : await decrypt(backup, keyFileOf(flags.key, directory, session))
+      : await decrypt(backup, findKeyFile(flags.key, directory, session))
     const { damage, end: completion } = await new BackupRestore({
       directory,
       backup,

@@ -61,7 +61,7 @@ export async function runBackupCommand(
  * Returns the key file's absolute path, from `--key`, the `[backup]` settings, or the user's
  * default.
  */
-export function keyFileOf(
+export function findKeyFile(
   flag: string | undefined,
   directory: BackupDirectory,
   { environment }: Session,

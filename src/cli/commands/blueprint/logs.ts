@@ -38,7 +38,7 @@ export async function logs(
   const { stdout } = environment
   let count = 0
   try {
-    for await (const text of linesOf(download.value.stream)) {
+    for await (const text of readLogLines(download.value.stream)) {
       const line = JSON.parse(text) as LogLine
       // Servers up to 0.5.0 ignore `sinceMs`.
       if (line.timeMs < (since ?? 0)) continue
@@ -59,7 +59,7 @@ export async function logs(
 }
 
 /** Splits a log stream into lines, each of which is a JSON document. */
-export async function* linesOf(stream: Readable): AsyncGenerator<string> {
+export async function* readLogLines(stream: Readable): AsyncGenerator<string> {
   let rest = ''
   for await (const chunk of stream.setEncoding('utf8') as AsyncIterable<string>) {
     const lines = (rest + chunk).split('\n')

@@ -10,13 +10,13 @@ import { adoptUnit } from '../../../node/config/systemd-unit.ts'
 import { initCluster, type SetUp, type SetUpOptions } from '../../../node/joining/init.ts'
 import { joinCluster } from '../../../node/joining/join.ts'
 import { VERSION } from '../../../node/program-version.ts'
-import { peerPortsOf } from '../../../node/services/peer-ports.ts'
+import { findPeerPorts } from '../../../node/services/peer-ports.ts'
 import { BUNDLED_SLICES } from '../../../node/slices.ts'
 import { warn } from '../../output/warn.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { checkNodeId } from './admin.ts'
 import { localFailure } from './local-failure.ts'
-import { stopperOfUnusedNode } from './unused-node.ts'
+import { findUnusedNodeStopper } from './unused-node.ts'
 
 export type SetUpFlags = SetUpOptions['flags'] & {
   readonly advertise?: string
@@ -61,9 +61,9 @@ export function clusterJoin(
     const result = await joinCluster({
       ...options,
       invitation,
-      stopUnusedNode: await stopperOfUnusedNode(options),
+      stopUnusedNode: await findUnusedNodeStopper(options),
       version: VERSION,
-      servicePorts: (config) => peerPortsOf(config, BUNDLED_SLICES),
+      servicePorts: (config) => findPeerPorts(config, BUNDLED_SLICES),
     })
     const { id, address, inviter, previousData, copiedSettings, missingSettings } = result
     const lines = [

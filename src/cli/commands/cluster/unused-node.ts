@@ -26,7 +26,7 @@ const SERVICES_REPOSITORY = 'infra'
  * artifacts, applications or users. A stopped node is started briefly for this check. Rejects with
  * an AetherError if the node cannot be queried.
  */
-export async function stopperOfUnusedNode(
+export async function findUnusedNodeStopper(
   node: SetUpOptions,
 ): Promise<(() => Promise<void>) | undefined> {
   const { config } = new SettingsFile(node)

@@ -126,7 +126,7 @@ export async function planFile(
   const areSectionsValid = file.faults.every((fault) => fault.path.length > 1)
   const options = { prune: prune && areSectionsValid, needsSecrets, variables: environment.env }
   const changes = planChanges(file, state.value, options)
-  const faults = [...file.faults, ...new PlanCheck(file, state.value, options).faultsOf(changes)]
+  const faults = [...file.faults, ...new PlanCheck(file, state.value, options).findFaults(changes)]
   const warnings = formatErrors(path, toml.value, file.warnings).map((line) => line.trim())
   if (faults.length === 0) return ok({ file, state: state.value, changes, warnings })
   const lines = formatErrors(path, toml.value, faults)

@@ -53,7 +53,7 @@ async function cleanupPreview(plan: Plan, { name, calls }: Change, session: Sess
   const settings = plan.file.repositories.get(name) ?? {}
   if (!hasRules(settings)) return ok([])
   const input = { repository: name, dryRun: true, settings: call.settings }
-  const hasFiles = plan.state.filled.has(name)
+  const hasFiles = plan.state.nonEmpty.has(name)
   const preview = hasFiles ? await callAdmin(session, ARTIFACT_REPO, cleanUp, input) : undefined
   if (preview?.ok === false) return preview
   const {

@@ -3,13 +3,13 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { callRepository } from '../../../client/api.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
-import { upstreamsOf } from '../../../client/upstreams.ts'
+import { fetchUpstreams } from '../../../client/upstreams.ts'
 import { Copies } from '../../../migration/import/copies.ts'
 import type { ImportFlags } from '../../../migration/import/flags.ts'
 import { ImportRun } from '../../../migration/import/import-run.ts'
 import { readAccepted } from '../../../migration/import/leftovers.ts'
 import type { Source } from '../../../migration/import/source.ts'
-import { GRADLE, sourceAt } from '../../../migration/import/sources.ts'
+import { GRADLE, openSource } from '../../../migration/import/sources.ts'
 import { StoredFiles } from '../../../migration/import/stored-files.ts'
 import {
   DEFAULT_REPOSITORIES,
@@ -31,7 +31,7 @@ export async function importFrom(
   flags: ImportFlags,
   session: Session,
 ): CommandOutcome {
-  const source = await sourceAt(from, flags, session)
+  const source = await openSource(from, flags, session)
   if (!source.ok) return source
   try {
     return await importSource(from, source.value, flags, session)
@@ -101,7 +101,7 @@ export async function importSource(
     targets,
     proxies,
     asCached,
-    isNamed: repository !== undefined,
+    hasRepositoryFlag: repository !== undefined,
   })
   const smallUploads = server.smallUploads(UPLOADS_MAX)
   const overwrites = flags.overwrite === true
@@ -122,7 +122,7 @@ export async function importSource(
     if (repository !== undefined && others.length > 0) {
       report.warn(otherTargetsWarning(repository, others))
     }
-    const hidden = await copies.hidden()
+    const hidden = await copies.findHiddenArtifacts()
     const claimFailure = await copies.removeUnusedClaims()
     return report.end(failure ?? claimFailure, hidden, flags)
   } finally {
@@ -166,7 +166,9 @@ async function fetchProxyNames(
   { server }: Session,
 ): Promise<readonly string[]> {
   const listed =
-    serverRepositories === DEFAULT_REPOSITORIES ? await upstreamsOf(server) : ok(serverRepositories)
+    serverRepositories === DEFAULT_REPOSITORIES
+      ? await fetchUpstreams(server)
+      : ok(serverRepositories)
   const repositories = listed.ok ? listed.value : []
   const names = repositories.filter(({ url }) => url).map(({ name }) => name)
   if (!names.includes('central')) return names

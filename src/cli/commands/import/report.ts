@@ -9,7 +9,7 @@ import type { ImportFlags } from '../../../migration/import/flags.ts'
 import { type IsAccepted, leftoverLine } from '../../../migration/import/leftovers.ts'
 import type { Results } from '../../../migration/import/observers.ts'
 import type { Skipped, Source } from '../../../migration/import/source.ts'
-import { LOCAL_CHANGES, type Taken } from '../../../migration/import/upload.ts'
+import { type ImportOutcome, LOCAL_CHANGES } from '../../../migration/import/upload.ts'
 import { megabytes } from '../../output/progress.ts'
 import { table } from '../../output/table.ts'
 import type { Report, Session } from '../../session/session.ts'
@@ -61,7 +61,7 @@ export class ImportReport implements Results {
 
   add(
     { place }: { readonly place: string },
-    fileResult: Exclude<Taken, { skipped: string }>,
+    fileResult: Exclude<ImportOutcome, { skipped: string }>,
   ): void {
     this.#files += 1
     if ('missing' in fileResult) {
@@ -141,7 +141,10 @@ export class ImportReport implements Results {
     return repository === undefined ? command : `${command} --repository ${shellWord(repository)}`
   }
 
-  #addMissing(place: string, { missing: why, next }: Extract<Taken, { missing: string }>): void {
+  #addMissing(
+    place: string,
+    { missing: why, next }: Extract<ImportOutcome, { missing: string }>,
+  ): void {
     if (this.#isAccepted(place)) {
       this.#acceptedFiles += 1
       return

@@ -8,7 +8,7 @@ import type { Configuration } from '../../../configuration/configuration.ts'
 import type { Change } from '../../../configuration/plan.ts'
 import { readServerState } from '../../../configuration/server-state.ts'
 import {
-  bringUsers,
+  applyUserPlan,
   type MigratedUser,
   planUsers,
   type UserPlan,
@@ -135,7 +135,7 @@ export class ConfigurationSteps {
   async applyFirst(linksPath: string): Promise<Result<void, Failure>> {
     const applied = await this.#apply(this.first)
     if (!applied.ok) return applied
-    const migrated = await bringUsers(this.users, linksPath, this.#session)
+    const migrated = await applyUserPlan(this.users, linksPath, this.#session)
     if (!migrated.ok) return migrated
     printLines(this.#session, migrated.value)
     const users = [...this.users.record].map(

@@ -13,13 +13,16 @@ import { plain } from '../../../client/plain.ts'
 import { linesOf } from '../../../configuration/change-lines.ts'
 import { readServerState } from '../../../configuration/server-state.ts'
 import { type Product, translateCatalog } from '../../../migration/catalog.ts'
-import { AnswerComparison, linesOfAnswers } from '../../../migration/comparison/answers.ts'
+import {
+  describeComparedResponses,
+  ResponseComparison,
+} from '../../../migration/comparison/answers.ts'
 import { OwnReads } from '../../../migration/comparison/own-reads.ts'
-import { requestsFor } from '../../../migration/comparison/questions.ts'
+import { estimateSourceRequests } from '../../../migration/comparison/questions.ts'
 import { type Endpoint, endpointsOf } from '../../../migration/endpoints.ts'
 import { leftoverLine, readAccepted } from '../../../migration/import/leftovers.ts'
 import type { Source } from '../../../migration/import/source.ts'
-import { sourceAt } from '../../../migration/import/sources.ts'
+import { openSource } from '../../../migration/import/sources.ts'
 import { StoredFiles } from '../../../migration/import/stored-files.ts'
 import { Inventory } from '../../../migration/inventory.ts'
 import { readNexus } from '../../../migration/nexus/api.ts'
@@ -27,7 +30,11 @@ import { listOtherFormats } from '../../../migration/nexus/other-formats.ts'
 import { translateNexus } from '../../../migration/nexus/translate.ts'
 import { OtherServer } from '../../../migration/other-server.ts'
 import { someLines } from '../../../migration/some-lines.ts'
-import { fittedToContent, remarksOnClaims, remarksOnRealm } from '../../../migration/stricter.ts'
+import {
+  relaxVersionPolicies,
+  remarksOnClaims,
+  remarksOnRealm,
+} from '../../../migration/stricter.ts'
 import { remarksOnTarget } from '../../../migration/target-remarks.ts'
 import type { Translation } from '../../../migration/translation.ts'
 import { remarksOnExclusive, remarksOnUpstreams } from '../../../migration/upstream-remarks.ts'
@@ -190,14 +197,14 @@ class Migration implements Disposable {
     }
     const copied = new Map([...original.names].filter(([, targetName]) => storesFiles(targetName)))
     const requestsBefore = remote.requests
-    const source = await sourceAt(url, { remote, repositories: copied }, session)
+    const source = await openSource(url, { remote, repositories: copied }, session)
     if (!source.ok) return source
     this.#source = source.value
     const existing = new Map([...copied].filter(([, target]) => state.repositories.has(target)))
     const inventory = await this.#takeInventory(source.value, existing)
     if (!inventory.ok) return inventory
-    const translation = fittedToContent(original, inventory.value)
-    // `fittedToContent` adds a remark for each repository that it changes.
+    const translation = relaxVersionPolicies(original, inventory.value)
+    // `relaxVersionPolicies` adds a remark for each repository that it changes.
     const isUnchanged = translation.remarks.length === original.remarks.length
     const finalSetup = isUnchanged ? initialSetup : await this.#configure(translation)
     if (!finalSetup.ok) return finalSetup
@@ -238,7 +245,7 @@ class Migration implements Disposable {
     try {
       progress.total = await source.list?.(show)
       const { whyWithheld } = this.#translated.translation
-      return ok(await Inventory.take(source, stored, existing, whyWithheld, show))
+      return ok(await Inventory.scan(source, stored, existing, whyWithheld, show))
     } catch (error) {
       return err(fileFailure(`cannot write the file list to ${tmpdir()}`, error))
     } finally {
@@ -357,11 +364,11 @@ class Migration implements Disposable {
     const progress = new ImportProgress(session)
     progress.begin('comparing')
     const { url, remote } = this.#sourceServer
-    const comparison = new AnswerComparison({
+    const comparison = new ResponseComparison({
       remote,
       repositoriesUrl: this.#translated.product === 'Nexus' ? `${url}repository/` : url,
       reads: reads.value,
-      onAsked: (requestCount) => progress.show(requestCount),
+      onProgress: (requestCount) => progress.show(requestCount),
     })
     const startMs = performance.now()
     await comparison.compare(endpoints)
@@ -370,7 +377,7 @@ class Migration implements Disposable {
     const { repositories } = steps.first.file
     const upstreams = await remarksOnUpstreams(endpoints, repositories, repositories, session)
     printLines(session, [
-      ...linesOfAnswers(comparison.result).map(plain),
+      ...describeComparedResponses(comparison.result).map(plain),
       ...upstreams.flatMap(bulleted),
     ])
     return ok({ answers: { ...comparison.result, durationMs, upstreams } })
@@ -396,7 +403,7 @@ const DAILY_LIMIT_NOTE =
  */
 function estimateRequests({ source, copied, inventory, endpoints, listings }: Survey): number {
   const comparisonRequests = source.list ? copied.size : 2 * (listings + inventory.files)
-  return inventory.downloads + comparisonRequests + requestsFor(endpoints)
+  return inventory.downloads + comparisonRequests + estimateSourceRequests(endpoints)
 }
 
 function bulleted(remark: string): readonly string[] {

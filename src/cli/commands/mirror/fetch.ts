@@ -18,7 +18,7 @@ import {
   parseArtifactList,
   type Wanted,
 } from '../../../maven/index.ts'
-import { localProjects } from '../../../mirror/local-projects.ts'
+import { readLocalProjects } from '../../../mirror/local-projects.ts'
 import { Progress } from '../../output/progress.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { exportHint, withRecording } from './record.ts'
@@ -39,7 +39,7 @@ export async function fetchList(site: string, path: string, session: Session): C
   if (bytes instanceof Error) return err(fileFailure(path, bytes))
   const notice = (line: string) => void environment.stderr.write(`aether: ${plain(line)}\n`)
   // Maven writes its dependency list next to the POM, or into `target`.
-  const projects = await localProjects([environment.cwd, dirname(file), dirname(dirname(file))])
+  const projects = await readLocalProjects([environment.cwd, dirname(file), dirname(dirname(file))])
   const wanted = parseArtifactList(decodeUserText(bytes), { projects, notice })
   if (!wanted.ok) return err(refused(`${path}, ${plain(wanted.error.detail)}`, FORMATS_HINT))
   if (wanted.value.length === 0) return err(refused(`${path} lists no artifacts`, FORMATS_HINT))

@@ -12,7 +12,7 @@ import { ADVISORIES, frameHead, inBlocks, nameOf, SET } from '../../../bundle-fo
 import { callRepository, repositoryUrl } from '../../../client/api.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
-import { publicUrlOf } from '../../../client/public-url.ts'
+import { fetchPublicUrl } from '../../../client/public-url.ts'
 import { type Part, withPart } from '../../../mirror/part.ts'
 import { Progress } from '../../output/progress.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
@@ -96,7 +96,7 @@ export async function importParts(
       `${name} still queries its upstream. If this server cannot reach the upstream, set the proxy offline: ${remedy}`,
     )
   }
-  lines.push(`Builds resolve through ${await publicUrlOf(session.server)}/repository/public`)
+  lines.push(`Builds resolve through ${await fetchPublicUrl(session.server)}/repository/public`)
   return ok({ data: { parts }, text: lines.join('\n') })
 }
 
@@ -211,7 +211,7 @@ async function uploadPart(
   const sizeBytes = entries.reduce((sum, entry) => sum + entry.sizeBytes, headerLine.length)
   async function* pieces(): AsyncGenerator<Uint8Array, undefined> {
     yield headerLine
-    for (const { name } of entries) yield* zip.bytesOf(name)
+    for (const { name } of entries) yield* zip.streamEntry(name)
   }
   const progress = new Progress(session, path, sizeBytes)
   const uploaded = await session.server.upload(repositoryUrl(session.server, importMethod), {

@@ -35,7 +35,7 @@ export async function trust(
     const emptyText = 'No trusted keys yet. To add one: aether mirror trust <key>'
     return ok({ data: listed.value, text: listed.value.keys.join('\n') || emptyText })
   }
-  const key = await publicKeyIn(keyOrPath, session)
+  const key = await loadPublicKey(keyOrPath, session)
   if (!key.ok) return key
   const change = { key: key.value, isTrusted: !remove }
   const changed = await callRepository(server, trustKey, change)
@@ -47,7 +47,7 @@ export async function trust(
 }
 
 /** Returns the public key in `keyOrPath`, which is either the key itself or a key file's path. */
-export async function publicKeyIn(
+export async function loadPublicKey(
   keyOrPath: string,
   { environment }: Session,
 ): Promise<Result<string, Failure>> {

@@ -19,7 +19,7 @@ import { writeAt } from '../../../mirror/part-writer.ts'
 import { damaged } from '../../../mirror/zip.ts'
 import { Progress } from '../../output/progress.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
-import { publicKeyIn } from './trust.ts'
+import { loadPublicKey } from './trust.ts'
 
 /**
  * Implements `aether mirror verify`. If `keyOrPath` is given, each part must be signed by that key.
@@ -31,7 +31,7 @@ export async function verify(
 ): CommandOutcome {
   let trustedKey: string | undefined
   if (keyOrPath !== undefined) {
-    const publicKey = await publicKeyIn(keyOrPath, session)
+    const publicKey = await loadPublicKey(keyOrPath, session)
     if (!publicKey.ok) return publicKey
     trustedKey = publicKey.value
   }

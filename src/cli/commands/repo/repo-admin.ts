@@ -20,13 +20,13 @@ import { findCentral } from '../../../build-tools/maven-central.ts'
 import { callRepository } from '../../../client/api.ts'
 import { badUsage, type Failure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
-import { publicUrlOf } from '../../../client/public-url.ts'
+import { fetchPublicUrl } from '../../../client/public-url.ts'
 import {
   CACHE_WRITERS_NOTE,
   CENTRAL,
+  describeDeployed,
   grantReadCommand,
   JOINS_PUBLIC_NOTE,
-  textOfDeployed,
 } from '../../../safeguards/new-repository.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
@@ -34,7 +34,7 @@ import { callAdmin } from '../../session/call-admin.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { refusalPreview } from '../advisories/refusal-preview.ts'
 import { cleanup } from '../lifecycle/cleanup.ts'
-import { type RepoFlags, settingsOf } from './repo-settings.ts'
+import { type RepoFlags, readSettingFlags } from './repo-settings.ts'
 import { testNewUpstream } from './repo-upstream.ts'
 import { warnOfUnreadableMembers } from './unread-members.ts'
 
@@ -55,7 +55,7 @@ export async function repoAdd(
   }
   const url = await findDefaultUrl(name, type, flags, session)
   if (!url.ok) return url
-  const settings = await settingsOf({ ...flags, ...url.value }, name, environment)
+  const settings = await readSettingFlags({ ...flags, ...url.value }, name, environment)
   if (!settings.ok) return settings
   const explicitSettings = Object.entries(settings.value).filter(([, value]) => value !== null)
   const typeSetting = type === 'proxy' ? {} : { type }
@@ -67,7 +67,7 @@ export async function repoAdd(
   printWarnings([added.value], session)
   const upstreamTest = type === 'proxy' ? await testNewUpstream(name, session) : undefined
   const data = { ...added.value, upstreamTest }
-  return ok({ data, text: describeAdded(added.value, await publicUrlOf(server), joinsPublic) })
+  return ok({ data, text: describeAdded(added.value, await fetchPublicUrl(server), joinsPublic) })
 }
 
 function impliedType({ members, size }: RepoFlags): string {
@@ -87,7 +87,7 @@ export async function repoSet(
     return err(badUsage('the repository name is missing', 'Or use --all --offline.'))
   }
   if (!isValidName(name)) return err(invalidName(name))
-  const settings = await settingsOf(flags, name, environment)
+  const settings = await readSettingFlags(flags, name, environment)
   if (!settings.ok) return settings
   if (flags.dryRun && 'refuse' in settings.value) {
     return refusalPreview(name, settings.value, session)
@@ -244,7 +244,7 @@ function describeAdded(
       text,
       `To let every signed-in user read it, run: ${grantReadCommand(name)}`,
       ...(name === CENTRAL ? [setup] : []),
-      ...(deployed === undefined ? [] : textOfDeployed(name, deployed).map(plain)),
+      ...(deployed === undefined ? [] : describeDeployed(name, deployed).map(plain)),
     ].join('\n')
   }
   return `Added ${name}. Deploy to ${repositoriesUrl}/${name}; builds can also download its artifacts from ${repositoriesUrl}/public.\n${JOINS_PUBLIC_NOTE}`

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { ALL_SETTINGS } from '../../../api-types/repository-settings.ts'
-import { certificatesIn } from '../../../base/pem.ts'
+import { extractCertificates } from '../../../base/pem.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { badUsage, type Failure, fileFailure, refused } from '../../../client/failure.ts'
 import type { CliEnvironment } from '../../session/session.ts'
@@ -32,7 +32,7 @@ export type RepoFlags = Readonly<Record<string, string | boolean | undefined>> &
  * empty flag becomes null, which restores the default, or an empty list for a setting that accepts
  * one.
  */
-export async function settingsOf(
+export async function readSettingFlags(
   { all: _, dryRun: __, password, certificateAuthority, ...flags }: RepoFlags,
   name: string,
   environment: CliEnvironment,
@@ -111,7 +111,7 @@ async function readCertificates(
   if (file === '') return ok(null)
   try {
     const text = await readFile(resolve(cwd, file), 'utf8')
-    const certificates = certificatesIn(text)
+    const certificates = extractCertificates(text)
     if (certificates !== undefined) return ok(certificates)
     return err(
       refused(

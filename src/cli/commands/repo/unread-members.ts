@@ -1,7 +1,7 @@
 import { listGrants } from '../../../api-types/grants.ts'
 import { listRepositories } from '../../../api-types/repositories.ts'
 import { callApi, callRepository } from '../../../client/api.ts'
-import { unreadMembers } from '../../../safeguards/unread-members.ts'
+import { unreadableMemberWarnings } from '../../../safeguards/unread-members.ts'
 import { warn } from '../../output/warn.ts'
 import type { Session } from '../../session/session.ts'
 
@@ -25,6 +25,7 @@ export async function warnOfUnreadableMembers<Changed extends { readonly ok: boo
   const after = await callRepository(server, listRepositories, {})
   if (!before.ok || !after.ok) return changed
   const lists = { before: before.value.repositories, after: after.value.repositories }
-  for (const warning of unreadMembers(group, lists, grants.value.grants)) warn(session, warning)
+  for (const warning of unreadableMemberWarnings(group, lists, grants.value.grants))
+    warn(session, warning)
   return changed
 }

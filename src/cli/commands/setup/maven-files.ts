@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { ALL_EXTERNAL } from '../../../base/build-settings/snippet.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { homeOf, type Variables } from '../../../build-tools/installations.ts'
-import { mavenHome } from '../../../build-tools/maven-central.ts'
+import { findMavenHome } from '../../../build-tools/maven-central.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { promptYesNo } from '../../input/prompt.ts'
@@ -160,7 +160,7 @@ function describeMirror({ id, mirrorOf, url, isGlobal }: Mirror): string {
 }
 
 async function readGlobalSettings(env: Variables): Promise<SettingsFile | undefined> {
-  const home = mavenHome(env)
+  const home = findMavenHome(env)
   if (home === undefined) return undefined
   return tryReadSettings(join(home, 'conf/settings.xml'))
 }

@@ -6,7 +6,7 @@ import { type MavenServer, mirrorLines, mirrorOfFor } from '../../../base/build-
 import {
   isMirrorOf,
   MAVEN_CENTRAL,
-  type Mirrored,
+  type MirroredRepository,
   mirrorFor,
 } from '../../../build-tools/mirror-of.ts'
 import { isSameServer } from '../../../build-tools/same-server.ts'
@@ -139,7 +139,7 @@ function desiredMirrorOf({ mirrorOf, hasCentral }: MirrorPlan): string | undefin
 }
 
 /** Returns the repositories whose requests should reach this server. */
-function repositoriesToServe(plan: MirrorPlan): readonly Mirrored[] {
+function repositoriesToServe(plan: MirrorPlan): readonly MirroredRepository[] {
   const isExternal = !['localhost', '127.0.0.1'].includes(new URL(plan.baseUrl).hostname)
   const own = { id: plan.id, isExternal }
   return isMirrorOf(desiredMirrorOf(plan) ?? '', MAVEN_CENTRAL) ? [own, MAVEN_CENTRAL] : [own]

@@ -8,7 +8,7 @@ import {
   PARALLEL_REQUIREMENT,
   parallelProfileLines,
 } from '../../../base/build-settings/maven-parallel.ts'
-import { launcherOf } from '../../../build-tools/maven-launcher.ts'
+import { findLauncher } from '../../../build-tools/maven-launcher.ts'
 import type { CliEnvironment } from '../../session/session.ts'
 import { isActivated, withActiveProfile } from './maven-settings.ts'
 import { type SettingsFile, textIn } from './settings-file.ts'
@@ -51,7 +51,7 @@ export function describeParallel(file: SettingsFile): readonly string[] {
  * Returns a warning if `mvn` is too old. This is not an error, since projects may use a wrapper.
  */
 export async function checkMavenVersion({ env, cwd }: CliEnvironment): Promise<string | undefined> {
-  const { home, isModern } = await launcherOf('mvn', env, cwd)
+  const { home, isModern } = await findLauncher('mvn', env, cwd)
   if (home === undefined) return undefined
   const requirement = `--parallel requires ${PARALLEL_REQUIREMENT}. The Maven in ${home} is older`
   if (!isModern) return `${requirement}, and will still download POMs one at a time.`

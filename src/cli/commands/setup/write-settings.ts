@@ -14,7 +14,7 @@ import { ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { callApi, callRepository } from '../../../client/api.ts'
 import { badUsage, type Failure } from '../../../client/failure.ts'
-import { publicUrlOf } from '../../../client/public-url.ts'
+import { fetchPublicUrl } from '../../../client/public-url.ts'
 import { Server } from '../../../client/server.ts'
 import { NO_CENTRAL } from '../../../safeguards/bypass.ts'
 import { PermissionIndex } from '../../../slice/index.ts'
@@ -157,7 +157,7 @@ export async function fetchBuildAccess(
   const anonymousPermissions = new PermissionIndex(anonymous.ok ? anonymous.value.permissions : [])
   return ok({
     id,
-    baseUrl: await publicUrlOf(server),
+    baseUrl: await fetchPublicUrl(server),
     mayRead: anonymousPermissions.find('read', {}) !== undefined,
     mayDeploy: anonymousPermissions.find('deploy', {}) !== undefined,
     realm: signIn.value.realm,

@@ -7,7 +7,7 @@ import { type Failure, fileFailure, refused } from '../../../client/failure.ts'
 import { formatManifest, MANIFEST_PATH } from '../../../slice/index.ts'
 import type { CliEnvironment, CommandOutcome } from '../../session/session.ts'
 import { bundleOptions, describeMessages, mainModulePath, nativePackagesIn } from './bundle.ts'
-import { descriptorOf } from './descriptor.ts'
+import { buildDescriptor } from './descriptor.ts'
 import { type JarEntry, packJar } from './jar.ts'
 import { findSlices, type SliceProject } from './project.ts'
 
@@ -73,7 +73,7 @@ export async function buildSlice(
   const extra = readExtraFiles(project)
   if (!extra.ok) return extra
   const main = { name: mainModulePath(project), contents: module }
-  const descriptor = await descriptorOf(project, [...extra.value, main])
+  const descriptor = await buildDescriptor(project, [...extra.value, main])
   if (!descriptor.ok) return descriptor
   return ok({
     jar: await packSliceJar(project, module, [...extra.value, ...descriptor.value]),

@@ -34,7 +34,7 @@ process.exit(0)`
  * module declares. Returns no entries for other slices. `entries` are the jar's module and extra
  * files.
  */
-export async function descriptorOf(
+export async function buildDescriptor(
   project: SliceProject,
   entries: readonly JarEntry[],
 ): Promise<Result<readonly JarEntry[], Failure>> {

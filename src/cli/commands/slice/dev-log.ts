@@ -4,7 +4,7 @@ import { getBlueprintLog, type LogLine } from '../../../api-types/blueprints.ts'
 import { targetOf } from '../../../client/api.ts'
 import { plain } from '../../../client/plain.ts'
 import type { Session } from '../../session/session.ts'
-import { linesOf } from '../blueprint/logs.ts'
+import { readLogLines } from '../blueprint/logs.ts'
 import type { Project } from './project.ts'
 
 /** Prints new output from a blueprint's instances until `signal` is aborted. */
@@ -25,7 +25,7 @@ export async function followLog(
     }
     signal.addEventListener('abort', () => stream.destroy())
     try {
-      for await (const line of linesOf(stream)) {
+      for await (const line of readLogLines(stream)) {
         environment.stdout.write(`${formatLine(JSON.parse(line) as LogLine, projects)}\n`)
       }
     } catch {

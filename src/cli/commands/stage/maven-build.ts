@@ -20,7 +20,7 @@ import {
   DeployTargets,
   RELEASE_REDIRECT,
 } from '../../../build-tools/maven-deploy-targets.ts'
-import { directoryWith, withMavenProperties } from '../../../build-tools/maven-launcher.ts'
+import { findDirectoryWith, withMavenProperties } from '../../../build-tools/maven-launcher.ts'
 import {
   elementsAt,
   type FetchPom,
@@ -185,7 +185,7 @@ function planRedirects(
   for (const project of pomFiles.map(dirname)) {
     // `release:perform` builds the release in a checkout of the whole Git repository.
     const checkout = resolve(project, properties.get('workingDirectory') ?? 'target/checkout')
-    const pathInCheckout = relative(directoryWith('.git', project) ?? project, project)
+    const pathInCheckout = relative(findDirectoryWith('.git', project) ?? project, project)
     redirects.set(project, forProject)
     redirects.set(checkout, forRelease)
     redirects.set(join(checkout, pathInCheckout), forRelease)

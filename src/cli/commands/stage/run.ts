@@ -17,7 +17,7 @@ import { callAdmin } from '../../session/call-admin.ts'
 import type { CommandOutcome, Session } from '../../session/session.ts'
 import { type RunTarget, stagedBuild } from './build.ts'
 import { findBypassing } from './bypassing.ts'
-import { drop, type OpenFlags, open, openInput, publish, readStage, reportOf } from './stage.ts'
+import { drop, type OpenFlags, open, openInput, publish, readStage, reportStage } from './stage.ts'
 
 export type RunFlags = OpenFlags & StageChecks & { readonly hold?: true }
 
@@ -139,7 +139,7 @@ async function finish(stage: Stage, flags: RunFlags, session: Session): CommandO
   const bypassing = await findBypassing(details.value, session)
   if (!bypassing.ok) return err(withStageId(bypassing.error, stage, flags))
   if (bypassing.value.length > 0) return err(bypassFailure(details.value, bypassing.value, flags))
-  if (flags.hold) return ok(await reportOf(details.value, flags, session))
+  if (flags.hold) return ok(await reportStage(details.value, flags, session))
   const published = await publish(stage.id, flags, session)
   return published.ok ? published : err(withStageId(published.error, stage, flags))
 }

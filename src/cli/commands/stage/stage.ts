@@ -22,7 +22,7 @@ import { showCount } from '../../../base/text.ts'
 import { callApi } from '../../../client/api.ts'
 import type { Failure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
-import { publicUrlOf } from '../../../client/public-url.ts'
+import { fetchPublicUrl } from '../../../client/public-url.ts'
 import { Server } from '../../../client/server.ts'
 import { PermissionIndex } from '../../../slice/index.ts'
 import { plainTable } from '../../output/table.ts'
@@ -40,7 +40,7 @@ const RETRIES_MAX = 15
 const RETRY_DELAY_MS = 2_000
 
 async function stageUrl({ server }: Session, { path }: Stage): Promise<string> {
-  return (await publicUrlOf(server)) + path
+  return (await fetchPublicUrl(server)) + path
 }
 
 export async function openInput(flags: OpenFlags, session: Session) {
@@ -82,7 +82,7 @@ export async function list({ all }: ListFlags, session: Session) {
   const input = { repository: session.repository, all }
   const listed = await callAdmin(session, ARTIFACT_REPO, listStages, input)
   if (!listed.ok) return listed
-  const publicUrl = await publicUrlOf(session.server)
+  const publicUrl = await fetchPublicUrl(session.server)
   const stages = listed.value.stages.map((stage) => ({ ...stage, url: publicUrl + stage.path }))
   const rows = stages.map(({ id, state, repository, artifact = '', openedBy, openedMs }) => [
     id,
@@ -100,7 +100,7 @@ export async function list({ all }: ListFlags, session: Session) {
 /** Runs `aether stage show`. Exits with 1 if the stage has problems. */
 export async function show(stage: string, checks: StageChecks, session: Session) {
   const shown = await readStage(stage, checks, session)
-  return shown.ok ? ok(await reportOf(shown.value, checks, session)) : shown
+  return shown.ok ? ok(await reportStage(shown.value, checks, session)) : shown
 }
 
 export function readStage(stage: string, checks: StageChecks, session: Session) {
@@ -108,7 +108,7 @@ export function readStage(stage: string, checks: StageChecks, session: Session) 
 }
 
 /** Builds the report for a stage, and prints the stage's warnings. */
-export async function reportOf(
+export async function reportStage(
   shown: ShownStage,
   checks: StageChecks,
   session: Session,

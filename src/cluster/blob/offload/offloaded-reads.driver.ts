@@ -100,7 +100,7 @@ export class OffloadedReads {
   async salvage(chunk: Digest): Promise<Salvaged> {
     const { index, objects } = this.#options
     try {
-      const references = valueOrThrow(await index.referencesOf(chunk))
+      const references = valueOrThrow(await index.readReferences(chunk))
       const isOffloaded =
         references.length > 0 && references.every((reference) => reference.isOffloaded)
       if (isOffloaded) return ok('unneeded')
@@ -125,7 +125,7 @@ export class OffloadedReads {
       : await objects.has(name, sizeBytes)
     if (isIntact) return
     // The blob may have been deleted since the caller read the reference.
-    const references = valueOrThrow(await index.referencesOf(name.chunk, name.blob))
+    const references = valueOrThrow(await index.readReferences(name.chunk, name.blob))
     const isStillOffloaded = references.some(
       ({ generation, isOffloaded }) => isOffloaded && generation === name.generation,
     )
@@ -169,7 +169,7 @@ export class OffloadedReads {
 
   async #download(blob: Digest, chunk: Digest): Promise<Download> {
     const { index, objects, cache } = this.#options
-    const references = valueOrThrow(await index.referencesOf(chunk, blob))
+    const references = valueOrThrow(await index.readReferences(chunk, blob))
     const reference = references.find(({ isOffloaded }) => isOffloaded) ?? references[0]
     const name = reference
       ? { blob, generation: reference.generation, chunk }

@@ -14,7 +14,7 @@ import {
   withOffloaded,
 } from '../chunk-reference.ts'
 import { type ChunkEntry, distinctEntries, type Generation } from '../manifest.ts'
-import { type ManifestRefusal, type Manifests, retryOnSharing } from '../manifests.driver.ts'
+import { type ManifestRefusal, type Manifests, retryOnContention } from '../manifests.driver.ts'
 
 /** The references of one generation of a blob. */
 export type ReferenceSet = {
@@ -146,7 +146,7 @@ export class ChunkIndex {
   }
 
   /** Reads the chunk's references from its partition's primary, optionally only for one blob. */
-  async referencesOf(chunk: Digest, blob = ''): Promise<Result<ChunkReference[], Unavailable>> {
+  async readReferences(chunk: Digest, blob = ''): Promise<Result<ChunkReference[], Unavailable>> {
     const entries = await scanAll(this.#options.references, chunk, blob)
     if (!entries.ok) return entries
     const decoded = entries.value.map((entry) => decodeReference({ ...entry, partitionKey: chunk }))
@@ -164,7 +164,7 @@ export class ChunkIndex {
     const { references } = this.#options
     const sortKey = referenceKey(blob, generation)
     // Uploads of the same content and the offloader may change the mark concurrently.
-    const isSet = await retryOnSharing(async () => {
+    const isSet = await retryOnContention(async () => {
       const found = await references.get(chunk, sortKey)
       if (!found.ok) return false
       if (found.value === undefined) return true
@@ -186,7 +186,7 @@ export class ChunkIndex {
   async clearOffloaded(blob: Digest, chunks: readonly ChunkEntry[]): AsyncResult<void> {
     let isDone = true
     await concurrently(chunks, Math.min(chunks.length, WRITE_CONCURRENCY), async ({ digest }) => {
-      const references = await this.referencesOf(digest, blob)
+      const references = await this.readReferences(digest, blob)
       if (!references.ok) {
         isDone = false
         return
@@ -213,7 +213,7 @@ export class ChunkIndex {
     const found = await this.#options.references.get(chunk, referenceKey(blob, generation))
     if (!found.ok) return found
     if (found.value !== undefined) return ok(false)
-    const current = await this.#options.manifests.generationOf(blob)
+    const current = await this.#options.manifests.readGeneration(blob)
     return current.ok ? ok(current.value !== generation) : current
   }
 
@@ -222,11 +222,11 @@ export class ChunkIndex {
    * removes the other references once they are older than the grace period, since they belong to
    * crashed uploads.
    */
-  async blobsNeeding({ entry, references }: ReferencedChunk): Promise<readonly Digest[]> {
+  async pruneAndListBlobs({ entry, references }: ReferencedChunk): Promise<readonly Digest[]> {
     const { manifests, graceMs = GRACE_MS } = this.#options
     const blobs: Digest[] = []
     for (const { blob, generation, timeMs } of references) {
-      const current = await manifests.generationOf(blob)
+      const current = await manifests.readGeneration(blob)
       if (!current.ok || current.value === generation) {
         blobs.push(blob)
       } else if (Math.abs(Date.now() - timeMs) >= graceMs) {

@@ -167,7 +167,7 @@ export class ChunkSweeper {
   async #isNeededOnDisks(digest: Digest): Promise<Result<boolean, Unavailable>> {
     const { index, isOffloading } = this.#options
     if (!isOffloading) return index.isReferenced(digest)
-    const references = await index.referencesOf(digest)
+    const references = await index.readReferences(digest)
     if (!references.ok) return references
     return ok(references.value.some(({ isOffloaded }) => !isOffloaded))
   }

@@ -68,7 +68,7 @@ export class ChunkInventory {
   /**
    * Schedules a recount because the tally may be too high. The partition still counts as checked.
    */
-  outdate(): void {
+  markOutdated(): void {
     this.#isOutdated = true
   }
 
@@ -99,7 +99,7 @@ export class ChunkInventory {
   }
 
   /** Records the result of a fetch. `isDone` is true if no chunk needs a retry. */
-  fetched(tally: Tally, isDone: boolean, nowMs: number): void {
+  recordFetch(tally: Tally, isDone: boolean, nowMs: number): void {
     this.tally = tally
     if (isDone) {
       this.#failedFetches = 0

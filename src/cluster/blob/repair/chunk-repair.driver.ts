@@ -63,7 +63,7 @@ export class ChunkRepair {
     this.#options = options
     options.chunks.onPublished((digest) => {
       const inventory = this.inventoryOf(partitionOfChunk(digest))
-      if (inventory.tally.missing > 0 && !inventory.isBusy) inventory.outdate()
+      if (inventory.tally.missing > 0 && !inventory.isBusy) inventory.markOutdated()
     })
   }
 
@@ -179,7 +179,7 @@ export class ChunkRepair {
     const used = new Set(await this.#options.catalog.partitions())
     due.forEach((partition, at) => {
       // `beginCount` has cleared the outdated mark, which a partition with chunks still needs.
-      if (used.has(partition)) this.inventoryOf(partition).outdate()
+      if (used.has(partition)) this.inventoryOf(partition).markOutdated()
       else finishCounts[at]?.(emptyTally())
     })
     return due.filter((partition) => used.has(partition))
@@ -230,7 +230,7 @@ export class ChunkRepair {
         if (outcome === 'nowhere') tally.lost++
         else tally.missingBytes += sizeBytes
       }
-      inventory.fetched(tally, isDone, performance.now())
+      inventory.recordFetch(tally, isDone, performance.now())
     } finally {
       inventory.isBusy = false
     }
@@ -244,7 +244,7 @@ export class ChunkRepair {
     const { fetcher, index } = this.#options
     const outcome = await fetcher.fetch(chunk.entry)
     if (outcome === 'fetched' || chunk.references.length === 0) return outcome
-    const blobs = await index.blobsNeeding(chunk)
+    const blobs = await index.pruneAndListBlobs(chunk)
     return blobs.length === 0 ? 'unneeded' : outcome
   }
 }

@@ -42,7 +42,7 @@ export class ChunkScrubber {
       for await (const chunk of catalog.referencesIn(partition)) {
         signal.throwIfAborted()
         // Called for its side effect: it removes orphaned references.
-        if (isPrimary) await index.blobsNeeding(chunk)
+        if (isPrimary) await index.pruneAndListBlobs(chunk)
         if (!isOnDisks(chunk)) continue
         const condition = await repair.verify(chunk.entry)
         if (condition !== 'intact') hasBadChunks = true

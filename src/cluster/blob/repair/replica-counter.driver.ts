@@ -205,7 +205,7 @@ export class ReplicaCounter {
       const holders = replicas.filter((id) => presenceByNode.get(id)?.[position])
       if (holders.length === replicas.length) continue
       if (holders.length === 0) {
-        const blobs = await this.#options.index.blobsNeeding(chunk)
+        const blobs = await this.#options.index.pruneAndListBlobs(chunk)
         if (blobs.length === 0) continue
         for (const blob of blobs) {
           if (counted.unreadable.size < UNREADABLE_MAX) counted.unreadable.add(blob)

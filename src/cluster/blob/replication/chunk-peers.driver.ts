@@ -8,7 +8,7 @@ import type { Result } from '../../../base/result.ts'
 import { Semaphore } from '../../../base/semaphore.ts'
 import { type ChunkStore, SEGMENT_BYTES } from '../../../storage/index.ts'
 import { type CallFailure, Calls, type PreparedRequest } from '../../wire/calls.driver.ts'
-import { CHUNK_CHANNEL, giveBackPayload, type PeerNetwork } from '../../wire/index.ts'
+import { CHUNK_CHANNEL, freePayload, type PeerNetwork } from '../../wire/index.ts'
 import { ChunkReceiver } from './chunk-receiver.driver.ts'
 import {
   allocateReadResponse,
@@ -127,7 +127,7 @@ export class ChunkPeers {
     if (!response?.ok) return 'unreached'
     if (response.value === 'nothing') return 'nothing'
     into.set(response.value)
-    giveBackPayload(response.value)
+    freePayload(response.value)
     return 'filled'
   }
 
@@ -190,7 +190,7 @@ export class ChunkPeers {
     switch (request.kind) {
       case 'store': {
         const response = this.#receiver.store(from, request)
-        giveBackPayload(request.bytes)
+        freePayload(request.bytes)
         return encodeStoreResponse(await response)
       }
       case 'abandon':

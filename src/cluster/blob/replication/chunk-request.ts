@@ -13,7 +13,7 @@
  * `keep` and `holds` require the feature `chunk-references`.
  */
 import { encodeBinary } from '../../../base/binary.ts'
-import { bytesOfHex, concat, hex, viewOf } from '../../../base/bytes.ts'
+import { concat, decodeHex, hex, viewOf } from '../../../base/bytes.ts'
 import type { Digest } from '../../../base/ids.ts'
 import { CHUNK_BYTES, SEGMENT_BYTES } from '../../../storage/index.ts'
 
@@ -94,7 +94,7 @@ export function writeStore(
       .uint48(transfer)
       .uint32(sizeBytes)
       .uint32(position)
-      .bytes(bytesOfHex(digest)),
+      .bytes(decodeHex(digest)),
   )
   request.set(head)
   return request.subarray(STORE_HEAD_BYTES)
@@ -106,16 +106,16 @@ export function encodeAbandon(transfer: number): Uint8Array {
 
 export function encodeRead({ digest, position, length }: Omit<ReadRequest, 'kind'>): Uint8Array {
   return encodeBinary((writer) =>
-    writer.uint8(READ).uint32(length).uint32(position).bytes(bytesOfHex(digest)),
+    writer.uint8(READ).uint32(length).uint32(position).bytes(decodeHex(digest)),
   )
 }
 
 export function encodeKeep(transfer: number, digest: Digest): Uint8Array {
-  return encodeBinary((writer) => writer.uint8(KEEP).uint48(transfer).bytes(bytesOfHex(digest)))
+  return encodeBinary((writer) => writer.uint8(KEEP).uint48(transfer).bytes(decodeHex(digest)))
 }
 
 export function encodeHolds(digests: readonly Digest[]): Uint8Array {
-  return concat([Uint8Array.of(HOLDS), ...digests.map(bytesOfHex)])
+  return concat([Uint8Array.of(HOLDS), ...digests.map(decodeHex)])
 }
 
 /** Decodes a `holds` response. Returns undefined unless it covers exactly `count` chunks. */

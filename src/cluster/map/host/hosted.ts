@@ -1,10 +1,10 @@
 import type { PartitionId } from '../../../base/ids.ts'
 import type { Version } from '../../../base/port.ts'
 import type { Placement, Replica, Role } from '../replica/index.ts'
-import type { Persist } from './persist-queue.ts'
+import type { PersistItem } from './persist-queue.ts'
 
 /** An open replica with its role. */
-export type Hosted = {
+export type HostedReplica = {
   readonly partition: PartitionId
   readonly replica: Replica
   role: Role
@@ -17,8 +17,8 @@ export type Hosted = {
 }
 
 /** A replica's engine commit that is queued for the disk. */
-export type Persisting = Persist & {
-  readonly hosted: Hosted
+export type QueuedCommit = PersistItem & {
+  readonly hosted: HostedReplica
   readonly token: number
   /**
    * The partition's last version once this commit is durable; undefined if that does not change.

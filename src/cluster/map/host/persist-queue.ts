@@ -5,7 +5,7 @@ import { type Engine, type EngineOperation, takeGroup } from '../../../storage/i
  * commit. When a commit fails because the disk is full, all items queued behind it are rejected
  * too, because they depend on it.
  */
-export class PersistQueue<T extends Persist> {
+export class PersistQueue<T extends PersistItem> {
   readonly #engine: Engine
   readonly #listener: PersistListener<T>
   #items: T[] = []
@@ -61,7 +61,7 @@ export class PersistQueue<T extends Persist> {
 }
 
 /** Operations that are committed atomically. */
-export type Persist = {
+export type PersistItem = {
   readonly operations: readonly EngineOperation[]
   /** Size of the operations, as computed by `operationBytes`. */
   readonly sizeBytes: number

@@ -107,7 +107,7 @@ const FIELDS: { readonly [K in ListKind]: Field<FieldsOf<K>> } = {
   sealed: record<FieldsOf<'sealed'>>({
     epoch,
     history: maybe(history, undefined),
-    had: maybe(version, undefined),
+    completeUpTo: maybe(version, undefined),
   }),
   confirm: record<FieldsOf<'confirm'>>({ epoch, turn }),
   confirmed: record<FieldsOf<'confirmed'>>({ epoch, turn }),

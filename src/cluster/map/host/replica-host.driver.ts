@@ -18,7 +18,7 @@ import type {
 import { isForDisk, Replica, type ReplicaMessage, readsBeforeChanging } from '../replica/index.ts'
 import { type AppliedListener, appliedEntries } from './applied.ts'
 import { type ClientResult, Clients, type ReadOutcome, type WriteOutcome } from './clients.ts'
-import type { Hosted, Persisting } from './hosted.ts'
+import type { HostedReplica, QueuedCommit } from './hosted.ts'
 import { MarkTable } from './mark-table.driver.ts'
 import { type BufferedMessage, Openings } from './openings.ts'
 import { PartitionRemover } from './partition-remover.driver.ts'
@@ -49,15 +49,15 @@ export class ReplicaHost {
   readonly #histories: StoredHistories
   readonly #remover: PartitionRemover
   readonly #resolveFailed: (error: unknown) => void
-  readonly #queue: PersistQueue<Persisting>
-  readonly #hosted: (Hosted | undefined)[] = new Array(PARTITIONS_MAX)
+  readonly #queue: PersistQueue<QueuedCommit>
+  readonly #hosted: (HostedReplica | undefined)[] = new Array(PARTITIONS_MAX)
   readonly #ticker: Ticker
   readonly #openings = new Openings((partition, bufferedMessages) =>
     this.#open(partition, bufferedMessages),
   )
   readonly #clients = new Clients()
   readonly #sender: ReplicaSender
-  readonly #pulls = new Pulls<Hosted>(PULLS_MAX, ({ partition }, { to, pull }) =>
+  readonly #pulls = new Pulls<HostedReplica>(PULLS_MAX, ({ partition }, { to, pull }) =>
     this.#sender.send(to, partition, pull),
   )
   readonly #scans: Scans
@@ -229,7 +229,7 @@ export class ReplicaHost {
       canCompare,
     }
     const replica = new Replica(options, history)
-    const hosted: Hosted = { partition, replica, role: 'replica', isCurrent: false }
+    const hosted: HostedReplica = { partition, replica, role: 'replica', isCurrent: false }
     this.#hosted[partition] = hosted
     this.#configure(hosted)
     for (const { from, message } of bufferedMessages)
@@ -259,7 +259,7 @@ export class ReplicaHost {
     return consistencyOf(partition) === 'strong' || this.isUsed(partition)
   }
 
-  #configure(hosted: Hosted): void {
+  #configure(hosted: HostedReplica): void {
     const placement = this.#placements.of(hosted.partition)
     if (placement === undefined || placement.epoch <= (hosted.placement?.epoch ?? 0)) return
     // While a node replays the consensus log, it sees rows that are older than its data.
@@ -280,7 +280,7 @@ export class ReplicaHost {
     return true
   }
 
-  #setCurrent(hosted: Hosted, isCurrent: boolean): void {
+  #setCurrent(hosted: HostedReplica, isCurrent: boolean): void {
     if (hosted.isCurrent === isCurrent) return
     hosted.isCurrent = isCurrent
     this.#placements.reportProgress(hosted.partition, isCurrent)
@@ -308,7 +308,7 @@ export class ReplicaHost {
     return true
   }
 
-  #deliver(hosted: Hosted, from: NodeId, message: ReplicaMessage): void {
+  #deliver(hosted: HostedReplica, from: NodeId, message: ReplicaMessage): void {
     const { waitingBytesMax = WAITING_BYTES_MAX } = this.#options
     // Drop the message while the disk queue is full. The replica fetches the data later.
     if (isForDisk(message) && this.#queue.waitingBytes > waitingBytesMax) return
@@ -327,7 +327,7 @@ export class ReplicaHost {
   }
 
   /** Steps a replica. A replica cannot be trusted after a failed step, so the host then stops. */
-  #step(hosted: Hosted, input: ReplicaInput): void {
+  #step(hosted: HostedReplica, input: ReplicaInput): void {
     if (this.#refusal !== undefined) return
     try {
       this.#perform(hosted, hosted.replica.step(input))
@@ -342,7 +342,7 @@ export class ReplicaHost {
    * unavailable. A fetching replica gets no response, and stays behind.
    */
   #handleDamage(
-    { partition }: Hosted,
+    { partition }: HostedReplica,
     input: ReplicaInput,
     { message: reason }: AetherError,
   ): void {
@@ -351,7 +351,7 @@ export class ReplicaHost {
     this.#clients.reply({ client: input.client, result: err({ kind: 'unavailable', reason }) })
   }
 
-  #perform(hosted: Hosted, effects: readonly ReplicaEffect[]): void {
+  #perform(hosted: HostedReplica, effects: readonly ReplicaEffect[]): void {
     this.#ticker.add(hosted)
     for (const effect of effects) {
       switch (effect.kind) {
@@ -384,7 +384,7 @@ export class ReplicaHost {
     else if (this.#pulls.has(hosted)) this.#pulls.release(hosted)
   }
 
-  #send(hosted: Hosted, to: NodeId, message: ReplicaMessage): void {
+  #send(hosted: HostedReplica, to: NodeId, message: ReplicaMessage): void {
     this.#counts.countMessage(message)
     if (message.kind === 'pull' || message.kind === 'compare') {
       this.#setCurrent(hosted, false)
@@ -395,7 +395,7 @@ export class ReplicaHost {
     this.#sender.send(to, hosted.partition, message)
   }
 
-  #handleCommitted({ hosted, operations, token, version, isOwn }: Persisting): void {
+  #handleCommitted({ hosted, operations, token, version, isOwn }: QueuedCommit): void {
     const { partition } = hosted
     if (version !== undefined) this.#marks.advance(partition, version)
     // If the replica has since lost the primary role, treat its write like another node's write.
@@ -409,8 +409,8 @@ export class ReplicaHost {
   }
 
   /** Reports to each replica its first failed commit. The replica drops its later commits. */
-  #rejectCommits(items: readonly Persisting[]): void {
-    const refused = new Set<Hosted>()
+  #rejectCommits(items: readonly QueuedCommit[]): void {
+    const refused = new Set<HostedReplica>()
     for (const { hosted, token } of items) {
       if (refused.has(hosted)) continue
       refused.add(hosted)

@@ -2,7 +2,7 @@ import { isDamage } from '../../../base/fault.ts'
 import { Semaphore } from '../../../base/semaphore.ts'
 import type { ReplicaHostOptions } from '../host-options.ts'
 import type { ReplicaEffect, ReplicaInput } from '../replica/index.ts'
-import type { Hosted } from './hosted.ts'
+import type { HostedReplica } from './hosted.ts'
 
 /**
  * Maximum number of concurrent scans, each about 512 KiB. A single scan would leave the disk idle.
@@ -13,7 +13,7 @@ const SCANS_MAX = 4
 export type ScanListener = {
   readonly isStopped: () => boolean
   /** Passes the scan result to the replica that requested it. */
-  readonly step: (hosted: Hosted, input: ReplicaInput) => void
+  readonly step: (hosted: HostedReplica, input: ReplicaInput) => void
   /** Called when the engine has failed. */
   readonly failed: (error: unknown) => void
 }
@@ -29,7 +29,7 @@ export class Scans {
     this.#listener = listener
   }
 
-  async run(hosted: Hosted, { range, token }: Extract<ReplicaEffect, { kind: 'scan' }>) {
+  async run(hosted: HostedReplica, { range, token }: Extract<ReplicaEffect, { kind: 'scan' }>) {
     const { engine, damaged } = this.#options
     const { isStopped, step, failed } = this.#listener
     try {

@@ -1,16 +1,16 @@
-import type { Hosted } from './hosted.ts'
+import type { HostedReplica } from './hosted.ts'
 
 /** Default tick interval. The timeouts in `BOUNDS` are counted in ticks of this length. */
 const TICK_MS = 100
 
 /** Sends periodic ticks to the replicas that have pending work. */
 export class Ticker {
-  readonly #tick: (hosted: Hosted) => void
+  readonly #tick: (hosted: HostedReplica) => void
   readonly #tickMs: number
-  readonly #busy = new Set<Hosted>()
+  readonly #busy = new Set<HostedReplica>()
   #timer: NodeJS.Timeout | undefined
 
-  constructor(tick: (hosted: Hosted) => void, tickMs = TICK_MS) {
+  constructor(tick: (hosted: HostedReplica) => void, tickMs = TICK_MS) {
     this.#tick = tick
     this.#tickMs = tickMs
   }
@@ -27,11 +27,11 @@ export class Ticker {
   }
 
   /** Ticks the replica for as long as it is busy. */
-  add(hosted: Hosted): void {
+  add(hosted: HostedReplica): void {
     this.#busy.add(hosted)
   }
 
-  delete(hosted: Hosted): void {
+  delete(hosted: HostedReplica): void {
     this.#busy.delete(hosted)
   }
 

@@ -6,7 +6,7 @@ import type { MapWrite } from './effect.ts'
 import type { View } from './view.ts'
 
 /** The effect of an in-flight write on an entry. `live` is undefined if the write deletes it. */
-export type Pending = { readonly version: Version; readonly live: Version | undefined }
+export type PendingEntry = { readonly version: Version; readonly live: Version | undefined }
 
 /**
  * Returns the first condition of the write that fails, if any. The in-flight writes, keyed by
@@ -16,7 +16,7 @@ export type Pending = { readonly version: Version; readonly live: Version | unde
 export function failedCondition(
   { space, partitionKey, operations }: MapWrite,
   prefix: Uint8Array,
-  inFlight: ReadonlyMap<string, Pending>,
+  inFlight: ReadonlyMap<string, PendingEntry>,
   view: View,
 ): { readonly basis: Version | undefined; readonly conflict: Conflict } | undefined {
   for (const { condition, sortKey } of operations) {

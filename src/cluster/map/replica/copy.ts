@@ -14,10 +14,10 @@ import type { ReplicaBounds } from './bound.ts'
 import type { Placement } from './effect.ts'
 import type { EffectList } from './effect-list.ts'
 import { Fetch, type LogChange } from './fetch.ts'
-import type { Retained } from './history.ts'
+import type { RetainedRecord } from './history.ts'
 import { endOf, Log, type Run } from './log.ts'
 import type { Append, AppendedWrite, FetchRequest, Page, Sealed } from './message.ts'
-import { HAD_UNKNOWN, readPromise, sealOperation } from './promise.ts'
+import { readPromise, sealOperation, VERSION_UNKNOWN } from './promise.ts'
 import { purgeOperations } from './purge.ts'
 import { decodeRecord, findRecord } from './record.ts'
 import { planRepair, type RepairData, type RepairRequest } from './repair.ts'
@@ -57,7 +57,7 @@ export class Copy {
   /** The committed version that the source of the current fetch has reported. */
   #sourceCommitted: Version = VERSION_NONE
 
-  constructor(options: CopyOptions, history: readonly Retained[]) {
+  constructor(options: CopyOptions, history: readonly RetainedRecord[]) {
     const { partition, view, bounds, effects } = options
     const promise = readPromise(partition, view)
     this.#options = options
@@ -66,8 +66,9 @@ export class Copy {
       const record = findRecord(view, partition, version, bounds.retained)
       return record && decodeRecord(record).requestId
     })
-    this.#completeUpTo = promise.had
-    const hasLostLog = promise.had !== undefined && isSameVersion(promise.had, HAD_UNKNOWN)
+    this.#completeUpTo = promise.completeUpTo
+    const hasLostLog =
+      promise.completeUpTo !== undefined && isSameVersion(promise.completeUpTo, VERSION_UNKNOWN)
     this.#lostLogEpoch = hasLostLog ? promise.epoch : undefined
     this.#promisedDurably = Math.max(promise.epoch, this.log.durable.epoch)
     this.#promised = this.#promisedDurably
@@ -119,7 +120,7 @@ export class Copy {
 
   /** Appends a write to the log, and persists its entries and record in one commit. */
   order(
-    write: Retained,
+    write: RetainedRecord,
     record: Uint8Array,
     entries: readonly EngineOperation[],
     followUp: FollowUp,
@@ -235,10 +236,10 @@ export class Copy {
   /** Returns the response to `seal`. Call it only when the promise is durable. */
   sealResponse(epoch: number): Sealed {
     const history = this.isComplete ? this.log.runs() : undefined
-    const isMarkedUnknown = isSameVersion(this.#completeUpTo ?? VERSION_NONE, HAD_UNKNOWN)
+    const isMarkedUnknown = isSameVersion(this.#completeUpTo ?? VERSION_NONE, VERSION_UNKNOWN)
     const isUnknown = isMarkedUnknown || (epoch > 1 && this.#mayBeReplacedDisk)
-    if (isUnknown) return { kind: 'sealed', epoch, history, had: undefined }
-    return { kind: 'sealed', epoch, history, had: this.#completeUpTo ?? this.log.durable }
+    if (isUnknown) return { kind: 'sealed', epoch, history, completeUpTo: undefined }
+    return { kind: 'sealed', epoch, history, completeUpTo: this.#completeUpTo ?? this.log.durable }
   }
 
   /**
@@ -261,7 +262,7 @@ export class Copy {
       log: this.log,
       view,
       isComplete: () => this.isComplete,
-      completeUpTo: this.#mayBeReplacedDisk ? HAD_UNKNOWN : this.#completeUpTo,
+      completeUpTo: this.#mayBeReplacedDisk ? VERSION_UNKNOWN : this.#completeUpTo,
       promised: () => this.#promised,
       canCompare,
       nextRequestNumber,

@@ -11,10 +11,10 @@ import type { EngineEntry, EngineOperation, EngineRange } from '../../../storage
 import { decodeEntry } from '../entry.ts'
 import { keyAfter, partitionPrefix, partitionRange, recordKey } from '../key.ts'
 import { PULLED_BYTES_MAX, type ReplicaBounds } from './bound.ts'
-import type { Retained } from './history.ts'
+import type { RetainedRecord } from './history.ts'
 import { endOf, type Log, type Run } from './log.ts'
 import type { DifferencePage, EntryPage, FetchRequest, Page, RecordPage } from './message.ts'
-import { HAD_UNKNOWN, incompleteOperation, sealOperation } from './promise.ts'
+import { incompleteOperation, sealOperation, VERSION_UNKNOWN } from './promise.ts'
 import {
   type Difference,
   differencesOf,
@@ -79,7 +79,7 @@ export class Fetch {
     const { log, history, partition, view, isComplete, bounds } = this.#options
     const common = isComplete() ? log.commonWith(history) : undefined
     this.#completeUpTo = this.#options.completeUpTo ?? common ?? log.durable
-    if (isSameVersion(this.#completeUpTo, HAD_UNKNOWN)) this.#requiredVersion = endOf(history)
+    if (isSameVersion(this.#completeUpTo, VERSION_UNKNOWN)) this.#requiredVersion = endOf(history)
     const keys = common && keysWrittenBy(view, partition, log.after(common), bounds.retained)
     const keysBytes = keys?.reduce((sum, key) => sum + key.length, 0) ?? 0
     if (common === undefined || keys === undefined || keysBytes > PULLED_BYTES_MAX) {
@@ -308,8 +308,8 @@ type PendingRequest = { readonly request: FetchRequest; readonly window: KeyWind
 /** The change that a fetch's commit makes to the log. See `Log.replace`. */
 export type LogChange = {
   readonly common: Version
-  readonly older: readonly Retained[]
-  readonly newer: readonly Retained[]
+  readonly older: readonly RetainedRecord[]
+  readonly newer: readonly RetainedRecord[]
   /** Version up to which the replica had every write; undefined if this commit completes it. */
   readonly completeUpTo: Version | undefined
 }

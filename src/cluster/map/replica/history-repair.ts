@@ -10,7 +10,7 @@ import type { Engine, EngineOperation } from '../../../storage/index.ts'
 import { decodeEntry } from '../entry.ts'
 import { keyAfter, partitionRange, prefixEnd, recordPrefix } from '../key.ts'
 import { RECORDS_RETAINED } from './history.ts'
-import { decodeRecord, keysOf } from './record.ts'
+import { decodeEntryKeys, decodeRecord } from './record.ts'
 import { readHistory } from './recovery.ts'
 import { emptyHistory } from './salvage.ts'
 
@@ -43,7 +43,7 @@ export async function repairHistory(
   const prefix = recordPrefix(partition)
   const stored = await engine.scan({ gte: prefix, lt: prefixEnd(prefix), limit: RECORDS_RETAINED })
   const records = stored
-    .map(({ value }) => ({ ...decodeRecord(value), keys: keysOf(partition, value) }))
+    .map(({ value }) => ({ ...decodeRecord(value), keys: decodeEntryKeys(partition, value) }))
     .sort((a, b) => compareWriteVersions(a.version, b.version))
   const lastRecorded = records.at(-1)?.version ?? VERSION_NONE
   const lastSurviving = laterOf(lastRecorded, await findNewestEntryVersion(engine, partition))

@@ -13,7 +13,7 @@ import { decodeRecord, type WriteRecord } from './record.ts'
 export const RECORDS_RETAINED = 128
 
 /** The part of a record that a replica keeps in memory. */
-export type Retained = Omit<WriteRecord, 'sortKeys' | 'purged'>
+export type RetainedRecord = Omit<WriteRecord, 'sortKeys' | 'purged'>
 
 /**
  * Decodes a partition's stored records, verifies them, and returns them oldest first. An engine can
@@ -32,8 +32,8 @@ export function recoverHistory(
   records: readonly EngineEntry[],
   mark: Version = VERSION_NONE,
   { isComplete = true, promised = 0, count = RECORDS_RETAINED }: HistoryOptions = {},
-): Retained[] {
-  const retained: Retained[] = records
+): RetainedRecord[] {
+  const retained: RetainedRecord[] = records
     .map(({ value }) => decodeRecord(value))
     .sort((a, b) => compareWriteVersions(a.version, b.version))
   for (const [index, { version }] of retained.entries()) {

@@ -3,7 +3,7 @@ import type { RequestId } from '../../../base/ids.ts'
 import type { Version } from '../../../base/port.ts'
 import { digestText } from '../../../base/text-digest.ts'
 import { VERSION_NONE } from '../../../base/write-version.ts'
-import type { Retained } from './history.ts'
+import type { RetainedRecord } from './history.ts'
 
 /** Consecutive writes of one epoch, given by their first and last seq. */
 export type Run = { readonly epoch: number; readonly first: number; readonly last: number }
@@ -21,7 +21,7 @@ export type Run = { readonly epoch: number; readonly first: number; readonly las
  */
 export class Log {
   readonly #capacity: number
-  readonly #readRequestId: RequestOf
+  readonly #readRequestId: ReadRequestId
   /**
    * Ring buffers with the epoch, the request id digest and the partition key digest of each
    * retained durable write. A write has the slot `seq % retained` in all three.
@@ -33,13 +33,13 @@ export class Log {
   #firstSeq = 1
   #durable: Version = VERSION_NONE
   /** Writes that are ordered but not yet durable, oldest first. */
-  readonly #ordered: Retained[] = []
+  readonly #ordered: RetainedRecord[] = []
 
   /**
    * Creates a log from `history`, all of which is durable. At most `retained` durable writes are
    * kept.
    */
-  constructor(history: readonly Retained[], retained: number, readRequestId: RequestOf) {
+  constructor(history: readonly RetainedRecord[], retained: number, readRequestId: ReadRequestId) {
     this.#capacity = retained
     this.#readRequestId = readRequestId
     this.#epochs = new Uint32Array(retained)
@@ -89,7 +89,7 @@ export class Log {
   }
 
   /** Appends a write that is not durable yet. */
-  push(record: Retained): void {
+  push(record: RetainedRecord): void {
     assert(record.version.seq === this.last.seq + 1, 'write sequence numbers are not consecutive')
     this.#ordered.push(record)
   }
@@ -113,7 +113,11 @@ export class Log {
    * Replaces the writes after `common` with `newer`, and prepends `older`. All writes in the log
    * must be durable.
    */
-  replace(common: Version, older: readonly Retained[], newer: readonly Retained[]): void {
+  replace(
+    common: Version,
+    older: readonly RetainedRecord[],
+    newer: readonly RetainedRecord[],
+  ): void {
     const kept = this.after(VERSION_NONE)
       .filter(({ seq }) => seq <= common.seq)
       .map((version) => this.#digest(version))
@@ -170,7 +174,7 @@ export class Log {
    */
   lastWrite(space: string, partitionKey: string, seqMax: number): Version {
     const digest = digestText(partitionKey, digestText(space))
-    const isOfKey = (write: Retained) =>
+    const isOfKey = (write: RetainedRecord) =>
       write.partitionKey === partitionKey && write.space === space && write.version.seq <= seqMax
     const ordered = this.#ordered.findLast(isOfKey)
     if (ordered !== undefined) return ordered.version
@@ -256,12 +260,12 @@ export class Log {
 }
 
 /** Returns the request id of a durable write, or undefined if the engine has dropped its record. */
-export type RequestOf = (version: Version) => RequestId | undefined
+export type ReadRequestId = (version: Version) => RequestId | undefined
 
 /** The numbers that are kept in memory for a durable write. */
 type WriteDigest = { readonly version: Version; readonly request: number; readonly key: number }
 
-function digestOf({ version, requestId, space, partitionKey }: Retained): WriteDigest {
+function digestOf({ version, requestId, space, partitionKey }: RetainedRecord): WriteDigest {
   const key = digestText(partitionKey, digestText(space))
   return { version, request: digestText(requestId), key }
 }

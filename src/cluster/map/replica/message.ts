@@ -62,7 +62,7 @@ export type Sealed = {
    * A version such that any history that reaches it has every write that this replica ever
    * acknowledged. Undefined if unknown, because the replica's disk may have been lost.
    */
-  readonly had: Version | undefined
+  readonly completeUpTo: Version | undefined
 }
 
 /** A primary's check before it completes a read: has the replica promised a later epoch? */

@@ -3,7 +3,7 @@ import type { EngineOperation } from '../../../storage/index.ts'
 import type { Consistency } from '../quorum.ts'
 import type { ReplicaBounds } from './bound.ts'
 import type { ClientReply } from './effect.ts'
-import type { Retained } from './history.ts'
+import type { RetainedRecord } from './history.ts'
 import type { Log } from './log.ts'
 import type { AppendedWrite, ReplicaMessage } from './message.ts'
 import type { View } from './view.ts'
@@ -51,7 +51,7 @@ export type PrimaryOptions = {
 type PrimaryHost = {
   /** Appends the write to the log and persists it. */
   order(
-    write: Retained,
+    write: RetainedRecord,
     record: Uint8Array,
     entries: readonly EngineOperation[],
     append: AppendedWrite | undefined,

@@ -26,7 +26,7 @@ import { VERSION_NONE } from '../../../base/write-version.ts'
 import type { EngineOperation } from '../../../storage/index.ts'
 import { encodeEntry } from '../entry.ts'
 import { entryKey, entryName, entryPrefix } from '../key.ts'
-import { failedCondition, type Pending } from './condition.ts'
+import { failedCondition, type PendingEntry } from './condition.ts'
 import { type ClientReply, type MapRead, type MapWrite, WHOLE_PARTITION } from './effect.ts'
 import { type Log, NO_REQUEST } from './log.ts'
 import type { AppendedWrite } from './message.ts'
@@ -43,7 +43,7 @@ export class Primary {
   readonly #followers: readonly NodeId[]
   readonly #inFlight: InFlightWrite[] = []
   /** The latest in-flight write to each entry, by `entryName`. */
-  readonly #overlay = new Map<string, Pending>()
+  readonly #overlay = new Map<string, PendingEntry>()
   /** The highest seq that each follower has acknowledged in this epoch. */
   readonly #acks = new Map<NodeId, number>()
   /**
@@ -294,7 +294,7 @@ export class Primary {
     const version = this.#nextVersion()
     const entries: Put[] = []
     const sortKeys: string[] = []
-    const pending: [string, Pending][] = []
+    const pending: [string, PendingEntry][] = []
     for (const operation of write.operations) {
       if (operation.kind === 'check') continue
       const value = operation.kind === 'put' ? operation.value : undefined
@@ -457,7 +457,7 @@ type InFlightWrite = {
   readonly version: Version
   readonly space: string
   readonly partitionKey: string
-  readonly pending: readonly (readonly [string, Pending])[]
+  readonly pending: readonly (readonly [string, PendingEntry])[]
   readonly replies: ClientReply[]
   ageTicks: number
 }

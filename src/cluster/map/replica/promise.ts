@@ -21,7 +21,7 @@ const FORMAT = 1
  * may have replaced a lost disk, so it may have acknowledged more than any other replica has. No
  * write has this version.
  */
-export const HAD_UNKNOWN: Version = { epoch: 2 ** 32 - 1, seq: 0 }
+export const VERSION_UNKNOWN: Version = { epoch: 2 ** 32 - 1, seq: 0 }
 
 /** Returns the operation that stores the promise to reject all epochs before `epoch`. */
 export function sealOperation(partition: PartitionId, epoch: number): EngineOperation {
@@ -47,12 +47,12 @@ export function incompleteOperation(
 export function readPromise(
   partition: PartitionId,
   view: (key: Uint8Array) => Uint8Array | undefined,
-): Promised {
+): StoredPromise {
   const sealed = view(sealedKey(partition))
   const incomplete = view(incompleteKey(partition))
   return {
     epoch: sealed === undefined ? 0 : openValue(sealed).uint32(),
-    had: incomplete === undefined ? undefined : readVersion(openValue(incomplete)),
+    completeUpTo: incomplete === undefined ? undefined : readVersion(openValue(incomplete)),
   }
 }
 
@@ -60,7 +60,7 @@ export function readPromise(
  * The stored promise. `epoch` is 0 if there is none. `completeUpTo` is undefined for a complete
  * replica.
  */
-export type Promised = { readonly epoch: number; readonly had: Version | undefined }
+export type StoredPromise = { readonly epoch: number; readonly completeUpTo: Version | undefined }
 
 /** Checks a stored value's format byte, and returns a reader for the rest. */
 function openValue(bytes: Uint8Array): BinaryReader {

@@ -10,7 +10,7 @@ import { compareWriteVersions } from '../../../base/write-version.ts'
 import type { EngineOperation } from '../../../storage/index.ts'
 import { decodeEntry, isDamagedValue, isTombstone } from '../entry.ts'
 import { entryName, keyInPartition, keySuffix, parseEntryKey } from '../key.ts'
-import type { Purged } from './record.ts'
+import type { PurgedTombstone } from './record.ts'
 import { readOrEmpty, type View } from './view.ts'
 
 /** Returns the tombstones among `keys` that no in-flight write changes. */
@@ -18,7 +18,7 @@ export function purgeable(
   keys: readonly Uint8Array[],
   view: View,
   isPending: (name: string) => boolean,
-): Purged[] {
+): PurgedTombstone[] {
   return keys.flatMap((key) => {
     const bytes = readOrEmpty(view, key)
     if (bytes === undefined || !isTombstone(bytes)) return []
@@ -34,7 +34,7 @@ export function purgeable(
  */
 export function purgeOperations(
   partition: PartitionId,
-  purged: readonly Purged[],
+  purged: readonly PurgedTombstone[],
   view: View,
 ): EngineOperation[] {
   return purged.flatMap(({ suffix, version }) => {

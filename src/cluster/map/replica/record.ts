@@ -23,11 +23,11 @@ export type WriteRecord = {
   readonly partitionKey: string
   readonly sortKeys: readonly string[]
   /** The tombstones that a purge removes. Present only in a purge, which writes nothing else. */
-  readonly purged?: readonly Purged[]
+  readonly purged?: readonly PurgedTombstone[]
 }
 
 /** A tombstone that a purge removes, identified by its `keySuffix`. */
-export type Purged = { readonly suffix: Uint8Array; readonly version: Version }
+export type PurgedTombstone = { readonly suffix: Uint8Array; readonly version: Version }
 
 /**
  * Encodes a record. Layout: format, version, sized request id, sized space, sized partition key,
@@ -57,13 +57,13 @@ export function decodeRecord(bytes: Uint8Array): WriteRecord {
   const sortKeys = Array.from({ length: reader.uint16() }, () => reader.sizedText())
   const record = { version, requestId, space, partitionKey, sortKeys }
   if (reader.isAtEnd) return record
-  const purged: Purged[] = []
+  const purged: PurgedTombstone[] = []
   while (!reader.isAtEnd) purged.push({ suffix: reader.sizedBytes(), version: readVersion(reader) })
   return { ...record, purged }
 }
 
 /** Returns the engine keys of the entries that a record lists. */
-export function keysOf(partition: PartitionId, record: Uint8Array): readonly Uint8Array[] {
+export function decodeEntryKeys(partition: PartitionId, record: Uint8Array): readonly Uint8Array[] {
   const { space, partitionKey, sortKeys, purged } = decodeRecord(record)
   if (purged !== undefined) return purged.map(({ suffix }) => keyInPartition(partition, suffix))
   const prefix = entryPrefix(partition, space, partitionKey)
@@ -81,7 +81,7 @@ export function keysWrittenBy(
   for (const version of versions) {
     const record = findRecord((key) => readOrEmpty(view, key), partition, version, retained)
     if (record === undefined) return undefined
-    keys.push(...keysOf(partition, record))
+    keys.push(...decodeEntryKeys(partition, record))
   }
   return keys
 }

@@ -3,8 +3,8 @@ import type { Version } from '../../../base/port.ts'
 import type { Engine, EngineOperation } from '../../../storage/index.ts'
 import { isDamagedValue } from '../entry.ts'
 import { prefixEnd, recordPrefix } from '../key.ts'
-import { RECORDS_RETAINED, type Retained, recoverHistory } from './history.ts'
-import { HAD_UNKNOWN, incompleteOperation, readPromise, sealOperation } from './promise.ts'
+import { RECORDS_RETAINED, type RetainedRecord, recoverHistory } from './history.ts'
+import { incompleteOperation, readPromise, sealOperation, VERSION_UNKNOWN } from './promise.ts'
 import { decodeRecord } from './record.ts'
 
 /**
@@ -15,11 +15,11 @@ export async function readHistory(
   engine: Engine,
   partition: PartitionId,
   mark: Version | undefined,
-): Promise<Retained[]> {
+): Promise<RetainedRecord[]> {
   const prefix = recordPrefix(partition)
   const range = { gte: prefix, lt: prefixEnd(prefix), limit: RECORDS_RETAINED }
   const promise = readPromise(partition, (key) => engine.get(key))
-  const options = { isComplete: promise.had === undefined, promised: promise.epoch }
+  const options = { isComplete: promise.completeUpTo === undefined, promised: promise.epoch }
   return recoverHistory(partition, await engine.scan(range), mark, options)
 }
 
@@ -44,7 +44,7 @@ export async function dropHistory(
   const epoch = Math.max(promise.epoch, mark?.epoch ?? 0, ...writtenEpochs)
   return [
     sealOperation(partition, epoch),
-    incompleteOperation(partition, HAD_UNKNOWN),
+    incompleteOperation(partition, VERSION_UNKNOWN),
     ...records.map(({ key }) => ({ kind: 'delete' as const, key })),
   ]
 }

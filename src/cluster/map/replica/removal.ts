@@ -5,7 +5,7 @@
 import type { PartitionId } from '../../../base/ids.ts'
 import type { EngineEntry, EngineOperation } from '../../../storage/index.ts'
 import { recordKey } from '../key.ts'
-import { HAD_UNKNOWN, incompleteOperation, readPromise, sealOperation } from './promise.ts'
+import { incompleteOperation, readPromise, sealOperation, VERSION_UNKNOWN } from './promise.ts'
 import { decodeRecord } from './record.ts'
 import type { View } from './view.ts'
 
@@ -20,7 +20,7 @@ export function mayRemove(
   view: View,
 ): boolean {
   const promise = readPromise(partition, view)
-  if (records.length === 0 && promise.had === undefined) return false
+  if (records.length === 0 && promise.completeUpTo === undefined) return false
   const writtenEpochs = records.map(({ value }) => decodeRecord(value).version.epoch)
   return epoch >= Math.max(promise.epoch, ...writtenEpochs)
 }
@@ -37,7 +37,11 @@ export function beginRemoval(
   const records = Array.from({ length: retained }, (_, slot): EngineOperation => {
     return { kind: 'delete', key: recordKey(partition, slot, retained) }
   })
-  return [sealOperation(partition, epoch), incompleteOperation(partition, HAD_UNKNOWN), ...records]
+  return [
+    sealOperation(partition, epoch),
+    incompleteOperation(partition, VERSION_UNKNOWN),
+    ...records,
+  ]
 }
 
 export function endRemoval(partition: PartitionId): EngineOperation[] {

@@ -23,7 +23,7 @@ import { BOUNDS, type ReplicaBounds } from './bound.ts'
 import { Copy, type PendingCommit } from './copy.ts'
 import type { Placement, ReplicaEffect, ReplicaInput, ReplicaStatus } from './effect.ts'
 import { EffectList } from './effect-list.ts'
-import type { Retained } from './history.ts'
+import type { RetainedRecord } from './history.ts'
 import { endOf } from './log.ts'
 import type { ReplicaMessage } from './message.ts'
 import type { ReplicaOptions } from './options.ts'
@@ -43,7 +43,7 @@ export class Replica {
   #lastRequestNumber: number
 
   /** Creates a replica from the `history` that `recoverHistory` has returned. */
-  constructor(options: ReplicaOptions, history: readonly Retained[]) {
+  constructor(options: ReplicaOptions, history: readonly RetainedRecord[]) {
     const {
       partition,
       self,

@@ -27,12 +27,12 @@ export async function inspectReplica(
   engine: Engine,
   partition: PartitionId,
 ): Promise<StoredReplica> {
-  const { epoch, had } = readPromise(partition, (key) => engine.get(key))
+  const { epoch, completeUpTo } = readPromise(partition, (key) => engine.get(key))
   const history = await readHistory(engine, partition, undefined)
   const last = history.at(-1)?.version ?? VERSION_NONE
   return {
     isEmpty: last.seq === 0,
-    isPartial: had !== undefined,
+    isPartial: completeUpTo !== undefined,
     epoch: Math.max(epoch, last.epoch),
   }
 }

@@ -9,7 +9,7 @@ import { PAGE_BYTES_MAX, PULLED_BYTES_MAX, type ReplicaBounds } from './bound.ts
 import type { Log } from './log.ts'
 import type { FetchRequest, Page, Pull, RecordPage } from './message.ts'
 import { compareRanges, coveredBy, windowOf, windowScan } from './range-hash.ts'
-import { decodeRecord, findRecord, keysOf } from './record.ts'
+import { decodeEntryKeys, decodeRecord, findRecord } from './record.ts'
 import { readOrEmpty, type View } from './view.ts'
 
 /**
@@ -108,7 +108,7 @@ export class Source {
     for (const version of log.after(since)) {
       const record = this.#record(version)
       if (record === undefined) return 'trimmed'
-      const found = this.#readNewEntries(keysOf(partition, record), entries)
+      const found = this.#readNewEntries(decodeEntryKeys(partition, record), entries)
       bytes += record.length + bytesOf(found.values())
       if (newer.length > 0 && bytes > bounds.pageBytes) break
       if (bytes > PAGE_BYTES_MAX) return 'too-large'

@@ -37,7 +37,9 @@ export class Takeover {
 
   /** Returns the replicas that have not responded, or may know more when queried again. */
   missing(): readonly NodeId[] {
-    return this.#replicas.filter((replica) => this.#responses.get(replica)?.had === undefined)
+    return this.#replicas.filter(
+      (replica) => this.#responses.get(replica)?.completeUpTo === undefined,
+    )
   }
 
   /** Discards all responses, so that the choice starts over. */
@@ -64,12 +66,13 @@ export class Takeover {
   #countCovered(history: readonly Run[]): number {
     const responses = [...this.#responses.values()]
     const end = endOf(history)
-    const isAhead = ({ had }: Sealed) => had !== undefined && compareWriteVersions(had, end) > 0
+    const isAhead = ({ completeUpTo }: Sealed) =>
+      completeUpTo !== undefined && compareWriteVersions(completeUpTo, end) > 0
     const haveAllResponded = responses.length === this.#replicas.length
     const isNoneAhead = haveAllResponded && !responses.some(isAhead)
     const countsReplacedDisks = isNoneAhead || this.#quorums.write === 1
     const isCovered = (response: Sealed) => {
-      const mayHaveReplacedDisk = response.had === undefined
+      const mayHaveReplacedDisk = response.completeUpTo === undefined
       return mayHaveReplacedDisk ? countsReplacedDisks : !isAhead(response)
     }
     return responses.filter(isCovered).length

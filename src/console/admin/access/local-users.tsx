@@ -6,7 +6,7 @@ import type { addUser, changeUser, Invitation, resetUser } from '../../../api-ty
 import type { User } from '../../../api-types/users.ts'
 import { passwordLink } from '../../../base/password-link.ts'
 import { splitList } from '../../../base/text.ts'
-import { remarksOnAddress } from '../../../safeguards/user-text.ts'
+import { loopbackWarnings } from '../../../safeguards/user-text.ts'
 import { call } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 import { storeToken } from '../../api/stored-token.ts'
@@ -156,7 +156,7 @@ export function LinkDialog({ invitation, onClose }: LinkProps) {
         Send the user this link to set their password. It can be used once, until{' '}
         {showDateTime(expiresMs)}.
       </p>
-      <WarningList warnings={remarksOnAddress(publicUrl ?? NODE_URL)} />
+      <WarningList warnings={loopbackWarnings(publicUrl ?? NODE_URL)} />
     </SecretDialog>
   )
 }

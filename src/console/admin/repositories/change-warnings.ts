@@ -2,7 +2,7 @@ import { abbreviateList, describeRefusal } from '../../../api-types/advisories-t
 import type { previewRefusal } from '../../../api-types/advisory-methods.ts'
 import type { listGrants } from '../../../api-types/grants.ts'
 import type { listRepositories, Repository } from '../../../api-types/repositories.ts'
-import { unreadMembers } from '../../../safeguards/unread-members.ts'
+import { unreadableMemberWarnings } from '../../../safeguards/unread-members.ts'
 import { attempt } from '../../api/api-error.ts'
 import { call, callRepository } from '../../api/client.ts'
 
@@ -24,7 +24,7 @@ export async function withMemberWarnings<Changed extends Repository>(
   const warnings = [...(changed.warnings ?? [])]
   if (before.ok && after.ok && grantList.ok) {
     const lists = { before: before.value.repositories, after: after.value.repositories }
-    warnings.push(...unreadMembers(group, lists, grantList.value.grants))
+    warnings.push(...unreadableMemberWarnings(group, lists, grantList.value.grants))
   }
   return { changed, warnings }
 }

@@ -12,9 +12,9 @@ import { REPOSITORY_TYPES } from '../../../api-types/repository-settings.ts'
 import {
   CACHE_WRITERS_NOTE,
   CENTRAL,
+  describeDeployed,
   grantReadCommand,
   JOINS_PUBLIC_NOTE,
-  textOfDeployed,
 } from '../../../safeguards/new-repository.ts'
 import { attempt } from '../../api/api-error.ts'
 import { call, callRepository } from '../../api/client.ts'
@@ -84,7 +84,7 @@ export function AddRepositoryButton(props: AddProps) {
 /** Returns a warning about the deployed artifacts that a new proxy will not serve, if any. */
 function claimWarnings(name: string, deployed: Deployed | undefined): string[] {
   if (deployed === undefined) return []
-  const [heading, ...indentedLines] = textOfDeployed(name, deployed)
+  const [heading, ...indentedLines] = describeDeployed(name, deployed)
   return heading === undefined ? [] : [heading + indentedLines.join(',')]
 }
 

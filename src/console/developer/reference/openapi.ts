@@ -108,7 +108,7 @@ function resolve($ref: string, document: OpenApi): Schema {
 }
 
 /** Returns a curl command for the operation, with `<name>` placeholders for required values. */
-export function curlOf(
+export function curlCommand(
   { method, path, parameters, requestBody }: Operation,
   baseUrl: string,
 ): string {

@@ -10,7 +10,7 @@ import { Card, Facts, Page } from '../../components/page.tsx'
 import { useQueryParameter } from '../../location.ts'
 import {
   type Content,
-  curlOf,
+  curlCommand,
   type OpenApi,
   type Operation,
   operationsOf,
@@ -116,7 +116,7 @@ function Description({ operation, document }: EntryProps) {
           Parameters: parameterItems.length === 0 ? undefined : parameterItems,
         }}
       />
-      <CodeBlock text={curlOf(operation, useSession().publicUrl)} label="the command" />
+      <CodeBlock text={curlCommand(operation, useSession().publicUrl)} label="the command" />
       <div class="columns">
         {requestBody && <Body title="Request" content={requestBody.content} document={document} />}
         {statusResponses.map(([status, { description, content }]) => (

@@ -19,7 +19,7 @@ const COMMON_CLASSIFIER = /-(sources|javadoc|tests|test-sources|all|plain|jar-wi
  * Splits a file name into its parts, at `version` if the name contains it. Parts that cannot be
  * determined are empty.
  */
-export function readFileName(name: string, version = ''): FileName {
+export function parseFileName(name: string, version = ''): FileName {
   if (name === 'pom.xml') return { artifactId: '', version, classifier: '', extension: 'pom' }
   const [suffix = '', extension = ''] = EXTENSION.exec(name) ?? []
   const stem = name.slice(0, name.length - suffix.length)

@@ -1,13 +1,13 @@
 /** Infers Maven coordinates from the selected files, to prefill the upload form. */
 import { type Gav, POM_BYTES_MAX, parsePom } from '../../../maven/model/index.ts'
-import { DESCRIPTOR, embeddedProjects } from '../../../safeguards/upload/embedded-projects.ts'
+import { DESCRIPTOR, listEmbeddedProjects } from '../../../safeguards/upload/embedded-projects.ts'
 import {
   chooseProject,
   type EmbeddedProject,
   splitFileName,
 } from '../../../safeguards/upload/project-choice.ts'
 import { ARCHIVE } from '../../../safeguards/upload/version-checks.ts'
-import { readFileName } from './file-name.ts'
+import { parseFileName } from './file-name.ts'
 import { zipEntries } from './zip-entries.ts'
 
 /** A selected file, and the Maven projects that its POM or embedded descriptors declare. */
@@ -30,7 +30,7 @@ export async function guessProject(files: readonly File[]): Promise<Guess> {
   const described = await Promise.all(files.map(describeFile))
   const source =
     described.find(({ isPom }) => isPom) ?? described.find(({ projects }) => projects.length > 0)
-  const { artifactId, version } = readFileName(source?.name ?? files[0]?.name ?? '')
+  const { artifactId, version } = parseFileName(source?.name ?? files[0]?.name ?? '')
   const fromFileName = { groupId: '', artifactId, version }
   if (source === undefined) return { project: fromFileName }
   const flags = { pom: source.isPom ? source.name : undefined }
@@ -62,7 +62,7 @@ function isEmptyOr(id: string, expected: string): boolean {
 
 async function describeFile(file: File): Promise<DescribedFile> {
   const { name } = file
-  if (readFileName(name).extension !== 'pom') {
+  if (parseFileName(name).extension !== 'pom') {
     const projects = ARCHIVE.test(name) ? await readEmbeddedProjects(file) : []
     return { name, isPom: false, projects }
   }
@@ -86,7 +86,7 @@ async function readEmbeddedProjects(jar: File): Promise<readonly EmbeddedProject
       return readBytes(content)
     },
   }))
-  const projects = await embeddedProjects(files)
+  const projects = await listEmbeddedProjects(files)
   if (!projects.ok) throw new Error(`${jar.name} ${projects.error}`)
   return projects.value
 }

@@ -17,7 +17,7 @@ import { href } from '../../location.ts'
 import { artifactHref } from '../links.ts'
 import { useRepositories, type VisibleRepository } from '../repositories.tsx'
 import { DropZone } from './drop-zone.tsx'
-import { readFileName } from './file-name.ts'
+import { parseFileName } from './file-name.ts'
 import { type DescribedFile, type Guess, guessProject, matchingProject } from './project.ts'
 import { reviewUpload } from './review.ts'
 import { type Asset, isPom, uploadForm } from './upload-form.ts'
@@ -52,7 +52,7 @@ export function Upload() {
     ...enteredCoordinates,
   }
   const rows = chosen.map(({ file, ...corrected }): Row => {
-    const { classifier, extension } = readFileName(file.name, guess?.project.version)
+    const { classifier, extension } = parseFileName(file.name, guess?.project.version)
     return { content: file, classifier, extension, ...corrected }
   })
   return (

@@ -3,8 +3,8 @@ import type { ComponentChildren } from 'preact'
 import { Link } from 'wouter-preact'
 import {
   type FailedRequest,
+  parsePathSubject,
   readFailedRequest,
-  subjectOfPath,
 } from '../../../safeguards/failed-request.ts'
 import { deletionReason } from '../../../safeguards/why.ts'
 import { useSession } from '../../api/session.ts'
@@ -95,7 +95,7 @@ type PathProps = ChangeProps & { readonly path: string; readonly repository: str
  * Explains a missing file or folder. For a path outside Maven's layout, it checks only the trash.
  */
 export function WhyForPath({ path, repository, onChange }: PathProps) {
-  const subject = subjectOfPath(path)
+  const subject = parsePathSubject(path)
   if (subject === undefined) return <Deletions path={path} onChange={onChange} />
   const request = { ...subject, repository: repository || undefined, isDeploy: false }
   return <WhyCard request={request} onChange={onChange} />

@@ -150,7 +150,7 @@ export class ArchiveFacts {
   }
 
   #addSbom(bytes: Uint8Array): void {
-    const { listed, fault } = sbomComponentsOf(bytes)
+    const { listed, fault } = parseSbomComponents(bytes)
     for (const gav of listed) this.#listed.add(copySubstring(formatGav(gav)))
     if (fault !== undefined) throw new Unreadable(fault)
   }
@@ -169,7 +169,7 @@ export class ArchiveFacts {
  * Returns the Maven components of an SBOM, except test dependencies. If the list may be incomplete,
  * `fault` gives the reason.
  */
-export function sbomComponentsOf(sbom: Uint8Array): { listed: Gav[]; fault?: string } {
+export function parseSbomComponents(sbom: Uint8Array): { listed: Gav[]; fault?: string } {
   let unusableCount = 0
   const content = decodeUserText(sbom)
   const countUnusable = () => {

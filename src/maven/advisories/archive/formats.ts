@@ -1,5 +1,5 @@
 /** Detects a file's format from its first bytes. */
-import { bytesOfHex, viewOf } from '../../../base/bytes.ts'
+import { decodeHex, viewOf } from '../../../base/bytes.ts'
 
 export type Format =
   | { readonly kind: 'class' | 'zip' | 'gzip' | 'tar' | 'script' | 'other' }
@@ -32,14 +32,14 @@ const UNSUPPORTED_FORMATS = Object.entries({
   xar: '78617221',
   xz: 'fd377a585a00',
   zstd: '28b52ffd',
-}).map(([name, magic]) => ({ name, magic: bytesOfHex(magic) }))
+}).map(([name, magic]) => ({ name, magic: decodeHex(magic) }))
 
-const CLASS = bytesOfHex('cafebabe')
-const ZIP = bytesOfHex('504b0304')
-const EMPTY_ZIP = bytesOfHex('504b0506')
-const GZIP = bytesOfHex('1f8b08')
-const SCRIPT = bytesOfHex('2321')
-const USTAR = bytesOfHex('7573746172')
+const CLASS = decodeHex('cafebabe')
+const ZIP = decodeHex('504b0304')
+const EMPTY_ZIP = decodeHex('504b0506')
+const GZIP = decodeHex('1f8b08')
+const SCRIPT = decodeHex('2321')
+const USTAR = decodeHex('7573746172')
 
 /**
  * Lowest class file version. macOS universal binaries have the same magic number as class files,
@@ -58,7 +58,7 @@ const TAR = { numbersStart: 100, numbersEnd: 148, magicStart: 257, magicEnd: 265
 const TAR_NUMBERS = /^(?:[ 0-7]{5}[0-7][ 0-7][ \0]){3}(?:[ 0-7]{10}[0-7][ \0]){2}$/
 
 /** Detects the format. A `script` or `other` file may still contain a zip file after its head. */
-export function formatOf(head: Uint8Array): Format {
+export function detectFormat(head: Uint8Array): Format {
   if (isClass(head)) return { kind: 'class' }
   if (hasMagic(head, ZIP) || hasMagic(head, EMPTY_ZIP)) return { kind: 'zip' }
   if (hasMagic(head, GZIP)) return { kind: 'gzip' }

@@ -18,7 +18,7 @@ import {
   type Pieces,
   Unreadable,
 } from './byte-reader.ts'
-import { formatOf, HEAD_BYTES, hasArchiveExtension } from './formats.ts'
+import { detectFormat, HEAD_BYTES, hasArchiveExtension } from './formats.ts'
 import { seekZipRecord, zipEntries } from './zip-entries.ts'
 
 export type InventoryParts = {
@@ -153,7 +153,7 @@ class Scan {
     const { name, path, parent } = location
     const headBytes = parent?.needsAllBytes(name) ? METADATA_BYTES_MAX + 1 : HEAD_BYTES
     const head = await reader.peek(headBytes)
-    const format = formatOf(head)
+    const format = detectFormat(head)
     if (format.kind === 'gzip') return this.#gunzip(reader, location, gzipDepth + 1)
     if (format.kind === 'tar') return this.#readArchive(this.#parts.tarEntries(reader), path)
     if (format.kind === 'zip') return this.#readZip(reader, path)
@@ -192,7 +192,7 @@ class Scan {
       )
       return this.#readOrAddGap(path, () => this.#readZip(reader, path))
     }
-    if (!isText && formatOf(head).kind === 'script') {
+    if (!isText && detectFormat(head).kind === 'script') {
       this.#addGap(path, 'was not scanned: it is a script with binary data')
     } else if (hasArchiveExtension(name)) {
       this.#addGap(path, 'is not a zip or tar file')
@@ -223,7 +223,7 @@ class Scan {
     for await (const { name, content } of entries) {
       const startBytes = this.#unpackedBytes
       // Fast path: most entries are small classes, which need neither a reader nor a checksum.
-      if (content instanceof Uint8Array && formatOf(content).kind === 'class') {
+      if (content instanceof Uint8Array && detectFormat(content).kind === 'class') {
         this.#updateFacts(parent, (facts) => facts.addClass(name, content))
         this.#unpackedBytes += content.length
       } else {

@@ -17,13 +17,13 @@ import { withSbtAlias } from '../../model/version-membership.ts'
 import { fileOfKind } from '../../read/stored-versions.ts'
 import { type Analysis, type Gap, joinPlaces, NOT_HERE } from './analysis.ts'
 import { AnalysisDraft } from './analysis-draft.ts'
-import { inputsOf, isRange } from './analysis-inputs.ts'
+import { isRange, readInputs } from './analysis-inputs.ts'
 import { gradleDifferences } from './gradle-differences.ts'
 import { type IdentifierParts, LibraryIdentifier } from './identifier.ts'
 import type { StoredArchive } from './inventories.ts'
 import { isIndexable, parseGav } from './names.ts'
 import { isOwnPackage } from './packages.ts'
-import { type RuntimeDependency, runtimeDependenciesOf } from './runtime-dependencies.ts'
+import { type RuntimeDependency, resolveRuntimeDependencies } from './runtime-dependencies.ts'
 
 export type AnalysisSubject = {
   /** The subject's coordinates. Undefined for a jar that does not declare any. */
@@ -113,7 +113,7 @@ class Analyser {
     }
     await this.#addDependencies(identifier)
     const missing = await this.#missingPoms()
-    const inputs = await inputsOf(this.#parts.libraries, this.#consulted)
+    const inputs = await readInputs(this.#parts.libraries, this.#consulted)
     for (const { artifactId } of inputs.filter(isRange)) draft.addAwaited(`${artifactId}:*`)
     return { analysis: { ...draft.result(), inputs }, missing }
   }
@@ -137,12 +137,8 @@ class Analyser {
   async #resolvePom(project: Gav, pom: Uint8Array): Promise<void> {
     const { libraries } = this.#parts
     const { gradle, classPath, inventories } = this.#subject
-    const { dependencies, gaps, missingPoms, changing, consulted } = await runtimeDependenciesOf(
-      libraries,
-      project,
-      pom,
-      gradle,
-    )
+    const { dependencies, gaps, missingPoms, changing, consulted } =
+      await resolveRuntimeDependencies(libraries, project, pom, gradle)
     this.#dependencies.push(...dependencies)
     if (classPath !== undefined) return
     for (const gap of gaps) this.#draft.addGap(gap)

@@ -13,7 +13,7 @@ const DIGEST_LENGTH = 16
 /**
  * Records what the given files and version ranges currently resolve to. Rejects with `ReadFailure`.
  */
-export async function inputsOf(
+export async function readInputs(
   libraries: StoredLibraries,
   consulted: readonly Coordinates[],
 ): Promise<AnalysisInput[]> {

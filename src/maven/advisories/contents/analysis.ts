@@ -11,7 +11,7 @@ import {
 import { showCount } from '../../../base/text.ts'
 import type { Principal } from '../../../slice/index.ts'
 import { type Coordinates, formatGav } from '../../model/coordinates.ts'
-import { placesIn } from '../../search/version-terms.ts'
+import { parsePlaces } from '../../search/version-terms.ts'
 
 /**
  * An item that is visible only to callers who may read all of its `places`, besides the analysed
@@ -59,7 +59,7 @@ export function joinPlaces(...all: readonly (string | undefined)[]): string | un
 }
 
 export function mayRead(principal: Principal, { places }: WithPlaces<object>): boolean {
-  return places === undefined || placesIn(places).every((place) => principal.may('read', place))
+  return places === undefined || parsePlaces(places).every((place) => principal.may('read', place))
 }
 
 export function worstFirst(gaps: readonly Gap[]): Gap[] {

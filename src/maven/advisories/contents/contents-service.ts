@@ -30,15 +30,15 @@ import { areCurrent } from './analysis-inputs.ts'
 import { ContentsIndex, type ContentsIndexParts } from './contents-index.ts'
 import { HOLDS } from './contents-store.ts'
 import { isEntryFor } from './contents-update.ts'
-import { type HolderGroup, type Holding, holderGroupsOf, holdingsOf } from './holdings.ts'
+import { findHolderGroups, findHoldings, type HolderGroup, type Holding } from './holdings.ts'
 import { storedPackages } from './identifier.ts'
-import { type LocalFile, localSubjectOf } from './local-subject.ts'
+import { buildLocalSubject, type LocalFile } from './local-subject.ts'
 import { parseSliceGav } from './names.ts'
 import { expectedPackages } from './packages.ts'
 import { partlyKnownVersions } from './partly-known.ts'
 import { type Jars, RunningAnalyses } from './running-analyses.ts'
 import { StoredLibraries } from './stored-libraries.ts'
-import { subjectOf } from './version-subject.ts'
+import { buildSubject } from './version-subject.ts'
 
 export type ContentsParts = ContentsIndexParts & {
   readonly hosting: Hosting | undefined
@@ -138,7 +138,7 @@ export class ContentsService {
     await refresh()
     return ({ own, content }: StagedFiles): AsyncResult<Contents> => {
       const work = async () => {
-        const { subject } = await subjectOf(this.#parts, own, content)
+        const { subject } = await buildSubject(this.#parts, own, content)
         const { analysis } = await analyse({ libraries, inventories }, subject)
         return contentsForCheck(caller, analysis)
       }
@@ -153,7 +153,7 @@ export class ContentsService {
     const libraries = new StoredLibraries(this.#parts, { caller })
     const work = async () => {
       const parts = { libraries, inventories }
-      const { analysis } = await analyse(parts, await localSubjectOf(parts, caller, file))
+      const { analysis } = await analyse(parts, await buildLocalSubject(parts, caller, file))
       return contentsForCheck(caller, analysis)
     }
     return orRefusal(refresh().then(() => this.#runAnalysis(work, libraries)))
@@ -231,11 +231,11 @@ export class ContentsService {
     library: Ids,
     includes?: (version: string) => boolean,
   ): AsyncResult<Holding[]> {
-    return orRefusal(holdingsOf(this.index.store, scope, library, includes))
+    return orRefusal(findHoldings(this.index.store, scope, library, includes))
   }
 
   holders(holdings: readonly Holding[]): AsyncResult<HolderGroup[]> {
-    return orRefusal(holderGroupsOf(this.index.store, holdings))
+    return orRefusal(findHolderGroups(this.index.store, holdings))
   }
 
   /**
@@ -295,7 +295,7 @@ export class ContentsService {
     if (entry?.hasInventories) inventories.addToCache(await index.inventories(key, own.version))
     await refresh()
     const work = async () => {
-      const { subject } = await subjectOf(this.#parts, own, content)
+      const { subject } = await buildSubject(this.#parts, own, content)
       return (await analyse({ libraries, inventories }, subject)).analysis
     }
     return this.#runAnalysis(work, libraries)
@@ -309,7 +309,7 @@ export class ContentsService {
     const libraries = new StoredLibraries(this.#parts, { origin, caller })
     await refresh()
     const work = async () => {
-      const { subject } = await subjectOf(this.#parts, own, content)
+      const { subject } = await buildSubject(this.#parts, own, content)
       // Drop the other gaps and the SBOMs, which concern the dependencies.
       const gaps = (subject.gaps ?? []).filter(({ weight }) => weight === 'aborted')
       const withoutDependencies = { ...subject, classPath: [], sboms: [], gaps }

@@ -33,7 +33,7 @@ import { storeRefusal } from '../../model/refusal.ts'
 import { BUCKETS, bucketOf, postingKey } from '../../search/index-store.ts'
 import type { ArtifactKey } from '../../store/partition-key.ts'
 import { orThrow, ReadFailure } from '../../store/read-failure.ts'
-import { pagesIn } from '../../store/walk.ts'
+import { streamPages } from '../../store/walk.ts'
 import type { Analysis, WithPlaces } from './analysis.ts'
 import { organisationOf } from './names.ts'
 
@@ -338,7 +338,7 @@ export class ContentsStore {
     read: (entry: Scanned) => T | undefined,
   ): Promise<T[]> {
     const found: T[] = []
-    for await (const page of pagesIn(this.#space, bucket, prefix)) {
+    for await (const page of streamPages(this.#space, bucket, prefix)) {
       for (const { sortKey, value } of orThrow(page)) {
         const mapped = read({ rest: sortKey.slice(prefix.length), value })
         if (mapped !== undefined) found.push(mapped)

@@ -22,7 +22,7 @@ import { orThrow } from '../../store/read-failure.ts'
 import type { FileRecord } from '../../store/record.ts'
 import type { Entry } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
-import { readOtherFiles, wholeVersionsIn } from '../../store/whole-versions.ts'
+import { readOtherFiles, streamWholeVersions } from '../../store/whole-versions.ts'
 import { CONTENTS_FORMAT } from '../archive/inventory.ts'
 import { analyse } from './analyser.ts'
 import { type Analysis, worstGapOf } from './analysis.ts'
@@ -40,7 +40,7 @@ import {
 } from './contents-store.ts'
 import type { Inventories } from './inventories.ts'
 import type { StoredLibraries } from './stored-libraries.ts'
-import { subjectOf } from './version-subject.ts'
+import { buildSubject } from './version-subject.ts'
 
 export type ContentsUpdateParts = WriterParts & {
   readonly tree: Tree
@@ -120,7 +120,7 @@ class ContentsUpdate {
         removed.delete(versionFilter)
         continue
       }
-      for await (const found of wholeVersionsIn(this.#parts, this.#key, versionFilter)) {
+      for await (const found of streamWholeVersions(this.#parts, this.#key, versionFilter)) {
         const { version, files } = orThrow(found)
         if (await this.#updateVersion(version, files)) removed.delete(version)
       }
@@ -206,7 +206,7 @@ class ContentsUpdate {
       inventories.addToCache(await index.inventories(this.#key, version))
     }
     const own = { ...idsOf(this.#key.artifactDirectory), version }
-    const { subject, scanned } = await subjectOf(this.#parts, own, content)
+    const { subject, scanned } = await buildSubject(this.#parts, own, content)
     const libraries = this.#parts.libraries(this.#key.repository)
     const { analysis, missing } = await analyse({ libraries, inventories }, subject)
     for (const gav of missing) this.#missing.set(formatGav(gav), gav)

@@ -56,7 +56,7 @@ const CACHED_OCCURRENCES_MAX = 1_000
  * Finds the holdings of a library. An empty `groupId` finds the unidentified jars whose file names
  * suggest the `artifactId`.
  */
-export async function holdingsOf(
+export async function findHoldings(
   index: ContentsStore,
   scope: Scope,
   { groupId, artifactId }: Ids,
@@ -90,7 +90,7 @@ export async function holdingsOf(
  * versions once. Most versions share their lists, so there are far fewer groups than pairs of
  * version and library.
  */
-export async function holderGroupsOf(
+export async function findHolderGroups(
   index: ContentsStore,
   holdings: readonly Holding[],
 ): Promise<HolderGroup[]> {

@@ -7,7 +7,7 @@ import { SingleFlight } from '../../../base/single-flight.ts'
 import { endingOf } from '../../model/coordinates.ts'
 import { refusal } from '../../model/refusal.ts'
 import type { PlacedFile, VersionFile } from '../../read/stored-versions.ts'
-import { pieces, type Source } from '../../store/content.ts'
+import { readPieces, type Source } from '../../store/content.ts'
 import { orThrow, ReadFailure } from '../../store/read-failure.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { Pieces } from '../archive/byte-reader.ts'
@@ -59,7 +59,7 @@ export class Inventories {
         : place.path.slice(place.path.lastIndexOf('/') + 1),
       digest: stored.record.sums.sha256,
       sizeBytes: stored.record.sizeBytes,
-      source: async () => orThrow(await this.#store.sourceOf(place, stored)),
+      source: async () => orThrow(await this.#store.readSource(place, stored)),
     }
   }
 
@@ -89,7 +89,7 @@ export class Inventories {
       const from = await source()
       const inventory = await takeInventory(this.#parts, name, {
         sizeBytes,
-        pieces: copyPieces(pieces(this.#store.blobs, from)),
+        pieces: copyPieces(readPieces(this.#store.blobs, from)),
       })
       this.addToCache([[digest, inventory]])
       return inventory

@@ -22,7 +22,7 @@ export type LocalFile = { readonly inventory: Inventory; readonly as?: Gav | und
  * Builds the analysis subject for a local file. If the same file is stored, that version's POM is
  * used. Rejects with `ReadFailure`.
  */
-export async function localSubjectOf(
+export async function buildLocalSubject(
   { libraries, inventories }: IdentifierParts,
   principal: Principal,
   { inventory, as }: LocalFile,

@@ -4,7 +4,7 @@ import { parseDeclaredPom } from '../../dependencies/declared-pom.ts'
 import { readDescriptor } from '../../dependencies/stored-poms.ts'
 import { artifactPath, formatGav, type Gav } from '../../model/coordinates.ts'
 import { parseLayout } from '../../model/layout.ts'
-import { UNINDEXED } from '../../policy/access/scope.ts'
+import { UNINDEXED_REPOSITORY } from '../../policy/access/scope.ts'
 import type { Reader } from '../../read/reader.ts'
 import { type Member, membersOf, type Repositories } from '../../repositories/repository.ts'
 import type { ArtifactStore } from '../../store/store.ts'
@@ -80,7 +80,10 @@ export class PomFetcher {
     const layout = parseLayout(artifactPath({ groupId, artifactId, version, extension: 'pom' }))
     if (layout.kind !== 'artifact') return
     const proxies = mayAskUpstream ? await this.#proxiesWith(groupId) : []
-    const members = [...repositories.hosted().filter(({ name }) => name !== UNINDEXED), ...proxies]
+    const members = [
+      ...repositories.hosted().filter(({ name }) => name !== UNINDEXED_REPOSITORY),
+      ...proxies,
+    ]
     const found = await reader.file({ type: 'group', name: 'public', members }, layout)
     if (found.ok) {
       await onFound({ groupId, artifactId, version })

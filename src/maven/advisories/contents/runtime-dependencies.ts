@@ -41,7 +41,7 @@ const RUNTIME_SCOPES = ['compile', 'runtime']
  * Resolves the dependencies of `project`, given its POM and the `requests` in its Gradle metadata.
  * Unlike class path resolution, it records anything missing as a gap and continues.
  */
-export async function runtimeDependenciesOf(
+export async function resolveRuntimeDependencies(
   libraries: StoredLibraries,
   project: Gav,
   pom: Uint8Array,

@@ -11,7 +11,7 @@ import { Resolver, type ResolverParts } from '../../dependencies/resolver.ts'
 import { readDescriptor } from '../../dependencies/stored-poms.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
 import { baseVersionOf } from '../../model/version.ts'
-import { artifactDirectoryOf, idsOf, UNINDEXED } from '../../policy/access/scope.ts'
+import { artifactDirectoryOf, idsOf, UNINDEXED_REPOSITORY } from '../../policy/access/scope.ts'
 import {
   fileOfKind,
   filesOf,
@@ -22,7 +22,7 @@ import {
   type VersionFile,
 } from '../../read/stored-versions.ts'
 import type { Member } from '../../repositories/repository.ts'
-import { checksumTerm, postingsOf } from '../../search/index-store.ts'
+import { checksumTerm, scanPostings } from '../../search/index-store.ts'
 import { readLongSnapshot } from '../../search/newest-files.ts'
 import { hasChecksum } from '../../search/search.ts'
 import type { ArtifactKey } from '../../store/partition-key.ts'
@@ -113,7 +113,7 @@ export class StoredLibraries implements PomSource {
   async filesInAllRepositories(ids: Omit<Gav, 'version'>, onlyVersion?: string) {
     const { store, repositories: all } = this.#parts
     const names = [...all.hosted(), ...all.proxies()].map(({ name }) => name)
-    const repositories = names.filter((name) => name !== UNINDEXED)
+    const repositories = names.filter((name) => name !== UNINDEXED_REPOSITORY)
     const artifactDirectory = artifactDirectoryOf(ids)
     return orThrow(await readVersions(store, { repositories, artifactDirectory }, onlyVersion))
   }
@@ -209,7 +209,7 @@ export class StoredLibraries implements PomSource {
     const { store, space } = this.#parts
     const copies: StoredCopy[] = []
     let postingCount = 0
-    for await (const found of postingsOf(space, `${checksumTerm(hex)}:`)) {
+    for await (const found of scanPostings(space, `${checksumTerm(hex)}:`)) {
       postingCount += 1
       if (postingCount > POSTINGS_MAX) break
       const posting = orThrow(found)

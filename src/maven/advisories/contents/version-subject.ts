@@ -10,10 +10,10 @@ import {
   type VersionContent,
   type VersionFile,
 } from '../../read/stored-versions.ts'
-import { bytesOf } from '../../store/content.ts'
+import { readContent } from '../../store/content.ts'
 import { orThrow } from '../../store/read-failure.ts'
 import type { ArtifactStore } from '../../store/store.ts'
-import { METADATA_BYTES_MAX, sbomComponentsOf } from '../archive/archive-facts.ts'
+import { METADATA_BYTES_MAX, parseSbomComponents } from '../archive/archive-facts.ts'
 import { hasArchiveExtension } from '../archive/formats.ts'
 import type { AnalysisSubject } from './analyser.ts'
 import type { Gap } from './analysis.ts'
@@ -34,7 +34,7 @@ const SBOM = /(?:cyclonedx|cdx|s?bom|spdx)\.(?:json|xml)$|\.spdx$/
  * Scans a version's files, using only the newest build of a SNAPSHOT. `scanned` is keyed by
  * SHA-256. Rejects with `ReadFailure`.
  */
-export async function subjectOf(
+export async function buildSubject(
   parts: Parts,
   own: Gav | undefined,
   { files, others }: VersionContent,
@@ -105,7 +105,7 @@ const TOO_MANY_SBOMS = { listed: [], fault: 'exceeds the limit on the number of 
 
 async function readSbom(store: ArtifactStore, { sizeBytes, source }: StoredArchive) {
   if (sizeBytes > METADATA_BYTES_MAX) return { listed: [], fault: 'is too large' }
-  const bytes = await bytesOf(store.blobs, await source())
+  const bytes = await readContent(store.blobs, await source())
   if (!bytes.ok && bytes.error.kind === 'corrupt') return { listed: [], fault: 'is damaged' }
-  return sbomComponentsOf(orThrow(bytes))
+  return parseSbomComponents(orThrow(bytes))
 }

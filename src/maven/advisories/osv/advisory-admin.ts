@@ -10,7 +10,7 @@ import {
 } from '../../../slice/index.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import type { DownloadStore } from '../../policy/usage/download-store.ts'
-import { detailsOf } from './advisory-details.ts'
+import { readAdvisoryDetails } from './advisory-details.ts'
 import { thresholdOf } from './advisory-policy.ts'
 import { type AdvisoryUpdates, AUDIT_SUBJECT, auditDetailOf } from './advisory-updates.ts'
 import { type DismissalOptions, dismissalMethods } from './dismissal-admin.ts'
@@ -50,7 +50,10 @@ export function advisoryMethods(
       for (const advisory of found.value.slice(0, RECORDS_SHOWN)) {
         if (archive === undefined) break
         const readsAhead = false
-        const details = await detailsOf(advisory, new OsvExport(store.blobs, archive, readsAhead))
+        const details = await readAdvisoryDetails(
+          advisory,
+          new OsvExport(store.blobs, archive, readsAhead),
+        )
         if (!details.ok) return details
         records.push(details.value)
       }

@@ -14,7 +14,7 @@ import { parseOsvRecord } from './osv-record.ts'
 
 const REPLACED = refusal('unavailable', 'The advisory database was just updated. Try again.')
 
-export async function detailsOf(
+export async function readAdvisoryDetails(
   advisory: IndexedAdvisory,
   archive: OsvExport,
 ): Promise<Result<AdvisoryDetails, Refusal>> {

@@ -13,7 +13,7 @@ import {
   type ZipSource,
 } from '../../../base/zip-reader.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
-import { bytesOf } from '../../store/content.ts'
+import { readContent } from '../../store/content.ts'
 import { orRefusal, orThrow } from '../../store/read-failure.ts'
 import { unpackSmall } from '../archive/zip-entries.ts'
 
@@ -89,7 +89,7 @@ export class OsvExport {
     if (window === undefined || start < window.start || end > window.start + window.bytes.length) {
       const readAheadEnd = Math.max(end, start + this.#windowBytes)
       const range = { start, end: Math.min(sizeBytes, readAheadEnd) }
-      const read = await bytesOf(this.#blobs, { kind: 'blob', digest }, range)
+      const read = await readContent(this.#blobs, { kind: 'blob', digest }, range)
       window = { start, bytes: orThrow(read) }
       this.#window = window
     }

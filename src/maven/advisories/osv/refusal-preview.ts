@@ -8,7 +8,7 @@ import { type Refusal, refusal } from '../../model/refusal.ts'
 import { parseArtifactSelector } from '../../model/selector.ts'
 import type { DownloadStore } from '../../policy/usage/download-store.ts'
 import { dayOf } from '../../policy/usage/downloads.ts'
-import { forEachOf, type Stream } from '../../store/walk.ts'
+import { forEachConcurrently, type Stream } from '../../store/walk.ts'
 import { blockingFindings, nextAllowedVersion } from './advisory-policy.ts'
 import type { Matcher } from './matcher.ts'
 
@@ -40,11 +40,14 @@ export async function previewRefusals(
   const { threshold } = query
   const found: RefusedVersion[] = []
   if (threshold !== undefined) {
-    const read = await forEachOf(streamOf(matcher.set.packages(threshold)), async (name) => {
-      const refused = await findDeniedVersions(name, matcher, downloads, { ...query, threshold })
-      if (refused.ok) found.push(...refused.value)
-      return refused
-    })
+    const read = await forEachConcurrently(
+      streamOf(matcher.set.packages(threshold)),
+      async (name) => {
+        const refused = await findDeniedVersions(name, matcher, downloads, { ...query, threshold })
+        if (refused.ok) found.push(...refused.value)
+        return refused
+      },
+    )
     if (!read.ok) return read
   }
   return ok({

@@ -8,7 +8,7 @@ import type { BlobStore } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { AdminProgress } from '../../../slice/index.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
-import { eachPiece } from '../../store/content.ts'
+import { forEachPiece } from '../../store/content.ts'
 import { AdvisorySet, type IndexedAdvisory } from './advisory-set.ts'
 import { attributionOf } from './attribution.ts'
 import type { OsvExport } from './osv-export.ts'
@@ -93,7 +93,7 @@ export async function loadIndex(
 ): Promise<Result<AdvisorySet, Refusal>> {
   const set = new AdvisorySet()
   let partialLine: Uint8Array = new Uint8Array()
-  const read = await eachPiece(blobs, { kind: 'blob', digest }, async (piece) => {
+  const read = await forEachPiece(blobs, { kind: 'blob', digest }, async (piece) => {
     for (let at = 0; at < piece.length; at += LOAD_BATCH_BYTES) {
       const bytes = concat([partialLine, piece.subarray(at, at + LOAD_BATCH_BYTES)])
       const end = bytes.lastIndexOf(LINE_FEED) + 1

@@ -12,19 +12,19 @@ import {
 import type { Refusal } from '../../model/refusal.ts'
 import { versionName } from '../../model/selector.ts'
 import { baseVersionOf } from '../../model/version.ts'
-import { artifactDirectoryOf, idsOf, UNINDEXED } from '../../policy/access/scope.ts'
-import { activeStages, type StageStore } from '../../repositories/stage-store.ts'
+import { artifactDirectoryOf, idsOf, UNINDEXED_REPOSITORY } from '../../policy/access/scope.ts'
+import { listActiveStages, type StageStore } from '../../repositories/stage-store.ts'
 import type { Amount } from '../../store/entry-move.ts'
 import { partitionKeyOf } from '../../store/partition-key.ts'
 import {
-  allDirectoriesIn,
   flatMapAhead,
   type ListedDirectory,
   mapAhead,
+  walkAllDirectories,
 } from '../../store/read-ahead.ts'
 import type { Entry } from '../../store/store.ts'
 import type { Stream } from '../../store/walk.ts'
-import { readWholeVersion, wholeVersionsIn } from '../../store/whole-versions.ts'
+import { readWholeVersion, streamWholeVersions } from '../../store/whole-versions.ts'
 import { isFollowed, readNeedFilter } from './need-filter.ts'
 import { NeedsCache, type NeedsCacheParts } from './needs-cache.ts'
 
@@ -180,13 +180,13 @@ export class Candidates {
       const needs = await this.#readNeeds(dependent, dependent.entries)
       return needs.ok ? ok({ dependent, needs: needs.value }) : needs
     }
-    const stages = await activeStages(this.#parts)
+    const stages = await listActiveStages(this.#parts)
     if (!stages.ok) return yield stages
     this.#storedNeeds.addStages(stages.value)
     // Scan stages first, so that a stage published during the scan is found in its destination.
     for (const { name } of [...stages.value, ...this.#parts.repositories.hosted()]) {
       if (this.#isEmpty) return
-      const directories = allDirectoriesIn(this.#parts.tree, name)
+      const directories = walkAllDirectories(this.#parts.tree, name)
       const keptVersions = flatMapAhead(directories, (each) => this.#readKeptVersions(each))
       for await (const found of mapAhead(keptVersions, read)) {
         if (this.#isEmpty) return
@@ -216,7 +216,8 @@ export class Candidates {
     if (build !== undefined) return this.#readNeedsOfBuild(dependent, build)
     // Cache only indexed versions: the search index deletes a version's cache entry with the
     // version, and it does not cover stages.
-    const isIndexed = repository !== UNINDEXED && this.#parts.repositories.find(repository).ok
+    const isIndexed =
+      repository !== UNINDEXED_REPOSITORY && this.#parts.repositories.find(repository).ok
     if (this.#cache === undefined || !isIndexed) return this.#storedNeeds.of(dependent, entries)
     const key = { repository, artifactDirectory }
     const records = entries ? ok(entries) : await readWholeVersion(this.#parts, key, version)
@@ -236,7 +237,7 @@ export class Candidates {
 
   async *#readKeptVersions(directory: ListedDirectory): Stream<KeptVersion> {
     const { repository, artifactDirectory } = directory
-    for await (const found of wholeVersionsIn(this.#parts, directory)) {
+    for await (const found of streamWholeVersions(this.#parts, directory)) {
       if (!found.ok) return yield found
       const { version, files: entries } = found.value
       const isCandidate = repository === this.#repository && this.has(artifactDirectory, version)

@@ -11,9 +11,9 @@ import { withCoordinates } from '../../model/version-membership.ts'
 import { warningsOn } from '../../repositories/warnings.ts'
 import { type Amount, addAmounts, NOTHING } from '../../store/entry-move.ts'
 import type { ArtifactKey } from '../../store/partition-key.ts'
-import { allDirectoriesIn, type ListedDirectory, mapAhead } from '../../store/read-ahead.ts'
+import { type ListedDirectory, mapAhead, walkAllDirectories } from '../../store/read-ahead.ts'
 import type { Stream, VersionFiles } from '../../store/walk.ts'
-import { type WholeVersion, wholeVersionsIn } from '../../store/whole-versions.ts'
+import { streamWholeVersions, type WholeVersion } from '../../store/whole-versions.ts'
 import type { RemovalCause } from '../../write/removal.ts'
 import { Candidates, type CandidatesParts } from './candidates.ts'
 import type { Ranking } from './ranking.ts'
@@ -117,7 +117,7 @@ export class Cleanup {
     const sites = await neededBySites(this.#parts, repository.name)
     if (!sites.ok) return sites
     this.#candidates.protect(sites.value)
-    const counted = await this.#rules.readCountedTimes()
+    const counted = await this.#rules.readCountedPeriods()
     if (!counted.ok) return counted
     const found = await this.#findCandidates()
     if (!found.ok) return found
@@ -148,7 +148,7 @@ export class Cleanup {
 
   async #findCandidates(): Promise<Result<void, Refusal>> {
     const { repository, onProgress } = this.#options
-    const directories = allDirectoriesIn(this.#parts.tree, repository.name)
+    const directories = walkAllDirectories(this.#parts.tree, repository.name)
     for await (const examined of mapAhead(directories, (each) => this.#examine(each))) {
       if (!examined.ok) return examined
       const { artifactDirectory, versions, removable, withSurplus } = examined.value
@@ -332,7 +332,7 @@ export class Cleanup {
    */
   async *#readVersions(key: ArtifactKey | ListedDirectory): Stream<WholeVersion> {
     const { isCancelled } = this.#options
-    for await (const found of wholeVersionsIn(this.#parts, key)) {
+    for await (const found of streamWholeVersions(this.#parts, key)) {
       if (!found.ok) return yield found
       if (isCancelled()) return yield err(INTERRUPTED)
       const { files } = found.value

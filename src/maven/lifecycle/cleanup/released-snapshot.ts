@@ -4,7 +4,7 @@ import { isComplete } from '../../model/metadata/metadata.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import type { DownloadPolicy } from '../../policy/download-policy.ts'
 import { hostedOf, type Repositories } from '../../repositories/repository.ts'
-import { factsIn } from '../../store/fact-entry.ts'
+import { decodeFileFacts } from '../../store/fact-entry.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
 import { readWholeVersion } from '../../store/whole-versions.ts'
@@ -34,7 +34,7 @@ export async function isReleasedSnapshot(
       release,
     )
     if (!found.ok) return found
-    const files = factsIn(found.value).filter(({ quarantined }) => !quarantined)
+    const files = decodeFileFacts(found.value).filter(({ quarantined }) => !quarantined)
     const block = policy.blockOnVersion(artifactDirectory, release, files)
     if (isComplete(files) && block === undefined) return ok(true)
   }

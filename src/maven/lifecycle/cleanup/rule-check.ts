@@ -117,7 +117,7 @@ export class RuleCheck {
   }
 
   /** Reads the periods that the download counts cover. Must be called before the other methods. */
-  async readCountedTimes(): Promise<Result<void, Refusal>> {
+  async readCountedPeriods(): Promise<Result<void, Refusal>> {
     const { store, downloads, gaps, flushDownloads } = this.#parts
     if (this.#options.repository.keepUsed === undefined) return ok(undefined)
     if (!(await flushDownloads())) return err(UNWRITTEN_COUNTS)

@@ -4,8 +4,8 @@ import { idsOf } from '../../policy/access/scope.ts'
 import type { CleanupRules, HostedRepository } from '../../repositories/repository.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
-import { directoriesIn, firstOf } from '../../store/walk.ts'
-import { wholeVersionsIn } from '../../store/whole-versions.ts'
+import { firstOf, walkDirectories } from '../../store/walk.ts'
+import { streamWholeVersions } from '../../store/whole-versions.ts'
 
 /**
  * Decides which artifacts a repository's rules apply to, and tracks the include and exclude
@@ -71,10 +71,10 @@ export async function checkLimits(
 ): Promise<readonly string[]> {
   const limits = new RuleLimits(repository)
   if (limits.areAllMatched) return []
-  for await (const artifactDirectory of directoriesIn(tree, repository.name, '')) {
+  for await (const artifactDirectory of walkDirectories(tree, repository.name, '')) {
     if (!artifactDirectory.ok) return [UNCHECKED]
     const key = { repository: repository.name, artifactDirectory: artifactDirectory.value }
-    const first = await firstOf(wholeVersionsIn({ store, tree }, key))
+    const first = await firstOf(streamWholeVersions({ store, tree }, key))
     if (!first.ok) return [UNCHECKED]
     if (first.value?.version !== undefined) limits.note(artifactDirectory.value)
     if (limits.areAllMatched) break

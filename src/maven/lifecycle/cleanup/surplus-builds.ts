@@ -14,7 +14,7 @@ import type { FactSource } from '../../store/facts.ts'
 import { partitionKeyOf } from '../../store/partition-key.ts'
 import { completeKey, encodeMark } from '../../store/record.ts'
 import type { ArtifactStore } from '../../store/store.ts'
-import { firstOf, versionsIn } from '../../store/walk.ts'
+import { firstOf, streamVersions } from '../../store/walk.ts'
 import { isRecent } from '../../write/deploy/replacement.ts'
 import type { RemovalCause } from '../../write/removal.ts'
 import type { Remover } from '../../write/trash/remover.ts'
@@ -94,7 +94,7 @@ export class SurplusBuilds {
     if (!surplus.ok) return surplus
     if (surplus.value.length === 0) return ok(undefined)
     const paths = new Set(surplus.value.map(({ path }) => path))
-    const stored = await firstOf(versionsIn(store, repository.name, artifactDirectory, version))
+    const stored = await firstOf(streamVersions(store, repository.name, artifactDirectory, version))
     if (!stored.ok) return stored
     const files = stored.value?.files.filter(({ sortKey }) => paths.has(sortKey)) ?? []
     if (cause !== undefined) {

@@ -23,7 +23,7 @@ const LISTED_MAX = 1_000
  * Returns the direct and transitive dependencies of the promoted versions that exist in the source
  * repository but not in the destination.
  */
-export async function leftBehind(
+export async function findLeftBehind(
   storedNeeds: StoredNeeds,
   build: PromotedBuild,
 ): Promise<Result<LeftBehind, Refusal>> {

@@ -9,11 +9,11 @@ import { POM_BYTES_MAX } from '../../model/pom.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { isPattern, parentOf, parseArtifactSelector } from '../../model/selector.ts'
 import { artifactDirectoryOf, idsOf } from '../../policy/access/scope.ts'
-import { bytesOf } from '../../store/content.ts'
+import { readContent } from '../../store/content.ts'
 import { partitionKeyOf } from '../../store/partition-key.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
-import { directoriesIn, firstOf, versionsIn } from '../../store/walk.ts'
+import { firstOf, streamVersions, walkDirectories } from '../../store/walk.ts'
 import { readWholeVersion } from '../../store/whole-versions.ts'
 import { mapModules } from '../publication/module-plan.ts'
 import { type Project, reactorOf, type UnknownModules } from './reactor.ts'
@@ -83,7 +83,7 @@ export async function findRootOfBuild(
   const lineage = new Set([artifactDirectory])
   let root = artifactDirectory
   for (const each of lineage) {
-    const stored = await firstOf(versionsIn(store, repository, each, version))
+    const stored = await firstOf(streamVersions(store, repository, each, version))
     if (!stored.ok) return stored
     if (stored.value === undefined) break
     root = each
@@ -121,7 +121,7 @@ async function findArtifactsWithVersion(
   version: string,
 ): Promise<Result<readonly string[], Refusal>> {
   const artifactDirectories: string[] = []
-  for await (const artifactDirectory of directoriesIn(tree, repository, group)) {
+  for await (const artifactDirectory of walkDirectories(tree, repository, group)) {
     if (!artifactDirectory.ok) return artifactDirectory
     if (artifactDirectory.value === group) continue
     const key = { repository, artifactDirectory: artifactDirectory.value }
@@ -145,9 +145,9 @@ async function readProject(
   const found = await store.file(key)
   if (!found.ok) return found
   if (!found.value || found.value.record.sizeBytes > POM_BYTES_MAX) return standalone
-  const source = await store.sourceOf(key, found.value)
+  const source = await store.readSource(key, found.value)
   if (!source.ok) return source
-  const bytes = await bytesOf(store.blobs, source.value)
+  const bytes = await readContent(store.blobs, source.value)
   if (!bytes.ok) return bytes
   const pom = parseDeclaredPom(bytes.value)
   if (!pom.ok) return standalone

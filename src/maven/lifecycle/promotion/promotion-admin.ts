@@ -18,8 +18,8 @@ import { artifactAt } from '../../policy/access/group-id.ts'
 import type { HostedRepository, Repositories } from '../../repositories/repository.ts'
 import { clientActor } from '../../write/entry-points.ts'
 import type { Outbox } from '../../write/outbox.ts'
-import { needsOfRelease } from '../publication/module-needs.ts'
-import { leftBehind } from './left-behind.ts'
+import { analyzeReleaseNeeds } from '../publication/module-needs.ts'
+import { findLeftBehind } from './left-behind.ts'
 import { type Build, findBuild } from './modules.ts'
 import { Promotion, type PromotionParts } from './promotion.ts'
 
@@ -82,7 +82,7 @@ async function runPromotion(
   const stored = new StoredNeeds(parts)
   const isVisible = (repository: string, artifactDirectory: string) =>
     principal.may('read', { repository, ...artifactAt(artifactDirectory) })
-  const unpromoted = await leftBehind(stored, {
+  const unpromoted = await findLeftBehind(stored, {
     ...build.value,
     from: input.from,
     to: input.to,
@@ -90,7 +90,7 @@ async function runPromotion(
   })
   if (!unpromoted.ok) return unpromoted
   const versions = artifactDirectories.map((artifactDirectory) => ({ artifactDirectory, version }))
-  const needs = await needsOfRelease(
+  const needs = await analyzeReleaseNeeds(
     { stored, repositories: parts.repositories },
     { from: input.from, to: input.to, versions, isVisible },
   )

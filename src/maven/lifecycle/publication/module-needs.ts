@@ -38,7 +38,7 @@ const CI_FRIENDLY = /\$\{(?:revision|sha1|changelist)\}/
 /** A dependency outside the release, and a module that declares it. */
 type ExternalNeed = { readonly need: Need; readonly dependent: Version }
 
-export async function needsOfRelease(
+export async function analyzeReleaseNeeds(
   parts: { readonly stored: StoredNeeds; readonly repositories: Repositories },
   release: Release,
 ): Promise<Result<ReleaseNeeds, Refusal>> {
@@ -121,7 +121,7 @@ function affectsConsumers({ need, dependent }: ExternalNeed): boolean {
  * dependency may still come from an upstream.
  */
 async function isMissing(
-  { stored, repositories }: Parameters<typeof needsOfRelease>[0],
+  { stored, repositories }: Parameters<typeof analyzeReleaseNeeds>[0],
   { from, to, isVisible }: Release,
   { need, dependent }: ExternalNeed,
 ): Promise<Result<boolean, Refusal>> {

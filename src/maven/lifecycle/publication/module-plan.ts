@@ -8,12 +8,12 @@ import { type Refusal, refusal } from '../../model/refusal.ts'
 import { versionName } from '../../model/selector.ts'
 import type { HostedRepository } from '../../repositories/repository.ts'
 import { type Amount, readEntries } from '../../store/entry-move.ts'
-import { factsIn } from '../../store/fact-entry.ts'
+import { decodeFileFacts } from '../../store/fact-entry.ts'
 import { partitionKeyOf } from '../../store/partition-key.ts'
 import { isQuarantined } from '../../store/record.ts'
 import type { ArtifactStore, Entry } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
-import { firstOf, type VersionFiles, versionsIn } from '../../store/walk.ts'
+import { firstOf, streamVersions, type VersionFiles } from '../../store/walk.ts'
 import type { Admission } from '../../write/admission.ts'
 import type { Actor, AdmissionEntryPoint } from '../../write/entry-points.ts'
 import type { CopiedFile } from './version-copy.ts'
@@ -158,7 +158,7 @@ async function readModuleFiles(
     const paths = files.map(({ sortKey }) => sortKey)
     return readEntries(store, partitionKeyOf(name, artifactDirectory), paths)
   }
-  const found = await firstOf(versionsIn(store, name, artifactDirectory, version))
+  const found = await firstOf(streamVersions(store, name, artifactDirectory, version))
   return found.ok ? ok(found.value?.files ?? []) : found
 }
 
@@ -168,7 +168,7 @@ async function isListed(
   { artifactDirectory, version, files }: SourceModule,
 ): Promise<Result<boolean, Refusal>> {
   if (version === undefined || files.length === 0) return ok(false)
-  const facts = factsIn(files)
+  const facts = decodeFileFacts(files)
   if (listedVersions(facts, []).length > 0) return ok(true)
   const partitionKey = partitionKeyOf(name, artifactDirectory)
   const marked = await store.mark({ partitionKey, path: artifactDirectory }, version)

@@ -17,7 +17,7 @@ import {
 import { completeKey, decodeRecord, encodeMark, reservationKey } from '../../store/record.ts'
 import type { ArtifactStore, Entry } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
-import { firstOf, looseFilesOf, versionsIn } from '../../store/walk.ts'
+import { firstOf, looseFilesOf, streamVersions } from '../../store/walk.ts'
 import type { Admission, AdmittedWrite } from '../../write/admission.ts'
 import { serverActor } from '../../write/entry-points.ts'
 import type { Module, Publication } from '../../write/journal.ts'
@@ -63,7 +63,7 @@ export class ModuleSteps {
     const prefix = preparedPrefix(this.#publication.id, key)
     const pathOf = ({ sortKey }: Entry) => sortKey.slice(prefix.length)
     return retryOnConflict(FILE_CONTENDED, async (conflicts) => {
-      const prepared = await reservations.prepared(this.#publication.id, key)
+      const prepared = await reservations.readPrepared(this.#publication.id, key)
       if (!prepared.ok) return prepared
       // `artifact-repo` before 0.5.0 ignores reservations. After a conflict, look for files that it
       // has deployed in the meantime, and keep them.
@@ -138,7 +138,7 @@ export class ModuleSteps {
    * first, so none is missed while another node renames it.
    */
   async hasAllFiles(module: Module): Promise<Result<boolean, Refusal>> {
-    const prepared = await this.#parts.reservations.prepared(
+    const prepared = await this.#parts.reservations.readPrepared(
       this.#publication.id,
       this.#keyOf(module),
     )
@@ -150,7 +150,7 @@ export class ModuleSteps {
 
   async #readServedFiles({ artifactDirectory, version }: Module) {
     const { id, repository } = this.#publication
-    const all = versionsIn(this.#parts.store, repository, artifactDirectory, version)
+    const all = streamVersions(this.#parts.store, repository, artifactDirectory, version)
     const found = await firstOf(version === undefined ? looseFilesOf(all) : all)
     if (!found.ok) return found
     const files = found.value?.files ?? []

@@ -231,7 +231,7 @@ export class Publisher {
     renew: () => Promise<Result<void, Refusal>>,
   ): Promise<Result<unknown, Refusal>> {
     const { reservations, journal } = this.#parts
-    const holder = await reservations.holderOf(key)
+    const holder = await reservations.findHolder(key)
     if (!holder.ok || holder.value === undefined) return holder
     const holderId = holder.value.id
     const isOlderThanHolder = id < holderId

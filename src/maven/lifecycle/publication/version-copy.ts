@@ -88,7 +88,7 @@ export async function prepareCopy(
   if (existing !== undefined) {
     return ok({ operations: [{ kind: 'check', sortKey: to.path, condition: existing.version }] })
   }
-  const source = await store.sourceOf(from, stored)
+  const source = await store.readSource(from, stored)
   if (!source.ok) return source
   let record: FileRecord = { ...stored.record, timeMs, publication, redeployed: undefined }
   if (source.value.kind === 'blob') {

@@ -3,9 +3,9 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import { compareText, errorMessage } from '../../../base/text.ts'
 import { checksumExtension } from '../checksum.ts'
 import { endingOf } from '../coordinates.ts'
-import { ILLEGAL, type XmlElement, xmlDecoder } from '../xml.ts'
+import { ILLEGAL_CHARACTER, type XmlElement, xmlDecoder } from '../xml.ts'
 import type { Metadata, SnapshotVersion } from './metadata.ts'
-import { metadataIn, parseSnapshotVersion } from './metadata-hint.ts'
+import { extractMetadata, parseSnapshotVersion } from './metadata-hint.ts'
 
 /** Builds kept per file kind. Older builds are the fallback while the newest are blocked. */
 const BUILDS_MAX = 10
@@ -78,7 +78,7 @@ export class BuildListParser {
     if (root?.name !== 'metadata') return err('Its root element is not <metadata>')
     const buildsPerKind = Math.floor(ENTRIES_MAX / this.#entries.size)
     const kept = [...this.#entries.values()].flatMap((entries) => entries.slice(0, buildsPerKind))
-    return ok({ ...metadataIn(root), snapshotVersions: kept.map(({ file }) => file) })
+    return ok({ ...extractMetadata(root), snapshotVersions: kept.map(({ file }) => file) })
   }
 
   #runUnlessFailed(step: () => void): void {
@@ -99,7 +99,8 @@ export class BuildListParser {
 
   #addText(text: string): void {
     const element = this.#openElements.at(-1) ?? this.#document
-    if (ILLEGAL.test(text)) throw new Error('It contains a character that XML does not allow')
+    if (ILLEGAL_CHARACTER.test(text))
+      throw new Error('It contains a character that XML does not allow')
     element.text += text.trim()
     if (element.text.length > VALUE_LENGTH_MAX) throw new Error('A value is too long')
   }

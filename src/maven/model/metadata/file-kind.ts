@@ -14,7 +14,7 @@ export class FileKinds {
   readonly #declaredByEnding = new Map<string, FileKind>()
 
   constructor(files: readonly FileFact[]) {
-    for (const { kind } of statedKinds(files))
+    for (const { kind } of filesDeclaringKinds(files))
       if (kind !== undefined) this.#declaredByEnding.set(endingOf(kind), kind)
   }
 
@@ -25,7 +25,7 @@ export class FileKinds {
 }
 
 /** Returns, for each file name ending, the latest file whose publisher declared its kind. */
-export function statedKinds(files: readonly FileFact[]): readonly FileFact[] {
+export function filesDeclaringKinds(files: readonly FileFact[]): readonly FileFact[] {
   const withKind = files.filter(({ kind }) => kind !== undefined).sort(compareAge)
   return [...new Map(withKind.map((file) => [endingOf(file), file])).values()]
 }

@@ -6,11 +6,11 @@ import type { Metadata, SnapshotBuild, SnapshotVersion } from './metadata.ts'
 /** Parses an untrusted `maven-metadata.xml`, from a client's upload or another repository. */
 export function parseMetadataHint(bytes: Uint8Array): Result<MetadataHint, XmlRefusal> {
   const document = parseXml(bytes, { root: 'metadata', bytesMax: METADATA_BYTES_MAX })
-  return document.ok ? ok(metadataIn(document.value)) : document
+  return document.ok ? ok(extractMetadata(document.value)) : document
 }
 
 /** Extracts the metadata from the root element of a `maven-metadata.xml`. */
-export function metadataIn(metadata: XmlElement): MetadataHint {
+export function extractMetadata(metadata: XmlElement): MetadataHint {
   const [versioning] = childrenOf(metadata, 'versioning')
   const [versions] = childrenOf(versioning, 'versions')
   return {

@@ -16,7 +16,7 @@ import {
   type VersionMark,
 } from '../file-fact.ts'
 import { isSnapshot, sortVersions } from '../version.ts'
-import { statedKinds } from './file-kind.ts'
+import { filesDeclaringKinds } from './file-kind.ts'
 
 /** The facts about one version that an artifact's version list is built from. */
 export type VersionSummary = {
@@ -37,7 +37,7 @@ export type VersionSummary = {
 export function summarizeVersion(version: string, { files, marks }: ArtifactFacts): VersionSummary {
   const ownMarks = marks.filter((mark) => mark.version === version)
   const mark = ownMarks.find(({ isReservation }) => !isReservation)
-  const declaringFiles = statedKinds(files)
+  const declaringFiles = filesDeclaringKinds(files)
   return {
     version,
     isListed: listedVersions(files, ownMarks).length > 0,

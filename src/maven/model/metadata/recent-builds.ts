@@ -7,7 +7,7 @@
  */
 import { endingOf } from '../coordinates.ts'
 import type { ArtifactFacts, FileFact } from '../file-fact.ts'
-import { statedKinds } from './file-kind.ts'
+import { filesDeclaringKinds } from './file-kind.ts'
 import { type Build, buildsOf, LITERAL_UPLOADS_MAX, SnapshotBuilds } from './snapshot-builds.ts'
 
 /**
@@ -78,7 +78,7 @@ function relevantFiles(files: readonly FileFact[]): readonly FileFact[] {
     ...extremes.filter((file) => file !== undefined),
     ...lastOfEachEnding(files),
     ...lastOfEachEnding(literalUploads, LITERAL_UPLOADS_MAX),
-    ...statedKinds(files),
+    ...filesDeclaringKinds(files),
   ]
 }
 

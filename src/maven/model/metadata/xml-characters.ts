@@ -12,7 +12,7 @@ export function fitsXml(text: string | undefined): boolean {
  * Removes the entries that XML cannot represent. Returns undefined if the metadata's own
  * coordinates cannot be represented.
  */
-export function fittingXml(metadata: Metadata): Metadata | undefined {
+export function withoutNonXmlEntries(metadata: Metadata): Metadata | undefined {
   const { groupId, artifactId, version, snapshotVersions, plugins } = metadata
   if (![groupId, artifactId, version].every(fitsXml)) return undefined
   return {

@@ -9,7 +9,7 @@ import { groupIdOfDirectory } from './group-id.ts'
 import { findBrowsable } from './readable.ts'
 
 /** The repository of the platform's own services, from which no build resolves artifacts. */
-export const UNINDEXED = 'infra'
+export const UNINDEXED_REPOSITORY = 'infra'
 
 export type Ids = { readonly groupId: string; readonly artifactId: string }
 
@@ -34,7 +34,9 @@ export function scopeOf(
   name: string | undefined,
 ): Result<Scope, Refusal> {
   if (name === undefined) {
-    const hosted = repositories.hosted().filter((repository) => repository.name !== UNINDEXED)
+    const hosted = repositories
+      .hosted()
+      .filter((repository) => repository.name !== UNINDEXED_REPOSITORY)
     return ok(new Scope(principal, [...hosted, ...repositories.proxies()]))
   }
   const found = findBrowsable(repositories, principal, name, '')

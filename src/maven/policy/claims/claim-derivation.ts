@@ -7,7 +7,7 @@ import { parseLayout } from '../../model/layout.ts'
 import { type Refusal, storeRefusal } from '../../model/refusal.ts'
 import { JsonEntry } from '../../store/json-entry.ts'
 import type { ArtifactKey } from '../../store/partition-key.ts'
-import { directoriesIn } from '../../store/walk.ts'
+import { walkDirectories } from '../../store/walk.ts'
 import { causeOf, type EvidenceParts, firstFile } from './claim-evidence.ts'
 import { type Claims, isRestoreRunning } from './claims.ts'
 
@@ -102,7 +102,7 @@ export class ClaimDerivation {
     const { repositories, tree, sleep, pace } = this.#parts
     let count = 0
     for (const { name: repository } of repositories.hosted()) {
-      for await (const directory of directoriesIn(tree, repository, '')) {
+      for await (const directory of walkDirectories(tree, repository, '')) {
         if (!directory.ok || signal.aborted) return directory
         const derived = await this.#derive({ repository, artifactDirectory: directory.value })
         if (!derived.ok) return derived

@@ -6,7 +6,7 @@ import { parseLayout } from '../../model/layout.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import type { ProxyRepository } from '../../repositories/repository.ts'
 import { decodeRecord } from '../../store/record.ts'
-import { directoriesIn, type Stream, versionsIn } from '../../store/walk.ts'
+import { type Stream, streamVersions, walkDirectories } from '../../store/walk.ts'
 import { coveringGroup, isFetched } from '../private-groups.ts'
 import { type EvidenceParts, hasCopies, isGroupFetched } from './claim-evidence.ts'
 import { type ClaimStore, isClaimed, isSharedWith } from './claim-store.ts'
@@ -153,9 +153,9 @@ async function* fetchedBelow(
   repository: string,
   group: ClaimTarget,
 ): Stream<StoppedCopy> {
-  for await (const directory of directoriesIn(tree, repository, group.directory)) {
+  for await (const directory of walkDirectories(tree, repository, group.directory)) {
     if (!directory.ok) return yield directory
-    for await (const version of versionsIn(store, repository, directory.value)) {
+    for await (const version of streamVersions(store, repository, directory.value)) {
       if (!version.ok) return yield version
       yield* version.value.files.flatMap(({ sortKey: path, value }) => {
         const record = decodeRecord(value)

@@ -59,7 +59,7 @@ export class ClaimStore {
   }
 
   /** Reads an entry from the local replica, without contacting other nodes. It may be stale. */
-  known({ name }: ClaimTarget): ClaimEntry | undefined {
+  peek({ name }: ClaimTarget): ClaimEntry | undefined {
     const found = this.#space.peek(PARTITION_KEY, name)
     return found && (JSON.parse(text(found.value)) as ClaimEntry)
   }
@@ -78,7 +78,7 @@ export function isClaimed(entry: ClaimEntry | undefined): boolean {
 }
 
 /** Reports whether the entry claims the target. `claimed-module` claims only a `module` target. */
-export function holdsFor(target: ClaimTarget, entry: ClaimEntry | undefined): boolean {
+export function claimsTarget(target: ClaimTarget, entry: ClaimEntry | undefined): boolean {
   return target.kind === 'module' ? isClaimed(entry) : entry?.kind === 'claimed'
 }
 

@@ -4,7 +4,7 @@ import type { LayoutPath } from '../../model/layout.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import { isStageName } from '../../repositories/stage-store.ts'
 import { type EvidenceParts, findDeploy, isGroupFetched } from './claim-evidence.ts'
-import { type ClaimCause, type ClaimEntry, type ClaimStore, holdsFor } from './claim-store.ts'
+import { type ClaimCause, type ClaimEntry, type ClaimStore, claimsTarget } from './claim-store.ts'
 import { type ClaimTarget, targetsClaimedBy } from './claim-target.ts'
 
 type ClaimsParts = EvidenceParts & {
@@ -18,7 +18,7 @@ export type FoundClaim = { readonly target: ClaimTarget; readonly entry: ClaimEn
 type IsSettled = (target: ClaimTarget, entry: ClaimEntry | undefined) => boolean
 
 const isSettledForDeploy: IsSettled = (target, entry) =>
-  holdsFor(target, entry) || entry?.kind === 'foreign'
+  claimsTarget(target, entry) || entry?.kind === 'foreign'
 
 /** Derivation leaves a removed claim open. Only a deploy restores it. */
 const isSettledForDerivation: IsSettled = (target, entry) =>
@@ -74,7 +74,7 @@ export class Claims {
     // The local replica is checked first, so a deploy with existing claims does not wait for the
     // claims partition. If it races with the removal of its claim, the deploy counts as earlier.
     const unsettled = [...targets.values()].filter(
-      (target) => !isSettled(target, this.#parts.claimStore.known(target)),
+      (target) => !isSettled(target, this.#parts.claimStore.peek(target)),
     )
     const claimed = await Promise.all(
       unsettled.map(async (target) => {

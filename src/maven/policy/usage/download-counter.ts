@@ -4,7 +4,7 @@ import type { ArtifactPath, LayoutPath } from '../../model/layout.ts'
 import { versionOfFile, withCoordinates } from '../../model/version-membership.ts'
 import { type PartitionKey, parsePartitionKey, partitionKeyOf } from '../../store/partition-key.ts'
 import type { CountGaps } from './count-gaps.ts'
-import { type Counted, type DownloadStore, sortKeyOf } from './download-store.ts'
+import { type DownloadStore, sortKeyOf, type VersionCounts } from './download-store.ts'
 import { type Downloads, dayOf, mergeDownloads, NO_DOWNLOADS, USERS_MAX } from './downloads.ts'
 
 /** The requests for one version since the last flush. */
@@ -36,7 +36,7 @@ export class DownloadCounter {
   #pending = new Map<PartitionKey, Map<string, Tally>>()
   #pendingCount = 0
   /** Counts that the last flush failed to write. */
-  #unwritten: readonly Counted[] = []
+  #unwritten: readonly VersionCounts[] = []
   /** Whether the start time of counting needs to be stored, or has been stored. */
   #startTimeState: 'unused' | 'due' | 'written' = 'unused'
   /** Time at which a download was last dropped because the buffer was full. */
@@ -122,7 +122,7 @@ export class DownloadCounter {
       if (written.ok) this.#startTimeState = 'written'
     }
     const merged = new Map(this.#unwritten.map((each) => [sortKeyOf(each), each]))
-    const add = (added: Counted) => {
+    const add = (added: VersionCounts) => {
       const before = merged.get(sortKeyOf(added))?.counts ?? NO_DOWNLOADS
       merged.set(sortKeyOf(added), { ...added, counts: mergeDownloads(before, added.counts) })
     }

@@ -6,7 +6,7 @@ import { retryOnConflict } from '../../../base/retry-on-conflict.ts'
 import { type Refusal, storeRefusal } from '../../model/refusal.ts'
 import { JsonEntry } from '../../store/json-entry.ts'
 import type { ArtifactStore, WriteError } from '../../store/store.ts'
-import { pagesIn, type Stream } from '../../store/walk.ts'
+import { type Stream, streamPages } from '../../store/walk.ts'
 import { type Downloads, mergeDownloads, NO_DOWNLOADS } from './downloads.ts'
 
 /**
@@ -19,7 +19,7 @@ export type VersionKey = {
   readonly version: string
 }
 
-export type Counted = VersionKey & { readonly counts: Downloads }
+export type VersionCounts = VersionKey & { readonly counts: Downloads }
 
 /**
  * Number of partition keys that all artifacts share. With few keys a batch needs few writes, and
@@ -69,19 +69,19 @@ export class DownloadStore {
   }
 
   /** Streams an artifact's counts in all repositories, for all versions or for `onlyVersion`. */
-  async *ofArtifact(artifactDirectory: string, onlyVersion?: string): Stream<Counted> {
+  async *ofArtifact(artifactDirectory: string, onlyVersion?: string): Stream<VersionCounts> {
     const prefix =
       onlyVersion === undefined ? `${artifactDirectory}:` : `${artifactDirectory}:${onlyVersion}:`
-    for await (const page of pagesIn(this.#space, bucketOf(artifactDirectory), prefix)) {
+    for await (const page of streamPages(this.#space, bucketOf(artifactDirectory), prefix)) {
       if (!page.ok) return yield page
       for (const { sortKey, value } of page.value) yield ok(decodeEntry(sortKey, value))
     }
   }
 
   /** Reads the counts of all versions and the repositories' totals, page by page. */
-  async *all(): Stream<readonly Counted[]> {
+  async *all(): Stream<readonly VersionCounts[]> {
     for (let bucket = 0; bucket < BUCKETS; bucket++) {
-      for await (const page of pagesIn(this.#space, String(bucket), '')) {
+      for await (const page of streamPages(this.#space, String(bucket), '')) {
         if (!page.ok) return yield page
         yield ok(page.value.map(({ sortKey, value }) => decodeEntry(sortKey, value)))
       }
@@ -89,8 +89,8 @@ export class DownloadStore {
   }
 
   /** Adds to the stored counts, and returns the counts that must be retried. */
-  async add(added: readonly Counted[]): Promise<readonly Counted[]> {
-    const failed: Counted[] = []
+  async add(added: readonly VersionCounts[]): Promise<readonly VersionCounts[]> {
+    const failed: VersionCounts[] = []
     const byBucket = Map.groupBy(added, ({ artifactDirectory }) => bucketOf(artifactDirectory))
     for (const [bucket, all] of byBucket) {
       for (let at = 0; at < all.length; at += OPERATIONS_MAX) {
@@ -103,7 +103,10 @@ export class DownloadStore {
     return failed
   }
 
-  async #addBatch(bucket: string, batch: readonly Counted[]): Promise<readonly Counted[]> {
+  async #addBatch(
+    bucket: string,
+    batch: readonly VersionCounts[],
+  ): Promise<readonly VersionCounts[]> {
     return retryOnConflict(batch, async () => {
       const written = await this.#write(bucket, batch)
       if (written.ok) return []
@@ -112,7 +115,10 @@ export class DownloadStore {
     })
   }
 
-  async #write(bucket: string, batch: readonly Counted[]): Promise<Result<unknown, WriteError>> {
+  async #write(
+    bucket: string,
+    batch: readonly VersionCounts[],
+  ): Promise<Result<unknown, WriteError>> {
     const reads = batch.map(async (added) => {
       return { added, found: await this.#space.get(bucket, sortKeyOf(added)) }
     })
@@ -132,7 +138,7 @@ export class DownloadStore {
  * Strips the counters for the retry of a write with unknown outcome. Times are safe to apply twice,
  * and a cleanup must not miss them.
  */
-function withTimesOnly(added: Counted): Counted {
+function withTimesOnly(added: VersionCounts): VersionCounts {
   const { lastMs, users } = added.counts
   return { ...added, counts: { ...NO_DOWNLOADS, lastMs, users } }
 }
@@ -146,7 +152,7 @@ export function sortKeyOf({ repository, artifactDirectory, version }: VersionKey
   return `${artifactDirectory}:${version}:${repository}`
 }
 
-function decodeEntry(sortKey: string, value: Uint8Array): Counted {
+function decodeEntry(sortKey: string, value: Uint8Array): VersionCounts {
   const [artifactDirectory = '', version = '', repository = ''] = sortKey.split(':')
   return { repository, artifactDirectory, version, counts: decode(value) }
 }

@@ -7,7 +7,7 @@ import { parseArtifactSelector } from '../../model/selector.ts'
 import { compareVersions } from '../../model/version.ts'
 import { membersOf, type Repositories } from '../../repositories/repository.ts'
 import { findBrowsable } from '../access/readable.ts'
-import type { Counted, DownloadStore } from './download-store.ts'
+import type { DownloadStore, VersionCounts } from './download-store.ts'
 import { mergeDownloads, NO_DOWNLOADS } from './downloads.ts'
 
 type Parts = {
@@ -41,7 +41,7 @@ async function readUsage(
   await flushDownloads()
   const since = await downloads.sinceMs()
   if (!since.ok) return since
-  let found: Counted[] = []
+  let found: VersionCounts[] = []
   let total = NO_DOWNLOADS
   for await (const each of downloads.ofArtifact(artifactDirectory, version)) {
     if (!each.ok) return each
@@ -75,6 +75,6 @@ async function readUsage(
   return ok({ sinceMs: since.value, entries, days })
 }
 
-function mostRecent(found: Counted[]): Counted[] {
+function mostRecent(found: VersionCounts[]): VersionCounts[] {
   return found.sort((a, b) => b.counts.lastMs - a.counts.lastMs).slice(0, ENTRIES_MAX)
 }

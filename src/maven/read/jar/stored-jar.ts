@@ -10,7 +10,7 @@ import {
   type ZipSource,
 } from '../../../base/zip-reader.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
-import { bytesOf, type Source } from '../../store/content.ts'
+import { readContent, type Source } from '../../store/content.ts'
 import type { RecordKey } from '../../store/partition-key.ts'
 import { orRefusal, orThrow } from '../../store/read-failure.ts'
 import type { ArtifactStore, StoredFile } from '../../store/store.ts'
@@ -57,7 +57,7 @@ export class JarReader {
 
   async #read({ place, stored }: JarFile): Promise<Result<StoredJar, Refusal>> {
     const store = this.#store
-    const source = await store.sourceOf(place, stored)
+    const source = await store.readSource(place, stored)
     if (!source.ok) return source
     const { sizeBytes } = stored.record
     const firstReadBytes = Math.min(Math.ceil(sizeBytes * FIRST_READ_SHARE), FIRST_READ_BYTES_MAX)
@@ -85,11 +85,11 @@ const ERROR_MESSAGES: Readonly<Record<ZipFault, string>> = {
 }
 
 function zipSourceOf(blobs: BlobStore, source: Source, sizeBytes: number): ZipSource {
-  return { sizeBytes, read: async (range) => orThrow(await bytesOf(blobs, source, range)) }
+  return { sizeBytes, read: async (range) => orThrow(await readContent(blobs, source, range)) }
 }
 
 /** Returns the byte range of an entry's data in the jar, before decompression. */
-export async function rangeOfEntry(
+export async function locateEntry(
   blobs: BlobStore,
   { source, sizeBytes }: StoredJar,
   entry: ZipEntry,

@@ -16,7 +16,7 @@ import {
   summaryOf,
 } from '../../read/stored-versions.ts'
 import { decodeRecord, type FileRecord } from '../../store/record.ts'
-import { versionsIn } from '../../store/walk.ts'
+import { streamVersions } from '../../store/walk.ts'
 import type { StoredCatalogEntry } from '../catalog.ts'
 import { newestVersion } from '../newest-version.ts'
 import type { SearchParts } from '../search.ts'
@@ -169,7 +169,7 @@ async function listLooseFiles(
   { repository, artifactDirectory }: StoredCatalogEntry,
 ): Promise<Result<BrowseEntry[], Refusal>> {
   const entries: BrowseEntry[] = []
-  for await (const found of versionsIn(store, repository, artifactDirectory)) {
+  for await (const found of streamVersions(store, repository, artifactDirectory)) {
     if (!found.ok) return found
     if (found.value.version !== undefined) continue
     for (const { sortKey, value } of found.value.files) {

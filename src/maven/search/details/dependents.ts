@@ -8,9 +8,9 @@ import { parseArtifactSelector } from '../../model/selector.ts'
 import { compareVersions } from '../../model/version.ts'
 import { idsOf, type Scope } from '../../policy/access/scope.ts'
 import { blockOnVersion, readVersion } from '../../read/stored-versions.ts'
-import { dependencyTerm, type Posting, postingsOf } from '../index-store.ts'
+import { dependencyTerm, type Posting, scanPostings } from '../index-store.ts'
 import type { SearchParts } from '../search.ts'
-import { placesIn } from '../version-terms.ts'
+import { parsePlaces } from '../version-terms.ts'
 import { parseArtifact } from './artifact-details.ts'
 import { INVALID_CURSOR, type Paging } from './paging.ts'
 
@@ -42,12 +42,15 @@ export async function listDependents(
   const highest = new Map<string, Posting>()
   let next: string | undefined
   const startAfter = after === undefined ? undefined : prefix + after + AFTER_COLON
-  for await (const posting of postingsOf(parts.space, prefix, startAfter)) {
+  for await (const posting of scanPostings(parts.space, prefix, startAfter)) {
     if (!posting.ok) return posting
     if (!scope.sees(posting.value)) continue
     const { artifactDirectory, repository, detail, value } = posting.value
     // The posting omits parents in the dependent's own group, so add that group to the check.
-    const places = [{ repository, groupId: idsOf(artifactDirectory).groupId }, ...placesIn(value)]
+    const places = [
+      { repository, groupId: idsOf(artifactDirectory).groupId },
+      ...parsePlaces(value),
+    ]
     if (!places.every((place) => scope.principal.may('read', place))) continue
     const key = `${artifactDirectory}:${repository}`
     const previous = highest.get(key)

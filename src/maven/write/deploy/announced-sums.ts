@@ -13,7 +13,7 @@ type Headers = Readonly<Record<string, string | readonly string[] | undefined>>
  * Parses all headers that carry a checksum of the body. Unknown algorithms are ignored (RFC 9530
  * §2).
  */
-export function announcedSums(headers: Headers): Result<AnnouncedSums, Refusal> {
+export function parseAnnouncedSums(headers: Headers): Result<AnnouncedSums, Refusal> {
   const sums: Partial<Record<ChecksumAlgorithm, string>> = {}
   for (const { header, algorithm, sum } of parseHeaderSums(headers)) {
     if (sum?.length !== HEX_DIGITS[algorithm]) {

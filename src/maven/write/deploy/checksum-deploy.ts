@@ -3,7 +3,7 @@ import type { BlobStore } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { Principal } from '../../../slice/index.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
-import { pieces, readRefusal } from '../../store/content.ts'
+import { readPieces, readRefusal } from '../../store/content.ts'
 import type { AnnouncedSums } from './announced-sums.ts'
 
 type StoredBody = {
@@ -37,5 +37,5 @@ export async function findBodyByChecksum(
   if (!found.ok) {
     return err(found.error.kind === 'unavailable' ? readRefusal(found.error) : SEND_THE_FILE)
   }
-  return ok({ sizeBytes: found.value.sizeBytes, body: pieces(blobs, { kind: 'blob', digest }) })
+  return ok({ sizeBytes: found.value.sizeBytes, body: readPieces(blobs, { kind: 'blob', digest }) })
 }

@@ -8,11 +8,11 @@ import { isImmutable } from '../../model/media-type.ts'
 import { isNamed } from '../../model/metadata/metadata.ts'
 import { literalUploads } from '../../model/metadata/snapshot-builds.ts'
 import { FILE_CONTENDED, type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
-import { checksumOf } from '../../store/content.ts'
+import { readChecksum } from '../../store/content.ts'
 import { partitionKeyOf, type RecordKey } from '../../store/partition-key.ts'
 import { earlySumsKey, encodeEarlySums, encodeRecord, type FileRecord } from '../../store/record.ts'
 import type { StoredFile } from '../../store/store.ts'
-import { isInUse, isRecent, releaseMarkOf } from './replacement.ts'
+import { isInUse, isRecent, readReleaseMark } from './replacement.ts'
 import { readBody } from './request-body.ts'
 import type { DeployerParts, Stored, Upload, UploadOf } from './upload.ts'
 
@@ -140,7 +140,7 @@ export class ChecksumUpload implements Upload {
     if (record.publication !== undefined) return ok(true)
     if (target.kind !== 'artifact') {
       if (isImmutable(target) && !isRecent(record, [], nowMs)) return ok(true)
-      const mark = await releaseMarkOf(this.#parts.store, this.#request.repository.name, target)
+      const mark = await readReleaseMark(this.#parts.store, this.#request.repository.name, target)
       return mark.ok ? ok(isNamed([record], mark.value)) : mark
     }
     if (target.snapshot !== undefined) return ok(false)
@@ -164,9 +164,9 @@ export class ChecksumUpload implements Upload {
     const storedSum = record.sums[algorithm]
     if (storedSum !== undefined) return ok(storedSum)
     const { store } = this.#parts
-    const source = await store.sourceOf(place, stored)
+    const source = await store.readSource(place, stored)
     if (!source.ok) return source
-    return checksumOf(store.blobs, source.value, record.sums, algorithm)
+    return readChecksum(store.blobs, source.value, record.sums, algorithm)
   }
 
   /**

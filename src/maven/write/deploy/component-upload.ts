@@ -17,7 +17,7 @@ import { synthesizePom } from '../../model/pom.ts'
 import { invalid, type Refusal, refusal } from '../../model/refusal.ts'
 import { parentOf } from '../../model/selector.ts'
 import { type HostedRepository, isStage } from '../../repositories/repository.ts'
-import { checksumOf, pieces, sumsOf } from '../../store/content.ts'
+import { computeSums, readChecksum, readPieces } from '../../store/content.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { Admission } from '../admission.ts'
 import { clientActor } from '../entry-points.ts'
@@ -165,7 +165,7 @@ export class ComponentUpload {
     files: Map<string, ReceivedFile>,
   ): Promise<Result<unknown, Refusal>> {
     const { deployer, store } = this.#parts
-    const body = pieces(store.blobs, source)
+    const body = readPieces(store.blobs, source)
     const file = files.get(target.path)
     if (file === undefined) {
       const upload = await deployer.begin({ ...request, sizeBytes })
@@ -175,7 +175,12 @@ export class ComponentUpload {
     if (!bytes.ok) return bytes
     const claimed = parseChecksumFile(checksumText(bytes.value), algorithm)
     if (!claimed.ok) return invalid(claimed.error.detail)
-    const actual = await checksumOf(store.blobs, file.content.source, file.content.sums, algorithm)
+    const actual = await readChecksum(
+      store.blobs,
+      file.content.source,
+      file.content.sums,
+      algorithm,
+    )
     if (!actual.ok) return actual
     if (actual.value !== claimed.value) {
       const detail = `The ${algorithm} of ${target.path} is ${actual.value}, not ${claimed.value}.`
@@ -302,7 +307,7 @@ export class ComponentUpload {
     if (!/^(?:true|on)$/i.test(this.#fields.get(name) ?? '')) return undefined
     const bytes = utf8(synthesizePom(project, this.#fields.get('maven2.packaging') ?? 'jar'))
     const source = { kind: 'inline', bytes } as const
-    const content = { sizeBytes: bytes.length, sums: sumsOf(bytes), source }
+    const content = { sizeBytes: bytes.length, sums: computeSums(bytes), source }
     return { name, content, kind: { extension: 'pom' } }
   }
 }

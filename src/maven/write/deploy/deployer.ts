@@ -67,7 +67,7 @@ export class Deployer {
         sha256: content.sums.sha256,
       })
       if (upload.ok && upload.value instanceof FileUpload) {
-        pending.push(upload.value.pending(content, checksums))
+        pending.push(upload.value.createPendingFile(content, checksums))
         continue
       }
       await Promise.all(files.map((file) => this.#parts.store.release(file.content)))

@@ -7,7 +7,7 @@ import { recordKeyOf } from '../../store/partition-key.ts'
 import { type EarlySums, isQuarantined } from '../../store/record.ts'
 import type { StoredFile } from '../../store/store.ts'
 import { commitFiles } from './commit.ts'
-import { fileAt, PendingFile } from './pending-file.ts'
+import { PendingFile, readFileWithPrecondition } from './pending-file.ts'
 import { isBlobLost, restoreBody } from './redeploy-repair.ts'
 import { checkReplacement } from './replacement.ts'
 import { type Content, receiveBody, tooLarge } from './request-body.ts'
@@ -49,7 +49,7 @@ export class FileUpload implements Upload {
     if (request.sizeBytes !== undefined && request.sizeBytes > parts.uploadBytesMax) {
       return err(tooLarge(parts.uploadBytesMax))
     }
-    const found = await fileAt(parts.store, request, request.path)
+    const found = await readFileWithPrecondition(parts.store, request, request.path)
     if (!found.ok) return found
     const existing = found.value?.record
     if (existing === undefined) {
@@ -82,7 +82,7 @@ export class FileUpload implements Upload {
       if (isTooLarge && this.#replaceRefusal !== undefined) return err(this.#replaceRefusal)
       return content
     }
-    const file = this.pending(content.value)
+    const file = this.createPendingFile(content.value)
     const digest = content.value.sums.sha256
     if (before?.record.sums.sha256 === digest) {
       // If the blob was lost, only this upload's reference keeps the restored blob alive.
@@ -122,13 +122,17 @@ export class FileUpload implements Upload {
   }
 
   async #acceptIfIdentical(digest: Digest, rejection: Refusal): Promise<Result<Stored, Refusal>> {
-    const found = await fileAt(this.#parts.store, this.#request, this.#request.path)
+    const found = await readFileWithPrecondition(
+      this.#parts.store,
+      this.#request,
+      this.#request.path,
+    )
     if (!found.ok) return found
     if (found.value?.record.sums.sha256 !== digest) return err(rejection)
     return ok({ outcome: 'unchanged', path: this.#request.path })
   }
 
-  pending(content: Content, checksums?: EarlySums): PendingFile {
+  createPendingFile(content: Content, checksums?: EarlySums): PendingFile {
     return new PendingFile(this.#parts, {
       request: this.#request,
       before: this.#before,

@@ -20,7 +20,7 @@ const USAGE =
  * Parses the history headers of an imported file. Returns undefined for an ordinary deploy. Only
  * administrators may send them, because the dates decide what cleanup rules delete.
  */
-export function announcedHistory(
+export function parseHistoryHeaders(
   headers: Headers,
   principal: Principal,
 ): Result<FileHistory | undefined, Refusal> {

@@ -10,12 +10,12 @@ import { isAmbiguous } from '../../model/metadata/file-kind.ts'
 import { newestTimeMs } from '../../model/metadata/metadata.ts'
 import { nextSnapshotBuild, timestampedVersion } from '../../model/metadata/snapshot-builds.ts'
 import type { Refusal } from '../../model/refusal.ts'
-import { checksumOf } from '../../store/content.ts'
+import { readChecksum } from '../../store/content.ts'
 import { partitionKeyOf, type RecordKey } from '../../store/partition-key.ts'
 import { checkPrecondition } from '../../store/precondition.ts'
 import { type EarlySums, earlySumsKey, type FileRecord, isQuarantined } from '../../store/record.ts'
 import { recordOperations } from '../../store/record-operations.ts'
-import type { ArtifactStore, HeldSums, StoredFile } from '../../store/store.ts'
+import type { ArtifactStore, StoredEarlySums, StoredFile } from '../../store/store.ts'
 import type { NewFile } from '../admission.ts'
 import { importedFields } from './imported-fields.ts'
 import { checkReplacement, existsRefusal } from './replacement.ts'
@@ -52,11 +52,11 @@ type ObservedState = {
   readonly existing: StoredFile | undefined
   /** Write conditions that the file's version is still incomplete. */
   readonly checks: readonly MapOperation[]
-  readonly storedSums: HeldSums
+  readonly storedSums: StoredEarlySums
   readonly timeMs: number
 }
 
-const NO_EARLY_SUMS: HeldSums = { earlySums: {}, condition: 'absent' }
+const NO_EARLY_SUMS: StoredEarlySums = { earlySums: {}, condition: 'absent' }
 
 /** A file whose body has arrived, but whose record has not been written yet. */
 export class PendingFile {
@@ -92,7 +92,9 @@ export class PendingFile {
     if (!target.ok) return target
     const { path, timeMs } = target.value
     const assumeAbsent = isFirstAttempt && before === undefined
-    const found = assumeAbsent ? ok(undefined) : await fileAt(store, request, path)
+    const found = assumeAbsent
+      ? ok(undefined)
+      : await readFileWithPrecondition(store, request, path)
     if (!found.ok) return found
     const existing = found.value
     const isPathAssigned = path !== request.path
@@ -191,7 +193,7 @@ export class PendingFile {
       const claimed = earlySums[algorithm]
       if (claimed === undefined) continue
       const { blobs } = this.#parts.store
-      const actual = await checksumOf(blobs, content.source, content.sums, algorithm)
+      const actual = await readChecksum(blobs, content.source, content.sums, algorithm)
       if (!actual.ok) return actual
       if (actual.value === claimed) verified.push(algorithm)
       else mismatched.push(algorithm)
@@ -241,7 +243,7 @@ export class PendingFile {
  * Returns the operation that deletes the early checksums. It fails if another checksum has arrived
  * since they were read.
  */
-function earlySumsOperation(path: string, { condition }: HeldSums): MapOperation {
+function earlySumsOperation(path: string, { condition }: StoredEarlySums): MapOperation {
   const sortKey = earlySumsKey(path)
   if (condition === 'absent') return { kind: 'check', sortKey, condition }
   return { kind: 'delete', sortKey, condition }
@@ -250,7 +252,7 @@ function earlySumsOperation(path: string, { condition }: HeldSums): MapOperation
 /**
  * Reads the current file, and returns an error if the request's precondition does not hold for it.
  */
-export async function fileAt(
+export async function readFileWithPrecondition(
   store: ArtifactStore,
   request: UploadOf<ArtifactPath | OtherPath>,
   path: string,

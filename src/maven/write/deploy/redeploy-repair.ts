@@ -50,6 +50,6 @@ export async function restoreBody(
  * Reports whether a small file's bytes are readable. The map throws when it reads a damaged value.
  */
 async function hasBody(store: ArtifactStore, key: RecordKey, file: StoredFile): Promise<boolean> {
-  const source = await store.sourceOf(key, file).catch(() => undefined)
+  const source = await store.readSource(key, file).catch(() => undefined)
   return source?.ok === true
 }

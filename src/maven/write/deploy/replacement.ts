@@ -57,7 +57,7 @@ export async function checkReplacement(
   const isOwn = existing.publisher === actor.name
   if (isQuarantined(existing)) return isOwn ? ok([]) : reject(request, 'other-publisher')
   if (layout.kind === 'other') {
-    const mark = await releaseMarkOf(store, repository.name, layout)
+    const mark = await readReleaseMark(store, repository.name, layout)
     if (!mark.ok) return mark
     const isPublished = existing.publication !== undefined && versionOfFile(layout) !== undefined
     if (isPublished || mark.value !== undefined) return reject(request, 'immutable-release')
@@ -87,7 +87,7 @@ export async function checkReplacement(
 }
 
 /** Reads the mark of the release that contains a file without a Maven name. */
-export async function releaseMarkOf(
+export async function readReleaseMark(
   store: ArtifactStore,
   repository: string,
   layout: OtherPath,

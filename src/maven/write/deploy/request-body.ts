@@ -5,7 +5,7 @@ import type { BlobStore, PartialBlob } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { errorMessage } from '../../../base/text.ts'
 import { type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
-import { type Source, sumsOf } from '../../store/content.ts'
+import { computeSums, type Source } from '../../store/content.ts'
 import { INLINE_BODY_BYTES_MAX, type Sums } from '../../store/record.ts'
 
 /**
@@ -25,7 +25,7 @@ export type BodyLimits = {
   readonly sizeBytes?: number
   readonly maxBytes: number
   /** Called when a large body starts streaming into the blob store. */
-  readonly begun?: ((stored: PartialBlob) => void) | undefined
+  readonly onBlobStarted?: ((stored: PartialBlob) => void) | undefined
 }
 
 /**
@@ -103,7 +103,7 @@ function inlineContent(bytes: Uint8Array, limits: BodyLimits): Result<Content, R
   if (limits.sizeBytes !== undefined && bytes.length !== limits.sizeBytes) {
     return err(sizeMismatch(bytes.length))
   }
-  const sums = sumsOf(bytes)
+  const sums = computeSums(bytes)
   return ok({ sizeBytes: bytes.length, sums, source: { kind: 'inline', bytes } })
 }
 
@@ -114,7 +114,7 @@ async function storeBlob(
 ): Promise<Result<Content, Refusal>> {
   const { maxBytes, sizeBytes } = limits
   const expected = { maxBytes, ...(sizeBytes === undefined ? {} : { sizeBytes }) }
-  const put = await blobs.put(body, expected, limits.begun)
+  const put = await blobs.put(body, expected, limits.onBlobStarted)
   if (put.ok) {
     const { digest, sha1, sizeBytes, reference } = put.value
     const source = { kind: 'blob', digest } as const

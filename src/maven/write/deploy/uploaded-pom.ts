@@ -2,7 +2,7 @@ import type { BlobStore } from '../../../base/port.ts'
 import { ok, type Result } from '../../../base/result.ts'
 import { POM_BYTES_MAX, type PomFacts, parsePom } from '../../model/pom.ts'
 import type { Refusal } from '../../model/refusal.ts'
-import { bytesOf } from '../../store/content.ts'
+import { readContent } from '../../store/content.ts'
 import type { Content } from './request-body.ts'
 
 /**
@@ -14,7 +14,7 @@ export async function readUploadedPom(
   { sizeBytes, source }: Content,
 ): Promise<Result<PomFacts | undefined, Refusal>> {
   if (sizeBytes > POM_BYTES_MAX) return ok(undefined)
-  const bytes = await bytesOf(blobs, source)
+  const bytes = await readContent(blobs, source)
   if (!bytes.ok) return bytes
   const pom = parsePom(bytes.value)
   return ok(pom.ok ? pom.value : undefined)

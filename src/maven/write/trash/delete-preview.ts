@@ -5,9 +5,14 @@ import { type ArtifactSelector, parentOf, versionName } from '../../model/select
 import { addAmounts, amountIn, NOTHING, readEntries } from '../../store/entry-move.ts'
 import { partitionKeyOf } from '../../store/partition-key.ts'
 import type { Entry } from '../../store/store.ts'
-import { directoriesIn, type Stream, type VersionFiles, versionsIn } from '../../store/walk.ts'
+import {
+  type Stream,
+  streamVersions,
+  type VersionFiles,
+  walkDirectories,
+} from '../../store/walk.ts'
 import type { DeleteParts, DeleteTarget } from './delete-target.ts'
-import { selectedIn } from './delete-target.ts'
+import { streamSelectedFiles } from './delete-target.ts'
 
 /**
  * Maximum number of names in a preview, since nobody reads a longer list. The totals include all
@@ -47,7 +52,10 @@ function selectArtifact(
   repository: string,
   { artifactDirectory, version }: ArtifactSelector,
 ): Stream<SelectedFiles> {
-  return withNames(artifactDirectory, selectedIn(parts, { repository, artifactDirectory }, version))
+  return withNames(
+    artifactDirectory,
+    streamSelectedFiles(parts, { repository, artifactDirectory }, version),
+  )
 }
 
 async function* selectPath(
@@ -61,10 +69,10 @@ async function* selectPath(
   if (file.value.length > 0) return yield ok({ name: path, files: file.value })
   // The path may be a version directory, whose files are stored under the parent artifact's key.
   const version = path.slice(path.lastIndexOf('/') + 1)
-  yield* withNames(parentOf(path), versionsIn(store, repository, parentOf(path), version))
-  for await (const directory of directoriesIn(tree, repository, path)) {
+  yield* withNames(parentOf(path), streamVersions(store, repository, parentOf(path), version))
+  for await (const directory of walkDirectories(tree, repository, path)) {
     if (!directory.ok) return yield directory
-    yield* withNames(directory.value, versionsIn(store, repository, directory.value))
+    yield* withNames(directory.value, streamVersions(store, repository, directory.value))
   }
 }
 

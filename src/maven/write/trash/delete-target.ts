@@ -15,10 +15,10 @@ import {
   firstOf,
   looseFilesOf,
   type Stream,
+  streamVersions,
   type VersionFiles,
-  versionsIn,
 } from '../../store/walk.ts'
-import { type VersionParts, wholeVersionsIn } from '../../store/whole-versions.ts'
+import { streamWholeVersions, type VersionParts } from '../../store/whole-versions.ts'
 import type { Reservations } from '../reservations.ts'
 
 export type DeleteParts = {
@@ -145,7 +145,9 @@ async function containsSelection(
 ): Promise<Result<boolean, Refusal>> {
   const { path } = selector
   const found = await (selector.kind === 'artifact'
-    ? firstOf(selectedIn(parts, { ...selector, repository: member.name }, selector.version))
+    ? firstOf(
+        streamSelectedFiles(parts, { ...selector, repository: member.name }, selector.version),
+      )
     : parts.store.file(recordKeyOf(member.name, parseLayout(path))))
   if (!found.ok) return found
   if (found.value !== undefined) return ok(true)
@@ -156,13 +158,13 @@ async function containsSelection(
  * Yields the files that coordinates select: one version or, without `version`, all versions and the
  * files outside them.
  */
-export async function* selectedIn(
+export async function* streamSelectedFiles(
   parts: VersionParts,
   key: ArtifactKey,
   version: string | undefined,
 ): Stream<VersionFiles> {
-  yield* wholeVersionsIn(parts, key, version)
+  yield* streamWholeVersions(parts, key, version)
   if (version === undefined) {
-    yield* looseFilesOf(versionsIn(parts.store, key.repository, key.artifactDirectory))
+    yield* looseFilesOf(streamVersions(parts.store, key.repository, key.artifactDirectory))
   }
 }

@@ -17,12 +17,12 @@ import { completeKey, decodeRecord } from '../../store/record.ts'
 import type { ArtifactStore, Entry } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
 import {
-  directoriesIn,
   firstOf,
-  forEachOf,
+  forEachConcurrently,
   type Stream,
+  streamVersions,
   type VersionFiles,
-  versionsIn,
+  walkDirectories,
 } from '../../store/walk.ts'
 import { partsOfVersion } from '../../store/whole-versions.ts'
 import { serverActor } from '../entry-points.ts'
@@ -35,7 +35,7 @@ import {
   type Removed,
 } from '../removal.ts'
 import { directoryOfModule, type Reservations } from '../reservations.ts'
-import { selectedIn } from './delete-target.ts'
+import { streamSelectedFiles } from './delete-target.ts'
 
 export type RemoverParts = {
   readonly store: ArtifactStore
@@ -120,7 +120,7 @@ export class Remover {
   ): Promise<Result<Removed, Refusal>> {
     const notPublishing = await this.#checkNotPublishing(repository, path)
     if (!notPublishing.ok) return notPublishing
-    const versions = selectedIn(
+    const versions = streamSelectedFiles(
       this.#parts,
       { repository: repository.name, artifactDirectory },
       version,
@@ -141,7 +141,7 @@ export class Remover {
       return this.removeArtifact(repository, { artifactDirectory, version, path }, options)
     }
     const all = await firstOf(
-      versionsIn(this.#parts.store, repository.name, artifactDirectory, version),
+      streamVersions(this.#parts.store, repository.name, artifactDirectory, version),
     )
     if (!all.ok) return all
     const files = all.value?.files.filter((file) => fileVersionsOf([file]).has(fileVersion)) ?? []
@@ -188,13 +188,13 @@ export class Remover {
     // The path may be a version directory, whose files are stored under the parent artifact's key.
     const parent = parentOf(path)
     const version = path.slice(path.lastIndexOf('/') + 1)
-    const versionFiles = versionsIn(store, repository.name, parent, version)
+    const versionFiles = streamVersions(store, repository.name, parent, version)
     const removedVersion = await this.removeVersions(repository, parent, versionFiles, options)
     if (!removedVersion.ok) return removedVersion
     let total = removedVersion.value
-    for await (const artifactDirectory of directoriesIn(tree, repository.name, path)) {
+    for await (const artifactDirectory of walkDirectories(tree, repository.name, path)) {
       if (!artifactDirectory.ok) return artifactDirectory
-      const versions = versionsIn(store, repository.name, artifactDirectory.value)
+      const versions = streamVersions(store, repository.name, artifactDirectory.value)
       const removed = await this.removeVersions(
         repository,
         artifactDirectory.value,
@@ -215,7 +215,7 @@ export class Remover {
     options: RemoveOptions,
   ): Promise<Result<Removed, Refusal>> {
     let total = NOTHING_REMOVED
-    const done = await forEachOf(versions, async (whole) => {
+    const done = await forEachConcurrently(versions, async (whole) => {
       if (options.precondition !== undefined) return err(preconditionUnsupported())
       // Remove the files that define the version last, so that a retried delete still finds the
       // rest.
@@ -308,7 +308,7 @@ export class Remover {
     const partitionKey = partitionKeyOf(repository.name, artifactDirectory)
     const marks = await store.artifacts.scan(partitionKey, completeKey(artifactDirectory, ''))
     if (!marks.ok) return err(storeRefusal(marks.error))
-    const remaining = await firstOf(versionsIn(store, repository.name, artifactDirectory))
+    const remaining = await firstOf(streamVersions(store, repository.name, artifactDirectory))
     if (!remaining.ok) return remaining
     if (remaining.value !== undefined) return ok(undefined)
     const removed = await this.#parts.removal.remove({

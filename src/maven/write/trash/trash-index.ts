@@ -11,7 +11,7 @@ import { type Refusal, storeRefusal } from '../../model/refusal.ts'
 import { versionName } from '../../model/selector.ts'
 import type { Amount } from '../../store/entry-move.ts'
 import type { ArtifactStore } from '../../store/store.ts'
-import { pagesIn, type Stream } from '../../store/walk.ts'
+import { type Stream, streamPages } from '../../store/walk.ts'
 
 /** One delete request or one clean-up run. It can be undone as a whole. */
 export type Deletion = {
@@ -99,9 +99,12 @@ export async function dropItem(
 }
 
 /** Yields all items, or only the items of `deletionId`, oldest first. */
-export async function* itemsIn(store: ArtifactStore, deletionId?: string): Stream<IndexedItem> {
+export async function* streamTrashItems(
+  store: ArtifactStore,
+  deletionId?: string,
+): Stream<IndexedItem> {
   const prefix = deletionId === undefined ? '' : `${deletionId}:`
-  for await (const page of pagesIn(store.tree, PARTITION_KEY, prefix)) {
+  for await (const page of streamPages(store.tree, PARTITION_KEY, prefix)) {
     if (!page.ok) return yield page
     for (const { value, version } of page.value) {
       const { home, ...rest } = JSON.parse(text(value)) as StoredItem

@@ -10,25 +10,25 @@ import {
   type Amount,
   addAmounts,
   amountIn,
+  decodeEntryRecord,
   essentialsFirst,
   MOVES_PER_WRITE,
   type Move,
   moveOperations,
   NOTHING,
-  recordIn,
   releaseRemoved,
 } from '../../store/entry-move.ts'
 import { type PartitionKey, partitionKeyOf } from '../../store/partition-key.ts'
 import type { ArtifactStore, Entry } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
-import { forEachOf, type Stream } from '../../store/walk.ts'
+import { forEachConcurrently, type Stream } from '../../store/walk.ts'
 import type { Admission, AdmittedWrite } from '../admission.ts'
 import type { Actor } from '../entry-points.ts'
 import {
   dropItem,
   type IndexedItem,
   itemName,
-  itemsIn,
+  streamTrashItems,
   type TrashItem,
   trashPrefix,
 } from './trash-index.ts'
@@ -121,21 +121,24 @@ export class Trash {
     let total = NO_ITEMS
     let skippedItems = 0
     const skipped: { item: TrashItem; reason: string }[] = []
-    const done = await forEachOf(this.#matchingItems(matches, deletionId), async (indexed) => {
-      const { item } = indexed
-      const restored = await this.#restoreItem(indexed, actor)
-      if (restored.ok) {
-        if (restored.value.files > 0) {
-          total = addItem(total, restored.value)
-          onRestored()
+    const done = await forEachConcurrently(
+      this.#matchingItems(matches, deletionId),
+      async (indexed) => {
+        const { item } = indexed
+        const restored = await this.#restoreItem(indexed, actor)
+        if (restored.ok) {
+          if (restored.value.files > 0) {
+            total = addItem(total, restored.value)
+            onRestored()
+          }
+          return restored
         }
-        return restored
-      }
-      if (!PER_ITEM_ERRORS.has(restored.error.kind)) return restored
-      skippedItems++
-      if (skippedItems <= SKIPPED_MAX) skipped.push({ item, reason: restored.error.detail })
-      return ok(undefined)
-    })
+        if (!PER_ITEM_ERRORS.has(restored.error.kind)) return restored
+        skippedItems++
+        if (skippedItems <= SKIPPED_MAX) skipped.push({ item, reason: restored.error.detail })
+        return ok(undefined)
+      },
+    )
     return done.ok ? ok({ ...total, deletionId, skipped, skippedItems, hasEarlier }) : done
   }
 
@@ -154,7 +157,7 @@ export class Trash {
   ): Promise<Result<TrashTotal, Refusal>> {
     const { store } = this.#parts
     async function* due(): Stream<IndexedItem> {
-      for await (const found of itemsIn(store)) {
+      for await (const found of streamTrashItems(store)) {
         if (found.ok && !isDue(found.value.item)) return
         yield found
       }
@@ -179,7 +182,7 @@ export class Trash {
       const entries = await this.#readEntries(found.value.item)
       if (!entries.ok) return entries
       let freedBytes = 0
-      const records = entries.value.flatMap((entry) => recordIn(entry) ?? [])
+      const records = entries.value.flatMap((entry) => decodeEntryRecord(entry) ?? [])
       for (const { inline, sums, sizeBytes } of records) {
         if (inline || (await freesDisk(sums.sha256))) freedBytes += sizeBytes
       }
@@ -203,7 +206,7 @@ export class Trash {
   }
 
   async *#matchingItems(matches: ItemFilter, deletionId?: string): Stream<IndexedItem> {
-    for await (const found of itemsIn(this.#parts.store, deletionId)) {
+    for await (const found of streamTrashItems(this.#parts.store, deletionId)) {
       if (!found.ok || matches(found.value.item)) yield found
     }
   }
@@ -213,7 +216,7 @@ export class Trash {
     onPurged?: (item: TrashItem) => void,
   ): Promise<Result<TrashTotal, Refusal>> {
     let total = NO_ITEMS
-    const done = await forEachOf(items, async (indexed) => {
+    const done = await forEachConcurrently(items, async (indexed) => {
       const entries = await this.#readEntries(indexed.item)
       if (!entries.ok) return entries
       const moves = entries.value.map((entry) => ({ entry, to: undefined }))
@@ -282,8 +285,8 @@ export class Trash {
       const sortKey = entry.sortKey.slice(trashPrefix(item).length)
       const found = await store.artifacts.get(partitionKeyOfItem(item), sortKey)
       if (!found.ok) return err(storeRefusal(found.error))
-      const current = found.value && recordIn({ ...found.value, sortKey })
-      if (current !== undefined && current.sums.sha256 !== recordIn(entry)?.sums.sha256) {
+      const current = found.value && decodeEntryRecord({ ...found.value, sortKey })
+      if (current !== undefined && current.sums.sha256 !== decodeEntryRecord(entry)?.sums.sha256) {
         // Without the deletion id, the command would restore the conflicting file that the user has
         // just deleted.
         const restore = `aether trash restore ${shellWord(itemName(item))} --deletion ${shellWord(item.deletion.id)}`
@@ -301,7 +304,7 @@ export class Trash {
     return {
       artifactDirectory: item.artifactDirectory,
       files: moves.flatMap(({ entry, to }) => {
-        const record = recordIn(entry)
+        const record = decodeEntryRecord(entry)
         return record && to !== undefined ? { layout: parseLayout(to), record } : []
       }),
       operations: () => moveOperations(store, partitionKeyOfItem(item), moves),

@@ -240,7 +240,7 @@ export class GroupRequests {
     ownershipCheck: OwnershipCheck,
   ): Promise<number> {
     if (this.#broker.topic(topic)?.partitions[index] !== undefined) return ERROR.none
-    return groupCodeOf(await ownershipCheck.ofPartition(topic, index))
+    return groupCodeOf(await ownershipCheck.missingPartitionError(topic, index))
   }
 
   /**

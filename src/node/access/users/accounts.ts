@@ -11,7 +11,7 @@ import {
   type Account,
   GROUPS_MISSING,
   isPrintableName,
-  normalUserName,
+  normalizeUserName,
   type SignInResult,
 } from './identity-provider.ts'
 import type { LdapProvider } from './ldap.ts'
@@ -98,7 +98,7 @@ export class Accounts {
   ): Promise<Result<SignedIn, AccountRefusal>> {
     const { users, local } = this.#options
     if (this.method !== 'ldap' && !local.isInUse) return err(this.#wrongMethod())
-    const name = normalUserName(username)
+    const name = normalizeUserName(username)
     if (!isPrintableName(name)) return err({ kind: 'rejected', reason: 'the name is not valid' })
     const user = await users.get(userIdOf(name))
     if (!user.ok) return user

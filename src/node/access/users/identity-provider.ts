@@ -54,7 +54,7 @@ export type IdentityProvider = {
 export const PROVIDER_TIMEOUT_MS = 10_000
 
 /** Normalizes a user name. Directories ignore case, so `Alice` and `alice` are the same user. */
-export function normalUserName(name: string): string {
+export function normalizeUserName(name: string): string {
   return name.trim().toLowerCase()
 }
 

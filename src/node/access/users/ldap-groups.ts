@@ -1,5 +1,5 @@
 import { type Client, type Entry, EqualityFilter, escapeFilter, Filter } from 'ldapts'
-import { normalUserName } from './identity-provider.ts'
+import { normalizeUserName } from './identity-provider.ts'
 import { attributeValues } from './ldap-entry.ts'
 import type { LdapSettings } from './settings.ts'
 
@@ -41,7 +41,7 @@ export async function findGroups(
 
   // `memberUid` is case-sensitive, so also search for the name as the directory spells it.
   const storedNames = attributeValues(user, userAttribute).filter(
-    (each) => normalUserName(each) === name,
+    (each) => normalizeUserName(each) === name,
   )
   const spellings = new Set([...storedNames, name])
   const directFilters = [...spellings].map((spelling) =>

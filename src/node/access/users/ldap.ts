@@ -10,7 +10,7 @@ import {
   type Account,
   type AccountStatus,
   type IdentityProvider,
-  normalUserName,
+  normalizeUserName,
   OTHER_PROVIDER,
   PROVIDER_TIMEOUT_MS,
   readSecretFile,
@@ -94,7 +94,7 @@ export class LdapProvider implements IdentityProvider {
     // Require an exact match: directories also match other spellings of a name, and each spelling
     // would become a separate user.
     const [entry, other] = searchEntries.filter((each) =>
-      attributeValues(each, userAttribute).map(normalUserName).includes(name),
+      attributeValues(each, userAttribute).map(normalizeUserName).includes(name),
     )
     if (other !== undefined) throw new Error(`several entries have this ${userAttribute}`)
     return entry

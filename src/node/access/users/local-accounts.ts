@@ -22,7 +22,7 @@ import {
 } from './local-user.ts'
 import { makeLoginToken } from './personal-tokens.ts'
 import type { AttemptRefusal, SignInAttempts } from './sign-in-attempts.ts'
-import { type UserRefusal, unlocked } from './user.ts'
+import { afterUnlock, type UserRefusal } from './user.ts'
 import { type UserRecord, type UserStore, userIdOf } from './user-store.ts'
 
 export type LocalAccountsOptions = {
@@ -102,7 +102,9 @@ export class LocalAccounts {
   }
 
   reset(name: string): LocalResult<Invitation> {
-    return this.#invite(name, (user, link) => afterReset(user && unlocked(user, Date.now()), link))
+    return this.#invite(name, (user, link) =>
+      afterReset(user && afterUnlock(user, Date.now()), link),
+    )
   }
 
   setGroups(name: string, groups: readonly string[]): LocalResult<UserRecord> {

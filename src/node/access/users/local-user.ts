@@ -1,7 +1,7 @@
 /** Pure state transitions of a local user's record. */
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { TokenRecord } from '../token.ts'
-import { normalGroups, withLogin } from './user.ts'
+import { normalizeGroups, withLogin } from './user.ts'
 import type { UserRecord } from './user-store.ts'
 
 export type LocalUserRefusal = {
@@ -18,7 +18,7 @@ export function newLocalUser(name: string, groups: readonly string[], link: Link
     format: 2,
     name,
     subject: 'local',
-    groups: normalGroups(groups),
+    groups: normalizeGroups(groups),
     signedInMs: 0,
     confirmedMs: 0,
     checkedMs: 0,
@@ -33,7 +33,7 @@ export function nameTakenRefusal({ local }: UserRecord): LocalUserRefusal {
 
 export function withGroups(user: UserRecord | undefined, groups: readonly string[]): UserResult {
   const local = requireLocal(user)
-  return local.ok ? ok({ ...local.value, groups: normalGroups(groups) }) : local
+  return local.ok ? ok({ ...local.value, groups: normalizeGroups(groups) }) : local
 }
 
 /**

@@ -1,7 +1,7 @@
 /** Extracts a user's name and groups from OIDC claims, and decides who may sign in. Pure. */
 import { err, ok, type Result } from '../../../base/result.ts'
 import { type Claims, claimAt, hasClaim, valuesOf } from '../trust/claims.ts'
-import { isPrintableName, type Membership, normalUserName } from './identity-provider.ts'
+import { isPrintableName, type Membership, normalizeUserName } from './identity-provider.ts'
 import { DEFAULT_GROUPS_CLAIM, type OidcSettings } from './settings.ts'
 
 /** Reports whether all claims that the settings use are present. If not, query UserInfo. */
@@ -12,12 +12,12 @@ export function hasConfiguredClaims(claims: Claims, settings: OidcSettings): boo
 }
 
 /** Returns the normalized user name. The error is a sentence fragment that gives the reason. */
-export function userNameOf(
+export function extractUserName(
   claims: Claims,
   { usernameClaim }: OidcSettings,
 ): Result<string, string> {
   const claim = claimAt(claims, usernameClaim)
-  const name = typeof claim === 'string' ? normalUserName(claim) : ''
+  const name = typeof claim === 'string' ? normalizeUserName(claim) : ''
   if (!isPrintableName(name)) {
     const remedy = `set username_claim to one of ${listClaimNames(claims)}`
     return err(`the claim ${usernameClaim} contains no username; ${remedy}`)

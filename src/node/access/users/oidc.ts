@@ -10,7 +10,7 @@ import {
   type SignInFailure,
   type SignInResult,
 } from './identity-provider.ts'
-import { admit, hasConfiguredClaims, userNameOf } from './oidc-claims.ts'
+import { admit, extractUserName, hasConfiguredClaims } from './oidc-claims.ts'
 import { OidcClient, type Tokens } from './oidc-client.ts'
 import { describeOidcError, isRefreshTokenRejected, isSignInRejected } from './oidc-errors.ts'
 import { GOOGLE, whyOpenToAnyone } from './open-issuers.ts'
@@ -93,7 +93,7 @@ export class OidcProvider implements IdentityProvider {
       const claims = await this.#loadClaims(client, tokens, sub)
       const membership = admit(claims, settings)
       if (!membership.ok) return err({ kind: 'rejected', reason: membership.error })
-      const name = userNameOf(claims, settings)
+      const name = extractUserName(claims, settings)
       if (!name.ok) return err({ kind: 'rejected', reason: name.error })
       return ok({
         ...membership.value,

@@ -4,7 +4,7 @@
  */
 import { isExpired } from '../token.ts'
 import type { AccountStatus } from './identity-provider.ts'
-import { normalGroups } from './user.ts'
+import { normalizeGroups } from './user.ts'
 import type { UserRecord } from './user-store.ts'
 
 /**
@@ -48,7 +48,7 @@ export function afterCheck(user: UserRecord, status: AccountStatus, nowMs: numbe
     case 'active':
       return {
         ...checked,
-        groups: normalGroups(status.groups),
+        groups: normalizeGroups(status.groups),
         warning: status.warning,
         confirmedMs: nowMs,
         leftMs: undefined,

@@ -45,7 +45,7 @@ export function afterSignIn(
     format: 1,
     name: account.name,
     subject: account.subject,
-    groups: normalGroups(account.groups),
+    groups: normalizeGroups(account.groups),
     warning: account.warning,
     refreshToken: account.refreshToken ?? earlierRefreshToken,
     signedInMs: nowMs,
@@ -86,7 +86,7 @@ export function withoutToken(user: UserRecord, name: string): Result<UserRecord,
     : err({ kind: 'unknown-token' })
 }
 
-export function unlocked(user: UserRecord, nowMs: number): UserRecord {
+export function afterUnlock(user: UserRecord, nowMs: number): UserRecord {
   return { ...user, lockedUntilMs: undefined, unlockedMs: nowMs }
 }
 
@@ -107,7 +107,7 @@ export function clusterTokensOf(
 }
 
 /** Sorts and deduplicates group names, and drops names that are not valid in a grant. */
-export function normalGroups(groups: readonly string[]): string[] {
+export function normalizeGroups(groups: readonly string[]): string[] {
   return [...new Set(groups.filter(isPrintableName))].sort()
 }
 

@@ -4,8 +4,8 @@ import {
   CALL_BYTES_MAX,
   type CallFailure,
   DEADLINE_HEADER,
+  parseWaitMs,
   problemOf,
-  waitMsOf,
 } from '../../../slice/calls/index.ts'
 import { challengeOf } from '../../../slice/challenge.http.ts'
 import { sendJsonText } from '../../http/json.ts'
@@ -28,7 +28,7 @@ export function callRoutes(calls: PlatformCalls, isInline: (service: string) => 
       if (!mayCallAll && !isInline(method.slice(0, slashAt))) {
         return challengeOf(principal, { action: 'administer' })
       }
-      const waitMs = waitMsOf(exchange.request.headers[DEADLINE_HEADER.toLowerCase()])
+      const waitMs = parseWaitMs(exchange.request.headers[DEADLINE_HEADER.toLowerCase()])
       if (!waitMs.ok) return callRefusal(waitMs.error)
       const input = await readBytes(exchange, CALL_BYTES_MAX, tooLarge)
       if (!input.ok) return input.error

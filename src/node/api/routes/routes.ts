@@ -1,7 +1,7 @@
 import * as api from '../../../api-types/routes.ts'
 import { err, ok } from '../../../base/result.ts'
 import { longPolls } from '../../../compat/long-polls.http.ts'
-import { listedRoutes, requestOf, testRoute } from '../../../platform/index.ts'
+import { listedRoutes, parseRouteQuery, testRoute } from '../../../platform/index.ts'
 import type { Platform } from '../../../platform/platform.driver.ts'
 import { badRequest } from '../api-refusal.ts'
 import { type Route, rawRoute, route } from '../route.ts'
@@ -16,7 +16,7 @@ export function routeRoutes(platform: Platform): Route[] {
     route(api.listRoutes, () => ok({ routes: listedRoutes(platform.routes.all()) })),
 
     route(api.testRoute, ({ query: { method = 'GET', path = '', host = null } }) => {
-      const request = requestOf(method, path, host)
+      const request = parseRouteQuery(method, path, host)
       if (request !== undefined) return ok(testRoute(platform.routes.all(), request))
       return err(badRequest('path must be a URL or a path such as /api/orders/7.'))
     }),

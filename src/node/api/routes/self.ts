@@ -3,8 +3,8 @@ import type { Endpoint } from '../../../api-types/endpoint.ts'
 import { getSelf, putMetrics, putRoutes, putTraffic } from '../../../api-types/self.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import {
-  configOf,
   type InstanceReport,
+  resolveSliceConfig,
   secretsFor,
   serviceOwner,
   sliceOf,
@@ -38,7 +38,8 @@ export function selfRoutes({ platform, sliceMetrics, routeMetrics }: SelfRoutePa
       const { records } = platform.state
       const slice = sliceOf(records.blueprints.get(blueprint)?.record, build)
       const { artifact, digest } = slice?.jar ?? {}
-      const configuration = slice === undefined ? {} : configOf(slice, secretsFor(slice, records))
+      const configuration =
+        slice === undefined ? {} : resolveSliceConfig(slice, secretsFor(slice, records))
       return ok({ id, blueprint, name, artifact, digest, configuration })
     }),
 

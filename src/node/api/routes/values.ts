@@ -7,8 +7,8 @@ import type { Exchange, Principal } from '../../../slice/index.ts'
 import { type ApiRefusal, badRequest, type HandlerResult, notFound } from '../api-refusal.ts'
 import {
   clientRequestId,
-  conditionOf,
   idempotencyKeyOf,
+  parsePrecondition,
   preconditionFailed,
   unavailable,
   type WriteFailure,
@@ -84,7 +84,7 @@ async function write<Key, V>(
   store: ValueStore<never, Key, V>,
   { key, value, newRequestId }: { key: Key; value?: Buffer; newRequestId: () => RequestId },
 ): Promise<ApiRefusal | undefined> {
-  const condition = conditionOf(request.headers, store.parseVersion)
+  const condition = parsePrecondition(request.headers, store.parseVersion)
   if (!condition.ok) return condition.error
   const idempotencyKey = idempotencyKeyOf(request.headers, newRequestId)
   if (!idempotencyKey.ok) return idempotencyKey.error

@@ -13,7 +13,7 @@ const NICE_FIELD = 16
  * are equal, children inherit the same attributes. Returns undefined if the process cannot be
  * inspected.
  */
-export function inheritanceOf(pid: number): string | undefined {
+export function readInheritedAttributes(pid: number): string | undefined {
   const read = (name: string) => readFileSync(`/proc/${pid}/${name}`, 'utf8')
   try {
     const stat = read('stat')

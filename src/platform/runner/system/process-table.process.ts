@@ -16,7 +16,7 @@ export async function listProcesses(): Promise<readonly ProcessEntry[]> {
  * Returns the memory usage of a process tree. Shared pages, such as program code or a database's
  * buffers, are counted once.
  */
-export function memoryOf(family: readonly ProcessEntry[]): number {
+export function measureMemory(family: readonly ProcessEntry[]): number {
   let privateBytes = 0
   let sharedBytes = 0
   for (const { pid, memoryBytes } of family) {

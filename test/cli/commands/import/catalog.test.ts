@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
-import { CATALOGS, itemsOf } from '../../../../src/migration/import/catalog.ts'
+import { CATALOGS, parseCatalogItems } from '../../../../src/migration/import/catalog.ts'
 
 function read(document: unknown) {
-  return CATALOGS.map(({ read }) => read(itemsOf(Buffer.from(JSON.stringify(document))))).find(
-    (found) => found.length > 0,
-  )
+  return CATALOGS.map(({ read }) =>
+    read(parseCatalogItems(Buffer.from(JSON.stringify(document)))),
+  ).find((found) => found.length > 0)
 }
 
 test('reads which repositories Nexus has', () => {

@@ -6,7 +6,7 @@ import { promisify } from 'node:util'
 import { expect, onTestFinished, test } from 'vitest'
 import { Server } from '../../../../src/client/server.ts'
 import { grantKey } from '../../../../src/configuration/configuration.ts'
-import { bringUsers, planUsers } from '../../../../src/migration/local-users.ts'
+import { applyUserPlan, planUsers } from '../../../../src/migration/local-users.ts'
 import { NexusAccounts } from '../../../../src/migration/nexus/accounts.ts'
 import { NEXUS_PATHS } from '../../../../src/migration/nexus/api.ts'
 import { NexusRights } from '../../../../src/migration/nexus/rights.ts'
@@ -94,7 +94,7 @@ test('a second run brings new users, roles and rights, and undoes nothing', asyn
   const run = async (users, earlier) => {
     const { accounts } = accountsOf(roles, users)
     const plan = (await planUsers(accounts.users(), earlier, session.server)).value
-    expect((await bringUsers(plan, 'links', session)).ok).toBe(true)
+    expect((await applyUserPlan(plan, 'links', session)).ok).toBe(true)
     const script = accounts.tokenCommands().join('\n')
     const { stdout } = await promisify(execFile)('sh', ['-ec', script], { env })
     return { ...plan, token: /aether_\S+/.exec(stdout)?.[0] }

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { matchOfSelector } from '../../../../src/migration/nexus/content-selector.ts'
+import { parseSelector } from '../../../../src/migration/nexus/content-selector.ts'
 import { matchOfRegex } from '../../../../src/migration/nexus/path-patterns.ts'
 
 test.each([
@@ -20,7 +20,7 @@ test.each([
   ['path =~ "/com/acme/.*/public/.*"', [], 'unknown'],
   ['', [], 'unknown'],
 ])('the selector %s', (expression, directories, fit) => {
-  expect(matchOfSelector(expression)).toEqual({ directories, fit })
+  expect(parseSelector(expression)).toEqual({ directories, fit })
 })
 
 test('an expression matches all below its directories, and nothing else if they fit exactly', () => {

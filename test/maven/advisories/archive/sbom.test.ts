@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { sbomComponentsOf } from '../../../../src/maven/advisories/archive/archive-facts.ts'
+import { parseSbomComponents } from '../../../../src/maven/advisories/archive/archive-facts.ts'
 
 const LIBRARY = { type: 'library', group: 'org.lib', name: 'core', version: '1.0' }
 const cycloneDx = (...components) =>
@@ -19,7 +19,7 @@ test.each([
     '<supplier><name>Lib</name></supplier><group>org.lib</group><name>core</name><version>1.0</version>',
   ),
 ])('a component without a package URL is known by its coordinates in %s', (sbom) => {
-  expect(sbomComponentsOf(Buffer.from(sbom))).toEqual({
+  expect(parseSbomComponents(Buffer.from(sbom))).toEqual({
     listed: [{ groupId: 'org.lib', artifactId: 'core', version: '1.0' }],
   })
 })
@@ -32,7 +32,7 @@ test.each([
   spdx({ SPDXID: 'core', name: 'core', versionInfo: '1.0' }),
   'SPDXVersion: SPDX-2.3\nPackageName: core\nSPDXID: core\n',
 ])('a component with neither is a gap in %s', (sbom) => {
-  expect(sbomComponentsOf(Buffer.from(sbom)).fault).toBe(
+  expect(parseSbomComponents(Buffer.from(sbom)).fault).toBe(
     'lists 1 component without usable coordinates',
   )
 })
@@ -42,5 +42,5 @@ test.each([
   cycloneDx({ type: 'file', name: 'README' }, { ...LIBRARY, scope: 'excluded' }),
   spdx(),
 ])('what is no Maven library at run time leaves no gap in %s', (sbom) => {
-  expect(sbomComponentsOf(Buffer.from(sbom))).toEqual({ listed: [] })
+  expect(parseSbomComponents(Buffer.from(sbom))).toEqual({ listed: [] })
 })

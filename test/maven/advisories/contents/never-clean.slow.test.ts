@@ -9,7 +9,7 @@ import { AnalysisDraft } from '../../../../src/maven/advisories/contents/analysi
 import { Inventories } from '../../../../src/maven/advisories/contents/inventories.ts'
 import { parseGav } from '../../../../src/maven/advisories/contents/names.ts'
 import { StoredLibraries } from '../../../../src/maven/advisories/contents/stored-libraries.ts'
-import { subjectOf } from '../../../../src/maven/advisories/contents/version-subject.ts'
+import { buildSubject } from '../../../../src/maven/advisories/contents/version-subject.ts'
 import { formatGav } from '../../../../src/maven/model/coordinates.ts'
 import { rounds } from '../../../support/fixture/seed.ts'
 import { openRepository } from '../../fixture.ts'
@@ -134,7 +134,7 @@ async function resultOf(bytes: Buffer, { use, ending, pieceBytes }) {
   const files = await libraries.files(gav)
   const subjects = {
     stored: async () =>
-      (await subjectOf({ store, inventories }, gav, { files, others: [] })).subject,
+      (await buildSubject({ store, inventories }, gav, { files, others: [] })).subject,
     needed: () => ({
       own: parseGav(user),
       inventories: [],
@@ -206,7 +206,7 @@ test('all 500 files of a version are read, and one more aborts its scan', async 
   const scan = async () => {
     const { libraries, inventories } = freshParts()
     const gav = parseGav(name)
-    const { subject } = await subjectOf({ store, inventories }, gav, {
+    const { subject } = await buildSubject({ store, inventories }, gav, {
       files: await libraries.files(gav),
       others: [],
     })

@@ -4,7 +4,7 @@ import { setImmediate as turn } from 'node:timers/promises'
 import { onTestFinished } from 'vitest'
 import { parseLayout } from '../../../../src/maven/model/layout.ts'
 import { proxySettings } from '../../../../src/maven/repositories/repository.ts'
-import { pieces } from '../../../../src/maven/store/content.ts'
+import { readPieces } from '../../../../src/maven/store/content.ts'
 import { VirtualClock } from '../../../support/twin/clock.ts'
 import { openRepository } from '../../fixture.ts'
 import { LATENCY_MS, Network, urlOf } from './network.ts'
@@ -74,7 +74,7 @@ export async function openGroup(members = SERVERS, changes = {}) {
       const body =
         file.kind === 'arriving'
           ? file.body.read({ start: 0, end: file.sizeBytes })
-          : pieces(blobs, (await reader.source(file)).value)
+          : readPieces(blobs, (await reader.source(file)).value)
       return /<name>(\w+)/.exec(String(await buffer(body)))?.[1] ?? 'garbage'
     },
 

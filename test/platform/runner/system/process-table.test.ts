@@ -4,7 +4,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { familyOf, type ProcessEntry } from '../../../../src/platform/runner/system/family.ts'
 import {
   listProcesses,
-  memoryOf,
+  measureMemory,
 } from '../../../../src/platform/runner/system/process-table.process.ts'
 
 test('lists the same with and without /proc', async () => {
@@ -26,7 +26,7 @@ test('lists the same with and without /proc', async () => {
   const [there] = (await elsewhere.listProcesses()).filter(isIt)
   expect(there).toMatchObject({ parent: process.pid, group: here?.group })
   expect(there?.start).toMatch(/^\w{3} \w{3} \d+ \d\d:\d\d:\d\d \d{4}$/)
-  for (const bytes of [memoryOf([here].flatMap((it) => it ?? [])), there?.memoryBytes]) {
+  for (const bytes of [measureMemory([here].flatMap((it) => it ?? [])), there?.memoryBytes]) {
     expect(bytes).toBeGreaterThan(100_000_000)
     expect(bytes).toBeLessThan(250_000_000)
   }

@@ -139,11 +139,11 @@ export class ReplicaSet {
   #open(partition: PartitionId): Hosted {
     const { engine, machine } = this.#options
     const view = (key: Uint8Array) => engine.get(key)
-    const { epoch: promised, had } = readPromise(partition, view)
+    const { epoch: promised, completeUpTo } = readPromise(partition, view)
     const gte = recordPrefix(partition)
     const bounds = SIMULATED_BOUNDS
     const records = engine.scan({ gte, lt: prefixEnd(gte), limit: bounds.retained + 1 })
-    const isComplete = had === undefined
+    const isComplete = completeUpTo === undefined
     const count = bounds.retained
     const history = recoverHistory(partition, records, undefined, { isComplete, promised, count })
     const requestNumberStart = machine.life * 2 ** 32 + this.#openings++ * 2 ** 20

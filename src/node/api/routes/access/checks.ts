@@ -55,7 +55,7 @@ export async function checkRepositories(
   names: readonly string[] = [],
 ): Promise<ApiRefusal | undefined> {
   for (const name of names) {
-    const members = await membersOf(parts, name)
+    const members = await listLeafRepositories(parts, name)
     if (!members.ok) return members.error
     if (members.value.includes(name)) continue
     const detail = `'${name}' is a group of repositories. Permissions are set on its members.`
@@ -68,7 +68,7 @@ export async function checkRepositories(
  * Returns the hosted and proxy repositories behind a name: the members of a group, or otherwise the
  * repository itself.
  */
-export async function membersOf(
+export async function listLeafRepositories(
   { repository }: AccessRouteParts,
   name: string,
 ): Promise<Result<readonly string[], ApiRefusal>> {

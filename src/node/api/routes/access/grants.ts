@@ -17,7 +17,7 @@ import {
 } from '../../../../slice/index.ts'
 import { GRANTS_MAX } from '../../../access/grant-store.ts'
 import { validateGrant } from '../../../access/rule-faults.ts'
-import { normalUserName } from '../../../access/users/identity-provider.ts'
+import { normalizeUserName } from '../../../access/users/identity-provider.ts'
 import { type ApiRefusal, clusterFailure, conflict, notFound } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
 import {
@@ -25,11 +25,11 @@ import {
   badRequestIfInvalid,
   checkRepositories,
   joinWarnings,
-  membersOf,
+  listLeafRepositories,
   openAccessWarning,
   requireUpgrade,
 } from './checks.ts'
-import { permissionsOfSubject, splitSubject } from './subjects.ts'
+import { lookUpPermissions, splitSubject } from './subjects.ts'
 import { unmatchedTargetWarning } from './targets.ts'
 
 export function grantRoutes(parts: AccessRouteParts): Route[] {
@@ -49,7 +49,7 @@ export function grantRoutes(parts: AccessRouteParts): Route[] {
       if (refusal !== undefined) return err(refusal)
       // An unknown token or trust rule is an error. An unknown user, group or blueprint only causes
       // a warning, because it can get grants before its first sign-in or start.
-      const subjectAccess = await permissionsOfSubject(parts, grant.subject)
+      const subjectAccess = await lookUpPermissions(parts, grant.subject)
       if (!subjectAccess.ok) return subjectAccess
       const added = await access.grants.add(grant)
       if (!added.ok) {
@@ -91,11 +91,11 @@ export function grantRoutes(parts: AccessRouteParts): Route[] {
       const { subject, action, repository, groupId } = normalizeGrant(query)
       const current = await access.grants.list()
       if (!current.ok) return err(clusterFailure(current.error, 'Try again.'))
-      const subjectAccess = await permissionsOfSubject(parts, subject)
+      const subjectAccess = await lookUpPermissions(parts, subject)
       if (!subjectAccess.ok) return subjectAccess
       // Without a repository, there is a single decision that covers all repositories.
       const members =
-        repository === undefined ? ok([undefined]) : await membersOf(parts, repository)
+        repository === undefined ? ok([undefined]) : await listLeafRepositories(parts, repository)
       if (!members.ok) return members
       const index = new PermissionIndex(subjectAccess.value.permissions)
       const decisions = members.value.map((member) => ({
@@ -132,7 +132,7 @@ function describeGrant(grant: Grant): string {
 
 function normalizeGrant(grant: Grant): Grant {
   const { kind, name } = splitSubject(grant.subject)
-  return kind === 'user' ? { ...grant, subject: `user:${normalUserName(name)}` } : grant
+  return kind === 'user' ? { ...grant, subject: `user:${normalizeUserName(name)}` } : grant
 }
 
 async function checkGrant(parts: AccessRouteParts, grant: Grant): Promise<ApiRefusal | undefined> {

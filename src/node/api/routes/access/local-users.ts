@@ -9,7 +9,7 @@ import { err, ok } from '../../../../base/result.ts'
 import { shellWord } from '../../../../base/shell-word.ts'
 import type { AccessControl } from '../../../access/access-control.ts'
 import { clientAddressOf } from '../../../access/users/client-address.ts'
-import { normalUserName } from '../../../access/users/identity-provider.ts'
+import { normalizeUserName } from '../../../access/users/identity-provider.ts'
 import type { LocalRefusal } from '../../../access/users/local-accounts.ts'
 import { nameTakenRefusal } from '../../../access/users/local-user.ts'
 import { showUser } from '../../../access/users/user.ts'
@@ -27,7 +27,7 @@ export function localUserRoutes({ access, publicUrlFor }: AccessRouteParts): Rou
     refusal.kind === 'unknown-user' ? await unknownUser(users, name) : accountRefusal(refusal)
   return [
     route(addUser, async ({ body, exchange, audit }) => {
-      const name = normalUserName(body.name)
+      const name = normalizeUserName(body.name)
       const refusal =
         (await requireUpgrade(access, 'local-users')) ?? (await requireFreeName(access, name))
       if (refusal !== undefined) return err(refusal)
@@ -48,7 +48,7 @@ export function localUserRoutes({ access, publicUrlFor }: AccessRouteParts): Rou
     }),
 
     route(changeUser, async ({ params, body, audit }) => {
-      const name = normalUserName(params.name)
+      const name = normalizeUserName(params.name)
       const changed = await localAccounts.setGroups(name, body.groups)
       if (!changed.ok) return err(await refusalFor(name, changed.error))
       const user = showUser(changed.value)
@@ -57,7 +57,7 @@ export function localUserRoutes({ access, publicUrlFor }: AccessRouteParts): Rou
     }),
 
     route(resetUser, async ({ params, exchange, audit }) => {
-      const name = normalUserName(params.name)
+      const name = normalizeUserName(params.name)
       const reset = await localAccounts.reset(name)
       if (!reset.ok) return err(await refusalFor(name, reset.error))
       await audit(`user:${name}`)

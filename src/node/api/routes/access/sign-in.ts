@@ -13,7 +13,7 @@ import type { Exchange } from '../../../../slice/index.ts'
 import type { AccessControl } from '../../../access/access-control.ts'
 import type { AccountRefusal } from '../../../access/users/accounts.ts'
 import { type ClientAddress, clientAddressOf } from '../../../access/users/client-address.ts'
-import { normalUserName } from '../../../access/users/identity-provider.ts'
+import { normalizeUserName } from '../../../access/users/identity-provider.ts'
 import type { ApiRefusal } from '../../api-refusal.ts'
 import { queryOf } from '../../request.ts'
 import { type ApiRequest, type Route, rawRoute, route } from '../../route.ts'
@@ -36,7 +36,7 @@ export function signInRoutes(access: AccessControl): Route[] {
 
     route(setPassword, ({ body: { username, code, password }, ...request }) =>
       signIn(access, request, async () => {
-        const name = normalUserName(username)
+        const name = normalizeUserName(username)
         const signedIn = await localAccounts.setPassword(name, code, password)
         const user = `user:${name}`
         if (signedIn.ok) await request.audit(`password for ${user}`, { action: 'set', by: user })

@@ -25,7 +25,7 @@ export function splitSubject(subject: string): { readonly kind: string; readonly
 }
 
 /** Returns the permissions that a request from this subject would have. */
-export async function permissionsOfSubject(
+export async function lookUpPermissions(
   { access, platform }: AccessRouteParts,
   subject: string,
 ): PermissionsResult {

@@ -7,7 +7,7 @@ import {
 } from '../../../../api-types/trust.ts'
 import { err, ok } from '../../../../base/result.ts'
 import { shellWord } from '../../../../base/shell-word.ts'
-import { tokenOf } from '../../../access/credential.ts'
+import { extractToken } from '../../../access/credential.ts'
 import { validateTrustRule } from '../../../access/rule-faults.ts'
 import { trustRuleWarning } from '../../../access/trust/open-rules.ts'
 import { badRequest, clusterFailure, conflict, notFound } from '../../api-refusal.ts'
@@ -53,7 +53,7 @@ export function trustRoutes(parts: AccessRouteParts): Route[] {
     }),
 
     route(exchangeJobToken, async ({ exchange: { request }, principal, audit }) => {
-      const oidcToken = tokenOf(request.headers.authorization ?? '') ?? ''
+      const oidcToken = extractToken(request.headers.authorization ?? '') ?? ''
       const job = await access.jobTokens.verifyOidcToken(oidcToken)
       if (!job.ok) return err({ problem: job.error })
       if (job.value === undefined) return err(NOT_AN_OIDC_TOKEN)

@@ -10,8 +10,8 @@ import {
 import { suggestNear } from '../../../../base/nearest.ts'
 import { err, ok, type Result } from '../../../../base/result.ts'
 import type { AccessControl } from '../../../access/access-control.ts'
-import { normalUserName } from '../../../access/users/identity-provider.ts'
-import { clusterTokensOf, showUser, unlocked } from '../../../access/users/user.ts'
+import { normalizeUserName } from '../../../access/users/identity-provider.ts'
+import { afterUnlock, clusterTokensOf, showUser } from '../../../access/users/user.ts'
 import { type UserRecord, type UserStore, userIdOf } from '../../../access/users/user-store.ts'
 import { type ApiRefusal, clusterFailure, conflict, notFound } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
@@ -43,7 +43,7 @@ export function userRoutes(access: AccessControl): Route[] {
     }),
 
     route(disableUser, ({ params: { name }, principal }) => {
-      if (principal.name === `user:${normalUserName(name)}`) return err(OWN_ACCOUNT)
+      if (principal.name === `user:${normalizeUserName(name)}`) return err(OWN_ACCOUNT)
       return updateUser(access, name, (user) => ({
         ...user,
         disabledMs: user.disabledMs ?? Date.now(),
@@ -55,7 +55,7 @@ export function userRoutes(access: AccessControl): Route[] {
     ),
 
     route(unlockUser, ({ params: { name } }) =>
-      updateUser(access, name, (user) => unlocked(user, Date.now())),
+      updateUser(access, name, (user) => afterUnlock(user, Date.now())),
     ),
 
     route(revokeUserToken, async ({ params }) => {
@@ -94,7 +94,7 @@ async function findUser(
   users: UserStore,
   rawName: string,
 ): Promise<Result<UserRecord, ApiRefusal>> {
-  const name = normalUserName(rawName)
+  const name = normalizeUserName(rawName)
   const user = await users.get(userIdOf(name))
   if (!user.ok) return err(clusterFailure(user.error, SEE_USERS))
   if (user.value === undefined) return err(await unknownUser(users, name))
@@ -108,7 +108,7 @@ async function updateUser(
 ): Promise<Result<User, ApiRefusal>> {
   const refusal = await requireUpgrade(access, 'offboarding')
   if (refusal !== undefined) return err(refusal)
-  const name = normalUserName(rawName)
+  const name = normalizeUserName(rawName)
   const changed = await access.users.change<never>(name, (user) => ok(user && update(user)))
   if (!changed.ok) return err(clusterFailure(changed.error, SEE_USERS))
   const { after } = changed.value
