@@ -34,6 +34,12 @@ const SCANS_WAITING_MAX = 256
 /** Cache size, enough for a few thousand libraries. A cache miss costs a full scan of the file. */
 const CACHE_BYTES_MAX = 16 * 1_024 * 1_024
 
+/**
+ * Maximum number of cached inventories. Every deployed SNAPSHOT adds a small one, so without this
+ * limit the cache would grow for a year, to twice its nominal size.
+ */
+export const CACHED_INVENTORIES_MAX = 4_096
+
 export class Inventories {
   readonly #store: ArtifactStore
   readonly #parts: InventoryParts
@@ -41,6 +47,7 @@ export class Inventories {
   /** Scans in progress. The indexer and an advisory check often request a new file concurrently. */
   readonly #inFlight = new SingleFlight<Inventory | undefined>()
   readonly #cache = new LRUCache<string, Inventory>({
+    max: CACHED_INVENTORIES_MAX,
     maxSize: CACHE_BYTES_MAX,
     sizeCalculation: (inventory) => JSON.stringify(inventory).length,
   })
