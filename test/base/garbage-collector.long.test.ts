@@ -62,7 +62,7 @@ test('buffers that are reported as discarded do not gather', async () => {
   const peakBytes = await printedBy(`
     let peakBytes = 0
     for (let count = 0; count < 2_000; count++) {
-      collector.discardedBuffer(Buffer.allocUnsafeSlow(65_536).length)
+      collector.noteDiscardedBuffer(Buffer.allocUnsafeSlow(65_536).length)
       peakBytes = Math.max(peakBytes, process.memoryUsage().arrayBuffers)
     }
     console.log(peakBytes)`)

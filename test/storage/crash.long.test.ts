@@ -22,8 +22,8 @@ const syncSites = [
     protects: "the names of the engine's files",
   },
   {
-    file: 'level-engine.ts',
-    line: 'await this.#store.write(sealed.value, { sync: true })',
+    file: 'before-images.ts',
+    line: 'await this.#store.write(operations, { sync: true })',
     protects: 'every commit',
   },
   {
@@ -33,7 +33,7 @@ const syncSites = [
   },
   {
     file: 'value-files.ts',
-    line: 'if (!current.isNamed) await this.#disk.syncDirectory(this.#directory)',
+    line: 'if (!current.isNameDurable) await this.#disk.syncDirectory(this.#directory)',
     protects: 'the names of the files of large values',
   },
   {
@@ -68,8 +68,8 @@ const syncSites = [
   },
 ] as const
 
-/** The port, its fulfilment by the machine, and what has a crash suite of its own that leaves out each of its syncs. */
-const portFiles = ['file-system.ts', 'disk.ts', 'log.disk.ts', 'snapshot.disk.ts']
+/** The port, the real disk and LevelDB (which twins replace here), and files with their own crash suite. */
+const portFiles = ['file-system.ts', 'disk.ts', 'level.disk.ts', 'log.disk.ts', 'snapshot.disk.ts']
 
 /** Its sync only measures the disk, and protects no data. */
 const probeFile = 'disk-watch.disk.ts'

@@ -5,8 +5,8 @@ export const STAGE_MUTANTS: readonly Mutant[] = [
   mutant(
     'stage run: bypass the stage with marked uploads',
     'src/maven/http/stage.http.ts',
-    "method === 'PUT' ? markerOf(request)",
-    "method === 'POST' ? markerOf(request)",
+    "method === 'PUT' ? parseStageMarker(request)",
+    "method === 'POST' ? parseStageMarker(request)",
   ),
   mutant(
     'stage run: bypass the stage when mavenrc sets MAVEN_OPTS',

@@ -31,8 +31,8 @@ export const ROUTING_MUTANTS: readonly Mutant[] = [
   mutant(
     'begin a write anew that may have been made',
     ROUTER,
-    'return err(isUnknown ? refusal : error)',
-    "return err(isUnknown && error.kind !== 'forgotten' ? refusal : error)",
+    'return err(mayHaveSucceeded ? refusal : error)',
+    "return err(mayHaveSucceeded && error.kind !== 'forgotten' ? refusal : error)",
   ),
   mutant(
     'begin an attempt when the time is up',
@@ -49,8 +49,8 @@ export const ROUTING_MUTANTS: readonly Mutant[] = [
   mutant(
     'show what may yet be taken back',
     LOCAL,
-    'if (entry === undefined || replica?.isCommitted(entry.version)) return entry',
-    'if (replica !== undefined || entry === undefined) return entry',
+    'if (replica.isCommitted(entry.version)) return entry',
+    'if (replica !== undefined) return entry',
   ),
 ]
 
@@ -59,8 +59,8 @@ export const BLOB_MUTANTS: readonly Mutant[] = [
   mutant(
     'write the manifest before the chunks are durable',
     COMMIT,
-    '[upload.publish(), index.add(set)]',
-    '[manifests.create(digest, { pages, generation }, reference).then(() => upload.publish()), index.add(set)]',
+    '[upload.publish(), index.add(referenceSet)]',
+    '[manifests.create(digest, { pages, generation }, reference).then(() => upload.publish()), index.add(referenceSet)]',
   ),
   mutant(
     'answer when fewer than a majority has a chunk',
@@ -129,8 +129,8 @@ export const REMOVAL_MUTANTS: readonly Mutant[] = [
   mutant(
     'remove a blob with its first reference',
     MANIFESTS,
-    'const isLast = remaining.length === 0',
-    'const isLast = remaining.length >= 0',
+    'if (remaining.length === 0) return await this.#remove',
+    'if (remaining.length >= 0) return await this.#remove',
   ),
   mutant(
     'sweep before all chunks have their references',
@@ -147,8 +147,8 @@ export const REMOVAL_MUTANTS: readonly Mutant[] = [
   mutant(
     'remove a moved chunk that its replicas lack',
     SWEEPER,
-    'responses.every((held) => held?.[0] === true)',
-    'responses.some((held) => held?.[0] === true)',
+    'responses.every((response) => response?.[0] === true)',
+    'responses.some((response) => response?.[0] === true)',
   ),
   mutant(
     'answer an upload without confirming its chunks',

@@ -177,8 +177,8 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'count ballots of strangers',
     SLOT,
-    'const sender = voterSet.members.indexOf(input.from)',
-    'const sender = (voterSet.members.indexOf(input.from) + 3) % 3',
+    'const senderIndex = voterSet.members.indexOf(input.from)',
+    'const senderIndex = (voterSet.members.indexOf(input.from) + 3) % 3',
   ),
   mutant(
     'forget R10: flip the same coins in every slot',
@@ -213,8 +213,8 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'forfeit a slot whose batch is not known',
     AGREEMENT,
-    'this.#missingBody = body ? undefined : batch',
-    'this.#missingBody = undefined',
+    'const isBodyMissing = batch !== undefined && body === undefined',
+    'const isBodyMissing = false',
   ),
   mutant(
     'apply out of order',
@@ -267,16 +267,16 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'forget R12: apply what was applied',
     SESSION,
-    '    if (known) return known\n',
-    '    if (known && seq < 0) return known\n',
+    '    if (outcome) return outcome\n',
+    '    if (outcome && seq < 0) return outcome\n',
   ),
   mutant(
     'forget R12: take a copy of a forgotten request for a new one',
     SESSION,
-    'at.stamp <= this.#floor',
-    'at.stamp < 0 * this.#floor',
+    'at.stamp > this.#floor',
+    'at.stamp >= 0 * this.#floor',
   ),
-  mutant('forget R12: serve a client that is unknown', SESSION, 'seq > 1 || at.stamp', 'at.stamp'),
+  mutant('forget R12: serve a client that is unknown', SESSION, 'seq <= 1 && at.stamp', 'at.stamp'),
   mutant(
     'keep the voter set of the start',
     LEDGER,
@@ -312,7 +312,7 @@ export const MUTANTS: readonly Mutant[] = [
     'skip a command that is not known',
     MACHINE,
     "return { kind: 'stalled', reason }",
-    "return applied({ kind: 'refused', why: reason ? 'format-not-enabled' : 'other-epoch' })",
+    "return toApplied({ kind: 'refused', why: reason ? 'format-not-enabled' : 'other-epoch' })",
   ),
   mutant(
     'carry out a command above the gate',

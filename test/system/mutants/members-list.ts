@@ -16,16 +16,20 @@ export const MEMBER_MUTANTS: readonly Mutant[] = [
   {
     name: 'go back to an older snapshot',
     edits: [
-      { file: TRANSFER, find: 'if (offer.slot < slot || stalled', put: 'if (slot < 0 || stalled' },
       {
         file: TRANSFER,
-        find: 'if (this.#received.slot < this.#ledger.slot) this.#received = undefined\n    else if',
+        find: 'if (offer.slot < slot || this.#receivedSnapshot',
+        put: 'if (slot < 0 || this.#receivedSnapshot',
+      },
+      {
+        file: TRANSFER,
+        find: 'if (this.#receivedSnapshot.slot < this.#ledger.slot) this.#receivedSnapshot = undefined\n    else if',
         put: 'if',
       },
       {
         file: TRANSFER,
-        find: 'if (snapshot === this.#received) this.#received = undefined\n    if (snapshot.slot < this.#ledger.slot) {',
-        put: 'const isOwn = snapshot !== this.#received\n    if (!isOwn) this.#received = undefined\n    if (isOwn) {',
+        find: 'if (snapshot === this.#receivedSnapshot) this.#receivedSnapshot = undefined\n    if (snapshot.slot < this.#ledger.slot) {',
+        put: 'const isOwn = snapshot !== this.#receivedSnapshot\n    if (!isOwn) this.#receivedSnapshot = undefined\n    if (isOwn) {',
       },
       {
         file: LEDGER,
@@ -110,8 +114,8 @@ export const MEMBER_MUTANTS: readonly Mutant[] = [
   mutant(
     'forget R15: compare with what was learned since the start',
     DISK_CHECK,
-    'couldHaveCast(this.#start ?? now, slot, ballot)',
-    'couldHaveCast(slot < 0 ? (this.#start ?? now) : now, slot, ballot)',
+    'const position = this.#startupPosition ?? current',
+    'const position = slot < 0 ? (this.#startupPosition ?? current) : current',
   ),
   mutant(
     'let in whoever has the name of a member',

@@ -84,8 +84,8 @@ export const MOVE_MUTANTS: readonly Mutant[] = [
   mutant(
     'forget the promise with the copy',
     REMOVAL,
-    '[sealOperation(partition, epoch), ',
-    '[sealOperation(partition, epoch * 0), ',
+    'sealOperation(partition, epoch),',
+    'sealOperation(partition, epoch * 0),',
   ),
   mutant(
     'level the bytes at the cost of zones',

@@ -17,18 +17,18 @@ export const PLACEMENT_MUTANTS: readonly Mutant[] = [
     'start with empty data elsewhere',
     ROLLOUT,
     'wanted.instances - existing.length',
-    'wanted.instances - existing.filter((it) => !situation.isLost(it)).length',
+    'wanted.instances - existing.filter((it) => !context.isLost(it)).length',
   ),
   mutant(
     'unassign an instance with data when its node is lost',
     ROLLOUT,
-    'situation.isLost(instance) && !hasData',
-    'situation.isLost(instance) && hasData !== undefined',
+    'context.isLost(instance) && !hasData',
+    'context.isLost(instance) && hasData !== undefined',
   ),
   mutant(
     'let old instances leave before the new are healthy',
     ROLLOUT,
-    'Math.max(0, wanted.instances - healthy)',
+    'Math.max(0, wanted.instances - stableCount)',
     'Math.max(0, wanted.instances - updated.length)',
   ),
   mutant(
@@ -58,8 +58,8 @@ export const PLACEMENT_MUTANTS: readonly Mutant[] = [
   mutant(
     'believe what a node has said before it was told',
     COORDINATION,
-    '(seen?.get(name) ?? 0) >= revision',
-    '(seen?.get(name) ?? 0) >= 0 * revision',
+    'seenRevision >= currentRevision',
+    'seenRevision >= 0 * currentRevision',
   ),
   mutant('leave a broken version running', ROLLBACK, 'desired: restored,', "state: 'failed',"),
   mutant(

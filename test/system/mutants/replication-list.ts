@@ -33,8 +33,8 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   mutant(
     'answer a seal without a promise',
     REPLICA,
-    '        this.#observeEpoch(message.epoch)\n        if (this.#copy.seal(message.epoch, from)) this',
-    '        this',
+    'this.#observeEpoch(message.epoch)\n        this.#seal(from, message.epoch)',
+    'this.#respondToSeal(from, message.epoch)',
   ),
   mutant(
     'answer a seal before the promise is durable',
@@ -70,8 +70,8 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   mutant(
     'count a retry at another primary twice',
     PRIMARY,
-    "if (typeof original === 'object') {",
-    "if (typeof original === 'object' && original.epoch === this.#options.epoch) {",
+    "if (original !== undefined && original !== 'gone') {",
+    "if (original !== undefined && original !== 'gone' && original.epoch === this.#options.epoch) {",
   ),
   mutant(
     'make a write whose earlier attempts would not show',
@@ -82,14 +82,14 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   mutant(
     'take a request with the same digest for the same request',
     LOG,
-    'if (found === requestId) return version',
+    'if (storedRequestId === requestId) return version',
     'return version',
   ),
   mutant(
     'make a write again whose record has just been dropped',
     LOG,
-    "if (found === undefined) return 'gone'",
-    'if (found === undefined) continue',
+    "if (storedRequestId === undefined) return 'gone'",
+    'if (storedRequestId === undefined) continue',
   ),
   mutant(
     'adopt from an incomplete replica',
@@ -100,32 +100,32 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   mutant(
     'overlook what an incomplete replica had',
     TAKEOVER,
-    'compareWriteVersions(had, end) > 0',
-    'compareWriteVersions(had, end) > 0 && had.seq < 0',
+    'compareWriteVersions(completeUpTo, end) > 0',
+    'compareWriteVersions(completeUpTo, end) > 0 && completeUpTo.seq < 0',
   ),
   mutant(
     'trust a disk that may be lost while an incomplete replica had more',
     TAKEOVER,
-    ' && !responses.some(hadMore)',
+    ' && !responses.some(isAhead)',
     '',
   ),
   mutant(
     'count a replica that may have lost its disk',
     TAKEOVER,
-    'response.had === undefined ? countsUnknown',
-    'response.had === undefined ? countsUnknown || responses.length > 0',
+    'mayHaveReplacedDisk ? countsReplacedDisks',
+    'mayHaveReplacedDisk ? countsReplacedDisks || responses.length > 0',
   ),
   mutant(
     'forget to be incomplete in a crash',
     FETCH,
-    'if (isComplete() !== becomesComplete) operations',
-    'if (!isComplete() && becomesComplete) operations',
+    'if (isComplete() !== becomesComplete)',
+    'if (!isComplete() && becomesComplete)',
   ),
   mutant(
     'be complete with entries that are too new',
     FETCH,
-    'hasAllRecords && compareWriteVersions(last, this.#until) >= 0',
-    'hasAllRecords && last.seq >= 0',
+    'compareWriteVersions(last, this.#requiredVersion) >= 0',
+    'last.seq >= 0',
   ),
   mutant(
     'miss what changes while the log is not followed',
@@ -136,15 +136,20 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   mutant(
     'be complete before the resync has ended',
     FETCH,
-    'this.#resync === undefined && count',
-    'count',
+    'this.#resync === undefined && hasAllRecords',
+    'hasAllRecords',
   ),
-  mutant('keep keys that a copied page lacks', FETCH, '!kept.has(hex(key))', 'kept.has(hex(key))'),
+  mutant(
+    'keep keys that a copied page lacks',
+    FETCH,
+    '!sourceKeys.has(hex(key))',
+    'sourceKeys.has(hex(key))',
+  ),
   mutant(
     'keep keys that a compared range lacks',
     RANGE_HASH,
-    'for (const entry of own.values()) {',
-    'for (const entry of [...own.values()].slice(own.size)) {',
+    'for (const entry of unmatched.values()) {',
+    'for (const entry of [...unmatched.values()].slice(unmatched.size)) {',
   ),
   mutant(
     'hash keys without their versions',
@@ -155,7 +160,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   mutant(
     'be complete without a key that was purged later',
     FETCH,
-    'if (purged !== undefined) this.#raiseUntil(purged)',
+    'if (purged !== undefined) this.#raiseRequiredVersion(purged)',
     '',
   ),
   mutant(
@@ -177,7 +182,12 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     'if (purged !== undefined) return purged.map(',
     'if (purged?.length === 0) return purged.map(',
   ),
-  mutant('repair a key that was purged since', REPAIR, '[...written, ...pending', '[...pending'),
+  mutant(
+    'repair a key that was purged since',
+    REPAIR,
+    '[...writtenKeys, ...pending',
+    '[...pending',
+  ),
   mutant('repair from another history', REPAIR, 'if (!log.reachesBackTo(at)) return undefined', ''),
   mutant(
     'take a page for another one',
@@ -189,13 +199,13 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     'read past writes in flight',
     PRIMARY,
     'this.#inFlight.findLast(affectsRead)?.version ?? this.#committed',
-    'this.#inFlight.findLast((write) => affectsRead(write) && write.age < 0)?.version ?? this.#committed',
+    'this.#inFlight.findLast((write) => affectsRead(write) && write.ageTicks < 0)?.version ?? this.#committed',
   ),
   mutant(
     'read without confirmation',
     READS,
-    'round.voters.size + 1 < this.#options.readQuorum',
-    'round.voters.size + this.#options.readQuorum < 0',
+    'round.confirmedBy.size + 1 < this.#options.readQuorum',
+    'round.confirmedBy.size + this.#options.readQuorum < 0',
   ),
   mutant(
     'confirm a read with an earlier answer',
@@ -206,14 +216,14 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   mutant(
     'tell a conflict without confirmation',
     PRIMARY,
-    'this.#reads.add({ client, result: err(refusal.conflict) }, refusal.basis ?? this.#committed)',
-    'host.reply({ client, result: err(refusal.conflict) })',
+    'this.#reads.add({ client, result: err(failure.conflict) }, failure.basis ?? this.#committed)',
+    'host.reply({ client, result: err(failure.conflict) })',
   ),
   mutant(
     'tell that a write did not happen when nobody knows',
     PRIMARY,
     "err({ kind: 'outcome-unknown', reason })",
-    'unavailable(reason)',
+    'unavailableError(reason)',
   ),
   mutant(
     'send a write before it is durable here',

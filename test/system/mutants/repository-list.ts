@@ -71,8 +71,8 @@ export const REPOSITORY_MUTANTS: readonly Mutant[] = [
   mutant(
     'repository: claim a group that was fetched before',
     'src/maven/policy/claims/claims.ts',
-    "isForeign.value ? 'foreign' : kind",
-    'kind',
+    "    if (isForeign.value) return ok({ ...cause, kind: 'foreign', sharedWith: [] })\n",
+    '',
   ),
   mutant(
     'repository: derive a claim that was ended',

@@ -25,8 +25,8 @@ export const REVISION_MUTANTS: readonly Mutant[] = [
   mutant(
     'start a renamed singleton beside the old one',
     SCHEDULER,
-    'if (isAdded(it, current) && removed',
-    'if (!isAdded(it, current) && removed',
+    'if (isAdded(target, current) && removed',
+    'if (!isAdded(target, current) && removed',
   ),
   mutant(
     'start a renamed singleton early if an old build of it runs',

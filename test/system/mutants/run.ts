@@ -253,7 +253,7 @@ function checksOf(mutant: Mutant): Check[] {
   if (REVISION_MUTANTS.includes(mutant)) return [scenarios(REVISION_TESTS, { isThorough: false })]
   const other = OTHERS.find(({ mutants }) => mutants.includes(mutant))
   if (other === undefined) {
-    const scope = mutant.edits.some(({ file }) => /slot|voterSet/.test(file)) ? 'slot' : 'log'
+    const scope = mutant.edits.some(({ file }) => /slot|voter-set/.test(file)) ? 'slot' : 'log'
     return [properties(CONSENSUS, scope), ...SCENARIOS.map((names) => scenarios(names))]
   }
   const { program, tests } = other
